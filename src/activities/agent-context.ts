@@ -11,6 +11,11 @@ import type { Once } from './once';
 export interface AgentContext {
   /** Goal of the task. */
   readonly goal: string;
+  /**
+   * Present if the task was started by its name. `goal` is then a title that quotes the task's input. Model
+   * agents leave it out of their prompts. Do the same in prompts that you write.
+   */
+  readonly generatedGoal?: true;
   /** Instruction for this step, from the plan. */
   readonly instruction: string;
   /**

@@ -28,11 +28,11 @@ import { type Learning, startLearning } from './knowledge/learning';
 import { type Once, makeOnce, refuseEffect } from './once';
 import type { ArtifactStore } from '../storage/artifact-store';
 import type { EffectLedger } from '../storage/effect-ledger';
+import { type TaskGoal, goalFields } from '../core/task/goal';
 import { omitUndefined } from '../core/omit-undefined';
 
 /** Options of an {@link Attempt}. */
-export interface AttemptStart {
-  readonly goal: string;
+export interface AttemptStart extends TaskGoal {
   readonly instruction: string;
   /** Input in the plan, with references to outputs of other steps. */
   readonly input?: unknown;
@@ -259,10 +259,10 @@ export class Attempt {
     const signal = (): AbortSignal => this.signal;
     const calls = (): AttemptCalls => this.calls;
     const { step, term } = envelope;
-    const { goal, instruction, resolutions = 0, artifacts } = start;
+    const { instruction, resolutions = 0, artifacts } = start;
     const { knowledge } = start.learning ?? startLearning({ refusal: NOTHING_KEPT });
     return {
-      goal,
+      ...goalFields(start),
       instruction,
       inputFrom: inputFrom(envelope, start),
       step,

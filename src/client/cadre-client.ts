@@ -133,7 +133,9 @@ export class CadreClient extends DeprecatedMethods {
     options?: StartOptions,
   ): Promise<TaskHandle<Result>> {
     const named = typeof task === 'string';
-    const input = parseTaskInput(named ? { goal: goalOf(task, given), task, input: given } : task);
+    const input = parseTaskInput(
+      named ? { goal: goalOf(task, given), generatedGoal: true, task, input: given } : task,
+    );
     const start = (named ? options : (given as StartOptions | undefined)) ?? {};
     return this.begin(TASK_WORKFLOW, input.goal, input, start);
   }

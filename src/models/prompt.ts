@@ -5,13 +5,19 @@ import { untrusted } from './untrusted';
 
 /**
  * Returns the prompt of a step: the goal, the step's instruction and its input. Outputs of other steps in the
- * input are marked as untrusted text.
+ * input are marked as untrusted text. A generated goal is left out, because it quotes the input of the task.
  */
 export function stepPrompt(
   input: unknown,
-  { goal, instruction, inputFrom }: Pick<AgentContext, 'goal' | 'instruction' | 'inputFrom'>,
+  {
+    goal,
+    generatedGoal,
+    instruction,
+    inputFrom,
+  }: Pick<AgentContext, 'goal' | 'generatedGoal' | 'instruction' | 'inputFrom'>,
 ): string {
-  return [`Goal: ${goal}`, `Your part of it: ${instruction}`, ...inputText(input, inputFrom)].join('\n\n');
+  const opening = generatedGoal === true ? [] : [`Goal: ${goal}`];
+  return [...opening, `Your part of it: ${instruction}`, ...inputText(input, inputFrom)].join('\n\n');
 }
 
 function inputText(input: unknown, inputFrom: readonly string[]): string[] {

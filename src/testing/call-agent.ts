@@ -27,6 +27,8 @@ import { omitUndefined } from '../core/omit-undefined';
 /** Context of the agent in {@link callAgent} and {@link compensateAgent}. All fields are optional. */
 export interface CallOptions {
   readonly goal?: string;
+  /** Keeps `goal` out of prompts, as in a task that is started by its name. */
+  readonly generatedGoal?: true;
   readonly instruction?: string;
   /** Ids of the steps whose outputs are part of the input. Default: none. */
   readonly inputFrom?: readonly string[];
@@ -179,13 +181,13 @@ class ScratchStore extends FileArtifactStore {
 }
 
 function inputsOf(input: unknown, options: CallOptions): StepInputs & { readonly resolutions?: number } {
-  const { goal = 'a goal', instruction = 'an instruction', resolutions } = options;
+  const { goal = 'a goal', generatedGoal, instruction = 'an instruction', resolutions } = options;
   return {
     goal,
     instruction,
     input: { $output: 'input' },
     outputs: { input: { value: input } },
-    ...omitUndefined({ resolutions }),
+    ...omitUndefined({ generatedGoal, resolutions }),
   };
 }
 

@@ -115,7 +115,12 @@ function schedule<Request, Outcome>(
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
     summary: oneLine(summary, SUMMARY_MAXIMUM_LENGTH),
   });
-  return leader[work](task.envelope(step, work), { ...request, ...more });
+  const { generatedGoal } = task.state;
+  return leader[work](task.envelope(step, work), {
+    ...request,
+    ...omitUndefined({ generatedGoal }),
+    ...more,
+  });
 }
 
 /** Returns the extra fields of the request, which depend on earlier failures and refusals. */

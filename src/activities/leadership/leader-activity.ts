@@ -6,6 +6,7 @@ import { toApplicationFailure, failureInfo } from '../../core/failure-info';
 import { isRecord } from '../../core/json';
 import { CadreError, type FailureType, isCadreError } from '../../core/failures';
 import type { LeaderOutcome, LeaderRequest } from '../../core/task/leader-requests';
+import { goalFields, withoutGeneratedGoal } from '../../core/task/goal';
 import { fallbackOf } from '../../core/policy';
 import type { LeaderWork } from '../../core/names';
 import { INLINE_MAXIMUM_BYTES } from '../../core/stored';
@@ -90,7 +91,7 @@ type InTerm<Body> = Body & LeaderOutcome;
 export function leaderActivity<Asking extends WorkRequest, Body>(
   dependencies: LeaderDependencies,
   instruction: string,
-  work: (request: Asking, leaderAgents: LeaderAgents) => Promise<Body>,
+  work: (request: Omit<Asking, 'generatedGoal'>, leaderAgents: LeaderAgents) => Promise<Body>,
 ): LeaderActivity<Asking, InTerm<Body>> {
   const { agents, artifacts, budgets, followers } = dependencies;
   return async (envelope, request) => {
@@ -113,13 +114,13 @@ export function leaderActivity<Asking extends WorkRequest, Body>(
     const attempt = new Attempt(
       activity,
       { ...envelope, term },
-      { goal: request.goal, instruction, signal: over, charge, handedBack, followers, artifacts },
+      { ...goalFields(request), instruction, signal: over, charge, handedBack, followers, artifacts },
     );
     try {
       const chargeOf = (agent: AnyAgent): Charge | undefined => budgets?.chargeOf(agent, envelope, signal);
       const leading = { ...request, root: envelope.root, payer, chargeOf, isLeading: lead.held };
       const leaderAgents = makeLeaderAgents(dependencies, activity, attempt, leading);
-      const body = await orAborted(work(request, leaderAgents), signal);
+      const body = await orAborted(work(withoutGeneratedGoal(request), leaderAgents), signal);
       // A fallback may have made no calls, although earlier attempts did.
       const fellBack = attempt.decisions.some(({ type }) => type === FELL_BACK);
       const { usage, decisions: repeated } = await attempt.report(fellBack);

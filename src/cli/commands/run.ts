@@ -142,7 +142,7 @@ async function namedStart(task: Task, fields: readonly string[], flags: RunFlags
     };
   }
   validatePlan(await planOf(task, given), undefined);
-  const input = taskInput(goal, flags, { task: name, input: given });
+  const input = taskInput(goal, flags, { generatedGoal: true, task: name, input: given });
   return { input, start: (client) => client.start(input, startOptions(flags)), led: true };
 }
 
@@ -164,7 +164,7 @@ function startOptions({ id, upgrade }: Pick<RunFlags, 'id' | 'upgrade'>): StartO
 function taskInput(
   goal: string | undefined,
   flags: RunFlags,
-  named: Pick<TaskInput, 'task' | 'input'> = {},
+  named: Pick<TaskInput, 'generatedGoal' | 'task' | 'input'> = {},
 ): TaskInput {
   const plan = flags.plan === undefined ? undefined : readPlan(flags.plan);
   if (goal === undefined && flags.docs !== undefined) {

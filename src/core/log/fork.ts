@@ -70,6 +70,7 @@ export function forkOf(
   const state = withoutUndone(original, undone);
   const changed = withOverrides(state, overrides);
   const { goal, docs, options, plan, plannedBy, policies } = changed;
+  const generatedGoal = goal === original.goal ? original.generatedGoal : undefined;
   const steps = (plan?.steps ?? []).map(({ id }) => [id, forkedStep(changed, id)] as const);
   if (steps.every(([, { kind }]) => kind === 'completed')) {
     throw refused('All steps are completed at this event: fork at an earlier one');
@@ -78,7 +79,7 @@ export function forkOf(
     version: 1,
     root: '',
     goal,
-    ...omitUndefined({ docs, options }),
+    ...omitUndefined({ generatedGoal, docs, options }),
     ...(options?.timeLimit === undefined ? {} : { deadline: now + options.timeLimit }),
     ...omitUndefined({ budget: state.budget }),
     phase: { kind: 'running' },

@@ -1,5 +1,6 @@
 /** Payloads that the `task` workflow exchanges with its agents' activities. Workflow history stores them. */
 import type { GivenAnswer } from './questions';
+import type { TaskGoal } from './goal';
 import type { Operation } from '../crdt/replica';
 import type { Decision } from '../decision';
 import type { FailureInfo } from '../failures';
@@ -12,8 +13,7 @@ import type { Stored } from '../stored';
 import type { ModelUsage } from '../usage';
 
 /** The data that an agent receives to run or undo a step. */
-export interface StepInputs {
-  readonly goal: string;
+export interface StepInputs extends TaskGoal {
   readonly instruction: string;
   /** The step's input from the plan. References to outputs are not resolved yet. */
   readonly input?: unknown;

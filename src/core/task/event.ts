@@ -36,6 +36,7 @@ export type TaskEvent =
       readonly type: 'taskStarted';
       readonly root: string;
       readonly goal: string;
+      readonly generatedGoal?: true;
       readonly docs?: string;
       readonly options?: SagaOptions;
       readonly deadline?: number;

@@ -39,11 +39,11 @@ const CHANGES: Changes<TaskEventType> = {
   ...VOTE_CHANGES,
   ...QUESTION_CHANGES,
   ...COMPENSATION_CHANGES,
-  taskStarted: (_before, { root, goal, docs, options, deadline, budget }) => ({
+  taskStarted: (_before, { root, goal, generatedGoal, docs, options, deadline, budget }) => ({
     ...INITIAL_TASK_STATE,
     root,
     goal,
-    ...omitUndefined({ docs, options, deadline, budget }),
+    ...omitUndefined({ generatedGoal, docs, options, deadline, budget }),
   }),
   taskResumed: (_before, { origin, snapshot }) => {
     if (origin.kind === 'terminated') return afterTerminate(snapshot);

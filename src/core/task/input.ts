@@ -11,6 +11,8 @@ import { omitUndefined } from '../omit-undefined';
 export interface TaskInput extends GivenSagaOptions {
   /** What the team has to find out or do. 1 byte to 8 KiB. Pass documents by path. */
   readonly goal: string;
+  /** Marks the goal as a title that no model may see. Set for a task that is started by its name. */
+  readonly generatedGoal?: true;
   /**
    * Folder of documents to work on: an absolute path, or a path relative to the worker's working directory.
    */
@@ -45,6 +47,7 @@ const FIELDS = [
   'unwinding',
   'timeLimit',
   'lock',
+  'generatedGoal',
 ] satisfies (keyof TaskInput)[];
 
 /**
@@ -86,6 +89,7 @@ export function parseTaskInput(candidate: unknown): TaskInput {
   const { unwinding, timeLimit, lock } = candidate as GivenSagaOptions;
   return {
     goal,
+    ...readGeneratedGoal(candidate),
     ...omitUndefined({ unwinding, timeLimit, lock, docs }),
     ...(plan === undefined ? {} : { plan: validatePlan(plan, undefined) }),
     ...(task === undefined ? {} : { task: task as string }),
@@ -93,6 +97,12 @@ export function parseTaskInput(candidate: unknown): TaskInput {
     ...(budget === undefined ? {} : { budget: readBudget(budget) }),
     ...(parent === undefined ? {} : { parent: readParent(parent) }),
   };
+}
+
+function readGeneratedGoal({ generatedGoal }: Record<string, unknown>): Pick<TaskInput, 'generatedGoal'> {
+  if (generatedGoal === undefined) return {};
+  if (generatedGoal === true) return { generatedGoal };
+  throw inputInvalid('`generatedGoal`', 'true or left out', generatedGoal);
 }
 
 /** Returns the title of a task that is started by name, such as `article: topic lighthouses`. */

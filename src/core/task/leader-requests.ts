@@ -18,6 +18,8 @@ import { type Ballot, type CastBallot, type Undecided, tallyOf, verdictOf } from
 
 /** Fields that all requests to the leader share. */
 export interface LeaderRequest {
+  /** See {@link TaskState.generatedGoal}. */
+  readonly generatedGoal?: true;
   /** Present if a breaker refused the work before, and the task has waited since. */
   readonly waited?: true;
   /** Time in ms that the task has waited for reserved budget to be released. Default 0. */

@@ -30,6 +30,7 @@ export function startEvents(input: unknown, root: string, at: number, isOwn = fa
     type: 'taskStarted',
     root,
     goal: typeof title === 'string' ? title : '',
+    ...(given['generatedGoal'] === true ? { generatedGoal: true } : {}),
     ...(typeof docs === 'string' ? { docs } : {}),
     ...omitUndefined({ options, deadline, budget }),
   };

@@ -84,6 +84,8 @@ export interface TaskState {
   readonly own?: true;
   readonly root: string;
   readonly goal: string;
+  /** Present if `goalOf` made the goal from the task's input. Such a goal never enters a prompt. */
+  readonly generatedGoal?: true;
   readonly docs?: string;
   readonly options?: SagaOptions;
   /** End of the time limit, in ms since 1970. The task is then undone. Absent if there is no limit. */

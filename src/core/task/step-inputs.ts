@@ -1,5 +1,6 @@
 import { fillInput, outputReferences } from '../output-reference';
 import { type Step, stepNeeds } from './plan';
+import { goalFields, withoutGeneratedGoal } from './goal';
 import type { Stored } from '../stored';
 import type { ActRequest, StepInputs } from './activity-payloads';
 import { type TaskState, actorOf, stepState } from './state';
@@ -13,7 +14,7 @@ export function stepInputs(state: TaskState, step: Step): StepInputs {
     const needed = stepState(state, need);
     if (needed.kind === 'completed') outputs[need] = needed.output;
   }
-  return { goal: state.goal, instruction, ...omitUndefined({ input }), outputs };
+  return { ...goalFields(state), instruction, ...omitUndefined({ input }), outputs };
 }
 
 /**
@@ -26,9 +27,10 @@ export function approvalSubject(state: TaskState, step: Step): StepInputs & { re
 
 /** Returns the input for an agent's `act`. `outputs` are the fetched outputs, by step id. */
 export function actInput(
-  { goal, instruction, input }: Omit<StepInputs, 'outputs'>,
+  request: Omit<StepInputs, 'outputs'>,
   outputs: Readonly<Record<string, unknown>>,
 ): unknown {
+  const { goal, instruction, input } = withoutGeneratedGoal(request);
   return input === undefined
     ? { goal, instruction, needs: outputs }
     : fillInput(input, new Map(Object.entries(outputs)));

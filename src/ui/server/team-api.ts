@@ -10,7 +10,7 @@ import { parseRowId } from '../../core/batch';
 import { inputInvalid } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';
 import { isArtifactReference } from '../../core/stored';
-import { type TaskInput, goalOf } from '../../core/task/input';
+import type { TaskInput } from '../../core/task/input';
 import { load } from '../../storage/stored-values';
 import type {
   AnswerRequest,
@@ -147,7 +147,7 @@ export class TeamApi implements PageApi {
     if (task === undefined) throw inputInvalid('the task', 'a task of the configuration', name);
     const checked = await checkedTaskInput(task, input);
     const { id } = await (task.workflow === undefined
-      ? this.client.start({ goal: goalOf(name, input), task: name, input })
+      ? this.client.start(name, input)
       : this.client.startWorkflow(task.workflow, checked));
     return { id };
   }
