@@ -278,7 +278,7 @@ longTest(
     expect([list.code, left.code, decisions.code]).toEqual([0, 0, 0]);
     expect(jsonLines(list.stdout)).toMatchObject([{ agents: [{ agent: 'judge' }] }]);
     sane(left);
-    expect(left.stdout).toMatch(/judge has not told all of them yet: .* takes a worker/);
+    expect(left.stdout).toMatch(/judge is still sending its knowledge, .* needs a worker/);
     expect(jsonLines<DatedDecision>(decisions.stdout).map(({ task }) => task)).toEqual([
       'one',
       'two',

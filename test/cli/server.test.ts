@@ -70,7 +70,7 @@ longTest(
     await until(() => answers(`127.0.0.1:${port}`));
     const again = await cli.run(['server'], { TEMPORAL_ADDRESS: `localhost:${port}` });
     sane(again);
-    expect(again).toMatchObject({ code: 0, stdout: expect.stringContaining('nothing to start') as string });
+    expect(again).toMatchObject({ code: 0, stdout: expect.stringContaining('is already running') as string });
     await stop(server);
   },
   60_000,
@@ -93,12 +93,12 @@ longTest(
     const elsewhere = 'temporal.example.com:7233';
     const server = await start(['--port', String(port)], elsewhere);
     expect(server.stdout).toContain(
-      `Other commands here go to ${elsewhere}; set TEMPORAL_ADDRESS=127.0.0.1:${port} for this one.`,
+      `Other commands here use ${elsewhere}. Set TEMPORAL_ADDRESS=127.0.0.1:${port} to use this server.`,
     );
     const second = await cli.run(['server', '--port', String(uiPort + 1)]);
     sane(second);
     expect(second.code).toBe(3);
-    expect(second.stdout).toContain(`The server of this data folder runs at 127.0.0.1:${port}`);
+    expect(second.stdout).toContain(`The server of this data folder already runs at 127.0.0.1:${port}`);
     await stop(server);
   },
   60_000,

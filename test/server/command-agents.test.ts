@@ -162,7 +162,7 @@ longTest(
     const { code, stdout } = await stopped.ended;
     expect([code, stdout]).toEqual([
       0,
-      expect.stringContaining('What was not finished goes on at another worker.'),
+      expect.stringContaining('Other workers continue the unfinished steps.'),
     ]);
     expect(pids.map(isAlive)).toEqual([false, false]);
     expect(await carriedOut(cli, task)).toBe(0);

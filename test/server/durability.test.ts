@@ -142,7 +142,7 @@ longTest(
   async () => {
     const demo = cli.spawn(process.execPath, [join(ROOT, 'examples', 'crash', 'demo.js')]);
     const { code, stdout, stderr } = await demo.ended;
-    expect(stdout).toContain('every step ended once; none ran twice');
+    expect(stdout).toContain('every step completed exactly once');
     expect(stdout).toMatch(/killed with SIGKILL/);
     expect(stderr).not.toMatch(/\n\s+at /);
     expect(code).toBe(0);
