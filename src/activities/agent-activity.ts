@@ -216,6 +216,7 @@ async function runNewAttempt<Result>(
   } catch (error) {
     throw await attempt.failure(error);
   } finally {
+    await attempt.flushStream();
     attempt.stop();
   }
 }

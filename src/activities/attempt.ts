@@ -61,7 +61,10 @@ export interface AttemptStart extends TaskGoal {
 
 /** Tells whether a client follows the streamed text of a task. */
 export interface FollowerStatus {
+  /** Returns the last known status at once. True if the server does not report it. */
   isFollowed(task: string): boolean;
+  /** Returns the current status. False if the server does not report it. Never rejects. */
+  confirmFollowed(task: string): Promise<boolean>;
 }
 
 /** The agent whose effects are recorded, and the ledger that records them. */
@@ -164,6 +167,13 @@ export class Attempt {
     if (source.aborted) return abort();
     source.addEventListener('abort', abort, { once: true });
     this.unfollow.push(() => source.removeEventListener('abort', abort));
+  }
+
+  /** Delivers the end of the streamed text to clients that follow the task. */
+  async flushStream(): Promise<void> {
+    const { followers } = this.start;
+    if (followers === undefined) return;
+    await this.heartbeat.flushStream(() => followers.confirmFollowed(this.context.task));
   }
 
   /** Stops the heartbeats. */

@@ -6,12 +6,19 @@
  * 2. Sent text is soon removed from the heartbeats, because Temporal writes the last heartbeat of a timed-out
  *    attempt to the history.
  */
-import { STREAM_INTERVAL, STREAM_TEXT_MAXIMUM, type StreamDetails } from '../core/text-stream';
+import {
+  STREAM_INTERVAL,
+  STREAM_POLL_INTERVAL,
+  STREAM_TEXT_MAXIMUM,
+  type StreamDetails,
+} from '../core/text-stream';
 
 /** Minimum average interval in ms between the heartbeats that the streams of a process cause. */
 const SHARED_INTERVAL = 125;
 /** Time in ms for which sent text is repeated in heartbeats, so that clients that poll see it. */
 const SENT_FOR = 2000;
+/** Time in ms that sent text needs to reach a client: the SDK's heartbeat throttle, and two polls. */
+export const DELIVERY_TIME = STREAM_INTERVAL + 2 * STREAM_POLL_INTERVAL;
 
 /** Number of streams in this process that have text to send. */
 let waiting = 0;
@@ -52,6 +59,12 @@ export class TextStream {
     this.sentAt ??= Date.now();
     if (Date.now() - this.sentAt > SENT_FOR) this.text = '';
     return { characters: this.characters, text: this.text };
+  }
+
+  /** Time in ms that clients still need to receive the end of the text, if unsent text is sent now. */
+  get deliveryTimeLeft(): number {
+    if (this.characters === 0) return 0;
+    return this.sentAt === undefined ? DELIVERY_TIME : Math.max(0, this.sentAt + DELIVERY_TIME - Date.now());
   }
 
   /** Stops the stream. Nothing more is sent. */

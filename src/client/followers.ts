@@ -14,6 +14,10 @@ const POLL_TIMEOUT = 20_000;
 const POLL_PAUSE = 1000;
 /** Time in ms after which a worker reads the list of followed tasks again. */
 const FRESH_FOR = 1000;
+/** The same at the end of a stream, which is the last chance to find a new reader. */
+const CONFIRMED_FOR = 200;
+/** Time limit in ms for reading the list. */
+const READ_TIMEOUT = 1000;
 
 /**
  * Makes workers send the streamed text of the task `id` without delay, until `signal` aborts. Never rejects.
@@ -43,10 +47,11 @@ export async function followTask(
   }
 }
 
-/** Lists the followed tasks for a worker. Calls the server only while {@link isFollowed} is used. */
+/** Lists the followed tasks for a worker. Calls the server only while agents stream. */
 export class Followers {
   private tasks: ReadonlySet<string> | undefined = new Set();
   private readAt = Number.NEGATIVE_INFINITY;
+  private reading: Promise<void> | undefined;
 
   constructor(
     private readonly client: Client,
@@ -58,15 +63,26 @@ export class Followers {
    * than a second. Returns true also if the server does not list pollers.
    */
   isFollowed(task: string): boolean {
-    if (performance.now() - this.readAt > FRESH_FOR) void this.read();
+    if (performance.now() - this.readAt > FRESH_FOR) this.reading = this.read();
     return this.tasks?.has(task) ?? true;
+  }
+
+  /** Returns true if the server lists a client that follows the task now. Never rejects. */
+  async confirmFollowed(task: string): Promise<boolean> {
+    if (performance.now() - this.readAt > CONFIRMED_FOR) this.reading = this.read();
+    await this.reading;
+    return this.tasks?.has(task) ?? false;
   }
 
   private async read(): Promise<void> {
     this.readAt = performance.now();
-    this.tasks = await describeQueue(this.client, followersQueue(this.cadre), 'activity').then(
-      ({ pollers }) => new Set(pollers.map(({ identity }) => identity)),
-      () => undefined,
-    );
+    this.tasks = await this.client
+      .withDeadline(Date.now() + READ_TIMEOUT, () =>
+        describeQueue(this.client, followersQueue(this.cadre), 'activity'),
+      )
+      .then(
+        ({ pollers }) => new Set(pollers.map(({ identity }) => identity)),
+        () => undefined,
+      );
   }
 }

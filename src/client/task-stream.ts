@@ -7,7 +7,7 @@ import type { Client } from '@temporalio/client';
 import { decodeArrayFromPayloads } from '@temporalio/common/lib/internal-non-workflow/index';
 import { tsToMs } from '@temporalio/common/lib/time';
 import { temporal } from '@temporalio/proto';
-import { type StreamDetails, streamIn } from '../core/text-stream';
+import { STREAM_POLL_INTERVAL, type StreamDetails, streamIn } from '../core/text-stream';
 import { followTask } from './followers';
 
 /** Text that an agent has streamed since the last poll. */
@@ -26,9 +26,6 @@ export interface StreamedText {
 }
 
 type PendingActivity = temporal.api.workflow.v1.IPendingActivityInfo;
-
-/** Polling interval in ms. */
-const LOOK_INTERVAL = 400;
 
 /**
  * Yields the text that the agents of a task stream from now on, until the task ends or `signal` aborts.
@@ -74,7 +71,9 @@ async function* looks(
       if (streamed !== undefined) yield streamed;
     }
     if (status.name !== 'RUNNING') return;
-    await delay(LOOK_INTERVAL, undefined, signal === undefined ? {} : { signal }).catch(() => undefined);
+    await delay(STREAM_POLL_INTERVAL, undefined, signal === undefined ? {} : { signal }).catch(
+      () => undefined,
+    );
   }
 }
 

@@ -13,6 +13,8 @@ export interface StreamDetails {
 export const STREAM_TEXT_MAXIMUM = 1024;
 /** Minimum time between two heartbeats with new text, in ms. */
 export const STREAM_INTERVAL = 500;
+/** Time between two polls of a client that follows a task, in ms. */
+export const STREAM_POLL_INTERVAL = 400;
 
 /** Returns the streamed text in a heartbeat's details, or undefined if there is none. */
 export function streamIn(details: unknown): StreamDetails | undefined {

@@ -1,4 +1,5 @@
 // Unit tests of streamed text in heartbeats. The test controls the clock.
+import type { Info } from '@temporalio/activity';
 import { ActivityCancellationDetails } from '@temporalio/common';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { agentActivity } from '../../src/activities/agent-activity';
@@ -140,4 +141,47 @@ test('streamed text is in heartbeats next to the checkpoint, but does not reach 
   const stream = { characters: 9, text: 'Good day.' };
   expect(beats).toEqual([{ checkpoint: 1 }, { checkpoint: 1, stream }, { checkpoint: 2, stream }]);
   folder.remove();
+});
+
+describe('the end of a stream', () => {
+  /** Runs an agent that ends right after its text, and returns its heartbeats. The first one cancels it. */
+  async function heartbeats(followed: boolean, info: Partial<Info> = {}): Promise<unknown[]> {
+    jest.useRealTimers();
+    const folder = new TemporaryFolder();
+    const limits = { startToCloseTimeoutMs: 60_000, scheduleToCloseTimeoutMs: 0 };
+    const environment = new MockActivityEnvironment({ ...limits, ...info });
+    const beats: unknown[] = [];
+    environment.on('heartbeat', (details: unknown) => {
+      beats.push(details);
+      environment.cancel();
+    });
+    const speaking = agent('speaking', (_input, { stream }) => {
+      stream('Bye.');
+      return 'done';
+    });
+    const activity = agentActivity(speaking, {
+      artifacts: new FileArtifactStore(folder.path),
+      ledger: new MemoryLedger(),
+      followers: { isFollowed: () => followed, confirmFollowed: () => Promise.resolve(followed) },
+    });
+    const envelope: Envelope = { root: 'task/run', step: 'a', kind: 'act', term: 1, version: 1 };
+    const request = { goal: 'a goal', instruction: 'do', outputs: {}, inlineMaximum: 1000 };
+    expect(await environment.run(activity, envelope, request)).toEqual({ output: { value: 'done' } });
+    folder.remove();
+    return beats;
+  }
+
+  test('is sent to a client that follows, and a cancellation during the wait keeps the result', async () => {
+    expect(await heartbeats(true)).toEqual([{ stream: { characters: 4, text: 'Bye.' } }]);
+  });
+
+  test('is not sent if no client follows', async () => {
+    expect(await heartbeats(false)).toEqual([]);
+  });
+
+  test('is not sent if the attempt is close to a time limit', async () => {
+    expect(await heartbeats(true, { startToCloseTimeoutMs: 2000 })).toEqual([]);
+    const late = { scheduleToCloseTimeoutMs: 60_000, scheduledTimestampMs: Date.now() - 58_000 };
+    expect(await heartbeats(true, late)).toEqual([]);
+  });
 });

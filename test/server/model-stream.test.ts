@@ -31,8 +31,9 @@ beforeAll(async () => {
       output: z.unknown(),
       policy: { retry: { initialInterval: '10ms' } },
       act: async (_input, { attempt, stream }) => {
+        await delay(1000);
+        // The attempt ends right after its only text.
         stream(`attempt ${attempt}: ${CANARY}\n`);
-        await delay(1500);
         if (attempt === 1) throw new Error('once');
         return 'done';
       },
@@ -98,7 +99,7 @@ test('text is shown while the model writes it, at most twice per second, and is 
   const seen = await collected(task);
   expect(await task.result()).toEqual({ write: 'It is done.' });
   expect(textOf(seen, 'write')).toContain(CANARY);
-  expect(`${text}\nIt is done.\n`).toContain(textOf(seen, 'write'));
+  expect(textOf(seen, 'write')).toBe(`${text}\nIt is done.\n`);
   expect(seen.every(({ skipped }) => skipped === undefined)).toBe(true);
   expect(seen[0]).toMatchObject({ step: 'write', agent: 'asker', attempt: 1 });
 
@@ -113,17 +114,15 @@ test('text is shown while the model writes it, at most twice per second, and is 
   expect(history).not.toContain('word1');
 }, 60_000);
 
-test('the texts of concurrent steps and of different attempts are kept apart', async () => {
+test('the texts of concurrent steps and of different attempts arrive separately and to their end', async () => {
   const text = Array.from({ length: 30 }, (_, index) => `word${index}`).join(' ');
   const task = await started(
     () => ({ kind: 'answer', text, pace: 70 }),
     [step('one', 'asker'), step('two', 'other'), step('three', 'fails-once')],
   );
   const seen = await collected(task);
-  expect(text.startsWith(textOf(seen, 'one'))).toBe(true);
-  expect(text.startsWith(textOf(seen, 'two'))).toBe(true);
-  expect(textOf(seen, 'one')).toContain('word5');
-  expect(textOf(seen, 'two')).toContain('word5');
+  expect(textOf(seen, 'one')).toBe(`${text}\n`);
+  expect(textOf(seen, 'two')).toBe(`${text}\n`);
   const attempts = seen.flatMap(({ step: id, attempt, text: said }) =>
     id === 'three' ? [[attempt, said]] : [],
   );
@@ -175,6 +174,8 @@ test('a worker knows which tasks are followed', async () => {
   expect(followers.isFollowed('task-a')).toBe(false);
   await until(() => followers.isFollowed('task-a'));
   expect(followers.isFollowed('task-b')).toBe(false);
+  expect(await new Followers(client, 'cadre').confirmFollowed('task-a')).toBe(true);
+  expect(await followers.confirmFollowed('task-b')).toBe(false);
   over.abort();
   await following;
 });

@@ -133,6 +133,7 @@ export function leaderActivity<Asking extends WorkRequest, Body>(
           : { decisions: await store(artifacts, decisions, INLINE_MAXIMUM_BYTES) }),
         ...usageField({ usage }),
       };
+      await attempt.flushStream();
       // A leader that was paused for longer than its lease must not decide.
       if (!lead.held()) throw notLeading();
       return outcome;
