@@ -1,6 +1,8 @@
 import { randomUUID } from 'node:crypto';
+import { createReadStream } from 'node:fs';
 import { link, mkdir, open, readFile, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { CadreError } from '../core/failures';
 import type { ArtifactReference } from '../core/stored';
 import { artifactPath, recordPath, referenceOf } from './artifact-path';
@@ -15,6 +17,11 @@ export interface ArtifactStore {
   put(content: Uint8Array): Promise<ArtifactReference>;
   /** Returns the stored content. Throws ArtifactMissing if it is missing or was changed. */
   get(reference: ArtifactReference): Promise<Uint8Array>;
+  /**
+   * Returns the first `length` bytes (at least 1) for a preview, without checking the hash. Throws
+   * ArtifactMissing. If a store does not have this method, previews read the whole content.
+   */
+  preview?(reference: ArtifactReference, length: number): Promise<Uint8Array>;
   /**
    * Stores `content` under `name`, unless a record with that name exists. Returns the stored record, which is
    * durable: the first write wins. A name consists of `a-z`, `0-9`, `.`, `_` and `-`, in parts separated by
@@ -44,9 +51,7 @@ export class FileArtifactStore implements ArtifactStore {
     try {
       content = await readFile(path);
     } catch (cause) {
-      throw new CadreError('ArtifactMissing', `No artifact ${reference.artifact} in ${this.folder}`, {
-        cause,
-      });
+      throw this.missing(reference, cause);
     }
     if ((await referenceOf(content)).artifact !== reference.artifact) {
       // Remove the file, so that the next attempt with this content writes it again.
@@ -54,6 +59,15 @@ export class FileArtifactStore implements ArtifactStore {
       throw new CadreError('ArtifactMissing', `Artifact ${reference.artifact} in ${this.folder} was changed`);
     }
     return content;
+  }
+
+  async preview(reference: ArtifactReference, length: number): Promise<Uint8Array> {
+    const path = this.pathOf(reference.artifact);
+    try {
+      return await buffer(createReadStream(path, { end: length - 1 }));
+    } catch (cause) {
+      throw this.missing(reference, cause);
+    }
   }
 
   async record(name: string, content: Uint8Array): Promise<Uint8Array> {
@@ -80,6 +94,10 @@ export class FileArtifactStore implements ArtifactStore {
       if (codeOf(cause) === 'ENOENT') return undefined;
       throw this.unavailable(cause);
     }
+  }
+
+  private missing({ artifact }: ArtifactReference, cause: unknown): CadreError {
+    return new CadreError('ArtifactMissing', `No artifact ${artifact} in ${this.folder}`, { cause });
   }
 
   private unavailable(cause: unknown): CadreError {

@@ -43,6 +43,15 @@ export class S3ArtifactStore implements ArtifactStore {
     return content;
   }
 
+  async preview(reference: ArtifactReference, length: number): Promise<Uint8Array> {
+    const { artifact, bytes } = reference;
+    // S3 rejects a range of an empty object.
+    if (bytes <= length) return this.get(reference);
+    const content = await this.bucket.readStart(artifactPath(artifact), length);
+    if (content !== undefined) return content;
+    throw new CadreError('ArtifactMissing', `No artifact ${artifact} in ${this.location}`);
+  }
+
   async record(name: string, content: Uint8Array): Promise<Uint8Array> {
     const path = recordPath(name);
     if ((await this.bucket.write(path, content, { 'if-none-match': '*' })) !== undefined) return content;

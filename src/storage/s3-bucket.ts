@@ -119,6 +119,14 @@ export class S3Bucket {
     return status === 200 ? { content, etag } : undefined;
   }
 
+  /** Returns the first `length` bytes of an object, or undefined if there is no such object. */
+  async readStart(path: string, length: number): Promise<Uint8Array | undefined> {
+    const headers = { range: `bytes=0-${length - 1}` };
+    const { status, content } = await this.send({ method: 'GET', path, headers, expects: length });
+    // A server may ignore the range.
+    return hasContent(status) ? content.subarray(0, length) : undefined;
+  }
+
   private async send(request: S3Request): Promise<Tried & { readonly kind: 'answer' }> {
     const deadline = performance.now() + this.patience;
     for (let longest = FIRST_PAUSE; ; longest = Math.min(longest * 2, PAUSE_MAXIMUM)) {
@@ -227,9 +235,13 @@ function validCredentials(credentials: S3Credentials): S3Credentials {
   return credentials;
 }
 
+function hasContent(status: number): boolean {
+  return status === 200 || status === 206;
+}
+
 function outcomeOf({ status, headers }: Response, content: Uint8Array): Tried {
-  const code = status === 200 ? '' : codeOf(content);
-  if (status === 200 || status === 412 || (status === 404 && code !== 'NoSuchBucket')) {
+  const code = hasContent(status) ? '' : codeOf(content);
+  if (hasContent(status) || status === 412 || (status === 404 && code !== 'NoSuchBucket')) {
     return { kind: 'answer', status, content, etag: headers.get('etag') ?? '' };
   }
   // 409: two clients are writing the same object, and neither has finished.

@@ -24,6 +24,14 @@ export function artifactStoreLaws(open: () => readonly [ArtifactStore, ArtifactS
     expect(text(await second.get(reference))).toBe('hello');
   });
 
+  test('a preview has the first bytes of a value', async () => {
+    const reference = await first.put(Buffer.from('hello'));
+    expect(text(await second.preview?.(reference, 2))).toBe('he');
+    expect(text(await second.preview?.(reference, 9))).toBe('hello');
+    const missing = { artifact: `sha256:${'0'.repeat(64)}`, bytes: 5 };
+    await expect(second.preview?.(missing, 2)).rejects.toMatchObject({ type: 'ArtifactMissing' });
+  });
+
   test('any bytes are returned unchanged', async () => {
     await fc.assert(
       fc.asyncProperty(fc.uint8Array({ maxLength: 300 }), async (content) => {

@@ -105,6 +105,9 @@ export class S3Server {
     if (bucket !== BUCKET) return failure(404, 'NoSuchBucket');
     const key = parts.join('/');
     const there = this.objects.get(key);
+    const [, last] = /^bytes=0-(\d+)$/.exec(String(headers['range'])) ?? [];
+    if (method === 'GET' && there !== undefined && last !== undefined)
+      return { status: 206, body: there.subarray(0, Number(last) + 1) };
     if (method === 'GET')
       return there === undefined
         ? failure(404, 'NoSuchKey')

@@ -29,9 +29,8 @@ export async function* taskFeed(
     () => end({ kind: 'ended' }),
     (error: unknown) => end({ kind: 'failed', failure: pageFailure(error) }),
   );
-  // The events report what happened to the task, so these two may fail.
-  void readText(task, over, channel).catch(() => undefined);
-  void watchPending(task, over, channel).catch(() => undefined);
+  void retrying(() => readText(task, over, channel), over);
+  void retrying(() => watchPending(task, over, channel), over);
   try {
     for await (const items of channel) yield* grouped(items);
   } finally {
@@ -41,6 +40,17 @@ export async function* taskFeed(
 
 type Sink = Channel<FeedItem | LoggedTaskEvent>;
 
+/** Runs `read` again after each error, until it completes or `signal` aborts. Never rejects. */
+async function retrying(read: () => Promise<void>, signal: AbortSignal): Promise<void> {
+  while (!signal.aborted) {
+    try {
+      return await read();
+    } catch {
+      await delay(LOOK_INTERVAL, undefined, { signal }).catch(() => undefined);
+    }
+  }
+}
+
 async function readEvents(task: TaskHandle, after: number, signal: AbortSignal, to: Sink): Promise<void> {
   for await (const event of task.events({ follow: true, signal })) if (event.number > after) to.push(event);
 }
@@ -49,11 +59,17 @@ async function readText(task: TaskHandle, signal: AbortSignal, to: Sink): Promis
   for await (const text of task.stream({ signal })) to.push({ kind: 'text', text });
 }
 
-/** Reports the running steps whenever they change. History only has attempts that have ended. */
+/**
+ * Reports the running steps at once and whenever they change. History only has attempts that have ended.
+ * Also reports an error, which the page shows until the next item.
+ */
 async function watchPending(task: TaskHandle, signal: AbortSignal, to: Sink): Promise<void> {
-  let before = '[]';
+  let before: string | undefined;
   while (!signal.aborted) {
-    const pending: PendingStep[] = await task.pending();
+    const pending: PendingStep[] = await task.pending().catch((error: unknown) => {
+      to.push({ kind: 'failed', failure: pageFailure(error) });
+      throw error;
+    });
     const now = JSON.stringify(pending);
     if (now !== before) to.push({ kind: 'pending', pending });
     before = now;

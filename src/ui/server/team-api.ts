@@ -35,6 +35,8 @@ import { TaskSearch } from './task-search';
 const VALUE_MAXIMUM_BYTES = 2 * 1024 * 1024;
 /** Length of the beginning that the page gets instead. */
 const BEGINNING_LENGTH = 20_000;
+/** UTF-8 needs up to three bytes per UTF-16 code unit. One more byte completes a last surrogate pair. */
+const BEGINNING_BYTES = 3 * BEGINNING_LENGTH + 1;
 const FAILED_ROWS_SHOWN = 100;
 const WAITING_MAXIMUM = 100;
 
@@ -131,8 +133,10 @@ export class TeamApi implements PageApi {
   async stored({ value }: Parameters<PageApi['stored']>[0]): Promise<StoredValue> {
     if (!isArtifactReference(value)) return { value: value.value };
     const { bytes } = value;
-    if (bytes <= VALUE_MAXIMUM_BYTES) return { value: await load(this.client.artifacts, value) };
-    const text = Buffer.from(await this.client.artifacts.get(value)).toString('utf8');
+    const { artifacts } = this.client;
+    if (bytes <= VALUE_MAXIMUM_BYTES) return { value: await load(artifacts, value) };
+    const content = await (artifacts.preview?.(value, BEGINNING_BYTES) ?? artifacts.get(value));
+    const text = Buffer.from(content.subarray(0, BEGINNING_BYTES)).toString('utf8');
     return { value: text.slice(0, BEGINNING_LENGTH), bytes };
   }
 
