@@ -1,7 +1,15 @@
 // Records a workflow history for every shape of task, for test/replay. Run `npm run record-histories` when a
 // workflow gets a new shape. Never replace a recording after a release: it proves that old tasks can still be
 // replayed.
-const { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } = require('node:fs');
+const {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} = require('node:fs');
 const { tmpdir } = require('node:os');
 const { join } = require('node:path');
 const { build, installDependencies } = require('./prepare');
@@ -57,6 +65,7 @@ async function main() {
       kind: 'model',
       name: 'test/model',
       request: { step },
+      reserves: { tokens: 12, microUsd: 3, calls: 1 },
       run: async () => 'answered',
       usageOf: () => ({ model: 'test/model', ...usage }),
     });
@@ -157,6 +166,17 @@ async function main() {
       return stepOf(echo, [first.output.word, first.output.word]);
     },
   });
+  const chain = defineTask({
+    name: 'chain',
+    description: 'Runs agents in sequence; the step with the index `approve` needs an approval',
+    input: z.object({ names: z.array(z.string()), approve: z.number().optional() }),
+    plan: ({ names, approve }) =>
+      names.reduce(
+        (before, name, index) =>
+          stepOf({ name }, before?.output ?? 1, index === approve ? { approval: {} } : {}),
+        undefined,
+      ),
+  });
   const step = (id, name, more = {}) => ({ id, agent: name, instruction: `do ${id}`, ...more });
   const vote = (id, voters, more = {}) => ({
     id,
@@ -166,6 +186,12 @@ async function main() {
   const SHAPES = {
     'main-job': { goal: 'How long are backups kept?', docs: 'examples/handbook' },
     'named-task': { goal: 'a task of the configuration', task: 'twice', input: { word: 'hello' } },
+    'typed-undone': {
+      goal: 'a typed task with a budget that fails',
+      task: 'chain',
+      input: { names: ['caller', 'undoable', 'broken', 'echo'] },
+      budget: { calls: 5 },
+    },
     retried: { goal: 'retry', plan: { steps: [step('a', 'flaky'), step('b', 'echo', { needs: ['a'] })] } },
     'handed-back': { goal: 'hand back', plan: { steps: [step('a', 'handed')] } },
     failed: {
@@ -281,8 +307,19 @@ async function main() {
     },
   };
 
+  // Rows that continue as tasks.
+  const ROWS = {
+    'row-approved': { input: { names: ['caller', 'echo', 'caller'], approve: 1 }, persons: ['yes'] },
+    'row-rejected': { input: { names: ['undoable', 'echo'], approve: 1 }, persons: ['no'] },
+    // Recorded with f890a82, which did not undo these rows: one completes, the other continues as new forever.
+    'row-not-undone': { input: { names: ['undoable', 'broken'] } },
+    'row-looping': { input: { names: ['undoable', 'broken', 'echo'] } },
+  };
+
   installRuntime('ERROR');
   const folder = mkdtempSync(join(tmpdir(), 'cadre-record-'));
+  // Rows have the same idempotency keys in every recording, so each recording needs an empty ledger.
+  process.env.CADRE_LEDGER = join(folder, 'ledger.db');
   const binary = await fetchServerBinary({ cacheFolder: cacheFolder(), say: console.log });
   const settings = [{ key: 'limit.historyCount.suggestContinueAsNew', value: 90 }];
   const server = await startEmbeddedServer({
@@ -296,7 +333,7 @@ async function main() {
   try {
     const artifacts = new FileArtifactStore(folder);
     const client = new CadreClient(temporal, { artifacts });
-    const worker = await CadreWorker.create({ connection, agents, tasks: [count, twice], artifacts });
+    const worker = await CadreWorker.create({ connection, agents, tasks: [chain, count, twice], artifacts });
     mkdirSync(FOLDER, { recursive: true });
     await worker.runUntil(async () => {
       for (const [shape, input] of Object.entries(SHAPES)) await record(client, temporal, shape, input);
@@ -308,15 +345,26 @@ async function main() {
       await recordBudget(client, temporal);
       await recordAgents(client, temporal);
       await recordBatch(client, temporal);
+      await recordBatchEnds(client, temporal);
+      for (const [shape, row] of Object.entries(ROWS)) await recordRow(client, temporal, shape, row);
     });
+    // The worker adds the built workflows, and refuses a second copy of them from `src`.
+    const source = readFileSync(join(ROOT, 'test', 'replay', 'own-saga.ts'), 'utf8');
+    const workflowsPath = join(folder, 'own-saga.ts');
+    writeFileSync(workflowsPath, source.replaceAll('../../src', join(ROOT, 'dist')));
+    symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
     const own = await CadreWorker.create({
       connection,
       cadre: 'own',
       agents,
       artifacts,
-      workflowsPath: join(ROOT, 'test', 'replay', 'own-saga.ts'),
+      workflowsPath,
     });
-    await own.runUntil(() => recordOwn(new CadreClient(temporal, { cadre: 'own', artifacts }), temporal));
+    await own.runUntil(async () => {
+      const ownClient = new CadreClient(temporal, { cadre: 'own', artifacts });
+      await recordOwn(ownClient, temporal);
+      await recordCodeTask(ownClient, temporal);
+    });
   } finally {
     await connection.close();
     await temporal.connection.close();
@@ -432,6 +480,56 @@ async function recordBatch(client, temporal) {
   const batch = await client.batch({ task: 'count', rows, id: 'batch', atOnce: 100 });
   for await (const { kind } of batch) if (kind !== 'completed') throw new Error('A row failed');
   write('batch', await temporal.workflow.getHandle('batch').fetchHistory());
+}
+
+/** Records batches that complete with a failed row, retry it, are cancelled, and reach their budget. */
+async function recordBatchEnds(client, temporal) {
+  if (isRecorded('batch-completed')) return;
+  const firstRange = Array.from({ length: 500 }, () => ({ names: ['echo'] }));
+  const start = (id, last, more) =>
+    client.batch({ task: 'chain', rows: [...firstRange, ...last], id, ...more });
+  const writeEnded = async ({ id }, name = id) => {
+    const handle = temporal.workflow.getHandle(id);
+    await handle.result().catch(() => undefined);
+    write(name, await handle.fetchHistory());
+  };
+  const mixed = [{ names: ['broken'] }, { names: ['caller'] }, { names: ['echo'], approve: 0 }];
+  await writeEnded(await start('batch-completed', mixed));
+  await writeEnded(await start('batch-completed', mixed, { retryFailed: true }), 'batch-retried');
+  const cancelled = await start('batch-cancelled', [{ names: ['undoable', 'slow'] }]);
+  while ((await cancelled.row(1)) === undefined) await new Promise((resolve) => setTimeout(resolve, 50));
+  await cancelled.cancel();
+  await writeEnded(cancelled);
+  const costly = [{ names: ['caller', 'caller', 'caller'] }];
+  await writeEnded(await start('batch-budget', costly, { atOnce: 25, budget: { calls: 2 } }));
+}
+
+/** Records the first two runs of the task that continues a row. */
+async function recordRow(client, temporal, shape, { input, persons = [] }) {
+  if (isRecorded(shape)) return;
+  await client.batch({ task: 'chain', rows: [input], id: shape, budget: { calls: 10 } });
+  await temporal.workflow.getHandle(shape).result();
+  const id = `${shape}.row-1`;
+  await attend(client.task(id), persons);
+  const latest = temporal.workflow.getHandle(id);
+  const [started] = (await latest.fetchHistory()).events;
+  let runId = started.workflowExecutionStartedEventAttributes.firstExecutionRunId;
+  for (const name of [shape, `${shape}-2`]) {
+    const run = temporal.workflow.getHandle(id, runId, { followRuns: false });
+    await run.result().catch(() => undefined);
+    const history = await run.fetchHistory();
+    write(name, history);
+    runId = history.events.at(-1).workflowExecutionContinuedAsNewEventAttributes?.newExecutionRunId;
+    if (runId === undefined) return;
+  }
+  await latest.terminate('to record it');
+}
+
+/** Records a task in workflow code, started as `cadre run NAME` starts it. */
+async function recordCodeTask(client, temporal) {
+  const id = 'own-saga-task';
+  if (isRecorded(id)) return;
+  await writeRuns(await client.startWorkflow('rounds', { count: 3 }, { id }), temporal, id);
 }
 
 /** Records a saga in workflow code, over two runs. */

@@ -38,7 +38,7 @@ async function main([, , codePath]) {
   let replayed = 0;
   for (const file of readdirSync('histories').filter((name) => name.endsWith('.json'))) {
     const id = file.replace(/(-\\d+)?\\.json$/, '');
-    const workflowBundle = id === 'own-saga' ? own : { codePath };
+    const workflowBundle = id.startsWith('own-saga') ? own : { codePath };
     await Worker.runReplayHistory({ workflowBundle }, JSON.parse(readFileSync('histories/' + file, 'utf8')), id);
     replayed++;
   }

@@ -1,4 +1,4 @@
-/** Workflow with the history that is recorded as `own-saga`. */
+/** Workflows with the histories that are recorded as `own-saga` and `own-saga-task`. */
 import { ApplicationFailure, continueAsNew } from '@temporalio/workflow';
 import type { Resume } from '../../src/core/resume';
 import type { TaskState } from '../../src/core/task/state';
@@ -15,4 +15,12 @@ export async function own({ saga: before }: { saga?: Resume<TaskState> }): Promi
   });
   if (before === undefined) await continueAsNew<typeof own>({ saga: saga.snapshot() });
   throw ApplicationFailure.nonRetryable('at the end', 'OwnFailure');
+}
+
+export async function rounds({ count }: { count: number }): Promise<number> {
+  const saga = new Saga();
+  for (let round = 1; round <= count; round += 1) {
+    await saga.step(`round-${round}`, { agent: 'caller', input: { round } });
+  }
+  return count;
 }
