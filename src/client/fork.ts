@@ -4,7 +4,7 @@ import { type Client, WorkflowExecutionAlreadyStartedError } from '@temporalio/c
 import { type Budget, readBudget } from '../core/budget/budget';
 import { CadreError, inputInvalid } from '../core/failures';
 import { isRecord } from '../core/json';
-import { type Fork, type ForkOverrides, forkOf, withRoot } from '../core/log/fork';
+import { type Fork, type ForkOverrides, forkOf, hasStarted, withRoot } from '../core/log/fork';
 import { type Point, type TaskMoment, isAfter } from '../core/log/point';
 import { SAGA_WORKFLOW, TASK_WORKFLOW, forkId, taskQueue } from '../core/names';
 import { oneLine } from '../core/one-line';
@@ -15,7 +15,7 @@ import { readResume } from '../core/task/resume';
 import { type TaskState, INITIAL_TASK_STATE, isUnwinding, pivotPassed } from '../core/task/state';
 import { startFindable } from './attention-attribute';
 import type { TaskLog } from './history/task-log';
-import { undoneSince } from './undone';
+import { latestState, undoneSince } from './undone';
 import { omitUndefined } from '../core/omit-undefined';
 
 export interface ForkOptions {
@@ -35,6 +35,14 @@ export interface Forked extends Pick<Fork, 'shared' | 'sharedEffects' | 'begunBe
   /** Id of the original task. `number` is the number of the last event that both tasks share. */
   readonly of: string;
   readonly number: number;
+}
+
+/** Steps that a fork would reuse and run. */
+export interface ForkPreview extends Pick<Fork, 'shared' | 'sharedEffects' | 'undone'> {
+  /** All steps that are not reused. */
+  readonly runs: readonly string[];
+  /** Steps in `runs` that the original has started, also after the fork's event, and has not undone. */
+  readonly repeated: readonly string[];
 }
 
 /** Memo field of a fork, with the original task and the number of the last shared event. */
@@ -96,6 +104,20 @@ export async function forkTask(
   const forked = await startFork(client, cadre, { id, type, number, memo, startOf });
   const { shared, sharedEffects, begunBefore, undone, added } = fork;
   return { id: forked, of: id, number, shared, sharedEffects, begunBefore, undone, added };
+}
+
+/** Returns the steps of a fork at `at`, without starting it. Throws ForkRefused, PlanInvalid, TaskNotFound. */
+export async function previewFork(client: Client, log: TaskLog, at: Point): Promise<ForkPreview> {
+  const [{ state, beforeUndoing }, undone, latest] = await Promise.all([
+    readPast(log, at),
+    undoneSince(client, log),
+    latestState(client, log),
+  ]);
+  const fork = forkOf(state, {}, Date.now(), { undone, beforeUndoing });
+  const { shared, sharedEffects } = fork;
+  const runs = (state.plan?.steps ?? []).map(({ id }) => id).filter((id) => !shared.includes(id));
+  const repeated = runs.filter((id) => hasStarted(latest, id) && !undone.has(id));
+  return { shared, sharedEffects, undone: fork.undone, runs, repeated };
 }
 
 /**

@@ -16,10 +16,15 @@ interface Shared {
   readonly steps: ReadonlySet<string>;
 }
 
+/** Returns the last state of `log`'s task, or of the last task that resumed it. */
+export async function latestState(client: Client, log: TaskLog): Promise<TaskState> {
+  const { state } = await log.stateAt('last');
+  return (await lastResumed(client, log.id)) ?? state;
+}
+
 /** Returns the finished steps of `log`'s task that were undone later, or will be undone. */
 export async function undoneSince(client: Client, log: TaskLog): Promise<ReadonlySet<string>> {
-  const { state } = await log.stateAt('last');
-  const last = (await lastResumed(client, log.id)) ?? state;
+  const last = await latestState(client, log);
   return new Set([...undoneSteps(last), ...(await undoneByOriginal(client, await sharedOf(client, log)))]);
 }
 

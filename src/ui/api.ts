@@ -4,7 +4,7 @@ import type { AgentStatus } from '../client/agents';
 import type { BatchStatus, FailedRow } from '../client/batch';
 import type { BreakerStatus } from '../client/breakers';
 import type { CadreCost } from '../client/cadre-cost';
-import type { Forked } from '../client/fork';
+import type { ForkPreview, Forked } from '../client/fork';
 import type { InboxItem } from '../client/inbox';
 import type { KnowledgeCheck } from '../client/knowledge-check';
 import type { KnowledgeStatus } from '../client/knowledge-status';
@@ -49,6 +49,7 @@ export interface PageApi {
   /** Continues a task that reached its budget, or undoes the steps of a task that was terminated. */
   resume(request: TaskRequest & { readonly budget?: Budget }): Promise<TaskRequest>;
   fork(request: ForkRequest): Promise<Forked>;
+  forkPreview(request: Omit<ForkRequest, 'overrides'>): Promise<ForkPreview>;
   leader(): Promise<LeaderReport>;
   breakers(): Promise<readonly BreakerStatus[]>;
   operate(request: BreakerRequest): Promise<BreakerStatus>;

@@ -438,3 +438,49 @@ browserTest('the team view resets a breaker, and shows budgets and conflicts of 
   await breakers.locator('.badge', { hasText: 'closed' }).waitFor();
   expect((await cadre.client.breakers.read('guarded')).kind).toBe('closed');
 });
+
+browserTest(
+  'the fork dialog names the steps that run again after an undo, and the fork runs them',
+  async () => {
+    failing.add('ship');
+    const task = await start(
+      [
+        step('quote', 'echo'),
+        step('room', 'booker', { needs: ['quote'] }),
+        step('pay', 'echo', { needs: ['room'] }),
+        step('mail', 'echo', { needs: ['pay'] }),
+        step('ship', 'booker', { needs: ['mail'] }),
+      ],
+      { id: 'trip' },
+    );
+    await expect(task.result()).rejects.toThrow('declined');
+    failing.delete('ship');
+    const page = await open(server.link(task.id), { expected: /status of 400/ });
+    await taskIs(page, 'failed and undone');
+    await press(page, 'Fork from here');
+    const dialog = page.getByRole('dialog');
+    await dialog.getByText('already undoing its steps').waitFor();
+    expect(await dialog.getByRole('button', { name: 'Start the fork' }).isDisabled()).toBe(true);
+    await page.keyboard.press('Escape');
+
+    for await (const event of task.log.events()) {
+      if (event.type === 'stepCompleted' && event.step === 'pay')
+        await page.getByRole('slider').fill(String(event.number));
+    }
+    await press(page, 'Fork from here');
+    await dialog.getByLabel('Change a step').selectOption('pay');
+    expect(await dialog.getByRole('listitem').allInnerTexts()).toEqual([
+      'Reuses the outputs of 1 completed step: quote.',
+      'Runs 4 steps: room, pay, mail, ship.',
+      'Repeats steps that were undone later: room.',
+      expect.stringContaining('were not undone: pay, mail.'),
+    ]);
+    await press(page, 'Start the fork');
+    await page.waitForURL(/trip\.fork-1/);
+    const fork = cadre.client.task('trip.fork-1');
+    await fork.result();
+    const ran: string[] = [];
+    for await (const event of fork.log.events()) if (event.type === 'stepCompleted') ran.push(event.step);
+    expect(ran).toEqual(['room', 'pay', 'mail', 'ship']);
+  },
+);

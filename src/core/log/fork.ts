@@ -89,23 +89,25 @@ export function forkOf(
     steps: Object.fromEntries(steps),
     ...omitUndefined({ assignments: changed.assignments }),
   };
-  const isBegun = (id: string): boolean =>
-    ['scheduled', 'failed', 'parked', 'cancelled', 'voting', 'arbitrating'].includes(
-      stepState(state, id).kind,
-    ) || state.attempted?.[id] === true;
   const shared = steps.flatMap(([id, { kind }]) => (kind === 'completed' ? [id] : []));
   return {
     snapshot,
     shared,
     sharedEffects: shared.filter((id) => mayHaveEffect(state, id)),
     begunBefore: steps.flatMap(([id, { kind }]) =>
-      kind !== 'completed' && isBegun(id) && !undone.has(id) ? [id] : [],
+      kind !== 'completed' && hasStarted(state, id) && !undone.has(id) ? [id] : [],
     ),
     undone: steps.flatMap(([id]) =>
       undone.has(id) && stepState(original, id).kind === 'completed' ? [id] : [],
     ),
     added: Object.keys(overrides).filter((path) => isAdded(path, original)),
   };
+}
+
+/** Returns true if an agent may have worked on the step. */
+export function hasStarted(state: TaskState, id: string): boolean {
+  const started = ['scheduled', 'completed', 'failed', 'parked', 'cancelled', 'voting', 'arbitrating'];
+  return started.includes(stepState(state, id).kind) || state.attempted?.[id] === true;
 }
 
 /** Leaves out decisions and knowledge, because the agents already remember them from the original. */

@@ -180,6 +180,7 @@ const CALLS: ReadonlySet<string> = new Set<keyof PageApi>([
   'failedRows',
   'feed',
   'fork',
+  'forkPreview',
   'inbox',
   'knowledge',
   'leader',

@@ -3,6 +3,7 @@ import { type Task, checkedTaskInput } from '../../activities/tasks/define-task'
 import { jsonSchemaOf } from '../../activities/json-schema';
 import type { FailedRow } from '../../client/batch';
 import type { CadreClient } from '../../client/cadre-client';
+import { previewFork } from '../../client/fork';
 import { isGone } from '../../client/queue';
 import { rowLog } from '../../client/row-log';
 import type { CadreStatus } from '../../client/status/cadre-status';
@@ -172,6 +173,9 @@ export class TeamApi implements PageApi {
       budget === undefined ? await this.client.resumeSaga(id) : await this.client.task(id).resume({ budget });
     return { id: resumed.id };
   }
+
+  forkPreview: PageApi['forkPreview'] = ({ id, number }) =>
+    previewFork(this.client.temporal, this.client.task(id).log, { number });
 
   fork({ id, number, overrides }: ForkRequest): ReturnType<PageApi['fork']> {
     return this.client.fork(id, { at: { number }, overrides });

@@ -1,12 +1,16 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { countOf } from '../../../core/count-of';
 import type { Step } from '../../../core/task/plan';
-import { type TaskState, stepState } from '../../../core/task/state';
+import type { TaskState } from '../../../core/task/state';
 import { call } from '../data/call';
 import { go, taskPath } from '../data/route';
+import { usePolled } from '../data/use-polled';
 import { Action } from './action';
 import { Dialog } from './dialog';
+import { ForkSummary } from './fork-summary';
+
+/** A running task may start or undo steps while the dialog is open. In ms. */
+const PREVIEW_INTERVAL = 3000;
 
 interface ForkDialogProps {
   readonly id: string;
@@ -18,9 +22,16 @@ interface ForkDialogProps {
 }
 
 /** Starts a new task from a moment of this one, with a change to one step if wanted. */
-export function ForkDialog({ id, state, number, selected, onClose }: ForkDialogProps): JSX.Element {
-  const open = (state.plan?.steps ?? []).filter((one) => stepState(state, one.id).kind !== 'completed');
-  const [chosen, setChosen] = useState(open.find((one) => one.id === selected)?.id ?? '');
+export function ForkDialog({ id, selected, onClose, ...moment }: ForkDialogProps): JSX.Element {
+  // The dialog keeps its event when the page moves on with a running task.
+  const [{ state, number }] = useState(moment);
+  const { value: preview, error } = usePolled(
+    () => call('forkPreview', { id, number }),
+    id,
+    PREVIEW_INTERVAL,
+  );
+  const open = (state.plan?.steps ?? []).filter((one) => preview?.runs.includes(one.id));
+  const [chosen, setChosen] = useState(selected);
   const step = open.find((one) => one.id === chosen);
   const [goal, setGoal] = useState(state.goal);
   /** Undefined if a field has an invalid value. */
@@ -31,21 +42,27 @@ export function ForkDialog({ id, state, number, selected, onClose }: ForkDialogP
     onClose();
     go(taskPath(forked.id));
   };
-  const kept = (state.plan?.steps.length ?? 0) - open.length;
+  const ready = preview !== undefined && error === undefined;
   return (
     <Dialog title={`Fork after event ${number}`} onClose={onClose}>
-      <p>
-        The fork is a new task. It reuses the outputs of {countOf(kept, 'completed step')} and runs{' '}
-        {countOf(open.length, 'step')}. This task does not change.
-      </p>
+      <p>The fork is a new task. This task does not change.</p>
+      {ready && <ForkSummary preview={preview} />}
+      {error !== undefined && (
+        <p class="problem" role="alert">
+          {error.message}
+        </p>
+      )}
       <label>
         Goal, which is also its title
         <textarea rows={2} value={goal} onInput={({ currentTarget }) => setGoal(currentTarget.value)} />
       </label>
+      {state.generatedGoal === true && goal !== state.goal && (
+        <p class="warning">Models see a goal that you change. Remove private data from it.</p>
+      )}
       <label>
         Change a step
         <select
-          value={chosen}
+          value={step?.id ?? ''}
           onChange={({ currentTarget }) => {
             setChosen(currentTarget.value);
             setChanges({});
@@ -61,7 +78,7 @@ export function ForkDialog({ id, state, number, selected, onClose }: ForkDialogP
       </label>
       {step !== undefined && <StepFields key={step.id} step={step} onChange={setChanges} />}
       <div class="actions">
-        <Action kind="primary" disabled={changes === undefined} run={fork}>
+        <Action kind="primary" disabled={!ready || changes === undefined} run={fork}>
           Start the fork
         </Action>
       </div>
