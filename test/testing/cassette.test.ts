@@ -545,3 +545,19 @@ describe('the cassette file', () => {
     expect(existsSync(path)).toBe(false);
   });
 });
+
+test('a recording with a generated goal in its prompt replays for the prompt without it', async () => {
+  const agent = modelAgent({
+    name: 'clerk',
+    description: 'Answers',
+    instructions: 'Answer.',
+    model: 'openai/scripted',
+  });
+  const goal = 'article: topic "tides"';
+  const record = await recording(() => 'Twice a day.');
+  await callAgent(agent, 'tides', { goal });
+  await record.close();
+  const replay = await replaying();
+  expect((await callAgent(agent, 'tides', { goal, generatedGoal: true })).output).toBe('Twice a day.');
+  await replay.close();
+});

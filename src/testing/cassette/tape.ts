@@ -33,6 +33,9 @@ export interface Nearest {
 
 type Whole = Recording & { readonly reply: RecordedReply };
 
+/** Matches, in JSON, the generated goal with which prompts begin in cassettes of earlier versions. */
+const GENERATED_GOAL = /"Goal: [a-z][a-z0-9-]*(?:: (?:[^"\\]|\\[^n])*)?\\n\\n(?=Your part of it: )/g;
+
 export class Tape {
   private readonly recordings: Recording[];
   private grew = false;
@@ -136,7 +139,10 @@ export class Tape {
 
   private same(request: RecordedRequest): Whole[] {
     const key = canonicalJson(unlimited(this.compared(request)));
-    return this.whole().filter((one) => canonicalJson(unlimited(one.request)) === key);
+    return this.whole().filter((one) => {
+      const recorded = canonicalJson(unlimited(one.request));
+      return recorded === key || recorded.replace(GENERATED_GOAL, '"') === key;
+    });
   }
 
   /**
