@@ -31,6 +31,7 @@ import { actionUndone } from './once';
 import type { EffectLedger } from '../storage/effect-ledger';
 import { load, loadAll, store } from '../storage/stored-values';
 import { INLINE_MAXIMUM_BYTES, isArtifactReference } from '../core/stored';
+import { isParsed } from './parsed-values';
 import { validate } from './validate';
 
 /** Temporal activity that runs an agent. It has the agent's name. */
@@ -127,6 +128,7 @@ async function actOn(
   }
   const asked = attempt.asked();
   if (asked !== undefined) throw asked;
+  if (isParsed(attempt.context, agent.output, output)) return output;
   return validate(agent.output, output, 'AgentOutputInvalid', `The output of agent "${agent.name}"`);
 }
 

@@ -56,7 +56,7 @@ export async function generate<Value>(
   }: Generation<Value>,
 ): Promise<Value> {
   const { ToolLoopAgent } = aiSdk();
-  const asked = structured(output, check);
+  const asked = structured(context, output, check);
   return converse({
     context,
     tools: new ToolRun(context),

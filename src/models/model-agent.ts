@@ -137,7 +137,7 @@ export function modelAgent<Input, Output, Name extends string>(
     resumable: true,
     settings: [factory.model, ...('agent' in definition ? [] : settingsOf(definition))],
     act: async (given, context) => {
-      const asked = output === undefined ? undefined : structured(output);
+      const asked = output === undefined ? undefined : structured(context, output);
       const said = await factory.open(context);
       return converse<Output>({
         context,

@@ -3,7 +3,9 @@
  */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { OutputInterface as Output } from 'ai';
+import type { AgentContext } from '../activities/agent-context';
 import { jsonSchemaOf } from '../activities/json-schema';
+import { markParsed } from '../activities/parsed-values';
 import { validate } from '../activities/validate';
 import { failureInfo } from '../core/failure-info';
 import type { Reading } from './conversation';
@@ -25,6 +27,7 @@ export interface Structured<Value> {
  * value, and returns undefined if there are none.
  */
 export function structured<Value>(
+  context: AgentContext,
   schema: StandardSchemaV1<unknown, Value>,
   check: (value: Value) => string | undefined | Promise<string | undefined> = () => undefined,
 ): Structured<Value> {
@@ -39,6 +42,7 @@ export function structured<Value>(
       const parsed = parse(text);
       const valid = 'problem' in parsed ? parsed : await matching(schema, parsed.value);
       if ('problem' in valid) return valid;
+      markParsed(context, schema, valid.value);
       const problem = await check(valid.value);
       return problem === undefined ? valid : { problem };
     },
