@@ -301,6 +301,7 @@ function recorder(
     },
     onShorten: (rationale) => context.decide({ type: 'promptShortened', rationale }),
     onAnswer: ({ content }) => {
+      tools.expectCalls(content.filter((part) => part.type === 'tool-call'));
       if (content.some(({ type }) => LOOKED_UP.includes(type))) tools.holds('what the provider looked up');
     },
   };

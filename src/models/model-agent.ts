@@ -141,7 +141,7 @@ export function modelAgent<Input, Output, Name extends string>(
       const said = await factory.open(context);
       return converse<Output>({
         context,
-        tools: new ToolRun(context),
+        tools: new ToolRun(context, definition.name),
         rights: said.rights,
         loop: said.loop,
         settings: { ...said.settings, ...(asked === undefined ? {} : { output: asked.output }) },

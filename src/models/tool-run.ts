@@ -12,9 +12,11 @@
  *    next model call.
  */
 import { createHash } from 'node:crypto';
+import type { LanguageModelV3ToolCall } from '@ai-sdk/provider';
 import { TemporalFailure } from '@temporalio/common';
 import type { ToolSet } from 'ai';
 import type { AgentContext } from '../activities/agent-context';
+import type { Ask } from '../activities/ask';
 import { isQuestionFailure } from '../core/task/questions';
 import type { Decision } from '../core/decision';
 import { isCadreError } from '../core/failures';
@@ -22,6 +24,7 @@ import { failureInfo } from '../core/failure-info';
 import { assertNever, canonicalJson } from '../core/json';
 import { WORKFLOW_CODE } from '../core/task/step-inputs';
 import { RESULT_BYTES, truncateBytes } from './cut-bytes';
+import { withQuestions } from './tool-questions';
 import { untrusted } from './untrusted';
 
 /** Rights of a tool and limits for its results. All fields are optional. */
@@ -58,6 +61,7 @@ export type ToolContext = Omit<AgentContext, 'calls' | 'knowledge' | 'checkpoint
 
 /** A tool call that is about to run. */
 export interface ToolCall {
+  readonly toolCallId: string;
   readonly name: string;
   readonly rights: ToolRights;
   readonly input: unknown;
@@ -79,10 +83,9 @@ export class ToolRun {
   private readonly files = new Map<string, string>();
   /** Number of calls so far with the same tool and input, by their hash. */
   private readonly alike = new Map<string, number>();
-  /**
-   * Position of the first call with the same tool and input, by their hash. A person's answer to that call
-   * also applies to the later ones.
-   */
+  /** Unparsed inputs of the calls in the model's latest answer, by the provider's id. */
+  private sentInputs = new Map<string, string>();
+  /** Position of the first call with the same tool and input, by their hash. */
   private readonly firstPlaces = new Map<string, number>();
   private ended: { readonly by: unknown } | undefined;
   /** First untrusted text in the next prompt: its origin, and the position of the call that read it. */
@@ -90,7 +93,10 @@ export class ToolRun {
   /** Origin of the first untrusted text that the model had read when it gave the latest answer. */
   private known: string | undefined;
 
-  constructor(private readonly context: AgentContext) {
+  constructor(
+    private readonly context: AgentContext,
+    private readonly agent = '',
+  ) {
     const [step] = context.inputFrom;
     if (step !== undefined) {
       this.reads(step === WORKFLOW_CODE ? 'an input that workflow code made' : `the output of step ${step}`);
@@ -101,6 +107,11 @@ export class ToolRun {
   beforeCall(): void {
     this.throwIfEnded();
     this.known = this.read?.origin;
+  }
+
+  /** Must run after each model call, with the tool calls in its answer. */
+  expectCalls(calls: readonly LanguageModelV3ToolCall[]): void {
+    this.sentInputs = new Map(calls.map(({ toolCallId, input }) => [toolCallId, input]));
   }
 
   throwIfEnded(): void {
@@ -128,7 +139,7 @@ export class ToolRun {
    * Runs a tool and returns its result. Throws errors that the model can read. Concurrent calls are numbered
    * in the order in which they start.
    */
-  execute({ name, rights, input, run }: ToolCall): Promise<unknown> {
+  execute({ toolCallId, name, rights, input, run }: ToolCall): Promise<unknown> {
     const place = (this.calls += 1);
     const { effect = 'write', allowWritesAfterUntrusted = false, trusted = false } = rights;
     const { maxResultBytes = RESULT_BYTES } = rights;
@@ -136,13 +147,22 @@ export class ToolRun {
       return this.refuse(name, this.known);
     }
     const { id, firstPlace } = this.identify(name, input, place);
-    const ran = this.context.calls.run<Ran>({
-      kind: 'tool',
-      name,
-      request: { input },
-      run: () => this.runOnce(firstPlace, id, run),
-      unpaid: (error) => !this.context.signal.aborted || (isCadreError(error) && isQuestionFailure(error)),
-    });
+    const asking = {
+      agent: this.agent,
+      tool: name,
+      input: this.sentInputs.get(toolCallId) ?? input,
+      place: firstPlace,
+      writes: effect === 'write',
+    };
+    const ran = withQuestions(this.context, asking, (ask) =>
+      this.context.calls.run<Ran>({
+        kind: 'tool',
+        name,
+        request: { input },
+        run: () => this.runOnce(id, ask, run),
+        unpaid: (error) => !this.context.signal.aborted || (isCadreError(error) && isQuestionFailure(error)),
+      }),
+    );
     return ran.then(
       ({ output, error, decisions = [], files = {} }) => {
         for (const [path, version] of Object.entries(files)) this.files.set(path, version);
@@ -187,7 +207,7 @@ export class ToolRun {
     );
   }
 
-  private async runOnce(place: number, id: string, run: ToolCall['run']): Promise<Ran> {
+  private async runOnce(id: string, ask: Ask, run: ToolCall['run']): Promise<Ran> {
     const decisions: Decision[] = [];
     const files = new Map(this.files);
     const kept = (): Pick<Ran, 'decisions' | 'files'> => {
@@ -198,7 +218,7 @@ export class ToolRun {
       };
     };
     const decide = (decision: Decision): void => void decisions.push(decision);
-    const context = { ...toolContext(this.context, { place, id }, decide), files };
+    const context = { ...toolContext(this.context, id), ask, decide, files };
     try {
       const output = (await run(context)) ?? null;
       return { output, ...kept() };
@@ -214,18 +234,12 @@ export class ToolRun {
   }
 }
 
-function toolContext(
-  context: AgentContext,
-  { place, id }: { readonly place: number; readonly id: string },
-  decide: AgentContext['decide'],
-): ToolContext {
+function toolContext(context: AgentContext, id: string): ToolContext {
   const { calls: _calls, knowledge: _knowledge, checkpoint: _set, lastCheckpoint: _last, ...rest } = context;
   return {
     ...rest,
     idempotencyKey: `${context.idempotencyKey}/tool-${id}`,
     once: (name, run, options) => context.once(`${id}.${name}`, run, options),
-    ask: (question) => context.ask({ ...question, name: `${place}.${question.name}` }),
-    decide,
   };
 }
 
@@ -250,6 +264,7 @@ export function recordedTool(name: string, tool: AiTool, rights: ToolRights, too
     ...tool,
     execute: (input: unknown, options: Parameters<typeof execute>[1]) =>
       tools.execute({
+        toolCallId: options.toolCallId,
         name,
         rights,
         input,

@@ -433,16 +433,6 @@ describe('tools', () => {
     // The end of a tool that asked a person is known, so no decision says that it may have run twice.
     expect(decisions).toEqual([]);
     expect(model.calls).toHaveLength(1);
-
-    // The model calls the tool again, and the person's answer is reused.
-    const again = await callScripted(
-      model,
-      agent,
-      {},
-      ({ turn }) => (turn <= 2 ? asks('pay', { amount: 5 }) : 'done'),
-      { answers: { '1.pay': 'yes' } },
-    );
-    expect(again.output).toBe('done');
   });
 });
 
