@@ -12,19 +12,12 @@ import {
 import { taskAccount } from '../core/budget/budget';
 import { accountMemo, readAccountMemo, validAccount } from '../core/budget/start';
 import { type AccountRow, accountRows, shortfallMessage } from '../core/budget/words';
-import {
-  BUDGET_WORKFLOW,
-  EXCHANGE_UPDATE,
-  TASK_WORKFLOW,
-  budgetId,
-  resumeId,
-  taskQueue,
-} from '../core/names';
+import { BUDGET_WORKFLOW, EXCHANGE_UPDATE, budgetId, resumeId, taskQueue } from '../core/names';
 import { taskRoot } from '../core/task/start-events';
 import { accountQuery } from '../workflows/messages';
 import { queryAwake } from './awake';
 import { isNotFound } from './grpc-status';
-import { listed, memosOf } from './listed';
+import { NOT_A_SERVICE, listed, memosOf } from './listed';
 import { noAnswerError } from './no-worker';
 import { refusedUpdate } from './refused-update';
 import { omitUndefined } from '../core/omit-undefined';
@@ -184,7 +177,7 @@ export class TemporalBudgets {
     const unknown = new Set(accounts.filter((account) => !isDaily(account)));
     const ids = new Map<string, string>();
     const open = new Set<string>();
-    const query = `TaskQueue = "${taskQueue(this.cadre)}" AND WorkflowType = "${TASK_WORKFLOW}"`;
+    const query = `TaskQueue = "${taskQueue(this.cadre)}" AND ${NOT_A_SERVICE}`;
     let left = TASKS_MAXIMUM;
     // The server lists running tasks first.
     for await (const execution of listed(this.client, { query, pageSize: 200 })) {

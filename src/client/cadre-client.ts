@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { type Client, WorkflowExecutionAlreadyStartedError } from '@temporalio/client';
 import { CadreError } from '../core/failures';
 import {
+  BUILT_IN_WORKFLOWS,
   DEFAULT_CADRE,
   SAGA_WORKFLOW,
   TASK_WORKFLOW,
@@ -41,6 +42,9 @@ import { TemporalBreakers } from './breakers';
 import { TemporalBudgets } from './budgets';
 import { Leader } from './leader';
 import { SharedKnowledge } from './shared-knowledge';
+import { type Budget, type ParentTask, readBudget, readParent } from '../core/budget/budget';
+import { isRecord } from '../core/json';
+import { withSettings } from '../core/task/workflow-settings';
 
 export interface CadreClientOptions extends ConnectionFlags {
   /** Name of the cadre. Default `cadre`. */
@@ -63,6 +67,16 @@ export interface StartOptions {
    * to replay the task's history. Default: the task stays on the version on which it started.
    */
   readonly upgrade?: boolean;
+  /** Budget of the task and its children. Its limits replace the same limits in the input. Default: no limit. */
+  readonly budget?: Budget;
+  /** The task that starts this one: an agent's `context.parent`. This task also uses the parent's budget. */
+  readonly parent?: ParentTask;
+}
+
+/** Options for starting your own workflow. */
+export interface StartWorkflowOptions extends StartOptions {
+  /** False: the workflow gets the input unchanged. Default: the schema of the workflow's task parses it. */
+  readonly parse?: boolean;
 }
 
 const MEMO_GOAL_MAXIMUM_LENGTH = 200;
@@ -120,7 +134,7 @@ export class CadreClient extends DeprecatedMethods {
   /**
    * Starts a task from the configuration by its name:
    * `client.start<typeof article>('article', { topic: 'tides' })`. The types only need
-   * `import type { article }`. The leader rejects an unknown name or a wrong input as InputInvalid.
+   * `import type { article }`. The task fails with InputInvalid if the name is unknown or the input is wrong.
    */
   start<Task extends TypedTask>(
     task: Task['name'],
@@ -137,7 +151,7 @@ export class CadreClient extends DeprecatedMethods {
       named ? { goal: goalOf(task, given), generatedGoal: true, task, input: given } : task,
     );
     const start = (named ? options : (given as StartOptions | undefined)) ?? {};
-    return this.begin(TASK_WORKFLOW, input.goal, input, start);
+    return this.begin(TASK_WORKFLOW, input.goal, [{ ...input, ...limitsOf(start, input.budget) }], start);
   }
 
   /**
@@ -147,7 +161,12 @@ export class CadreClient extends DeprecatedMethods {
    */
   async startSaga(input: SagaInput, options: StartOptions = {}): Promise<TaskHandle> {
     const checked = parseSagaInput(input);
-    return this.begin(SAGA_WORKFLOW, checked.name, checked, options);
+    return this.begin(
+      SAGA_WORKFLOW,
+      checked.name,
+      [{ ...checked, ...limitsOf(options, checked.budget) }],
+      options,
+    );
   }
 
   /**
@@ -155,18 +174,22 @@ export class CadreClient extends DeprecatedMethods {
    * The task waits until a worker with this workflow runs. Throws InputInvalid and TaskExists before anything
    * starts.
    */
-  startWorkflow<Task extends TypedTask>(
+  async startWorkflow<Task extends TypedTask>(
     workflow: string,
     input: InputOfTask<Task>,
-    options: StartOptions = {},
+    { parse = true, ...options }: StartWorkflowOptions = {},
   ): Promise<TaskHandle<ResultOfTask<Task>>> {
-    return this.begin(workflow, goalOf(workflow, input), input, options);
+    const limits = limitsOf(options);
+    const args = BUILT_IN_WORKFLOWS.includes(workflow)
+      ? [isRecord(input) ? { ...input, ...limits } : input]
+      : withSettings([input], { ...limits, ...(parse ? { unparsed: true } : {}) });
+    return this.begin(workflow, goalOf(workflow, input), args, options);
   }
 
   private async begin<Result>(
     type: string,
     title: string,
-    input: unknown,
+    args: unknown[],
     { id: given, upgrade = false }: StartOptions,
   ): Promise<TaskHandle<Result>> {
     const id = validTaskId(given ?? newTaskId(title, randomBytes(4).toString('hex'), this.ids));
@@ -175,7 +198,7 @@ export class CadreClient extends DeprecatedMethods {
       const handle = await startFindable(this.temporal, type, {
         workflowId: id,
         taskQueue: taskQueue(this.cadre),
-        args: [input],
+        args,
         memo: { goal },
         staticSummary: goal,
         ...(upgrade ? { versioningOverride: 'AUTO_UPGRADE' } : {}),
@@ -319,3 +342,11 @@ export class CadreClient extends DeprecatedMethods {
 }
 
 reportLostServer(CadreClient);
+
+/** Checks the limits of `options`, and adds those of `base`. Throws InputInvalid, BudgetReached. */
+function limitsOf({ budget, parent }: StartOptions, base?: Budget): Pick<StartOptions, 'budget' | 'parent'> {
+  return {
+    ...(budget === undefined ? {} : { budget: { ...base, ...readBudget(budget) } }),
+    ...(parent === undefined ? {} : { parent: readParent(parent) }),
+  };
+}

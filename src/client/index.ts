@@ -1,6 +1,11 @@
 /** `cadre/client`: start and watch tasks. */
 import './check-sdk';
-export { CadreClient, type CadreClientOptions, type StartOptions } from './cadre-client';
+export {
+  CadreClient,
+  type CadreClientOptions,
+  type StartOptions,
+  type StartWorkflowOptions,
+} from './cadre-client';
 export type { TaskSummary } from './list-tasks';
 export { BatchHandle, type BatchOptions, type BatchStatus, type FailedRow, type RowResult } from './batch';
 export type { BatchTotals } from '../core/batch';

@@ -16,6 +16,7 @@ import { type ModelUsage, addUsage } from '../core/usage';
 import { MAY_NEED_ATTENTION, hasAttentionAttribute } from './attention-attribute';
 import { type ExecutionStatus, executionStatus } from './execution-status';
 import { firstStarts } from './first-starts';
+import { NOT_A_SERVICE } from './listed';
 
 /** A task or saga in a list. */
 export interface TaskSummary {
@@ -58,13 +59,13 @@ export async function* listTasks(
   let left = limit;
   const which = needsAttention
     ? `ExecutionStatus = "Running" AND WorkflowType != "${BUDGET_WORKFLOW}"${(await hasAttentionAttribute(client)) ? MAY_NEED_ATTENTION : ''}`
-    : `WorkflowType IN ("${TASK_WORKFLOW}", "${SAGA_WORKFLOW}", "${BATCH_WORKFLOW}") AND ExecutionStatus != "ContinuedAsNew"`;
+    : `${NOT_A_SERVICE} AND ExecutionStatus != "ContinuedAsNew"`;
   const query = `TaskQueue = "${taskQueue(cadre)}" AND ${which}`;
   const pageSize = Math.min(Math.max(left, 1), 200);
   let page: WorkflowExecutionInfo[] = [];
   const batches = new Set<string>();
   for await (const execution of client.workflow.list({ query, pageSize })) {
-    if (needsAttention && toSummary(execution).needsAttention === undefined) continue;
+    if (!isListed(toSummary(execution), needsAttention)) continue;
     if (execution.type === BATCH_WORKFLOW) {
       // A batch whose failed rows ran again has several runs. The latest is listed first.
       if (batches.has(execution.workflowId)) continue;
@@ -77,6 +78,11 @@ export async function* listTasks(
     page = [];
   }
   yield* await summaries(client, page);
+}
+
+/** Your own workflow is a task if Cadre's client has started it, which gives it a goal. */
+function isListed({ kind, goal, needsAttention }: TaskSummary, onlyWaiting: boolean): boolean {
+  return onlyWaiting ? needsAttention !== undefined : kind !== 'workflow' || goal !== '';
 }
 
 async function summaries(

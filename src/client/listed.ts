@@ -4,6 +4,7 @@
  */
 import type { Client, ListOptions, WorkflowExecutionInfo } from '@temporalio/client';
 import { GRPC_STATUS, hasStatus } from './grpc-status';
+import { SERVICE_WORKFLOWS } from '../core/names';
 
 export async function* listed(
   client: Client,
@@ -44,3 +45,8 @@ export function runningOf(
     query: `WorkflowType = "${type}" AND TaskQueue = "${queue}" AND ExecutionStatus = "Running"`,
   });
 }
+
+/** Condition of a visibility query for tasks, sagas, batches and your own workflows. */
+export const NOT_A_SERVICE: string = SERVICE_WORKFLOWS.map((type) => `WorkflowType != "${type}"`).join(
+  ' AND ',
+);

@@ -13,9 +13,8 @@ import { type Budget, type TaskBudget, readBudget, taskAccount } from '../core/b
 import { raisedBudget, raisedState } from '../core/budget/raise';
 import { amountWords } from '../core/budget/words';
 import { CadreError, inputInvalid } from '../core/failures';
-import { TASK_WORKFLOW, resumeId } from '../core/names';
+import { BATCH_WORKFLOW, SERVICE_WORKFLOWS, resumeId } from '../core/names';
 import { oneLine } from '../core/one-line';
-import type { Resume } from '../core/resume';
 import { TaskProjection } from '../core/task/projection';
 import { type TaskState, isOpen } from '../core/task/state';
 import { startFindable } from './attention-attribute';
@@ -27,6 +26,7 @@ import { noAnswerError } from './no-worker';
 import { RESUMES } from './resume';
 import { withoutUndoneByOriginal } from './undone';
 import { omitUndefined } from '../core/omit-undefined';
+import { resumeArguments } from './resume-arguments';
 
 const GOAL_MAXIMUM_LENGTH = 200;
 
@@ -56,10 +56,12 @@ export async function raiseBudget(client: Client, id: string, more: Budget = {})
   const budget = raised(task, raise, now);
   const shared = await withoutUndoneByOriginal(client, task.execution.workflowId, task.state);
   const snapshot = raisedState(shared, budget, now);
+  const { workflowId, runId } = task.execution;
+  const origin = { kind: 'raised', workflowId, runId, at: now } as const;
+  const args = await resumeArguments(client, task.execution, { snapshot, origin, overrides: {} });
   await sendLimits(client, task, budget);
-  const { workflowId } = task.execution;
   const resumed = resumeId(workflowId);
-  return (await start(client, task.execution, snapshot, now))
+  return (await start(client, task.execution, snapshot, args))
     ? resumed
     : raiseStarted(client, resumed, raise);
 }
@@ -116,7 +118,7 @@ function raised({ state, present, revision }: BudgetedTask, raise: Budget, now: 
 async function lastOf(client: Client, id: string): Promise<WorkflowExecutionDescription> {
   let last = await describe(client, id);
   if (last === undefined) throw new CadreError('TaskNotFound', `There is no task "${id}"`);
-  if (last.type !== TASK_WORKFLOW) {
+  if (last.type === BATCH_WORKFLOW || SERVICE_WORKFLOWS.includes(last.type)) {
     throw new CadreError('NothingToResume', `${id} is not a task, so it has no budget`);
   }
   for (;;) {
@@ -200,18 +202,17 @@ async function sendLimits(
 /** Returns false if the task had already been started. */
 async function start(
   client: Client,
-  { workflowId, runId, taskQueue }: WorkflowExecutionDescription,
+  { workflowId, runId, taskQueue, type, memo }: WorkflowExecutionDescription,
   snapshot: TaskState,
-  now: number,
+  args: unknown[],
 ): Promise<boolean> {
-  const origin = { kind: 'raised', workflowId, runId, at: now } as const;
-  const resume: Resume<TaskState> = { snapshot, origin, overrides: {} };
-  const goal = oneLine(snapshot.goal, GOAL_MAXIMUM_LENGTH) || workflowId;
+  const title = typeof memo?.['goal'] === 'string' ? memo['goal'] : snapshot.goal;
+  const goal = oneLine(title, GOAL_MAXIMUM_LENGTH) || workflowId;
   try {
-    await startFindable(client, TASK_WORKFLOW, {
+    await startFindable(client, type, {
       workflowId: resumeId(workflowId),
       taskQueue,
-      args: [resume],
+      args,
       memo: { goal, [RESUMES]: runId },
       staticSummary: goal,
     });

@@ -1,4 +1,5 @@
 import type { FailureInfo } from './failures';
+import type { WorkflowSettings } from './task/workflow-settings';
 
 /**
  * Decoded events of a Temporal history, reduced to the data that the log needs. The client's history reader
@@ -16,6 +17,8 @@ export type HistoryFact = FactBase &
          */
         readonly continuedFrom?: string;
         readonly input: unknown;
+        /** Settings of a task in workflow code. */
+        readonly settings?: WorkflowSettings;
         /** Delay of the first workflow task, in ms: a start delay, a retry interval or a cron interval. */
         readonly delay?: number;
       }

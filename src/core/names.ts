@@ -109,6 +109,9 @@ export type LeaderWork = (typeof LEADER_WORK)[number];
 /** Local activity that returns the policies of a saga's agents. */
 export const PIN_ACTIVITY = 'pin';
 
+/** Local activity that finds a task in workflow code and parses its input. */
+export const RESOLVE_TASK_ACTIVITY = 'cadreResolveTask';
+
 /** Local activity that fetches a value from the artifact store for workflow code. */
 export const LOAD_ACTIVITY = 'load';
 

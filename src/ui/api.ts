@@ -136,6 +136,7 @@ export interface StartRequest {
   /** Folder of documents for the goal, as a path on the workers. */
   readonly docs?: string;
   readonly input?: unknown;
+  readonly budget?: Budget;
 }
 
 export interface AnswerRequest extends StepRequest {

@@ -35,6 +35,7 @@ import {
   DEFAULT_CADRE,
   MAIN,
   RANGE_ACTIVITY,
+  RESOLVE_TASK_ACTIVITY,
   SWEEP_WORKFLOW,
   breakersQueue,
   poolQueue,
@@ -61,6 +62,7 @@ import { queueStatus } from './queue-status';
 import { isBusy, stopWorker } from './stop-worker';
 import { StartingSweep, sweep } from './sweep';
 import { omitUndefined } from '../core/omit-undefined';
+import { resolveTaskActivity } from '../activities/tasks/resolve-task';
 
 export interface CadreWorkerOptions {
   readonly connection: NativeConnection;
@@ -433,6 +435,7 @@ function serverOptions(options: Settled & Bundled & { readonly roles: readonly R
     ...own,
     ...activities,
     [SWEEP_WORKFLOW]: () => sweep(options.client, cadre),
+    [RESOLVE_TASK_ACTIVITY]: resolveTaskActivity(options.tasks ?? []),
     [RANGE_ACTIVITY]: rangeActivity({
       agents: agentsByName(agents),
       tasks: tasksByName(options.tasks ?? []),

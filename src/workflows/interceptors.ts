@@ -1,4 +1,4 @@
-/** Workflow interceptors that complete or undo the `Saga` of a workflow when the workflow ends. */
+/** Workflow interceptors that start a task in workflow code, and complete or undo its `Saga` when it ends. */
 import { TemporalFailure, ensureApplicationFailure } from '@temporalio/common';
 import {
   CancellationScope,
@@ -8,12 +8,17 @@ import {
   workflowInfo,
 } from '@temporalio/workflow';
 import { maybeGetActivator } from '@temporalio/workflow/lib/global-attributes';
-import { BUILT_IN_WORKFLOWS } from '../core/names';
+import { BUILT_IN_WORKFLOWS, TASK_WORKFLOW } from '../core/names';
 import { guard, inHandler } from './saga-guard';
+import { applySettings, passSettings } from './apply-settings';
+import { startByName } from './start-by-name';
 
-export const interceptors: WorkflowInterceptorsFactory = () =>
+export const interceptors: WorkflowInterceptorsFactory = () => {
+  const { workflowType } = workflowInfo();
+  if (workflowType === TASK_WORKFLOW) return { inbound: [startByName] };
   // Cadre's built-in workflows do not use the class `Saga`.
-  BUILT_IN_WORKFLOWS.includes(workflowInfo().workflowType) ? {} : sagaInterceptors();
+  return BUILT_IN_WORKFLOWS.includes(workflowType) ? {} : sagaInterceptors();
+};
 
 const sagaInterceptors = (): WorkflowInterceptors => ({
   inbound: [
@@ -22,7 +27,6 @@ const sagaInterceptors = (): WorkflowInterceptors => ({
         guard.whole = CancellationScope.current();
         const forward = new CancellationScope();
         guard.forward = forward;
-        guard.start = input.args[0];
         try {
           const result = await forward.run(() => next(input));
           await guard.saga?.complete();
@@ -58,6 +62,7 @@ const sagaInterceptors = (): WorkflowInterceptors => ({
         }
       },
     },
+    applySettings,
   ],
   outbound: [
     {
@@ -66,6 +71,7 @@ const sagaInterceptors = (): WorkflowInterceptors => ({
         return next(input);
       },
     },
+    passSettings,
   ],
 });
 

@@ -16,7 +16,7 @@ import {
 } from '../core/task/compensation-stack';
 import { findResume } from '../core/task/resume';
 import { type TaskState } from '../core/task/state';
-import { startEvents, taskRoot } from '../core/task/start-events';
+import { earliest, startEvents } from '../core/task/start-events';
 import type { AgentInput, AgentName, AgentOutput, AnyTeam } from '../core/team';
 import { HumanInput } from './human-input';
 import { claimLock, giveLockBack } from './claim';
@@ -32,6 +32,8 @@ import { omitUndefined } from '../core/omit-undefined';
 import { guard, handlersHaveSteps, noteStep } from './saga-guard';
 import type { SagaCompensation, SagaStep } from './saga-step';
 import { SagaSteps, refused } from './saga-steps';
+import { deepCopy } from '../core/deep-copy';
+import { thisRun } from './this-run';
 
 /** A step that {@link Saga.execute} will run. */
 interface Added {
@@ -91,8 +93,14 @@ export class Saga<Team = AnyTeam> {
       () => this.ready(),
       () => this.closing,
     );
-    this.options = this.task.state.options ?? storedSagaOptions(options);
-    this.deadline = this.task.state.deadline ?? deadlineOf(this.options);
+    const { options: recorded, deadline } = this.task.state;
+    const own = storedSagaOptions(options);
+    // Options of the caller replace only the same options of the code.
+    this.options = guard.settings === undefined ? (recorded ?? own) : { ...own, ...recorded };
+    this.deadline =
+      recorded?.timeLimit === undefined
+        ? earliest(deadline, deadlineOf(this.options))
+        : (deadline ?? deadlineOf(this.options));
     handleMessages(() => this.task.state, this.humanInput);
     this.stopTimer = startTimeLimit(this.task, () => this.timeIsOver(), this.deadline);
   }
@@ -125,7 +133,10 @@ export class Saga<Team = AnyTeam> {
    * undone before the workflow completes. If the workflow's code ends without awaiting a step, the workflow
    * waits for the step and fails if the step fails.
    *
+   * The saga keeps copies of the input and the output, so the workflow's code may change both.
+   *
    * Also rejects with:
+   * - BudgetReached if the task has a budget and the step exceeds a limit.
    * - InputInvalid or PlanInvalid if the step is not allowed: it would run at the same time as a pivot, the
    *   saga is ending, or the saga would have more than 1,000 steps or 512 KiB of step definitions.
    * - AgentUnknown if no worker has the agent.
@@ -210,7 +221,7 @@ export class Saga<Team = AnyTeam> {
   ): this {
     const earlier = this.added.filter((one) => one.agent === agent).length;
     const id = earlier === 0 ? agent : `${agent}-${earlier + 1}`;
-    this.added.push({ id, agent, action, ...omitUndefined({ compensate }) });
+    this.added.push(deepCopy({ id, agent, action, ...omitUndefined({ compensate }) }));
     return this;
   }
 
@@ -241,7 +252,7 @@ export class Saga<Team = AnyTeam> {
     // The workflow's code has already handled a cancellation that came before it ended.
     if (!cancelledBefore && guard.whole?.consideredCancelled)
       throw new CancelledFailure('Workflow cancelled');
-    if (this.overdue) throw toApplicationFailure(timeLimitReached(this.task.state));
+    if (this.overdue) throw toApplicationFailure(this.timeLimitFailure());
     const lost = this.rejected.find(({ promise }) => !promise.observed);
     if (lost !== undefined) throw lost.error;
     await undoGivenUp(this.task, this.humanInput, (step, undoes) =>
@@ -305,7 +316,12 @@ export class Saga<Team = AnyTeam> {
 
   private reasonOf(error: unknown): unknown {
     if (isCancellation(error) && this.failedBy !== undefined) return this.failedBy;
-    return isCancellation(error) && this.overdue ? timeLimitReached(this.task.state) : error;
+    return isCancellation(error) && this.overdue ? this.timeLimitFailure() : error;
+  }
+
+  private timeLimitFailure(): Error {
+    // The state has the saga's deadline only after the first step.
+    return timeLimitReached({ ...this.task.state, ...omitUndefined({ deadline: this.deadline }) });
   }
 
   private async settled(): Promise<void> {
@@ -314,9 +330,8 @@ export class Saga<Team = AnyTeam> {
 
   private begin(): void {
     guard.whole?.cancelRequested.catch(() => this.task.record({ type: 'cancelRequested' }));
-    const { workflowId, firstExecutionRunId, continuedFromExecutionRunId } = workflowInfo();
-    const root = taskRoot(workflowId, firstExecutionRunId, continuedFromExecutionRunId);
-    for (const event of startEvents(guard.start, root, startedAt(), true)) this.task.record(event);
+    const { root, at } = thisRun();
+    for (const event of startEvents(guard.start, root, at, guard.settings ?? {})) this.task.record(event);
   }
 
   /**

@@ -1,5 +1,6 @@
 /** The state that the worker's interceptor and the `Saga` of one workflow share. */
 import { AsyncLocalStorage, type CancellationScope } from '@temporalio/workflow';
+import type { WorkflowSettings } from '../core/task/workflow-settings';
 
 /** The methods of a `Saga` that the interceptor calls. */
 interface GuardedSaga {
@@ -18,6 +19,8 @@ interface Guard {
   forward?: CancellationScope;
   /** The workflow's first argument. */
   start?: unknown;
+  /** Absent if the workflow was started without settings. */
+  settings?: WorkflowSettings;
   saga?: GuardedSaga;
   readonly handlers: Set<Handler>;
 }

@@ -1,5 +1,7 @@
 /** The steps of a `Saga`: checks each one, runs it, and keeps its output. */
 import { CancelledFailure } from '@temporalio/common';
+import { patched } from '@temporalio/workflow';
+import { deepCopy } from '../core/deep-copy';
 import { toApplicationFailure } from '../core/failure-info';
 import { CadreError, type FailureInfo } from '../core/failures';
 import { jsonBytes } from '../core/json';
@@ -15,7 +17,7 @@ import {
   addedStepProblem,
   stepNeeds,
 } from '../core/task/plan';
-import { isUnwinding, pivotPassed, planStep, stepState } from '../core/task/state';
+import { type TaskState, isUnwinding, pivotPassed, planStep, stepState } from '../core/task/state';
 import type { AnyTeam } from '../core/team';
 import type { HumanInput } from './human-input';
 import { loadStored } from './load';
@@ -64,12 +66,14 @@ export class SagaSteps {
     if (this.isClosing()) throw tooLate(id);
     if (this.used.has(id)) throw refused(`Two steps have the id "${id}": give each a different id`);
     if (stepState(this.task.state, id).kind !== 'completed') this.checkPivotRunsAlone(id, given.kind);
+    // Earlier histories have approvals with the hash of an input that the code changed after this call.
+    const step = given.approval === undefined || patched('copy-step') ? deepCopy(given) : given;
     this.used.add(id);
     this.open.set(id, given.kind);
     try {
       await this.ready();
       if (this.isClosing()) throw tooLate(id);
-      return await this.carryOut(id, given);
+      return deepCopy(await this.carryOut(id, step));
     } finally {
       this.open.delete(id);
       if (planStep(this.task.state, id) === undefined) {
@@ -86,7 +90,7 @@ export class SagaSteps {
     const { input, outcome, output, reason } = undoes;
     const known = output === undefined ? {} : { output: await this.valueOf(step, output) };
     try {
-      const made = make({ input, outcome, ...known, reason });
+      const made = deepCopy(make(deepCopy({ input, outcome, ...known, reason })));
       const bytes = jsonBytes(made);
       if (bytes > OUTPUT_MAXIMUM_BYTES)
         throw new TypeError(`it has ${bytes} bytes, the limit is ${OUTPUT_MAXIMUM_BYTES}`);
@@ -117,7 +121,7 @@ export class SagaSteps {
     const own = { added, returnMaximum: OUTPUT_MAXIMUM_BYTES, ...made };
     const run = new StepRun(this.task, this.humanInput, step, this.inlineMaximum(), own);
     const failure = await run.execute();
-    if (failure !== undefined) throw stepFailed(step, failure);
+    if (failure !== undefined) throw stepFailed(step, failure, this.task.state);
     if (run.returned !== undefined) this.outputs.set(id, run.returned);
     this.outputBytes += jsonBytes(stepState(this.task.state, id));
     return this.outputOf(id);
@@ -203,11 +207,17 @@ function serialisable(compensate: false | SagaCompensation | undefined): Pick<Ag
   return { compensate: { agent, ...omitUndefined({ input }) } };
 }
 
-function stepFailed({ id, agent }: AgentStep, failure: FailureInfo): unknown {
+function stepFailed({ id, agent }: AgentStep, failure: FailureInfo, { budget }: TaskState): unknown {
+  // Code that runs without a task budget expects StepFailed, also if a daily budget is reached.
+  const short = budget === undefined ? undefined : failure.short;
   return toApplicationFailure(
-    new CadreError('StepFailed', `Step "${id}" (${agent}) failed: ${failure.message}`, {
-      details: { failed: { step: id, agent, failure } },
-    }),
+    new CadreError(
+      short === undefined ? 'StepFailed' : 'BudgetReached',
+      `Step "${id}" (${agent}) failed: ${failure.message}`,
+      {
+        details: { ...short, failed: { step: id, agent, failure } },
+      },
+    ),
   );
 }
 

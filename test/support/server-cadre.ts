@@ -27,9 +27,10 @@ export async function startServerCadre(
     serve,
     budget,
     tasks,
+    workflowsPath,
     ...options
   }: Parameters<typeof startDevServer>[0] &
-    Pick<CadreWorkerOptions, 'roles' | 'serve' | 'budget' | 'tasks'> = {},
+    Pick<CadreWorkerOptions, 'roles' | 'serve' | 'budget' | 'tasks' | 'workflowsPath'> = {},
 ): Promise<ServerCadre> {
   installRuntime('ERROR');
   const server = await startDevServer(options);
@@ -46,6 +47,7 @@ export async function startServerCadre(
     ...(serve === undefined ? {} : { serve }),
     ...(budget === undefined ? {} : { budget }),
     ...(tasks === undefined ? {} : { tasks }),
+    ...(workflowsPath === undefined ? {} : { workflowsPath }),
   });
   const running = worker.run();
   return {

@@ -199,6 +199,19 @@ browserTest('a task starts from the form of its schema, and an error names the f
   );
 });
 
+browserTest('a task starts with the budget of the form', async () => {
+  const page = await open(server.link());
+  await page.getByRole('link', { name: 'New task' }).click();
+  await page.getByLabel('Task').selectOption('article');
+  await page.getByLabel('topic').fill('the sun');
+  await page.getByLabel('tone').selectOption('playful');
+  await page.getByText('Budget', { exact: true }).click();
+  await page.getByLabel('Steps').fill('0');
+  await press(page, 'Start');
+  await taskIs(page, 'failed');
+  expect(await page.getByRole('button', { name: 'Resume with a larger budget' }).count()).toBe(1);
+});
+
 browserTest('the plan follows the steps, and text appears while an agent writes', async () => {
   const page = await show(
     await start([step('draft', 'writer'), step('print', 'waiting', { needs: ['draft'] })], { id: 'written' }),

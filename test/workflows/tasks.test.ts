@@ -67,7 +67,7 @@ test('a task started by its name returns the output of the step that its functio
 test.each([
   ['article', { topic: '' }, /The input of the task "article" does not match its schema: topic/],
   ['letter', {}, /No task is named "letter" \(tasks: article, long\)/],
-  ['long', { letters: 1 }, /is a workflow/],
+  ['long', { letters: 'one' }, /The input of the task "long" does not match its schema: letters/],
 ])('the task %s with the input %j fails before any step', async (name, input, message) => {
   const task = await cadre.client.start(name, input);
   await expect(task.result()).rejects.toMatchObject({

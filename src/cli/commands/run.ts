@@ -7,11 +7,10 @@ import type { CadreClient, StartOptions } from '../../client/cadre-client';
 import type { TaskHandle } from '../../client/task-handle';
 import { CadreError } from '../../core/failures';
 import { shownJson } from '../../core/json';
-import { validTaskId } from '../../core/names';
 import { type TaskInput, goalOf, parseTaskInput } from '../../core/task/input';
 import { validatePlan } from '../../core/task/plan';
 import { readJsonFile } from '../../storage/text-file';
-import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../budget-flag';
+import { BUDGET_FLAG, BUDGET_HELP } from '../budget-flag';
 import { type CommonFlags, withCommonOptions } from '../connection-options';
 import type { Execute } from '../execute';
 import { type TeamSession, withTeam, writeTask } from '../follow';
@@ -23,14 +22,12 @@ import { type Following, followToEnd } from '../task-end';
 import { fieldsUsage, readFields } from '../task-fields';
 import type { LoadedConfig } from '../../workers/config';
 import { omitUndefined } from '../../core/omit-undefined';
+import { type StartFlags, startOptions } from '../start-options';
 
-interface RunFlags extends CommonFlags {
+interface RunFlags extends CommonFlags, StartFlags {
   readonly docs?: string;
   readonly plan?: string;
   readonly input?: string;
-  readonly id?: string;
-  readonly upgrade?: boolean;
-  readonly budget?: string;
   readonly follow?: boolean;
   readonly ui?: boolean;
   readonly detach?: boolean;
@@ -42,7 +39,7 @@ interface RunFlags extends CommonFlags {
 interface TaskStart {
   /** Goal and documents, as shown to the user. */
   readonly input: Pick<TaskInput, 'goal' | 'docs'>;
-  readonly start: (client: CadreClient) => Promise<TaskHandle<unknown>>;
+  readonly start: (client: CadreClient, options: StartOptions) => Promise<TaskHandle<unknown>>;
   /** True if the task needs a leader. */
   readonly led: boolean;
 }
@@ -87,14 +84,19 @@ async function run(
   flags: RunFlags,
   output: Output,
 ): Promise<number> {
-  if (flags.id !== undefined) validTaskId(flags.id);
+  const options = startOptions(flags);
   const config = await configOf(flags);
   const task = config.tasks?.find(({ name }) => name === goal);
   const start =
     task === undefined ? await goalStart(goal, fields, flags, config) : await namedStart(task, fields, flags);
-  return withTeam(flags, output, (session, signal) => runTask(start, { session, flags, output, signal }), {
-    leader: start.led,
-  });
+  return withTeam(
+    flags,
+    output,
+    (session, signal) => runTask(start, options, { session, flags, output, signal }),
+    {
+      leader: start.led,
+    },
+  );
 }
 
 /**
@@ -123,7 +125,7 @@ async function goalStart(
   }
   const input = taskInput(goal, flags);
   if (flags.worker) await checkPlanner(config, input);
-  return { input, start: (client) => client.start(input, startOptions(flags)), led: true };
+  return { input, start: (client, options) => client.start(input, options), led: true };
 }
 
 /** Prepares a task of the configuration. Checks its input and plan before anything starts. */
@@ -137,13 +139,13 @@ async function namedStart(task: Task, fields: readonly string[], flags: RunFlags
   if (workflow !== undefined) {
     return {
       input: { goal },
-      start: (client) => client.startWorkflow(workflow, checked, startOptions(flags)),
+      start: (client, options) => client.startWorkflow(workflow, checked, { ...options, parse: false }),
       led: false,
     };
   }
   validatePlan(await planOf(task, given), undefined);
   const input = taskInput(goal, flags, { generatedGoal: true, task: name, input: given });
-  return { input, start: (client) => client.start(input, startOptions(flags)), led: true };
+  return { input, start: (client, options) => client.start(input, options), led: true };
 }
 
 /** Adds the parsed input and the correct command line to an InputInvalid. */
@@ -155,10 +157,6 @@ function withUsage(error: unknown, task: Task, given: unknown): unknown {
     details,
     cause: error,
   });
-}
-
-function startOptions({ id, upgrade }: Pick<RunFlags, 'id' | 'upgrade'>): StartOptions {
-  return { ...omitUndefined({ id }), ...(upgrade ? { upgrade } : {}) };
 }
 
 function taskInput(
@@ -180,7 +178,6 @@ function taskInput(
     goal: goal ?? EXAMPLE_GOAL,
     ...omitUndefined({ docs, plan }),
     ...named,
-    ...(flags.budget === undefined ? {} : { budget: budgetOf(flags.budget) }),
   });
 }
 
@@ -224,10 +221,11 @@ function readJson(file: string): unknown {
 /** Starts a task, writes its id, and follows it to its end. */
 async function runTask(
   { input, start }: TaskStart,
+  options: StartOptions,
   { session, flags, output, signal }: Omit<Following, 'link' | 'began'> & { readonly session: TeamSession },
 ): Promise<number> {
   const began = Date.now();
-  const task = await start(session.client);
+  const task = await start(session.client, options);
   const link = webUiLink(session.at, task.id);
   output.line(`  goal    ${input.goal}`);
   if (input.docs !== undefined) output.line(`  docs    ${docsText(input.docs)}`);

@@ -15,6 +15,7 @@ import { failureDetails, failureInfo } from '../../core/failure-info';
 import { type FailureInfo, isTermTooLow } from '../../core/failures';
 import type { HistoryFact } from '../../core/history-facts';
 import { isRecord } from '../../core/json';
+import { splitSettings } from '../../core/task/workflow-settings';
 
 export type HistoryEvent = temporal.api.history.v1.IHistoryEvent;
 type ProtoFailure = temporal.api.failure.v1.IFailure;
@@ -133,13 +134,15 @@ async function toBody(
   if (started) {
     const { firstWorkflowTaskBackoff } = started;
     const delay = toMs(firstWorkflowTaskBackoff);
+    const { args, ...settings } = splitSettings(await decoder.all(started.input?.payloads));
     return {
       kind: 'workflowStarted',
       workflowId,
       ...(started.workflowType?.name ? { workflowType: started.workflowType.name } : {}),
       firstRunId: started.firstExecutionRunId ?? '',
       ...(started.continuedExecutionRunId ? { continuedFrom: started.continuedExecutionRunId } : {}),
-      input: await decoder.first(started.input?.payloads),
+      input: args[0],
+      ...settings,
       ...(delay === 0 ? {} : { delay }),
     };
   }

@@ -16,7 +16,10 @@ export function raisedState(state: TaskState, budget: TaskBudget, now: number): 
   const told = remembered === true;
   const timeLimit = options?.timeLimit === undefined ? undefined : now + options.timeLimit;
   const ends = [timeLimit, budget.until].filter((end) => end !== undefined);
-  const steps = Object.entries(state.steps).map(([id, step]) => [id, again(step, told)]);
+  const steps = Object.entries(state.steps).map(([id, step]) => [
+    id,
+    state.own && isHandled(step) ? step : again(step, told),
+  ]);
   return {
     ...rest,
     ...(told || planDecisions === undefined ? {} : { planDecisions }),
@@ -45,12 +48,20 @@ function again(step: StepState, told: boolean): StepState {
   return rest;
 }
 
-function cannotContinue({ phase }: TaskState): CadreError {
+/** True for a failure that workflow code has caught. It must fail again, so that the code takes the same path. */
+function isHandled(step: StepState): boolean {
+  return step.kind === 'failed' && step.failure.type !== 'BudgetReached';
+}
+
+function cannotContinue({ phase, own }: TaskState): CadreError {
   const reached = 'failure' in phase && phase.failure.type === 'BudgetReached';
   if (phase.kind === 'compensated' && reached) {
+    const advice = own
+      ? 'start a new task with a larger budget'
+      : 'run them again with `cadre fork ID --budget LIMITS`';
     return new CadreError(
       'NothingToResume',
-      'The task reached its budget, and its steps were undone: run them again with `cadre fork ID --budget LIMITS`',
+      `The task reached its budget, and its steps were undone: ${advice}`,
     );
   }
   const how = isOpen(phase) ? 'has not ended' : `is ${phase.kind}`;

@@ -211,8 +211,8 @@ export class TaskProjection {
     this.open.clear();
     this.timers.clear();
     const { workflowType: type = TASK_WORKFLOW } = fact;
-    const isOwn = type !== TASK_WORKFLOW && type !== SAGA_WORKFLOW;
-    for (const event of startEvents(fact.input, rootOf(fact), fact.time + (fact.delay ?? 0), isOwn)) {
+    const own = type === TASK_WORKFLOW || type === SAGA_WORKFLOW ? undefined : (fact.settings ?? {});
+    for (const event of startEvents(fact.input, rootOf(fact), fact.time + (fact.delay ?? 0), own)) {
       if (event.type === 'taskResumed') yield { event, actor: 'task', cause: this.lastOutcome };
       else yield { event, actor: 'caller', cause: this.begun };
     }

@@ -9,7 +9,8 @@ import {
   stepNeeds,
 } from './plan';
 import { type GivenSagaOptions, sagaOptionProblems } from './compensation-stack';
-import { INPUT_MAXIMUM_BYTES, inputBytes } from './input';
+import { INPUT_MAXIMUM_BYTES, type TaskInput, inputBytes } from './input';
+import { readBudget, readParent } from '../budget/budget';
 
 /** The input of the workflow `saga`: steps that either all complete or are undone. */
 export interface SagaInput extends GivenSagaOptions {
@@ -21,6 +22,9 @@ export interface SagaInput extends GivenSagaOptions {
    */
   readonly steps: readonly SagaStep[];
 }
+
+/** A saga with the limits of one execution, which are not part of a saga's file. */
+export type SagaStart = SagaInput & Pick<TaskInput, 'budget' | 'parent'>;
 
 /** A step of a {@link SagaInput}. Its `instruction` is optional. */
 export type SagaStep = Omit<AgentStep, 'instruction'> & { readonly instruction?: string };
@@ -70,7 +74,7 @@ export function sagaProblems(candidate: unknown): SagaProblem[] {
  * Returns `candidate` as a saga's input. Throws InputTooLarge, InputInvalid or PlanInvalid. `details` lists
  * the first 50 problems.
  */
-export function parseSagaInput(candidate: unknown): SagaInput {
+export function parseSagaInput(candidate: unknown): SagaStart {
   const bytes = inputBytes(candidate);
   if (bytes > INPUT_MAXIMUM_BYTES) {
     throw new CadreError(
@@ -79,8 +83,11 @@ export function parseSagaInput(candidate: unknown): SagaInput {
     );
   }
   if (!isRecord(candidate)) throw inputInvalid('the input', 'an object such as { "name": "..." }', candidate);
-  const problems = sagaProblems(candidate);
-  if (problems.length === 0) return candidate as unknown as SagaInput;
+  const { budget, parent, ...saga } = candidate;
+  if (budget !== undefined) readBudget(budget);
+  if (parent !== undefined) readParent(parent);
+  const problems = sagaProblems(saga);
+  if (problems.length === 0) return candidate as unknown as SagaStart;
   const type = problems.some(({ code }) => code === 'InputInvalid') ? 'InputInvalid' : 'PlanInvalid';
   const shown = problems.slice(0, PROBLEMS_SHOWN).map(({ message }) => message);
   const more = problems.length - shown.length;

@@ -7,21 +7,29 @@ import { type TaskBudget, readBudget, readParent, taskBudget } from '../budget/b
 import type { HistoryFact } from '../history-facts';
 import { isRecord } from '../json';
 import { omitUndefined } from '../omit-undefined';
+import type { WorkflowSettings } from './workflow-settings';
 
 /**
  * Returns a run's first events. The workflow and the log share this function. If the input is invalid, the
- * events have the fields that can be read. `at`: start of the run, in ms since 1970. `isOwn`: true for a
- * user's workflow, in which `budget` and `parent` have no special meaning.
+ * events have the fields that can be read. `runStart`: start of the run, in ms since 1970. `own`: the settings
+ * of a user's workflow, in whose input `budget` and `parent` have no special meaning.
  */
-export function startEvents(input: unknown, root: string, at: number, isOwn = false): TaskEvent[] {
-  const resume = findResume(input);
+export function startEvents(
+  input: unknown,
+  runRoot: string,
+  runStart: number,
+  own?: WorkflowSettings,
+): TaskEvent[] {
+  const resume = own?.resume ?? findResume(input);
   if (resume !== undefined)
     return [{ type: 'taskResumed', origin: resume.origin, snapshot: resume.snapshot }];
-  const given = isRecord(input) ? input : {};
+  const { root, at } = own?.firstRun ?? { root: runRoot, at: runStart };
+  const fields = isRecord(input) ? input : {};
+  const given: Record<string, unknown> = { ...fields, ...own };
   const { goal, name, docs } = given;
   const options = optionsOf(given);
   const title = goal ?? name;
-  const budget = isOwn ? undefined : budgetOf(given, root, at);
+  const budget = budgetOf(own ?? given, root, at);
   const deadline = earliest(
     options?.timeLimit === undefined ? undefined : at + options.timeLimit,
     budget?.until,
@@ -34,13 +42,15 @@ export function startEvents(input: unknown, root: string, at: number, isOwn = fa
     ...(typeof docs === 'string' ? { docs } : {}),
     ...omitUndefined({ options, deadline, budget }),
   };
-  if (!Array.isArray(given['steps']) || sagaProblems(given).length > 0) return [begun];
+  const { budget: _budget, parent: _parent, ...saga } = fields;
+  if (!Array.isArray(given['steps']) || sagaProblems(own === undefined ? saga : fields).length > 0)
+    return [begun];
   const plan = sagaPlan(given as unknown as SagaInput);
   return [begun, { type: 'planned', plan, policies: {}, by: 'caller', term: 0 }];
 }
 
 function budgetOf(
-  { budget, parent }: Record<string, unknown>,
+  { budget, parent }: { readonly budget?: unknown; readonly parent?: unknown },
   root: string,
   at: number,
 ): TaskBudget | undefined {
@@ -55,7 +65,8 @@ function budgetOf(
   }
 }
 
-function earliest(a: number | undefined, b: number | undefined): number | undefined {
+/** Returns the earlier of two times that may be absent. */
+export function earliest(a: number | undefined, b: number | undefined): number | undefined {
   return a === undefined ? b : Math.min(a, b ?? a);
 }
 
@@ -72,6 +83,10 @@ export function taskRoot(workflowId: string, firstRunId: string, continuedFrom?:
 
 /** Returns the root of an execution from its first history fact. */
 export function rootOf(fact: HistoryFact & { kind: 'workflowStarted' }): string {
-  const { workflowId, firstRunId, continuedFrom, input } = fact;
-  return findResume(input)?.snapshot.root ?? taskRoot(workflowId, firstRunId, continuedFrom);
+  const { workflowId, firstRunId, continuedFrom, input, settings } = fact;
+  return (
+    findResume(input)?.snapshot.root ??
+    settings?.firstRun?.root ??
+    taskRoot(workflowId, firstRunId, continuedFrom)
+  );
 }

@@ -141,19 +141,20 @@ export class TeamApi implements PageApi {
     return { value: text.slice(0, BEGINNING_LENGTH), bytes };
   }
 
-  async start({ task: name, goal = '', docs, input }: StartRequest): Promise<TaskRequest> {
+  async start({ task: name, goal = '', docs, input, budget }: StartRequest): Promise<TaskRequest> {
+    const options = omitUndefined({ budget });
     if (name === undefined) {
       const given = { goal, ...omitUndefined({ docs }) };
       await this.options.checkGoal(given);
-      const { id } = await this.client.start(given);
+      const { id } = await this.client.start(given, options);
       return { id };
     }
     const task = this.options.tasks.find((one) => one.name === name);
     if (task === undefined) throw inputInvalid('the task', 'a task of the configuration', name);
     const checked = await checkedTaskInput(task, input);
     const { id } = await (task.workflow === undefined
-      ? this.client.start(name, input)
-      : this.client.startWorkflow(task.workflow, checked));
+      ? this.client.start(name, input, options)
+      : this.client.startWorkflow(task.workflow, checked, { ...options, parse: false }));
     return { id };
   }
 

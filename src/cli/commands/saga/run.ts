@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { TaskFailedError } from '../../../client/task-failed-error';
 import type { TaskHandle } from '../../../client/task-handle';
-import { validTaskId } from '../../../core/names';
+import type { StartOptions } from '../../../client/cadre-client';
 import type { SagaInput } from '../../../core/task/saga-input';
 import { type CommonFlags, withCommonOptions } from '../../connection-options';
 import type { Execute } from '../../execute';
@@ -14,11 +14,10 @@ import { resumeWords } from '../../resume-words';
 import { knownAgents, readSaga } from '../../saga-source';
 import type { Session } from '../../session';
 import { undoneWords } from '../../undone';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { BUDGET_FLAG, BUDGET_HELP } from '../../budget-flag';
+import { type StartFlags, startOptions } from '../../start-options';
 
-interface RunFlags extends CommonFlags {
-  readonly id?: string;
-  readonly upgrade?: boolean;
+interface RunFlags extends CommonFlags, StartFlags {
   readonly follow?: boolean;
   readonly detach?: boolean;
   readonly worker: boolean;
@@ -35,6 +34,7 @@ export function sagaRunCommand(saga: Command, execute: Execute): void {
         '--upgrade',
         'with worker versions: move to each new current version instead of staying on the first one',
       )
+      .option(BUDGET_FLAG, `limits of the saga, ${BUDGET_HELP}`)
       .option('--follow', 'print every event and the text of models as they happen')
       .option('--detach', 'start the saga, print its id, and do not wait')
       .option('--no-worker', 'start no worker here, and use those that run elsewhere'),
@@ -42,23 +42,26 @@ export function sagaRunCommand(saga: Command, execute: Execute): void {
 }
 
 async function run(file: string, flags: RunFlags, output: Output): Promise<number> {
-  if (flags.id !== undefined) validTaskId(flags.id);
+  const options = startOptions(flags);
   const input = await readSaga(file, await knownAgents(flags));
-  return withTeam(flags, output, (session, signal) => runSaga(session, input, { flags, output, signal }), {
-    leader: false,
-  });
+  return withTeam(
+    flags,
+    output,
+    (session, signal) => runSaga(session, input, options, { flags, output, signal }),
+    {
+      leader: false,
+    },
+  );
 }
 
 async function runSaga(
   session: Session,
   input: SagaInput,
+  options: StartOptions,
   { flags, output, signal }: { flags: RunFlags; output: Output; signal: AbortSignal },
 ): Promise<number> {
   const began = Date.now();
-  const saga = await session.client.startSaga(input, {
-    ...omitUndefined({ id: flags.id }),
-    ...(flags.upgrade ? { upgrade: true } : {}),
-  });
+  const saga = await session.client.startSaga(input, options);
   const link = webUiLink(session.at, saga.id);
   output.line(`  saga    ${input.name}`);
   writeTask(saga, link, output);

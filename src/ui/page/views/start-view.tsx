@@ -8,6 +8,9 @@ import { type SchemaField, inputOf, jsonOrText, schemaFields } from '../data/sch
 import { usePolled } from '../data/use-polled';
 import { Action } from '../parts/action';
 import { Failure } from '../parts/failure';
+import { BudgetFields } from '../parts/budget-fields';
+import type { Budget } from '../../../core/budget/budget';
+import { omitUndefined } from '../../../core/omit-undefined';
 
 export function StartView(): JSX.Element {
   const { value: team, error } = usePolled(() => call('team'), 'team');
@@ -51,8 +54,13 @@ function NoTasks(): JSX.Element {
 function GoalForm(): JSX.Element {
   const [goal, setGoal] = useState('');
   const [docs, setDocs] = useState('');
+  const [budget, setBudget] = useState<Budget>();
   const start = async (): Promise<void> => {
-    const { id } = await call('start', { goal, ...(docs === '' ? {} : { docs }) });
+    const { id } = await call('start', {
+      goal,
+      ...(docs === '' ? {} : { docs }),
+      ...omitUndefined({ budget }),
+    });
     go(taskPath(id));
   };
   return (
@@ -66,6 +74,7 @@ function GoalForm(): JSX.Element {
         <span class="hint">A path on the machine of the workers</span>
         <input value={docs} onInput={({ currentTarget }) => setDocs(currentTarget.value)} />
       </label>
+      <BudgetFields budget={budget} onChange={setBudget} />
       <div class="actions">
         <Action kind="primary" disabled={goal.trim() === ''} run={start}>
           Start
@@ -80,10 +89,11 @@ function InputForm({ form }: { readonly form: TaskForm }): JSX.Element {
   const [texts, setTexts] = useState<Readonly<Record<string, string>>>({});
   const [json, setJson] = useState('');
   const [problems, setProblems] = useState<PageError['fields']>([]);
+  const [budget, setBudget] = useState<Budget>();
   const start = async (): Promise<void> => {
     const input = fields === undefined ? jsonOrText(json) : inputOf(fields, texts);
     try {
-      const { id } = await call('start', { task: form.name, input });
+      const { id } = await call('start', { task: form.name, input, ...omitUndefined({ budget }) });
       go(taskPath(id));
     } catch (error) {
       setProblems((error as PageError).fields);
@@ -114,6 +124,7 @@ function InputForm({ form }: { readonly form: TaskForm }): JSX.Element {
           />
         ))
       )}
+      <BudgetFields budget={budget} onChange={setBudget} />
       <div class="actions">
         <Action kind="primary" disabled={missing === true} run={start}>
           Start

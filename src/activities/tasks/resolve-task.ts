@@ -1,0 +1,52 @@
+import { log } from '@temporalio/activity';
+import { failureInfo, toApplicationFailure } from '../../core/failure-info';
+import { CadreError, isCadreError } from '../../core/failures';
+import type { ResolveTaskRequest, ResolvedTask } from '../../core/task/workflow-settings';
+import { type Task, checkedTaskInput } from './define-task';
+
+/**
+ * Makes the local activity that finds a task in workflow code and parses its input. It returns null if there is
+ * no such task. For a task that was started by name, it fails with InputInvalid if the input is invalid.
+ */
+export function resolveTaskActivity(
+  tasks: readonly Task[],
+): (request: ResolveTaskRequest) => Promise<ResolvedTask | null> {
+  return (request) =>
+    'task' in request
+      ? byName(tasks, request.task, request.input)
+      : byWorkflow(tasks, request.workflow, request.input);
+}
+
+async function byName(tasks: readonly Task[], name: string, input: unknown): Promise<ResolvedTask | null> {
+  const task = tasks.find((one) => one.name === name);
+  if (task?.workflow === undefined) return null;
+  try {
+    return { workflow: task.workflow, input: await checkedTaskInput(task, input) };
+  } catch (cause) {
+    const message = `The schema of the task "${name}" threw for this input: ${failureInfo(cause).message}`;
+    throw toApplicationFailure(
+      isCadreError(cause) ? cause : new CadreError('InputInvalid', message, { cause }),
+    );
+  }
+}
+
+/** `startWorkflow` accepts any input, so a schema that does not apply only causes a warning. */
+async function byWorkflow(
+  tasks: readonly Task[],
+  workflow: string,
+  input: unknown,
+): Promise<ResolvedTask | null> {
+  const [task, ...others] = tasks.filter((one) => one.workflow === workflow);
+  if (task === undefined) return null;
+  const unparsed = (reason: string): null => {
+    log.warn(
+      `The workflow ${workflow} gets its input unparsed. ${reason}. Start the task with client.start(name, input).`,
+    );
+    return null;
+  };
+  if (others.some((other) => other.input !== task.input)) return unparsed('Its tasks have different schemas');
+  return checkedTaskInput(task, input).then(
+    (parsed) => ({ workflow, input: parsed }),
+    (error: unknown) => unparsed(failureInfo(error).message),
+  );
+}

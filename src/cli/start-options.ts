@@ -1,0 +1,19 @@
+import type { StartOptions } from '../client/cadre-client';
+import { validTaskId } from '../core/names';
+import { budgetOf } from './budget-flag';
+
+/** Options of the commands that start a task or saga. */
+export interface StartFlags {
+  readonly id?: string;
+  readonly upgrade?: boolean;
+  readonly budget?: string;
+}
+
+/** Checks the flags and returns them as options of the client. Throws InputInvalid. */
+export function startOptions({ id, upgrade, budget }: StartFlags): StartOptions {
+  return {
+    ...(id === undefined ? {} : { id: validTaskId(id) }),
+    ...(upgrade ? { upgrade } : {}),
+    ...(budget === undefined ? {} : { budget: budgetOf(budget) }),
+  };
+}

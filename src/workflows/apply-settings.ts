@@ -1,0 +1,115 @@
+/** Applies the settings of a task in workflow code, and passes its budget to later runs and child workflows. */
+import {
+  type WorkflowInboundCallsInterceptor,
+  type WorkflowOutboundCallsInterceptor,
+  isCancellation,
+  log,
+  patched,
+  sleep,
+  workflowInfo,
+} from '@temporalio/workflow';
+import { type ParentTask, type TaskBudget, readParent, spendingOf } from '../core/budget/budget';
+import { toApplicationFailure } from '../core/failure-info';
+import { isRecord } from '../core/json';
+import { BUILT_IN_WORKFLOWS, SAGA_WORKFLOW, TASK_WORKFLOW } from '../core/names';
+import { foldTask } from '../core/task/fold';
+import { startEvents } from '../core/task/start-events';
+import type { TaskState } from '../core/task/state';
+import { type WorkflowSettings, splitSettings, withSettings } from '../core/task/workflow-settings';
+import { timeLimitReached } from './ending';
+import { guard } from './saga-guard';
+import { delayUpdates, restoreSignals } from './early-messages';
+import { resolveTask } from './resolve-task';
+import { thisRun } from './this-run';
+
+export const applySettings: WorkflowInboundCallsInterceptor = {
+  execute(input, next) {
+    const { args, settings } = splitSettings(input.args);
+    guard.start = args[0];
+    // A worker of an earlier version may have begun this run without applying the settings.
+    if (settings === undefined || !patched('workflow-settings')) return next(input);
+    guard.settings = settings;
+    restoreSignals(settings.signals ?? []);
+    const run = (given: unknown[]): Promise<unknown> =>
+      withinDeadline(startState(settings), () => next({ ...input, args: given }));
+    if (settings.unparsed !== true) return run(args);
+    const request = { workflow: workflowInfo().workflowType, input: args[0] };
+    return delayUpdates(() => resolveTask(request)).then((task) => run(task === null ? args : [task.input]));
+  },
+};
+
+export const passSettings: WorkflowOutboundCallsInterceptor = {
+  continueAsNew(input, next) {
+    if (guard.settings === undefined) return next(input);
+    const {
+      unparsed: _unparsed,
+      resume: _resume,
+      signals: _signals,
+      firstRun = thisRun(),
+      ...kept
+    } = guard.settings;
+    if (Object.keys(kept).length === 0) return next(input);
+    return next({ ...input, args: withSettings(input.args, { ...kept, firstRun }) });
+  },
+  startChildWorkflowExecution(input, next) {
+    const budget = guard.settings && startState(guard.settings).budget;
+    if (budget === undefined) return next(input);
+    const { workflowType, options } = input;
+    const args = childArguments(workflowType, options, parentOf(budget));
+    if (args !== undefined) return next({ ...input, options: { ...options, args } });
+    log.warn(
+      `The task's budget has no effect on the child workflow ${workflowType}: it covers only tasks, sagas and your workflows on the same task queue`,
+    );
+    return next(input);
+  },
+};
+
+function startState(settings: WorkflowSettings): TaskState {
+  const { root, at } = thisRun();
+  return foldTask(startEvents(guard.start, root, at, settings));
+}
+
+/** Throws BudgetReached if the task may not start another level of children. */
+function parentOf(budget: TaskBudget): ParentTask {
+  try {
+    return readParent({ task: workflowInfo().workflowId, ...spendingOf(budget) });
+  } catch (error) {
+    throw toApplicationFailure(error);
+  }
+}
+
+/** Adds `parent` to the arguments of a child workflow. Returns undefined if the child cannot use it. */
+function childArguments(
+  type: string,
+  { args, taskQueue = workflowInfo().taskQueue }: { readonly args: unknown[]; readonly taskQueue?: string },
+  parent: ParentTask,
+): unknown[] | undefined {
+  if (taskQueue !== workflowInfo().taskQueue) return undefined;
+  if (!BUILT_IN_WORKFLOWS.includes(type)) return withSettings(args, { parent });
+  const [start] = args;
+  return (type === TASK_WORKFLOW || type === SAGA_WORKFLOW) && isRecord(start)
+    ? [{ parent, ...start }]
+    : undefined;
+}
+
+/** Stops code that has no `Saga` at the task's deadline. A `Saga` has its own timer, which respects the pivot. */
+async function withinDeadline(state: TaskState, code: () => Promise<unknown>): Promise<unknown> {
+  const { deadline, budget } = state;
+  // A field `timeLimit` in the workflow's input only applies to a `Saga`.
+  const end = guard.settings?.timeLimit === undefined ? budget?.until : deadline;
+  const running = code();
+  if (end === undefined || guard.saga !== undefined) return running;
+  let overdue = false;
+  const stop = (): void => {
+    overdue = guard.saga === undefined;
+    if (overdue) guard.forward?.cancel();
+  };
+  sleep(Math.max(1, end - Date.now()), { summary: 'deadline of the task' }).then(stop, () => undefined);
+  try {
+    const result = await running;
+    if (!overdue) return result;
+  } catch (error) {
+    if (!overdue || !isCancellation(error)) throw error;
+  }
+  throw toApplicationFailure(timeLimitReached({ ...state, deadline: end }));
+}
