@@ -10,6 +10,7 @@ import { SAGA_WORKFLOW, TASK_WORKFLOW, forkId, taskQueue } from '../core/names';
 import { oneLine } from '../core/one-line';
 import type { Resume } from '../core/resume';
 import { TaskFold } from '../core/task/fold';
+import { goalOf } from '../core/task/input';
 import { TaskProjection } from '../core/task/projection';
 import { readResume } from '../core/task/resume';
 import { type TaskState, INITIAL_TASK_STATE, isUnwinding, pivotPassed } from '../core/task/state';
@@ -71,7 +72,7 @@ export async function forkTask(
   { at, overrides = {}, budget = {} }: ForkOptions = {},
 ): Promise<Forked> {
   const more = readBudget(budget);
-  const past = at === undefined ? await readPastBeforeUndoing(log) : await readPast(log, at);
+  const past = markGeneratedGoal(await (at === undefined ? readPastBeforeUndoing(log) : readPast(log, at)));
   if (typeof at === 'object' && 'number' in at && past.number < at.number) {
     throw inputInvalid('the event', `the number of an event in the log, from 1 to ${past.number}`, at.number);
   }
@@ -176,6 +177,14 @@ export function forkMemo(
   return typeof id === 'string' && typeof runId === 'string' && typeof number === 'number'
     ? { id, runId, number }
     : undefined;
+}
+
+/** Marks a goal that an earlier version generated. A fork reuses no recorded calls, so its prompts may change. */
+function markGeneratedGoal(past: Past): Past {
+  const { input, state } = past;
+  if (!isRecord(input) || typeof input['task'] !== 'string') return past;
+  if (state.goal !== goalOf(input['task'], input['input'])) return past;
+  return { ...past, input: { ...input, generatedGoal: true }, state: { ...state, generatedGoal: true } };
 }
 
 /** Returns the input of a task that had no plan yet, with the limits of `more`. */

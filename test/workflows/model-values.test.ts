@@ -73,6 +73,19 @@ describe('a task', () => {
       prompts().filter((prompt) => prompt.startsWith(`Goal: ${goal}\n\nYour part of it: `)),
     ).toHaveLength(4);
   });
+
+  test.each([1, 3])(
+    'of an earlier version has a fork at event %d that keeps the goal from models',
+    async (number) => {
+      const task = await cadre.client.start({ goal, task: 'order', input });
+      await task.result();
+      model.calls.length = 0;
+      const { id } = await cadre.client.fork(task.id, { at: { number } });
+      await cadre.client.task(id).result();
+      expect(prompts()).toHaveLength(4);
+      expect(prompts().join()).not.toContain(CARD);
+    },
+  );
 });
 
 describe('a transform applies once', () => {
