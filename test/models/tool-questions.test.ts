@@ -1,5 +1,5 @@
 // One answer of a person approves one call of a tool.
-import { randomUUID } from 'node:crypto';
+import { setImmediate } from 'node:timers/promises';
 import { z } from 'zod';
 import type { AnyAgent } from '../../src/activities/define-agent';
 import { failureDetails, failureInfo } from '../../src/core/failure-info';
@@ -10,6 +10,7 @@ import { MemoryLedger } from '../../src/storage/memory-ledger';
 import type { CallOptions } from '../../src/testing/call-agent';
 import type { Script } from '../../src/testing/scripted-model';
 import { agent } from '../support/agents';
+import { Gates } from '../support/gates';
 import { TemporaryFolder } from '../support/temporary-folder';
 import { callScripted, modelOfFile } from './scripted';
 
@@ -34,14 +35,11 @@ function payer(
     description: 'Pays 40 dollars',
     input: z.object({ to: z.string() }),
     trusted: true,
-    async run({ to }, { ask, once, signal, artifacts }) {
+    async run({ to }, { ask, once }) {
       const { answer } = await ask({ name: 'approve', question: 'Pay 40 dollars?' });
       if (answer !== 'yes') return 'refused';
-      return once('pay', async () => {
+      return once('pay', () => {
         paid.push(to);
-        // Like a request to a bank, this takes time and can be aborted.
-        await artifacts.record(randomUUID(), Buffer.from(to));
-        signal.throwIfAborted();
         return 'paid';
       });
     },
@@ -72,7 +70,7 @@ test('a repeated call asks again', async () => {
   expect(Object.keys(answers)).toEqual(['1.approve', '1-2.approve', '1-3.approve']);
 });
 
-test('concurrent calls each ask, and a question does not interrupt an approved call', async () => {
+test('concurrent calls each ask', async () => {
   await complete(payer(), [['ada', 'ada', 'ada']], ['yes', 'no', 'yes']);
   expect(paid).toEqual(['ada', 'ada']);
 });
@@ -98,4 +96,19 @@ test('a second conversation in the step asks again', async () => {
 test('equal calls of a read tool share an answer', async () => {
   await complete(payer({}, { effect: 'read' }), [['ada'], ['ada']], ['no']);
   expect(Object.keys(answers)).toEqual(['1.approve']);
+});
+
+test('a question does not interrupt a concurrent call that was approved', async () => {
+  const gates = new Gates();
+  answers['1.approve'] = 'yes';
+  const run: ModelTool<{ to: string }>['run'] = async ({ to }, { ask, signal }) => {
+    if (to === 'bob') await gates.pass('paying');
+    await ask({ name: 'approve', question: 'Pay 40 dollars?' });
+    paid.push(to);
+    gates.open('paying');
+    await setImmediate();
+    signal.throwIfAborted();
+  };
+  await complete(payer({}, { run }), [['ada', 'bob']], ['yes']);
+  expect(paid).toEqual(['ada', 'bob']);
 });

@@ -5,6 +5,7 @@ import { commandAgent, defineAgent, defineTask, generate, modelAgent, step } fro
 import { TestCadre, callAgent, compensateAgent } from '../../src/testing';
 import { callScripted, modelOfFile } from '../models/scripted';
 import { agent } from '../support/agents';
+import { longTest } from '../support/long';
 
 const model = modelOfFile();
 const MODEL = { description: 'Answers', instructions: 'Answer.', model: 'openai/gpt-5-mini' };
@@ -74,7 +75,7 @@ describe('a task', () => {
     ).toHaveLength(4);
   });
 
-  test.each([1, 3])(
+  longTest.each([1, 3])(
     'of an earlier version has a fork at event %d that keeps the goal from models',
     async (number) => {
       const task = await cadre.client.start({ goal, task: 'order', input });
