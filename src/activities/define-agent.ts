@@ -18,6 +18,7 @@ import {
 import { resolveBreaker } from './breaker/policy';
 import { refuseUnknown } from './policy-fields';
 import { omitUndefined } from '../core/omit-undefined';
+import { warnOfIgnored, warnOfUnknown } from '../storage/warn-of-options';
 
 /** Definition of an agent, for {@link defineAgent}. `Input` and `Output` are inferred from the schemas. */
 export interface AgentDefinition<Input, Output> {
@@ -140,6 +141,7 @@ export function defineAgent<
   definition: AgentDefinition<Input, Output> & AgentSchemas<Name, Input, Given, Put>,
 ): Agent<Input, Output> & AgentSchemas<Name, Input, Given, Put> {
   checkDefinition(definition);
+  warnOfFields(definition);
   const { name, policy, pool, compensation } = definition;
   const guarded = resolveBreaker(name, policy);
   return {
@@ -223,3 +225,39 @@ function resolveMemory({
 }
 
 const MEMORY_FIELDS = ['replicas', 'maxEntries'] satisfies (keyof AgentMemory)[];
+
+function warnOfFields(given: AgentDefinition<unknown, unknown> & Partial<Agent>): void {
+  // A definition may be a copy of another agent.
+  const {
+    resolvedPolicy,
+    replicas: _replicas,
+    maxEntries: _maxEntries,
+    breakerSettings: _settings,
+    ...copied
+  } = given;
+  const owner = `the agent "${given.name}"`;
+  if (given.policy?.local === true && given.compensate === undefined) {
+    warnOfIgnored(
+      owner,
+      given,
+      ['pool'],
+      'with `policy.local`, only pivots and steps that can be undone use a pool',
+    );
+  }
+  warnOfUnknown<AgentDefinition<unknown, unknown>>(owner, resolvedPolicy === undefined ? given : copied, {
+    name: true,
+    description: true,
+    skills: true,
+    pool: true,
+    input: true,
+    output: true,
+    policy: true,
+    budget: true,
+    memory: true,
+    act: true,
+    compensate: true,
+    compensation: true,
+    settings: true,
+    resumable: true,
+  });
+}

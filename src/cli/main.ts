@@ -7,6 +7,7 @@ import { keepCompiled } from './compile-cache';
 import type { AddCommand, Execute } from './execute';
 import { EXIT } from './exit';
 import { Output } from './output';
+import { warnOfIgnoredFlags } from './ignored-flags';
 
 /**
  * Functions that add the commands, in the order of the help. Only the modules of the called command are
@@ -83,6 +84,7 @@ async function makeProgram(argument: string | undefined): Promise<Command> {
     .showHelpAfterError('(run cadre <command> --help for its options)')
     .exitOverride();
   for (const name of commandsFor(argument)) (await COMMANDS[name]?.())?.(program, execute);
+  warnOfIgnoredFlags(program);
   return program;
 }
 

@@ -45,6 +45,8 @@ import { SharedKnowledge } from './shared-knowledge';
 import { type Budget, type ParentTask, readBudget, readParent } from '../core/budget/budget';
 import { isRecord } from '../core/json';
 import { withSettings } from '../core/task/workflow-settings';
+import { warnOfIgnored, warnOfUnknown } from '../storage/warn-of-options';
+import { omitUndefined } from '../core/omit-undefined';
 
 export interface CadreClientOptions extends ConnectionFlags {
   /** Name of the cadre. Default `cadre`. */
@@ -103,6 +105,7 @@ export class CadreClient extends DeprecatedMethods {
     options: Omit<CadreClientOptions, keyof ConnectionFlags> = {},
   ) {
     super();
+    warnOfUnknown('CadreClient', options, { cadre: true, ids: true, artifacts: true });
     const cadre = validName('cadre', options.cadre ?? DEFAULT_CADRE);
     this.cadre = cadre;
     this.ids = options.ids ?? 'slug';
@@ -119,7 +122,19 @@ export class CadreClient extends DeprecatedMethods {
    * ServerUnreachable, ConfigInvalid.
    */
   static async connect(options: CadreClientOptions = {}): Promise<CadreClient> {
-    return new CadreClient(await connect(resolveConnection(options)), options);
+    const { cadre, ids, artifacts } = options;
+    warnOfUnknown('CadreClient.connect', options, {
+      address: true,
+      namespace: true,
+      profile: true,
+      cadre: true,
+      ids: true,
+      artifacts: true,
+    });
+    return new CadreClient(
+      await connect(resolveConnection(options)),
+      omitUndefined({ cadre, ids, artifacts }),
+    );
   }
 
   async close(): Promise<void> {
@@ -150,6 +165,13 @@ export class CadreClient extends DeprecatedMethods {
     const input = parseTaskInput(
       named ? { goal: goalOf(task, given), generatedGoal: true, task, input: given } : task,
     );
+    if (input.task !== undefined || input.plan !== undefined)
+      warnOfIgnored(
+        'client.start',
+        input,
+        ['docs'],
+        'only a planner reads it, so pass the folder in the input of a step',
+      );
     const start = (named ? options : (given as StartOptions | undefined)) ?? {};
     return this.begin(TASK_WORKFLOW, input.goal, [{ ...input, ...limitsOf(start, input.budget) }], start);
   }
@@ -190,8 +212,10 @@ export class CadreClient extends DeprecatedMethods {
     type: string,
     title: string,
     args: unknown[],
-    { id: given, upgrade = false }: StartOptions,
+    options: StartOptions,
   ): Promise<TaskHandle<Result>> {
+    warnOfUnknown("a task's start", options, { id: true, upgrade: true, budget: true, parent: true });
+    const { id: given, upgrade = false } = options;
     const id = validTaskId(given ?? newTaskId(title, randomBytes(4).toString('hex'), this.ids));
     const goal = oneLine(title, MEMO_GOAL_MAXIMUM_LENGTH);
     try {
@@ -237,6 +261,7 @@ export class CadreClient extends DeprecatedMethods {
    * ForkRefused, InputInvalid, PlanInvalid, TaskNotFound.
    */
   async fork(of: string | TaskLog, options: ForkOptions = {}): Promise<Forked> {
+    warnOfUnknown('client.fork', options, { at: true, overrides: true, budget: true });
     return forkTask(this.temporal, this.cadre, typeof of === 'string' ? this.task(of).log : of, options);
   }
 
@@ -291,6 +316,7 @@ export class CadreClient extends DeprecatedMethods {
    * behind.
    */
   cost<By extends CostKey = CadreCost['by']>(options: CostOptions<By> = {}): Promise<CadreCost<By>> {
+    warnOfUnknown('client.cost', options, { by: true, since: true });
     return readCost(this.temporal, this.cadre, options) as Promise<CadreCost<By>>;
   }
 
@@ -337,6 +363,7 @@ export class CadreClient extends DeprecatedMethods {
    * person, including your own workflows.
    */
   list(options: ListOptions = {}): AsyncGenerator<TaskSummary> {
+    warnOfUnknown('client.list', options, { limit: true, needsAttention: true });
     return listTasks(this.temporal, this.cadre, options);
   }
 }

@@ -33,6 +33,7 @@ import { type StepCall, readStepCalls } from './step-calls';
 import { type StepQuestion, questionOf } from './step-question';
 import { type PendingStep, type TaskDescription, describeTask, toPendingStep } from './task-description';
 import { taskFailed } from './task-failed-error';
+import { warnOfUnknown } from '../storage/warn-of-options';
 
 /** Options of {@link TaskHandle.answer}. */
 export type AnswerOptions = Pick<HumanAnswer, 'hash' | 'by'> & Partial<Pick<HumanAnswer, 'note'>>;
@@ -209,8 +210,14 @@ export class TaskHandle<Result = Record<string, unknown>> {
    * that task still runs, only raises its limits. Throws NothingToResume if the task ended in another way or
    * was undone. Also throws InputInvalid, NoWorker, TaskNotFound.
    */
-  async resume({ budget = {} }: { readonly budget?: Budget } = {}): Promise<TaskHandle<Result>> {
-    return new TaskHandle(this.client, this.artifacts, await raiseBudget(this.client, this.id, budget));
+  async resume(options: { readonly budget?: Budget } = {}): Promise<TaskHandle<Result>> {
+    warnOfUnknown('task.resume', options, { budget: true });
+
+    return new TaskHandle(
+      this.client,
+      this.artifacts,
+      await raiseBudget(this.client, this.id, options.budget),
+    );
   }
 
   /**

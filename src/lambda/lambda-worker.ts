@@ -26,6 +26,7 @@ import type { Deployment } from '../workers/deployment';
 import { installRuntime } from '../workers/runtime';
 import { WorkflowThreads } from '../workers/workflow-threads';
 import { omitUndefined } from '../core/omit-undefined';
+import { warnOfIgnored, warnOfUnknown } from '../storage/warn-of-options';
 
 export interface LambdaWorkerOptions {
   /** Time without work after which an invocation ends. Default: 3 s. */
@@ -81,6 +82,15 @@ const SERVING_MINIMUM = 5000;
  */
 export function lambdaWorker(config: CadreConfig = {}, options: LambdaWorkerOptions = {}): LambdaHandler {
   const loaded = resolveConfig(config, process.env['LAMBDA_TASK_ROOT'] ?? process.cwd());
+  warnOfUnknown('lambdaWorker', options, {
+    idle: true,
+    grace: true,
+    roles: true,
+    serve: true,
+    concurrency: true,
+  });
+  if (loaded.leadership === 'elected')
+    warnOfIgnored('the configuration', loaded, ['leadership'], "functions always use 'server'");
   const idle = milliseconds('idle', options.idle ?? 3000);
   const grace = milliseconds('grace', options.grace ?? 3000);
   const { [CONFIGURATIONS]: building } = globalThis as { [CONFIGURATIONS]?: LoadedConfig[] };

@@ -19,6 +19,7 @@ import { CadreWorker } from '../workers/cadre-worker';
 import { installRuntime } from '../workers/runtime';
 import { fetchTestServerBinary } from '../workers/server';
 import { omitUndefined } from '../core/omit-undefined';
+import { warnOfUnknown } from '../storage/warn-of-options';
 
 export interface TestCadreOptions {
   /** Agents of the team under test. */
@@ -56,6 +57,14 @@ export class TestCadre {
    * it with `npx cadre server --fetch`.
    */
   static async create(options: TestCadreOptions): Promise<TestCadre> {
+    warnOfUnknown('TestCadre.create', options, {
+      agents: true,
+      tasks: true,
+      environment: true,
+      budget: true,
+      workflowsPath: true,
+      activities: true,
+    });
     const environment = options.environment ?? (await timeSkippingEnvironment());
     const folder = await mkdtemp(join(tmpdir(), 'cadre-test-'));
     const artifacts = new FileArtifactStore(folder);

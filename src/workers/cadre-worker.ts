@@ -63,6 +63,7 @@ import { isBusy, stopWorker } from './stop-worker';
 import { StartingSweep, sweep } from './sweep';
 import { omitUndefined } from '../core/omit-undefined';
 import { resolveTaskActivity } from '../activities/tasks/resolve-task';
+import { warnOfIgnored, warnOfUnknown } from '../storage/warn-of-options';
 
 export interface CadreWorkerOptions {
   readonly connection: NativeConnection;
@@ -227,6 +228,7 @@ export class CadreWorker {
       followers,
       ledger,
     };
+    warnOfOptions(options, settled);
     const bundled = roles.includes('workflows') ? await bundles(options.workflowsPath) : {};
     const servers: Server[] = serverOptions({ ...settled, ...bundled });
     const queues = servers.map(({ taskQueue: queue }) => queue);
@@ -533,4 +535,42 @@ function workflowOptions(
       ? {}
       : { workflowTaskPollerBehavior: FUNCTION_POLLS, nonStickyToStickyPollRatio: 0.8 }),
   };
+}
+
+/** Options of a role that this worker lacks cause no warning if all workers share them, such as `workflowsPath`. */
+function warnOfOptions(
+  options: CadreWorkerOptions,
+  { roles, leadership }: Required<Pick<CadreWorkerOptions, 'roles' | 'leadership'>>,
+): void {
+  warnOfUnknown('CadreWorker.create', options, {
+    connection: true,
+    namespace: true,
+    client: true,
+    cadre: true,
+    agents: true,
+    tasks: true,
+    artifacts: true,
+    budget: true,
+    ledger: true,
+    localLedger: true,
+    deployment: true,
+    leadership: true,
+    lease: true,
+    roles: true,
+    serve: true,
+    term: true,
+    onTerm: true,
+    identity: true,
+    workflowsPath: true,
+    activities: true,
+    concurrency: true,
+    sweep: true,
+    lifetime: true,
+    shutdownGrace: true,
+  });
+  if (!roles.includes('agents')) warnOfIgnored('the worker', options, ['serve'], 'add the role `agents`');
+  if (leadership === 'server')
+    warnOfIgnored('the worker', options, ['lease', 'term'], "the leadership 'server' has no election");
+  else if (options.term !== undefined)
+    warnOfIgnored('the worker', options, ['lease', 'onTerm'], 'a fixed `term` replaces the election');
 }

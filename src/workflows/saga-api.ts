@@ -4,7 +4,7 @@
  * `interceptors.ts`).
  */
 import { CancelledFailure } from '@temporalio/common';
-import { CancellationScope, condition, isCancellation, workflowInfo } from '@temporalio/workflow';
+import { CancellationScope, condition, isCancellation, log, workflowInfo } from '@temporalio/workflow';
 import { toApplicationFailure, failureInfo } from '../core/failure-info';
 import { canonicalJson, fieldMessage } from '../core/json';
 import type { Resume } from '../core/resume';
@@ -34,6 +34,9 @@ import type { SagaCompensation, SagaStep } from './saga-step';
 import { SagaSteps, refused } from './saga-steps';
 import { deepCopy } from '../core/deep-copy';
 import { thisRun } from './this-run';
+import { type KnownOptions, unknownOptions } from '../core/ignored-options';
+
+const OPTIONS: KnownOptions<GivenSagaOptions> = { lock: true, timeLimit: true, unwinding: true };
 
 /** A step that {@link Saga.execute} will run. */
 interface Added {
@@ -85,6 +88,7 @@ export class Saga<Team = AnyTeam> {
     }
     const [problem] = sagaOptionProblems({ ...options });
     if (problem !== undefined) throw refused(fieldMessage(options, problem));
+    for (const message of unknownOptions('new Saga', options, OPTIONS)) log.warn(message);
     guard.saga = this;
     this.begin();
     this.steps = new SagaSteps(
@@ -101,6 +105,13 @@ export class Saga<Team = AnyTeam> {
       recorded?.timeLimit === undefined
         ? earliest(deadline, deadlineOf(this.options))
         : (deadline ?? deadlineOf(this.options));
+    const replaced = Object.entries(own).filter(
+      ([field, value]) => canonicalJson(value) !== canonicalJson(Reflect.get(this.options, field) ?? null),
+    );
+    for (const [field] of replaced)
+      log.warn(
+        `\`${field}\` of new Saga has no effect: the workflow's input or an earlier run sets the options`,
+      );
     handleMessages(() => this.task.state, this.humanInput);
     this.stopTimer = startTimeLimit(this.task, () => this.timeIsOver(), this.deadline);
   }

@@ -1,6 +1,6 @@
 /** The steps of a `Saga`: checks each one, runs it, and keeps its output. */
 import { CancelledFailure } from '@temporalio/common';
-import { patched } from '@temporalio/workflow';
+import { log, patched } from '@temporalio/workflow';
 import { deepCopy } from '../core/deep-copy';
 import { toApplicationFailure } from '../core/failure-info';
 import { CadreError, type FailureInfo } from '../core/failures';
@@ -24,6 +24,7 @@ import { loadStored } from './load';
 import type { CompensationContext, SagaCompensation, SagaStep } from './saga-step';
 import { StepRun } from './step-run';
 import type { TaskRecord } from './task-record';
+import { unknownOptions } from '../core/ignored-options';
 
 /** Larger outputs cannot enter a workflow: Temporal's limit is 2 MB. */
 const OUTPUT_MAXIMUM_BYTES = 1024 * 1024;
@@ -203,6 +204,12 @@ export class SagaSteps {
 /** The serialisable part of a compensation. */
 function serialisable(compensate: false | SagaCompensation | undefined): Pick<AgentStep, 'compensate'> {
   if (compensate === undefined || compensate === false) return compensate === false ? { compensate } : {};
+  for (const message of unknownOptions('`compensate` in a Saga', compensate, {
+    agent: true,
+    input: true,
+    inputOf: true,
+  }))
+    log.warn(message);
   const { agent, input } = compensate;
   return { compensate: { agent, ...omitUndefined({ input }) } };
 }

@@ -98,3 +98,20 @@ test('CADRE_DEBUG shows the stack trace', async () => {
   const ended = await cli.run(['run', ' '], { CADRE_DEBUG: '1' });
   expect(`${ended.stdout}${ended.stderr}`).toMatch(TRACE);
 });
+
+test.each<[string[], string[]]>([
+  [['run', ' ', '--detach', '--follow'], ['--follow has no effect with --detach']],
+  [['run', ' ', '--follow', '--reports', 'x'], []],
+  [
+    ['run', ' ', '--budget', 'calls=2', '--budget', 'money=1'],
+    ['--budget calls=2 has no effect because a later --budget replaces it'],
+  ],
+  [['fork', 'x', '--set', 'a', '--set', 'b'], []],
+  [['saga', 'check', 'x', '--namespace', 'x'], ['--namespace has no effect on this command']],
+  [['knowledge', '--all', 'watch', '?'], ['--all has no effect on this command']],
+  [['answer', 'x', 'y', '--hash', '?', '--note', 'z'], ['--note has no effect without an answer']],
+  [['log', 'cadre.config.js', '--follow'], ['--follow has no effect on a file']],
+])('%j warns of %j on standard error', async (args, warnings) => {
+  const { stderr } = await cli.run(args);
+  expect(stderr.match(/--.* has no effect [^.]*/g) ?? []).toEqual(warnings);
+});

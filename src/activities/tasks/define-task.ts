@@ -4,6 +4,7 @@ import { validName } from '../../core/names';
 import type { Plan } from '../../core/task/plan';
 import { validate } from '../validate';
 import { type PlannedStep, collectPlan } from './step';
+import { warnOfUnknown } from '../../storage/warn-of-options';
 
 interface CommonDefinition<Schema extends StandardSchemaV1, Name extends string> {
   /** Name of the task, for `cadre run NAME`. Must match `[a-z][a-z0-9-]{0,62}`. */
@@ -76,6 +77,13 @@ export function defineTask(
 ): Task {
   const { name, description, input, plan, workflow } = definition;
   validName('task', name);
+  warnOfUnknown(`the task "${name}"`, definition, {
+    name: true,
+    description: true,
+    input: true,
+    plan: true,
+    workflow: true,
+  });
   const invalid = (expected: string): CadreError =>
     new CadreError('ConfigInvalid', `Expected ${expected} in the task "${name}"`);
   if (typeof input?.['~standard']?.validate !== 'function') throw invalid('`input` to be a Standard Schema');

@@ -6,6 +6,7 @@ import type { AgentStep, CompensatingAgent, Plan, Step } from '../../core/task/p
 import type { Vote, VoteOutcome } from '../../core/task/vote';
 import type { AnyAgent } from '../define-agent';
 import { type OutputReference, type WithReferences, outputOf, writeReferences } from './output';
+import { warnOfUnknown } from '../../storage/warn-of-options';
 
 /** Input of an agent, before its schema fills in defaults. */
 type InputOf<Agent extends AnyAgent> =
@@ -115,7 +116,9 @@ function agentOptions(
   };
 }
 
-function undoing(id: string, { agent, input }: Undoing): CompensatingAgent {
+function undoing(id: string, compensate: Undoing): CompensatingAgent {
+  warnOfUnknown('`compensate` in a plan', compensate, { agent: true, input: true });
+  const { agent, input } = compensate;
   return {
     agent: agent.name,
     ...(input === undefined ? {} : { input: writeReferences(input(outputOf(id))) }),

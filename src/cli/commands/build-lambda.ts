@@ -26,7 +26,7 @@ export function buildLambdaCommand(build: Command, execute: Execute): void {
     .addOption(new Option('--arch <arch>', 'processor of the function').choices(ARCHITECTURES).default('x64'))
     .option('--json', 'write JSON to standard output, and everything else to standard error')
     .action((file: string, flags: BuildLambdaFlags) =>
-      execute(flags, (output) => buildLambda(file, flags, output)),
+      execute({ ...build.opts(), ...flags }, (output) => buildLambda(file, flags, output)),
     );
 }
 

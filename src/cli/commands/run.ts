@@ -23,6 +23,7 @@ import { fieldsUsage, readFields } from '../task-fields';
 import type { LoadedConfig } from '../../workers/config';
 import { omitUndefined } from '../../core/omit-undefined';
 import { type StartFlags, startOptions } from '../start-options';
+import { warnOfFlag } from '../ignored-flags';
 
 interface RunFlags extends CommonFlags, StartFlags {
   readonly docs?: string;
@@ -125,6 +126,13 @@ async function goalStart(
   }
   const input = taskInput(goal, flags);
   if (flags.worker) await checkPlanner(config, input);
+  if (
+    flags.worker &&
+    flags.docs !== undefined &&
+    flags.plan === undefined &&
+    !config.agents.some(({ name }) => name === 'planner')
+  )
+    warnOfFlag('--docs', 'on a team without a planner');
   return { input, start: (client, options) => client.start(input, options), led: true };
 }
 
@@ -136,7 +144,9 @@ async function namedStart(task: Task, fields: readonly string[], flags: RunFlags
   const checked = await checkedTaskInput(task, given).catch((error) => {
     throw withUsage(error, task, given);
   });
+  if (flags.docs !== undefined) warnOfFlag('--docs', `on the task ${name}: pass the folder in its input`);
   if (workflow !== undefined) {
+    if (flags.plan !== undefined) warnOfFlag('--plan', `on the task ${name}, whose code decides the steps`);
     return {
       input: { goal },
       start: (client, options) => client.startWorkflow(workflow, checked, { ...options, parse: false }),
@@ -144,7 +154,7 @@ async function namedStart(task: Task, fields: readonly string[], flags: RunFlags
     };
   }
   validatePlan(await planOf(task, given), undefined);
-  const input = taskInput(goal, flags, { generatedGoal: true, task: name, input: given });
+  const { docs: _docs, ...input } = taskInput(goal, flags, { generatedGoal: true, task: name, input: given });
   return { input, start: (client, options) => client.start(input, options), led: true };
 }
 

@@ -12,6 +12,7 @@ import type { Output } from '../output';
 import { startServer } from '../session';
 import { wholeNumber } from '../whole-number';
 import { omitUndefined } from '../../core/omit-undefined';
+import { warnOfFlag } from '../ignored-flags';
 
 interface ServerFlags extends CommonFlags {
   readonly port?: number;
@@ -50,6 +51,7 @@ async function serve(flags: ServerFlags, output: Output): Promise<number> {
   }
   output.value({ address, namespace: server.namespace, origin, ...omitUndefined({ uiUrl }) });
   if (origin !== 'started') {
+    if (flags.uiPort !== undefined) warnOfFlag('--ui-port', 'on a server that already runs');
     output.line(`A Temporal server is already running at ${address}.`);
     return EXIT.done;
   }

@@ -103,7 +103,7 @@ async function serve(flags: WorkerFlags, output: Output): Promise<number> {
       concurrency: flags.concurrency,
       shutdownGrace: flags.grace * 1000,
       roles,
-      serve: serving,
+      ...(roles.includes('agents') ? { serve: serving } : {}),
       onTerm: (term, leads) =>
         output.line(leads ? `Leads in term ${term}.` : `No longer leads (term ${term}).`),
     });

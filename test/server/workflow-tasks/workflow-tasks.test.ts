@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { ApplicationFailure } from '@temporalio/common';
 import { WithStartWorkflowOperation } from '@temporalio/client';
+import { Worker } from '@temporalio/worker';
 import { z } from 'zod';
 import type { CadreClient } from '../../../src/client/cadre-client';
 import { withSettings } from '../../../src/core/task/workflow-settings';
@@ -11,6 +12,7 @@ import { agent } from '../../support/agents';
 import { until } from '../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 import { echo, sortAll, waitForWord } from './workflows';
+import { longTest } from '../../support/long';
 
 let effects: string[] = [];
 let prompts: string[] = [];
@@ -238,4 +240,19 @@ test.each([false, true])(
     await expect((await client.startWorkflow('holdSeats', { added })).result()).rejects.toThrow('sold out');
     expect(effects).toEqual(['release C C', 'release B B', 'release A A']);
   },
+);
+
+longTest(
+  'the histories of the tests above replay',
+  async () => {
+    const interceptors = { workflowModules: [require.resolve('../../../src/workflows/interceptors')] };
+    const options = { workflowsPath: join(__dirname, 'workflows.ts'), interceptors };
+    for await (const { workflowId, error } of Worker.runReplayHistories(
+      options,
+      client.temporal.workflow.list().intoHistories(),
+    )) {
+      expect({ workflowId, error }).toEqual({ workflowId });
+    }
+  },
+  120_000,
 );
