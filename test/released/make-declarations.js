@@ -90,6 +90,14 @@ function visit(node, context) {
   if (ts.isTypeReferenceNode(node) && node.getText() === 'Replica' && ts.isPropertySignature(node.parent)) {
     return factory.createTypeReferenceNode("import('cadre/knowledge').Replica");
   }
+  // No entry point exports this class, so programs cannot pass it.
+  if (ts.isParameter(node) && node.type?.getText() === 'WorkflowThreads') return undefined;
+  // The brand of a reference is a unique symbol, so a copy of it would never match.
+  if (ts.isInterfaceDeclaration(node) && node.name.text === 'ReferenceTo') {
+    const parameter = factory.createTypeParameterDeclaration(undefined, 'Value');
+    const present = factory.createTypeReferenceNode("import('cadre').ReferenceTo<Value>");
+    return factory.createTypeAliasDeclaration(undefined, node.name, [parameter], present);
+  }
   if (ts.isTypeAliasDeclaration(node) && Object.hasOwn(GROWING, node.name.text))
     return growing(node, factory);
   return ts.visitEachChild(node, (child) => visit(child, context), context);

@@ -1,8 +1,6 @@
 // What this release left on disk goes on with the present workers, and each command does what it did.
-import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
+import { execFileSync } from 'node:child_process';
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import {
   AgentProjection,
@@ -24,6 +22,7 @@ import { until } from '../../support/cli';
 import { S3Server } from '../../support/s3-server';
 import { CLI, Commands } from '../commands';
 import { Results } from '../results';
+import { Serving, cleanEnvironment, freePort } from '../serving';
 import commands from './commands.json';
 import { answersOfClerk } from './clerk-script';
 
@@ -42,37 +41,10 @@ let address: string;
 const environment = cleanEnvironment();
 const results = new Results(join(__dirname, 'server-results.json'));
 
-/** A program with the variables of `.env`: a command that serves until it is stopped, or one that ends by itself. */
-class Serving {
-  private text = '';
-  private readonly child: ChildProcess;
-
-  constructor(readonly args: readonly string[]) {
-    this.child = spawn(process.execPath, ['--env-file=.env', ...args], {
-      cwd: folder.path,
-      env: environment,
-      stdio: ['ignore', 'pipe', 'ignore'],
-    });
-    serving.push(this);
-  }
-
-  /** The value that it writes first: a command does once it serves. */
-  async ready(): Promise<unknown> {
-    for await (const chunk of this.child.stdout ?? []) {
-      this.text += String(chunk);
-      // Temporal's core may warn of a slow machine on standard output, too.
-      const value = /^[[{"].*\n/m.exec(this.text);
-      if (value !== null) return JSON.parse(value[0]);
-    }
-    throw new Error('It ended without a value');
-  }
-
-  async stop(): Promise<void> {
-    if (this.child.exitCode !== null) return;
-    const ended = once(this.child, 'exit');
-    this.child.kill('SIGTERM');
-    await ended;
-  }
+function serve(args: readonly string[]): Serving {
+  const started = new Serving(folder.path, args);
+  serving.push(started);
+  return started;
 }
 
 beforeAll(async () => {
@@ -100,11 +72,11 @@ beforeAll(async () => {
   const common = ['--address', address, '--profile', 'here', '--namespace', 'default', '--cadre', 'shop'];
   common.push('--config', CONFIG);
   const ports = ['--port', String(port), '--ui-port', String(await freePort())];
-  const server = new Serving([CLI, 'server', ...ports, '--json', ...common]);
+  const server = serve([CLI, 'server', ...ports, '--json', ...common]);
   await server.ready();
   const roles = ['leader', 'workflows', 'agents'].flatMap((role) => ['--role', role]);
   const limits = ['--pool', 'main', '--pool', 'press', '--concurrency', '50', '--grace', '5'];
-  const worker = new Serving([CLI, 'worker', ...roles, ...limits, '--json', ...common]);
+  const worker = serve([CLI, 'worker', ...roles, ...limits, '--json', ...common]);
   cli = new Commands(folder.path, { ...environment, ...variables }, common);
   await worker.ready();
   Object.assign(process.env, { CADRE_DATA: file('data') });
@@ -199,7 +171,7 @@ test('steps that waited for a worker of their pool run, with outputs from before
 test('a program with a worker of its own finds the ledger as it was, and keeps letters in a bucket', async () => {
   const bucket = await S3Server.start();
   const program = join(__dirname, 'team', 'one-process.mjs');
-  const written = await new Serving([program, CONFIG, bucket.endpoint]).ready();
+  const written = await serve([program, CONFIG, bucket.endpoint]).ready();
   await bucket.close();
   isReleased('one process', [written, [...bucket.objects.keys()]]);
   expect(written).toMatchObject({ known: { kind: 'done', outcome: { value: { shelf: 'B4' } } } });
@@ -456,20 +428,4 @@ interface CheckOptions {
   readonly code?: number;
   readonly interrupted?: boolean;
   readonly live?: boolean;
-}
-
-/** The tests' environment without what would tell the CLI of another server or folder. */
-function cleanEnvironment(): NodeJS.ProcessEnv {
-  const kept = ['PATH', 'HOME', 'CADRE_TEMPORAL_BINARY', 'CADRE_TEST_SERVER_BINARY'];
-  return Object.fromEntries(Object.entries(process.env).filter(([name]) => kept.includes(name)));
-}
-
-/** A port of this machine that nothing listens at. */
-async function freePort(): Promise<number> {
-  const probe = createServer().listen(0, '127.0.0.1');
-  await once(probe, 'listening');
-  const { port } = probe.address() as AddressInfo;
-  probe.close();
-  await once(probe, 'close');
-  return port;
 }

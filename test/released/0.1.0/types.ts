@@ -6,16 +6,8 @@ import type * as knowledge from 'cadre/knowledge';
 import type * as testing from 'cadre/testing';
 import type * as worker from 'cadre/worker';
 import type * as workflow from 'cadre/workflow';
+import type { Given, Gives, Members, Takes } from '../comparisons';
 import type * as released from './declarations';
-
-/** A program that gets `Now` finds everything in it that `Released` had. */
-type Gives<Released, Now extends Released> = [Released, Now];
-/** What a program hands over as `Released` is still taken. */
-type Takes<Released extends Now, Now> = [Released, Now];
-/** With the names of its fields: without them the loss of an optional one would go unseen. */
-type Given<Value> = [Value, Value extends unknown ? keyof Value : never];
-/** Static members, and by `prototype` those of instances: for classes that programs do not construct by `new`. */
-type Members<Class> = { readonly [Name in keyof Class]: Class[Name] };
 
 // cadre
 export type Cadre = [
