@@ -2,6 +2,7 @@ import { toApplicationFailure } from '../core/failure-info';
 import { CadreError } from '../core/failures';
 import { type ResolvedPolicy, fallbackOf } from '../core/policy';
 import type { PinOutcome, PinRequest } from '../core/task/activity-payloads';
+import { type Plan, agentsOf, kindProblem, validatePlan } from '../core/task/plan';
 import type { AnyAgent } from './define-agent';
 
 /** Local activity that returns the policies of a saga's agents. Fails with AgentUnknown. */
@@ -15,6 +16,18 @@ export function pinActivity(agents: ReadonlyMap<string, AnyAgent>): PinActivity 
     const message = `No agent is named ${unknown.join(', ')} (agents: ${[...agents.keys()].join(', ')})`;
     return Promise.reject(toApplicationFailure(new CadreError('AgentUnknown', message)));
   };
+}
+
+/** Checks `plan` against the team, and returns the policies of its agents. Throws PlanInvalid. */
+export function checkedPolicies(
+  plan: Plan,
+  agents: ReadonlyMap<string, AnyAgent>,
+): Record<string, ResolvedPolicy> {
+  validatePlan(plan, new Set(agents.keys()));
+  const policies = policiesOf(plan.steps.flatMap(agentsOf), agents);
+  const problem = kindProblem(plan, policies);
+  if (problem !== undefined) throw new CadreError('PlanInvalid', problem.message, { details: [problem] });
+  return policies;
 }
 
 /** Returns the policies of the agents in `names` that exist, and of their fallbacks. */

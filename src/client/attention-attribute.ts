@@ -62,7 +62,7 @@ async function isAlias({ connection, options: { namespace } }: Client): Promise<
   return aliases.some(([column, alias]) => alias === ATTRIBUTE && /^Keyword\d+$/.test(column));
 }
 
-/** The id of a task or saga is never reused. */
+/** By default, the id of a task or saga is never reused. */
 const TASK_OPTIONS = {
   workflowIdReusePolicy: 'REJECT_DUPLICATE',
   workflowIdConflictPolicy: 'FAIL',
@@ -97,11 +97,11 @@ function startsEagerly({ connection }: Client): boolean {
 export async function startFindable(
   client: Client,
   type: string,
-  given: Omit<WorkflowStartOptions, keyof typeof TASK_OPTIONS | 'workflowTaskTimeout'>,
+  given: Omit<WorkflowStartOptions, 'workflowIdConflictPolicy' | 'workflowTaskTimeout'>,
 ): Promise<WorkflowHandleWithFirstExecutionRunId> {
   const options: WorkflowStartOptions = {
-    ...given,
     ...TASK_OPTIONS,
+    ...given,
     workflowTaskTimeout: workflowTaskTimeout(given.args),
     ...(startsEagerly(client) ? { requestEagerStart: true } : {}),
   };

@@ -18,7 +18,16 @@ import {
   subtractUsage,
   usageByAgent,
 } from '../core/cost';
-import { SERVICE_WORKFLOWS, USAGE_MEMO, resumeId, taskQueue } from '../core/names';
+import type { BatchInput } from '../core/batch';
+import { totalOf } from '../core/usage';
+import {
+  BATCH_MEMO,
+  HAND_OVER_MEMO,
+  SERVICE_WORKFLOWS,
+  USAGE_MEMO,
+  resumeId,
+  taskQueue,
+} from '../core/names';
 import { TaskProjection } from '../core/task/projection';
 import { executionStatus } from './execution-status';
 import { isNotFound } from './grpc-status';
@@ -101,13 +110,32 @@ async function find(client: Client, cadre: string, since: number | undefined): P
   const resumes = new Set<string>();
   for await (const execution of client.workflow.list({ query: queryOf(cadre, since) })) {
     const { workflowId } = execution;
+    // A batch counts the calls of its rows.
+    if (execution.memo?.[HAND_OVER_MEMO] !== undefined) continue;
     if (workflowId.endsWith(RESUMED)) resumes.add(workflowId);
     if (memoOf(execution) !== undefined) withMemo.push(execution);
     // An execution that ended by itself has its usage in the memo. Without a memo, it called no models.
     else if (executionStatus(execution) === 'running' || isCutOff(execution)) withoutMemo.push(execution);
   }
   const isResumed = (one: WorkflowExecutionInfo) => isCutOff(one) && resumes.has(resumeId(one.workflowId));
-  return { withMemo, withoutMemo: withoutMemo.filter((one) => !isResumed(one)) };
+  return {
+    withMemo: withoutRepeatedBatches(withMemo),
+    withoutMemo: withoutMemo.filter((one) => !isResumed(one)),
+  };
+}
+
+/** A batch that continues after a stop counts its earlier calls again, so keep only its run with the most calls. */
+function withoutRepeatedBatches(executions: readonly WorkflowExecutionInfo[]): WorkflowExecutionInfo[] {
+  const calls = (one: WorkflowExecutionInfo): number =>
+    totalOf([...(memoOf(one)?.values() ?? [])].flat()).calls;
+  const kept = new Map<string, WorkflowExecutionInfo>();
+  for (const one of executions) {
+    const batch = one.memo?.[BATCH_MEMO] as BatchInput | undefined;
+    const key = `${one.workflowId} ${batch === undefined ? one.runId : (batch.retries ?? 0)}`;
+    const other = kept.get(key);
+    if (other === undefined || calls(one) > calls(other)) kept.set(key, one);
+  }
+  return [...kept.values()];
 }
 
 /**

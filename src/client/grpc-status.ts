@@ -43,3 +43,9 @@ export async function answers(client: Client): Promise<boolean> {
     return false;
   }
 }
+
+/** Ignores the error of a call to a workflow that does not exist or has ended. Throws any other. */
+export function unlessNotFound(error: unknown): undefined {
+  if (!isNotFound(error)) throw error;
+  return undefined;
+}

@@ -7,7 +7,14 @@ export {
   type StartWorkflowOptions,
 } from './cadre-client';
 export type { TaskSummary } from './list-tasks';
-export { BatchHandle, type BatchOptions, type BatchStatus, type FailedRow, type RowResult } from './batch';
+export {
+  BatchHandle,
+  type BatchOptions,
+  type BatchStatus,
+  type FailedRow,
+  type HalfDoneRow,
+  type RowResult,
+} from './batch';
 export type { BatchTotals } from '../core/batch';
 export { type ConnectionFlags, type ResolvedConnection, connect, resolveConnection } from './connection';
 export type { AgentStatus, ReplicaStatus } from './agents';

@@ -1,7 +1,7 @@
 /** Reads the calls of models and tools that a step has made. */
 import { idempotencyKey } from '../core/envelope';
 import { omitUndefined } from '../core/omit-undefined';
-import { type TaskState, agentOf, planStep } from '../core/task/state';
+import { type TaskState, agentOf, planStep, rootOfStep } from '../core/task/state';
 import type { ModelUsage } from '../core/usage';
 import type { ArtifactStore } from '../storage/artifact-store';
 import { CallJournal } from '../storage/call-journal';
@@ -30,7 +30,11 @@ export async function readStepCalls(
   const planned = planStep(state, step);
   const agent = planned && agentOf(state, planned);
   if (agent === undefined) return [];
-  const journal = new CallJournal(artifacts, idempotencyKey({ root: state.root, step, kind: 'act' }), agent);
+  const journal = new CallJournal(
+    artifacts,
+    idempotencyKey({ root: rootOfStep(state, step), step, kind: 'act' }),
+    agent,
+  );
   await journal.open();
   return mapConcurrently(journal.begun, READ_AT_ONCE, async ({ call, kind, name, try: number }) => {
     const record = await journal.recall(call);

@@ -77,9 +77,9 @@ export async function knownUsage(
 ): Promise<KnownUsage> {
   // The tasks of a chain share these records, so they only count in the last task.
   if (resumedAs !== undefined) return { state, unread: [] };
-  const { root, usage: told = {} } = state;
+  const { usage: told = {} } = state;
   const read = async (key: string): Promise<RecordedUsage> => {
-    const records = recordsOf(root, key);
+    const records = recordsOf(state, key);
     const { action, agent } = records;
     const usage = await new CallJournal(artifacts, action, agent).usage().catch(() => undefined);
     return { key, ...records, ...omitUndefined({ usage }) };

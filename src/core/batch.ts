@@ -2,6 +2,7 @@
 import { sha256 } from '@noble/hashes/sha2';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils';
 import type { Budget, Spending } from './budget/budget';
+import { subtractUsage } from './cost';
 import type { FailureInfo } from './failures';
 import { isRecord } from './json';
 import type { ArtifactReference, Stored } from './stored';
@@ -11,7 +12,8 @@ import { type ModelUsage, addUsage } from './usage';
 
 /** The input of the workflow. */
 export interface BatchInput {
-  readonly version: 1;
+  /** Batches of version 1 keep the row's input in their prompts, so that no recorded call is paid again. */
+  readonly version: 1 | 2;
   /** Name of the task that runs for each row. */
   readonly task: string;
   /** The list of {@link RowRange}s, as JSON in the artifact store. */
@@ -23,6 +25,10 @@ export interface BatchInput {
   readonly budget?: BatchBudget;
   /** Number of times that the failed rows were started again. Default 0. */
   readonly retries?: number;
+  /** Cost of the batch before its failed rows were started again. */
+  readonly usageBefore?: BatchTotals['usage'];
+  /** Present if this run only undoes the half-done rows. */
+  readonly undo?: true;
   /**
    * True if the rows come from a table. Their values are texts, and the task's schema determines which of
    * them are numbers.
@@ -49,11 +55,11 @@ export interface RowRange {
   readonly count: number;
 }
 
-/** Counts of rows that have ended. */
+/** Counts of rows, and their cost. */
 export interface BatchTotals {
   readonly completed: number;
   readonly failed: number;
-  /** Rows that continue as ordinary tasks, for example because a person must answer. */
+  /** Rows that continue as ordinary tasks and have not ended, for example because a person must answer. */
   readonly tasks: number;
   /** Cost of the calls of models, by agent. */
   readonly usage: Readonly<Record<string, readonly ModelUsage[]>>;
@@ -69,13 +75,42 @@ export interface RangeRequest {
   /** Index in the list of ranges, from 0. */
   readonly range: number;
   readonly atOnce: number;
+  /** Present if the batch stops. No row runs, and rows return from their tasks. */
+  readonly stop?: true;
+  /** Rows whose tasks have changed. Default: all tasks are checked. */
+  readonly changed?: readonly number[];
+  /** Totals of the range that the batch has counted already. Heartbeats leave them out. */
+  readonly counted?: BatchTotals;
+}
+
+/** The result of the activity that runs a range. */
+export interface RangeOutcome extends BatchTotals {
+  /** Present if some rows have not ended. */
+  readonly open?: true;
+}
+
+/** The progress that a run of the workflow passes to the next run. */
+export interface BatchProgress {
+  /** Index of the first range that has not been started. */
+  readonly next: number;
+  /** Totals of the finished ranges. */
+  readonly totals: BatchTotals;
+  readonly open?: readonly OpenRange[];
+}
+
+/** A range that was started and has rows that have not ended. */
+export interface OpenRange {
+  readonly range: number;
+  readonly totals: BatchTotals;
+  /** Rows whose tasks have changed since the range last ran. Absent if there are none. */
+  readonly changed?: readonly number[] | 'all';
 }
 
 /** The result of one row. */
 export type RowOutcome =
   | { readonly kind: 'completed'; readonly output: Stored }
   | { readonly kind: 'failed'; readonly failure: FailureInfo }
-  /** The row continues as an ordinary task. */
+  /** The row continues as a task that f890a82 started. Such a task does not report to its batch. */
   | { readonly kind: 'task'; readonly task: string };
 
 /** One line in the results of a range. */
@@ -85,6 +120,8 @@ export type RowRecord = RowOutcome & {
   /** The field `id` of the row, if it has one. */
   readonly id?: string | number;
   readonly usage?: readonly ModelUsage[];
+  /** Id of the task in which the row ended. */
+  readonly task?: string;
 };
 
 /** Returns the field `id` of a row. */
@@ -102,7 +139,21 @@ export function addTotals(a: BatchTotals, b: BatchTotals): BatchTotals {
   };
 }
 
-function addByAgent(a: BatchTotals['usage'], b: BatchTotals['usage']): BatchTotals['usage'] {
+/** Returns the difference of two totals. Counts may be negative. */
+export function subtractTotals(a: BatchTotals, b: BatchTotals): BatchTotals {
+  return {
+    completed: a.completed - b.completed,
+    failed: a.failed - b.failed,
+    tasks: a.tasks - b.tasks,
+    usage: subtractByAgent(a.usage, b.usage),
+  };
+}
+
+export function subtractByAgent(a: BatchTotals['usage'], b: BatchTotals['usage']): BatchTotals['usage'] {
+  return Object.fromEntries(subtractUsage(new Map(Object.entries(a)), new Map(Object.entries(b))));
+}
+
+export function addByAgent(a: BatchTotals['usage'], b: BatchTotals['usage']): BatchTotals['usage'] {
   const agents = new Set([...Object.keys(a), ...Object.keys(b)]);
   return Object.fromEntries([...agents].map((agent) => [agent, addUsage(a[agent] ?? [], b[agent] ?? [])]));
 }
@@ -121,10 +172,10 @@ export interface RowEvents {
   readonly events: readonly TaskEvent[];
 }
 
-/** Adds one row to the totals. */
+/** Adds one row to the totals. `kind` is undefined for a row that is not counted yet. */
 export function countRow(
   totals: BatchTotals,
-  { kind }: Pick<RowOutcome, 'kind'>,
+  kind: RowOutcome['kind'] | undefined,
   usage: BatchTotals['usage'],
 ): BatchTotals {
   return addTotals(totals, {

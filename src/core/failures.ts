@@ -90,6 +90,14 @@ export const FAILURES = {
     retryable: true,
     fix: "Raise the function's time limit, or let the agent record its progress with `checkpoint`, `once` or model calls. Or run its pool on a worker that keeps running.",
   },
+  WorkerLost: {
+    retryable: true,
+    fix: "Read the worker's log: the row may crash it or use up its memory. Then run the batch with --retry-failed.",
+  },
+  BatchStopped: {
+    retryable: false,
+    fix: 'Run the `cadre batch` command again to continue the row, or undo it with `cadre cancel BATCH --undo`.',
+  },
   BreakerOpen: {
     retryable: false,
     fix: "Run `cadre breakers` to see why. The agent's `onOpen` setting decides whether a step waits, uses a fallback agent or fails.",
@@ -153,6 +161,10 @@ export const FAILURES = {
   VoteUndecided: {
     retryable: false,
     fix: 'Run `cadre show ID --events` to see why no voter gave a valid answer.',
+  },
+  NeedsAttention: {
+    retryable: false,
+    fix: 'Test this case with `TestCadre`, which can resolve the step. `callTask` cannot wait for a person.',
   },
   NotParked: {
     retryable: false,

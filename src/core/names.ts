@@ -73,6 +73,15 @@ export const RANGE_ACTIVITY = 'cadreRange';
 export const BATCH_MEMO = 'batch';
 export const PROGRESS_MEMO = 'progress';
 
+/** Memos of a row's task: the hand-over that started it, and whether it waits for a slot of its batch. */
+export const HAND_OVER_MEMO = 'handOver';
+export const NEEDS_SLOT_MEMO = 'needsSlot';
+
+/** Signals between a batch and the tasks of its rows. */
+export const ROW_CHANGED_SIGNAL = 'rowChanged';
+export const SLOT_GRANTED_SIGNAL = 'slotGranted';
+export const BATCH_STOPPED_SIGNAL = 'batchStopped';
+
 /** All workflow types of Cadre. A project's own workflows need other names. */
 export const BUILT_IN_WORKFLOWS: readonly string[] = [
   ...SERVICE_WORKFLOWS,

@@ -1,10 +1,15 @@
 /**
- * A journal: lines of JSON that are durable before the work continues. Each writer appends to its own part, so that two workers
- * never write to the same file. Lines that arrive while a write is under way share the next one.
+ * A journal: lines of JSON that are durable before the work continues. Lines that arrive while a write is under
+ * way share the next one.
+ *
+ * 1. A line whose `append` has resolved is read by every later reader, whatever other writes have failed.
+ * 2. A writer's `append` resolves only if the writer knows all lines before it. A worker that was given up for
+ *    dead therefore cannot continue next to its successor.
  */
 import { mkdir, open, readFile, readdir, rm } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { codeOf } from '../core/error-code';
 import { CadreError } from '../core/failures';
 import { type ArtifactStore, FileArtifactStore } from './artifact-store';
@@ -13,8 +18,10 @@ import { recordPath } from './artifact-path';
 export interface Journal {
   /** Returns the lines of all parts that were written before, in order. */
   read(): Promise<unknown[]>;
-  /** Adds a line of JSON. Resolves when it is durable. */
-  append(json: string): Promise<void>;
+  /** Takes over from earlier writers, and returns their lines. */
+  claim(): Promise<unknown[]>;
+  /** Adds a line of JSON. A function is called when the write begins. Resolves when the line is durable. */
+  append(json: string | (() => string)): Promise<void>;
   /** Closes this part. */
   close(): Promise<void>;
   /** Deletes all parts, if the store can delete. */
@@ -32,6 +39,7 @@ export function openJournal(artifacts: ArtifactStore, name: string): Journal {
 
 interface Parts {
   read(): Promise<string>;
+  claim(): Promise<string>;
   write(text: string): Promise<void>;
   close(): Promise<void>;
   remove(): Promise<void>;
@@ -39,7 +47,7 @@ interface Parts {
 
 class GroupedJournal implements Journal {
   private waiting: {
-    readonly line: string;
+    readonly line: string | (() => string);
     readonly done: () => void;
     readonly failed: (error: unknown) => void;
   }[] = [];
@@ -48,18 +56,14 @@ class GroupedJournal implements Journal {
   constructor(private readonly parts: Parts) {}
 
   async read(): Promise<unknown[]> {
-    return (await this.parts.read()).split('\n').flatMap((line) => {
-      try {
-        return line === '' ? [] : [JSON.parse(line) as unknown];
-      } catch {
-        // The last line of a killed worker may be incomplete. Nothing continued from it.
-        return [];
-      }
-    });
+    return parsed(await this.parts.read());
   }
 
-  append(json: string): Promise<void> {
-    const line = `${json}\n`;
+  async claim(): Promise<unknown[]> {
+    return parsed(await this.parts.claim());
+  }
+
+  append(line: string | (() => string)): Promise<void> {
     return new Promise((done, failed) => {
       this.waiting.push({ line, done, failed });
       if (this.writing) return;
@@ -81,35 +85,81 @@ class GroupedJournal implements Journal {
       const group = this.waiting;
       this.waiting = [];
       try {
-        await this.parts.write(group.map(({ line }) => line).join(''));
+        await this.parts.write(
+          group.map(({ line }) => `${typeof line === 'string' ? line : line()}\n`).join(''),
+        );
         for (const { done } of group) done();
       } catch (error) {
         for (const { failed } of group) failed(error);
       }
+      // The work that this write has released can join the next one.
+      await nextTurn();
     }
     this.writing = false;
   }
 }
 
-/** One file for each writer. */
+function parsed(text: string): unknown[] {
+  return text.split('\n').flatMap((line) => {
+    try {
+      return line === '' ? [] : [JSON.parse(line) as unknown];
+    } catch {
+      // A killed worker or a failed write may leave an incomplete line. Nothing continued from it.
+      return [];
+    }
+  });
+}
+
+function superseded(name: string): CadreError {
+  return new CadreError('ArtifactsUnavailable', `Another worker has taken over the journal ${name}`);
+}
+
+/**
+ * One file for each writer. The writer of the last file owns the journal. A first line `#N` means that its
+ * writer has read N characters of the earlier files. Readers ignore the rest of those files.
+ */
 class FileParts implements Parts {
   private file: Promise<FileHandle> | undefined;
+  private name = '';
+  /** Text that goes before the next line. */
+  private prefix = '';
 
   constructor(private readonly folder: string) {}
 
   async read(): Promise<string> {
-    const texts = await Promise.all(
-      (await this.names()).map((name) => readFile(join(this.folder, name), 'utf8')),
-    );
-    // A line that was cut off must not swallow the first line of the next part.
-    return texts.join('\n');
+    let all = '';
+    for (const name of await this.names()) {
+      // The journal may be deleted while a client reads it.
+      const text = await readFile(join(this.folder, name), 'utf8').catch(unlessMissing(''));
+      const [header = '', length = all.length] = /^#(\d+)\n/.exec(text) ?? [];
+      // A line that was cut off must not swallow the first line of the next part.
+      if (text !== '') all = `${all.slice(0, Number(length))}\n${text.slice(header.length)}`;
+    }
+    return all;
+  }
+
+  async claim(): Promise<string> {
+    await this.use(() => Promise.resolve());
+    const text = await this.read();
+    this.prefix = `#${text.length}\n`;
+    return text;
   }
 
   async write(text: string): Promise<void> {
+    const { prefix } = this;
+    // A failed write may leave a part of a line.
+    this.prefix = '\n';
+    const names = await this.use(async (file) => {
+      await file.appendFile(prefix + text);
+      return (await Promise.all([this.names(), file.datasync()]))[0];
+    });
+    this.prefix = '';
+    if (names.at(-1) !== this.name) throw superseded(this.folder);
+  }
+
+  private async use<Result>(work: (file: FileHandle) => Promise<Result>): Promise<Result> {
     try {
-      const file = await (this.file ??= this.create());
-      await file.appendFile(text);
-      await file.datasync();
+      return await work(await (this.file ??= this.create()));
     } catch (cause) {
       throw new CadreError('ArtifactsUnavailable', `The folder ${this.folder} cannot be used`, { cause });
     }
@@ -127,12 +177,8 @@ class FileParts implements Parts {
   }
 
   private async names(): Promise<string[]> {
-    try {
-      return (await readdir(this.folder)).sort();
-    } catch (error) {
-      if (codeOf(error) === 'ENOENT') return [];
-      throw error;
-    }
+    const names = await readdir(this.folder).catch(unlessMissing<string[]>([]));
+    return names.filter((name) => name.endsWith('.jsonl')).sort();
   }
 
   /** The names of a new file and of its folder are durable before the first line is. */
@@ -140,7 +186,8 @@ class FileParts implements Parts {
     await mkdir(this.folder, { recursive: true });
     for (let number = (await this.names()).length + 1; ; number += 1) {
       try {
-        const file = await open(join(this.folder, `${String(number).padStart(6, '0')}.jsonl`), 'ax');
+        this.name = `${String(number).padStart(6, '0')}.jsonl`;
+        const file = await open(join(this.folder, this.name), 'ax');
         await syncFolder(this.folder);
         await syncFolder(dirname(this.folder));
         return file;
@@ -149,6 +196,13 @@ class FileParts implements Parts {
       }
     }
   }
+}
+
+function unlessMissing<Value>(value: Value): (error: unknown) => Value {
+  return (error) => {
+    if (codeOf(error) === 'ENOENT') return value;
+    throw error;
+  };
 }
 
 async function syncFolder(path: string): Promise<void> {
@@ -160,35 +214,57 @@ async function syncFolder(path: string): Promise<void> {
   }
 }
 
-/** One record for each write. Writers take numbers in turn; a number that is taken belongs to another writer. */
+/** One record for each write. Records are numbered without gaps. A writer whose next number is taken has lost the journal. */
 class RecordParts implements Parts {
   private next = 1;
+  private readonly texts: string[] = [];
+  /** Contents of failed writes under the number {@link next}. One of them may have been stored. */
+  private unsure: Buffer[] = [];
+  private reading: Promise<unknown> = Promise.resolve();
 
   constructor(
     private readonly artifacts: ArtifactStore,
     private readonly name: string,
   ) {}
 
-  async read(): Promise<string> {
-    const texts: string[] = [];
-    for (;;) {
-      const numbers = Array.from({ length: READ_AT_ONCE }, (_, index) => this.next + index);
-      const parts = await Promise.all(numbers.map((number) => this.artifacts.recall(this.nameOf(number))));
-      const last = parts.indexOf(undefined);
-      const found = last < 0 ? parts : parts.slice(0, last);
-      texts.push(...found.map((part) => Buffer.from(part ?? []).toString('utf8')));
-      this.next += found.length;
-      if (last >= 0) return texts.join('\n');
-    }
+  /** Fetches only the records that are new since the last read. */
+  read(): Promise<string> {
+    const read = this.reading.then(() => this.readNew());
+    this.reading = read.catch(() => undefined);
+    return read;
+  }
+
+  claim(): Promise<string> {
+    return this.read();
   }
 
   async write(text: string): Promise<void> {
     const content = Buffer.from(text);
     for (;;) {
-      const number = this.next;
+      this.unsure.push(content);
+      const stored = await this.artifacts.record(this.nameOf(this.next), content);
+      const own = this.unsure.findLast((one) => one.equals(stored));
+      this.unsure = [];
+      if (own === undefined) throw superseded(this.name);
       this.next += 1;
-      const stored = await this.artifacts.record(this.nameOf(number), content);
-      if (content.equals(stored)) return;
+      this.texts.push(own.toString('utf8'));
+      if (own === content) return;
+    }
+  }
+
+  /** Looks past missing numbers, because f890a82 left a gap after each failed write. */
+  private async readNew(): Promise<string> {
+    for (let length = LOOK_AHEAD; ; length = READ_AT_ONCE) {
+      const names = Array.from({ length }, (_, index) => this.nameOf(this.next + index));
+      const parts = await Promise.all(names.map((name) => this.artifacts.recall(name)));
+      const found = parts.slice(0, parts.findLastIndex((part) => part !== undefined) + 1);
+      if (found.length === 0) return this.texts.join('\n');
+      for (const part of found) {
+        // A writer may have stored the record between two of these requests.
+        const content = part ?? (await this.artifacts.recall(this.nameOf(this.next)));
+        if (content !== undefined) this.texts.push(Buffer.from(content).toString('utf8'));
+        this.next += 1;
+      }
     }
   }
 
@@ -206,4 +282,5 @@ class RecordParts implements Parts {
   }
 }
 
+const LOOK_AHEAD = 3;
 const READ_AT_ONCE = 16;

@@ -24,6 +24,9 @@ import { Replica } from '../knowledge/replica';
 import { MemoryLedger } from '../storage/memory-ledger';
 import { omitUndefined } from '../core/omit-undefined';
 
+/** Root of the idempotency keys in tests. */
+export const TEST_ROOT = 'test/run';
+
 /** Context of the agent in {@link callAgent} and {@link compensateAgent}. All fields are optional. */
 export interface CallOptions {
   readonly goal?: string;
@@ -146,7 +149,7 @@ function inlineOf<Value>(stored: Stored<Value> | undefined): Value | undefined {
 }
 
 /** Returns the memory of an agent with the knowledge in `replica`. */
-function memoryOf(replica: Replica): Memory {
+export function memoryOf(replica: Replica): Memory {
   const ignore = (): Promise<void> => Promise.resolve();
   return new Memory({
     remember: ignore,
@@ -158,7 +161,7 @@ function memoryOf(replica: Replica): Memory {
   });
 }
 
-function storesOf({ artifacts, ledger }: CallOptions): AgentStores {
+export function storesOf({ artifacts, ledger }: CallOptions): AgentStores {
   return {
     artifacts: artifacts ?? new ScratchStore(join(tmpdir(), 'cadre-test-artifacts')),
     ledger: ledger ?? new MemoryLedger(),
@@ -206,12 +209,12 @@ async function attempt<Request, Result>(
   const cancel = (): void => environment.cancel('CANCELLED');
   if (signal?.aborted) cancel();
   signal?.addEventListener('abort', cancel, { once: true });
-  const envelope: Envelope = { root: 'test/run', step: 'step', kind, term, version: 1 };
+  const envelope: Envelope = { root: TEST_ROOT, step: 'step', kind, term, version: 1 };
   return environment.run(activity, envelope, request);
 }
 
 /** Returns the given answers, and asks all other questions. */
-function answering(context: AgentContext, answers: CallOptions['answers'] = {}): AgentContext['ask'] {
+export function answering(context: AgentContext, answers: CallOptions['answers'] = {}): AgentContext['ask'] {
   return async (question) => {
     const { name, options } = readQuestion(question);
     const given = Object.hasOwn(answers, name) ? answers[name] : undefined;

@@ -1,59 +1,150 @@
+import { CancelledFailure } from '@temporalio/common';
+import { MockActivityEnvironment } from '@temporalio/testing';
+import { DefaultLogger } from '@temporalio/worker';
 import { agentsByName } from '../activities/agents-by-name';
+import { Budgets } from '../activities/budget/budgets';
+import type { AnyAgent } from '../activities/define-agent';
+import { loadLearned } from '../activities/knowledge/remember';
+import { LocalRun } from '../activities/local-run/local-run';
+import { localTeam } from '../activities/local-run/local-team';
+import { checkedPolicies } from '../activities/pin';
 import { planOf } from '../activities/tasks/define-task';
 import { taskNamed, tasksByName } from '../activities/tasks/tasks-by-name';
-import { CadreError } from '../core/failures';
-import { type Plan, type Step, stepNeeds, validatePlan } from '../core/task/plan';
-import { actInput } from '../core/task/step-inputs';
+import { type Budget, readBudget } from '../core/budget/budget';
+import { resultOutput, timeLimitReached } from '../core/engine/ending';
+import { CadreError, inputInvalid } from '../core/failures';
+import type { TaskEvent } from '../core/task/event';
 import { goalOf } from '../core/task/input';
+import { rememberRequest } from '../core/task/memory';
+import type { Plan } from '../core/task/plan';
+import { startEvents } from '../core/task/start-events';
 import type { InputOfTask, ResultOfTask, TypedTask } from '../core/typed-task';
+import { Replica } from '../knowledge/replica';
+import { load } from '../storage/stored-values';
 import { importConfig } from '../workers/config';
-import { type CallOptions, callAgent } from './call-agent';
+import { type CallOptions, TEST_ROOT, answering, memoryOf, storesOf } from './call-agent';
+import { memoryAccounts } from './local-task/memory-accounts';
+import { MemoryRecord } from './local-task/memory-record';
+import { outcomeError } from './local-task/outcome-error';
 
 /** Options of {@link callTask}. All fields are optional. */
-export interface CallTaskOptions extends Pick<CallOptions, 'answers' | 'artifacts' | 'signal'> {
+export interface CallTaskOptions extends Pick<CallOptions, 'answers' | 'artifacts' | 'ledger' | 'signal'> {
   /** Path of the configuration file. Default: the one in the working directory. */
   readonly config?: string;
+  /**
+   * Runs the task as a worker does: it retries (without pauses), reassigns, undoes, applies daily budgets and
+   * rejects with a TaskFailedError. Default false: the first failure of an agent ends the call.
+   */
+  readonly full?: boolean;
+  readonly budget?: Budget;
+  /** Answers to approvals, by step id. Default: `yes`. */
+  readonly approvals?: Readonly<Record<string, 'yes' | 'no'>>;
+  /** Shared knowledge that the agents read. Their changes are applied to it when the task ends. */
+  readonly knowledge?: Replica;
+  /** Receives each event of the task. */
+  readonly onEvent?: (event: TaskEvent) => void;
 }
 
 /** Uses `any` for unknown results, so that tests in JavaScript or without type arguments can read them. */
 // oxlint-disable-next-line typescript/no-explicit-any -- see above.
 type ResultOrAny<Task extends TypedTask> = unknown extends ResultOfTask<Task> ? any : ResultOfTask<Task>;
 
+/** The longest delay that Node's timers support, in ms. */
+const TIMER_MAXIMUM = 2 ** 31 - 1;
+
 /**
- * Runs a task of the configuration in this process, without a server, and returns its result. Each agent gets
- * one attempt, and all approvals are granted. Rejects with the first failure of an agent. Rejects with
- * InputInvalid for a task with a vote or a workflow, which needs `TestCadre`.
+ * Runs a task of the configuration in this process, without a server, and returns its result. By default each
+ * agent gets one attempt, all approvals are granted, and the call rejects with the first failure of an agent.
+ * Rejects with InputInvalid for a task with a vote or a workflow, which needs `TestCadre`.
  */
 export async function callTask<Task extends TypedTask>(
   task: Task['name'],
   input: InputOfTask<Task>,
-  { config, ...options }: CallTaskOptions = {},
+  options: CallTaskOptions = {},
 ): Promise<ResultOrAny<Task>> {
-  const { agents, tasks = [] } = await importConfig(config);
-  const team = agentsByName(agents);
-  const plan = validatePlan(await planOf(taskNamed(tasksByName(tasks), task), input), new Set(team.keys()));
-  const goal = goalOf(task, input);
-  const outputs = new Map<string, Promise<unknown>>();
-  const outputOf = (id: string): Promise<unknown> => {
-    const known = outputs.get(id) ?? runStep(stepOf(plan, id));
-    outputs.set(id, known);
-    return known;
-  };
-  const runStep = async (step: Step): Promise<unknown> => {
-    const agent = step.agent === undefined ? undefined : team.get(step.agent);
-    if (agent === undefined)
-      throw new CadreError('InputInvalid', `Step "${step.id}" is a vote, which needs TestCadre`);
-    const needs = stepNeeds(step);
-    const needed = await Promise.all(needs.map(async (id) => [id, await outputOf(id)] as const));
-    const { instruction } = step;
-    const given = actInput({ goal, instruction, input: step.input }, Object.fromEntries(needed));
-    const { output } = await callAgent(agent, given, { ...options, goal, instruction, inputFrom: needs });
-    return output;
-  };
-  await Promise.all(plan.steps.map(({ id }) => outputOf(id)));
-  return outputOf(plan.result ?? '');
+  const { full = false, approvals = {}, knowledge = Replica.create('agent') } = options;
+  const config = await importConfig(options.config);
+  const budget = options.budget && readBudget(options.budget);
+  const agents = agentsByName(config.agents.map((agent) => testedAgent(agent, options)));
+  const plan = await planOf(taskNamed(tasksByName(config.tasks ?? []), task), input);
+  const policies = checkedPolicies(plan, agents);
+  checkSteps(plan, approvals);
+  const log = new MemoryRecord(options.onEvent);
+  const started = startEvents(
+    { goal: goalOf(task, input), generatedGoal: true, budget },
+    TEST_ROOT,
+    Date.now(),
+  );
+  log.record({ events: [...started, { type: 'planned', plan, policies, by: task, term: 1 }] });
+  const stores = storesOf(options);
+  const team = localTeam({
+    ...stores,
+    agents,
+    cadre: 'test',
+    queueStatus: () => Promise.resolve({}),
+    memory: memoryOf(knowledge),
+    budgets: full || budget ? new Budgets(memoryAccounts(), config.budget) : undefined,
+  });
+  // Failures are expected in tests, so only errors are logged.
+  const { context: host } = new MockActivityEnvironment({}, { logger: new DefaultLogger('ERROR') });
+  const run = new LocalRun(log, {
+    host,
+    team,
+    task: 'test',
+    inlineMaximum: Infinity,
+    approves: (step) => approvals[step] !== 'no',
+    retries: full ? 'atOnce' : 'never',
+  });
+  const outcome = await untilStopped(run, log, options);
+  for (const agent of outcome.kind === 'blocked' ? [] : (rememberRequest(log.state)?.agents ?? [])) {
+    for (const operation of (await loadLearned(agent, task, stores.artifacts)).operations)
+      knowledge.apply(operation);
+  }
+  if (outcome.kind !== 'completed') throw outcomeError(log.state, outcome);
+  return load(stores.artifacts, resultOutput(log.state));
 }
 
-function stepOf({ steps }: Plan, id: string): Step {
-  return steps.find((step) => step.id === id) as Step;
+/** Returns the agent with the given answers, and without its pool, so that it runs here. */
+function testedAgent(agent: AnyAgent, { answers }: CallTaskOptions): AnyAgent {
+  const { pool: _pool, ...rest } = agent;
+  return {
+    ...rest,
+    act: (input, context) => agent.act(input, { ...context, ask: answering(context, answers) }),
+  };
+}
+
+function checkSteps({ steps }: Plan, approvals: Readonly<Record<string, unknown>>): void {
+  const vote = steps.find((step) => step.vote !== undefined);
+  if (vote !== undefined)
+    throw new CadreError('InputInvalid', `Step "${vote.id}" is a vote, which needs TestCadre`);
+  const asking = steps
+    .filter((step) => step.vote === undefined && step.approval !== undefined)
+    .map(({ id }) => id);
+  for (const [step, answer] of Object.entries(approvals)) {
+    const expected = `a step with an approval (${asking.join(', ') || 'there is none'})`;
+    if (!asking.includes(step)) throw inputInvalid('each key of `approvals`', expected, step);
+    if (answer !== 'yes' && answer !== 'no') throw inputInvalid(`\`approvals.${step}\``, 'yes or no', answer);
+  }
+}
+
+/** Executes `run`, and stops it at the caller's signal or at the end of `wallTime`. */
+async function untilStopped(
+  run: LocalRun,
+  { state }: MemoryRecord,
+  { full, signal }: CallTaskOptions,
+): ReturnType<LocalRun['execute']> {
+  const cancel = (): void => (full ? run.cancel() : run.interrupt(new CancelledFailure('CANCELLED'), true));
+  const timeOut = (): void =>
+    full ? run.cancel('timeLimitReached') : run.interrupt(timeLimitReached(state), true);
+  const { deadline } = state;
+  const timer =
+    deadline === undefined ? undefined : setTimeout(timeOut, Math.min(deadline - Date.now(), TIMER_MAXIMUM));
+  if (signal?.aborted) cancel();
+  signal?.addEventListener('abort', cancel);
+  try {
+    return await run.execute();
+  } finally {
+    clearTimeout(timer);
+    signal?.removeEventListener('abort', cancel);
+  }
 }

@@ -14,7 +14,7 @@ import { agentsByName } from '../activities/agents-by-name';
 import { rangeActivity } from '../activities/batch/range-activity';
 import { createActivities } from '../activities/create-activities';
 import { tasksByName } from '../activities/tasks/tasks-by-name';
-import { startRowTask } from '../client/row-task';
+import { TemporalRowTasks } from '../client/batch/temporal-row-tasks';
 import type { AnyAgent } from '../activities/define-agent';
 import type { Leadership } from '../activities/define-config';
 import type { Task } from '../activities/tasks/define-task';
@@ -214,6 +214,7 @@ export class CadreWorker {
     const followers = new Followers(client, cadre);
     const ledger = options.ledger ?? openLedger();
     const deployment = deploymentOf(options.deployment);
+    const stopping = new AbortController();
     const settled = {
       ...options,
       ...omitUndefined({ deployment }),
@@ -227,6 +228,7 @@ export class CadreWorker {
       replicas,
       followers,
       ledger,
+      stopping: stopping.signal,
     };
     warnOfOptions(options, settled);
     const bundled = roles.includes('workflows') ? await bundles(options.workflowsPath) : {};
@@ -244,6 +246,7 @@ export class CadreWorker {
       ...leading,
       watching(breakers),
       ...serving,
+      { run: () => Promise.resolve(), shutdown: () => stopping.abort() },
       ...(sweeps ? [new StartingSweep(client, cadre)] : []),
       ...(mustShareLedger ? [new StartingLedgerCheck(client, ledger, queues, identity)] : []),
     ];
@@ -320,6 +323,7 @@ type Settled = CadreWorkerOptions & {
   readonly replicas: TemporalReplicas;
   readonly followers: Followers;
   readonly ledger: EffectLedger;
+  readonly stopping: AbortSignal;
 };
 type Server = WorkerOptions & { readonly taskQueue: string };
 
@@ -441,12 +445,16 @@ function serverOptions(options: Settled & Bundled & { readonly roles: readonly R
     [RANGE_ACTIVITY]: rangeActivity({
       agents: agentsByName(agents),
       tasks: tasksByName(options.tasks ?? []),
-      startTask: (id, state) => startRowTask(options.client, cadre, id, state),
+      rowTasks: new TemporalRowTasks(options.client, cadre, artifacts),
+      cadre,
+      queueStatus: queueStatus(options.client),
       artifacts,
       ledger,
       breakers,
       budgets,
-      followers,
+      replicas,
+      lifetime: options.lifetime,
+      stopping: options.stopping,
     }),
   };
   const code = options.ownBundle ?? { codePath: options.bundle ?? PREBUILT_BUNDLE };

@@ -16,7 +16,7 @@ import { foldTask } from '../core/task/fold';
 import { startEvents } from '../core/task/start-events';
 import type { TaskState } from '../core/task/state';
 import { type WorkflowSettings, splitSettings, withSettings } from '../core/task/workflow-settings';
-import { timeLimitReached } from './ending';
+import { timeLimitReached } from '../core/engine/ending';
 import { guard } from './saga-guard';
 import { delayUpdates, restoreSignals } from './early-messages';
 import { resolveTask } from './resolve-task';

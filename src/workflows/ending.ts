@@ -2,24 +2,9 @@
 import { ApplicationFailure } from '@temporalio/common';
 import { isCancellation } from '@temporalio/workflow';
 import { toApplicationFailure, failureDetails, failureInfo } from '../core/failure-info';
-import { budgetReached, taskAccount } from '../core/budget/budget';
-import { CadreError } from '../core/failures';
 import { isRecord } from '../core/json';
 import type { TaskState } from '../core/task/state';
 import type { TaskRecord } from './task-record';
-
-/**
- * Returns the failure of a task that ran out of time: BudgetReached if the budget set the limit, otherwise
- * TimeLimitReached.
- */
-export function timeLimitReached({ root, deadline, budget }: TaskState): CadreError {
-  if (budget?.until !== undefined && budget.until === deadline) {
-    const allowed = Number(budget.given?.wallTime ?? 0);
-    const account = taskAccount(root);
-    return budgetReached({ account, limit: 'wallTime', allowed, used: allowed, reserved: 0, asked: 0 });
-  }
-  return new CadreError('TimeLimitReached', 'The time limit was reached; completed steps have been undone');
-}
 
 /**
  * Records that the task ended with `error`. Returns the failure to throw, with the outcome of each

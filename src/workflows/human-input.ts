@@ -36,6 +36,8 @@ import {
 import type { TaskRecord } from './task-record';
 
 export class HumanInput {
+  /** Number of waits for a person that have ended in this run. */
+  waitsEnded = 0;
   /** Deadlines of the open questions, by step, in ms since 1970. */
   private readonly deadlines = new Map<string, number>();
 
@@ -54,6 +56,7 @@ export class HumanInput {
     try {
       await condition(() => !isParked(this.task.state, step));
     } finally {
+      this.waitsEnded += 1;
       this.show();
     }
   }
@@ -93,6 +96,7 @@ export class HumanInput {
       if (asking()) this.task.record(withdrawnEvent(this.task.state, step));
       throw error;
     } finally {
+      this.waitsEnded += 1;
       timer.cancel();
       this.deadlines.delete(step);
       this.show();

@@ -13,7 +13,10 @@ import {
   ANNOUNCE_SIGNAL,
   ANSWER_UPDATE,
   EXCHANGE_UPDATE,
+  BATCH_STOPPED_SIGNAL,
   GOSSIP_SIGNAL,
+  ROW_CHANGED_SIGNAL,
+  SLOT_GRANTED_SIGNAL,
   HOLDER,
   LEAVE_SIGNAL,
   OPERATE_UPDATE,
@@ -23,7 +26,7 @@ import {
   RESIGN_UPDATE,
   RESOLVE_UPDATE,
 } from '../core/names';
-import type { TaskState } from '../core/task/state';
+import type { RowAddress, TaskState } from '../core/task/state';
 import type { HumanDecision } from '../core/task/human-input';
 
 /** Result of the query `state`. */
@@ -103,6 +106,15 @@ export const gossipSignal = defineSignal<[Gossip]>(GOSSIP_SIGNAL);
 
 /** Makes an `agent` pass on its knowledge, leave the cadre and end. */
 export const leaveSignal = defineSignal(LEAVE_SIGNAL);
+
+/** Notifies a batch that the task of a row needs a slot or ends. Without a row, the batch checks all tasks. */
+export const rowChangedSignal = defineSignal<[row?: RowAddress]>(ROW_CHANGED_SIGNAL);
+
+/** Lets the task of a row continue after it has waited for a person. */
+export const slotGrantedSignal = defineSignal(SLOT_GRANTED_SIGNAL);
+
+/** Makes the task of a row return the row to its batch, without undoing it. */
+export const batchStoppedSignal = defineSignal(BATCH_STOPPED_SIGNAL);
 
 /** Asks an `agent` for its decisions and status. */
 export const agentQuery = defineQuery<AgentReport>('agent');

@@ -21,7 +21,7 @@ import { type LeaderWork, leaderQueue } from '../core/names';
 import { oneLine } from '../core/one-line';
 import { SUMMARY_MAXIMUM_LENGTH } from '../core/task/activity-payloads';
 import type { TaskEvent } from '../core/task/event';
-import type { TaskState } from '../core/task/state';
+import { LEADER_FAILURES_MAXIMUM, type TaskState } from '../core/task/state';
 import type { TaskRecord } from './task-record';
 import { omitUndefined } from '../core/omit-undefined';
 
@@ -40,7 +40,6 @@ export interface LeaderCall<Request, Outcome> {
   readonly cancelled?: TaskEvent;
 }
 
-const FAILURES_MAXIMUM = 5;
 const FAILURE_PAUSE = 1000;
 const FAILURE_PAUSE_MAXIMUM = 30_000;
 /**
@@ -87,7 +86,7 @@ export async function onLeader<Request, Outcome>(
       task.record(event);
       refusedFor = event.type === 'leaderWorkReturned' ? event.retryAfter : undefined;
       if (why === 'refused') held = readRefusal(failureDetails(error)).held ?? held;
-      if (!returned && (++failures >= FAILURES_MAXIMUM || isFinal(error))) throw error;
+      if (!returned && (++failures >= LEADER_FAILURES_MAXIMUM || isFinal(error))) throw error;
     }
     returns = returned ? returns + 1 : 0;
     const pause = returned
@@ -132,7 +131,7 @@ function retryFields(
   return {
     ...(refusedFor === undefined ? {} : { waited: true }),
     ...omitUndefined({ held }),
-    ...(failures < FAILURES_MAXIMUM - 1 ? {} : { last: true }),
+    ...(failures < LEADER_FAILURES_MAXIMUM - 1 ? {} : { last: true }),
   };
 }
 

@@ -6,31 +6,21 @@
 import { CancellationScope, condition, isCancellation, sleep, workflowInfo } from '@temporalio/workflow';
 import { APPROVAL_VALID_FOR, inputHash } from '../core/task/approval';
 import { isQuestionFailure, readQuestionFailure } from '../core/task/questions';
-import { afterRefusal, isRefusal, refusalTimer } from '../core/breaker/refusal';
+import { actRequest } from '../core/engine/requests';
+import { stepAction } from '../core/engine/step-action';
+import { type Refusal, afterRefusal, isRefusal, refusalTimer } from '../core/breaker/refusal';
 import { failureDetails, failureInfo } from '../core/failure-info';
 import { type FailureInfo, isHandedBack } from '../core/failures';
 import type { AgentStep } from '../core/task/plan';
-import { approvalSubject, stepInputs } from '../core/task/step-inputs';
+import { approvalSubject } from '../core/task/step-inputs';
 import type { ActOutcome, ActRequest } from '../core/task/activity-payloads';
 import { actEvents, failureEvent, refusalEvents } from '../core/task/step-events';
 import { type HandedBack, readHandedBack } from '../core/handed-back';
-import {
-  type StepState,
-  type TaskState,
-  agentOf,
-  answersTo,
-  mustComplete,
-  isUndoable,
-  pivotPassed,
-  planStep,
-  resolutionsOf,
-  stepState,
-} from '../core/task/state';
+import { type TaskState, agentOf, mustComplete, pivotPassed, planStep, stepState } from '../core/task/state';
 import { usageField } from '../core/usage';
 import { callAgent } from './agent-call';
 import type { HumanInput } from './human-input';
 import type { TaskRecord } from './task-record';
-import { omitUndefined } from '../core/omit-undefined';
 
 /** Slots for steps in flight. A step that waits for a breaker frees its slot. */
 export interface StepSlots {
@@ -39,6 +29,8 @@ export interface StepSlots {
   tryTake(): boolean;
   /** Takes a slot without waiting, even above the limit. Only for a step that starts no more activities. */
   take(): void;
+  /** Waits until the batch of a row has a slot for it. Returns undefined if there is nothing to wait for. */
+  ofBatch(): Promise<void> | undefined;
 }
 
 export class StepRun {
@@ -49,7 +41,7 @@ export class StepRun {
   /** Data to pass to the next attempt, such as the checkpoint of a worker that stopped. */
   private handedBack: HandedBack | undefined;
   /** The last refusal for which the step has waited. */
-  private heldBy: StepState | undefined;
+  private heldBy: Refusal | undefined;
 
   /** Outputs larger than `inlineMaximum` bytes are kept in the artifact store. */
   constructor(
@@ -65,7 +57,7 @@ export class StepRun {
      * Assigns the step to another agent after a failure. Returns false if there is none. Default: no
      * reassignment.
      */
-    private readonly reassign?: (failure: FailureInfo) => Promise<boolean> | false,
+    private readonly reassign?: (failure: FailureInfo) => Promise<boolean>,
   ) {
     // A refusal from an earlier run: try again at once, because the breaker knows how much of the wait is
     // left.
@@ -80,22 +72,29 @@ export class StepRun {
   async execute(): Promise<FailureInfo | undefined> {
     for (;;) {
       const now = this.now();
+      const action = stepAction(this.task.state, this.step, this.reassign !== undefined);
       if (now.kind === 'failed') {
-        if (!(await this.reassign?.(now.failure))) return now.failure;
+        if (!(await (action?.kind === 'reassign' && this.reassign?.(now.failure)))) return now.failure;
         continue;
       }
+      if (action === undefined) return undefined;
       if (now.kind === 'waiting' && now.handedBack !== undefined) this.handedBack = now.handedBack;
-      if (now.kind === 'completed' || now.kind === 'cancelled') return undefined;
-      if (now.kind === 'parked') {
+      if (action.kind === 'waitForResolution') {
         await this.shieldPastPivot(() => this.humanInput.resolution(this.step.id));
-      } else if (now.kind === 'asking') {
+      } else if (action.kind === 'waitForAnswer') {
         // The next run resumes here.
-        if (!(await this.uncancellable(() => this.answered(now)))) return undefined;
-      } else if (now.kind === 'refused' && this.heldBy !== now) {
-        await this.uncancellable(() => this.hold(now));
+        if (!(await this.uncancellable(() => this.answered(action.until)))) return undefined;
+      } else if (action.kind === 'waitForBreaker' && this.heldBy !== action.refusal) {
+        await this.uncancellable(() => this.hold(action.refusal));
         // The next run resumes here.
         if (this.continuesInNextRun()) return undefined;
       } else if (this.step.approval === undefined || (await this.mayRun())) {
+        const slot = this.slots?.ofBatch();
+        if (slot !== undefined) {
+          // The approval may expire during the wait, so check it again.
+          await slot;
+          continue;
+        }
         // The attempt of a pivot ignores cancellations. So check here for one that arrived while another
         // agent was being assigned.
         if (this.isCancelled()) await CancellationScope.current().cancelRequested;
@@ -136,7 +135,7 @@ export class StepRun {
   }
 
   /** Waits until the breaker may allow the step again, or until the task must continue as new. */
-  private async hold(refused: StepState & { kind: 'refused' }): Promise<void> {
+  private async hold(refused: Refusal): Promise<void> {
     this.heldUntilNow(refused);
     // A waiting step with a checkpoint keeps its slot. This limits the number of checkpoints in the state.
     const slots = refused.checkpoint === undefined ? this.slots : undefined;
@@ -161,13 +160,13 @@ export class StepRun {
    * Marks the refusal as waited for, and keeps its data for the next attempt. An approval may be asked for in
    * between.
    */
-  private heldUntilNow(refused: StepState & { kind: 'refused' }): void {
+  private heldUntilNow(refused: Refusal): void {
     this.heldBy = refused;
     this.handedBack = afterRefusal(refused);
   }
 
   /** Waits for the answer to the agent's question, or until the task must continue as new. */
-  private answered({ until }: StepState & { kind: 'asking' }): Promise<boolean> {
+  private answered(until: number | undefined): Promise<boolean> {
     return this.humanInput.answered(this.step.id, until, () => this.continuesInNextRun());
   }
 
@@ -219,7 +218,7 @@ export class StepRun {
       envelope: this.task.envelope(id, 'act'),
       activityId: id,
       instruction,
-      request: this.request(agent),
+      request: this.request(),
     });
   }
 
@@ -252,21 +251,12 @@ export class StepRun {
     } else this.task.record({ type: 'stepCancelled', step: id });
   }
 
-  private request(agent: string): ActRequest {
+  private request(): ActRequest {
     const { handedBack } = this;
     this.handedBack = undefined;
-    const { state } = this.task;
-    const { id } = this.step;
-    const resolutions = resolutionsOf(state, id);
-    const answers = answersTo(state, id);
     return {
-      ...stepInputs(state, this.step),
-      inlineMaximum: this.inlineMaximum,
-      ...(isUndoable(state, { step: id, agent }) ? { undoable: true } : {}),
+      ...actRequest(this.task.state, this.step, this.inlineMaximum, handedBack),
       ...this.inWorkflowCode,
-      ...(resolutions === 0 ? {} : { resolutions }),
-      ...(answers.length === 0 ? {} : { answers }),
-      ...omitUndefined({ handedBack }),
     };
   }
 }

@@ -1,6 +1,6 @@
 import { upsertMemo, workflowInfo } from '@temporalio/workflow';
-import { spendingOf } from '../core/budget/budget';
 import { usageMemo } from '../core/cost';
+import { envelopeOf } from '../core/engine/requests';
 import type { Envelope } from '../core/envelope';
 import { USAGE_MEMO } from '../core/names';
 import { taskDetails } from '../core/task/details';
@@ -48,9 +48,7 @@ export class TaskRecord {
   }
 
   envelope(step: string, kind: Envelope['kind']): Envelope {
-    const { root, term, budget } = this.state;
-    const spending = budget === undefined ? {} : { budget: spendingOf(budget) };
-    return { root, step, kind, term, version: 1, ...spending };
+    return envelopeOf(this.state, step, kind);
   }
 
   /**

@@ -1,6 +1,6 @@
 /**
- * One run of a task or saga. Decides the order: the plan, then each step as soon as the steps it needs are
- * done, then the result. The activities do the work of a step. `core/task/event.ts` defines the events.
+ * One run of a task or saga: the plan, its steps, then the result. `core/engine/next-actions.ts` decides what
+ * happens to the steps, and this file carries it out with activities. `core/task/event.ts` defines the events.
  *
  * 1. Every change of state is an event, recorded at the point where history records the same fact.
  * 2. At most {@link STEPS_IN_FLIGHT} activities run at once, so that the response to a workflow task stays
@@ -12,15 +12,26 @@
  *    leader.
  */
 import {
+  ApplicationFailure,
   CancellationScope,
   isCancellation,
   makeContinueAsNewFunc,
+  patched,
   sleep,
   workflowInfo,
 } from '@temporalio/workflow';
 import { failureInfo } from '../core/failure-info';
-import { CadreError, type FailureInfo, type FailureType } from '../core/failures';
-import { Frontier } from '../core/task/frontier';
+import { CadreError, type FailureInfo } from '../core/failures';
+import {
+  CANCELLED,
+  type Ending,
+  type Stop,
+  stepFailure,
+  stopOf,
+  timeLimitReached,
+} from '../core/engine/ending';
+import { endingIn, isStepAction, nextActions } from '../core/engine/next-actions';
+import { assignRequest } from '../core/engine/step-action';
 import {
   type AggregateOutcome,
   type AggregateRequest,
@@ -44,15 +55,12 @@ import {
   stepAgents,
 } from '../core/task/plan';
 import type { Resume } from '../core/resume';
-import { neverBegan } from '../core/task/compensation-stack';
 import { parseSagaInput } from '../core/task/saga-input';
 import { safeToResumeAt } from '../core/task/saga-resume';
 import { stepInputs } from '../core/task/step-inputs';
 import {
   type TaskResult,
   type TaskState,
-  actorOf,
-  assignmentOf,
   isGivenUp,
   policyOf,
   finalOutputs,
@@ -66,9 +74,10 @@ import { startEvents, taskRoot } from '../core/task/start-events';
 import { readResume } from '../core/task/resume';
 import { ballotStep } from '../core/task/vote';
 import { callAgent } from './agent-call';
+import { RowTask } from './batch/row-task';
 import { HumanInput } from './human-input';
 import { claimLock, giveLockBack } from './claim';
-import { endOf, timeLimitReached } from './ending';
+import { endOf } from './ending';
 import { onLeader } from './on-leader';
 import { pinPolicies } from './pin';
 import { remember } from './remembering';
@@ -83,8 +92,12 @@ import { omitUndefined } from '../core/omit-undefined';
 type GivenPlan = Pick<TaskInput, 'plan' | 'task' | 'input'>;
 
 const STEPS_IN_FLIGHT = 100;
-/** Number of times that a failed step may be assigned to another agent. */
-const ASSIGNMENTS_MAXIMUM = 2;
+/**
+ * Patches for histories of f890a82, which ignored a step that was failed at the start of a run, or that had
+ * cancelled itself. Such a run that is still open stops at the second patch.
+ */
+const STARTS_FAILED = 'starts-with-failed-step';
+const ENDS_FAILED = 'ends-with-failed-step';
 
 export class TaskRun {
   private readonly task = new TaskRecord();
@@ -109,11 +122,18 @@ export class TaskRun {
       this.inFlight += 1;
       this.held -= 1;
     },
+    ofBatch: () => this.row?.slot(),
   };
-  private failed: { step: Step; failure: FailureInfo } | undefined;
-  private overdue = false;
+  /** Steps that run or are in {@link ready}. */
+  private readonly running = new Set<string>();
+  /** Steps that wait for a slot, in the order in which they became ready. */
+  private ready: Step[] = [];
+  /** The ending in the last decision. Undefined while the task continues. */
+  private ending: Ending | undefined;
+  /** Present if the task continues a row of a batch. */
+  private row: RowTask | undefined;
   /**
-   * Makes the loop of {@link runFrontier} check again: a slot is free, a step is ready to start, or a step
+   * Makes the loop of {@link runActions} check again: a slot is free, a step is ready to start, or a step
    * has failed.
    */
   private wake: () => void = () => undefined;
@@ -136,10 +156,12 @@ export class TaskRun {
       stopTimer = startTimeLimit(this.task, () => this.timeIsOver());
       await this.forward.run(() => this.goForward(start, given));
     } catch (error) {
-      const reason = this.overdue && isCancellation(error) ? timeLimitReached(this.state) : error;
+      if (this.row?.returnsToBatch(error)) throw endOf(this.task, await this.row.returnToBatch());
+      const isOverdue = this.state.cancellation === 'timeLimit' && isCancellation(error);
+      const reason = isOverdue ? timeLimitReached(this.state) : error;
       await unwind(this.task, this.humanInput, failureInfo(reason));
       if (this.state.locked) await giveLockBack(this.task);
-      await remember(this.task);
+      await this.report();
       throw endOf(this.task, reason);
     } finally {
       stopTimer?.();
@@ -148,10 +170,15 @@ export class TaskRun {
     // Awaits nothing if there is nothing to do: each promise costs a workflow about 0.1 ms.
     if (this.state.stack !== undefined) await undoGivenUp(this.task, this.humanInput);
     if (this.state.locked) await giveLockBack(this.task);
-    const remembering = remember(this.task);
-    if (remembering !== undefined) await remembering;
+    const reporting = this.report();
+    if (reporting !== undefined) await reporting;
     this.task.record({ type: 'taskCompleted' });
     return resultOf(this.state);
+  }
+
+  /** Sends the agents what they have learned. A row notifies its batch, which does that for all its rows. */
+  private report(): Promise<void> | undefined {
+    return this.row === undefined ? remember(this.task) : this.row.reportEnd();
   }
 
   /** Records the start of the task. Returns the fields of its input from which the leader makes the plan. */
@@ -160,6 +187,8 @@ export class TaskRun {
     const { workflowId, firstExecutionRunId, continuedFromExecutionRunId } = workflowInfo();
     const root = taskRoot(workflowId, firstExecutionRunId, continuedFromExecutionRunId);
     for (const event of startEvents(start, root, startedAt())) this.task.record(event);
+    const { row } = this.state;
+    if (row !== undefined) this.row = new RowTask(row, this.task, this.humanInput, this.forward);
     if (readResume(start) !== undefined) return {};
     if (this.led) return parseTaskInput(start);
     parseSagaInput(start);
@@ -173,7 +202,10 @@ export class TaskRun {
     if (!this.led || resume?.origin.kind === 'forked') await this.pin();
     else if (this.state.plan === undefined) await this.makePlan(given);
     if (this.state.plan !== undefined) await this.runSteps(this.state.plan);
-    if (this.led && !this.unfinished()) await this.shieldPastPivot(() => this.aggregate());
+    const aggregates = this.led && this.row === undefined && !this.unfinished();
+    if (aggregates) await this.shieldPastPivot(() => this.aggregate());
+    const stop = this.finalStop();
+    if (stop !== undefined && patched(ENDS_FAILED)) throw this.errorOf(stop);
   }
 
   /**
@@ -203,9 +235,7 @@ export class TaskRun {
   }
 
   private timeIsOver(): void {
-    if (this.state.phase.kind !== 'cancelling') return;
-    this.overdue = true;
-    this.forward.cancel();
+    if (this.state.cancellation === 'timeLimit') this.forward.cancel();
   }
 
   private async makePlan({ plan, task, input }: GivenPlan): Promise<void> {
@@ -250,11 +280,11 @@ export class TaskRun {
    */
   private async runSteps(plan: Plan): Promise<void> {
     try {
-      await this.runFrontier(plan);
+      await this.runActions(plan);
     } catch (error) {
       if (!isCancellation(error) || !mustComplete(this.state)) throw error;
       await CancellationScope.nonCancellable(() =>
-        CancellationScope.cancellable(() => this.runFrontier(plan)),
+        CancellationScope.cancellable(() => this.runActions(plan)),
       );
     }
   }
@@ -263,76 +293,106 @@ export class TaskRun {
     return pivotPassed(this.state) ? CancellationScope.nonCancellable(work) : work();
   }
 
-  /**
-   * Starts each step when the steps it needs are done, and waits for all. If a step fails, cancels the
-   * current scope.
-   */
-  private async runFrontier(plan: Plan): Promise<void> {
+  /** Carries out the actions on steps until none is left. If a step fails, cancels the current scope. */
+  private async runActions(plan: Plan): Promise<void> {
     const scope = CancellationScope.current();
-    const frontier = new Frontier(plan, this.state);
-    const steps = new Map(plan.steps.map((step) => [step.id, step]));
     const inlineMaximum = inlineMaximumBytes(plan);
+    this.decideFirst(plan);
     for (;;) {
       while (this.mayStart(scope)) {
-        const step = steps.get(frontier.take() ?? '');
+        const step = this.ready.shift();
         if (step === undefined) break;
-        const weight = stepAgents(step).length;
-        this.inFlight += weight;
-        const completed = (): void => frontier.complete(step.id);
-        this.runStep(step, inlineMaximum, completed, () => (this.inFlight -= weight));
+        this.runStep(step, inlineMaximum);
       }
       if (this.inFlight + this.held === 0) break;
-      if (this.mustStop(scope)) scope.cancel();
+      if (this.hasFailed() && !scope.consideredCancelled) scope.cancel();
       await new Promise<void>((resolve) => (this.wake = resolve));
     }
-    if (scope.consideredCancelled && this.failed === undefined) await scope.cancelRequested;
-    if (this.failed !== undefined) throw this.stepFailure(this.failed);
+    // A step that was only cancelled does not outrank the cancellation.
+    const stop = stopOf(this.state, { running: this.running, reassigns: this.led });
+    if (scope.consideredCancelled && stop?.kind !== 'failed') await scope.cancelRequested;
+    if (stop !== undefined) throw this.errorOf(stop);
   }
 
-  /** True if a step has failed and the other steps have not been cancelled yet. */
-  private mustStop(scope: CancellationScope): boolean {
-    return this.failed !== undefined && !scope.consideredCancelled;
+  private decideFirst({ steps }: Plan): void {
+    this.running.clear();
+    this.ready = [];
+    const failed = this.state.own
+      ? []
+      : steps.filter(({ id }) => stepState(this.state, id).kind === 'failed');
+    if (failed.length > 0 && !patched(STARTS_FAILED)) for (const { id } of failed) this.running.add(id);
+    this.decide();
+  }
+
+  /** Queues the steps that can advance now. */
+  private decide(): void {
+    const actions = nextActions(this.state, { running: this.running, reassigns: this.led });
+    this.ending = endingIn(actions[0]);
+    for (const { step } of actions.filter(isStepAction)) {
+      this.running.add(step.id);
+      this.ready.push(step);
+    }
+  }
+
+  /** Decides again without `step`, which has ended or cannot advance in this run. */
+  private release({ id }: Step): void {
+    if (this.running.delete(id)) this.decide();
+    this.wake();
+  }
+
+  /** Returns the failed step that keeps the task from completing, if there is one. */
+  private finalStop(): Stop | undefined {
+    const ending = endingIn(nextActions(this.state, { running: new Set(), reassigns: false })[0]);
+    return ending?.kind === 'failed' ? ending : undefined;
+  }
+
+  private errorOf(stop: Stop): Error {
+    if (stop.kind === 'failed') return stepFailure(this.state, stop);
+    // The task started with a cancelled state. Temporal accepts only a cancellation that it has requested.
+    return ApplicationFailure.nonRetryable(CANCELLED.message, CANCELLED.type);
+  }
+
+  private hasFailed(): boolean {
+    return this.ending?.kind === 'failed';
   }
 
   private mayStart(scope: CancellationScope): boolean {
     return (
       this.inFlight < STEPS_IN_FLIGHT &&
-      this.failed === undefined &&
+      this.ending === undefined &&
       !scope.consideredCancelled &&
       !workflowInfo().continueAsNewSuggested
     );
   }
 
-  /**
-   * Runs a step and keeps its outcome in the state. Calls `completed` as soon as the step has its output, and
-   * `ended` when it has ended.
-   */
-  private runStep(step: Step, inlineMaximum: number, completed: () => void, ended: () => void): void {
-    const over = (failure?: FailureInfo): void => {
-      ended();
-      if (failure !== undefined) this.failed ??= { step, failure };
-      if (step.vote === undefined && stepState(this.state, step.id).kind === 'completed') completed();
-      this.wake();
+  /** Runs a step, which keeps its outcome in the state. */
+  private runStep(step: Step, inlineMaximum: number): void {
+    const weight = stepAgents(step).length;
+    this.inFlight += weight;
+    const over = (): void => {
+      this.inFlight -= weight;
+      this.release(step);
     };
     const run =
-      step.vote === undefined
-        ? this.runAgent(step, inlineMaximum)
-        : this.runVote(step, inlineMaximum, completed);
-    run.then(over, (error: unknown) => over(isCancellation(error) ? undefined : failureInfo(error)));
+      step.vote === undefined ? this.runAgent(step, inlineMaximum) : this.runVote(step, inlineMaximum);
+    run.then(over, (error: unknown) => {
+      if (!isCancellation(error))
+        this.task.record({ type: 'stepFailed', step: step.id, failure: failureInfo(error) });
+      over();
+    });
   }
 
   /**
    * Runs a step until an agent completes it, it is cancelled, or it fails and the leader assigns no other
    * agent.
    */
-  private runAgent(step: AgentStep, inlineMaximum: number): Promise<FailureInfo | undefined> {
-    const reassign = (failure: FailureInfo): Promise<boolean> | false =>
-      this.led && mayBeAssigned(step, failure) && this.assignToAnother(step, failure);
+  private runAgent(step: AgentStep, inlineMaximum: number): Promise<unknown> {
+    const reassign = this.led ? (failure: FailureInfo) => this.assignToAnother(step, failure) : undefined;
     const { task, humanInput, slots } = this;
     return new StepRun(task, humanInput, step, inlineMaximum, undefined, slots, reassign).execute();
   }
 
-  private async runVote(step: VoteStep, inlineMaximum: number, completed: () => void): Promise<undefined> {
+  private async runVote(step: VoteStep, inlineMaximum: number): Promise<void> {
     const vote = new VoteRun(this.task, step, (agent, voter, handedBack) => {
       const id = ballotStep(step.id, voter);
       const { choices } = step.vote;
@@ -349,64 +409,30 @@ export class TaskRun {
         },
       });
     });
-    const decided = (): void => {
-      completed();
-      this.wake();
-    };
-    const failed = (failure: FailureInfo): void => {
-      this.failed ??= { step, failure };
-      this.wake();
-    };
-    await this.shieldPastPivot(() => vote.execute(decided, failed));
+    await this.shieldPastPivot(() => vote.execute(() => this.release(step)));
   }
 
   /** Asks the leader to assign the step to another agent. Returns true if the leader did. */
-  private async assignToAnother(
-    { id, instruction, input, agent }: AgentStep,
-    failure: FailureInfo,
-  ): Promise<boolean> {
-    const last = assignmentOf(this.state, id);
-    const tried = last === undefined ? [agent] : [...last.before, last.agent];
-    if (tried.length - (last?.fellBack ?? 0) > ASSIGNMENTS_MAXIMUM || this.failed !== undefined) return false;
-    const step = { id, instruction, ...omitUndefined({ input }) };
-    const skills = [...new Set(tried.flatMap((name) => policyOf(this.state, name)?.skills ?? []))];
+  private async assignToAnother(step: AgentStep, failure: FailureInfo): Promise<boolean> {
+    if (this.hasFailed()) return false;
+    const { id } = step;
+    const request = assignRequest(this.state, step, failure);
     try {
       await onLeader<AssignRequest, AssignOutcome>(this.task, {
         work: 'assign',
         step: id,
         activityId: `${id}/assign`,
-        summary: `${id}: another agent than ${tried.join(', ')}`,
-        request: { goal: this.state.goal, step, tried, failure, ...(skills.length === 0 ? {} : { skills }) },
+        summary: `${id}: another agent than ${request.tried.join(', ')}`,
+        request,
         requested: (term) => ({ type: 'assignRequested', step: id, term }),
         succeeded: (outcome, state) => assignEvents(id, outcome, state),
         failed: (reason) => ({ type: 'assignFailed', step: id, failure: reason }),
       });
     } catch (error) {
-      if (isCancellation(error) && this.failed === undefined) throw error;
+      if (isCancellation(error) && !this.hasFailed()) throw error;
       return false;
     }
-    return this.failed === undefined && stepState(this.state, id).kind === 'waiting';
-  }
-
-  /**
-   * Returns the failure of a task whose step has failed: BudgetReached if a budget was the reason, otherwise
-   * StepFailed.
-   */
-  private stepFailure({ step, failure }: { step: Step; failure: FailureInfo }): CadreError {
-    const steps = this.state.plan?.steps ?? [];
-    const ids = (kind: string) =>
-      steps.filter(({ id }) => stepState(this.state, id).kind === kind).map(({ id }) => id);
-    const actor = step.vote === undefined ? actorOf(this.state, step) : 'vote';
-    const type = failure.short === undefined ? 'StepFailed' : 'BudgetReached';
-    return new CadreError(type, `Step "${step.id}" (${actor}) failed: ${failure.message}`, {
-      details: {
-        ...failure.short,
-        failed: { step: step.id, agent: actor, failure },
-        finished: ids('completed'),
-        cancelled: ids('cancelled'),
-        notStarted: ids('waiting'),
-      },
-    });
+    return !this.hasFailed() && stepState(this.state, id).kind === 'waiting';
   }
 
   private unfinished(): boolean {
@@ -428,19 +454,3 @@ export class TaskRun {
     return continueAsNew(resume);
   }
 }
-
-/**
- * True if another agent might complete the step. False if a person refused or did not answer in time, if a
- * budget is used up, or if an effect that cannot be undone may have happened.
- */
-function mayBeAssigned({ kind }: AgentStep, failure: FailureInfo): boolean {
-  return (kind !== 'pivot' || neverBegan(failure)) && !NOT_REASSIGNABLE.some((type) => type === failure.type);
-}
-
-const NOT_REASSIGNABLE: readonly FailureType[] = [
-  'ApprovalRefused',
-  'ApprovalTimedOut',
-  'QuestionExpired',
-  'OutcomeUnknown',
-  'BudgetReached',
-];

@@ -8,15 +8,22 @@ import {
   proxyActivities,
   workflowInfo,
 } from '@temporalio/workflow';
+import { CANCELLED } from '../core/engine/ending';
+import { undoAction } from '../core/engine/next-actions';
+import {
+  type StepToUndo,
+  compensateRequest,
+  stepToUndo,
+  undoInstruction,
+  undoRequest,
+} from '../core/engine/requests';
 import type { Envelope } from '../core/envelope';
 import { failureInfo } from '../core/failure-info';
 import { type FailureInfo, isHandedBack } from '../core/failures';
 import { agentQueue, compensateActivityName } from '../core/names';
 import { jsonBytes } from '../core/json';
 import type { Step } from '../core/task/plan';
-import { type StackEntry, type StepOutcome, UndoOrder } from '../core/task/compensation-stack';
-import { stepInputs } from '../core/task/step-inputs';
-import { INLINE_MAXIMUM_BYTES, type Stored } from '../core/stored';
+import { type StackEntry, UndoOrder } from '../core/task/compensation-stack';
 import {
   type CompensateRequest,
   type UndoOutcome,
@@ -24,20 +31,11 @@ import {
   stepSummary,
 } from '../core/task/activity-payloads';
 import { compensatedEvent } from '../core/task/step-events';
-import {
-  type TaskState,
-  agentOf,
-  planStep,
-  policyOf,
-  resolutionsOf,
-  stepState,
-  undoStep,
-} from '../core/task/state';
+import { policyOf, stepState, undoStep } from '../core/task/state';
 import { callAgent } from './agent-call';
 import type { HumanInput } from './human-input';
 import { retryPolicy } from './retry-policy';
 import type { TaskRecord } from './task-record';
-import { omitUndefined } from '../core/omit-undefined';
 
 type CompensateActivities = Record<
   string,
@@ -90,7 +88,7 @@ export async function undoGivenUp(
   const includes = ({ step }: StackEntry) => stepState(task.state, step).kind !== 'completed';
   const reasonOf = (step: string): FailureInfo => {
     const now = stepState(task.state, step);
-    return now.kind === 'failed' ? now.failure : { type: 'Cancelled', message: 'Cancelled' };
+    return now.kind === 'failed' ? now.failure : CANCELLED;
   };
   if (task.state.stack?.some(includes))
     await runCompensations(task, humanInput, { includes, reasonOf, inputOf });
@@ -104,28 +102,23 @@ async function runCompensations(
   await CancellationScope.nonCancellable(async () => {
     const order = new UndoOrder((task.state.stack ?? []).filter(unwinding.includes));
     for (;;) {
-      const { compensations = [], options = {} } = task.state;
-      const next = order.next(compensations, options.unwinding);
-      const failed = compensations.filter(({ kind }) => kind === 'failed');
-      if (next.length > 0) {
-        const batch = await prepared(task, next.slice(0, COMPENSATIONS_IN_FLIGHT), unwinding);
+      const action = undoAction(task.state, order);
+      if (action === undefined) return;
+      if (action.kind === 'undo') {
+        const batch = await prepared(task, action.entries.slice(0, COMPENSATIONS_IN_FLIGHT), unwinding);
         const [only] = batch;
         // Most sagas undo one step at a time, so avoid `Promise.all`: each promise costs 0.1 ms of the
         // worker's CPU.
         await (only !== undefined && batch.length === 1
           ? undo(task, only)
           : Promise.all(batch.map((one) => undo(task, one))));
-      } else if (failed.length > 0) {
-        await Promise.race(failed.map(({ step }) => humanInput.resolution(step)));
-      } else return;
+      } else await Promise.race(action.steps.map((step) => humanInput.resolution(step)));
     }
   });
 }
 
 /** A compensation that is ready to start. */
-interface Prepared {
-  readonly planned: Step;
-  readonly undoes: UndoneStep;
+interface Prepared extends StepToUndo {
   /** Input for the other agent that undoes the step, if there is one. */
   readonly input: unknown;
   /** True if workflow code computed `input`. */
@@ -144,7 +137,7 @@ async function prepared(
   const batch: Prepared[] = [];
   let bytes = 0;
   for (const entry of entries) {
-    const { planned, undoes } = prepare(task, entry, unwinding);
+    const { planned, undoes } = stepToUndo(task.state, entry, unwinding.reasonOf(entry.step));
     const { compensate } = planned;
     // An error in this code is a bug in the workflow. History has no event of this compensation yet, so the
     // task can be retried.
@@ -158,21 +151,6 @@ async function prepared(
   return batch;
 }
 
-function prepare(
-  task: TaskRecord,
-  { step, agent }: StackEntry,
-  { reasonOf }: Unwinding,
-): Pick<Prepared, 'planned' | 'undoes'> {
-  const planned = planStep(task.state, step) ?? { id: step, agent, instruction: '' };
-  const undoes: UndoneStep = {
-    agent,
-    ...omitUndefined({ input: planned.input }),
-    ...outcomeOf(task.state, planned, agent),
-    reason: reasonOf(step),
-  };
-  return { planned, undoes };
-}
-
 /** Runs one compensation and records its outcome. Never rejects. */
 async function undo(task: TaskRecord, one: Prepared): Promise<void> {
   const { planned, undoes } = one;
@@ -182,7 +160,7 @@ async function undo(task: TaskRecord, one: Prepared): Promise<void> {
   try {
     const done = await (compensate
       ? undoByOtherAgent(task, compensate.agent, one)
-      : undoByOwnAgent(task, planned, undoes));
+      : undoByOwnAgent(task, one));
     task.record(compensatedEvent({ step, agent }, done));
   } catch (error) {
     const failure = failureInfo(error);
@@ -191,11 +169,9 @@ async function undo(task: TaskRecord, one: Prepared): Promise<void> {
 }
 
 /** Runs the `compensate` function of the agent that did the step. */
-function undoByOwnAgent(
-  task: TaskRecord,
-  step: Step,
-  { agent, ...undoes }: UndoneStep,
-): Promise<UndoOutcome> | undefined {
+function undoByOwnAgent(task: TaskRecord, one: StepToUndo): Promise<UndoOutcome> | undefined {
+  const { planned: step } = one;
+  const { agent } = one.undoes;
   const policy = policyOf(task.state, agent);
   if (policy?.compensation === undefined) return undefined;
   const { startToClose, heartbeatTimeout, retry } = policy.compensation;
@@ -207,58 +183,20 @@ function undoByOwnAgent(
     heartbeatTimeout,
     retry: retryPolicy(retry),
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
-    summary: stepSummary({ id: step.id, instruction: undoing(step) }),
+    summary: stepSummary({ id: step.id, instruction: undoInstruction(step) }),
   });
-  const request: CompensateRequest = {
-    ...stepInputs(task.state, step),
-    ...undoes,
-    ...retriesOf(task.state, step),
-  };
+  const request = compensateRequest(task.state, one);
   return (activities[name] as CompensateActivities[string])(task.envelope(step.id, 'undo'), request);
 }
 
 /** Calls the other agent that undoes the step. */
-function undoByOtherAgent(
-  task: TaskRecord,
-  agent: string,
-  { planned: step, undoes, input, madeByCode }: Prepared,
-): Promise<unknown> {
-  const { goal, outputs } = stepInputs(task.state, step);
+function undoByOtherAgent(task: TaskRecord, agent: string, one: Prepared): Promise<unknown> {
+  const { planned: step, input, madeByCode } = one;
   return callAgent(task.state, step, {
     agent,
     envelope: task.envelope(step.id, 'undo'),
     activityId: undoStep(step.id),
-    instruction: undoing(step),
-    request: {
-      goal,
-      instruction: undoing(step),
-      ...omitUndefined({ input }),
-      outputs: undoes.output === undefined ? outputs : { ...outputs, [step.id]: undoes.output },
-      inlineMaximum: INLINE_MAXIMUM_BYTES,
-      undoes,
-      ...(madeByCode ? { madeByCode } : {}),
-      ...retriesOf(task.state, step),
-    },
+    instruction: undoInstruction(step),
+    request: { ...undoRequest(task.state, one, input), ...(madeByCode ? { madeByCode } : {}) },
   });
-}
-
-/** Returns how often a person has chosen to retry the compensation. */
-function retriesOf(state: TaskState, { id }: Step): { resolutions?: number } {
-  const resolutions = resolutionsOf(state, undoStep(id));
-  return resolutions === 0 ? {} : { resolutions };
-}
-
-function undoing({ instruction }: Step): string {
-  return `undo ${instruction}`.trim();
-}
-
-/**
- * Returns `completed` for the agent whose output the step has. For any other agent that tried the step, the
- * outcome is unknown.
- */
-function outcomeOf(state: TaskState, step: Step, agent: string): { outcome: StepOutcome; output?: Stored } {
-  const now = stepState(state, step.id);
-  return agentOf(state, step) === agent && now.kind === 'completed'
-    ? { outcome: 'completed', output: now.output }
-    : { outcome: 'unknown' };
 }

@@ -1,7 +1,7 @@
 import { CancellationScope, condition, isCancellation, sleep, workflowInfo } from '@temporalio/workflow';
 import { type Refusal, afterRefusal, isRefusal, readRefusal, refusalTimer } from '../core/breaker/refusal';
 import { failureDetails, failureInfo } from '../core/failure-info';
-import { type FailureInfo, isHandedBack } from '../core/failures';
+import { isHandedBack } from '../core/failures';
 import {
   type ArbitrateOutcome,
   type ArbitrateRequest,
@@ -36,10 +36,10 @@ export class VoteRun {
   ) {}
 
   /**
-   * Resolves when no ballot is open any more. Calls `decided` as soon as the step has its output, or
-   * `undecidable` with the failure if the leader could not decide.
+   * Resolves when no ballot is open any more. Calls `settled` as soon as the step has its output, or the
+   * leader has failed to decide.
    */
-  async execute(decided: () => void, undecidable: (failure: FailureInfo) => void): Promise<void> {
+  async execute(settled: () => void): Promise<void> {
     const { agents } = this.step.vote;
     const before = this.task.before(this.step.id);
     const { historyLength } = workflowInfo();
@@ -55,9 +55,9 @@ export class VoteRun {
     poll.cancel();
     try {
       if (!cancelled) await this.arbitrate();
-      if (this.kind() === 'completed') decided();
+      if (this.kind() === 'completed') settled();
     } catch (error) {
-      if (!isCancellation(error)) undecidable(failureInfo(error));
+      if (!isCancellation(error)) settled();
     }
     await CancellationScope.nonCancellable(() => ballots);
   }

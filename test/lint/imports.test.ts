@@ -22,6 +22,8 @@ const FORBIDDEN: readonly Import[] = [
   ['workflows', '../activities/attempt'],
   ['workflows', '../storage/folders'],
   ['workflows', 'node:crypto'],
+  ['workflows/batch', '../../storage/folders'],
+  ['workflows/batch', 'node:crypto'],
   ['workflows', '@temporalio/activity'],
   ['storage', '../activities/attempt'],
   ['knowledge', '../client/temporal-replicas'],

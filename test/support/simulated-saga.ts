@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { inputHash } from '../../src/core/task/approval';
 import type { FailureInfo } from '../../src/core/failures';
-import { Frontier } from '../../src/core/task/frontier';
+import { isStepAction, nextActions } from '../../src/core/engine/next-actions';
 import type { AgentStep, Plan } from '../../src/core/task/plan';
 import type { ResolvedPolicy } from '../../src/core/policy';
 import { type StackEntry, UndoOrder, sameEntry } from '../../src/core/task/compensation-stack';
@@ -201,31 +201,31 @@ export class SimulatedSaga {
 
   private runSteps(): void {
     try {
-      this.runFrontier(false);
+      this.runActions(false);
     } catch (error) {
       if (!(error instanceof Stopped) || error.why === 'failed' || !mustComplete(this.state)) throw error;
-      this.runFrontier(true);
+      this.runActions(true);
     }
   }
 
-  private runFrontier(shielded: boolean): void {
-    const frontier = new Frontier(this.plan, this.state);
+  private runActions(shielded: boolean): void {
     const stopped = (): boolean => this.failed || (this.cancelled && !shielded);
     for (;;) {
       while (!stopped()) {
-        const id = frontier.take();
+        const running = new Set(this.parts.keys());
+        const id = nextActions(this.state, { running, reassigns: false }).find(isStepAction)?.step.id;
         if (id === undefined) break;
-        this.advance(id, frontier);
+        this.advance(id);
       }
       if (this.parts.size === 0) break;
-      this.happen(frontier);
+      this.happen();
     }
     if (this.failed) throw new Stopped('failed');
     if (stopped()) throw new Stopped('cancelled');
   }
 
   /** Advances a step as far as possible without an external event. */
-  private advance(id: string, frontier: Frontier): void {
+  private advance(id: string): void {
     this.parts.delete(id);
     const now = stepState(this.state, id);
     switch (now.kind) {
@@ -233,7 +233,6 @@ export class SimulatedSaga {
         this.failed = true;
         return this.stopOthers();
       case 'completed':
-        return frontier.complete(id);
       case 'cancelled':
         return;
       case 'parked':
@@ -268,7 +267,7 @@ export class SimulatedSaga {
     this.isPresent(id);
   }
 
-  private happen(frontier: Frontier): void {
+  private happen(): void {
     this.moment += 1;
     if (this.hazards.cancels && !this.cancelled && this.choices.chance(4)) return this.cancel();
     this.unheard.clear();
@@ -280,7 +279,7 @@ export class SimulatedSaga {
     else if (kind === 'parked') this.resolve(id);
     else this.answer(id);
     if (!this.parts.has(id) || kind !== 'attempt' || stepState(this.state, id).kind !== 'scheduled') {
-      this.advance(id, frontier);
+      this.advance(id);
     }
   }
 

@@ -1,257 +1,245 @@
 /**
- * Runs the plan of one row in this process.
+ * Advances one row of a batch while it holds a slot.
  *
- * 1. The outcome of a step is in the journal before a step that needs it starts.
- * 2. A row that needs a person, a vote, another worker or compensation continues as an ordinary task, with the same root: its
- *    recorded steps and effects are not repeated.
+ * 1. The row runs in this process until it needs a person, a vote or another worker. It then continues as an
+ *    ordinary task with the same state and keys.
+ * 2. The hand-over is durable before the task starts. From then on only the task runs steps of the row.
+ * 3. The row keeps its slot until its task ends or waits for a person.
  */
-import type { Context } from '@temporalio/activity';
-import { ApplicationFailure } from '@temporalio/common';
-import { msToNumber } from '@temporalio/common/lib/time';
-import type { Spending } from '../../core/budget/budget';
-import { afterRefusal, isRefusal } from '../../core/breaker/refusal';
-import { type BatchTotals, type RowOutcome, rowRoot, rowTaskId } from '../../core/batch';
-import { usageMemo } from '../../core/cost';
-import type { Envelope } from '../../core/envelope';
-import { failureDetails, failureInfo } from '../../core/failure-info';
-import { type FailureInfo, isHandedBack } from '../../core/failures';
+import { randomUUID } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
+import { backoff } from '../../core/backoff';
+import { type RangeRequest, type RowOutcome, idOfRow, rowTaskId } from '../../core/batch';
+import {
+  outcomeOfRow,
+  outcomeOfTask,
+  restart,
+  resumedEvent,
+  returnedState,
+  stateForTask,
+} from '../../core/batch/row-snapshots';
+import type { RowState } from '../../core/batch/row-state';
+import type { RowTaskStatus, RowTasks } from '../../core/batch/row-tasks';
+import { budgetReached, spendingOf } from '../../core/budget/budget';
+import { failureInfo } from '../../core/failure-info';
+import type { FailureType } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';
-import { type ResolvedPolicy, type ResolvedRetry, policyOfStep } from '../../core/policy';
-import { INLINE_MAXIMUM_BYTES } from '../../core/stored';
-import type { HandedBack } from '../../core/handed-back';
-import type { ActOutcome } from '../../core/task/activity-payloads';
 import type { TaskEvent } from '../../core/task/event';
-import { TaskFold } from '../../core/task/fold';
-import { actEvents, failureEvent, refusalEvents } from '../../core/task/step-events';
-import { Frontier } from '../../core/task/frontier';
-import type { AgentStep, Plan, Step } from '../../core/task/plan';
-import { isQuestionFailure } from '../../core/task/questions';
-import { type TaskState, agentOf, isUndoable, policyOf, resultOf, stepState } from '../../core/task/state';
-import { stepInputs } from '../../core/task/step-inputs';
-import type { AgentActivity } from '../agent-activity';
-import type { RefusedSteps } from './refused-steps';
-import type { StepContexts } from './step-context';
+import { foldTask } from '../../core/task/fold';
+import { type Plan, inlineMaximumBytes, planProblems } from '../../core/task/plan';
+import type { TaskState } from '../../core/task/state';
+import { addUsage } from '../../core/usage';
+import { type LocalOutcome, LocalRun } from '../local-run/local-run';
+import type { LocalTeam } from '../local-run/local-team';
+import type { HostActivity } from '../local-run/work';
+import type { RangeStop } from './range-stop';
+import type { RowJournal } from './row-journal';
+import type { RowPlanner } from './row-planner';
 
 /** The data and services that the rows of a range share. */
-export interface RowSurroundings {
-  readonly activity: Context;
-  readonly contexts: StepContexts;
-  readonly refused: RefusedSteps;
-  /** The id of the batch. */
-  readonly batch: string;
-  readonly root: string;
-  readonly agents: ReadonlyMap<string, AgentActivity>;
-  readonly budget?: Spending | undefined;
-  /** True if an earlier attempt of the range may have started the row's steps. */
-  readonly retried: boolean;
-  /** Makes events of a row durable. */
-  record(row: number, events: readonly TaskEvent[]): Promise<void>;
-  /** Continues the row as an ordinary task. */
-  startTask(id: string, state: TaskState): Promise<void>;
+export interface RowDependencies {
+  readonly host: HostActivity;
+  readonly batchId: string;
+  readonly request: RangeRequest;
+  readonly team: LocalTeam;
+  readonly planner: RowPlanner;
+  readonly rowTasks: RowTasks;
+  readonly stop: RangeStop;
 }
 
-/** A row and its plan. */
-export interface PlannedRow {
-  readonly row: number;
-  readonly goal: string;
-  readonly plan: Plan;
-  readonly policies: Readonly<Record<string, ResolvedPolicy>>;
+/** The state in which a row starts, if it is not new. */
+export interface RowPast {
+  /** The row when it failed, before the failed rows were started again. */
+  readonly failed?: RowState | undefined;
+  /** Events that f890a82 recorded. It recorded neither the start of a row nor its hand-over. */
+  readonly unplanned?: readonly TaskEvent[] | undefined;
 }
+
+/** First and longest time in ms between two looks at a running task. */
+const LOOK_INTERVALS = [25, 1000] as const;
 
 export class RowRun {
-  private readonly fold = new TaskFold();
-  private readonly root: string;
-  /** True once the row must continue as an ordinary task. */
-  private handsOver = false;
-  private failure: FailureInfo | undefined;
-  /** Present if the range must stop. The other steps of the row end first. */
-  private interrupted: { readonly error: unknown } | undefined;
+  private readonly id: string;
 
-  /** `recorded`: events of the row that an earlier attempt of the range made durable. */
   constructor(
-    private readonly row: PlannedRow,
-    private readonly around: RowSurroundings,
-    recorded: readonly TaskEvent[] = [],
+    readonly log: RowJournal,
+    private readonly input: unknown,
+    private readonly past: RowPast,
+    private readonly dependencies: RowDependencies,
   ) {
-    this.root = rowRoot(around.root, row.row);
-    for (const event of rowStart(this.root, row)) this.fold.next(event);
-    for (const event of recorded) this.fold.next(event);
+    this.id = rowTaskId(dependencies.batchId, log.row);
   }
 
-  /** The cost of the calls of models, by agent. */
-  get usage(): BatchTotals['usage'] {
-    return usageMemo(this.fold.passing) ?? {};
+  /** Runs the row until it ends or waits for a person. Rejects if the range must stop. */
+  async advance(): Promise<void> {
+    const { log } = this;
+    if (log.state.plan === undefined) await this.begin();
+    await this.runWhile(() => !log.facts.end);
   }
 
-  /** Rejects if the range must stop: the worker stops, the batch was cancelled, or its budget is used up. */
-  async execute(): Promise<RowOutcome> {
-    await this.runSteps();
-    const state = this.fold.passing;
-    const mustUndo = this.failure !== undefined && (state.stack?.length ?? 0) > 0;
-    if (this.handsOver || mustUndo) return this.handOver();
-    if (this.failure !== undefined) return { kind: 'failed', failure: this.failure };
-    const { outputs, result = '' } = resultOf(state);
-    return { kind: 'completed', output: outputs[result] ?? { value: null } };
+  /** Takes the row back from its task, if it has one that can stop. */
+  async recall(): Promise<void> {
+    const { log } = this;
+    if (!log.facts.handOver) return;
+    const status = await this.dependencies.rowTasks.status(this.id);
+    // The worker may have died before it started the task.
+    if (status?.handOver === log.facts.handOver) await this.followTask(true);
+    else log.record({ facts: { handOver: null } });
   }
 
-  private async runSteps(): Promise<void> {
-    const { plan } = this.row;
-    const frontier = new Frontier(plan, this.fold.passing);
-    const steps = new Map(plan.steps.map((step) => [step.id, step]));
-    const running = new Set<Promise<void>>();
-    for (;;) {
-      while (!this.handsOver && this.failure === undefined && this.interrupted === undefined) {
-        const step = steps.get(frontier.take() ?? '');
-        if (step === undefined) break;
-        const run: Promise<void> = this.runStep(step)
-          .then(() => {
-            if (stepState(this.fold.passing, step.id).kind === 'completed') frontier.complete(step.id);
-          })
-          .catch((error: unknown) => {
-            this.interrupted ??= { error };
-          })
-          .finally(() => running.delete(run));
-        running.add(run);
+  /** Undoes a half-done row, which then starts again if the batch continues. A row past its pivot completes. */
+  async undo(): Promise<void> {
+    const { log } = this;
+    if (log.state.plan === undefined && this.past.unplanned !== undefined) await this.begin();
+    await this.recall();
+    if (!log.hasOpenEffects || log.facts.handOver) return;
+    log.record({ events: [{ type: 'cancelRequested' }] });
+    await this.runWhile(() => log.hasOpenEffects);
+  }
+
+  /** Makes a row that has ended start again when the batch continues. */
+  requeue(): void {
+    const { log } = this;
+    const { root, goal, generatedGoal, plan, policies } = log.state;
+    if (plan === undefined) return;
+    const planned = foldTask([
+      { type: 'taskStarted', root, goal, ...omitUndefined({ generatedGoal }) },
+      { type: 'planned', plan, policies, by: 'caller', term: 0 },
+    ]);
+    const { events, facts } = restart(log, planned);
+    log.record({ events, facts: { ...facts, requeued: true } });
+  }
+
+  /** Returns true if the task of the row no longer waits for a person. */
+  async hasChanged(): Promise<boolean> {
+    return (await this.dependencies.rowTasks.status(this.id))?.kind !== 'waitsForPerson';
+  }
+
+  private async begin(): Promise<void> {
+    const { log, past } = this;
+    const { planner, rowTasks, request } = this.dependencies;
+    const fault = planner.fault();
+    if (fault !== undefined) throw fault;
+    const mayHaveOldTask =
+      request.batch.version === 1 && (past.failed === undefined || past.unplanned !== undefined);
+    const old = mayHaveOldTask ? await rowTasks.status(this.id) : undefined;
+    if (old !== undefined && old.handOver === undefined) return this.end({ kind: 'task', task: this.id });
+    const { failed } = past;
+    try {
+      log.record({ events: await planner.start(log.row, this.input) });
+    } catch (error) {
+      // A later retry must still know the completed steps and the keys.
+      if (failed?.state.plan !== undefined) {
+        const facts = { ...omitUndefined({ spent: failed.facts.spent }), counted: failed.usage };
+        log.record({ events: [resumedEvent(failed.snapshot())], facts });
       }
-      if (running.size > 0) await Promise.race(running);
-      else if (this.interrupted !== undefined) throw this.interrupted.error;
-      else return;
+      return this.end({ kind: 'failed', failure: failureInfo(error) });
+    }
+    if (failed?.state.plan !== undefined) {
+      const { events, facts } = restart(failed, log.snapshot());
+      log.record({ events, facts: { ...facts, counted: failed.usage } });
+    }
+    // The journal has these events already. Readers put the start before them.
+    if (past.unplanned === undefined) return;
+    await log.durable();
+    log.apply({ events: past.unplanned });
+  }
+
+  private async runWhile(isOpen: () => boolean): Promise<void> {
+    while (isOpen()) {
+      if (!this.log.facts.handOver) await this.settle(await this.runHere());
+      else if (!(await this.followTask(false))) return;
     }
   }
 
-  private async runStep(step: Step): Promise<void> {
-    if (!this.runsHere(step)) {
-      this.handsOver = true;
-      return;
-    }
-    const agent = agentOf(this.fold.passing, step) ?? step.agent;
-    const events: TaskEvent[] = [{ type: 'stepScheduled', step: step.id, agent, term: 0 }];
-    this.fold.next(events[0] as TaskEvent);
-    const ended = await this.attempts(step, agent);
-    if (ended === 'handOver') {
-      this.handsOver = true;
-      return;
-    }
-    events.push(...ended);
-    await this.around.record(this.row.row, events);
-    for (const event of ended) this.fold.next(event);
-    const now = stepState(this.fold.passing, step.id);
-    if (now.kind === 'failed') this.failure ??= now.failure;
-    else if (now.kind !== 'completed') this.handsOver = true;
+  private runHere(): Promise<LocalOutcome> {
+    const { host, team, request, stop } = this.dependencies;
+    const { budget } = request.batch;
+    const inlineMaximum = inlineMaximumBytes(this.log.state.plan as Plan);
+    const batch = { budget: budget && spendingOf(budget) };
+    return stop.execute(new LocalRun(this.log, { host, team, task: this.id, inlineMaximum, batch }));
   }
 
-  /** False for a step that needs a person, a vote or another worker. */
-  private runsHere(step: Step): step is AgentStep {
-    if (step.vote !== undefined || step.approval !== undefined) return false;
-    const policy = policyOf(this.fold.passing, agentOf(this.fold.passing, step) ?? '');
-    return policy !== undefined && policy.pool === undefined && this.around.agents.has(step.agent);
+  private async settle(outcome: LocalOutcome): Promise<void> {
+    const { log } = this;
+    if (outcome.kind === 'cancelled') return this.requeue();
+    if (outcome.kind !== 'blocked') return this.end(outcomeOfRow(log.state, outcome));
+    const [problem] = planProblems(log.state.plan, undefined);
+    if (problem === undefined) return log.record({ facts: { handOver: randomUUID() } });
+    // The inputs of a row may be larger than a task allows.
+    log.record({ events: [{ type: 'cancelRequested' }] });
+    const undone = (await this.runHere()).kind === 'blocked' ? 'were not undone' : 'were undone';
+    const message = `The row cannot continue as a task, and its steps ${undone}: ${problem.message}`;
+    this.end({ kind: 'failed', failure: { type: 'PlanInvalid' satisfies FailureType, message } });
   }
 
-  /** Runs a step until it ends. Returns its events, or `handOver` if a person must answer. */
-  private async attempts(step: AgentStep, agent: string): Promise<TaskEvent[] | 'handOver'> {
-    const policy = policyOfStep(policyOf(this.fold.passing, agent) as ResolvedPolicy, step.policy);
-    const began = Date.now();
-    // An attempt before the worker was killed may have recorded calls.
-    let details: unknown = this.around.retried ? { called: true } : undefined;
-    let handedBack: HandedBack | undefined;
-    for (let attempt = 1; ; attempt += 1) {
-      try {
-        const outcome = await this.attempt(step, agent, policy, attempt, handedBack, details, (beat) => {
-          details = beat;
-        });
-        this.around.refused.wakeNext(agent);
-        return actEvents(step.id, outcome);
-      } catch (error) {
-        const failure = failureInfo(error);
-        if (this.around.activity.cancellationSignal.aborted || isHandedBack(failure)) throw error;
-        if (failure.type === 'BudgetReached') throw error;
-        if (isQuestionFailure(failure)) return 'handOver';
-        if (isRefusal(failure)) {
-          const [event] = refusalEvents(this.fold.passing, step.id, agent, failure, failureDetails(error));
-          if (event?.type !== 'stepRefused')
-            return event?.type === 'stepFellBack' ? 'handOver' : [event as TaskEvent];
-          handedBack = afterRefusal(event);
-          attempt -= 1;
-          await this.around.refused.wait(agent, event.retryAfter, this.around.contexts);
-          continue;
-        }
-        const wait = retryDelay(error, policy.retry, attempt);
-        const over =
-          policy.scheduleToClose !== undefined && Date.now() + (wait ?? 0) - began > policy.scheduleToClose;
-        if (wait === undefined || over) return [failureEvent(this.fold.passing, step.id, failure)];
-        await this.around.contexts.wait(wait);
-      }
+  /** Waits until the task has ended, and returns true. Returns false if it waits for a person. */
+  private async followTask(recalls: boolean): Promise<boolean> {
+    const { rowTasks, stop } = this.dependencies;
+    let status = await this.startedTask();
+    if (recalls && status.kind !== 'ended') {
+      await rowTasks.stop(status.id);
+      status = await this.startedTask();
     }
+    for (let looks = 1; status.kind !== 'ended'; looks += 1) {
+      if (status.kind === 'waitsForPerson') return false;
+      stop.signal.throwIfAborted();
+      if (status.kind === 'waitsForSlot' && !recalls) await rowTasks.grantSlot(status.id);
+      await delay(backoff(looks, ...LOOK_INTERVALS));
+      status = await this.startedTask();
+    }
+    this.takeBack(await rowTasks.state(status.id), recalls);
+    return true;
   }
 
-  private attempt(
-    step: AgentStep,
-    agent: string,
-    policy: ResolvedPolicy,
-    attempt: number,
-    handedBack: HandedBack | undefined,
-    heartbeatDetails: unknown,
-    onHeartbeat: (details: unknown) => void,
-  ): Promise<ActOutcome> {
-    const { contexts, agents, batch, budget } = this.around;
-    const { row } = this.row;
-    const run = agents.get(agent) as AgentActivity;
-    const envelope: Envelope = {
-      root: this.root,
-      step: step.id,
-      kind: 'act',
-      term: 0,
-      version: 1,
-      ...omitUndefined({ budget }),
+  /** Returns the task of the current hand-over. Starts it if there is none. */
+  private async startedTask(): Promise<RowTaskStatus> {
+    const { log, id } = this;
+    const { rowTasks, request, batchId } = this.dependencies;
+    const handOver = log.facts.handOver ?? '';
+    const status = await rowTasks.status(id);
+    if (status?.handOver === handOver) return status;
+    await log.durable();
+    const { budget } = request.batch;
+    const state: TaskState = {
+      ...stateForTask(log),
+      row: { batch: batchId, range: request.range, row: log.row },
+      ...(budget === undefined ? {} : { budget: { ...budget, revision: 0 } }),
     };
-    const state = this.fold.passing;
-    const request = {
-      ...stepInputs(state, step),
-      inlineMaximum: INLINE_MAXIMUM_BYTES,
-      ...(isUndoable(state, { step: step.id, agent }) ? { undoable: true as const } : {}),
-      ...omitUndefined({ handedBack }),
-    };
-    const of = {
-      id: `${row}/${step.id}`,
-      agent,
-      task: rowTaskId(batch, row),
-      attempt,
-      heartbeatDetails,
-      timeout: policy.startToClose,
-      onHeartbeat,
-    };
-    return contexts.run(of, () => run(envelope, request));
+    await rowTasks.start(id, state, handOver);
+    return { id, handOver, kind: 'runs' };
   }
 
-  private async handOver(): Promise<RowOutcome> {
-    const id = rowTaskId(this.around.batch, this.row.row);
-    await this.around.startTask(id, waiting(this.fold.state));
-    return { kind: 'task', task: id };
+  /** Records the last state of the task. Throws BudgetReached if that made the task return the row. */
+  private takeBack({ row: _row, budget: _budget, ...state }: TaskState, recalls: boolean): void {
+    const { log } = this;
+    const { phase } = state;
+    const wasCancelled = log.state.cancellation !== undefined;
+    const isReturned =
+      phase.kind === 'failed' && phase.failure.type === ('BatchStopped' satisfies FailureType);
+    log.record({
+      events: [resumedEvent(isReturned ? returnedState(state) : state)],
+      facts: { handOver: null },
+    });
+    if (!isReturned) {
+      const outcome = outcomeOfTask(state);
+      const isUndone = wasCancelled && outcome.kind === 'failed' && outcome.failure.type === 'Cancelled';
+      return isUndone ? this.requeue() : this.end({ ...outcome, task: this.id });
+    }
+    for (const step of recalls ? [] : Object.values(state.steps)) {
+      if (step.kind === 'failed' && step.failure.short !== undefined) throw budgetReached(step.failure.short);
+    }
   }
-}
 
-/** Returns the first events of a row, as an ordinary task has them. */
-export function rowStart(root: string, { goal, plan, policies }: PlannedRow): TaskEvent[] {
-  return [
-    { type: 'taskStarted', root, goal },
-    { type: 'planned', plan, policies, by: 'caller', term: 0 },
-  ];
-}
-
-/** A step that was interrupted starts again in the task. */
-function waiting(state: TaskState): TaskState {
-  const steps = Object.entries(state.steps).map(([id, step]) =>
-    step.kind === 'scheduled' ? ([id, { kind: 'waiting' }] as const) : ([id, step] as const),
-  );
-  return { ...state, steps: Object.fromEntries(steps) };
-}
-
-/** Returns the time until the next attempt in ms, as Temporal's server computes it; undefined if there is none. */
-export function retryDelay(error: unknown, retry: ResolvedRetry, attempt: number): number | undefined {
-  const { maximumAttempts, initialInterval, backoffCoefficient, maximumInterval } = retry;
-  if (error instanceof ApplicationFailure && error.nonRetryable) return undefined;
-  if (maximumAttempts > 0 && attempt >= maximumAttempts) return undefined;
-  const asked = error instanceof ApplicationFailure ? error.nextRetryDelay : undefined;
-  if (asked) return msToNumber(asked);
-  return Math.min(maximumInterval, initialInterval * backoffCoefficient ** (attempt - 1));
+  private end(outcome: RowOutcome & { readonly task?: string }): void {
+    const { log } = this;
+    const usage = addUsage(...Object.values(log.usage));
+    const end = {
+      row: log.row,
+      ...idOfRow(this.input),
+      ...outcome,
+      ...(usage.length === 0 ? {} : { usage }),
+    };
+    log.record({ facts: { end } });
+  }
 }

@@ -22,6 +22,15 @@ export type RememberActivity = (request: RememberRequest) => Promise<RememberOut
  */
 export type EnsureAgentActivity = (member: string) => Promise<'started' | 'unknown'>;
 
+export interface RememberDependencies {
+  readonly agents: ReadonlyMap<string, AnyAgent>;
+  readonly artifacts: ArtifactStore;
+  readonly replicas: Replicas;
+}
+
+/** Decisions and new knowledge of one agent. */
+export type Learned = Pick<Remember, 'decisions' | 'operations'>;
+
 /** Maximum size of a message's content, in bytes of JSON. */
 const MESSAGE_MAXIMUM_BYTES = 256 * 1024;
 /** Maximum length in characters of the texts in a decision that was too large. */
@@ -35,13 +44,14 @@ export function rememberActivity(
   return async ({ root, task, agents: told }) => {
     try {
       await Promise.all(
-        told.map(async (one) => {
-          const agent = agents.get(one.agent);
-          const member = memberFor({ name: one.agent, replicas: agent?.replicas ?? 1 }, root);
-          const of = { root, task, ...(agent === undefined ? {} : { maxEntries: agent.maxEntries }) };
-          for (const message of await messagesFor(one, of, artifacts))
-            await replicas.remember(member, message);
-        }),
+        told.map(async (one) =>
+          sendLearned(
+            { agents, replicas },
+            one.agent,
+            { root, task },
+            await loadLearned(one, task, artifacts),
+          ),
+        ),
       );
       return { agents: told.map(({ agent }) => agent) };
     } catch (error) {
@@ -79,15 +89,44 @@ function fitting(decision: RememberedDecision): RememberedDecision {
   };
 }
 
-/**
- * Returns the messages to an agent's replica. Large contents are split into several messages with different
- * ids.
- */
-async function messagesFor(
+/** Reads the decisions and the new knowledge of an agent's steps in `task`. */
+export async function loadLearned(
   { steps }: RememberedAgent,
-  { root, task, maxEntries }: { root: string; task: string; maxEntries?: number },
+  task: string,
   artifacts: ArtifactStore,
-): Promise<Remember[]> {
+): Promise<Learned> {
+  const learned: { decisions: RememberedDecision[]; operations: Operation[] } = {
+    decisions: [],
+    operations: [],
+  };
+  for (const { step, decisions, knowledge } of steps) {
+    for (const decision of decisions === undefined ? [] : await load(artifacts, decisions)) {
+      learned.decisions.push(fitting({ ...decision, task, step }));
+    }
+    if (knowledge !== undefined) learned.operations.push(...(await load(artifacts, knowledge)));
+  }
+  return learned;
+}
+
+/** Sends `learned` to a replica of the agent `name`. The replica ignores a repeated `root`. */
+export async function sendLearned(
+  { agents, replicas }: Omit<RememberDependencies, 'artifacts'>,
+  name: string,
+  from: Pick<RememberRequest, 'root' | 'task'>,
+  learned: Learned,
+): Promise<void> {
+  const agent = agents.get(name);
+  const member = memberFor({ name, replicas: agent?.replicas ?? 1 }, from.root);
+  for (const message of messagesFor(learned, from, agent?.maxEntries))
+    await replicas.remember(member, message);
+}
+
+/** Splits large contents into several messages with different ids. */
+function messagesFor(
+  { decisions, operations }: Learned,
+  { root, task }: Pick<RememberRequest, 'root' | 'task'>,
+  maxEntries: number | undefined,
+): Remember[] {
   const parts: { decisions: RememberedDecision[]; operations: Operation[] }[] = [];
   let bytes = Infinity;
   const partFor = (item: unknown): (typeof parts)[number] => {
@@ -99,15 +138,8 @@ async function messagesFor(
     }
     return parts.at(-1) as (typeof parts)[number];
   };
-  for (const { step, decisions, knowledge } of steps) {
-    for (const decision of decisions === undefined ? [] : await load(artifacts, decisions)) {
-      const remembered = fitting({ ...decision, task, step });
-      partFor(remembered).decisions.push(remembered);
-    }
-    for (const operation of knowledge === undefined ? [] : await load(artifacts, knowledge)) {
-      partFor(operation).operations.push(operation);
-    }
-  }
+  for (const decision of decisions) partFor(decision).decisions.push(decision);
+  for (const operation of operations) partFor(operation).operations.push(operation);
   return parts.map((part, index) => ({
     version: MESSAGE_VERSION,
     id: index === 0 ? root : `${root}#${index}`,

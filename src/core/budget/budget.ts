@@ -240,3 +240,10 @@ function smaller(a: number | undefined, b: number | undefined): number | undefin
 export function budgetReached(short: Shortfall): CadreError {
   return new CadreError('BudgetReached', shortfallMessage(short), { details: short });
 }
+
+/** Returns the error of a task or batch whose `wallTime` is over. */
+export function wallTimeReached(root: string, { given }: Pick<TaskBudget, 'given'>): CadreError {
+  const allowed = Number(given?.wallTime ?? 0);
+  const account = taskAccount(root);
+  return budgetReached({ account, limit: 'wallTime', allowed, used: allowed, reserved: 0, asked: 0 });
+}

@@ -253,7 +253,8 @@ function commonStep(step: StepState, isKnown: boolean): unknown {
  * the others.
  */
 function keyed(state: TaskState): Record<string, unknown> {
-  const { plan, stack = [], compensations = [], ...rest } = state;
+  // The steps and the phase already show failures and cancellations.
+  const { plan, stack = [], compensations = [], failures: _failures, cancellation: _why, ...rest } = state;
   return {
     ...rest,
     plan: planById(plan ?? { steps: [] }),

@@ -64,7 +64,7 @@ export interface UndoneStep {
 }
 
 /** Second argument of the activity that undoes a step. */
-export interface CompensateRequest extends StepInputs {
+export interface CompensateRequest extends StepInputs, Pick<ActRequest, 'handedBack'> {
   readonly outcome: StepOutcome;
   /** The step's output. Present if the outcome is `completed`. */
   readonly output?: Stored;

@@ -11,6 +11,7 @@ import type { TaskEvent, TaskEventType } from './event';
 import { afterTerminate } from './fold/after-terminate';
 import { type Changes, type Put, withStack, withStep, withTerm } from './fold/changes';
 import { COMPENSATION_CHANGES } from './fold/compensations';
+import { withFailure, withLeaderFailure } from './fold/failures';
 import { QUESTION_CHANGES } from './fold/questions';
 import { STEP_CHANGES } from './fold/steps';
 import { VOTE_CHANGES } from './fold/votes';
@@ -75,8 +76,10 @@ const CHANGES: Changes<TaskEventType> = {
     aggregated: { term, by, ...omitUndefined({ outputs, decisions }) },
   }),
   remembered: (state) => ({ ...state, remembered: true }),
-  cancelRequested: cancelled,
-  timeLimitReached: cancelled,
+  cancelRequested: (state) => cancelled(state, state.cancellation ?? 'requested'),
+  timeLimitReached: (state) => cancelled(state, 'timeLimit'),
+  notAssigned: (state, { step }) => withFailure(state, { step, final: true }),
+  assignFailed: withLeaderFailure,
   taskCompleted: (state) => ({ ...state, phase: { kind: 'completed' } }),
   taskFailed: (state, { failure }) => ({
     ...state,
@@ -86,7 +89,6 @@ const CHANGES: Changes<TaskEventType> = {
   taskTerminated: (state, { how }) => ({ ...state, phase: { kind: 'terminated', how } }),
   aggregateFailed: unchanged,
   approvalTimedOut: unchanged,
-  assignFailed: unchanged,
   assignRequested: unchanged,
   ballotRefused: unchanged,
   compensationStarted: unchanged,
@@ -94,7 +96,6 @@ const CHANGES: Changes<TaskEventType> = {
   leaderWorkReturned: unchanged,
   lockRefused: unchanged,
   lockRequested: unchanged,
-  notAssigned: unchanged,
   planFailed: unchanged,
   planRequested: unchanged,
   rememberFailed: unchanged,
@@ -102,8 +103,8 @@ const CHANGES: Changes<TaskEventType> = {
   stepStarted: unchanged,
 };
 
-function cancelled(state: TaskState): TaskState {
-  return mayBeCancelled(state) ? { ...state, phase: { kind: 'cancelling' } } : state;
+function cancelled(state: TaskState, cancellation: NonNullable<TaskState['cancellation']>): TaskState {
+  return mayBeCancelled(state) ? { ...state, cancellation, phase: { kind: 'cancelling' } } : state;
 }
 
 /**

@@ -4,7 +4,7 @@ import type { FailureInfo } from '../failures';
 import { assertNever } from '../json';
 import type { StepKind, StepOutcome } from './compensation-stack';
 import { TaskFold } from './fold';
-import { type TaskState, actorOf, planStep, stepState } from './state';
+import { type TaskState, actorOf, planStep, stepState, rootOfStep } from './state';
 import type { LoggedTaskEvent } from './projection';
 import { omitUndefined } from '../omit-undefined';
 
@@ -232,7 +232,7 @@ class TimelineBuilder {
       state: 'waiting',
       attempts: 0,
       ...(planned?.vote === undefined
-        ? { key: idempotencyKey({ root: this.state.root, step, kind: act }) }
+        ? { key: idempotencyKey({ root: rootOfStep(this.state, step), step, kind: act }) }
         : {}),
     };
   }

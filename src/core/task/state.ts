@@ -107,6 +107,14 @@ export interface TaskState {
   readonly steps: Readonly<Record<string, StepState>>;
   /** Steps that have a different agent than in the plan, by step id. */
   readonly assignments?: Readonly<Record<string, Assignment>>;
+  /** Failed steps, in the order in which they failed. The first one that no agent takes over fails the task. */
+  readonly failures?: readonly FailureMark[];
+  /** Present if the task was cancelled or reached its time limit. A completed pivot removes it. */
+  readonly cancellation?: 'requested' | 'timeLimit';
+  /** Number of times that a step got new idempotency keys after an undo, by step id. */
+  readonly reruns?: Readonly<Record<string, number>>;
+  /** Present if the task continues a row of a batch. */
+  readonly row?: RowAddress;
   /** Steps that may have had an effect: an attempt started and ended without an output. By step id. */
   readonly attempted?: Readonly<Record<string, true>>;
   /** Number of times that a person chose to retry, by step id or {@link undoStep}. */
@@ -131,6 +139,25 @@ export interface TaskState {
    * were no calls.
    */
   readonly usage?: Readonly<Record<string, readonly ModelUsage[]>>;
+}
+
+/** A step that failed, or a vote that the leader failed to decide. */
+export interface FailureMark {
+  readonly step: string;
+  /** Number of failed requests to the leader about the step. Default 0. */
+  readonly leaderFailures?: number;
+  /** Present if the leader is not asked again. */
+  readonly final?: true;
+}
+
+/** Number of failures after which the leader is not asked again for the same work. */
+export const LEADER_FAILURES_MAXIMUM = 5;
+
+/** The position of a row: the id of its batch, the index of its range, and its number. */
+export interface RowAddress {
+  readonly batch: string;
+  readonly range: number;
+  readonly row: number;
 }
 
 /** The current agent of a reassigned step, and its previous agents. */
@@ -202,6 +229,13 @@ export function policyOf(
 /** Returns how often a person chose to retry `step`. For its compensation, pass {@link undoStep}. */
 export function resolutionsOf({ resolutions = {} }: TaskState, step: string): number {
   return Object.hasOwn(resolutions, step) ? (resolutions[step] ?? 0) : 0;
+}
+
+/** Returns the root of the idempotency keys of `step`, which may also be a ballot. */
+export function rootOfStep({ root, reruns }: Pick<TaskState, 'root' | 'reruns'>, step: string): string {
+  if (reruns === undefined) return root;
+  const [id = ''] = step.split('/');
+  return Object.hasOwn(reruns, id) ? `${root}~${reruns[id]}` : root;
 }
 
 /** Returns people's answers to `step`. */

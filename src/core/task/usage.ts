@@ -5,7 +5,16 @@ import { AGGREGATE_STEP, LEADER_WORK, PLAN_STEP } from '../names';
 import type { Step, VoteStep } from './plan';
 import type { StackEntry } from './compensation-stack';
 import type { TaskEvent } from './event';
-import { type StepState, type TaskState, agentOf, assignmentOf, isOpen, planStep, stepState } from './state';
+import {
+  type StepState,
+  type TaskState,
+  agentOf,
+  assignmentOf,
+  isOpen,
+  planStep,
+  rootOfStep,
+  stepState,
+} from './state';
 import { type ModelUsage, addUsage } from '../usage';
 import { ballotStep } from './vote';
 
@@ -107,12 +116,13 @@ function keyOf(state: TaskState, event: ReportingEvent): string | undefined {
 }
 
 /** Returns the parts of a {@link usageKey}. */
-function readKey(key: string): { kind: EnvelopeKind; actor: string; step: string } {
+export function readKey(key: string): { kind: EnvelopeKind; actor: string; step: string } {
   const [kind = '', actor = '', ...step] = key.split(' ');
   return { kind: kind as EnvelopeKind, actor, step: step.join(' ') };
 }
 
-function usageKey(kind: EnvelopeKind, actor: string, step: string): string {
+/** Returns the key of a piece of work in {@link TaskState.usage}. */
+export function usageKey(kind: EnvelopeKind, actor: string, step: string): string {
   return `${kind} ${actor} ${step}`;
 }
 
@@ -145,12 +155,12 @@ export interface UsageRecords {
   readonly step: string;
 }
 
-/** Returns where the calls of a key in {@link TaskState.usage} are recorded. `root`: see the envelope. */
-export function recordsOf(root: string, key: string): UsageRecords {
+/** Returns where the calls of a key in {@link TaskState.usage} are recorded. */
+export function recordsOf(state: Pick<TaskState, 'root' | 'reruns'>, key: string): UsageRecords {
   const { kind, actor, step } = readKey(key);
   const of = LEADER_WORK.some((work) => work === kind) ? 'leader' : 'step';
   return {
-    action: idempotencyKey({ root, step, kind }),
+    action: idempotencyKey({ root: rootOfStep(state, step), step, kind }),
     agent: of === 'leader' ? 'leader' : actor,
     of,
     step,
@@ -215,7 +225,7 @@ function undoKeys(state: TaskState, open: boolean): string[] {
  * Returns the usage key of a compensation. It includes the undone agent, because one agent may undo the work
  * of several.
  */
-function undoKey(state: TaskState, { step, agent }: StackEntry): string {
+export function undoKey(state: TaskState, { step, agent }: StackEntry): string {
   const other = planStep(state, step)?.compensate;
   return usageKey('undo', other ? `${other.agent}/${agent}` : agent, step);
 }

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { Frontier } from '../../../src/core/task/frontier';
+import { isStepAction, nextActions } from '../../../src/core/engine/next-actions';
 import { jsonBytes } from '../../../src/core/json';
 import {
   PLAN_MAXIMUM_BYTES,
@@ -152,7 +152,7 @@ test('every acyclic plan is valid, and its frontier returns each step once, afte
         by: 'caller',
         term: 0,
       });
-      const order = runFrontier(plan, state);
+      const order = runSteps(state);
       expect([...order].sort()).toEqual(plan.steps.map(({ id }) => id).sort());
       for (const of of plan.steps) {
         for (const need of stepNeeds(of)) expect(order.indexOf(need)).toBeLessThan(order.indexOf(of.id));
@@ -161,24 +161,20 @@ test('every acyclic plan is valid, and its frontier returns each step once, afte
   );
 });
 
-function runFrontier(plan: Plan, state: TaskState): string[] {
-  const frontier = new Frontier(plan, state);
-  const order: string[] = [];
-  for (let next = frontier.take(); next !== undefined; next = frontier.take()) {
-    order.push(next);
-    frontier.complete(next);
-  }
-  return order;
+function runSteps(state: TaskState): string[] {
+  const next = nextActions(state, { running: new Set(), reassigns: false }).find(isStepAction)?.step.id;
+  if (next === undefined) return [];
+  return [next, ...runSteps(evolve(state, { type: 'stepCompleted', step: next, output: { value: 1 } }))];
 }
 
-test('a frontier that is made later continues with the remaining steps', () => {
+test('a later run continues with the remaining steps', () => {
   const plan = {
     steps: [step('a', 'echo'), step('b', 'echo', { needs: ['a'] }), step('c', 'echo', { needs: ['b'] })],
   };
   let state = evolve(INITIAL_TASK_STATE, { type: 'planned', plan, policies: {}, by: 'caller', term: 0 });
   state = evolve(state, { type: 'stepScheduled', step: 'a', agent: 'echo', term: 0 });
   state = evolve(state, { type: 'stepCompleted', step: 'a', output: { value: 1 } });
-  expect(runFrontier(plan, state)).toEqual(['b', 'c']);
+  expect(runSteps(state)).toEqual(['b', 'c']);
 });
 
 test('the final steps are those that no step needs', () => {

@@ -240,13 +240,13 @@ describe('interrupted work without a reported usage', () => {
   });
 
   test('is recorded under the key of its action', () => {
-    expect(recordsOf('task/run', 'act scout a')).toEqual({
+    expect(recordsOf({ root: 'task/run' }, 'act scout a')).toEqual({
       action: 'task/run/a/act',
       agent: 'scout',
       of: 'step',
       step: 'a',
     });
-    expect(recordsOf('task/run', 'undo mender/scout a')).toMatchObject({ agent: 'mender/scout' });
-    expect(recordsOf('task/run', 'plan planner plan')).toMatchObject({ agent: 'leader', of: 'leader' });
+    expect(recordsOf({ root: 'task/run' }, 'undo mender/scout a')).toMatchObject({ agent: 'mender/scout' });
+    expect(recordsOf({ root: 'task/run' }, 'plan planner plan')).toMatchObject({ agent: 'leader', of: 'leader' });
   });
 });

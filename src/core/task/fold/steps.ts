@@ -25,6 +25,7 @@ import {
   withStep,
   withTerm,
 } from './changes';
+import { withFailure, withoutFailure } from './failures';
 
 export const STEP_CHANGES: Changes<
   | 'stepAdded'
@@ -103,7 +104,10 @@ function assignedTo(state: TaskState, step: string, agent: string, count: number
   const last = assignmentOf(state, step);
   const before = last === undefined ? [planned ?? ''] : [...last.before, last.agent];
   const assignment = { agent, before, ...(count === 0 ? {} : { fellBack: count }) };
-  const given: TaskState = { ...state, assignments: put(state.assignments, step, assignment) };
+  const given: TaskState = {
+    ...withoutFailure(state, step),
+    assignments: put(state.assignments, step, assignment),
+  };
   const { [step]: _begun, ...attempted } = given.attempted ?? {};
   const { attempted: _before, ...rest } = given;
   // `attempted` is about the current agent only, so clear it for the new one.
@@ -125,7 +129,8 @@ function completed(
   if (planStep(state, step)?.kind !== 'pivot') return next;
   const phase: TaskPhase = next.phase.kind === 'cancelling' ? { kind: 'running' } : next.phase;
   const givenUp = (next.stack ?? []).filter((entry) => stepState(next, entry.step).kind !== 'completed');
-  return withStack({ ...next, phase }, givenUp);
+  const { cancellation: _discarded, ...rest } = next;
+  return withStack({ ...rest, phase }, givenUp);
 }
 
 /**
@@ -142,7 +147,7 @@ function failed(
   // Workflow code may continue after many failures, so keep their messages short.
   const kept = state.own ? { ...failure, message: failure.message.slice(0, OWN_MESSAGE_LENGTH) } : failure;
   const undone = next.attempted?.[step] === true ? next : offStack(next, step);
-  const after = withStep(undone, step, { kind: 'failed', failure: kept }, put);
+  const after = withStep(withFailure(undone, { step }), step, { kind: 'failed', failure: kept }, put);
   // An expired approval can no longer be answered, so leave its phase.
   return after.phase.kind === 'awaitingApproval' ? withPhaseOfQuestions(after) : after;
 }
@@ -152,7 +157,8 @@ function resolved(state: TaskState, event: TaskEvent & { type: 'stepResolved' },
   const parked = stepState(state, step);
   if (parked.kind !== 'parked') return state;
   if (how === 'fail') {
-    return withPhaseOfQuestions(withStep(state, step, { kind: 'failed', failure: parked.failure }, put));
+    const marked = withFailure(state, { step });
+    return withPhaseOfQuestions(withStep(marked, step, { kind: 'failed', failure: parked.failure }, put));
   }
   if (how === 'skip') {
     const end = { kind: 'completed' as const, output: { value: null }, skipped: note };

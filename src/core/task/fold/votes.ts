@@ -5,6 +5,7 @@ import type { CastBallot, Undecided } from '../vote';
 import type { FailureInfo } from '../../failures';
 import { omitUndefined } from '../../omit-undefined';
 import { type Changes, type Put, withStep, withTerm } from './changes';
+import { withLeaderFailure, withoutFailure } from './failures';
 
 export const VOTE_CHANGES: Changes<
   | 'ballotRequested'
@@ -30,8 +31,8 @@ export const VOTE_CHANGES: Changes<
   arbitrationRequested: (state, { step, term, why }, put) =>
     withArbitration(withTerm(state, term), step, why, put),
   arbitrationFailed: (state, { step, failure }, put) =>
-    withArbitration(state, step, 'noQuorum', put, failure),
-  voteDecided: (state, { outcome }) => withTerm(state, outcome.term),
+    withArbitration(withLeaderFailure(state, { step, failure }), step, 'noQuorum', put, failure),
+  voteDecided: (state, { step, outcome }) => withTerm(withoutFailure(state, step), outcome.term),
 };
 
 function withBallot(state: TaskState, event: TaskEvent & { type: 'ballotCast' }, put: Put): TaskState {

@@ -1,0 +1,53 @@
+import { type BatchInput, rowRoot } from '../../core/batch';
+import { CadreError } from '../../core/failures';
+import type { TaskEvent } from '../../core/task/event';
+import { goalOf } from '../../core/task/input';
+import { stepNeeds } from '../../core/task/plan';
+import type { TaskState } from '../../core/task/state';
+import type { AnyAgent } from '../define-agent';
+import { checkedPolicies } from '../pin';
+import { type Task, planOf } from '../tasks/define-task';
+import { taskNamed } from '../tasks/tasks-by-name';
+import { typedRow } from './typed-row';
+
+/** Makes the plans of a batch's rows. */
+export class RowPlanner {
+  /** Policies of plans that were checked, by their steps without the inputs. */
+  private readonly shapes = new Map<string, TaskState['policies']>();
+
+  constructor(
+    private readonly batch: BatchInput,
+    private readonly root: string,
+    private readonly agents: ReadonlyMap<string, AnyAgent>,
+    private readonly tasks: ReadonlyMap<string, Task>,
+  ) {}
+
+  /** Returns the first events of a row, as an ordinary task has them. Throws InputInvalid, PlanInvalid. */
+  async start(row: number, input: unknown): Promise<TaskEvent[]> {
+    const { task: name, fromTable, decimals, version } = this.batch;
+    const task = taskNamed(this.tasks, name);
+    const typed = fromTable ? typedRow(task, input, decimals) : input;
+    const plan = await planOf(task, typed);
+    // Rows have different inputs, but mostly the same steps. They are checked once.
+    const shape = JSON.stringify(plan.steps.map((step) => [{ ...step, input: undefined }, stepNeeds(step)]));
+    const policies = this.shapes.get(shape) ?? checkedPolicies(plan, this.agents);
+    this.shapes.set(shape, policies);
+    const goal = { goal: goalOf(name, typed), ...(version === 1 ? {} : { generatedGoal: true as const }) };
+    return [
+      { type: 'taskStarted', root: rowRoot(this.root, row), ...goal },
+      { type: 'planned', plan, policies, by: 'caller', term: 0 },
+    ];
+  }
+
+  /** Returns the error if no row can have a plan on this worker. */
+  fault(): CadreError | undefined {
+    const { task: name } = this.batch;
+    if (this.tasks.get(name)?.plan !== undefined) return undefined;
+    const planned = [...this.tasks.values()].flatMap((task) => (task.plan === undefined ? [] : [task.name]));
+    const got = this.tasks.has(name) ? 'is workflow code' : 'the worker does not have';
+    return new CadreError(
+      'InputInvalid',
+      `Expected \`task\` to be a task with a plan (${planned.join(', ') || 'there is none'}), got "${name}", which ${got}`,
+    );
+  }
+}

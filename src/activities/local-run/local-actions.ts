@@ -1,0 +1,252 @@
+/** Carries out single actions of a task in this process, and records their events. */
+import { backoff } from '../../core/backoff';
+import { afterRefusal, isRefusal, readRefusal } from '../../core/breaker/refusal';
+import type { Spending } from '../../core/budget/budget';
+import { type Stop, undoReason } from '../../core/engine/ending';
+import type { Action } from '../../core/engine/next-actions';
+import {
+  actRequest,
+  compensateRequest,
+  envelopeOf,
+  stepToUndo,
+  undoRequest,
+} from '../../core/engine/requests';
+import { assignRequest } from '../../core/engine/step-action';
+import type { Envelope } from '../../core/envelope';
+import { failureDetails, failureInfo } from '../../core/failure-info';
+import { CadreError, type FailureInfo, isHandedBack } from '../../core/failures';
+import type { HandedBack } from '../../core/handed-back';
+import { type ResolvedPolicy, policyOfStep } from '../../core/policy';
+import type { ActOutcome } from '../../core/task/activity-payloads';
+import { inputHash } from '../../core/task/approval';
+import { type StackEntry, neverBegan, sameEntry } from '../../core/task/compensation-stack';
+import type { TaskEvent } from '../../core/task/event';
+import { goalFields } from '../../core/task/goal';
+import { answerEvents, questionAskedEvent } from '../../core/task/human-input';
+import { assignEvents } from '../../core/task/leader-requests';
+import type { AgentStep, Step } from '../../core/task/plan';
+import { isQuestionFailure, readQuestionFailure } from '../../core/task/questions';
+import { type TaskState, agentOf, planStep, policyOf, stepState, undoStep } from '../../core/task/state';
+import { actEvents, compensatedEvent, failureEvent, refusalEvents } from '../../core/task/step-events';
+import { approvalSubject } from '../../core/task/step-inputs';
+import { undoKey, usageKey } from '../../core/task/usage';
+import { usageField } from '../../core/usage';
+import type { LocalAgent, LocalTeam } from './local-team';
+import { type ActivityCall, type ActivityEnd, Retries } from './retries';
+import type { RunRecord } from './run-record';
+import type { HostActivity, Work } from './work';
+
+export interface LocalRunOptions {
+  readonly host: HostActivity;
+  readonly team: LocalTeam;
+  /** The id that agents see as `context.task`. */
+  readonly task: string;
+  /** Outputs larger than this number of bytes are kept in the artifact store. */
+  readonly inlineMaximum: number;
+  /** Present for a row. The budget of its batch applies, and reaching any budget pauses the run. */
+  readonly batch?: { readonly budget: Spending | undefined };
+  /** Answers the approval of a step. Default: an approval blocks the run. */
+  readonly approves?: (step: string) => boolean;
+  /**
+   * For tests. `atOnce`: retries without pauses. `never`: attempts have no time limit, and the run rejects with
+   * the first error of a step. Default: as the policies say.
+   */
+  readonly retries?: 'atOnce' | 'never';
+}
+
+/** Time limit of a request for another agent, and the pauses after its failures, in ms. */
+const ASSIGN_TIME_LIMIT = 10 * 60 * 1000;
+const ASSIGN_PAUSES = [1000, 30_000] as const;
+
+export class LocalActions {
+  /** Refusals of this run. After a refusal of an earlier run, the breaker knows how much of the wait is left. */
+  private readonly refused = new Set<string>();
+
+  constructor(
+    private readonly log: RunRecord,
+    private readonly options: LocalRunOptions,
+    private readonly pause: (reason: unknown) => void,
+  ) {}
+
+  private get state(): TaskState {
+    return this.log.state;
+  }
+
+  /** Returns false if `action` needs a person, a vote or another worker. */
+  isPossible(action: Action): boolean {
+    const { team, approves } = this.options;
+    if (action.kind === 'undo') return action.entries.every((entry) => team.agents.has(this.undoerOf(entry)));
+    if (action.kind !== 'start' && action.kind !== 'waitForBreaker') return action.kind === 'reassign';
+    return this.hasAgentOf(action.step) && (action.step.approval === undefined || approves !== undefined);
+  }
+
+  hasAgentOf(step: Step): boolean {
+    return this.options.team.agents.has(agentOf(this.state, step) ?? '');
+  }
+
+  /** Runs a step that waits or was refused, or continues one that is scheduled. */
+  async runStep(planned: Step, work: Work): Promise<void> {
+    const step = planned as AgentStep;
+    const { id } = step;
+    const agent = agentOf(this.state, step) ?? step.agent;
+    const now = stepState(this.state, id);
+    if (now.kind === 'refused' && this.refused.has(id)) {
+      await this.options.team.refused.wait(agent, now.retryAfter, work);
+      if (work.isStopped) return;
+    }
+    const resumes = now.kind === 'scheduled';
+    if (!resumes && !this.isApproved(step)) return;
+    if (!resumes) this.record({ type: 'stepScheduled', step: id, agent, term: this.state.term });
+    const { act, policy } = this.agent(agent);
+    const isSingle = this.options.retries === 'never';
+    await this.retry(work, {
+      key: usageKey('act', agent, id),
+      id,
+      agent,
+      policy: isSingle
+        ? { startToClose: Infinity, retry: { ...policy.retry, maximumAttempts: 1 } }
+        : policyOfStep(policy, step.policy),
+      resumes,
+      handedBack:
+        now.kind === 'refused' ? afterRefusal(now) : now.kind === 'waiting' ? now.handedBack : undefined,
+      run: (handedBack) =>
+        act(this.envelope(id, 'act'), actRequest(this.state, step, this.options.inlineMaximum, handedBack)),
+      interrupts: (error) => this.pausesAtBudget(error) && !neverBegan(failureInfo(error)),
+      ended: (end) => this.record(...this.stepEvents(id, agent, end, work)),
+    });
+  }
+
+  /** Asks for another agent for a failed step. */
+  async reassign(step: Step, failure: FailureInfo, work: Work): Promise<void> {
+    const { id } = step;
+    const { team, task, retries } = this.options;
+    const { leaderFailures = 0 } = this.state.failures?.find((one) => one.step === id) ?? {};
+    if (leaderFailures > 0 && retries === undefined)
+      await work.pause(backoff(leaderFailures, ...ASSIGN_PAUSES));
+    if (work.isStopped) return;
+    this.record({ type: 'assignRequested', step: id, term: this.state.term });
+    const request = {
+      ...assignRequest(this.state, step as AgentStep, failure),
+      ...goalFields(this.state),
+      ...(this.refused.has(`${id}/assign`) ? { waited: true as const } : {}),
+    };
+    const info = {
+      id: `${id}/assign`,
+      agent: 'assign',
+      task,
+      timeout: ASSIGN_TIME_LIMIT,
+      onHeartbeat: () => undefined,
+    };
+    try {
+      const outcome = await work.run(info, () => team.assign(this.envelope(id, 'assign'), request));
+      this.record(...assignEvents(id, outcome, this.state));
+    } catch (error) {
+      const reason = failureInfo(error);
+      if (
+        work.wasAbortedWith(error) ||
+        (work.isStopped && isHandedBack(reason)) ||
+        this.pausesAtBudget(error)
+      )
+        return;
+      if (!isRefusal(reason)) return this.record({ type: 'assignFailed', step: id, failure: reason });
+      this.refused.add(info.id);
+      await work.pause(readRefusal(failureDetails(error)).retryAfter);
+    }
+  }
+
+  /** Runs the compensation of `entry`, or continues it. */
+  async undo(entry: StackEntry, stop: Stop, work: Work): Promise<void> {
+    const { step } = entry;
+    const one = stepToUndo(this.state, entry, undoReason(this.state, stop));
+    const { compensate: other } = one.planned;
+    const agent = this.undoerOf(entry);
+    const { act, compensate, policy } = this.agent(agent);
+    const resumes = this.state.compensations?.find((begun) => sameEntry(begun, entry))?.kind === 'running';
+    if (!resumes) this.record({ type: 'compensationScheduled', ...entry, outcome: one.undoes.outcome });
+    const envelope = this.envelope(step, 'undo');
+    await this.retry<unknown>(work, {
+      key: undoKey(this.state, entry),
+      id: undoStep(step),
+      agent,
+      policy: other ? policy : (policy.compensation ?? policy),
+      resumes,
+      run: (handedBack: HandedBack) =>
+        other
+          ? act(envelope, { ...undoRequest(this.state, one, other.input), handedBack })
+          : compensate(envelope, { ...compensateRequest(this.state, one), handedBack }),
+      ended: (end) => {
+        if (end.kind === 'completed') this.record(compensatedEvent(entry, end.result));
+        if (end.kind === 'failed')
+          this.record({ type: 'compensationFailed', ...entry, failure: failureInfo(end.error) });
+      },
+    });
+  }
+
+  private stepEvents(step: string, agent: string, end: ActivityEnd<ActOutcome>, work: Work): TaskEvent[] {
+    if (end.kind === 'interrupted')
+      return [{ type: work.isCancelled ? 'stepCancelled' : 'stepHandedBack', step }];
+    if (end.kind === 'completed') {
+      this.options.team.refused.wakeNext(agent);
+      return actEvents(step, end.result);
+    }
+    if (this.options.retries === 'never') throw end.error;
+    const failure = failureInfo(end.error);
+    const details = failureDetails(end.error);
+    const asked = isQuestionFailure(failure) ? readQuestionFailure(details) : undefined;
+    if (asked !== undefined) {
+      const until = asked.answerWithin === undefined ? undefined : Date.now() + asked.answerWithin;
+      return [questionAskedEvent(step, { agent, asked, ...usageField(failure) }, until)];
+    }
+    if (this.pausesAtBudget(end.error)) {
+      // The budget did not let the step begin, so there is nothing to undo.
+      const refusal = readRefusal({ breaker: failure.short?.account, why: 'setAside', retryAfter: 0 });
+      return [{ type: 'stepRefused', step, agent, ...refusal }];
+    }
+    if (!isRefusal(failure)) return [failureEvent(this.state, step, failure)];
+    this.refused.add(step);
+    return refusalEvents(this.state, step, agent, failure, details);
+  }
+
+  /** Pauses the run if `error` stops the row's batch. Returns true if so. */
+  private pausesAtBudget(error: unknown): boolean {
+    const stops = this.options.batch !== undefined && failureInfo(error).type === 'BudgetReached';
+    if (stops) this.pause(error);
+    return stops;
+  }
+
+  private isApproved(step: AgentStep): boolean {
+    if (step.approval === undefined) return true;
+    const hash = inputHash(approvalSubject(this.state, step));
+    const answer = this.options.approves?.(step.id) ? 'yes' : 'no';
+    this.record({ type: 'approvalRequested', step: step.id, hash });
+    this.record(...answerEvents(this.state, { step: step.id, answer, hash, note: '' }, Date.now()));
+    return answer === 'yes';
+  }
+
+  private undoerOf({ step, agent }: StackEntry): string {
+    const other = planStep(this.state, step)?.compensate;
+    return other ? other.agent : agent;
+  }
+
+  private agent(name: string): LocalAgent & { readonly policy: ResolvedPolicy } {
+    const agent = this.options.team.agents.get(name);
+    const policy = policyOf(this.state, name);
+    if (agent !== undefined && policy !== undefined) return { ...agent, policy };
+    throw new CadreError('AgentUnknown', `The task has no policy for the agent "${name}"`);
+  }
+
+  private envelope(step: string, kind: Envelope['kind']): Envelope {
+    const envelope = envelopeOf(this.state, step, kind);
+    const budget = this.options.batch?.budget;
+    return budget === undefined ? envelope : { ...envelope, budget };
+  }
+
+  private retry<Result>(work: Work, call: Omit<ActivityCall<Result>, 'task'>): Promise<void> {
+    const { team, task, retries } = this.options;
+    return new Retries({ ...call, task }, work, this.log, team.isolation, retries !== undefined).execute();
+  }
+
+  private record(...events: TaskEvent[]): void {
+    this.log.record({ events });
+  }
+}

@@ -1,0 +1,53 @@
+/** The activities of a team, for tasks that run in this process. */
+import type { AssignOutcome, AssignRequest } from '../../core/task/leader-requests';
+import type { TaskState } from '../../core/task/state';
+import {
+  type AgentActivity,
+  type AgentDependencies,
+  type CompensateActivity,
+  agentActivity,
+  compensateActivity,
+} from '../agent-activity';
+import { assignActivity } from '../leadership/assign';
+import type { LeaderActivity } from '../leadership/leader-activity';
+import type { RosterDependencies } from '../leadership/roster';
+import { Isolation } from './isolation';
+import { RefusedSteps } from './refused-steps';
+
+export interface LocalAgent {
+  readonly act: AgentActivity;
+  readonly compensate: CompensateActivity;
+}
+
+export interface LocalTeam {
+  /** The agents that can run here, by name. Agents in a pool are absent. */
+  readonly agents: ReadonlyMap<string, LocalAgent>;
+  readonly assign: LeaderActivity<AssignRequest, AssignOutcome>;
+  /** Returns false if no failed step of the task could get another agent. */
+  reassigns(state: TaskState): boolean;
+  readonly refused: RefusedSteps;
+  readonly isolation: Isolation;
+}
+
+export type LocalTeamOptions = AgentDependencies & RosterDependencies;
+
+export function localTeam(options: LocalTeamOptions): LocalTeam {
+  const agents = new Map<string, LocalAgent>();
+  for (const [name, agent] of options.agents) {
+    if (agent.pool !== undefined) continue;
+    agents.set(name, { act: agentActivity(agent, options), compensate: compensateActivity(agent, options) });
+  }
+  return {
+    agents,
+    // The record of the task has a single writer, so its decisions need no election.
+    assign: assignActivity({
+      ...options,
+      tasks: new Map(),
+      term: () => ({ held: () => true, over: new AbortController().signal }),
+    }),
+    reassigns: ({ policies }) =>
+      options.agents.has('assigner') || Object.values(policies).some(({ skills }) => skills !== undefined),
+    refused: new RefusedSteps(),
+    isolation: new Isolation(),
+  };
+}

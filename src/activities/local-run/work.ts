@@ -1,0 +1,123 @@
+/** Runs the attempts and pauses of one step or compensation inside another activity. */
+import { Context, asyncLocalStorage } from '@temporalio/activity';
+import { TimeoutFailure } from '@temporalio/common';
+
+/** The activity in which the work runs. */
+export type HostActivity = Pick<
+  Context,
+  'info' | 'cancelled' | 'cancellationDetails' | 'log' | 'metricMeter'
+>;
+
+/** The facts that an attempt reads from its context. */
+export interface AttemptInfo {
+  readonly id: string;
+  readonly agent: string;
+  /** The id that the task has, or would have. */
+  readonly task: string;
+  /** Longest duration of the attempt in ms. */
+  readonly timeout: number;
+  readonly onHeartbeat: (details: unknown) => void;
+}
+
+/** The longest delay that Node's timers support, in ms. */
+const TIMER_MAXIMUM = 2 ** 31 - 1;
+
+export class Work {
+  /** True once no further attempt may start. */
+  isStopped = false;
+  /** True if the work never continues. */
+  isCancelled = false;
+  private attempt: AbortController | undefined;
+  private endPause: (() => void) | undefined;
+
+  /** `isShielded`: true if a cancellation must not abort an attempt, as for pivots and compensations. */
+  constructor(
+    private readonly host: HostActivity,
+    readonly isShielded: boolean,
+  ) {}
+
+  /** Ends a pause, and lets a running attempt finish. */
+  stop(): void {
+    this.isStopped = true;
+    this.wake();
+  }
+
+  /** Stops the work and aborts a running attempt. */
+  abort(reason: unknown): void {
+    this.stop();
+    this.attempt?.abort(reason);
+  }
+
+  /** Aborts the work for good. */
+  cancel(reason: unknown): void {
+    this.isCancelled = true;
+    this.abort(reason);
+  }
+
+  wake(): void {
+    this.endPause?.();
+  }
+
+  /** Waits for `ms`, or until the work is woken or stopped. */
+  async pause(ms: number): Promise<void> {
+    if (this.isStopped) return;
+    let timer: NodeJS.Timeout | undefined;
+    await new Promise<void>((resolve) => {
+      this.endPause = resolve;
+      timer = setTimeout(resolve, Math.min(ms, TIMER_MAXIMUM));
+    });
+    clearTimeout(timer);
+  }
+
+  /** Returns true if `error` is the reason with which {@link abort} ended the last attempt. */
+  wasAbortedWith(error: unknown): boolean {
+    return this.isStopped && !(error instanceof TimeoutFailure) && this.attempt?.signal.reason === error;
+  }
+
+  /** Runs `activity` with its own context. Rejects with a TimeoutFailure if it takes too long. */
+  async run<Result>(info: AttemptInfo, activity: () => Promise<Result>): Promise<Result> {
+    const controller = (this.attempt = new AbortController());
+    let timer: NodeJS.Timeout | undefined;
+    try {
+      return await new Promise<Result>((resolve, reject) => {
+        const timeOut = (): void => {
+          const late = new TimeoutFailure('The attempt took too long', undefined, 'START_TO_CLOSE');
+          controller.abort(late);
+          reject(late);
+        };
+        timer = setTimeout(timeOut, Math.min(info.timeout, TIMER_MAXIMUM));
+        asyncLocalStorage.run(this.contextOf(info, controller.signal), activity).then(resolve, reject);
+      });
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  private contextOf({ id, agent, task, timeout, onHeartbeat }: AttemptInfo, signal: AbortSignal): Context {
+    const { host } = this;
+    const { heartbeatTimeoutMs: _heartbeatTimeoutMs, ...info } = host.info;
+    return new Context(
+      {
+        ...info,
+        activityId: id,
+        activityType: agent,
+        // The request has the earlier attempts and their checkpoint.
+        attempt: 1,
+        heartbeatDetails: undefined,
+        startToCloseTimeoutMs: timeout,
+        workflowExecution: { workflowId: task, runId: info.workflowExecution?.runId ?? '' },
+      },
+      host.cancelled,
+      signal,
+      onHeartbeat,
+      undefined,
+      host.log,
+      host.metricMeter,
+      {
+        get details() {
+          return host.cancellationDetails as NonNullable<Context['cancellationDetails']>;
+        },
+      },
+    );
+  }
+}

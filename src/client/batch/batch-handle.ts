@@ -1,0 +1,233 @@
+import type { Client, WorkflowHandle } from '@temporalio/client';
+import { decodeArrayFromPayloads } from '@temporalio/common/lib/internal-non-workflow/index';
+import { temporal as proto } from '@temporalio/proto';
+import {
+  type BatchInput,
+  type BatchTotals,
+  NO_ROWS,
+  type RowEvents,
+  type RowRecord,
+  addByAgent,
+  addTotals,
+  batchRoot,
+} from '../../core/batch';
+import { failureInfo } from '../../core/failure-info';
+import { CadreError, type FailureInfo, type FailureType } from '../../core/failures';
+import { isRecord } from '../../core/json';
+import { BATCH_MEMO, PROGRESS_MEMO, USAGE_MEMO } from '../../core/names';
+import { omitUndefined } from '../../core/omit-undefined';
+import type { ModelUsage } from '../../core/usage';
+import type { ArtifactStore } from '../../storage/artifact-store';
+import { readInputs } from '../../storage/stored-range';
+import { load } from '../../storage/stored-values';
+import { type ExecutionStatus, executionStatus } from '../execution-status';
+import { BatchReader, type EndedRow, type HalfDoneRow } from './batch-reader';
+import { errorOfRun, startRun } from './batch-workflow';
+import { RowFollower } from './follow-rows';
+
+/** The result of one row. */
+export type RowResult = {
+  /** Number of the row, from 1. */
+  readonly row: number;
+  /** The field `id` of the row, if it has one. */
+  readonly id?: string | number;
+  readonly usage: readonly ModelUsage[];
+} & (
+  | { readonly kind: 'completed'; readonly output: unknown }
+  | { readonly kind: 'failed'; readonly failure: FailureInfo }
+);
+
+/** The result of a row that has failed. */
+export type FailedRow = RowResult & { readonly kind: 'failed' };
+
+/** The state of a batch. */
+export interface BatchStatus extends BatchTotals {
+  readonly rows: number;
+  readonly status: ExecutionStatus;
+  /** Error because of which the workers try some rows again, such as a missing artifact. Absent if there is none. */
+  readonly lastFailure?: string;
+  /** The reason why a failed batch has stopped, such as BudgetReached. */
+  readonly failure?: FailureInfo;
+}
+
+const { PENDING_WORKFLOW_TASK_STATE_SCHEDULED } = proto.api.enums.v1.PendingWorkflowTaskState;
+const NEVER = new AbortController().signal;
+
+/** A batch that was started. Iterate over it to get the results as they come, in the order of the rows. */
+export class BatchHandle implements AsyncIterable<RowResult> {
+  private readonly workflow: WorkflowHandle;
+  private readonly reader: BatchReader;
+  readonly root: string;
+
+  constructor(
+    private readonly temporal: Client,
+    private readonly artifacts: ArtifactStore,
+    readonly id: string,
+    private readonly input: BatchInput,
+  ) {
+    this.workflow = temporal.workflow.getHandle(id);
+    this.root = batchRoot(id, input);
+    this.reader = new BatchReader(temporal, artifacts, this.root, input);
+  }
+
+  get rows(): number {
+    return this.input.rowCount;
+  }
+
+  /** Number of times that the failed rows were started again. */
+  get retries(): number {
+    return this.input.retries ?? 0;
+  }
+
+  /**
+   * Returns each row's result. Rows that continue as ordinary tasks, for example because a person must answer, come last. If the
+   * batch stops, returns all rows that have ended, and then throws the reason, such as BudgetReached.
+   */
+  [Symbol.asyncIterator](): AsyncGenerator<RowResult> {
+    return this.results();
+  }
+
+  /** Returns the results like the handle itself. Waiting ends with the reason of `signal` when it aborts. */
+  async *results({ signal = NEVER }: { readonly signal?: AbortSignal } = {}): AsyncGenerator<RowResult> {
+    const follower = new RowFollower(this.temporal, this.id, this.reader, signal);
+    for await (const record of follower.rows()) yield await this.read(record);
+  }
+
+  /** Returns the results of the rows that have ended so far, in order. Does not wait, and needs no worker. */
+  async *finished(): AsyncGenerator<RowResult> {
+    for await (const record of this.records()) if (record.kind !== 'task') yield await this.read(record);
+  }
+
+  /** Returns the first failed rows. Does not wait. */
+  async failed({ limit = 100 }: { readonly limit?: number } = {}): Promise<FailedRow[]> {
+    const failed: FailedRow[] = [];
+    for await (const record of this.records()) {
+      if (failed.length >= limit) break;
+      if (record.kind === 'failed')
+        failed.push({ ...baseOf(record), kind: 'failed', failure: record.failure });
+    }
+    return failed;
+  }
+
+  /** Returns the rows that have run some of their steps and have not ended. Needs no worker. */
+  halfDone(): Promise<HalfDoneRow[]> {
+    return this.reader.halfDone();
+  }
+
+  /** Counts the rows that have ended, and the cost of all runs of the batch. Needs no worker. */
+  async status(): Promise<BatchStatus> {
+    const description = await this.workflow.describe();
+    const { raw, memo = {} } = description;
+    const converter = this.temporal.options.loadedDataConverter;
+    let all: BatchTotals = {
+      ...NO_ROWS,
+      ...(memo[PROGRESS_MEMO] as Partial<BatchTotals> | undefined),
+      usage: (memo[USAGE_MEMO] as BatchTotals['usage'] | undefined) ?? {},
+    };
+    let problem: string | undefined;
+    for (const { heartbeatDetails, lastFailure } of raw.pendingActivities ?? []) {
+      const { message, applicationFailureInfo } = lastFailure ?? {};
+      // A worker that stops hands its rows to another one.
+      if (message && applicationFailureInfo?.type !== ('HandedBack' satisfies FailureType)) problem = message;
+      const [details] = await decodeArrayFromPayloads(converter, heartbeatDetails?.payloads ?? []);
+      if (isRecord(details)) all = addTotals(all, { ...NO_ROWS, ...details });
+    }
+    const status = executionStatus(description);
+    const input = memo[BATCH_MEMO] as BatchInput;
+    // Without a worker, the workflow has not counted the last ranges that ended.
+    const isBehind = raw.pendingWorkflowTask?.state === PENDING_WORKFLOW_TASK_STATE_SCHEDULED;
+    if (status === 'running' ? isBehind : status !== 'completed' || all.tasks > 0) {
+      const stored = await this.readerOf(input).totals();
+      if (stored.completed + stored.failed >= all.completed + all.failed) all = stored;
+    }
+    const failure = status === 'failed' ? failureInfo(await errorOfRun(this.temporal, this.id)) : undefined;
+    const usage = addByAgent(input.usageBefore ?? {}, all.usage);
+    return { ...all, usage, rows: this.rows, status, ...omitUndefined({ lastFailure: problem, failure }) };
+  }
+
+  /**
+   * Asks the batch to stop, also its rows that wait for a person. Finished steps stay recorded: starting the batch again
+   * continues it. `undo`: also undoes the half-done rows, and waits until a worker has done so. Rows past their pivot are
+   * completed instead. Undone steps run again if the batch continues.
+   */
+  async cancel({ undo = false }: { readonly undo?: boolean } = {}): Promise<void> {
+    await this.workflow.cancel();
+    if (this.input.version === 1) await this.cancelOldTasks();
+    if (undo && (await errorOfRun(this.temporal, this.id)) !== undefined) await this.undo();
+  }
+
+  /**
+   * Returns the input of a row as it was given, its events and its result. Undefined until the row has ended, for a row that
+   * ended in a task, and for a number that no row has.
+   */
+  async row(
+    row: number,
+  ): Promise<{ result: RowResult; events: readonly RowEvents[]; input: unknown } | undefined> {
+    const ranges = await this.reader.ranges();
+    const range = ranges.findIndex(({ first, count }) => row >= first && row < first + count);
+    const found = ranges[range];
+    const record = found && (await this.reader.rows(range)).records.find((one) => one.row === row);
+    if (found === undefined || record === undefined || record.kind === 'task' || record.task)
+      return undefined;
+    const entries = await this.reader.entries(range, row);
+    return {
+      input: (await readInputs(this.artifacts, found))[row - found.first],
+      result: await this.read(record),
+      events: entries.flatMap(({ at, events }) => (events.length === 0 ? [] : [{ row, at, events }])),
+    };
+  }
+
+  /** Starts a run that only undoes, and cancels it, so that it ends as cancelled. */
+  private async undo(): Promise<void> {
+    const { temporal, id: workflowId } = this;
+    const { taskQueue, memo } = await this.workflow.describe();
+    const input = memo?.[BATCH_MEMO] as BatchInput;
+    const ranges = await this.readerOf(input).overview();
+    const open = ranges
+      .filter(({ states }) => states.size > 0)
+      .map(({ range, totals }) => ({ range, totals }));
+    const totals = ranges.reduce(
+      (sum, one) => (one.states.size > 0 ? sum : addTotals(sum, one.totals)),
+      NO_ROWS,
+    );
+    if (open.length === 0) return;
+    const progress = { next: input.rangeCount, totals, open };
+    if (!(await startRun(temporal, { workflowId, taskQueue }, { ...input, undo: true }, progress))) {
+      throw new CadreError(
+        'TaskExists',
+        `The batch ${workflowId} runs again, so no row was undone: cancel it again`,
+      );
+    }
+    await this.workflow.cancel();
+    const error = await errorOfRun(temporal, workflowId);
+    if (error !== undefined && error.name !== 'Cancelled' && error.name !== 'BatchStopped') throw error;
+  }
+
+  /** Tasks that f890a82 started do not stop with their batch. A cancellation undoes them. */
+  private async cancelOldTasks(): Promise<void> {
+    for await (const record of this.records()) {
+      if (record.kind === 'task') await this.temporal.workflow.getHandle(record.task).cancel();
+    }
+  }
+
+  /** The failed rows may have been started again since this handle was made. */
+  private readerOf(input: BatchInput): BatchReader {
+    if (input.retries === this.input.retries) return this.reader;
+    return new BatchReader(this.temporal, this.artifacts, this.root, input);
+  }
+
+  private async *records(): AsyncGenerator<RowRecord> {
+    for (let range = 0; range < this.input.rangeCount; range += 1)
+      yield* (await this.reader.rows(range)).records;
+  }
+
+  private async read(record: EndedRow): Promise<RowResult> {
+    const base = baseOf(record);
+    if (record.kind === 'failed') return { ...base, kind: 'failed', failure: record.failure };
+    return { ...base, kind: 'completed', output: await load(this.artifacts, record.output) };
+  }
+}
+
+function baseOf({ row, id, usage = [] }: RowRecord): Pick<RowResult, 'row' | 'id' | 'usage'> {
+  return { row, ...omitUndefined({ id }), usage };
+}

@@ -1,0 +1,165 @@
+/** Reads the rows of a batch from the artifact store, at any time and without a worker. */
+import type { Client } from '@temporalio/client';
+import {
+  type BatchInput,
+  type BatchTotals,
+  NO_ROWS,
+  type RowRange,
+  type RowRecord,
+  addTotals,
+  countRow,
+} from '../../core/batch';
+import { outcomeOfTask } from '../../core/batch/row-snapshots';
+import { type RowEntry, RowState, entriesByRow } from '../../core/batch/row-state';
+import type { FailureType } from '../../core/failures';
+import { mustComplete } from '../../core/task/state';
+import { usageOf } from '../../core/task/usage';
+import type { ArtifactStore } from '../../storage/artifact-store';
+import { StoredRange, readRanges } from '../../storage/stored-range';
+import { isNotFound } from '../grpc-status';
+import { mapConcurrently } from '../map-concurrently';
+import { lastState } from './temporal-row-tasks';
+
+/** A row that has run some of its steps and has not ended. */
+export interface HalfDoneRow {
+  /** Number of the row, from 1. */
+  readonly row: number;
+  /** Steps that have completed and were not undone. */
+  readonly completed: readonly string[];
+  /** Steps that an undo would compensate. */
+  readonly undoable: readonly string[];
+  /** True if the pivot may have taken effect. The row can then only be completed. */
+  readonly pastPivot: boolean;
+  /** True if a task has the row. The other fields then describe the row at the start of that task. */
+  readonly inTask: boolean;
+}
+
+export type EndedRow = Exclude<RowRecord, { kind: 'task' }>;
+
+/** The rows of a range at one moment. */
+export interface RangeRows {
+  readonly isFinished: boolean;
+  /** The results so far, in the order of the rows. */
+  readonly records: readonly RowRecord[];
+  /** The rows in the journal, by number. Empty if the range is finished. */
+  readonly states: ReadonlyMap<number, RowState>;
+}
+
+const READ_AT_ONCE = 8;
+
+export class BatchReader {
+  /** Unfinished ranges. Their journals fetch only new records from a bucket. */
+  private readonly open = new Map<number, StoredRange>();
+
+  constructor(
+    private readonly temporal: Client,
+    private readonly artifacts: ArtifactStore,
+    private readonly root: string,
+    private readonly input: BatchInput,
+  ) {}
+
+  ranges(): Promise<readonly RowRange[]> {
+    return readRanges(this.artifacts, this.input);
+  }
+
+  /** Returns the rows of a range, or undefined if it is not finished. */
+  async finished(range: number): Promise<RangeRows | undefined> {
+    const results = await this.stored(range).results();
+    if (results === undefined) return undefined;
+    this.open.delete(range);
+    return { isFinished: true, records: await this.withTaskResults(results), states: new Map() };
+  }
+
+  async rows(range: number): Promise<RangeRows> {
+    const finished = await this.finished(range);
+    if (finished !== undefined) return finished;
+    const stored = this.stored(range);
+    this.open.set(range, stored);
+    const journal = entriesByRow((await stored.journal.read()) as RowEntry[]);
+    // A worker deletes the journal when it has finished the range.
+    const meanwhile = await this.finished(range);
+    if (meanwhile !== undefined) return meanwhile;
+    const states = new Map([...journal].map(([row, entries]) => [row, new RowState(entries)]));
+    const earlier = ((await stored.earlier()?.results()) ?? []).filter(({ row }) => !states.has(row));
+    const kept = (await this.withTaskResults(earlier)).filter(({ kind }) => kind !== 'failed');
+    const ended = await this.withTaskResults([...states.values()].flatMap(({ facts }) => facts.end ?? []));
+    return { isFinished: false, records: [...kept, ...ended].sort((a, b) => a.row - b.row), states };
+  }
+
+  /** Returns the entries of a row that has ended. */
+  async entries(range: number, row: number): Promise<RowEntry[]> {
+    const stored = this.stored(range);
+    const ofRow = (entries: readonly RowEntry[] = []): RowEntry[] | undefined =>
+      entriesByRow(entries).get(row);
+    return (
+      ofRow(await stored.entries()) ??
+      ofRow((await stored.journal.read()) as RowEntry[]) ??
+      ofRow((await stored.entries()) ?? (await stored.earlier()?.entries())) ??
+      []
+    );
+  }
+
+  /** Returns the totals of each range, and its rows if it is not finished. */
+  overview(): Promise<{ range: number; totals: BatchTotals; states: RangeRows['states'] }[]> {
+    const ranges = Array.from({ length: this.input.rangeCount }, (_, range) => range);
+    return mapConcurrently(ranges, READ_AT_ONCE, async (range) => {
+      const stored = await this.stored(range).totals();
+      if (stored?.tasks === 0) return { range, totals: stored, states: new Map() };
+      const { isFinished, records, states } = await this.rows(range);
+      const usage = isFinished ? ((await this.stored(range).totals())?.usage ?? {}) : {};
+      let totals: BatchTotals = { ...NO_ROWS, usage };
+      for (const { kind } of records) totals = countRow(totals, kind, {});
+      for (const row of states.values())
+        totals = countRow(totals, row.facts.end ? undefined : row.kind, row.newUsage);
+      return { range, totals, states };
+    });
+  }
+
+  async totals(): Promise<BatchTotals> {
+    return (await this.overview()).reduce((sum, { totals }) => addTotals(sum, totals), NO_ROWS);
+  }
+
+  async halfDone(): Promise<HalfDoneRow[]> {
+    const rows = (await this.overview()).flatMap(({ states }) => [...states]);
+    return rows.flatMap(([row, state]) => halfDoneRow(row, state) ?? []).sort((a, b) => a.row - b.row);
+  }
+
+  private stored(range: number): StoredRange {
+    return this.open.get(range) ?? new StoredRange(this.artifacts, this.root, range, this.input.retries);
+  }
+
+  /** Replaces the records that only name a task of f890a82, if that task has ended. */
+  private async withTaskResults(records: readonly RowRecord[]): Promise<readonly RowRecord[]> {
+    if (records.every(({ kind }) => kind !== 'task')) return records;
+    return mapConcurrently(records, READ_AT_ONCE, async (record): Promise<RowRecord> => {
+      if (record.kind !== 'task') return record;
+      try {
+        const { status } = await this.temporal.workflow.getHandle(record.task).describe();
+        if (status.name === 'RUNNING' || status.name === 'CONTINUED_AS_NEW') return record;
+        const state = await lastState(this.temporal, record.task);
+        return { ...record, ...outcomeOfTask(state), usage: usageOf(state) };
+      } catch (error) {
+        if (!isNotFound(error)) throw error;
+        const message = `The server no longer has the task ${record.task}, so the result of the row is unknown`;
+        return {
+          ...record,
+          kind: 'failed',
+          failure: { type: 'TaskNotFound' satisfies FailureType, message },
+        };
+      }
+    });
+  }
+}
+
+function halfDoneRow(row: number, { facts, state, hasOpenEffects }: RowState): HalfDoneRow | undefined {
+  const undone = new Set(
+    state.compensations?.filter(({ kind }) => kind === 'undone').map(({ step }) => step),
+  );
+  const stands = (step: string): boolean => !undone.has(step);
+  const completed = Object.keys(state.steps).filter(
+    (id) => state.steps[id]?.kind === 'completed' && stands(id),
+  );
+  if (facts.end || (completed.length === 0 && !hasOpenEffects)) return undefined;
+  const undoable = [...new Set(state.stack?.map(({ step }) => step))].filter(stands);
+  return { row, completed, undoable, pastPivot: mustComplete(state), inTask: Boolean(facts.handOver) };
+}

@@ -1,0 +1,48 @@
+/** Starts the runs of a batch's workflow, and reads how they end. */
+import {
+  type Client,
+  WorkflowExecutionAlreadyStartedError,
+  WorkflowFailedError,
+  type WorkflowOptions,
+} from '@temporalio/client';
+import { ActivityFailure } from '@temporalio/common';
+import type { BatchInput, BatchProgress } from '../../core/batch';
+import { failureInfo } from '../../core/failure-info';
+import { BATCH_MEMO, BATCH_WORKFLOW } from '../../core/names';
+
+type RunOptions = Pick<WorkflowOptions, 'workflowId' | 'taskQueue' | 'workflowIdReusePolicy'>;
+
+/** Starts a run. Returns false if one runs, or if the policy allows no other. */
+export async function startRun(
+  temporal: Client,
+  options: RunOptions,
+  ...args: [input: BatchInput, progress?: BatchProgress]
+): Promise<boolean> {
+  const [input] = args;
+  const goal = `${input.task}: ${input.rowCount} rows`;
+  try {
+    await temporal.workflow.start(BATCH_WORKFLOW, {
+      ...options,
+      args,
+      memo: { goal, [BATCH_MEMO]: input },
+      staticSummary: goal,
+    });
+    return true;
+  } catch (error) {
+    if (error instanceof WorkflowExecutionAlreadyStartedError) return false;
+    throw error;
+  }
+}
+
+/** Waits for the end of the last run. Returns its error, or undefined if it has completed. */
+export async function errorOfRun(temporal: Client, id: string): Promise<Error | undefined> {
+  try {
+    await temporal.workflow.getHandle(id).result();
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof WorkflowFailedError)) throw error;
+    const cause = (error.cause instanceof ActivityFailure ? error.cause.cause : error.cause) ?? error;
+    const { type, message } = failureInfo(cause);
+    return type === 'Error' ? cause : Object.assign(new Error(message, { cause }), { name: type, type });
+  }
+}

@@ -1,0 +1,3 @@
+export { BatchHandle, type BatchStatus, type FailedRow, type RowResult } from './batch-handle';
+export type { HalfDoneRow } from './batch-reader';
+export { type BatchOptions, openBatch, startBatch } from './start-batch';

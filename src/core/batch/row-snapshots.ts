@@ -1,0 +1,128 @@
+/** States with which a row moves to a task, returns from it, or starts again. */
+import { type RowOutcome, addByAgent } from '../batch';
+import { usageMemo } from '../cost';
+import { CANCELLED, type Ending, resultOutput, stopOf } from '../engine/ending';
+import type { RunState } from '../engine/run-state';
+import { handedBackOf } from '../handed-back';
+import type { TaskEvent } from '../task/event';
+import { stepNeeds } from '../task/plan';
+import { type StepState, type TaskState, agentOf, stepState } from '../task/state';
+import { readKey, usageKey } from '../task/usage';
+import type { RowChange, RowState } from './row-state';
+
+/** Returns the event that replaces the state of a row. */
+export function resumedEvent(snapshot: TaskState): TaskEvent & { type: 'taskResumed' } {
+  const [workflowId = ''] = snapshot.root.split('/');
+  return { type: 'taskResumed', origin: { kind: 'continuedAsNew', workflowId, runId: '' }, snapshot };
+}
+
+/** Returns the state for the task of a row. A step between two attempts keeps its attempts and checkpoint. */
+export function stateForTask(run: RunState): TaskState {
+  let state = run.snapshot();
+  for (const step of state.plan?.steps ?? []) {
+    const attempts = run.attemptsOf(usageKey('act', agentOf(state, step) ?? '', step.id));
+    if (stepState(state, step.id).kind !== 'waiting' || attempts?.nextAt === undefined) continue;
+    state = interrupted(state, step.id, { kind: 'waiting', handedBack: handedBackOf(attempts) });
+  }
+  return state;
+}
+
+/** Returns the state of a row whose task has returned it to the batch. The steps that the stop ended wait again. */
+export function returnedState(ended: TaskState): TaskState {
+  let state: TaskState = { ...ended, phase: { kind: 'running' } };
+  for (const [id, step] of Object.entries(ended.steps)) {
+    if (step.kind === 'cancelled' || step.kind === 'voting' || step.kind === 'arbitrating') {
+      state = interrupted(state, id, WAITING);
+    } else if (step.kind === 'failed' && step.failure.short !== undefined) {
+      state = { ...state, steps: { ...state.steps, [id]: WAITING } };
+    }
+  }
+  return state;
+}
+
+const WAITING: StepState = { kind: 'waiting' };
+
+function interrupted(state: TaskState, id: string, step: StepState): TaskState {
+  return { ...state, steps: { ...state.steps, [id]: step }, attempted: { ...state.attempted, [id]: true } };
+}
+
+/** Returns the result of a row that has ended as `ending`. Its failure is that of the failed step. */
+export function outcomeOfRow(state: TaskState, ending: Ending): Exclude<RowOutcome, { kind: 'task' }> {
+  if (ending.kind !== 'completed') {
+    return { kind: 'failed', failure: ending.kind === 'failed' ? ending.failure : CANCELLED };
+  }
+  return { kind: 'completed', output: resultOutput(state) };
+}
+
+/** Returns the result of a row from the last state of its task. */
+export function outcomeOfTask(state: TaskState): Exclude<RowOutcome, { kind: 'task' }> {
+  const { phase } = state;
+  // Tasks of f890a82 could complete with a failed step.
+  const stop = stopOf(state, { running: new Set(), reassigns: false });
+  if (stop?.kind === 'failed') return outcomeOfRow(state, stop);
+  if (phase.kind === 'completed' || phase.kind === 'cancelled') return outcomeOfRow(state, phase);
+  const terminated = { type: 'Terminated', message: 'The task of the row was terminated' };
+  return { kind: 'failed', failure: 'failure' in phase ? phase.failure : terminated };
+}
+
+/**
+ * Returns the change with which a failed or undone row starts again from `planned`, its state before any step.
+ * Undone steps and their dependants run again under new keys. All other steps keep their keys, and stay
+ * completed if they were.
+ */
+export function restart(row: RowState, planned: TaskState): Required<Pick<RowChange, 'events' | 'facts'>> {
+  const before = row.snapshot();
+  const renewed = renewedSteps(before, planned);
+  const isKept = (id: string): boolean => !renewed.has(id) && stepState(before, id).kind === 'completed';
+  const isRenewedWork = (key: string): boolean => renewed.has(readKey(key).step.split('/')[0] ?? '');
+  const steps = Object.keys(planned.steps).map(
+    (id) => [id, isKept(id) ? keptStep(before, id) : WAITING] as const,
+  );
+  const reruns = new Map(Object.entries(before.reruns ?? {}));
+  for (const id of renewed) reruns.set(id, (reruns.get(id) ?? 0) + 1);
+  // A row of f890a82 may have failed without being undone.
+  const stack = before.compensations === undefined ? before.stack : undefined;
+  const snapshot: TaskState = {
+    ...planned,
+    policies: { ...before.policies, ...planned.policies },
+    steps: Object.fromEntries(steps),
+    reruns: Object.fromEntries(reruns),
+    assignments: pick(before.assignments, isKept),
+    resolutions: pick(before.resolutions, () => true),
+    usage: pick(before.usage, (key) => !isRenewedWork(key)),
+    ...(stack === undefined ? {} : { stack }),
+  };
+  const spent = addByAgent(
+    row.facts.spent ?? {},
+    usageMemo({ usage: pick(before.usage, isRenewedWork) }) ?? {},
+  );
+  return { events: [resumedEvent(snapshot)], facts: { end: null, sharedAs: null, spent } };
+}
+
+/** Returns the undone steps and their dependants. A completed step whose compensation was skipped still stands. */
+function renewedSteps({ compensations = [], steps }: TaskState, { plan }: TaskState): Set<string> {
+  const undone = compensations.filter(
+    ({ kind, step }) => kind !== 'skipped' || steps[step]?.kind !== 'completed',
+  );
+  const renewed = new Set(undone.map(({ step }) => step));
+  // The loop also visits the steps that it adds.
+  for (const id of renewed) {
+    for (const step of plan?.steps ?? []) if (stepNeeds(step).includes(id)) renewed.add(step.id);
+  }
+  return renewed;
+}
+
+/** Leaves out decisions and knowledge that the agents have received. */
+function keptStep(state: TaskState, id: string): StepState {
+  const step = stepState(state, id);
+  if (step.kind !== 'completed' || !state.remembered) return step;
+  const { decisions: _decisions, knowledge: _knowledge, ...rest } = step;
+  return rest;
+}
+
+function pick<Value>(
+  record: Readonly<Record<string, Value>> | undefined,
+  keeps: (key: string) => boolean,
+): Record<string, Value> {
+  return Object.fromEntries(Object.entries(record ?? {}).filter(([key]) => keeps(key)));
+}

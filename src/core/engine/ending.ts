@@ -1,0 +1,98 @@
+/** Reads from a task's state whether it must stop, and how it ends. */
+import { wallTimeReached } from '../budget/budget';
+import type { Stored } from '../stored';
+import { failureInfo } from '../failure-info';
+import { CadreError, type FailureInfo } from '../failures';
+import type { Step } from '../task/plan';
+import { type StepState, type TaskState, actorOf, mustComplete, resultOf, stepState } from '../task/state';
+import { stepAction } from './step-action';
+
+/** A step whose failure fails its task. */
+export interface FailedStep {
+  readonly kind: 'failed';
+  readonly step: Step;
+  readonly failure: FailureInfo;
+}
+
+/** The reason why a task stops before its result. */
+export type Stop = FailedStep | { readonly kind: 'cancelled' };
+
+export type Ending = Stop | { readonly kind: 'completed' };
+
+export const CANCELLED: FailureInfo = { type: 'Cancelled', message: 'Cancelled' };
+
+/** Returns why the task must stop, or undefined if it continues. A failure outranks a cancellation. */
+export function stopOf(
+  state: TaskState,
+  { running, reassigns }: { readonly running: ReadonlySet<string>; readonly reassigns: boolean },
+): Stop | undefined {
+  const failed: FailedStep[] = [];
+  // Workflow code decides itself whether a failed step fails the task.
+  for (const step of state.own ? [] : (state.plan?.steps ?? [])) {
+    const failure = finalFailure(state, step, reassigns);
+    if (failure !== undefined && !running.has(step.id)) failed.push({ kind: 'failed', step, failure });
+  }
+  const position = ({ step }: FailedStep): number =>
+    state.failures?.findIndex((one) => one.step === step.id) ?? 0;
+  const [first] = failed.sort((a, b) => position(a) - position(b));
+  if (first !== undefined) return first;
+  return state.cancellation !== undefined && !mustComplete(state) ? { kind: 'cancelled' } : undefined;
+}
+
+/** Returns the ending of a task that has nothing left to run. A step without an output fails it. */
+export function endingOf(state: TaskState): Ending {
+  const steps = state.own ? [] : (state.plan?.steps ?? []);
+  const unfinished = steps.filter(({ id }) => stepState(state, id).kind !== 'completed');
+  const step = unfinished.find(({ id }) => stepState(state, id).kind !== 'waiting') ?? unfinished[0];
+  return step === undefined ? { kind: 'completed' } : { kind: 'failed', step, failure: CANCELLED };
+}
+
+/** Returns the error of a task whose step has failed: BudgetReached if a budget was the reason, or StepFailed. */
+export function stepFailure(state: TaskState, { step, failure }: FailedStep): CadreError {
+  const steps = state.plan?.steps ?? [];
+  const ids = (kind: StepState['kind']): string[] =>
+    steps.filter(({ id }) => stepState(state, id).kind === kind).map(({ id }) => id);
+  const actor = step.vote === undefined ? actorOf(state, step) : 'vote';
+  const type = failure.short === undefined ? 'StepFailed' : 'BudgetReached';
+  return new CadreError(type, `Step "${step.id}" (${actor}) failed: ${failure.message}`, {
+    details: {
+      ...failure.short,
+      failed: { step: step.id, agent: actor, failure },
+      finished: ids('completed'),
+      cancelled: ids('cancelled'),
+      notStarted: ids('waiting'),
+    },
+  });
+}
+
+/**
+ * Returns the error of a task that ran out of time: BudgetReached if the budget set the limit, otherwise
+ * TimeLimitReached.
+ */
+export function timeLimitReached({ root, deadline, budget }: TaskState): CadreError {
+  if (budget?.until !== undefined && budget.until === deadline) return wallTimeReached(root, budget);
+  return new CadreError('TimeLimitReached', 'The time limit was reached; completed steps have been undone');
+}
+
+/** Returns the reason that the compensations of a stopped task get. */
+export function undoReason(state: TaskState, stop: Stop): FailureInfo {
+  if (stop.kind === 'failed') return failureInfo(stepFailure(state, stop));
+  return state.cancellation === 'timeLimit' ? failureInfo(timeLimitReached(state)) : CANCELLED;
+}
+
+/** Returns the output of the step that is the result of a completed task from `defineTask`. */
+export function resultOutput(state: TaskState): Stored {
+  const { outputs, result = '' } = resultOf(state);
+  const output = outputs[result];
+  if (output === undefined) throw new CadreError('PlanInvalid', `The task ${state.root} has no result`);
+  return output;
+}
+
+/** Returns the failure of a step that neither another agent nor the leader can complete. */
+function finalFailure(state: TaskState, step: Step, reassigns: boolean): FailureInfo | undefined {
+  const now = stepState(state, step.id);
+  if (now.kind === 'failed')
+    return stepAction(state, step, reassigns) === undefined ? now.failure : undefined;
+  if (now.kind !== 'arbitrating') return undefined;
+  return state.failures?.some((one) => one.step === step.id && one.final) ? now.failure : undefined;
+}

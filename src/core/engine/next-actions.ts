@@ -1,0 +1,90 @@
+/**
+ * Decides what a task does next. Drivers (the workflow, and the local run of batch rows and `callTask`) only
+ * carry out the actions and record the events.
+ *
+ * 1. The decision is a pure function of the recorded state, so a restarted driver decides the same.
+ * 2. Each decision reads the whole plan, so a plan may grow while it runs.
+ * 3. No step starts after a failure or a cancellation. Running steps end before anything is undone.
+ * 4. A task completes only if each of its steps has completed, or if its own code gave up the step.
+ */
+import { type StackEntry, UndoOrder } from '../task/compensation-stack';
+import { type Step, stepNeeds } from '../task/plan';
+import { type TaskState, stepState } from '../task/state';
+import { type Ending, type Stop, endingOf, stopOf } from './ending';
+import { type StepAction, stepAction } from './step-action';
+
+/** The facts about a driver that a decision needs. */
+export interface Driver {
+  /** Steps that the driver works on. They get no action, and their dependants wait. */
+  readonly running: ReadonlySet<string>;
+  /** True if a failed step can be assigned to another agent. */
+  readonly reassigns: boolean;
+}
+
+export type Action =
+  | StepAction
+  /** Cancel the running steps. */
+  | { readonly kind: 'cancel'; readonly stop: Stop }
+  | (UndoAction & { readonly stop: Stop })
+  | { readonly kind: 'end'; readonly ending: Ending };
+
+export type UndoAction =
+  /** Run these compensations together. */
+  | { readonly kind: 'undo'; readonly entries: readonly StackEntry[] }
+  /** Wait until a person resolves the failed compensation of one of these steps. */
+  | { readonly kind: 'waitForUndo'; readonly steps: readonly string[] };
+
+/** Returns the next actions, in plan order. The list is empty if the driver must wait for its running steps. */
+export function nextActions(state: TaskState, driver: Driver): readonly Action[] {
+  const stop = stopOf(state, driver);
+  const isBusy = driver.running.size > 0;
+  if (stop !== undefined && isBusy) return [{ kind: 'cancel', stop }];
+  const actions = stop === undefined ? stepActions(state, driver) : [];
+  if (actions.length > 0 || isBusy) return actions;
+  const ending = stop ?? endingOf(state);
+  if (ending.kind === 'completed') return [{ kind: 'end', ending }];
+  const undo = undoAction(state, new UndoOrder(state.stack ?? []));
+  return [undo === undefined ? { kind: 'end', ending } : { ...undo, stop: ending }];
+}
+
+/** Returns the next action that undoes the entries of `order`, or undefined if all are settled. */
+export function undoAction(
+  { compensations = [], options }: TaskState,
+  order: UndoOrder,
+): UndoAction | undefined {
+  const entries = order.next(compensations, options?.unwinding);
+  if (entries.length > 0) return { kind: 'undo', entries };
+  const steps = compensations.filter(({ kind }) => kind === 'failed').map(({ step }) => step);
+  return steps.length === 0 ? undefined : { kind: 'waitForUndo', steps };
+}
+
+/** Returns true for an action on a single step. */
+export function isStepAction(action: Action): action is StepAction {
+  return 'step' in action;
+}
+
+/** Returns why the task stops or ends, or undefined if `action` continues it. */
+export function endingIn(action: Action | undefined): Ending | undefined {
+  if (action === undefined || isStepAction(action)) return undefined;
+  return action.kind === 'end' ? action.ending : action.stop;
+}
+
+function stepActions(state: TaskState, { running, reassigns }: Driver): StepAction[] {
+  const isDone = (id: string): boolean => stepState(state, id).kind === 'completed' && !running.has(id);
+  const actions: StepAction[] = [];
+  for (const step of state.plan?.steps ?? []) {
+    if (running.has(step.id)) continue;
+    const action = stepAction(state, step, reassigns);
+    if (action !== undefined && needsOf(step).every(isDone)) actions.push(action);
+  }
+  return actions;
+}
+
+/** Steps never change, and finding their needs walks their whole input. */
+const NEEDS = new WeakMap<Step, readonly string[]>();
+
+function needsOf(step: Step): readonly string[] {
+  let needs = NEEDS.get(step);
+  if (needs === undefined) NEEDS.set(step, (needs = stepNeeds(step)));
+  return needs;
+}

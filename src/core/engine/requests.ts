@@ -1,0 +1,93 @@
+/** Builds the arguments of the activities that run and undo steps. All drivers send the same. */
+import { spendingOf } from '../budget/budget';
+import type { Envelope } from '../envelope';
+import type { FailureInfo } from '../failures';
+import type { HandedBack } from '../handed-back';
+import { omitUndefined } from '../omit-undefined';
+import { INLINE_MAXIMUM_BYTES } from '../stored';
+import type { ActRequest, CompensateRequest, UndoneStep } from '../task/activity-payloads';
+import type { StackEntry } from '../task/compensation-stack';
+import type { AgentStep, Step } from '../task/plan';
+import {
+  type TaskState,
+  agentOf,
+  answersTo,
+  isUndoable,
+  planStep,
+  resolutionsOf,
+  rootOfStep,
+  stepState,
+  undoStep,
+} from '../task/state';
+import { stepInputs } from '../task/step-inputs';
+
+export function envelopeOf(state: TaskState, step: string, kind: Envelope['kind']): Envelope {
+  const { term, budget } = state;
+  const spending = budget === undefined ? {} : { budget: spendingOf(budget) };
+  return { root: rootOfStep(state, step), step, kind, term, version: 1, ...spending };
+}
+
+/** Returns the request for the next attempt of `step`. */
+export function actRequest(
+  state: TaskState,
+  step: AgentStep,
+  inlineMaximum: number,
+  handedBack: HandedBack | undefined,
+): ActRequest {
+  const { id } = step;
+  const answers = answersTo(state, id);
+  return {
+    ...stepInputs(state, step),
+    inlineMaximum,
+    ...(isUndoable(state, { step: id, agent: agentOf(state, step) ?? step.agent }) ? { undoable: true } : {}),
+    ...resolutionsField(state, id),
+    ...(answers.length === 0 ? {} : { answers }),
+    ...omitUndefined({ handedBack }),
+  };
+}
+
+/** A step to undo, and what is known about it. */
+export interface StepToUndo {
+  readonly planned: Step;
+  readonly undoes: UndoneStep;
+}
+
+/** Describes an entry of the stack. The outcome is known only for the agent whose output the step has. */
+export function stepToUndo(state: TaskState, { step, agent }: StackEntry, reason: FailureInfo): StepToUndo {
+  const planned = planStep(state, step) ?? { id: step, agent, instruction: '' };
+  const now = stepState(state, step);
+  const outcome =
+    agentOf(state, planned) === agent && now.kind === 'completed'
+      ? { outcome: 'completed' as const, output: now.output }
+      : { outcome: 'unknown' as const };
+  return { planned, undoes: { agent, ...omitUndefined({ input: planned.input }), ...outcome, reason } };
+}
+
+/** Returns the request for the `compensate` function of the agent that ran the step. */
+export function compensateRequest(state: TaskState, { planned, undoes }: StepToUndo): CompensateRequest {
+  const { agent: _agent, ...known } = undoes;
+  return { ...stepInputs(state, planned), ...known, ...resolutionsField(state, undoStep(planned.id)) };
+}
+
+/** Returns the request for another agent that undoes the step with `input`. */
+export function undoRequest(state: TaskState, { planned, undoes }: StepToUndo, input: unknown): ActRequest {
+  const { input: _input, outputs, ...inputs } = stepInputs(state, planned);
+  return {
+    ...inputs,
+    instruction: undoInstruction(planned),
+    ...omitUndefined({ input }),
+    outputs: undoes.output === undefined ? outputs : { ...outputs, [planned.id]: undoes.output },
+    inlineMaximum: INLINE_MAXIMUM_BYTES,
+    undoes,
+    ...resolutionsField(state, undoStep(planned.id)),
+  };
+}
+
+export function undoInstruction({ instruction }: Step): string {
+  return `undo ${instruction}`.trim();
+}
+
+function resolutionsField(state: TaskState, id: string): { resolutions?: number } {
+  const resolutions = resolutionsOf(state, id);
+  return resolutions === 0 ? {} : { resolutions };
+}

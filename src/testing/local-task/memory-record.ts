@@ -1,0 +1,19 @@
+import type { RunRecord } from '../../activities/local-run/run-record';
+import { type RunChange, RunState } from '../../core/engine/run-state';
+import type { TaskEvent } from '../../core/task/event';
+
+/** The record of a task that no other process continues. */
+export class MemoryRecord extends RunState implements RunRecord {
+  constructor(private readonly onEvent?: (event: TaskEvent) => void) {
+    super();
+  }
+
+  record(change: RunChange): void {
+    this.apply(change);
+    for (const event of change.events ?? []) this.onEvent?.(event);
+  }
+
+  durable(): Promise<void> {
+    return Promise.resolve();
+  }
+}

@@ -1,0 +1,32 @@
+import type { LocalOutcome } from '../../activities/local-run/local-run';
+import { TaskFailedError } from '../../client/task-failed-error';
+import { CANCELLED, stepFailure, timeLimitReached } from '../../core/engine/ending';
+import { failureInfo } from '../../core/failure-info';
+import { CadreError } from '../../core/failures';
+import { omitUndefined } from '../../core/omit-undefined';
+import { type TaskState, stepState } from '../../core/task/state';
+
+/** Returns the error of a task that has not completed in this process, as `task.result()` throws it. */
+export function outcomeError(state: TaskState, outcome: Exclude<LocalOutcome, { kind: 'completed' }>): Error {
+  if (outcome.kind === 'blocked') return waitError(state);
+  if (outcome.kind === 'cancelled' && state.cancellation !== 'timeLimit') {
+    return new TaskFailedError(CANCELLED, undefined, undefined);
+  }
+  const error = outcome.kind === 'failed' ? stepFailure(state, outcome) : timeLimitReached(state);
+  const details = { ...(error.details as object), ...omitUndefined({ compensations: state.compensations }) };
+  return new TaskFailedError(failureInfo(error), details, error);
+}
+
+function waitError(state: TaskState): CadreError {
+  const { phase } = state;
+  const step = 'step' in phase ? phase.step : '';
+  const now = stepState(state, step);
+  if (now.kind === 'asking' && phase.kind === 'awaitingAnswer') {
+    const message = `Step "${step}" asks "${now.question}": pass an answer as \`answers: { '${now.name}': … }\``;
+    return new CadreError('QuestionAsked', message, { details: now });
+  }
+  const reason = 'failure' in phase ? `: ${phase.failure.message}` : '';
+  return new CadreError('NeedsAttention', `The task waits for a person at step "${step}"${reason}`, {
+    details: phase,
+  });
+}
