@@ -247,6 +247,9 @@ describe('interrupted work without a reported usage', () => {
       step: 'a',
     });
     expect(recordsOf({ root: 'task/run' }, 'undo mender/scout a')).toMatchObject({ agent: 'mender/scout' });
-    expect(recordsOf({ root: 'task/run' }, 'plan planner plan')).toMatchObject({ agent: 'leader', of: 'leader' });
+    expect(recordsOf({ root: 'task/run' }, 'plan planner plan')).toMatchObject({
+      agent: 'leader',
+      of: 'leader',
+    });
   });
 });

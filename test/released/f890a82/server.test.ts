@@ -117,13 +117,13 @@ describe.each([
   });
 
   // The release reports this row as completed, with the result null.
-  test.failing('reports the failed row of its journal as failed', () => {
+  test('reports the failed row of its journal as failed', () => {
     expect(row('failed')).toMatchObject({ kind: 'failed', failure: { type: 'NoAddress' } });
   });
 });
 
 // In the release, the row's workflow continues as new forever.
-test.failing('a looping row ends and releases its room', async () => {
+test('a looping row ends and releases its room', async () => {
   const workflow = site.hotel.temporal.workflow.getHandle('looping.row-1');
   const runs = new Set<string>();
   await until(async () => {
