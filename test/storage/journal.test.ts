@@ -48,3 +48,41 @@ test('a line that a killed writer left incomplete is ignored, and later lines ar
   await next.remove();
   expect(await openJournal(store, 'batches/one').read()).toEqual([]);
 });
+
+test.each([
+  ['before', [1, 3]],
+  ['after', [1, 2, 3]],
+])('a write that fails %s its record is stored hides no later line', async (when, lines) => {
+  const store = recordsOnly();
+  const record: ArtifactStore['record'] = async (name, content) => {
+    if (Buffer.from(content).toString() !== '2\n') return store.record(name, content);
+    if (when === 'after') await store.record(name, content);
+    throw new Error('the bucket is down');
+  };
+  const journal = openJournal({ ...store, record }, `batches/${when}`);
+  await journal.append('1');
+  await expect(journal.append('2')).rejects.toThrow('down');
+  await journal.append('3');
+  expect(await openJournal(store, `batches/${when}`).read()).toEqual(lines);
+});
+
+test('lines after a gap in the records are read', async () => {
+  const store = recordsOnly();
+  for (const number of [1, 3]) await store.record(`batches/gap/00000${number}`, Buffer.from(`${number}\n`));
+  expect(await openJournal(store, 'batches/gap').read()).toEqual([1, 3]);
+});
+
+test.each([
+  ['a folder', () => new FileArtifactStore(join(folder.path, 'files'))],
+  ['a store with records', recordsOnly],
+])('in %s, a writer cannot continue next to its successor', async (_what, storeOf) => {
+  const open = () => openJournal(storeOf(), 'batches/claimed');
+  const [first, second] = [open(), open()];
+  await first.claim();
+  await first.append('1');
+  expect(await second.claim()).toEqual([1]);
+  await second.append('2');
+  await expect(first.append('"late"')).rejects.toThrow('Another worker has taken over');
+  expect(await open().read()).toEqual([1, 2]);
+  await Promise.all([first.close(), second.close()]);
+});
