@@ -4,7 +4,7 @@
  * 1. While calls succeed, nothing is sent. Failed calls, slow calls, probes and pauses are reported to the
  *    shared breaker.
  * 2. The worker decides alone only if the shared breaker does not answer. A call that has already waited is
- *    then admitted as a probe.
+ *    then admitted as a probe, unless the worker already runs `probes` of them.
  * 3. Clocks of workers differ, so messages contain durations instead of times.
  * 4. While the provider limits concurrent calls, each call asks the shared breaker for a slot.
  */
@@ -91,6 +91,8 @@ export class LocalBreaker {
   private lastKind: BreakerView['kind'] = 'closed';
   /** Number of admitted calls that have not ended. */
   private underWay = 0;
+  /** Number of probes among them. `state` cannot count them, because each answer replaces its permits. */
+  private probesUnderWay = 0;
 
   constructor(
     private readonly settings: BreakerSettings,
@@ -158,6 +160,7 @@ export class LocalBreaker {
     probe?: { permit: string; own: boolean },
   ): Admission & { kind: 'admitted' } {
     this.underWay += 1;
+    if (probe !== undefined) this.probesUnderWay += 1;
     if (probe?.own === false) this.unreported.holdPermit(probe.permit);
     return { kind: 'admitted', beganAt, ...omitUndefined({ probe }) };
   }
@@ -188,6 +191,7 @@ export class LocalBreaker {
       this.unreported.endPermit(admission.slot, end);
     }
     if (admission.probe !== undefined) {
+      this.probesUnderWay -= 1;
       this.endProbe(admission.probe, counts ? { failed, slow } : 'ignored', at);
     } else if (counts) this.count(admission.beganAt, at, failed, slow);
     this.exchange.reportUrgent();
@@ -371,7 +375,8 @@ export class LocalBreaker {
     for (const { waited, tell } of askers) {
       const { phase, granted } = this.state;
       const at = waited && phase.kind === 'open' ? Math.max(now, phase.until) : now;
-      this.state = evolveBreaker(this.state, { type: 'probesAsked', at, wanted: 1 });
+      const wanted = this.probesUnderWay < this.settings.probes ? 1 : 0;
+      this.state = evolveBreaker(this.state, { type: 'probesAsked', at, wanted });
       const { kind, retryAfter, pacedFor } = viewOf(this.state, at);
       if (this.state.granted > granted) {
         const probe = { permit: String(this.state.granted), own: true };

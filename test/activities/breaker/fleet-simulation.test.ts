@@ -52,8 +52,8 @@ class Watched {
   silences = 0;
   /** Latest report when the call of each task came, by task. */
   readonly offered = new Map<number, number>();
-  /** Permits of running probes that the worker admitted itself. */
-  readonly ownProbes = new Map<string, number>();
+  /** Number of running probes, with or without a permit of the shared breaker. */
+  probes = 0;
   /** True if the worker's own window opens the breaker. Undefined if its own probes may have closed it. */
   open: boolean | undefined = false;
   counted: Counted[] = [];
@@ -249,7 +249,6 @@ class Laws {
     watched.silences = 0;
     watched.heard = { at, exchange, reply };
     watched.pacedUntil = Math.max(watched.pacedUntil, local + reply.view.pacedFor);
-    watched.ownProbes.clear();
     if (reply.view.kind !== 'closed') watched.open = true;
     // The answer does not include calls that opened the worker's breaker in the meantime.
     else if (watched.open === true && !(watched.unheard && watched.untold > 0)) {
@@ -276,11 +275,12 @@ class Laws {
   }
 
   private admitted(at: number, fact: Of<'admitted'>): string | undefined {
-    const { task, worker, local, waited, asked, admission } = fact;
+    const { task, worker, waited, asked, admission } = fact;
     const watched = this.worker(fact);
     if (waited && !asked) return 'a call that has waited does not ask';
     const { probe } = admission;
-    if (probe?.own === true) return this.probesAlone(watched, probe.permit, local);
+    if (probe !== undefined) watched.probes += 1;
+    if (probe?.own === true) return this.probesAlone(watched);
     if (probe !== undefined) return this.probesForAll(at, worker, probe.permit);
     const reply = asked ? this.justHeard(at, watched, task)?.reply : undefined;
     if (reply !== undefined && reply.view.pacedFor > 0) return 'it goes though it is paced';
@@ -291,13 +291,10 @@ class Laws {
   }
 
   /** Checks a probe that the worker admitted itself. */
-  private probesAlone(watched: Watched, permit: string, local: number): string | undefined {
+  private probesAlone(watched: Watched): string | undefined {
     if (watched.view !== 'alone') return 'a worker probes alone though the breaker answers';
-    watched.ownProbes.set(permit, local);
     watched.open = undefined;
-    const late = local - this.plan.settings.maxProbeTime;
-    const out = [...watched.ownProbes.values()].filter((began) => began > late);
-    return out.length > this.probeLimit ? `a worker has ${out.length} probes of its own` : undefined;
+    return watched.probes > this.probeLimit ? `a worker runs ${watched.probes} probes` : undefined;
   }
 
   private probesForAll(at: number, worker: number, permit: string): string | undefined {
@@ -364,7 +361,7 @@ class Laws {
       const fits = admission.retryAfter >= least && admission.retryAfter <= most;
       return fits ? undefined : `it is to wait ${admission.retryAfter} ms, not ${least} to ${most}`;
     }
-    if (waited && watched.ownProbes.size === 0 && local >= watched.pacedUntil) {
+    if (waited && watched.probes === 0 && local >= watched.pacedUntil) {
       return '(e) a worker that is alone refuses a call that has waited, and does not probe';
     }
     if (watched.open === true && watched.exchange === undefined && watched.view === 'closed') {
@@ -387,8 +384,9 @@ class Laws {
       this.failed.set(task, (this.failed.get(task) ?? 0) + 1);
     if (paced) watched.pacedUntil = Math.max(watched.pacedUntil, local + outcome.paced);
     const { probe } = admission;
-    if (probe?.own === true) watched.ownProbes.delete(probe.permit);
-    else if (probe !== undefined) {
+    if (probe !== undefined) {
+      watched.probes -= 1;
+      if (probe.own) return;
       this.running.delete(probe.permit);
       this.untold.set(probe.permit, worker);
     } else {

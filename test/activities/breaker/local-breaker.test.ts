@@ -693,6 +693,22 @@ describe('if the shared breaker does not answer', () => {
     expect(out).toHaveLength(probes - 1);
   });
 
+  test('running probes still count after an answer in between', async () => {
+    const stage = new Stage();
+    const askAlone = async (): Promise<Admission> => {
+      const asked = stage.ask();
+      await stage.last.fail();
+      return asked;
+    };
+    await stage.openAlone();
+    const probe = admitted(await askAlone());
+    void stage.ask();
+    await stage.last.answer({ ...openFor(1000), kind: 'halfOpen' });
+    expect((await askAlone()).kind).toBe('refused');
+    stage.breaker.record(probe, 'failure');
+    expect(await askAlone()).toMatchObject({ kind: 'admitted', probe: { own: true } });
+  });
+
   test('a call that has not waited becomes a probe only after the cooldown', async () => {
     const stage = new Stage();
     await stage.openAlone();
