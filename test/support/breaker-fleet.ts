@@ -19,7 +19,8 @@ export interface Exchange {
   readonly wanted: number;
   /** Absent if there was no answer in time. The worker then decided alone. */
   readonly kind?: BreakerState['phase']['kind'];
-  readonly permits: number;
+  /** Ids of the permits that the worker received. */
+  readonly permits: readonly string[];
 }
 
 /** Policy of an agent. The key of its breaker is the agent's name. */
@@ -181,18 +182,18 @@ const { agents, urls, pools, patience, worker: options } = JSON.parse(process.ar
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 
 const { report, update } = TemporalBreakers.prototype;
-TemporalBreakers.prototype.update = function (name, key, message, timeLimit) {
-  return update.call(this, name, key, message, patience * timeLimit);
+TemporalBreakers.prototype.update = function (name, key, message, deadline) {
+  return update.call(this, name, key, message, Date.now() + patience * (deadline - Date.now()));
 };
 TemporalBreakers.prototype.report = async function (key, told) {
   const { wanted } = told;
   const write = (line) => console.log(JSON.stringify({ key, at: Date.now(), wanted, ...line }));
   try {
     const reply = await report.call(this, key, told);
-    write({ kind: reply.view.kind, permits: reply.permits.length });
+    write({ kind: reply.view.kind, permits: reply.permits });
     return reply;
   } catch (error) {
-    write({ permits: 0 });
+    write({ permits: [] });
     throw error;
   }
 };

@@ -47,8 +47,9 @@ beforeAll(async () => {
   team = await fleet.team('fleet', {
     concurrency: CONCURRENCY,
     pools: true,
-    // At most 3 s, which is less than the time limit of any call.
-    patience: rounds(6, 1),
+    // The checks need an answer for every worker, and a busy machine gives none within 0.5 s. Workers wait
+    // 3 s, which is less than the time limit of any call.
+    patience: 6,
     agents: {
       failing: policy(1),
       // All calls under way hang at once. On a busy machine, some are retried before the workers know about
@@ -161,10 +162,7 @@ function expectFewProbesAtOnce(seen: Outage, probes: number, longest = Infinity)
     .filter(({ at }) => at > heard)
     .map((call) => ({ ...call, endedAt: endOf(call, longest) }));
   expect(made).not.toEqual([]);
-  // A hanging probe counts as lost after a while. A worker that decides alone then starts another probe, so
-  // both are under way.
-  const turns = Number.isFinite(longest) ? Math.ceil(longest / COOLDOWN_MAXIMUM) : 1;
-  expect(mostAtOnce(made)).toBeLessThanOrEqual(probes + Math.min(alone, WORKERS * turns) * probes);
+  expect(mostAtOnce(made)).toBeLessThanOrEqual(probes + Math.min(alone, WORKERS) * probes);
 }
 
 /**

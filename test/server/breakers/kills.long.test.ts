@@ -41,7 +41,8 @@ const AGENTS = {
     { retry: { initialInterval: 200, backoffCoefficient: 1, maximumAttempts: 1000 } },
   ),
   open: policy({ cooldown: OPEN, cooldownMax: OPEN }),
-  probed: policy({ maxProbeTime: '30s' }),
+  /** Its probes must hang from before a fault until the check, however long that takes. */
+  probed: policy({ maxProbeTime: '10m' }, { startToClose: '10m', heartbeatTimeout: '1m' }),
   isolated: policy({}),
   /** Its agent fails while no process runs workflows. */
   alone: policy({}),
@@ -122,6 +123,15 @@ async function closes(agent: Agent): Promise<void> {
   }
 }
 
+/** True if a worker has received the permit and its probe hangs. A permit in a late answer is granted again. */
+function isHanging(permit: string): boolean {
+  const received = team.exchanges('probed').find(({ permits }) => permits.includes(permit));
+  const probe = team.http.probed.calls.find(
+    ({ worker, at }) => worker === received?.worker && at >= received.at,
+  );
+  return probe?.met === 'hang';
+}
+
 async function newHost(): Promise<void> {
   hosts = await team.workers(1, 'workflows');
 }
@@ -164,10 +174,11 @@ describe.each(Object.keys(FAULTS))('after %s, a breaker is still', (fault) => {
     before.probed = await reaches(
       'probed',
       'halfOpen',
-      ({ permits, reported }) => permits.length > 0 && permits.length + reported.calls === PROBES,
+      ({ permits, reported }) =>
+        permits.length > 0 &&
+        permits.length + reported.calls === PROBES &&
+        permits.every(({ id }) => isHanging(id)),
     );
-    // On a busy machine, the answer to a probe may come too late. Its permit is then still in use.
-    await until(() => team.http.probed.inFlight > 0);
     // Each worker knows the new state, so none decides by an old one.
     const from = Date.now();
     await until(() => {
@@ -233,7 +244,9 @@ describe.each(Object.keys(FAULTS))('after %s, a breaker is still', (fault) => {
     expect({ phase, granted }).toEqual({ phase: before.probed.phase, granted: before.probed.granted });
     const own = Math.min(CALLERS, team.unanswered('probed', began)) * PROBES;
     const { calls } = team.http.probed;
-    const probes = calls.filter(({ met, answered }) => met === 'hang' && answered === undefined);
+    const probes = calls.filter(
+      ({ at, met, answered }) => at >= began && met === 'hang' && answered === undefined,
+    );
     expect(mostAtOnce(probes)).toBeLessThanOrEqual(PROBES + own);
     team.http.probed.becomes(UP);
     team.http.probed.release();
