@@ -89,10 +89,11 @@ longTest(
     cadre = await FunctionCadre.start({ source: SOURCE, timeout: 12, options: '{ grace: 500 }' });
     const task = await cadre.client.start({
       goal: 'to count',
-      plan: { steps: [step('count', 'counter', { input: 25 })] },
+      plan: { steps: [step('count', 'counter', { input: 31 })] },
     });
     expect(await task.result()).toEqual({ count: 'counted' });
-    expect(cadre.notes).toEqual(Array.from({ length: 25 }, (_, index) => `counted ${index + 1}`));
+    expect(cadre.notes).toEqual(Array.from({ length: 31 }, (_, index) => `counted ${index + 1}`));
+    // An invocation works for at most 10 s, so three cannot count to 31.
     expect(cadre.emulator.invocations.length).toBeGreaterThan(3);
     expect(cadre.emulator.invocations.filter(({ outcome }) => outcome === 'timedOut')).toEqual([]);
   },
@@ -115,7 +116,7 @@ longTest(
 );
 
 longTest(
-  'functions that are killed at any moment have every effect once',
+  'functions that are killed while they work have every effect once',
   async () => {
     cadre = await FunctionCadre.start({ source: SOURCE });
     const { emulator, client } = cadre;
@@ -126,7 +127,11 @@ longTest(
     );
     const results = Promise.all(tasks.map((task) => task.result()));
     for (let kills = 0; kills < 5; kills += 1) {
-      await delay(1500 + Math.random() * 1500);
+      // Wait for progress. If an invocation and both its retries die before they poll, Temporal invokes the
+      // next one only after minutes.
+      const { length } = cadre.notes;
+      await until(() => cadre.notes.length > length || length >= 90, 60_000);
+      await delay(Math.random() * 400);
       const running = emulator.invocations.filter((one) => one.ended === undefined);
       for (const { id } of running) await emulator.kill(id).catch(() => undefined);
     }

@@ -7,6 +7,9 @@ import { until } from '../support/cli';
 import { longTest } from '../support/long';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
 
+/** The default limit of 1 s would test the speed of the machine. */
+const PATIENT = { timeLimit: 30_000 };
+
 let cadre: ServerCadre;
 
 beforeAll(async () => {
@@ -24,11 +27,17 @@ test('three clients that read the status twice per second get complete answers',
   const poll = async (): Promise<void> => {
     const { address, namespace } = cadre.server;
     const client = await CadreClient.connect({ address, namespace });
+    const { workflowService } = client.temporal;
+    const lists = jest.spyOn(workflowService, 'listWorkflowExecutions');
+    const counts = jest.spyOn(workflowService, 'countWorkflowExecutions');
     for (let asked = 0; asked < 8; asked += 1) {
-      const [status] = await Promise.all([client.status(), delay(500)]);
+      const [status] = await Promise.all([client.status(PATIENT), delay(500)]);
       statuses.push(status);
     }
     await client.close();
+    // The SDK retries calls above the limit, so count them: one per status makes six per second.
+    expect(lists).toHaveBeenCalled();
+    expect(lists.mock.calls.length + counts.mock.calls.length).toBeLessThanOrEqual(8);
   };
   await Promise.all([poll(), poll(), poll()]);
   for (const { open, attention, agents, breakers } of statuses) {
@@ -47,10 +56,10 @@ longTest(
     }
     const last = await client.startSaga(saga);
     await until(async () => {
-      const { open } = await client.status();
+      const { open } = await client.status(PATIENT);
       return open.kind === 'read' && open.value.sagas === 1011 && open.value.latest[0]?.id === last.id;
     });
-    const { attention, agents, breakers } = await client.status();
+    const { attention, agents, breakers } = await client.status(PATIENT);
     expect([attention.kind, agents.kind, breakers.kind]).toEqual(['read', 'read', 'read']);
     await client.close();
   },
