@@ -1,0 +1,57 @@
+import type { Amount, Budget, CadreConfig } from '../../../src';
+import type { CadreClient } from '../../../src/client/cadre-client';
+import type { Resolution } from '../../../src/core/task/compensation-stack';
+import type { TemporaryFolder } from '../../support/temporary-folder';
+import type { HostKind } from '../stage/hosts';
+import type { Service } from '../stage/service';
+import type { JobStep } from '../team/job';
+
+/** A column of the table: one way to run steps. */
+export interface Path {
+  readonly title: string;
+  readonly host: HostKind;
+  /** Prepares the path for one cell. */
+  readonly open: (context: PathContext) => Start;
+}
+
+export interface PathContext {
+  readonly cell: string;
+  readonly client: CadreClient;
+  readonly service: Service;
+  readonly folder: TemporaryFolder;
+  /** Changes to the team's configuration. The host already has them. */
+  readonly config: CadreConfig | undefined;
+  /** Aborts when the cell has ended. */
+  readonly signal: AbortSignal;
+}
+
+/** Starts steps that run one after another. Give it two or more: `row-task` becomes a task at the second. */
+export type Start = (steps: readonly JobStep[], options?: RunOptions) => Promise<Run>;
+
+export interface RunOptions {
+  readonly budget?: Budget;
+  /** A person's answers to approvals and questions, by step. The service logs each as `STEP answered`. */
+  readonly answers?: Readonly<Record<string, string>>;
+}
+
+export type Outcome =
+  /** The output of the last step. */
+  | { readonly result: unknown }
+  /** The type of the failure of a step. */
+  | { readonly failed: string }
+  /** The reason why the whole task or batch stopped. */
+  | { readonly stopped: 'BudgetReached' | 'Cancelled' };
+
+/** Steps that were started on any path. */
+export interface Run {
+  outcome(): Promise<Outcome>;
+  /** Returns the cost that Cadre reports. */
+  cost(): Promise<Amount>;
+  /** Cancels the steps, and has them undone. */
+  cancel(): Promise<void>;
+  /** Resolves when a person must decide about the failure of `step` or of its compensation. */
+  parked(step: string): Promise<void>;
+  resolve(step: string, how: Resolution): Promise<void>;
+  /** Continues with a larger budget. */
+  resume(budget: Budget): Promise<Run>;
+}

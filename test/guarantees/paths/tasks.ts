@@ -1,0 +1,54 @@
+/** The paths that return a `TaskHandle`. */
+import { stringify } from 'yaml';
+import type { FailureInfo } from '../../../src';
+import { readSagaFile } from '../../../src/client/saga/saga-file';
+import type { TaskHandle } from '../../../src/client/task-handle';
+import type { Outcome, PathContext, Run, RunOptions, Start } from './path';
+import { Person } from './person';
+
+/** Starts a task of the configuration by its name. */
+export function namedTask(name: 'planned' | 'coded', context: PathContext): Start {
+  const { client, cell } = context;
+  return async (steps, { answers, ...options } = {}) =>
+    follow(await client.start(name, { cell, steps }, options), context, answers);
+}
+
+/** Writes the steps to a YAML file, and starts it. */
+export function sagaFile(context: PathContext): Start {
+  const { client, cell, folder } = context;
+  return async (given, { answers, ...options } = {}) => {
+    const steps = given.map((step, index) => {
+      const previous = index === 0 ? null : { $output: given[index - 1]?.id };
+      return { ...step, input: { cell, id: step.id, previous } };
+    });
+    const saga = await readSagaFile(folder.write(`${cell}.yaml`, stringify({ name: cell, steps })));
+    const lastOutput = (outputs: Record<string, unknown>): unknown => outputs[steps.at(-1)?.id ?? ''];
+    return follow(await client.startSaga(saga, options), context, answers, lastOutput);
+  };
+}
+
+async function follow<Result>(
+  task: TaskHandle<Result>,
+  context: PathContext,
+  answers: RunOptions['answers'],
+  outputOf = (result: Result): unknown => result,
+): Promise<Run> {
+  const person = new Person(task, context);
+  await person.answerAll(answers);
+  return {
+    outcome: () => task.result().then((result) => ({ result: outputOf(result) }), outcomeOfError),
+    cost: async () => (await task.cost()).total,
+    cancel: () => task.cancel(),
+    parked: (step) => person.asked(step, 'parked'),
+    resolve: (step, how) => task.resolve(step, how, 'checked'),
+    resume: async (budget) => follow(await task.resume({ budget }), context, {}, outputOf),
+  };
+}
+
+/** Returns the outcome of a task that has rejected with `error`. Throws unexpected errors. */
+export function outcomeOfError(error: unknown): Outcome {
+  const { type, details } = error as { type?: string; details: { failed: { failure: FailureInfo } } };
+  if (type === 'StepFailed') return { failed: details.failed.failure.type };
+  if (type === 'BudgetReached' || type === 'Cancelled') return { stopped: type };
+  throw error;
+}

@@ -1,0 +1,33 @@
+import type { CadreConfig } from '../../../src';
+import type { PathId } from '../paths';
+import type { PathContext, Start } from '../paths/path';
+import type { JobStep } from '../team/job';
+
+/** A row of the table. Its scenario runs on every path that `except` does not name. */
+export interface Guarantee {
+  readonly name: string;
+  /** The claim that the scenario checks, as the docs show it. */
+  readonly claim: string;
+  /** Paths to which the guarantee does not apply, each with the reason. */
+  readonly except?: Partial<Record<PathId, string>>;
+  /** Paths on which the guarantee is broken, each with the symptom. Their tests must fail. */
+  readonly broken?: Partial<Record<PathId, string>>;
+  /** True if only `npm run test:long` runs the row. */
+  readonly long?: true;
+  /** Changes to the team's configuration. Each cell then starts its own worker, so also set `long`. */
+  readonly config?: Pick<CadreConfig, 'budget'>;
+  readonly scenario: (context: ScenarioContext) => Promise<void>;
+}
+
+export interface ScenarioContext extends Pick<PathContext, 'cell' | 'client' | 'service'> {
+  /** Id of the path, and the suffix of the agents that exist once per path. */
+  readonly path: PathId;
+  readonly start: Start;
+  /** Kills the worker or the function. Call it while a request hangs. */
+  readonly crash: () => Promise<void>;
+}
+
+/** Returns a step for an agent of `team/agents.ts`. */
+export function step(id: string, agent = 'plain', more: Partial<JobStep> = {}): JobStep {
+  return { id, agent, ...more };
+}

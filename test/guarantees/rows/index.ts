@@ -1,0 +1,9 @@
+import { BUDGETS } from './budgets';
+import { CRASHES } from './crashes';
+import type { Guarantee } from './guarantee';
+import { PEOPLE } from './people';
+import { STEPS } from './steps';
+import { UNDO } from './undo';
+
+/** The rows of the table. Crashes come last, because each one waits for the other running cells. */
+export const GUARANTEES: readonly Guarantee[] = [...STEPS, ...UNDO, ...PEOPLE, ...BUDGETS, ...CRASHES];

@@ -1,0 +1,76 @@
+import { type Guarantee, step } from './guarantee';
+
+export const UNDO: readonly Guarantee[] = [
+  {
+    name: 'Undo',
+    claim: 'After a failure, the failed step and the steps before it are undone in reverse order.',
+    async scenario({ start, service }) {
+      service.reply('c act', 'refuse');
+      const run = await start(['a', 'b', 'c', 'd'].map((id) => step(id, 'booker')));
+      expect(await run.outcome()).toEqual({ failed: 'Refused' });
+      expect(service.log).toEqual(['a act', 'b act', 'c act', 'c undo', 'b undo', 'a undo']);
+    },
+  },
+  {
+    name: 'Cancel',
+    claim: 'A cancellation aborts the running step, and undoes it and the steps before it.',
+    async scenario({ start, service }) {
+      service.reply('b act', 'hang');
+      const run = await start(['a', 'b', 'c'].map((id) => step(id, 'booker')));
+      await service.received('b act');
+      await run.cancel();
+      expect(await run.outcome()).toEqual({ stopped: 'Cancelled' });
+      expect(service.log).toEqual(['a act', 'b act', 'b undo', 'a undo']);
+      await service.aborted();
+    },
+  },
+  {
+    name: 'Failed undo',
+    claim: 'If a compensation runs out of attempts, a person must decide before earlier steps are undone.',
+    long: true,
+    async scenario({ start, service }) {
+      service.reply('c act', 'refuse');
+      service.reply('b undo', 'fail', 'fail', 'fail');
+      const run = await start([step('a', 'booker'), step('b', 'booker'), step('c')]);
+      await run.parked('b');
+      expect(service.log).toEqual(['a act', 'b act', 'c act', 'b undo', 'b undo', 'b undo']);
+    },
+  },
+  {
+    name: 'Pivot',
+    claim: 'A failure after the pivot undoes nothing. A person must decide.',
+    async scenario({ start, service }) {
+      service.reply('c act', 'refuse');
+      const run = await start([
+        step('a', 'booker'),
+        step('b', 'plain', { kind: 'pivot' }),
+        step('c', 'plain', { kind: 'retryable' }),
+      ]);
+      await run.parked('c');
+      expect(service.log).toEqual(['a act', 'b act', 'c act']);
+    },
+  },
+  {
+    name: 'Uncertain pivot',
+    claim: 'If the effect of the pivot is unknown, nothing is repeated or undone. A person must decide.',
+    long: true,
+    async scenario({ start, service }) {
+      service.reply('b charge', 'fail');
+      const run = await start([step('a', 'booker'), step('b', 'payer', { kind: 'pivot' })]);
+      await run.parked('b');
+      expect(service.log).toEqual(['a act', 'b charge']);
+    },
+  },
+  {
+    name: 'Undone knowledge',
+    claim: 'An undone step adds nothing to the knowledge.',
+    long: true,
+    async scenario({ start, service }) {
+      service.reply('c act', 'refuse');
+      const learning = await start([step('a', 'learner'), step('b', 'learner'), step('c')]);
+      expect(await learning.outcome()).toEqual({ failed: 'Refused' });
+      const reading = await start([step('a'), step('b', 'learner')]);
+      expect(await reading.outcome()).toEqual({ result: 0 });
+    },
+  },
+];

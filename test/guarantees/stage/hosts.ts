@@ -1,0 +1,55 @@
+/** The kinds of processes that run the team. */
+import { join } from 'node:path';
+import type { CadreClient } from '../../../src/client/cadre-client';
+import { deployFunction } from '../../../src/client/functions';
+import { LOCAL_FUNCTIONS } from '../../../src/core/names';
+import type { LambdaEmulator } from '../../../src/testing/lambda/lambda-emulator';
+import type { Cli } from '../../support/cli';
+
+const TEAM = join(__dirname, '..', 'team');
+export const CONFIG = join(TEAM, 'cadre.config.ts');
+
+interface HostOptions {
+  readonly client: CadreClient;
+  /** Its environment configures the team. */
+  readonly cli: Cli;
+  readonly emulator: LambdaEmulator;
+}
+
+export interface Host {
+  /** Kills the team's processes with SIGKILL. New ones take over. */
+  crash(): Promise<void>;
+}
+
+async function worker({ cli }: HostOptions): Promise<Host> {
+  let running = await cli.worker('--config', CONFIG);
+  return {
+    async crash() {
+      running.kill('SIGKILL');
+      await running.ended;
+      running = await cli.worker('--config', CONFIG);
+    },
+  };
+}
+
+/** Deploys `team/lambda.ts` from its source, because a function of `cadre build lambda` cannot run model agents. */
+async function lambda({ client: { cadre, temporal }, cli, emulator }: HostOptions): Promise<Host> {
+  await emulator.deploy(`${cadre}:1`, {
+    handler: join(TEAM, 'lambda.ts'),
+    timeout: 900,
+    // Each invocation has its own copy of a breaker, so only a single one makes an exact number of calls.
+    concurrency: 1,
+    environment: { ...cli.environment, HOME: cli.folder.path, [LOCAL_FUNCTIONS]: '1' },
+  });
+  await deployFunction(temporal, cadre, { arn: emulator.arn(`${cadre}:1`) });
+  return {
+    async crash() {
+      const running = emulator.invocations.filter((one) => one.function === cadre && one.ended === undefined);
+      expect(running).not.toEqual([]);
+      await Promise.all(running.map(({ id }) => emulator.kill(id)));
+    },
+  };
+}
+
+export const HOSTS = { worker, lambda } as const;
+export type HostKind = keyof typeof HOSTS;

@@ -1,0 +1,54 @@
+import type { ParentTask } from '../../../src';
+import { until } from '../../support/cli';
+
+/** Time limit of a cell in ms. It only ends cells that hang. */
+export const PATIENCE = 90_000;
+
+/** `fail`: an error that is retried. `refuse`: an error that is not. `hang`: no reply. */
+export type Reply = 'ok' | 'fail' | 'refuse' | 'hang';
+
+export interface ServiceRequest {
+  /** The step's id and an action, such as `hotel act`, `hotel undo` or `draft call 1`. */
+  readonly name: string;
+  readonly idempotencyKey?: string;
+  readonly parent?: ParentTask;
+  readonly prompt?: string;
+}
+
+/** The outside world of one cell. It logs what agents and people do, independently of Cadre's records. */
+export class Service {
+  readonly requests: ServiceRequest[] = [];
+  /** Usage that the model provider has billed. */
+  readonly billed = { calls: 0, tokens: 0, microUsd: 0 };
+  /** Number of hanging requests whose agent still waits. */
+  hanging = 0;
+  private readonly replies = new Map<string, Reply[]>();
+
+  /** Names of all requests, in order. */
+  get log(): string[] {
+    return this.requests.map(({ name }) => name);
+  }
+
+  /** Sets the replies to the next requests with this name. Later ones succeed. */
+  reply(name: string, ...replies: Reply[]): void {
+    this.replies.set(name, replies);
+  }
+
+  receive(request: ServiceRequest): Reply {
+    this.requests.push(request);
+    return this.replies.get(request.name)?.shift() ?? 'ok';
+  }
+
+  /** Waits until `count` requests with this name have arrived, and returns the last of them. */
+  async received(name: string, count = 1): Promise<ServiceRequest> {
+    const find = (): ServiceRequest | undefined =>
+      this.requests.filter((one) => one.name === name)[count - 1];
+    await until(() => find() !== undefined, PATIENCE);
+    return find() as ServiceRequest;
+  }
+
+  /** Waits until the agents have aborted all hanging requests. */
+  aborted(): Promise<void> {
+    return until(() => this.hanging === 0, PATIENCE);
+  }
+}

@@ -1,0 +1,77 @@
+import type { IncomingMessage, Server, ServerResponse } from 'node:http';
+import { json } from 'node:stream/consumers';
+import { addressOf, listen } from '../../../src/testing/loopback';
+import { ScriptedModel, type ScriptedReply, type ScriptedRequest } from '../../../src/testing/scripted-model';
+import { Service, type ServiceRequest } from './service';
+
+/** Price of the scripted model in US dollars per million tokens. */
+export const PRICE = { input: 1, output: 2 } as const;
+const INPUT_TOKENS = 100;
+
+/** The HTTP server and the model provider. Both pass each request to the {@link Service} of its cell. */
+export class Services {
+  private readonly cells = new Map<string, Service>();
+
+  private constructor(
+    private readonly server: Server,
+    private readonly model: ScriptedModel,
+  ) {
+    // A connection that the server closes just before it is used would cost an agent an attempt.
+    server.keepAliveTimeout = 0;
+    server.on('request', (request, response) => {
+      this.serve(request, response).catch(() => response.destroy());
+    });
+    model.becomes((request) => this.answer(request));
+  }
+
+  static async start(): Promise<Services> {
+    return new Services(await listen(), await ScriptedModel.start(() => ''));
+  }
+
+  get environment(): Record<string, string> {
+    return {
+      SERVICE_URL: addressOf(this.server),
+      OPENAI_BASE_URL: this.model.url,
+      OPENAI_API_KEY: 'scripted-key',
+    };
+  }
+
+  of(cell: string): Service {
+    const service = this.cells.get(cell) ?? new Service();
+    this.cells.set(cell, service);
+    return service;
+  }
+
+  async close(): Promise<void> {
+    this.server.close().closeAllConnections();
+    await this.model.close();
+  }
+
+  private async serve(incoming: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { cell, ...request } = (await json(incoming)) as ServiceRequest & { cell: string };
+    const service = this.of(cell);
+    const reply = service.receive(request);
+    if (reply !== 'hang') {
+      response.end(reply);
+    } else if (!response.closed) {
+      service.hanging += 1;
+      response.once('close', () => (service.hanging -= 1));
+    }
+  }
+
+  /** Calls the tool in the first turn and answers in the second. Each turn uses all output tokens that it may. */
+  private answer({ messages, turn, maxOutputTokens: outputTokens = 0 }: ScriptedRequest): ScriptedReply {
+    const prompt = messages[0]?.text ?? '';
+    const [, cell = '', id = ''] = /"cell":"([^"]+)","id":"([^"]+)"/.exec(prompt) ?? [];
+    const service = this.of(cell);
+    const reply = service.receive({ name: `${id} call ${turn}`, prompt });
+    if (reply === 'hang') return { kind: 'hang' };
+    if (reply !== 'ok') return { kind: 'error', status: reply === 'fail' ? 500 : 400 };
+    service.billed.calls += 1;
+    service.billed.tokens += INPUT_TOKENS + outputTokens;
+    service.billed.microUsd += INPUT_TOKENS * PRICE.input + outputTokens * PRICE.output;
+    const content =
+      turn === 1 ? { toolCalls: [{ name: 'lookup', input: { cell, id } }] } : { text: 'written' };
+    return { kind: 'answer', usage: { inputTokens: INPUT_TOKENS, outputTokens }, ...content };
+  }
+}

@@ -1,0 +1,116 @@
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Client } from '@temporalio/client';
+import type { CadreConfig } from '../../../src';
+import { CadreClient } from '../../../src/client/cadre-client';
+import { connect } from '../../../src/client/connection';
+import { orAborted } from '../../../src/core/or-aborted';
+import { FileArtifactStore } from '../../../src/storage/artifact-store';
+import { LambdaEmulator } from '../../../src/testing/lambda/lambda-emulator';
+import { Cli } from '../../support/cli';
+import { type DevServer, startDevServer } from '../../support/dev-server';
+import { TemporaryFolder } from '../../support/temporary-folder';
+import { PATHS, PATH_IDS, type PathId } from '../paths';
+import type { Guarantee } from '../rows/guarantee';
+import { CONFIG, HOSTS, type HostKind } from './hosts';
+import { PATIENCE } from './service';
+import { PRICE, Services } from './services';
+import { SharedHost } from './shared-host';
+
+/** False if the installed server cannot invoke functions. */
+export const HAS_CONTROLLER = process.env['CADRE_TEST_CONTROLLER'] !== '0';
+
+/** The server, the services and the hosts that all cells share. A host starts with its first cell. */
+export class Stage {
+  private readonly hosts = new Map<string, Promise<SharedHost>>();
+  private readonly clis = new Map<string, Cli>();
+  private readonly environment: Readonly<Record<string, string>>;
+  private cells = 0;
+
+  private constructor(
+    private readonly folder: TemporaryFolder,
+    private readonly bundle: string,
+    private readonly services: Services,
+    private readonly emulator: LambdaEmulator,
+    private readonly server: DevServer,
+    private readonly temporal: Client,
+  ) {
+    const prices = { date: '2026-01-01', models: { 'openai/scripted': PRICE } };
+    this.environment = {
+      ...services.environment,
+      TEMPORAL_ADDRESS: server.address,
+      CADRE_DATA: folder.path,
+      CADRE_PRICES: folder.write('prices.json', JSON.stringify(prices)),
+      TEAM_PATHS: PATH_IDS.join(),
+    };
+    // `callTask` runs the team in this process.
+    Object.assign(process.env, this.environment);
+  }
+
+  static async start(): Promise<Stage> {
+    const folder = new TemporaryFolder();
+    // Without this, each restart and each invocation would bundle the team's workflow again.
+    const { own } = await new Cli(folder, {}).json(['build', '--config', CONFIG]);
+    const emulator = await LambdaEmulator.start({ functions: {} });
+    const server = await startDevServer(HAS_CONTROLLER ? { controller: { awsEndpoint: emulator.url } } : {});
+    const temporal = await connect({
+      address: server.address,
+      namespace: server.namespace,
+      configured: true,
+    });
+    return new Stage(folder, own as string, await Services.start(), emulator, server, temporal);
+  }
+
+  /** Runs the scenario of a guarantee on a path. */
+  async check({ scenario, config }: Guarantee, path: PathId): Promise<void> {
+    const { host: kind, open } = PATHS[path];
+    const cell = `${path}-${(this.cells += 1)}`;
+    const service = this.services.of(cell);
+    const host = await this.host(kind, { ...config, cadre: config === undefined ? kind : cell });
+    const ended = new AbortController();
+    const { signal } = ended;
+    const { client } = host;
+    const start = open({ cell, client, service, folder: this.folder, config, signal });
+    const giveUp = (): void =>
+      ended.abort(new Error(`The scenario did not end. Requests: ${service.log.join(', ')}`));
+    let timer = setTimeout(giveUp, PATIENCE);
+    // The wait for other cells does not count, so a cell that hangs fails alone.
+    const crash = async (): Promise<void> => {
+      clearTimeout(timer);
+      await host.crash();
+      timer = setTimeout(giveUp, PATIENCE);
+    };
+    try {
+      const context = { cell, path, client, service, start, crash };
+      await host.use(() => orAborted(scenario(context), signal));
+    } finally {
+      clearTimeout(timer);
+      ended.abort();
+      await this.clis.get(cell)?.stop();
+    }
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.clis.values()].map((cli) => cli.stop()));
+    await this.emulator.stop();
+    await this.temporal.connection.close();
+    await this.server.stop();
+    await this.services.close();
+    this.folder.remove();
+    for (const file of [this.bundle, this.bundle.replace(/js$/, 'json')]) rmSync(file, { force: true });
+  }
+
+  private host(kind: HostKind, config: CadreConfig & { readonly cadre: string }): Promise<SharedHost> {
+    const { cadre } = config;
+    const start = async (): Promise<SharedHost> => {
+      const artifacts = new FileArtifactStore(join(this.folder.path, 'artifacts'));
+      const client = new CadreClient(this.temporal, { cadre, artifacts });
+      const cli = new Cli(this.folder, { ...this.environment, TEAM_CONFIG: JSON.stringify(config) });
+      this.clis.set(cadre, cli);
+      return new SharedHost(client, await HOSTS[kind]({ client, cli, emulator: this.emulator }));
+    };
+    const host = this.hosts.get(cadre) ?? start();
+    this.hosts.set(cadre, host);
+    return host;
+  }
+}

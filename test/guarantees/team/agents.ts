@@ -1,0 +1,128 @@
+/** The agents of all scenarios. Each effect is a request to the test's service, which decides the reply. */
+import {
+  type AgentContext,
+  type AgentDefinition,
+  type AnyAgent,
+  ApplicationFailure,
+  type DailyBudget,
+  defineAgent,
+  modelAgent,
+} from 'cadre';
+import { z } from 'zod';
+import type { StepInput } from './job';
+
+const input = z.object({ cell: z.string(), id: z.string(), previous: z.unknown() });
+const retry = { maximumAttempts: 3, initialInterval: 10 };
+
+/** Sends the request `STEP action` to the service. */
+async function send(
+  { cell, id }: Pick<StepInput, 'cell' | 'id'>,
+  action: string,
+  { signal, idempotencyKey, parent }: Pick<AgentContext, 'signal' | 'idempotencyKey' | 'parent'>,
+): Promise<null> {
+  const body = JSON.stringify({ cell, name: `${id} ${action}`, idempotencyKey, parent });
+  const response = await fetch(process.env['SERVICE_URL'] ?? '', { method: 'POST', body, signal });
+  const reply = await response.text();
+  if (reply === 'refuse') throw ApplicationFailure.nonRetryable(`${id} was refused`, 'Refused');
+  if (reply === 'fail') throw ApplicationFailure.retryable(`${id} is unavailable`, 'Unavailable');
+  return null;
+}
+
+type Definition = AgentDefinition<StepInput, unknown>;
+
+/** Makes an agent. By default it sends `STEP act`, and appends the step's id to the previous output. */
+function agent(name: string, more: Partial<Definition> = {}): AnyAgent {
+  return defineAgent<StepInput, unknown>({
+    name,
+    description: name,
+    input,
+    output: z.unknown(),
+    policy: { retry },
+    async act(step, context) {
+      await send(step, 'act', context);
+      return [step.previous ?? [], step.id].flat();
+    },
+    ...more,
+  });
+}
+
+const undoable: Partial<Definition> = {
+  compensation: { retry },
+  compensate: async (undo, context) => void (await send(undo.input, 'undo', context)),
+};
+
+/** Makes a model agent. The scripted model calls its tool and then answers, so a step makes two calls. */
+function writer(name: string, more: { readonly budget?: DailyBudget } = {}): AnyAgent {
+  return modelAgent({
+    name,
+    description: name,
+    model: 'openai/scripted',
+    instructions: 'Look it up, then answer.',
+    input,
+    maxOutputTokens: 10_000,
+    // All cells share the model's breaker, so it must stay closed.
+    policy: { retry, breaker: { minimumCalls: 1_000_000 } },
+    tools: {
+      lookup: {
+        description: 'Looks it up',
+        input: input.omit({ previous: true }),
+        effect: 'read',
+        run: (step, context) => send(step, 'tool', context),
+      },
+    },
+    ...more,
+  });
+}
+
+/** Returns the agents with a breaker or a daily budget. Their state outlasts a task, so paths cannot share them. */
+function agentsOfPath(path: string): AnyAgent[] {
+  const breaker = { minimumCalls: 2, window: { calls: 2 }, cooldown: '10 minutes' } as const;
+  return [
+    agent(`guarded-${path}`, { policy: { retry, breaker, onOpen: { fallback: 'substitute' } } }),
+    writer(`capped-${path}`, { budget: { calls: 3 } }),
+  ];
+}
+
+export const agents: readonly AnyAgent[] = [
+  agent('plain'),
+  agent('booker', undoable),
+  agent('specialist', { skills: ['repair'] }),
+  agent('substitute', {
+    skills: ['repair'],
+    act: (step, context) => send(step, 'substitute', context).then(() => 'substituted'),
+  }),
+  agent('payer', {
+    async act(step, context) {
+      await context.once('charge', () => send(step, 'charge', context));
+      await send(step, 'receipt', context);
+      return 'paid';
+    },
+  }),
+  agent('importer', {
+    async act(step, context) {
+      for (let page = Number(context.lastCheckpoint ?? 1); page <= 3; page += 1) {
+        await send(step, `page ${page}`, context);
+        context.checkpoint(page + 1);
+      }
+      return 'imported';
+    },
+  }),
+  agent('asker', {
+    async act(step, context) {
+      await context.once('offer', () => send(step, 'offer', context));
+      const { answer } = await context.ask({ name: step.id, question: 'Which city?' });
+      await send(step, `chose ${answer}`, context);
+      return answer;
+    },
+  }),
+  agent('learner', {
+    ...undoable,
+    async act({ cell }, { knowledge }) {
+      const known = await knowledge.counter(cell).value();
+      knowledge.counter(cell).increment(1);
+      return known;
+    },
+  }),
+  writer('writer'),
+  ...(process.env['TEAM_PATHS']?.split(',') ?? []).flatMap(agentsOfPath),
+];

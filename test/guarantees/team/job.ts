@@ -1,0 +1,19 @@
+import type { AgentStep } from 'cadre';
+
+/** A step of a scenario. It starts after the step before it. */
+export type JobStep = Pick<AgentStep, 'id' | 'agent' | 'kind' | 'approval'>;
+
+/** The input of every task of the team. Each path turns it into its own kind of steps. */
+export interface Job {
+  /** Id of the cell, under which the service logs the requests. */
+  readonly cell: string;
+  readonly steps: readonly JobStep[];
+}
+
+/** The input of every agent of the team. */
+export interface StepInput {
+  readonly cell: string;
+  readonly id: string;
+  /** Output of the step before, or null in the first step. */
+  readonly previous: unknown;
+}
