@@ -1,12 +1,11 @@
-/** Output of a batch and of its rows, for `cadre show` and `cadre batch`. */
-import type { BatchHandle, BatchStatus, FailedRow, RowResult } from '../client/batch';
-import type { CadreClient } from '../client/cadre-client';
+/** Output of a batch, for `cadre show` and `cadre batch`. */
+import type { BatchHandle, BatchStatus, FailedRow } from '../client/batch';
 import type { Budget } from '../core/budget/budget';
-import { type RowEvents, parseRowId } from '../core/batch';
 import { oneLine } from '../core/one-line';
 import { MICRO, totalOf } from '../core/usage';
+import { hasStopped, writeStop } from './batch-stop';
 import { webUiLink } from './links';
-import { type Output, count, duration, stamp, table } from './output';
+import { type Output, count, duration, table } from './output';
 import type { Session } from './session';
 import { continueWords } from '../words/rows-words';
 import { dollars, usageWords } from '../words/usage-words';
@@ -16,18 +15,15 @@ const FAILURES_READ = 1000;
 const GROUPS_SHOWN = 5;
 const ROWS_SHOWN = 5;
 const MESSAGE_MAXIMUM_LENGTH = 200;
-const INPUT_MAXIMUM_LENGTH = 1000;
 
-/** Writes the batch or the row `id`. Returns false if `id` is neither. */
-export async function showBatchOrRow(
-  { client, at }: Pick<Session, 'client' | 'at'>,
-  id: string,
+export async function showBatch(
+  { at }: Pick<Session, 'at'>,
+  batch: BatchHandle,
   output: Output,
-): Promise<boolean> {
-  const batch = await client.openBatch(id);
-  if (batch === undefined) return showRow(client, id, output);
+): Promise<void> {
+  const { id } = batch;
   const status = await batch.status();
-  output.value({ batch: id, ...status });
+  const halfDone = hasStopped(status) ? await batch.halfDone() : undefined;
   output.line(`${output.paint('bold', id)}  ${status.status}`);
   const usage = Object.values(status.usage).flat();
   const link = webUiLink(at, id);
@@ -47,72 +43,60 @@ export async function showBatchOrRow(
     ...(link === undefined ? [] : [['Web UI', link]]),
   ];
   for (const line of table(facts)) output.line(`  ${line}`);
-  if (status.status !== 'running' && endedRows(status) < status.rows) {
-    output.line('  Other finished rows may not be counted yet. They are kept if the batch continues.');
+  const causes = await writeCauses(batch, status.failed, output);
+  if (halfDone !== undefined) {
+    output.line();
+    writeStop(id, status, halfDone, output);
   }
-  if (status.failed > 0) output.table(failureRows(await batch.failed({ limit: FAILURES_READ })));
   output.line(`  → npx cadre show ${id}.row-NUMBER shows a row`);
-  return true;
+  output.value({ batch: id, ...status, causes, halfDone });
 }
 
-/** Groups failed rows by message, the most frequent first. */
-function failureRows(failed: readonly FailedRow[]): string[][] {
-  const groups = new Map<string, number[]>();
+/** Rows that failed with the same error. */
+interface Cause {
+  readonly type: string;
+  readonly message: string;
+  readonly rows: number[];
+}
+
+/** Writes the most frequent causes of the `failed` rows, and returns all that were read. Undefined if none failed. */
+export async function writeCauses(
+  batch: BatchHandle,
+  failed: number,
+  output: Output,
+): Promise<Cause[] | undefined> {
+  if (failed === 0) return undefined;
+  const causes = causesOf(await batch.failed({ limit: FAILURES_READ }));
+  const shown = causes.slice(0, GROUPS_SHOWN);
+  const others = shown.reduce((left, { rows }) => left - rows.length, failed);
+  output.table([
+    ['FAILED', 'ROWS', 'MESSAGE'],
+    ...shown.map(({ message, rows }) => [String(rows.length), rowNumbers(rows), message]),
+    ...(others > 0 ? [[String(others), '', 'further rows: see the results']] : []),
+  ]);
+  return causes;
+}
+
+/** Groups failed rows by their error, the most frequent first. */
+function causesOf(failed: readonly FailedRow[]): Cause[] {
+  const causes = new Map<string, Cause>();
   for (const { row, failure } of failed) {
     const message = oneLine(failure.message, MESSAGE_MAXIMUM_LENGTH);
-    groups.set(message, [...(groups.get(message) ?? []), row]);
+    const key = `${failure.type} ${message}`;
+    const cause = causes.get(key) ?? { type: failure.type, message, rows: [] };
+    cause.rows.push(row);
+    causes.set(key, cause);
   }
-  if (groups.size === 0) return [];
-  const sorted = [...groups].toSorted(([, a], [, b]) => b.length - a.length);
-  const shown = sorted.slice(0, GROUPS_SHOWN).map(([message, rows]) => {
-    const more = rows.length > ROWS_SHOWN ? ', …' : '';
-    return [String(rows.length), `${rows.slice(0, ROWS_SHOWN).join(', ')}${more}`, message];
-  });
-  const others = sorted.slice(GROUPS_SHOWN).reduce((sum, [, rows]) => sum + rows.length, 0);
-  return [
-    ['FAILED', 'ROWS', 'MESSAGE'],
-    ...shown,
-    ...(others === 0 ? [] : [[String(others), '', 'other messages: see the results']]),
-  ];
+  return [...causes.values()].toSorted((a, b) => b.rows.length - a.rows.length);
 }
 
-/** A row that continues as a task is shown as that task. */
-async function showRow(client: CadreClient, id: string, output: Output): Promise<boolean> {
-  const of = parseRowId(id);
-  const batch = of && (await client.openBatch(of.batch));
-  const found = of && (await batch?.row(of.row));
-  if (found === undefined) return false;
-  const { result, events, input } = found;
-  output.value({ ...result, input, events });
-  output.line(`${output.paint('bold', id)}  ${result.kind}`);
-  output.line(`  input  ${oneLine(JSON.stringify(input), INPUT_MAXIMUM_LENGTH)}`);
-  output.table(
-    events.flatMap(({ at, events: all }) =>
-      all.map((event) => [
-        stamp(at),
-        event.type,
-        'step' in event && typeof event.step === 'string' ? event.step : '',
-      ]),
-    ),
-  );
-  output.line();
-  output.line(result.kind === 'failed' ? failureText(result, events, output) : resultText(result));
-  return true;
+/** Returns text such as `1, 3, 4, 8, 9, …`. */
+export function rowNumbers(rows: readonly number[]): string {
+  return `${rows.slice(0, ROWS_SHOWN).join(', ')}${rows.length > ROWS_SHOWN ? ', …' : ''}`;
 }
 
-/** Returns the step that failed, and the type and message of its error. */
-function failureText({ failure }: FailedRow, events: readonly RowEvents[], output: Output): string {
-  const failed = events.flatMap((one) => one.events).findLast(({ type }) => type === 'stepFailed');
-  const step = failed?.type === 'stepFailed' ? `${failed.step}: ` : '';
-  return `${output.paint('red', '✗')} ${step}${failure.type}: ${failure.message}`;
-}
-
-function resultText(result: RowResult & { readonly kind: 'completed' }): string {
-  return typeof result.output === 'string' ? result.output : JSON.stringify(result.output, null, 2);
-}
-
-function endedRows({ completed, failed, tasks }: BatchStatus): number {
-  return completed + failed + tasks;
+function endedRows({ completed, failed }: BatchStatus): number {
+  return completed + failed;
 }
 
 /** Describes the progress of a batch in one line. */
@@ -146,18 +130,18 @@ class BatchProgressLine {
 /** Writes a line whenever the progress has changed, until `signal` aborts. */
 export async function writeProgress(
   batch: BatchHandle,
-  budget: Budget | undefined,
   output: Output,
   wait: () => Promise<unknown>,
   signal: AbortSignal,
 ): Promise<void> {
-  const line = new BatchProgressLine(budget);
+  const line = new BatchProgressLine(batch.budget);
   let before = '';
   while (!signal.aborted) {
     // Without a worker there is no answer. The results tell how the batch ends.
     const status = await batch.status().catch(() => undefined);
     const text = status === undefined ? before : line.text(status);
-    if (text !== before && status !== undefined && endedRows(status) > 0) output.line(`  ${text}`);
+    if (text !== before && status !== undefined && endedRows(status) + status.tasks > 0)
+      output.line(`  ${text}`);
     before = text;
     await wait();
   }

@@ -6,8 +6,8 @@ import { CadreError } from '../core/failures';
 import { MICRO, totalOf } from '../core/usage';
 
 export class ResultsFile {
-  rows = 0;
   failed = 0;
+  private readonly written = new Set<number>();
 
   private constructor(
     readonly path: string,
@@ -22,10 +22,19 @@ export class ResultsFile {
     }
   }
 
-  async add(result: RowResult): Promise<void> {
-    this.rows += 1;
-    if (result.kind === 'failed') this.failed += 1;
+  get rows(): number {
+    return this.written.size;
+  }
+
+  /** Appends the results that the file does not have yet. */
+  async addAll(results: AsyncIterable<RowResult>): Promise<void> {
+    for await (const result of results) if (!this.written.has(result.row)) await this.add(result);
+  }
+
+  private async add(result: RowResult): Promise<void> {
     await this.file.write(`${JSON.stringify(lineOf(result))}\n`);
+    this.written.add(result.row);
+    if (result.kind === 'failed') this.failed += 1;
   }
 
   async close(): Promise<void> {

@@ -14,6 +14,7 @@ export {
   type FailedRow,
   type HalfDoneRow,
   type RowResult,
+  type UndoReport,
 } from './batch';
 export type { BatchTotals } from '../core/batch';
 export { type ConnectionFlags, type ResolvedConnection, connect, resolveConnection } from './connection';

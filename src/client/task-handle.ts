@@ -20,6 +20,8 @@ import {
   costOfTask,
   knownUsage,
 } from './task-cost';
+import { batchCost } from './batch/batch-cost';
+import { readRow } from './batch/read-row';
 import { isNotFound } from './grpc-status';
 import { readFacts } from './history/history-reader';
 import { reportLostServer } from './lost-server';
@@ -117,6 +119,8 @@ export class TaskHandle<Result = Record<string, unknown>> {
    * artifact store. Needs no worker. Throws TaskNotFound.
    */
   async cost(): Promise<TaskCost> {
+    const ofBatch = await batchCost({ temporal: this.client, artifacts: this.artifacts }, this.id);
+    if (ofBatch !== undefined) return ofBatch;
     const look = async (id: string): Promise<ChainLink & KnownUsage> => {
       const described = await new TaskHandle(this.client, this.artifacts, id).describe();
       return { ...described, ...(await knownUsage(described, this.artifacts)) };
@@ -141,7 +145,7 @@ export class TaskHandle<Result = Record<string, unknown>> {
    * ArtifactMissing.
    */
   async outputs(): Promise<Record<string, unknown>> {
-    const { state } = await this.describe();
+    const state = await this.stateOfTaskOrRow();
     const outputs: Record<string, Stored> = {};
     for (const [id, step] of Object.entries(state.steps))
       if (step.kind === 'completed') outputs[id] = step.output;
@@ -153,7 +157,12 @@ export class TaskHandle<Result = Record<string, unknown>> {
    * the workers' store. Throws TaskNotFound.
    */
   async calls(step: string): Promise<StepCall[]> {
-    return readStepCalls((await this.describe()).state, step, this.artifacts);
+    return readStepCalls(await this.stateOfTaskOrRow(), step, this.artifacts);
+  }
+
+  private async stateOfTaskOrRow(): Promise<TaskState> {
+    const row = await readRow({ temporal: this.client, artifacts: this.artifacts }, this.id);
+    return row === undefined || row.hasTask ? (await this.describe()).state : row.run.state;
   }
 
   /** Returns the result at `state`. For a completed task, this is the same as {@link result}. */

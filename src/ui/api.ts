@@ -1,7 +1,7 @@
 /** The functions that the page calls on its server, with their requests and answers. */
 import type { AccountStatus } from '../client/budgets';
 import type { AgentStatus } from '../client/agents';
-import type { BatchStatus, FailedRow } from '../client/batch';
+import type { BatchStatus, FailedRow, HalfDoneRow } from '../client/batch';
 import type { BreakerStatus } from '../client/breakers';
 import type { CadreCost } from '../client/cadre-cost';
 import type { ForkPreview, Forked } from '../client/fork';
@@ -35,7 +35,8 @@ export interface PageApi {
   feed(request: FeedRequest, signal: AbortSignal): AsyncIterable<FeedItem>;
   /** Facts about a task that its log does not have. */
   task(request: TaskRequest): Promise<TaskFacts>;
-  /** The first failed rows of a batch, without those of unfinished ranges. */
+  halfDoneRows(request: TaskRequest): Promise<readonly HalfDoneRow[]>;
+  /** The first failed rows of a batch. */
   failedRows(request: TaskRequest): Promise<readonly FailedRow[]>;
   /** The calls of models and tools that a step has made. */
   calls(request: StepRequest): Promise<readonly StepCall[]>;
@@ -45,7 +46,8 @@ export interface PageApi {
   start(request: StartRequest): Promise<TaskRequest>;
   answer(request: AnswerRequest): Promise<void>;
   resolve(request: StepRequest & { readonly how: Resolution; readonly note: string }): Promise<void>;
-  cancel(request: TaskRequest): Promise<void>;
+  /** `undo`: also undoes the half-done rows of a batch, and waits for that. */
+  cancel(request: TaskRequest & { readonly undo?: boolean }): Promise<void>;
   /** Continues a task that reached its budget, or undoes the steps of a task that was terminated. */
   resume(request: TaskRequest & { readonly budget?: Budget }): Promise<TaskRequest>;
   fork(request: ForkRequest): Promise<Forked>;

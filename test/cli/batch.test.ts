@@ -1,5 +1,5 @@
 // `cadre batch` and the commands that show its batches and rows, against a real server.
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { sane, until } from '../support/cli';
 import { CliStage } from '../support/cli-stage';
@@ -56,6 +56,7 @@ test('cadre show groups the failed rows of a batch, and shows the input and the 
   const ended = await cli.run(['batch', 'orders.csv', '--task', 'order', '--id', 'orders']);
   sane(ended);
   expect(ended.stdout).toContain('4 rows, 3 failed');
+  expect(ended.stdout).toMatch(/2 +1, 3 +too expensive/);
   const shown = await cli.run(['show', 'orders']);
   sane(shown);
   expect(shown.stdout).toMatch(
@@ -82,6 +83,9 @@ test('Ctrl-C says whether the batch continues elsewhere, and rows that end meanw
     /Stopped\. To continue, run the same command again\..*\n.*cadre cancel waiting/,
   );
   expect((await cli.run(['show', 'waiting'])).stdout).toContain('1 of 2 have ended');
+  expect(readFileSync(join(cli.folder.path, 'wait.jsonl.results.jsonl'), 'utf8')).toBe(
+    '{"row":1,"result":1}\n',
+  );
 
   const worker = await cli.worker();
   const second = cli.start(args);

@@ -48,7 +48,6 @@ const booker = agent(
   },
   { policy: ONCE, compensate: (_undo, { step: id }) => void undone.push(id) },
 );
-/** Has nothing to undo, so that a row of a batch that fails does not continue as a task. */
 const clerk = agent(
   'clerk',
   (input) => {
@@ -108,6 +107,12 @@ const tickets = defineTask({
   input: z.object({ text: z.string() }),
   plan: ({ text }) => planned(clerk, text, { id: 'answer', instruction: `Answer ${text}` }),
 });
+const trips = defineTask({
+  name: 'trips',
+  description: 'books a seat, then asks a person',
+  input: z.object({}),
+  plan: (input) => planned(editor, planned(booker, input, { id: 'seat' }).output),
+});
 
 let cadre: ServerCadre;
 let server: PageServer;
@@ -115,7 +120,7 @@ const open = useBrowser();
 
 beforeAll(async () => {
   const agents = [echo, clerk, learner, waiting, writer, booker, editor, caller, guarded];
-  const tasks = [article, tickets];
+  const tasks = [article, tickets, trips];
   cadre = await startServerCadre(agents, { tasks });
   const info = { version: '1.2.3', user: 'ada' };
   server = await servePage(
@@ -426,6 +431,26 @@ browserTest('a batch shows its failed rows and their logs', async () => {
     .getByRole('button', { name: /T-2 is not a ticket/ })
     .first()
     .waitFor();
+});
+
+browserTest('a cancelled batch lists its half-done rows and undoes them', async () => {
+  const batch = await cadre.client.batch({ task: 'trips', rows: [{}] });
+  const page = await open(server.link(batch.id));
+  await page.getByText('Rows that continue as tasks').waitFor();
+  await page.getByText('0 of 1 rows').waitFor();
+  await page.getByRole('button', { name: 'Cancel…' }).click();
+  await page.getByRole('button', { name: 'Cancel it' }).click();
+  await page.getByText('to undo: seat').click();
+  await stepIs(page, 'seat', 'completed');
+  await page.goBack();
+  await page.getByText('to undo: seat').waitFor();
+  await checkAccessible(page);
+  expect(undone).not.toContain('seat');
+  await page.getByRole('button', { name: 'Undo…' }).click();
+  await page.getByRole('button', { name: 'Undo them' }).click();
+  await page.getByText('The undo has ended').waitFor();
+  await page.getByText('to undo: seat').waitFor({ state: 'detached' });
+  expect(undone).toContain('seat');
 });
 
 browserTest('the team view resets a breaker, and shows budgets and conflicts of knowledge', async () => {

@@ -1,41 +1,38 @@
 import type { Command } from 'commander';
 import { phaseWords } from '../../core/task/details';
 import { isOpen } from '../../core/task/state';
+import { cancelBatch } from '../batch-cancel';
 import { type CommonFlags, withCommonOptions } from '../connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
+import { warnOfFlag } from '../ignored-flags';
 import type { Output } from '../output';
-import { rowsWords } from '../../words/rows-words';
 import { hasWorker, warnWithoutWorker } from '../with-worker';
 import { openSession } from '../session';
 
-export function cancelCommand(program: Command, execute: Execute): void {
-  withCommonOptions(
-    program.command('cancel').description('cancel a task').argument('<id>', 'id of the task'),
-  ).action((id: string, flags: CommonFlags) => execute(flags, (output) => cancel(id, flags, output)));
+interface CancelFlags extends CommonFlags {
+  readonly undo?: boolean;
 }
 
-async function cancel(id: string, flags: CommonFlags, output: Output): Promise<number> {
+export function cancelCommand(program: Command, execute: Execute): void {
+  withCommonOptions(
+    program
+      .command('cancel')
+      .description('cancel a task or a batch')
+      .argument('<id>', 'id of the task or batch')
+      .option('--undo', 'also undo the half-done rows of a batch (a cancelled task is always undone)'),
+  ).action((id: string, flags: CancelFlags) => execute(flags, (output) => cancel(id, flags, output)));
+}
+
+async function cancel(id: string, flags: CancelFlags, output: Output): Promise<number> {
   const session = await openSession(flags);
   try {
     const batch = await session.client.openBatch(id);
-    if (batch !== undefined) {
-      const { status, ...rows } = await batch.status();
-      if (status !== 'running') {
-        output.line(`${id} has ended already: ${status}, ${rowsWords(rows)}.`);
-        output.value({ batch: id, cancelRequested: false, status });
-        return EXIT.done;
-      }
-      await batch.cancel();
-      output.line(
-        `Asked the batch ${id} to stop. Its finished rows are kept. To continue, run cadre batch again.`,
-      );
-      output.value({ batch: id, cancelRequested: true });
-      return EXIT.done;
-    }
+    if (batch !== undefined) return await cancelBatch(session, batch, flags.undo ?? false, output);
     const task = session.client.task(id);
     const { state } = await task.describe();
     if (!isOpen(state.phase)) {
+      if (flags.undo) warnOfFlag('--undo', 'on a task that has ended');
       output.line(`${id} has ended already: ${phaseWords(state.phase)}.`);
       output.value({ task: id, cancelRequested: false, phase: state.phase });
       return EXIT.done;

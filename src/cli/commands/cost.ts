@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import type { CadreCost } from '../../client/cadre-cost';
 import type { CostChain, TaskCost } from '../../client/task-cost';
-import { COST_KEYS, type Cost, type CostKey } from '../../core/cost';
+import { COST_KEYS, type Cost, type CostKey, totalCost } from '../../core/cost';
 import { inputInvalid } from '../../core/failures';
 import { type CommonFlags, withCommonOptions } from '../connection-options';
 import type { Execute } from '../execute';
@@ -22,7 +22,7 @@ export function costCommand(program: Command, execute: Execute): void {
     program
       .command('cost')
       .description('show the cost of model calls, for one task or for all tasks')
-      .argument('[id]', 'id of a task or saga (default: all tasks that the server still has)')
+      .argument('[id]', 'id of a task, saga, batch or row (default: all tasks that the server still has)')
       .addOption(
         new Option('--by <what>', 'for all tasks: how to group the costs (default: agent)').choices(
           COST_KEYS,
@@ -65,12 +65,15 @@ function writeTask(cost: TaskCost, output: Output): void {
 
 function writeCalls({ id, running, steps, agents, models, total }: TaskCost, output: Output): void {
   output.line(`${output.paint('bold', id)}  ${words(total)}`);
-  output.table([
-    ['STEP', 'AGENT', 'MODEL', ...COLUMNS],
-    ...steps.map(({ step, agent, ...cost }) => [step, agent, cost.key, ...cells(cost)]),
-  ]);
-  if (agents.length > 1) writeCosts('AGENT', agents, output);
-  if (models.length > 1) writeCosts('MODEL', models, output);
+  // A batch has no steps. A row has none for work that was undone before a retry.
+  const isItemized = totalCost(steps).calls === total.calls;
+  if (steps.length > 0)
+    output.table([
+      ['STEP', 'AGENT', 'MODEL', ...COLUMNS],
+      ...steps.map(({ step, agent, ...cost }) => [step, agent, cost.key, ...cells(cost)]),
+    ]);
+  if (agents.length > 1 || !isItemized) writeCosts('AGENT', agents, output);
+  if (models.length > 1 || !isItemized) writeCosts('MODEL', models, output);
   const unpriced = models.filter((model) => model.unpriced === true).map(({ key }) => key);
   writeNotes(total, unpriced, output);
   if (running) output.line('  The task still runs. The usage of its current steps is counted when they end.');

@@ -4,6 +4,7 @@ import type { TaskLineage } from '../../client/task-lineage';
 import { type CommonFlags, withCommonOptions } from '../connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
+import { warnOfFlag } from '../ignored-flags';
 import { onInterrupt } from '../interrupt';
 import { openLog, writeProblems } from '../log-source';
 import { type LogFilter, filterOf, writeEvents } from '../log-words';
@@ -41,6 +42,8 @@ async function showLog(id: string, flags: LogFlags, output: Output): Promise<num
   try {
     const signal = interrupt === undefined ? {} : { signal: interrupt.signal };
     const row = opened.session && (await rowLog(opened.session.client, id));
+    if (row !== undefined && flags.follow) warnOfFlag('--follow', 'on a row that is not in a task');
+    if (row?.length === 0) output.line(`${id} has not started.`);
     const events = row ?? opened.log.events({ follow: flags.follow ?? false, ...signal });
     try {
       await writeEvents(events, isWanted, output);

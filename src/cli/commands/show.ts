@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { readRow } from '../../client/batch/read-row';
 import { rowLog } from '../../client/row-log';
 import type { PendingStep, TaskDescription } from '../../client/task-description';
 import type { TaskHandle } from '../../client/task-handle';
@@ -16,10 +17,12 @@ import {
   stepState,
 } from '../../core/task/state';
 import { usageOf } from '../../core/task/usage';
-import { showBatchOrRow } from '../batch-words';
+import { showRow, showRowResult } from '../batch-row';
+import { showBatch } from '../batch-words';
 import { type CommonFlags, withCommonOptions } from '../connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
+import { warnOfFlag } from '../ignored-flags';
 import { webUiLink } from '../links';
 import { writeEvents } from '../log-words';
 import { type Output, count, duration, size, stamp, table } from '../output';
@@ -45,7 +48,7 @@ export function showCommand(program: Command, execute: Execute): void {
     program
       .command('show')
       .description('show the state of a task: its steps, what they wait for, and their outputs')
-      .argument('<id>', 'id of the task')
+      .argument('<id>', 'id of the task, batch or row')
       .option('--result', 'print the whole result of a completed task')
       .option('--step <id>', 'print the output of this step')
       .option('--calls', 'with --step: print the calls of models and tools that the step has made')
@@ -56,12 +59,22 @@ export function showCommand(program: Command, execute: Execute): void {
 async function show(id: string, flags: ShowFlags, output: Output): Promise<number> {
   const session = await openSession(flags);
   try {
-    const task = session.client.task(id);
-    if (flags.result) await showResult(task, output);
+    const { client } = session;
+    const task = client.task(id);
+    const batch = await client.openBatch(id);
+    const found = await readRow(client, id);
+    const row = found?.hasTask ? undefined : found;
+    if (batch !== undefined) {
+      for (const flag of ['result', 'step', 'calls', 'events'] as const)
+        if (flags[flag] !== undefined) warnOfFlag(`--${flag}`, `on a batch: name a row, such as ${id}.row-1`);
+      await showBatch(session, batch, output);
+    } else if (flags.result && row !== undefined) return await showRowResult(client, row, output);
+    else if (flags.result) await showResult(task, output);
     else if (flags.step !== undefined && flags.calls) await showCalls(task, flags.step, output);
     else if (flags.step !== undefined) await showStep(task, flags.step, output);
     else if (flags.events) await showEvents(session, task, output);
-    else if (!(await showBatchOrRow(session, id, output))) await showTask(session, task, output);
+    else if (row !== undefined) await showRow(client, row, output);
+    else await showTask(session, task, output);
     return EXIT.done;
   } finally {
     await session.close();
@@ -178,7 +191,9 @@ async function showTask(session: Session, task: TaskHandle, output: Output): Pro
 }
 
 /** Returns advice on how to continue a failed task. Steps of your own workflows cannot be forked. */
-function forkFix(task: string, { own }: TaskState): string | undefined {
+function forkFix(task: string, { own, row }: TaskState): string | undefined {
+  if (row !== undefined)
+    return 'Fix the cause, then run the `cadre batch` command again with --retry-failed.';
   return own ? undefined : `Fix the cause, then run the remaining steps: \`cadre fork ${task}\`.`;
 }
 

@@ -11,6 +11,7 @@ import {
   addTotals,
   batchRoot,
 } from '../../core/batch';
+import type { Budget } from '../../core/budget/budget';
 import { failureInfo } from '../../core/failure-info';
 import { CadreError, type FailureInfo, type FailureType } from '../../core/failures';
 import { isRecord } from '../../core/json';
@@ -18,12 +19,12 @@ import { BATCH_MEMO, PROGRESS_MEMO, USAGE_MEMO } from '../../core/names';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { ModelUsage } from '../../core/usage';
 import type { ArtifactStore } from '../../storage/artifact-store';
-import { readInputs } from '../../storage/stored-range';
 import { load } from '../../storage/stored-values';
 import { type ExecutionStatus, executionStatus } from '../execution-status';
 import { BatchReader, type EndedRow, type HalfDoneRow } from './batch-reader';
 import { errorOfRun, startRun } from './batch-workflow';
 import { RowFollower } from './follow-rows';
+import { type UndoReport, undoReport } from './undo-report';
 
 /** The result of one row. */
 export type RowResult = {
@@ -74,6 +75,11 @@ export class BatchHandle implements AsyncIterable<RowResult> {
     return this.input.rowCount;
   }
 
+  /** The limits with which the batch runs. */
+  get budget(): Budget | undefined {
+    return this.input.budget?.given;
+  }
+
   /** Number of times that the failed rows were started again. */
   get retries(): number {
     return this.input.retries ?? 0;
@@ -90,12 +96,13 @@ export class BatchHandle implements AsyncIterable<RowResult> {
   /** Returns the results like the handle itself. Waiting ends with the reason of `signal` when it aborts. */
   async *results({ signal = NEVER }: { readonly signal?: AbortSignal } = {}): AsyncGenerator<RowResult> {
     const follower = new RowFollower(this.temporal, this.id, this.reader, signal);
-    for await (const record of follower.rows()) yield await this.read(record);
+    for await (const record of follower.rows()) yield await rowResult(this.artifacts, record);
   }
 
   /** Returns the results of the rows that have ended so far, in order. Does not wait, and needs no worker. */
   async *finished(): AsyncGenerator<RowResult> {
-    for await (const record of this.records()) if (record.kind !== 'task') yield await this.read(record);
+    for await (const record of this.records())
+      if (record.kind !== 'task') yield await rowResult(this.artifacts, record);
   }
 
   /** Returns the first failed rows. Does not wait. */
@@ -150,10 +157,19 @@ export class BatchHandle implements AsyncIterable<RowResult> {
    * continues it. `undo`: also undoes the half-done rows, and waits until a worker has done so. Rows past their pivot are
    * completed instead. Undone steps run again if the batch continues.
    */
-  async cancel({ undo = false }: { readonly undo?: boolean } = {}): Promise<void> {
+  cancel(options: { readonly undo: true }): Promise<UndoReport>;
+  cancel(options?: { readonly undo?: boolean }): Promise<void>;
+  async cancel({ undo = false }: { readonly undo?: boolean } = {}): Promise<UndoReport | void> {
     await this.workflow.cancel();
     if (this.input.version === 1) await this.cancelOldTasks();
-    if (undo && (await errorOfRun(this.temporal, this.id)) !== undefined) await this.undo();
+    if (!undo) return undefined;
+    const hasStopped = (await errorOfRun(this.temporal, this.id)) !== undefined;
+    const { taskQueue, memo } = await this.workflow.describe();
+    const input = memo?.[BATCH_MEMO] as BatchInput;
+    const reader = this.readerOf(input);
+    const before = await reader.halfDone();
+    if (hasStopped) await this.undo(taskQueue, input);
+    return undoReport(before, await reader.halfDone(), this.records(reader));
   }
 
   /**
@@ -163,25 +179,16 @@ export class BatchHandle implements AsyncIterable<RowResult> {
   async row(
     row: number,
   ): Promise<{ result: RowResult; events: readonly RowEvents[]; input: unknown } | undefined> {
-    const ranges = await this.reader.ranges();
-    const range = ranges.findIndex(({ first, count }) => row >= first && row < first + count);
-    const found = ranges[range];
-    const record = found && (await this.reader.rows(range)).records.find((one) => one.row === row);
+    const found = await this.reader.row(row);
+    const record = found?.record;
     if (found === undefined || record === undefined || record.kind === 'task' || record.task)
       return undefined;
-    const entries = await this.reader.entries(range, row);
-    return {
-      input: (await readInputs(this.artifacts, found))[row - found.first],
-      result: await this.read(record),
-      events: entries.flatMap(({ at, events }) => (events.length === 0 ? [] : [{ row, at, events }])),
-    };
+    return { input: found.input, result: await rowResult(this.artifacts, record), events: found.events };
   }
 
   /** Starts a run that only undoes, and cancels it, so that it ends as cancelled. */
-  private async undo(): Promise<void> {
+  private async undo(taskQueue: string, input: BatchInput): Promise<void> {
     const { temporal, id: workflowId } = this;
-    const { taskQueue, memo } = await this.workflow.describe();
-    const input = memo?.[BATCH_MEMO] as BatchInput;
     const ranges = await this.readerOf(input).overview();
     const open = ranges
       .filter(({ states }) => states.size > 0)
@@ -216,16 +223,16 @@ export class BatchHandle implements AsyncIterable<RowResult> {
     return new BatchReader(this.temporal, this.artifacts, this.root, input);
   }
 
-  private async *records(): AsyncGenerator<RowRecord> {
-    for (let range = 0; range < this.input.rangeCount; range += 1)
-      yield* (await this.reader.rows(range)).records;
+  private async *records(reader = this.reader): AsyncGenerator<RowRecord> {
+    for (let range = 0; range < this.input.rangeCount; range += 1) yield* (await reader.rows(range)).records;
   }
+}
 
-  private async read(record: EndedRow): Promise<RowResult> {
-    const base = baseOf(record);
-    if (record.kind === 'failed') return { ...base, kind: 'failed', failure: record.failure };
-    return { ...base, kind: 'completed', output: await load(this.artifacts, record.output) };
-  }
+/** Returns the result of a row, with its output loaded. */
+export async function rowResult(artifacts: ArtifactStore, record: EndedRow): Promise<RowResult> {
+  const base = baseOf(record);
+  if (record.kind === 'failed') return { ...base, kind: 'failed', failure: record.failure };
+  return { ...base, kind: 'completed', output: await load(artifacts, record.output) };
 }
 
 function baseOf({ row, id, usage = [] }: RowRecord): Pick<RowResult, 'row' | 'id' | 'usage'> {

@@ -4,6 +4,7 @@ import {
   type BatchInput,
   type BatchTotals,
   NO_ROWS,
+  type RowEvents,
   type RowRange,
   type RowRecord,
   addTotals,
@@ -15,7 +16,7 @@ import type { FailureType } from '../../core/failures';
 import { mustComplete } from '../../core/task/state';
 import { usageOf } from '../../core/task/usage';
 import type { ArtifactStore } from '../../storage/artifact-store';
-import { StoredRange, readRanges } from '../../storage/stored-range';
+import { StoredRange, readInputs, readRanges } from '../../storage/stored-range';
 import { isNotFound } from '../grpc-status';
 import { mapConcurrently } from '../map-concurrently';
 import { lastState } from './temporal-row-tasks';
@@ -43,6 +44,16 @@ export interface RangeRows {
   readonly records: readonly RowRecord[];
   /** The rows in the journal, by number. Empty if the range is finished. */
   readonly states: ReadonlyMap<number, RowState>;
+}
+
+/** All stored data of one row. */
+export interface StoredRow {
+  readonly row: number;
+  readonly input: unknown;
+  /** Undefined until the row has ended. */
+  readonly record: RowRecord | undefined;
+  readonly events: readonly RowEvents[];
+  readonly run: RowState;
 }
 
 const READ_AT_ONCE = 8;
@@ -86,8 +97,26 @@ export class BatchReader {
     return { isFinished: false, records: [...kept, ...ended].sort((a, b) => a.row - b.row), states };
   }
 
-  /** Returns the entries of a row that has ended. */
-  async entries(range: number, row: number): Promise<RowEntry[]> {
+  /** Returns undefined for a number that no row has. */
+  async row(row: number): Promise<StoredRow | undefined> {
+    const ranges = await this.ranges();
+    const range = ranges.findIndex(({ first, count }) => row >= first && row < first + count);
+    const found = ranges[range];
+    if (found === undefined) return undefined;
+    const record = (await this.rows(range)).records.find((one) => one.row === row);
+    const entries = await this.entries(range, row);
+    // Until a row of f890a82 has ended, its journal has steps but no plan.
+    const hasStart = entries[0]?.version !== undefined || entries[0]?.events[0]?.type === 'taskStarted';
+    return {
+      row,
+      input: (await readInputs(this.artifacts, found))[row - found.first],
+      record,
+      events: entries.flatMap(({ at, events }) => (events.length === 0 ? [] : [{ row, at, events }])),
+      run: new RowState(hasStart ? entries : []),
+    };
+  }
+
+  private async entries(range: number, row: number): Promise<RowEntry[]> {
     const stored = this.stored(range);
     const ofRow = (entries: readonly RowEntry[] = []): RowEntry[] | undefined =>
       entriesByRow(entries).get(row);
@@ -151,7 +180,10 @@ export class BatchReader {
   }
 }
 
-function halfDoneRow(row: number, { facts, state, hasOpenEffects }: RowState): HalfDoneRow | undefined {
+export function halfDoneRow(
+  row: number,
+  { facts, state, hasOpenEffects }: RowState,
+): HalfDoneRow | undefined {
   const undone = new Set(
     state.compensations?.filter(({ kind }) => kind === 'undone').map(({ step }) => step),
   );

@@ -9,6 +9,7 @@ import { ActivityFailure } from '@temporalio/common';
 import type { BatchInput, BatchProgress } from '../../core/batch';
 import { failureInfo } from '../../core/failure-info';
 import { BATCH_MEMO, BATCH_WORKFLOW } from '../../core/names';
+import { unlessNotFound } from '../grpc-status';
 
 type RunOptions = Pick<WorkflowOptions, 'workflowId' | 'taskQueue' | 'workflowIdReusePolicy'>;
 
@@ -45,4 +46,10 @@ export async function errorOfRun(temporal: Client, id: string): Promise<Error | 
     const { type, message } = failureInfo(cause);
     return type === 'Error' ? cause : Object.assign(new Error(message, { cause }), { name: type, type });
   }
+}
+
+/** Returns the input of the last run, or undefined if `id` is not a batch. */
+export async function inputOfRun(temporal: Client, id: string): Promise<BatchInput | undefined> {
+  const found = await temporal.workflow.getHandle(id).describe().catch(unlessNotFound);
+  return found?.memo?.[BATCH_MEMO] as BatchInput | undefined;
 }

@@ -1,4 +1,5 @@
 /** Stores the rows of a batch, and starts or continues it. */
+import { isDeepStrictEqual } from 'node:util';
 import type { Client } from '@temporalio/client';
 import { type BatchInput, type RowRange, batchId, batchRoot } from '../../core/batch';
 import { type Budget, readBudget, taskBudget } from '../../core/budget/budget';
@@ -7,10 +8,11 @@ import { BATCH_MEMO, ROW_CHANGED_SIGNAL, taskQueue, validName, validTaskId } fro
 import { omitUndefined } from '../../core/omit-undefined';
 import { strictJson } from '../../core/strict-json';
 import type { ArtifactStore } from '../../storage/artifact-store';
+import { warnOfIgnored, warnOfUnknown } from '../../storage/warn-of-options';
 import { type RowsOfFile, rowsOfFile } from '../batch-rows';
-import { isNotFound, unlessNotFound } from '../grpc-status';
+import { unlessNotFound } from '../grpc-status';
 import { BatchHandle } from './batch-handle';
-import { errorOfRun, startRun } from './batch-workflow';
+import { errorOfRun, inputOfRun, startRun } from './batch-workflow';
 
 export interface BatchOptions {
   /** Name of a task of the configuration. Its plan runs for each row. */
@@ -33,6 +35,14 @@ interface BatchClient {
   readonly artifacts: ArtifactStore;
 }
 
+/** Receives notices about the start of a batch. */
+export interface StartListener {
+  ignored(option: 'atOnce' | 'budget' | 'retryFailed', reason: string): void;
+  /** Called if the start must wait for the end of the current run. */
+  waits?(id: string): void;
+}
+
+const OPTIONS = { task: true, rows: true, id: true, atOnce: true, budget: true, retryFailed: true } as const;
 const RANGE_ROWS = 500;
 const RANGE_BYTES = 1024 * 1024;
 const ROW_MAXIMUM_BYTES = 1024 * 1024;
@@ -41,8 +51,13 @@ const AT_ONCE_MAXIMUM = 1000;
 /** Stores the rows and starts the batch, unless it runs already. Throws InputInvalid and InputTooLarge before it starts. */
 export async function startBatch(
   { temporal, cadre, artifacts }: BatchClient,
-  { task, rows, id: givenId, atOnce = 50, budget, retryFailed = false }: BatchOptions,
+  options: BatchOptions,
+  listener: StartListener = {
+    ignored: (option, reason) => warnOfIgnored('client.batch', options, [option], reason),
+  },
 ): Promise<BatchHandle> {
+  warnOfUnknown('client.batch', options, OPTIONS);
+  const { task, rows, id: givenId, atOnce = 50, budget, retryFailed = false } = options;
   if (givenId !== undefined) validTaskId(givenId);
   validName('task', task);
   if (!Number.isInteger(atOnce) || atOnce < 1 || atOnce > AT_ONCE_MAXIMUM)
@@ -77,8 +92,28 @@ export async function startBatch(
     workflowIdReusePolicy: 'REJECT_DUPLICATE',
   } as const;
   const isNew = await startRun(temporal, run, first);
-  const input = isNew ? first : await continueBatch({ temporal, cadre, artifacts }, id, first, retryFailed);
+  const input = isNew
+    ? first
+    : await continueBatch({ temporal, cadre, artifacts }, id, first, retryFailed, listener);
+  if (isNew && retryFailed) listener.ignored('retryFailed', `the batch ${id} is new, so all its rows run`);
+  if (options.atOnce !== undefined && atOnce !== input.atOnce)
+    listener.ignored('atOnce', await whyUnchanged(temporal, id, `${input.atOnce} at once`));
+  if (
+    given !== undefined &&
+    !isDeepStrictEqual(omitUndefined(given), omitUndefined(input.budget?.given ?? {}))
+  )
+    listener.ignored(
+      'budget',
+      await whyUnchanged(temporal, id, input.budget ? 'another budget' : 'no budget'),
+    );
   return new BatchHandle(temporal, artifacts, id, input);
+}
+
+async function whyUnchanged(temporal: Client, id: string, setting: string): Promise<string> {
+  const { status } = await temporal.workflow.getHandle(id).describe();
+  return status.name === 'COMPLETED'
+    ? `the batch ${id} has completed. To run its rows again, choose another id`
+    : `the batch ${id} already runs with ${setting}. Stop it with \`cadre cancel ${id}\`, then start it again`;
 }
 
 /**
@@ -90,6 +125,7 @@ async function continueBatch(
   id: string,
   wanted: BatchInput,
   retryFailed: boolean,
+  listener: StartListener,
 ): Promise<BatchInput> {
   const workflow = temporal.workflow.getHandle(id);
   const { memo, status, raw } = await workflow.describe();
@@ -102,6 +138,7 @@ async function continueBatch(
     await workflow.signal(ROW_CHANGED_SIGNAL).catch(unlessNotFound);
     if (!retryFailed) return earlier;
   }
+  if (status.name === 'RUNNING') listener.waits?.(id);
   const cause = await errorOfRun(temporal, id);
   if (cause === undefined && !retryFailed) return earlier;
   if (cause !== undefined && retryFailed && retries === undefined) {
@@ -130,14 +167,8 @@ export async function openBatch(
   { temporal, artifacts }: { temporal: Client; artifacts: ArtifactStore },
   id: string,
 ): Promise<BatchHandle | undefined> {
-  try {
-    const { memo } = await temporal.workflow.getHandle(id).describe();
-    const input = memo?.[BATCH_MEMO];
-    return input === undefined ? undefined : new BatchHandle(temporal, artifacts, id, input as BatchInput);
-  } catch (error) {
-    if (isNotFound(error)) return undefined;
-    throw error;
-  }
+  const input = await inputOfRun(temporal, id);
+  return input && new BatchHandle(temporal, artifacts, id, input);
 }
 
 /** Limits with the highest revision count, so a batch that continues with a larger budget gets it. */

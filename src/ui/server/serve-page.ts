@@ -181,6 +181,7 @@ const CALLS: ReadonlySet<string> = new Set<keyof PageApi>([
   'feed',
   'fork',
   'forkPreview',
+  'halfDoneRows',
   'inbox',
   'knowledge',
   'leader',

@@ -1,14 +1,14 @@
 /** Answers the page's requests with a {@link CadreClient}. */
 import { type Task, checkedTaskInput } from '../../activities/tasks/define-task';
 import { jsonSchemaOf } from '../../activities/json-schema';
-import type { FailedRow } from '../../client/batch';
+import type { FailedRow, HalfDoneRow } from '../../client/batch';
+import { readRow } from '../../client/batch/read-row';
 import type { CadreClient } from '../../client/cadre-client';
 import { previewFork } from '../../client/fork';
 import { isGone } from '../../client/queue';
 import { rowLog } from '../../client/row-log';
 import type { CadreStatus } from '../../client/status/cadre-status';
-import { parseRowId } from '../../core/batch';
-import { inputInvalid } from '../../core/failures';
+import { CadreError, inputInvalid } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';
 import { isArtifactReference } from '../../core/stored';
 import type { TaskInput } from '../../core/task/input';
@@ -110,17 +110,22 @@ export class TeamApi implements PageApi {
     const webUi = this.options.webUi(id);
     const batch = await (await this.client.openBatch(id))?.status();
     const family = await this.client.family(id);
-    const isRow = parseRowId(id) !== undefined && family.status === 'gone';
+    const isRow = (await readRow(this.client, id))?.hasTask === false;
     return { ...omitUndefined({ webUi, batch }), family, ...(isRow ? { row: true } : {}) };
   }
 
   async *feed({ id, after }: FeedRequest, signal: AbortSignal): AsyncGenerator<FeedItem> {
     const row = await rowLog(this.client, id);
+    if (row?.length === 0) throw new CadreError('TaskNotFound', `The row ${id} has not started`);
     if (row === undefined) yield* taskFeed(this.client.task(id), after, signal);
     else {
       yield { kind: 'events', events: row };
       yield { kind: 'ended' };
     }
+  }
+
+  async halfDoneRows({ id }: TaskRequest): Promise<readonly HalfDoneRow[]> {
+    return (await this.client.openBatch(id))?.halfDone() ?? [];
   }
 
   async failedRows({ id }: TaskRequest): Promise<readonly FailedRow[]> {
@@ -164,9 +169,9 @@ export class TeamApi implements PageApi {
 
   resolve: PageApi['resolve'] = ({ id, step, how, note }) => this.client.task(id).resolve(step, how, note);
 
-  async cancel({ id }: TaskRequest): Promise<void> {
+  async cancel({ id, undo }: Parameters<PageApi['cancel']>[0]): Promise<void> {
     const batch = await this.client.openBatch(id);
-    await (batch ?? this.client.task(id)).cancel();
+    await (batch?.cancel({ undo: undo === true }) ?? this.client.task(id).cancel());
   }
 
   async resume({ id, budget }: Parameters<PageApi['resume']>[0]): Promise<TaskRequest> {

@@ -28,7 +28,7 @@ export function batchRow(context: PathContext, { asTask }: { readonly asTask: bo
       return {
         outcome: () => outcomeOf(batch),
         cost: async () => totalOf(Object.values((await batch.status()).usage).flat()),
-        cancel: () => batch.cancel({ undo: true }),
+        cancel: async () => void (await batch.cancel({ undo: true })),
         parked: (step) => person.asked(step, 'parked'),
         resolve: (step, how) => task.resolve(step, how, 'checked'),
         resume: (budget) => begin({ budget }),

@@ -1,15 +1,18 @@
-/** A batch: its progress, its cost, and its failed rows. */
+/** A batch: its progress, its cost, and its half-done and failed rows. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { totalOf } from '../../../core/usage';
 import { rowTaskId } from '../../../core/batch';
+import { continueAdvice } from '../../../words/rows-words';
 import { dollars } from '../../../words/usage-words';
 import type { TaskFacts } from '../../api';
 import { call } from '../data/call';
 import { go, taskPath } from '../data/route';
 import { usePolled } from '../data/use-polled';
 import { CancelButton } from '../parts/cancel-button';
+import { Commands } from '../parts/commands';
 import { Failure } from '../parts/failure';
+import { HalfDoneRows } from '../parts/half-done-rows';
 import { Link } from '../parts/link';
 import { TaskList } from '../parts/task-list';
 import { Badge, summaryLook } from '../parts/tone';
@@ -25,7 +28,8 @@ interface BatchViewProps {
 export function BatchView({ id, facts }: BatchViewProps): JSX.Element {
   const { batch, webUi } = facts;
   const { rows, completed, failed, tasks, status } = batch;
-  const ended = completed + failed + tasks;
+  const ended = completed + failed;
+  const stopped = status !== 'running' && status !== 'completed';
   const { tokens, microUsd } = totalOf(Object.values(batch.usage).flat());
   const [row, setRow] = useState('');
   return (
@@ -47,13 +51,19 @@ export function BatchView({ id, facts }: BatchViewProps): JSX.Element {
           {status === 'running' && (
             <CancelButton
               id={id}
-              effect="Rows that have ended are kept. The same `cadre batch` command continues the batch."
+              effect="Rows that have ended are kept. Afterwards you can undo the half-done rows, or continue the batch."
             />
           )}
         </div>
       </header>
       {batch.lastFailure !== undefined && (
         <Failure failure={{ type: 'Tried again', message: batch.lastFailure }} />
+      )}
+      {batch.failure !== undefined && <Failure failure={batch.failure} />}
+      {stopped && (
+        <p>
+          <Commands text={continueAdvice(batch.failure)} />
+        </p>
       )}
       <progress value={ended} max={rows} aria-label="Rows that have ended" />
       <dl class="facts">
@@ -83,6 +93,7 @@ export function BatchView({ id, facts }: BatchViewProps): JSX.Element {
         </label>
         <button type="submit">Open</button>
       </form>
+      <HalfDoneRows id={id} stopped={stopped} />
       {tasks > 0 && <RowTasks id={id} />}
       {failed > 0 && <FailedRows id={id} running={status === 'running'} />}
     </main>
@@ -111,7 +122,6 @@ function Fact({ name, value }: { readonly name: string; readonly value: string }
   );
 }
 
-/** A failed row appears when the rows around it have ended, too. */
 function FailedRows({ id, running }: { readonly id: string; readonly running: boolean }): JSX.Element {
   const { value: rows = [], error } = usePolled(
     () => call('failedRows', { id }),

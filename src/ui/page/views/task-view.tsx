@@ -155,7 +155,11 @@ function Head({ id, model, state, facts, at, selected, live }: HeadProps): JSX.E
       </p>
       <h1 title={state.goal}>{state.goal || id}</h1>
       <p>
-        <Badge {...phaseLook(phase)} />
+        {live && facts.row && isOpen(state.phase) ? (
+          <Badge tone="idle" text="not ended" />
+        ) : (
+          <Badge {...phaseLook(phase)} />
+        )}
         <span class="faint">
           {duration(Math.max(0, until - began))}
           {usage.length > 0 && ` · ${usageWords(usage)}`}
