@@ -29,7 +29,7 @@ import { isQuestionFailure, readQuestionFailure } from '../../core/task/question
 import { type TaskState, agentOf, planStep, policyOf, stepState, undoStep } from '../../core/task/state';
 import { actEvents, compensatedEvent, failureEvent, refusalEvents } from '../../core/task/step-events';
 import { approvalSubject } from '../../core/task/step-inputs';
-import { undoKey, usageKey } from '../../core/task/usage';
+import { recordsOf, undoKey, usageKey } from '../../core/task/usage';
 import { usageField } from '../../core/usage';
 import type { LocalAgent, LocalTeam } from './local-team';
 import { type ActivityCall, type ActivityEnd, Retries } from './retries';
@@ -241,9 +241,17 @@ export class LocalActions {
     return budget === undefined ? envelope : { ...envelope, budget };
   }
 
-  private retry<Result>(work: Work, call: Omit<ActivityCall<Result>, 'task'>): Promise<void> {
+  private retry<Result>(
+    work: Work,
+    call: Omit<ActivityCall<Result>, 'task' | 'recordedUsage'>,
+  ): Promise<void> {
     const { team, task, retries } = this.options;
-    return new Retries({ ...call, task }, work, this.log, team.isolation, retries !== undefined).execute();
+    const activity = {
+      ...call,
+      task,
+      recordedUsage: () => team.recordedUsage(recordsOf(this.state, call.key)),
+    };
+    return new Retries(activity, work, this.log, team.isolation, retries !== undefined).execute();
   }
 
   private record(...events: TaskEvent[]): void {

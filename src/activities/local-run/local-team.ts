@@ -1,6 +1,9 @@
 /** The activities of a team, for tasks that run in this process. */
 import type { AssignOutcome, AssignRequest } from '../../core/task/leader-requests';
 import type { TaskState } from '../../core/task/state';
+import type { UsageRecords } from '../../core/task/usage';
+import type { ModelUsage } from '../../core/usage';
+import { CallJournal } from '../../storage/call-journal';
 import {
   type AgentActivity,
   type AgentDependencies,
@@ -25,6 +28,8 @@ export interface LocalTeam {
   readonly assign: LeaderActivity<AssignRequest, AssignOutcome>;
   /** Returns false if no failed step of the task could get another agent. */
   reassigns(state: TaskState): boolean;
+  /** Reads the usage of recorded calls from the artifact store. */
+  recordedUsage(records: UsageRecords): Promise<readonly ModelUsage[]>;
   readonly refused: RefusedSteps;
   readonly isolation: Isolation;
 }
@@ -47,6 +52,7 @@ export function localTeam(options: LocalTeamOptions): LocalTeam {
     }),
     reassigns: ({ policies }) =>
       options.agents.has('assigner') || Object.values(policies).some(({ skills }) => skills !== undefined),
+    recordedUsage: ({ action, agent }) => new CallJournal(options.artifacts, action, agent).usage(),
     refused: new RefusedSteps(),
     isolation: new Isolation(),
   };

@@ -15,7 +15,7 @@ import { type HandedBack, handedBackOf } from '../../core/handed-back';
 import { isRecord } from '../../core/json';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { ResolvedPolicy, ResolvedRetry } from '../../core/policy';
-import { usageField } from '../../core/usage';
+import { type ModelUsage, usageField } from '../../core/usage';
 import type { Isolation } from './isolation';
 import type { RunRecord } from './run-record';
 import type { AttemptInfo, Work } from './work';
@@ -29,6 +29,8 @@ export interface ActivityCall<Result> extends Pick<AttemptInfo, 'id' | 'agent' |
   /** Progress that the state of the step has for its next attempt. */
   readonly handedBack?: HandedBack | undefined;
   run(handedBack: HandedBack): Promise<Result>;
+  /** Reads the usage of the activity's calls from their records. */
+  recordedUsage(): Promise<readonly ModelUsage[]>;
   /** Returns true if `error` interrupts the activity instead of failing it. */
   interrupts?(error: unknown): boolean;
   /** Records the end of the activity. */
@@ -61,7 +63,11 @@ export class Retries<Result> {
   /** Runs attempts until the activity ends. Rejects if the record cannot be written. */
   async execute(): Promise<void> {
     const { call, work, isolation } = this;
-    if (!this.restore()) return call.ended({ kind: 'failed', error: this.workerLost() });
+    const hasAttemptLeft = this.restore();
+    // A lost attempt has not reported its calls, and no further attempt may follow.
+    if (this.attempts.lost !== undefined)
+      this.attempts = { ...this.attempts, ...usageField({ usage: await call.recordedUsage() }) };
+    if (!hasAttemptLeft) return call.ended(this.failedForGood(this.workerLost()));
     for (;;) {
       const wait = this.skipsPauses ? 0 : (this.attempts.nextAt ?? 0) - Date.now();
       if (wait > 0) await work.pause(wait);
@@ -143,7 +149,11 @@ export class Retries<Result> {
       this.save({ ...this.attempts, attemptsUsed, nextAt: Date.now() + wait });
       return undefined;
     }
-    // A timeout or a refusal does not report the calls of the attempt.
+    return this.failedForGood(error);
+  }
+
+  private failedForGood(error: unknown): ActivityEnd<Result> {
+    // A timeout, a refusal or a lost worker does not report the calls of the attempt.
     if (this.attempts.usage !== undefined) this.save(this.attempts);
     return { kind: 'failed', error };
   }
