@@ -40,3 +40,7 @@ test.failing('only one of two workers continues after identical writes to a jour
 test.failing('a replaced worker cannot start a task for a row that was taken back', async () => {
   expect(await runSimulation('--seed', '227,stall@81')).not.toContain('VIOLATION');
 });
+
+test.failing('a step that was undone while it waited for its budget does not run', async () => {
+  expect(await runSimulation('--seed', '2307,stall@2')).not.toContain('VIOLATION');
+});

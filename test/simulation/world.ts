@@ -75,7 +75,7 @@ export class World {
 
   /**
    * Returns a fencing token. No ledger can stop a request that a replaced worker is about to send, so the
-   * service rejects it if the effect was looked up or undone in the meantime.
+   * service rejects it if the effect was looked up or undone since.
    */
   tokenOf(id: string): number {
     return this.fences.get(id) ?? 0;
