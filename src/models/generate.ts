@@ -1,5 +1,6 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { AgentContext } from '../activities/agent-context';
+import { warnOfUnknown } from '../storage/warn-of-options';
 import { aiSdk } from './ai-sdk';
 import { type Model, converse, modelName } from './conversation';
 import { languageModel } from './model-object';
@@ -41,9 +42,19 @@ export interface Generation<Value> {
  * with the reason, at most twice. All calls are recorded. Throws ModelOutputInvalid, ModelRefused,
  * ModelUnavailable, ModelUnknown, ModelKeyMissing, BudgetReached.
  */
-export async function generate<Value>(
-  context: AgentContext,
-  {
+export async function generate<Value>(context: AgentContext, generation: Generation<Value>): Promise<Value> {
+  warnOfUnknown('generate', generation, {
+    model: true,
+    system: true,
+    prompt: true,
+    output: true,
+    check: true,
+    answerTokens: true,
+    maxOutputTokens: true,
+    temperature: true,
+    stream: true,
+  });
+  const {
     model = requireModel(),
     system,
     prompt,
@@ -53,8 +64,7 @@ export async function generate<Value>(
     maxOutputTokens = isReasoningModel(modelName(languageModel(model))) ? undefined : answerTokens,
     temperature,
     stream,
-  }: Generation<Value>,
-): Promise<Value> {
+  } = generation;
   const { ToolLoopAgent } = aiSdk();
   const asked = structured(context, output, check);
   return converse({

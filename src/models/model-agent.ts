@@ -11,6 +11,7 @@ import { type JsonSchema, jsonSchemaOf } from '../activities/json-schema';
 import { CadreError } from '../core/failures';
 import { failureInfo } from '../core/failure-info';
 import { isRecord } from '../core/json';
+import { warnOfIgnored } from '../storage/warn-of-options';
 import { aiSdk } from './ai-sdk';
 import {
   type Answer,
@@ -127,6 +128,7 @@ export function modelAgent<Input, Output, Name extends string>(
   if (stream !== undefined && typeof stream !== 'boolean')
     throw invalid(definition.name, 'stream', 'true or false', stream);
   if (output !== undefined) checkOutput(definition.name, output);
+  warnOfUnused(definition.name, { ...definition });
   const factory = 'agent' in definition ? loopOfAgent(definition) : loopOfModel(definition);
   return defineAgent<Input, Output, Name>({
     ...without(rest, OWN_FIELDS),
@@ -153,6 +155,14 @@ export function modelAgent<Input, Output, Name extends string>(
       });
     },
   });
+}
+
+function warnOfUnused(name: string, definition: Record<string, unknown>): void {
+  const owner = `the agent "${name}"`;
+  warnOfIgnored(owner, definition, ['resumable', 'settings'], 'a model agent sets it itself');
+  if ('agent' in definition)
+    warnOfIgnored(owner, definition, MODEL_FIELDS, 'set it on the ToolLoopAgent in `agent`');
+  else warnOfIgnored(owner, definition, ['rights'], 'set the rights on each tool');
 }
 
 /** Returns the settings that distinguish two agents with the same `act` function. */
@@ -316,7 +326,7 @@ function checkNumber(
   );
 }
 
-const OWN_FIELDS = [
+const MODEL_FIELDS = [
   'model',
   'instructions',
   'tools',
@@ -324,6 +334,5 @@ const OWN_FIELDS = [
   'temperature',
   'maxOutputTokens',
   'reasoningEffort',
-  'agent',
-  'rights',
 ] as const;
+const OWN_FIELDS = [...MODEL_FIELDS, 'agent', 'rights'] as const;

@@ -21,6 +21,7 @@ import type { EffectLedger } from '../storage/effect-ledger';
 import type { Stored } from '../core/stored';
 import type { ModelUsage } from '../core/usage';
 import { Replica } from '../knowledge/replica';
+import { warnOfIgnored, warnOfUnknown } from '../storage/warn-of-options';
 import { MemoryLedger } from '../storage/memory-ledger';
 import { omitUndefined } from '../core/omit-undefined';
 
@@ -64,6 +65,22 @@ export interface CallOptions {
   readonly answers?: Readonly<Record<string, string | (Pick<Answer, 'answer'> & Partial<Answer>)>>;
 }
 
+const CALL_OPTIONS = {
+  goal: true,
+  generatedGoal: true,
+  instruction: true,
+  inputFrom: true,
+  attempt: true,
+  lastCheckpoint: true,
+  term: true,
+  signal: true,
+  artifacts: true,
+  ledger: true,
+  resolutions: true,
+  knowledge: true,
+  answers: true,
+} as const;
+
 export interface CallResult<Output> {
   readonly output: Output;
   readonly decisions: readonly Decision[];
@@ -84,6 +101,7 @@ export async function callAgent<Input, Output>(
   input: Input,
   options: CallOptions = {},
 ): Promise<CallResult<Output>> {
+  warnOfUnknown('callAgent', options, CALL_OPTIONS);
   const checkpoints: unknown[] = [];
   const watched: AnyAgent = {
     ...agent,
@@ -133,6 +151,8 @@ export async function compensateAgent<Input, Output>(
   if (agent.compensate === undefined) {
     throw new CadreError('ConfigInvalid', `Expected agent "${agent.name}" to have \`compensate\``);
   }
+  warnOfUnknown('compensateAgent', options, CALL_OPTIONS);
+  warnOfIgnored('compensateAgent', options, ['answers', 'inputFrom'], 'it applies only to `act`');
   // Reject an invalid input. A worker accepts one that was recorded, but in a test it is a mistake.
   await checkedInput(agent, input);
   const request: CompensateRequest = {
@@ -141,7 +161,8 @@ export async function compensateAgent<Input, Output>(
     ...(output === undefined ? {} : { output: { value: output } }),
     reason,
   };
-  await attempt(compensateActivity(agent, storesOf(options)), 'undo', request, options);
+  const memory = options.knowledge && memoryOf(options.knowledge);
+  await attempt(compensateActivity(agent, { ...storesOf(options), memory }), 'undo', request, options);
 }
 
 function inlineOf<Value>(stored: Stored<Value> | undefined): Value | undefined {

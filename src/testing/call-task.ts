@@ -21,6 +21,7 @@ import { startEvents } from '../core/task/start-events';
 import type { InputOfTask, ResultOfTask, TypedTask } from '../core/typed-task';
 import { Replica } from '../knowledge/replica';
 import { load } from '../storage/stored-values';
+import { warnOfUnknown } from '../storage/warn-of-options';
 import { importConfig } from '../workers/config';
 import { type CallOptions, TEST_ROOT, answering, memoryOf, storesOf } from './call-agent';
 import { memoryAccounts } from './local-task/memory-accounts';
@@ -62,6 +63,18 @@ export async function callTask<Task extends TypedTask>(
   input: InputOfTask<Task>,
   options: CallTaskOptions = {},
 ): Promise<ResultOrAny<Task>> {
+  warnOfUnknown('callTask', options, {
+    config: true,
+    full: true,
+    budget: true,
+    approvals: true,
+    answers: true,
+    artifacts: true,
+    ledger: true,
+    knowledge: true,
+    signal: true,
+    onEvent: true,
+  });
   const { full = false, approvals = {}, knowledge = Replica.create('agent') } = options;
   const config = await importConfig(options.config);
   const budget = options.budget && readBudget(options.budget);

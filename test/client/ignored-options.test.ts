@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { commandAgent, defineAgent, defineTask, modelAgent, step } from '../../src/index';
+import { commandAgent, defineAgent, defineTask, fileTools, modelAgent, step } from '../../src/index';
 
 const definition = {
   name: 'clerk',
@@ -49,4 +49,13 @@ test('valid definitions and copies of agents cause no warning', () => {
       commandAgent({ ...named, command: 'true', root: '.' }),
     ]),
   ).toEqual([]);
+});
+
+test('options that a model agent or a tool does not use cause warnings', () => {
+  const writer = { ...named, instructions: 'Write.', rights: {} };
+  const files = { root: '.', readOnly: true };
+  expect(warningsOf(() => [modelAgent(writer), fileTools(files)])).toEqual([
+    '`rights` of the agent "other" has no effect',
+    '`readOnly` of fileTools has no effect',
+  ]);
 });

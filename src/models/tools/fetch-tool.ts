@@ -17,6 +17,7 @@ import { durationMs } from '../../activities/policy-fields';
 import { CadreError } from '../../core/failures';
 import { isRecord, shownJson } from '../../core/json';
 import { decodeLabelled } from '../../storage/text-file';
+import { warnOfUnknown } from '../../storage/warn-of-options';
 import type { ModelTool } from '../model-tools';
 import { type AddressKind, addressKind } from './addresses';
 import { type PinnedResponse, hostOf, pinnedRequest } from './pinned-request';
@@ -89,6 +90,15 @@ const FIELDS = [
  * Throws CadreError ConfigInvalid for invalid options.
  */
 export function fetchTool(options: FetchToolOptions = {}): ModelTool<FetchInput> {
+  warnOfUnknown('fetchTool', options, {
+    allow: true,
+    allowPrivate: true,
+    maxBytes: true,
+    timeout: true,
+    maxRedirects: true,
+    headers: true,
+    resolve: true,
+  });
   const rules = rulesOf(options);
   const { z } = require('zod') as typeof zod;
   const hosts = options.allow === undefined ? '' : ` Hosts that may be asked: ${options.allow.join(', ')}.`;

@@ -10,6 +10,7 @@ import { basename, dirname, join, normalize } from 'node:path';
 import type * as zod from 'zod';
 import { byCodeUnit } from '../../core/by-code-unit';
 import { codeOf } from '../../core/error-code';
+import { warnOfUnknown } from '../../storage/warn-of-options';
 import { CadreError } from '../../core/failures';
 import { shownJson, utf8Bytes } from '../../core/json';
 import { decodeText } from '../../storage/text-file';
@@ -82,7 +83,9 @@ const ENTRIES_MAXIMUM = 1000;
  */
 export function fileTools(options: FileToolOptions & { readonly write: true }): WritingFileTools;
 export function fileTools(options: FileToolOptions): FileTools;
-export function fileTools({ root, write = false, maxBytes = 64 * KIBIBYTE }: FileToolOptions): FileTools {
+export function fileTools(options: FileToolOptions): FileTools {
+  warnOfUnknown('fileTools', options, { root: true, write: true, maxBytes: true });
+  const { root, write = false, maxBytes = 64 * KIBIBYTE } = options;
   check(typeof root === 'string' && root.trim() !== '', 'root', 'the path of a folder', root);
   check(typeof write === 'boolean', 'write', 'true or false', write);
   const fits = Number.isInteger(maxBytes) && maxBytes >= 1 && maxBytes <= BYTES_MAXIMUM;
