@@ -77,6 +77,8 @@ export interface RangeRequest {
   readonly atOnce: number;
   /** Present if the batch stops. No row runs, and rows return from their tasks. */
   readonly stop?: true;
+  /** True if the failed rows start again next. That run takes over the rows that wait for a person. */
+  readonly retryFollows?: boolean;
   /** Rows whose tasks have changed. Default: all tasks are checked. */
   readonly changed?: readonly number[];
   /** Totals of the range that the batch has counted already. Heartbeats leave them out. */
@@ -96,6 +98,7 @@ export interface BatchProgress {
   /** Totals of the finished ranges. */
   readonly totals: BatchTotals;
   readonly open?: readonly OpenRange[];
+  readonly retryFollows?: boolean;
 }
 
 /** A range that was started and has rows that have not ended. */
@@ -110,7 +113,7 @@ export interface OpenRange {
 export type RowOutcome =
   | { readonly kind: 'completed'; readonly output: Stored }
   | { readonly kind: 'failed'; readonly failure: FailureInfo }
-  /** The row continues as a task that f890a82 started. Such a task does not report to its batch. */
+  /** The row was still in a task when its range finished: before a retry of the failed rows, or in f890a82. */
   | { readonly kind: 'task'; readonly task: string };
 
 /** One line in the results of a range. */

@@ -77,8 +77,9 @@ export const PROGRESS_MEMO = 'progress';
 export const HAND_OVER_MEMO = 'handOver';
 export const NEEDS_SLOT_MEMO = 'needsSlot';
 
-/** Signals between a batch and the tasks of its rows. */
+/** Signals to a batch and to the tasks of its rows. */
 export const ROW_CHANGED_SIGNAL = 'rowChanged';
+export const RETRY_FOLLOWS_SIGNAL = 'retryFollows';
 export const SLOT_GRANTED_SIGNAL = 'slotGranted';
 export const BATCH_STOPPED_SIGNAL = 'batchStopped';
 

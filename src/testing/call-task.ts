@@ -104,7 +104,7 @@ export async function callTask<Task extends TypedTask>(
     host,
     team,
     task: 'test',
-    inlineMaximum: Infinity,
+    inlineMaximum: Number.MAX_SAFE_INTEGER,
     approves: (step) => approvals[step] !== 'no',
     retries: full ? 'atOnce' : 'never',
   });

@@ -15,6 +15,7 @@ import {
   EXCHANGE_UPDATE,
   BATCH_STOPPED_SIGNAL,
   GOSSIP_SIGNAL,
+  RETRY_FOLLOWS_SIGNAL,
   ROW_CHANGED_SIGNAL,
   SLOT_GRANTED_SIGNAL,
   HOLDER,
@@ -109,6 +110,9 @@ export const leaveSignal = defineSignal(LEAVE_SIGNAL);
 
 /** Notifies a batch that the task of a row needs a slot or ends. Without a row, the batch checks all tasks. */
 export const rowChangedSignal = defineSignal<[row?: RowAddress]>(ROW_CHANGED_SIGNAL);
+
+/** Lets a batch complete while rows wait for people, because a run for its failed rows takes them over. */
+export const retryFollowsSignal = defineSignal(RETRY_FOLLOWS_SIGNAL);
 
 /** Lets the task of a row continue after it has waited for a person. */
 export const slotGrantedSignal = defineSignal(SLOT_GRANTED_SIGNAL);

@@ -1,7 +1,7 @@
 import { CancellationScope, condition, isCancellation, sleep, workflowInfo } from '@temporalio/workflow';
 import { type Refusal, afterRefusal, isRefusal, readRefusal, refusalTimer } from '../core/breaker/refusal';
 import { failureDetails, failureInfo } from '../core/failure-info';
-import { isHandedBack } from '../core/failures';
+import { type FailureInfo, isHandedBack } from '../core/failures';
 import {
   type ArbitrateOutcome,
   type ArbitrateRequest,
@@ -28,6 +28,8 @@ export type AskVoter = (agent: string, voter: number, handedBack?: HandedBack) =
  */
 export class VoteRun {
   private closed = 0;
+  /** The first budget that kept a voter from answering. */
+  private short: FailureInfo['short'];
 
   constructor(
     private readonly task: TaskRecord,
@@ -90,6 +92,7 @@ export class VoteRun {
         this.task.record(event);
         if (event.type === 'ballotRefused') return this.heldBallot(agent, voter, readRefusal(details));
       } else if (!isCancellation(error)) {
+        this.short ??= failure.short;
         this.task.record({ type: 'ballotSpoiled', step, voter, agent, failure });
       } else if (workflowInfo().historyLength > historyLength) {
         // Otherwise the ballot was cancelled in the workflow task that requested it and was never sent to
@@ -140,7 +143,7 @@ export class VoteRun {
       goal: this.task.state.goal,
       instruction,
       ballots,
-      ...omitUndefined({ choices: vote.choices }),
+      ...omitUndefined({ choices: vote.choices, short: this.short }),
       why,
     };
     await onLeader<ArbitrateRequest, ArbitrateOutcome>(this.task, {

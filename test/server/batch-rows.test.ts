@@ -87,6 +87,13 @@ const model = agent('model', (id, { calls }) => {
     usageOf: () => ONE_CALL,
   });
 });
+const voter = agent('voter', () => 'yes');
+const seats = agent('seats', () => ['A', 'B'], {
+  compensate: ({ input, output }) => void note(input, `release ${String(output)}`),
+});
+const popper = agent('popper', (list) => {
+  throw ApplicationFailure.nonRetryable((list as string[]).pop(), 'Declined');
+});
 const plans: Record<string, (id: unknown) => PlannedStep> = {
   trip: (id) => step(pay, step(book, step(look, id).output).output),
   approved: (id) => step(pay, step(book, step(look, id).output).output, { approval: true }),
@@ -94,6 +101,9 @@ const plans: Record<string, (id: unknown) => PlannedStep> = {
   pooled: (id) => step(pooled, id),
   paid: (id) => step(model, step(book, id).output, { approval: true }),
   model: (id) => step(model, id),
+  pivot: (id) => step(look, step(pay, step(book, id).output, { kind: 'pivot', approval: true }).output),
+  vote: (id) => step([voter, voter, voter], step(book, id).output),
+  mutates: (id) => step(popper, step(seats, id).output),
 };
 const tasks = Object.entries(plans).map(([name, plan]) =>
   defineTask({ name, description: name, input: z.unknown(), plan }),
@@ -101,7 +111,7 @@ const tasks = Object.entries(plans).map(([name, plan]) =>
 
 let cadre: ServerCadre;
 beforeAll(async () => {
-  cadre = await startServerCadre([look, book, pay, slow, pooled, model], { tasks });
+  cadre = await startServerCadre([look, book, pay, slow, pooled, model, voter, seats, popper], { tasks });
 });
 afterAll(() => cadre.close());
 
@@ -213,4 +223,35 @@ test.concurrent('the id of a stopped batch is refused for other rows', async () 
   expect(await outcomes(batch)).toEqual(['stopped: InputInvalid']);
   await expect(world.start({ rows: [1] })).rejects.toMatchObject({ type: 'TaskExists' });
   expect((await cadre.client.openBatch(world.id))?.root).toBe(batch.root);
+});
+
+test.concurrent.each([
+  ['pivot', ['book', 'pay', 'look']],
+  ['vote', ['book']],
+])('a row that reaches the budget at a %s continues with a larger one', async (name, effects) => {
+  const world = new World(name);
+  const batch = await world.start({ budget: { steps: 2 } });
+  if (name === 'pivot') await world.approve(1, 'pay');
+  expect(await outcomes(batch)).toEqual(['stopped: BudgetReached']);
+  expect(await outcomes(await world.start({ budget: { steps: 9 } }))).toEqual(['completed']);
+  expect(world.effects).toEqual(effects);
+});
+
+test.concurrent('an agent that changes its input does not change what is undone', async () => {
+  const world = new World('mutates');
+  expect(await outcomes(await world.start())).toEqual(['Declined']);
+  expect(world.effects).toEqual(['release A,B']);
+});
+
+test.concurrent('failed rows start again while another row waits for a person', async () => {
+  const world = new World('approved', 2);
+  world.isBroken = true;
+  const batch = await world.start();
+  await world.approve(1, 'pay');
+  await until(async () => (await batch.failed()).length === 1);
+  world.isBroken = false;
+  const retried = await world.start({ retryFailed: true });
+  await Promise.all([world.approve(1, 'pay'), world.approve(2, 'pay')]);
+  expect(await outcomes(retried)).toEqual(['completed', 'completed']);
+  expect(world.effects.toSorted().join(' ')).toBe('book book book look look pay pay release');
 });

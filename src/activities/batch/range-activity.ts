@@ -136,7 +136,8 @@ class RangeAttempt {
     );
     if (failed !== undefined) throw failed.reason;
     await shareKnowledge(logs, batchId, dependencies);
-    const results = [...rows.kept, ...logs.flatMap(({ facts }) => facts.end ?? [])].sort(
+    const withTasks = request.retryFollows === true && stop.stopped === undefined;
+    const results = [...rows.kept, ...rows.runs.flatMap((run) => run.result(withTasks) ?? [])].sort(
       (a, b) => a.row - b.row,
     );
     if (results.length === range.count) return stored.finish(totalsOf(rows), results, rows.lines);

@@ -42,8 +42,15 @@ export async function claimRows(
     const entries = journal.get(row) ?? [];
     const isOld = entries.length > 0 && entries.every(({ version }) => version === undefined);
     const hasBegun = entries.length > 0 && !isOld;
-    const failed =
-      result && !hasBegun ? await failedRow(result, before.get(row), dependencies.rowTasks) : undefined;
+    const past =
+      result && result.kind !== 'completed' && !hasBegun ? new RowState(before.get(row)) : undefined;
+    if (past?.kind === 'task' && past.facts.handOver) {
+      const log = new RowJournal(row, [], append);
+      log.record({ events: [resumedEvent(past.snapshot())], facts: { ...past.facts, counted: past.usage } });
+      runs.push(new RowRun(log, input, {}, dependencies));
+      continue;
+    }
+    const failed = result && past && (await failedRow(result, past, dependencies.rowTasks));
     const isKept = result !== undefined && !hasBegun && failed === undefined;
     for (const entry of isKept ? (before.get(row) ?? []) : entries) lines.push(JSON.stringify(entry));
     if (isKept) kept.push(result);
@@ -65,10 +72,11 @@ export async function claimRows(
 /** Returns the last state of a row, or undefined if it has not failed. */
 async function failedRow(
   result: RowRecord,
-  entries: readonly RowEntry[] | undefined,
+  past: RowState,
   rowTasks: RowTasks,
 ): Promise<RowState | undefined> {
-  if (result.kind !== 'task') return result.kind === 'failed' ? new RowState(entries) : undefined;
+  // A row whose task was lost may have completed.
+  if (result.kind !== 'task') return past.facts.handOver ? undefined : past;
   const status = await rowTasks.status(result.task);
   const state = status?.kind === 'ended' ? await rowTasks.state(status.id) : undefined;
   if (state === undefined || outcomeOfTask(state).kind !== 'failed') return undefined;

@@ -3,12 +3,13 @@
  *
  * 1. At most `atOnce` rows hold a slot, whether they run here or in their tasks.
  * 2. Rows that a person has answered get a slot before new rows.
- * 3. If several rows in a row fail because of the setup, the range stops. These rows start again when the
+ * 3. If several consecutive rows fail because of the setup, the range stops. These rows start again when the
  *    batch continues.
  */
 import { ApplicationFailure } from '@temporalio/common';
 import type { RangeRequest } from '../../core/batch';
 import { isBatchFault } from '../../core/batch/batch-fault';
+import type { FailureInfo } from '../../core/failures';
 import type { RangeStop } from './range-stop';
 import type { RowRun } from './row-run';
 
@@ -25,6 +26,7 @@ export class RangeRun {
   /** The rows that ended last, if the setup made all of them fail. */
   private faulty: RowRun[] = [];
   private hasFault = false;
+  private readonly errors: unknown[] = [];
   private wake: () => void = () => undefined;
 
   constructor(
@@ -32,6 +34,7 @@ export class RangeRun {
     private readonly request: RangeRequest,
     private readonly stop: RangeStop,
   ) {
+    if (!rows.some(({ log }) => log.kind === 'completed')) this.faulty = rows.filter((row) => faultOf(row));
     for (const row of rows) {
       const { facts, row: number } = row.log;
       if (facts.end) continue;
@@ -54,6 +57,7 @@ export class RangeRun {
       await new Promise<void>((resolve) => (this.wake = resolve));
     }
     clearInterval(timer);
+    for (const error of this.errors) this.stop.drain(error);
     if (this.hasFault) for (const row of this.faulty) row.requeue();
   }
 
@@ -69,7 +73,9 @@ export class RangeRun {
         else this.waiting.push(row);
       }
     } catch (error) {
-      this.stop.drain(error);
+      // A row that cannot be completed must not keep the others from being stopped or undone.
+      if (stop || batch.undo) this.errors.push(error);
+      else this.stop.drain(error);
     } finally {
       this.running -= 1;
       this.wake();
@@ -89,15 +95,20 @@ export class RangeRun {
   }
 
   private checkFault(row: RowRun): void {
-    const { end } = row.log.facts;
-    if (end?.kind === 'completed' && !this.hasFault) this.faulty = [];
-    if (end?.kind !== 'failed' || !isBatchFault(end.failure)) return;
+    if (row.log.kind === 'completed' && !this.hasFault) this.faulty = [];
+    const fault = faultOf(row);
+    if (fault === undefined) return;
     this.faulty.push(row);
     // Requeued rows do not count. Otherwise a few rows that a provider refuses would block all others.
     const count = this.faulty.filter(({ log }) => !log.facts.requeued).length;
-    const hasMore = this.queue.length > 0 || this.request.range + 1 < this.request.batch.rangeCount;
+    const hasMore =
+      this.queue.length + this.waiting.length > 0 || this.request.range + 1 < this.request.batch.rangeCount;
     if (count < FAULTS_MAXIMUM || !hasMore) return;
     this.hasFault = true;
-    this.stop.drain(ApplicationFailure.nonRetryable(end.failure.message, end.failure.type));
+    this.stop.drain(ApplicationFailure.nonRetryable(fault.message, fault.type));
   }
+}
+
+function faultOf({ log: { facts } }: RowRun): FailureInfo | undefined {
+  return facts.end?.kind === 'failed' && isBatchFault(facts.end.failure) ? facts.end.failure : undefined;
 }

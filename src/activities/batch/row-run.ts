@@ -9,8 +9,9 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { backoff } from '../../core/backoff';
-import { type RangeRequest, type RowOutcome, idOfRow, rowTaskId } from '../../core/batch';
+import { type RangeRequest, type RowOutcome, type RowRecord, idOfRow, rowTaskId } from '../../core/batch';
 import {
+  lostTask,
   outcomeOfRow,
   outcomeOfTask,
   restart,
@@ -83,7 +84,7 @@ export class RowRun {
     if (!log.facts.handOver) return;
     const status = await this.dependencies.rowTasks.status(this.id);
     // The worker may have died before it started the task.
-    if (status?.handOver === log.facts.handOver) await this.followTask(true);
+    if ((status?.handOver ?? log.facts.started) === log.facts.handOver) await this.followTask(true);
     else log.record({ facts: { handOver: null } });
   }
 
@@ -108,6 +109,15 @@ export class RowRun {
     ]);
     const { events, facts } = restart(log, planned);
     log.record({ events, facts: { ...facts, requeued: true } });
+  }
+
+  /** Returns the result of the row. `withTask`: a row in a task has that task as its result. */
+  result(withTask: boolean): RowRecord | undefined {
+    const { row, facts } = this.log;
+    if (facts.end) return facts.end;
+    return withTask && facts.handOver
+      ? { row, ...idOfRow(this.input), kind: 'task', task: this.id }
+      : undefined;
   }
 
   /** Returns true if the task of the row no longer waits for a person. */
@@ -177,28 +187,33 @@ export class RowRun {
   private async followTask(recalls: boolean): Promise<boolean> {
     const { rowTasks, stop } = this.dependencies;
     let status = await this.startedTask();
-    if (recalls && status.kind !== 'ended') {
+    if (recalls && status !== undefined && status.kind !== 'ended') {
       await rowTasks.stop(status.id);
       status = await this.startedTask();
     }
-    for (let looks = 1; status.kind !== 'ended'; looks += 1) {
+    for (let looks = 1; status !== undefined && status.kind !== 'ended'; looks += 1) {
       if (status.kind === 'waitsForPerson') return false;
       stop.signal.throwIfAborted();
       if (status.kind === 'waitsForSlot' && !recalls) await rowTasks.grantSlot(status.id);
       await delay(backoff(looks, ...LOOK_INTERVALS));
       status = await this.startedTask();
     }
-    this.takeBack(await rowTasks.state(status.id), recalls);
+    if (status === undefined) this.end({ kind: 'failed', failure: lostTask(this.id) });
+    else this.takeBack(await rowTasks.state(status.id), recalls);
     return true;
   }
 
-  /** Returns the task of the current hand-over. Starts it if there is none. */
-  private async startedTask(): Promise<RowTaskStatus> {
+  /** Returns the task of the current hand-over. Starts it if it never ran. Undefined after its retention. */
+  private async startedTask(): Promise<RowTaskStatus | undefined> {
     const { log, id } = this;
     const { rowTasks, request, batchId } = this.dependencies;
     const handOver = log.facts.handOver ?? '';
     const status = await rowTasks.status(id);
-    if (status?.handOver === handOver) return status;
+    if (log.facts.started === handOver) return status;
+    if (status?.handOver === handOver) {
+      log.record({ facts: { started: handOver } });
+      return status;
+    }
     await log.durable();
     const { budget } = request.batch;
     const state: TaskState = {
@@ -227,7 +242,8 @@ export class RowRun {
       return isUndone ? this.requeue() : this.end({ ...outcome, task: this.id });
     }
     for (const step of recalls ? [] : Object.values(state.steps)) {
-      if (step.kind === 'failed' && step.failure.short !== undefined) throw budgetReached(step.failure.short);
+      if ('failure' in step && step.kind !== 'parked' && step.failure?.short !== undefined)
+        throw budgetReached(step.failure.short);
     }
   }
 

@@ -1,3 +1,4 @@
+import { budgetReached } from '../../core/budget/budget';
 import { CadreError } from '../../core/failures';
 import { isRecord } from '../../core/json';
 import type { ArbitrateOutcome, ArbitrateRequest } from '../../core/task/leader-requests';
@@ -13,11 +14,12 @@ type Choice = Omit<ArbitrateOutcome, 'term' | 'decisions'>;
 export function arbitrateActivity(
   dependencies: LeaderDependencies,
 ): LeaderActivity<ArbitrateRequest, ArbitrateOutcome> {
-  return leaderActivity(dependencies, 'decide the vote', async (request: ArbitrateRequest, leaderAgents) =>
-    leaderAgents.has('arbiter')
+  return leaderActivity(dependencies, 'decide the vote', async (request: ArbitrateRequest, leaderAgents) => {
+    if (request.short !== undefined) throw budgetReached(request.short);
+    return leaderAgents.has('arbiter')
       ? arbitersChoice((await leaderAgents.ask('arbiter', request)).output, request)
-      : plurality(request),
-  );
+      : plurality(request);
+  });
 }
 
 /** Parses the output of an `arbiter`: `{ choice, reason? }`. */

@@ -1,4 +1,5 @@
 /** The activities of a team, for tasks that run in this process. */
+import type { Envelope } from '../../core/envelope';
 import type { AssignOutcome, AssignRequest } from '../../core/task/leader-requests';
 import type { TaskState } from '../../core/task/state';
 import type { UsageRecords } from '../../core/task/usage';
@@ -40,7 +41,10 @@ export function localTeam(options: LocalTeamOptions): LocalTeam {
   const agents = new Map<string, LocalAgent>();
   for (const [name, agent] of options.agents) {
     if (agent.pool !== undefined) continue;
-    agents.set(name, { act: agentActivity(agent, options), compensate: compensateActivity(agent, options) });
+    agents.set(name, {
+      act: withCopies(agentActivity(agent, options)),
+      compensate: withCopies(compensateActivity(agent, options)),
+    });
   }
   return {
     agents,
@@ -56,4 +60,11 @@ export function localTeam(options: LocalTeamOptions): LocalTeam {
     refused: new RefusedSteps(),
     isolation: new Isolation(),
   };
+}
+
+/** Passes a copy of the request, as Temporal does. An agent that changes its input must not change the state. */
+function withCopies<Request extends object, Result>(
+  activity: (envelope: Envelope, request: Request) => Result,
+): typeof activity {
+  return (envelope, request) => activity(envelope, JSON.parse(JSON.stringify(request)) as Request);
 }

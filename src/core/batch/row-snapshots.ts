@@ -3,6 +3,7 @@ import { type RowOutcome, addByAgent } from '../batch';
 import { usageMemo } from '../cost';
 import { CANCELLED, type Ending, resultOutput, stopOf } from '../engine/ending';
 import type { RunState } from '../engine/run-state';
+import type { FailureInfo, FailureType } from '../failures';
 import { handedBackOf } from '../handed-back';
 import type { TaskEvent } from '../task/event';
 import { stepNeeds } from '../task/plan';
@@ -29,7 +30,8 @@ export function stateForTask(run: RunState): TaskState {
 
 /** Returns the state of a row whose task has returned it to the batch. The steps that the stop ended wait again. */
 export function returnedState(ended: TaskState): TaskState {
-  let state: TaskState = { ...ended, phase: { kind: 'running' } };
+  const { failures: _failures, ...rest } = ended;
+  let state: TaskState = { ...rest, phase: { kind: 'running' } };
   for (const [id, step] of Object.entries(ended.steps)) {
     if (step.kind === 'cancelled' || step.kind === 'voting' || step.kind === 'arbitrating') {
       state = interrupted(state, id, WAITING);
@@ -52,6 +54,12 @@ export function outcomeOfRow(state: TaskState, ending: Ending): Exclude<RowOutco
     return { kind: 'failed', failure: ending.kind === 'failed' ? ending.failure : CANCELLED };
   }
   return { kind: 'completed', output: resultOutput(state) };
+}
+
+/** Returns the failure of a row whose task has passed its retention. Its steps may have completed. */
+export function lostTask(id: string): FailureInfo {
+  const message = `The server no longer has the task ${id}, so the result of the row is unknown. It does not run again`;
+  return { type: 'TaskNotFound' satisfies FailureType, message };
 }
 
 /** Returns the result of a row from the last state of its task. */
@@ -80,8 +88,8 @@ export function restart(row: RowState, planned: TaskState): Required<Pick<RowCha
   );
   const reruns = new Map(Object.entries(before.reruns ?? {}));
   for (const id of renewed) reruns.set(id, (reruns.get(id) ?? 0) + 1);
-  // A row of f890a82 may have failed without being undone.
-  const stack = before.compensations === undefined ? before.stack : undefined;
+  // Effects that still stand are undone if the row fails again.
+  const stack = before.stack?.filter(({ step }) => !renewed.has(step)) ?? [];
   const snapshot: TaskState = {
     ...planned,
     policies: { ...before.policies, ...planned.policies },
@@ -90,7 +98,7 @@ export function restart(row: RowState, planned: TaskState): Required<Pick<RowCha
     assignments: pick(before.assignments, isKept),
     resolutions: pick(before.resolutions, () => true),
     usage: pick(before.usage, (key) => !isRenewedWork(key)),
-    ...(stack === undefined ? {} : { stack }),
+    ...(stack.length === 0 ? {} : { stack }),
   };
   const spent = addByAgent(
     row.facts.spent ?? {},

@@ -18,6 +18,8 @@ export interface RowFacts {
   readonly end?: RowRecord | null;
   /** Unique name of the hand-over to a task. Present while the task has the row. */
   readonly handOver?: string | null;
+  /** The last hand-over whose task was seen to exist. */
+  readonly started?: string;
   /** Id of the message that sends the row's knowledge to the agents. */
   readonly sharedAs?: string | null;
   /** Cost of steps that have got new keys since. */

@@ -84,6 +84,8 @@ export interface ArbitrateRequest extends LeaderRequest {
   readonly ballots: readonly CastBallot[];
   readonly choices?: readonly unknown[];
   readonly why: Undecided;
+  /** Present if a budget kept a voter from answering. The vote then fails. */
+  readonly short?: FailureInfo['short'];
 }
 
 /** Result of the activity `arbitrate`. */

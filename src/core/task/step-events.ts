@@ -42,6 +42,9 @@ export function failureEvent(state: TaskState, step: string, failure: FailureInf
  */
 function mustPark(state: TaskState, step: string, failure: FailureInfo): boolean {
   if (failure.type === ('OutcomeUnknown' satisfies FailureType)) return true;
+  // The row returns to its batch, which can continue it with a larger budget.
+  if (state.row !== undefined && failure.short !== undefined && state.cancellation === undefined)
+    return false;
   if (isApprovalFailure(failure)) return mustComplete(state);
   const kind = pivotPassed(state) ? 'retryable' : planStep(state, step)?.kind;
   if (kind === 'retryable') return true;

@@ -69,13 +69,15 @@ export class BatchRun {
   private finished: BatchTotals;
   private readonly open: Map<number, OpenRange>;
   private readonly running = new Set<number>();
+  private retryFollows: boolean;
   private stop: { readonly reason: unknown } | undefined;
 
   constructor(
     private readonly batch: BatchInput,
-    { next, totals, open = [] }: BatchProgress = { next: 0, totals: NO_ROWS },
+    { next, totals, open = [], retryFollows = false }: BatchProgress = { next: 0, totals: NO_ROWS },
   ) {
     this.next = next;
+    this.retryFollows = retryFollows;
     this.finished = totals;
     this.open = new Map(open.map((one) => [one.range, one]));
   }
@@ -90,6 +92,7 @@ export class BatchRun {
         next: this.next,
         totals: this.finished,
         open: [...this.open.values()],
+        retryFollows: this.retryFollows,
       });
     }
     if (patched(STOPS_ALL_RANGES)) await this.forOpenRanges((request) => this.stopRange(request));
@@ -98,9 +101,20 @@ export class BatchRun {
 
   /** Undoes the half-done rows. The client cancels this run, so that the batch stays cancelled. */
   async undo(): Promise<never> {
-    await this.forOpenRanges(async (request) => this.count(request.range, await runRange(request)));
+    await this.forOpenRanges((request) =>
+      runRange(request).then(
+        (outcome) => this.count(request.range, outcome),
+        (reason: unknown) => void (this.stop ??= { reason }),
+      ),
+    );
+    if (this.stop !== undefined) throw this.stop.reason;
     await sleep(CANCEL_WAIT);
     throw toApplicationFailure(new CadreError('BatchStopped', 'The half-done rows were undone'));
+  }
+
+  expectRetry(): void {
+    this.retryFollows = true;
+    this.rowChanged();
   }
 
   /** Marks the range of `row` to run again. Default: all open ranges. */
@@ -136,7 +150,13 @@ export class BatchRun {
       this.open.set(range, { range, totals });
       this.running.add(range);
       try {
-        const request = { batch: this.batch, range, atOnce, counted: totals };
+        const request = {
+          batch: this.batch,
+          range,
+          atOnce,
+          counted: totals,
+          retryFollows: this.retryFollows,
+        };
         this.count(range, await runRange(changed === 'all' ? request : { ...request, changed }));
       } catch (reason) {
         if (!patched(STOPS_ALL_RANGES)) throw reason;
