@@ -14,6 +14,7 @@ import { agentsByName } from '../activities/agents-by-name';
 import { rangeActivity } from '../activities/batch/range-activity';
 import { createActivities } from '../activities/create-activities';
 import { tasksByName } from '../activities/tasks/tasks-by-name';
+import { isCancelRequested } from '../client/batch/batch-workflow';
 import { TemporalRowTasks } from '../client/batch/temporal-row-tasks';
 import type { AnyAgent } from '../activities/define-agent';
 import type { Leadership } from '../activities/define-config';
@@ -455,6 +456,7 @@ function serverOptions(options: Settled & Bundled & { readonly roles: readonly R
       replicas,
       lifetime: options.lifetime,
       stopping: options.stopping,
+      isCancelled: (batch) => isCancelRequested(options.client, batch),
     }),
   };
   const code = options.ownBundle ?? { codePath: options.bundle ?? PREBUILT_BUNDLE };

@@ -151,12 +151,11 @@ longTest(
       /--at-once has no effect.*cadre cancel asks.*\n.*--budget has no effect/,
     );
     const retry = cli.start([...args, '--retry-failed']);
-    await retry.says(/--retry-failed waits for its end/);
-    retry.kill('SIGINT');
-    expect((await retry.ended).code).toBe(130);
+    await retry.says(/--retry-failed waits until each row/);
+    await retry.says(/batch {3}asks/);
 
     await text('answer', 'asks.row-1', 'ask', 'A');
-    await first.ended;
+    await Promise.all([first.ended, retry.ended]);
     expect(await text('show', 'asks.row-1')).toMatch(/sold out\n.*--retry-failed/);
     expect(await json('cost', 'asks.row-1')).toMatchObject({ total: { calls: 1 } });
     cli.folder.write('repaired', '');
@@ -170,13 +169,12 @@ longTest(
 );
 
 longTest(
-  '--undo of a terminated batch completes a row that is past its pivot',
+  '--undo after a killed worker completes a row that is past its pivot, and starts no other',
   async () => {
     const running = cli.start(batch('pivot', 'pay', ['window', 'B']).concat('--at-once', '1'));
     await until(() => lines('effects').length === 1);
     running.kill('SIGKILL');
     await running.ended;
-    await (await cli.client()).temporal.workflow.getHandle('pivot').terminate();
     cli.folder.write('window', '');
     expect(await json('cancel', 'pivot', '--undo')).toMatchObject({
       completed: 1,

@@ -102,6 +102,7 @@ const plans: Record<string, (id: unknown) => PlannedStep> = {
   paid: (id) => step(model, step(book, id).output, { approval: true }),
   model: (id) => step(model, id),
   pivot: (id) => step(look, step(pay, step(book, id).output, { kind: 'pivot', approval: true }).output),
+  late: (id) => step(look, step(pay, id, { kind: 'pivot' }).output, { approval: true }),
   vote: (id) => step([voter, voter, voter], step(book, id).output),
   mutates: (id) => step(popper, step(seats, id).output),
 };
@@ -254,4 +255,17 @@ test.concurrent('failed rows start again while another row waits for a person', 
   await Promise.all([world.approve(1, 'pay'), world.approve(2, 'pay')]);
   expect(await outcomes(retried)).toEqual(['completed', 'completed']);
   expect(world.effects.toSorted().join(' ')).toBe('book book book look look pay pay release');
+});
+
+test.concurrent('a row past its pivot ends after a cancellation, and its result can be read', async () => {
+  const world = new World('late');
+  const batch = await world.start();
+  await world.asked(1, 'look');
+  await batch.cancel();
+  expect(await outcomes(batch)).toEqual(['stopped: Cancelled']);
+  await world.approve(1, 'look');
+  await world.row(1).result();
+  expect(await outcomes(batch.finished())).toEqual(['completed']);
+  expect(await outcomes(await world.start())).toEqual(['completed']);
+  expect(world.effects).toEqual(['pay', 'look']);
 });

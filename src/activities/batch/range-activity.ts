@@ -17,6 +17,7 @@ import {
 } from '../../core/batch';
 import { wallTimeReached } from '../../core/budget/budget';
 import type { RowTasks } from '../../core/batch/row-tasks';
+import { CANCELLED } from '../../core/engine/ending';
 import { toApplicationFailure } from '../../core/failure-info';
 import { CadreError, type FailureType } from '../../core/failures';
 import type { ArtifactStore } from '../../storage/artifact-store';
@@ -40,6 +41,8 @@ export interface RangeDependencies extends Omit<LocalTeamOptions, 'memory' | 'fo
   readonly replicas: Replicas;
   /** Aborts when the worker begins to stop. Running attempts then have its grace time to end. */
   readonly stopping: AbortSignal;
+  /** Returns true if the batch was asked to stop. Default: only heartbeats report that. */
+  readonly isCancelled?: (batch: string) => Promise<boolean>;
 }
 
 export function rangeActivity(given: RangeDependencies): RangeActivity {
@@ -121,7 +124,7 @@ class RangeAttempt {
     // A task that an earlier attempt was watching does not report its end.
     const { changed: _changed, ...forAll } = this.request;
     const request = host.info.attempt > 1 ? forAll : this.request;
-    const range = await rangeOf(artifacts, request);
+    const [range] = await Promise.all([rangeOf(artifacts, request), this.checkCancelled()]);
     const planner = new RowPlanner(request.batch, this.root, agents, tasks);
     const shared = { host, batchId, request, team, planner, rowTasks, stop };
     const rows = await claimRows(stored, await readInputs(artifacts, range), range.first, shared);
@@ -143,6 +146,14 @@ class RangeAttempt {
     if (results.length === range.count) return stored.finish(totalsOf(rows), results, rows.lines);
     if (stop.stopped !== undefined) throw stop.stopped.reason;
     return { ...totalsOf(rows), open: true };
+  }
+
+  /** A batch that was cancelled while no worker ran has not cancelled its activities yet. */
+  private async checkCancelled(): Promise<void> {
+    const { stop, batch } = this.request;
+    if (stop || batch.undo || !(await this.dependencies.isCancelled?.(this.batchId))) return;
+    const category = ApplicationFailureCategory.BENIGN;
+    throw ApplicationFailure.create({ ...CANCELLED, nonRetryable: true, category });
   }
 
   private heartbeat(): void {

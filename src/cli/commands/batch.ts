@@ -114,7 +114,7 @@ async function start(
       signal.addEventListener('abort', () => wait.abort());
       output.line(
         options.retryFailed
-          ? `The batch ${id} still runs. --retry-failed waits for its end, including rows that wait for a person (cadre inbox).`
+          ? `The batch ${id} still runs. --retry-failed waits until each row has ended or waits for a person.`
           : `The batch ${id} is stopping. It continues when it has stopped.`,
       );
     },

@@ -9,15 +9,18 @@ import {
   type RowRecord,
   addTotals,
   countRow,
+  idOfRow,
+  rowTaskId,
 } from '../../core/batch';
-import { outcomeOfTask } from '../../core/batch/row-snapshots';
+import { lostTask, outcomeOfTask, resumedEvent } from '../../core/batch/row-snapshots';
 import { type RowEntry, RowState, entriesByRow } from '../../core/batch/row-state';
-import type { FailureType } from '../../core/failures';
-import { mustComplete } from '../../core/task/state';
+import { HAND_OVER_MEMO } from '../../core/names';
+import { addUsage } from '../../core/usage';
+import { isOpen, mustComplete } from '../../core/task/state';
 import { usageOf } from '../../core/task/usage';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { StoredRange, readInputs, readRanges } from '../../storage/stored-range';
-import { isNotFound } from '../grpc-status';
+import { isNotFound, unlessNotFound } from '../grpc-status';
 import { mapConcurrently } from '../map-concurrently';
 import { lastState } from './temporal-row-tasks';
 
@@ -31,7 +34,7 @@ export interface HalfDoneRow {
   readonly undoable: readonly string[];
   /** True if the pivot may have taken effect. The row can then only be completed. */
   readonly pastPivot: boolean;
-  /** True if a task has the row. The other fields then describe the row at the start of that task. */
+  /** True if a task has the row. While the batch runs, the other fields describe the row at the start of that task. */
   readonly inTask: boolean;
 }
 
@@ -91,6 +94,7 @@ export class BatchReader {
     const meanwhile = await this.finished(range);
     if (meanwhile !== undefined) return meanwhile;
     const states = new Map([...journal].map(([row, entries]) => [row, new RowState(entries)]));
+    await this.addLateTasks(range, states);
     const earlier = ((await stored.earlier()?.results()) ?? []).filter(({ row }) => !states.has(row));
     const kept = (await this.withTaskResults(earlier)).filter(({ kind }) => kind !== 'failed');
     const ended = await this.withTaskResults([...states.values()].flatMap(({ facts }) => facts.end ?? []));
@@ -153,11 +157,33 @@ export class BatchReader {
     return rows.flatMap(([row, state]) => halfDoneRow(row, state) ?? []).sort((a, b) => a.row - b.row);
   }
 
+  /** Updates rows whose tasks have continued after the batch stopped. No worker records that until it continues. */
+  private async addLateTasks(range: number, states: RangeRows['states']): Promise<void> {
+    const inTasks = [...states].filter(([, { facts }]) => facts.handOver && !facts.end);
+    if (inTasks.length === 0) return;
+    const batch = this.root.slice(0, this.root.lastIndexOf('/'));
+    if ((await this.temporal.workflow.getHandle(batch).describe()).status.name === 'RUNNING') return;
+    const rows = (await this.ranges())[range] as RowRange;
+    const inputs = await readInputs(this.artifacts, rows);
+    await mapConcurrently(inTasks, READ_AT_ONCE, async ([row, run]) => {
+      const task = rowTaskId(batch, row);
+      const found = await this.temporal.workflow.getHandle(task).describe().catch(unlessNotFound);
+      if (found?.memo?.[HAND_OVER_MEMO] !== run.facts.handOver) return;
+      const state = await lastState(this.temporal, task);
+      run.apply({ events: [resumedEvent(state)], facts: isOpen(state.phase) ? {} : { handOver: null } });
+      if (state.phase.kind !== 'completed') return;
+      const usage = addUsage(...Object.values(run.usage));
+      run.apply({
+        facts: { end: { row, ...idOfRow(inputs[row - rows.first]), ...outcomeOfTask(state), usage, task } },
+      });
+    });
+  }
+
   private stored(range: number): StoredRange {
     return this.open.get(range) ?? new StoredRange(this.artifacts, this.root, range, this.input.retries);
   }
 
-  /** Replaces the records that only name a task of f890a82, if that task has ended. */
+  /** Replaces the records that only name a task, if that task has ended. */
   private async withTaskResults(records: readonly RowRecord[]): Promise<readonly RowRecord[]> {
     if (records.every(({ kind }) => kind !== 'task')) return records;
     return mapConcurrently(records, READ_AT_ONCE, async (record): Promise<RowRecord> => {
@@ -169,12 +195,7 @@ export class BatchReader {
         return { ...record, ...outcomeOfTask(state), usage: usageOf(state) };
       } catch (error) {
         if (!isNotFound(error)) throw error;
-        const message = `The server no longer has the task ${record.task}, so the result of the row is unknown`;
-        return {
-          ...record,
-          kind: 'failed',
-          failure: { type: 'TaskNotFound' satisfies FailureType, message },
-        };
+        return { ...record, kind: 'failed', failure: lostTask(record.task) };
       }
     });
   }

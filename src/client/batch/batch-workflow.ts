@@ -53,3 +53,9 @@ export async function inputOfRun(temporal: Client, id: string): Promise<BatchInp
   const found = await temporal.workflow.getHandle(id).describe().catch(unlessNotFound);
   return found?.memo?.[BATCH_MEMO] as BatchInput | undefined;
 }
+
+/** Returns true if the last run was asked to stop. */
+export async function isCancelRequested(temporal: Client, id: string): Promise<boolean> {
+  const { raw } = await temporal.workflow.getHandle(id).describe();
+  return raw.workflowExtendedInfo?.cancelRequested === true;
+}

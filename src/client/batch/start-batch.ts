@@ -4,7 +4,14 @@ import type { Client } from '@temporalio/client';
 import { type BatchInput, type RowRange, batchId, batchRoot } from '../../core/batch';
 import { type Budget, readBudget, taskBudget } from '../../core/budget/budget';
 import { CadreError, inputInvalid } from '../../core/failures';
-import { BATCH_MEMO, ROW_CHANGED_SIGNAL, taskQueue, validName, validTaskId } from '../../core/names';
+import {
+  BATCH_MEMO,
+  RETRY_FOLLOWS_SIGNAL,
+  ROW_CHANGED_SIGNAL,
+  taskQueue,
+  validName,
+  validTaskId,
+} from '../../core/names';
 import { omitUndefined } from '../../core/omit-undefined';
 import { strictJson } from '../../core/strict-json';
 import type { ArtifactStore } from '../../storage/artifact-store';
@@ -135,7 +142,7 @@ async function continueBatch(
   }
   const { version, retries, usageBefore, undo } = earlier;
   if (status.name === 'RUNNING' && !undo && !raw.workflowExtendedInfo?.cancelRequested) {
-    await workflow.signal(ROW_CHANGED_SIGNAL).catch(unlessNotFound);
+    await workflow.signal(retryFailed ? RETRY_FOLLOWS_SIGNAL : ROW_CHANGED_SIGNAL).catch(unlessNotFound);
     if (!retryFailed) return earlier;
   }
   if (status.name === 'RUNNING') listener.waits?.(id);
