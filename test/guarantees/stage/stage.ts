@@ -109,7 +109,8 @@ export class Stage {
       this.clis.set(cadre, cli);
       return new SharedHost(client, await HOSTS[kind]({ client, cli, emulator: this.emulator }));
     };
-    const host = this.hosts.get(cadre) ?? start();
+    // Hosts start one after another. Together they would exceed their time limit on a busy machine.
+    const host = this.hosts.get(cadre) ?? Promise.allSettled(this.hosts.values()).then(start);
     this.hosts.set(cadre, host);
     return host;
   }
