@@ -205,8 +205,9 @@ async function runNewAttempt<Result>(
     effects,
   });
   try {
-    await checkTombstone(envelope, agent.compensate !== undefined || start.undoable === true, ledger);
     await charge?.begin();
+    // The step may have been undone while the budget answered, so check this afterwards.
+    await checkTombstone(envelope, agent.compensate !== undefined || start.undoable === true, ledger);
     // A function is killed at its time limit. An agent that ignores its signal must not keep the function
     // running until then.
     const run = (): Promise<Result> =>

@@ -6,6 +6,7 @@
  * 2. A writer's `append` resolves only if the writer knows all lines before it. A worker that was given up for
  *    dead therefore cannot continue next to its successor.
  */
+import { randomUUID } from 'node:crypto';
 import { mkdir, open, readFile, readdir, rm } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -102,7 +103,7 @@ class GroupedJournal implements Journal {
 function parsed(text: string): unknown[] {
   return text.split('\n').flatMap((line) => {
     try {
-      return line === '' ? [] : [JSON.parse(line) as unknown];
+      return line === '' || line.startsWith('#') ? [] : [JSON.parse(line) as unknown];
     } catch {
       // A killed worker or a failed write may leave an incomplete line. Nothing continued from it.
       return [];
@@ -217,6 +218,8 @@ async function syncFolder(path: string): Promise<void> {
 /** One record for each write. Records are numbered without gaps. A writer whose next number is taken has lost the journal. */
 class RecordParts implements Parts {
   private next = 1;
+  /** Tells the records of two writers apart if their lines are equal. */
+  private readonly writer = randomUUID();
   private readonly texts: string[] = [];
   /** Contents of failed writes under the number {@link next}. One of them may have been stored. */
   private unsure: Buffer[] = [];
@@ -239,7 +242,7 @@ class RecordParts implements Parts {
   }
 
   async write(text: string): Promise<void> {
-    const content = Buffer.from(text);
+    const content = Buffer.from(`#${this.writer}\n${text}`);
     for (;;) {
       this.unsure.push(content);
       const stored = await this.artifacts.record(this.nameOf(this.next), content);

@@ -42,11 +42,8 @@ export class Cluster {
   readonly learned = new Map<string, readonly Operation[]>();
   /** The activities of replaced workers. */
   readonly zombies: Promise<unknown>[] = [];
-  /** Set if the schedule has triggered a known bug. `simulation.test.ts` has a failing test for each. */
-  knownBug: 'identicalJournalWrites' | 'lateTaskStart' | undefined;
   private readonly ledger = new MemoryLedger();
   private readonly accounts = memoryAccounts();
-  private workers = 0;
   private stop: 'cancelled' | 'budgetReached' | undefined;
   private cancelActivity: () => void = ignore;
 
@@ -105,7 +102,6 @@ export class Cluster {
       const activity = rangeActivity({
         ...this.teamOptions(points),
         tasks: new Map([[scriptedTask.name, scriptedTask]]),
-        artifacts: points.artifacts(this.watchedArtifacts()),
         rowTasks: this.rowTasks(points),
         replicas: this.replicas(points),
         stopping: stopping.signal,
@@ -148,22 +144,6 @@ export class Cluster {
     };
   }
 
-  /** Returns the store for one worker. Notices if another worker has written the same record of a journal. */
-  private watchedArtifacts(): ArtifactStore {
-    const { artifacts, world } = this;
-    return {
-      get: (reference) => artifacts.get(reference),
-      put: (content) => artifacts.put(content),
-      recall: (name) => artifacts.recall(name),
-      record: async (name, content) => {
-        const stored = await artifacts.record(name, content);
-        const isTwin = stored !== content && Buffer.compare(stored, content) === 0;
-        if (isTwin && world.hasZombie && name.includes('/journal-')) this.knownBug = 'identicalJournalWrites';
-        return stored;
-      },
-    };
-  }
-
   private replicas(points: FaultPoints): Replicas {
     return {
       remember: (member, { id, operations }) =>
@@ -179,11 +159,11 @@ export class Cluster {
 
   private rowTasks(points: FaultPoints): RowTasks {
     const { tasks } = this;
-    const worker = (this.workers += 1);
     return {
-      start: (...given) =>
+      start: (id, state, handOver, deadline) =>
         points.write('task.start', () => {
-          if (this.startTask(...given) && worker < this.workers) this.knownBug = 'lateTaskStart';
+          if (Date.now() >= deadline) throw new Error('The deadline has passed');
+          this.startTask(id, state, handOver);
         }),
       status: (id) =>
         points.request(async () => {
@@ -196,16 +176,14 @@ export class Cluster {
     };
   }
 
-  /** Returns false if a task with this id runs. */
-  private startTask(task: string, state: TaskState, handOver: string): boolean {
-    if ((this.tasks.get(task)?.kind ?? 'ended') !== 'ended') return false;
+  private startTask(task: string, state: TaskState, handOver: string): void {
+    if ((this.tasks.get(task)?.kind ?? 'ended') !== 'ended') return;
     this.world.trace(`start task ${task}`);
     const points = new FaultPoints(async () => undefined);
     const team = localTeam({ ...this.teamOptions(points), memory: new Memory(this.replicas(points)) });
     const host = hostContext(1, new AbortController().signal);
     const onBudgetReached = (): void => void (this.stop ??= 'budgetReached');
     this.tasks.set(task, new SimulatedTask(state, handOver, { host, team, task }, onBudgetReached));
-    return true;
   }
 }
 

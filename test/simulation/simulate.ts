@@ -13,8 +13,6 @@ export interface Report {
   readonly crashes: Record<string, number>;
   /** The first violation in each scenario. `after`: the number of schedules so far. */
   readonly violations: { seed: string; after: number; violation: string }[];
-  /** Violations in schedules that triggered a known bug. */
-  readonly known: string[];
 }
 
 /** One in this many scenarios crashes at each of its fault points. More scenarios fit in that way. */
@@ -41,7 +39,7 @@ export async function simulate(print: (line: string) => void): Promise<boolean> 
 }
 
 async function explore(from: number, count: number): Promise<Report> {
-  const report: Report = { schedules: 0, scenarios: 0, crashes: {}, violations: [], known: [] };
+  const report: Report = { schedules: 0, scenarios: 0, crashes: {}, violations: [] };
   for (; report.schedules < count; report.scenarios += 1) {
     const scenario = from + report.scenarios;
     const seeds = [`${scenario}`];
@@ -56,10 +54,8 @@ async function explore(from: number, count: number): Promise<Report> {
           report.crashes[point] = (report.crashes[point] ?? 0) + 1;
       }
       const [violation] = world.violations;
-      const isNew = violation !== undefined && cluster.knownBug === undefined;
-      if (isNew) report.violations.push({ seed, after: report.schedules, violation });
-      else if (violation !== undefined) report.known.push(`${seed} (${cluster.knownBug}): ${violation}`);
-      if (isNew || report.schedules === count) break;
+      if (violation !== undefined) report.violations.push({ seed, after: report.schedules, violation });
+      if (violation !== undefined || report.schedules === count) break;
     }
   }
   return report;

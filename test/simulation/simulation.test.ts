@@ -31,16 +31,3 @@ test('a seed reproduces its schedule', async () => {
   expect(trace).toMatch(/ stall\n[^]* crash\n[^]*result/);
   expect(await runSimulation('--seed', seed)).toBe(trace);
 });
-
-// Known bugs. After a fix, also remove the bug from `Cluster.knownBug`.
-test.failing('only one of two workers continues after identical writes to a journal', async () => {
-  expect(await runSimulation('--seed', '41,stall@29')).not.toContain('VIOLATION');
-});
-
-test.failing('a replaced worker cannot start a task for a row that was taken back', async () => {
-  expect(await runSimulation('--seed', '227,stall@81')).not.toContain('VIOLATION');
-});
-
-test.failing('a step that was undone while it waited for its budget does not run', async () => {
-  expect(await runSimulation('--seed', '2307,stall@2')).not.toContain('VIOLATION');
-});

@@ -55,7 +55,7 @@ test.each([
 ])('a write that fails %s its record is stored hides no later line', async (when, lines) => {
   const store = recordsOnly();
   const record: ArtifactStore['record'] = async (name, content) => {
-    if (Buffer.from(content).toString() !== '2\n') return store.record(name, content);
+    if (!Buffer.from(content).toString().endsWith('\n2\n')) return store.record(name, content);
     if (when === 'after') await store.record(name, content);
     throw new Error('the bucket is down');
   };
@@ -82,7 +82,7 @@ test.each([
   await first.append('1');
   expect(await second.claim()).toEqual([1]);
   await second.append('2');
-  await expect(first.append('"late"')).rejects.toThrow('Another worker has taken over');
+  await expect(first.append('2')).rejects.toThrow('Another worker has taken over');
   expect(await open().read()).toEqual([1, 2]);
   await Promise.all([first.close(), second.close()]);
 });

@@ -59,6 +59,9 @@ export interface RowPast {
 /** First and longest time in ms between two looks at a running task. */
 const LOOK_INTERVALS = [25, 1000] as const;
 
+/** Time in ms in which a worker must start the task of a row. */
+const START_TIME_LIMIT = 10_000;
+
 export class RowRun {
   private readonly id: string;
 
@@ -75,6 +78,7 @@ export class RowRun {
   async advance(): Promise<void> {
     const { log } = this;
     if (log.state.plan === undefined) await this.begin();
+    if (log.facts.handOver) await this.waitForEarlierStart();
     await this.runWhile(() => !log.facts.end);
   }
 
@@ -82,9 +86,10 @@ export class RowRun {
   async recall(): Promise<void> {
     const { log } = this;
     if (!log.facts.handOver) return;
-    const status = await this.dependencies.rowTasks.status(this.id);
+    await this.waitForEarlierStart();
+    await this.confirmedTask();
     // The worker may have died before it started the task.
-    if ((status?.handOver ?? log.facts.started) === log.facts.handOver) await this.followTask(true);
+    if (log.facts.started === log.facts.handOver) await this.followTask(true);
     else log.record({ facts: { handOver: null } });
   }
 
@@ -183,6 +188,13 @@ export class RowRun {
     this.end({ kind: 'failed', failure: { type: 'PlanInvalid' satisfies FailureType, message } });
   }
 
+  /** A replaced worker may still be starting the task. That must not happen after the row has moved on. */
+  private async waitForEarlierStart(): Promise<void> {
+    const { handOver, started, startBy = 0 } = this.log.facts;
+    if (started !== handOver && startBy > Date.now())
+      await delay(Math.min(startBy - Date.now(), START_TIME_LIMIT));
+  }
+
   /** Waits until the task has ended, and returns true. Returns false if it waits for a person. */
   private async followTask(recalls: boolean): Promise<boolean> {
     const { rowTasks, stop } = this.dependencies;
@@ -208,12 +220,10 @@ export class RowRun {
     const { log, id } = this;
     const { rowTasks, request, batchId } = this.dependencies;
     const handOver = log.facts.handOver ?? '';
-    const status = await rowTasks.status(id);
+    const status = await this.confirmedTask();
     if (log.facts.started === handOver) return status;
-    if (status?.handOver === handOver) {
-      log.record({ facts: { started: handOver } });
-      return status;
-    }
+    const startBy = Date.now() + START_TIME_LIMIT;
+    log.record({ facts: { startBy } });
     await log.durable();
     const { budget } = request.batch;
     const state: TaskState = {
@@ -221,8 +231,17 @@ export class RowRun {
       row: { batch: batchId, range: request.range, row: log.row },
       ...(budget === undefined ? {} : { budget: { ...budget, revision: 0 } }),
     };
-    await rowTasks.start(id, state, handOver);
-    return { id, handOver, kind: 'runs' };
+    await rowTasks.start(id, state, handOver, startBy);
+    return (await this.confirmedTask()) ?? { id, handOver, kind: 'runs' };
+  }
+
+  /** Returns the task of the current hand-over if it exists, and records that it does. */
+  private async confirmedTask(): Promise<RowTaskStatus | undefined> {
+    const status = await this.dependencies.rowTasks.status(this.id);
+    const { handOver, started } = this.log.facts;
+    if (!handOver || status?.handOver !== handOver) return undefined;
+    if (started !== handOver) this.log.record({ facts: { started: handOver } });
+    return status;
   }
 
   /** Records the last state of the task. Throws BudgetReached if that made the task return the row. */

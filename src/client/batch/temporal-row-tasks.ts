@@ -37,19 +37,21 @@ export class TemporalRowTasks implements RowTasks {
     private readonly artifacts: ArtifactStore,
   ) {}
 
-  async start(id: string, state: TaskState, handOver: string): Promise<void> {
+  async start(id: string, state: TaskState, handOver: string, deadline: number): Promise<void> {
     const resume: Resume<TaskState> = { snapshot: state, origin: resumedEvent(state).origin, overrides: {} };
     const goal = oneLine(state.goal, MEMO_GOAL_MAXIMUM_LENGTH);
     try {
-      await startFindable(this.client, TASK_WORKFLOW, {
-        workflowId: id,
-        // A row that returned to its batch, or failed, can get another task.
-        workflowIdReusePolicy: 'ALLOW_DUPLICATE',
-        taskQueue: taskQueue(this.cadre),
-        args: [resume],
-        memo: { goal, [HAND_OVER_MEMO]: handOver },
-        staticSummary: goal,
-      });
+      await this.client.withDeadline(deadline, () =>
+        startFindable(this.client, TASK_WORKFLOW, {
+          workflowId: id,
+          // A row that returned to its batch, or failed, can get another task.
+          workflowIdReusePolicy: 'ALLOW_DUPLICATE',
+          taskQueue: taskQueue(this.cadre),
+          args: [resume],
+          memo: { goal, [HAND_OVER_MEMO]: handOver },
+          staticSummary: goal,
+        }),
+      );
     } catch (error) {
       if (!(error instanceof WorkflowExecutionAlreadyStartedError)) throw error;
     }

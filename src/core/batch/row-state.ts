@@ -18,6 +18,8 @@ export interface RowFacts {
   readonly end?: RowRecord | null;
   /** Unique name of the hand-over to a task. Present while the task has the row. */
   readonly handOver?: string | null;
+  /** Time in ms since 1970 until which a worker may start the task. */
+  readonly startBy?: number;
   /** The last hand-over whose task was seen to exist. */
   readonly started?: string;
   /** Id of the message that sends the row's knowledge to the agents. */

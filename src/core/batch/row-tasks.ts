@@ -11,8 +11,8 @@ export interface RowTaskStatus {
 
 /** Access to the tasks that continue rows. */
 export interface RowTasks {
-  /** Starts the task `id` from `state`, unless a task with this id runs. */
-  start(id: string, state: TaskState, handOver: string): Promise<void>;
+  /** Starts the task `id` from `state`, unless a task with this id runs. Rejects after `deadline` (ms since 1970). */
+  start(id: string, state: TaskState, handOver: string, deadline: number): Promise<void>;
   /** Returns undefined if there is no such task. */
   status(id: string): Promise<RowTaskStatus | undefined>;
   /** Returns the current state, with the usage of all recorded calls. */
