@@ -1,7 +1,8 @@
 // Checks the project that `cadre init` writes for a new user.
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { join, relative } from 'node:path';
+import { join } from 'node:path';
+import { tarballName } from '../../src/cli/init/pack-cadre';
 import { HostedCli } from '../support/hosted-cli';
 import { json } from '../support/cli';
 import { TemporaryFolder } from '../support/temporary-folder';
@@ -47,7 +48,7 @@ test('cadre init overwrites no file, and names the files that it kept', async ()
   expect(read('own', 'tools.ts')).toBe(read('team', 'tools.ts'));
 });
 
-test('cadre init writes a manifest with Cadre and zod if they are not installed', async () => {
+test('cadre init writes a self-contained project if Cadre is not installed', async () => {
   const elsewhere = new TemporaryFolder();
   try {
     const ended = await cli.run(['init', join(elsewhere.path, 'My Team')]);
@@ -56,15 +57,25 @@ test('cadre init writes a manifest with Cadre and zod if they are not installed'
       readFileSync(join(elsewhere.path, 'My Team', 'package.json'), 'utf8'),
     ) as object;
     expect(manifest).toMatchObject({ name: 'my-team', scripts: { test: 'node --test' } });
-    // This copy of Cadre runs from a clone.
-    expect(manifest).toHaveProperty('dependencies.cadre', `file:${process.cwd()}`);
+    expect(manifest).toHaveProperty('dependencies.cadre', `file:${tarballName()}`);
     expect(manifest).toHaveProperty('dependencies.zod');
     // `npx tsc` would otherwise install an unrelated package.
     expect(manifest).toHaveProperty('devDependencies.typescript');
     expect(manifest).toHaveProperty(['devDependencies', '@types/node']);
-    const clone = relative(join(elsewhere.path, 'My Team', 'node_modules'), process.cwd());
-    expect(manifest).toHaveProperty('allowScripts', { [`file:${clone}`]: true });
+    expect(JSON.stringify(manifest)).not.toContain(process.cwd());
+    const project = join(elsewhere.path, 'My Team');
+    const packed = spawnSync('tar', ['-tzf', tarballName()], { cwd: project, encoding: 'utf8' }).stdout;
+    expect(packed).toContain('package/dist/workflow-bundle.js\n');
+    expect(packed).toContain('package/examples/first-team/.dockerignore\n');
+    expect(readFileSync('docs/production.md', 'utf8')).toContain(
+      readFileSync(join(project, 'Dockerfile'), 'utf8'),
+    );
+    expect(readFileSync(join(project, '.dockerignore'), 'utf8')).toContain('**/.env\n');
+
+    // An existing manifest may not list Cadre.
+    const again = await cli.run(['init', project]);
+    expect(again.stdout).toContain(`npm install ./${tarballName()} zod\n`);
   } finally {
     elsewhere.remove();
   }
-});
+}, 120_000);

@@ -3,9 +3,9 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { basename, join, relative, resolve } from 'node:path';
 import type { Command } from 'commander';
-import { readJsonFile } from '../../storage/text-file';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
+import { PACKAGE, cadreManifest, packCadre, tarballName } from '../init/pack-cadre';
 import type { Output } from '../output';
 
 interface InitFlags {
@@ -13,7 +13,6 @@ interface InitFlags {
   readonly model?: boolean;
 }
 
-const PACKAGE = join(__dirname, '..', '..', '..');
 const EXAMPLE = join(PACKAGE, 'examples', 'first-team');
 
 /** Files of the new project, with the example file from which each one is copied. */
@@ -30,6 +29,7 @@ const FILES_WITH_MODEL: Readonly<Record<string, string>> = {
   'agents.ts': 'agents-with-model.ts',
   'article.test.mjs': 'article-with-model.mjs',
 };
+const CONTAINER_FILES = { Dockerfile: 'Dockerfile', '.dockerignore': '.dockerignore' } as const;
 
 export function initCommand(program: Command, execute: Execute): void {
   program
@@ -45,13 +45,17 @@ export function initCommand(program: Command, execute: Execute): void {
 
 async function init(folder: string, { model = false }: InitFlags, output: Output): Promise<number> {
   await mkdir(folder, { recursive: true });
-  const texts = Object.entries(model ? FILES_WITH_MODEL : FILES).map(
+  const installed = finds('cadre', folder);
+  // An image is built from the folder that has the package.json.
+  const isRoot = !installed || existsSync(join(folder, 'package.json'));
+  const files = { ...(model ? FILES_WITH_MODEL : FILES), ...(isRoot ? CONTAINER_FILES : {}) };
+  const texts = Object.entries(files).map(
     ([name, source]) => [name, readFileSync(join(EXAMPLE, source), 'utf8')] as const,
   );
-  const installed = finds('cadre', folder);
   if (!installed) texts.push(['package.json', packageText(folder)]);
   const written: string[] = [];
   const kept: string[] = [];
+  if (!installed) ((await packCadre(folder)) ? written : kept).push(tarballName());
   for (const [name, text] of texts) {
     ((await writeNew(join(folder, name), text)) ? written : kept).push(name);
   }
@@ -61,9 +65,10 @@ async function init(folder: string, { model = false }: InitFlags, output: Output
   if (kept.length > 0) output.line(`${output.paint('yellow', '!')} left as they are: ${kept.join(', ')}`);
   output.line();
   output.line('Next:');
+  const install = kept.includes('package.json') ? `npm install ./${tarballName()} zod` : 'npm install';
   const steps = [
     ...(at === '' ? [] : [`cd ${at}`]),
-    ...(installed ? [] : ['npm install']),
+    ...(installed ? [] : [install]),
     ...(installed && !finds('@types/node/package.json', folder)
       ? ['npm install --save-dev typescript @types/node   # to check the types with npx tsc']
       : []),
@@ -99,12 +104,7 @@ function finds(name: string, folder: string): boolean {
 
 /** Returns the package.json for a project that has none. */
 function packageText(folder: string): string {
-  const { version, dependencies, devDependencies } = JSON.parse(
-    readFileSync(join(PACKAGE, 'package.json'), 'utf8'),
-  ) as Readonly<Record<'dependencies' | 'devDependencies', Readonly<Record<string, string>>>> & {
-    readonly version: string;
-  };
-  const source = installSource();
+  const { dependencies, devDependencies } = cadreManifest();
   const name =
     basename(folder)
       .toLowerCase()
@@ -114,38 +114,12 @@ function packageText(folder: string): string {
     name,
     private: true,
     scripts: { test: 'node --test' },
-    dependencies: { cadre: source ?? version, zod: dependencies['zod'] },
+    // The name `cadre` in the npm registry does not belong to this project.
+    dependencies: { cadre: `file:${tarballName()}`, zod: dependencies['zod'] },
     devDependencies: {
       '@types/node': devDependencies['@types/node'],
       typescript: devDependencies['typescript'],
     },
-    ...(source === CLONE ? { allowScripts: allowBuild(folder) } : {}),
   };
   return `${JSON.stringify(manifest, null, 2)}\n`;
-}
-
-const CLONE = `file:${PACKAGE}`;
-
-/**
- * Allows npm to build the clone. Without this entry, npm 11 prints a warning. It names the clone by its path
- * from `node_modules`.
- */
-function allowBuild(folder: string): Readonly<Record<string, boolean>> {
-  return { [`file:${relative(join(folder, 'node_modules'), PACKAGE)}`]: true };
-}
-
-/**
- * Returns the source of the installed Cadre package, as in the package.json of its project. For a clone of
- * Cadre, returns its folder. Returns undefined if the source is unknown.
- */
-function installSource(): string | undefined {
-  const [, project] = /^(.*?)[\\/]node_modules[\\/]/.exec(PACKAGE) ?? [];
-  if (project === undefined) return CLONE;
-  const file = join(project, 'package.json');
-  if (!existsSync(file)) return undefined;
-  const { dependencies = {} } = readJsonFile(file) as {
-    dependencies?: Record<string, string>;
-  };
-  const source = dependencies['cadre'];
-  return source?.startsWith('file:') ? `file:${resolve(project, source.slice('file:'.length))}` : source;
 }

@@ -1,0 +1,11 @@
+FROM node:24-slim
+# The worker needs the system's certificates for TLS. Slim images have none.
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates && rm -rf /var/lib/apt/lists/*
+WORKDIR /app
+RUN chown node:node /app
+USER node
+COPY --chown=node:node package.json package-lock.json cadre-*.tgz ./
+RUN npm ci --omit=dev --ignore-scripts && node_modules/.bin/cadre build --prune && npm cache clean --force
+COPY --chown=node:node . .
+RUN node_modules/.bin/cadre build
+CMD ["node_modules/.bin/cadre", "worker"]
