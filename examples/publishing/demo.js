@@ -66,7 +66,7 @@ async function linesUntil(stream, isLast, each = () => undefined) {
 /** Runs a command in the terminal and returns its exit code. */
 function type(args, env) {
   const all = [...args, ...COMMON];
-  console.log(`\n$ npx cadre ${all.join(' ')}`);
+  console.log(`\n$ npx --no-install cadre ${all.join(' ')}`);
   return spawnCadre(all, env, ['ignore', 'inherit', 'inherit']).ended;
 }
 

@@ -33,7 +33,8 @@ export async function showRow(source: BatchSource, found: FoundRow, output: Outp
     ),
   );
   output.line();
-  if (result === undefined) output.line(`  → npx cadre show ${batch}  shows the state of the batch`);
+  if (result === undefined)
+    output.line(`  → npx --no-install cadre show ${batch}  shows the state of the batch`);
   else output.line(result.kind === 'failed' ? failureText(result, events, output) : resultText(result));
 }
 

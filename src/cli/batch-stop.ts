@@ -37,7 +37,9 @@ export function writeHalfDone(id: string, rows: readonly HalfDoneRow[], output: 
     output.line(`    ${line}`);
   if (rows.length > ROWS_SHOWN) output.line(`    ${rows.length - ROWS_SHOWN} more: add --json to print all`);
   if (rows.some(({ inTask }) => inTask))
-    output.line('  → npx cadre inbox  lists the rows that wait for a person');
+    output.line('  → npx --no-install cadre inbox  lists the rows that wait for a person');
   if (rows.some(needsUndo))
-    output.line(`  → npx cadre cancel ${id} --undo  undoes them, or completes those past their pivot`);
+    output.line(
+      `  → npx --no-install cadre cancel ${id} --undo  undoes them, or completes those past their pivot`,
+    );
 }

@@ -48,7 +48,7 @@ export async function showBatch(
     output.line();
     writeStop(id, status, halfDone, output);
   }
-  output.line(`  → npx cadre show ${id}.row-NUMBER shows a row`);
+  output.line(`  → npx --no-install cadre show ${id}.row-NUMBER shows a row`);
   output.value({ batch: id, ...status, causes, halfDone });
 }
 

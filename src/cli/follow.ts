@@ -19,7 +19,7 @@ import { writeModel } from './model-lines';
 import { WithoutModel } from './without-model';
 
 const SERVER_STOPS =
-  'The server of this run stops, too. To continue the task, run `npx cadre server` and, in another terminal, `npx cadre worker`.';
+  'The server of this run stops, too. To continue the task, run `npx --no-install cadre server` and, in another terminal, `npx --no-install cadre worker`.';
 
 export type TeamSession = Session & {
   /** Present if the command has `--ui`. */
@@ -138,7 +138,7 @@ export async function follow(
   await followEvents(task, flags.follow ?? false, output, signal);
   if (!signal.aborted) return undefined;
   output.line(
-    `The task is not finished. It continues when a worker runs. Its state: npx cadre show ${task.id}. To stop it: npx cadre cancel ${task.id}.`,
+    `The task is not finished. It continues when a worker runs. Its state: npx --no-install cadre show ${task.id}. To stop it: npx --no-install cadre cancel ${task.id}.`,
   );
   output.value({ task: task.id, status: 'running', ...webUi });
   return EXIT.interrupted;
@@ -223,11 +223,13 @@ async function keepForLinks(
     if (!ownServer) return;
     output.line();
     output.line(
-      'The server of this run stops now. The history is saved: to see it, run `npx cadre ui` or `npx cadre server`.',
+      'The server of this run stops now. The history is saved: to see it, run `npx --no-install cadre ui` or `npx --no-install cadre server`.',
     );
     return;
   }
   output.line();
-  output.line('You can still open the links. Press Ctrl-C to stop. `npx cadre ui` opens the page again.');
+  output.line(
+    'You can still open the links. Press Ctrl-C to stop. `npx --no-install cadre ui` opens the page again.',
+  );
   await untilAborted(signal);
 }

@@ -207,7 +207,7 @@ function attentionSection(
 function attentionRows({ id, step, state }: Attention): Row[] {
   const questions = state === undefined ? [] : openQuestions(state);
   if (questions.length === 0) {
-    return [{ key: `${id} ${step}`, cells: [id, `${step} waits`, `→ npx cadre show ${id}`] }];
+    return [{ key: `${id} ${step}`, cells: [id, `${step} waits`, `→ npx --no-install cadre show ${id}`] }];
   }
   return questions.map((question): Row => {
     const { text, command } = questionWords(id, question);

@@ -84,7 +84,7 @@ export function warnWithoutWorker(cadre: string, output: Output): void {
   output.line(
     `${output.paint('yellow', '!')} No worker runs for the cadre ${cadre}: the request waits until one starts.`,
   );
-  output.line('  → npx cadre worker');
+  output.line('  → npx --no-install cadre worker');
 }
 
 /**

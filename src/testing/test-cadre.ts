@@ -54,7 +54,7 @@ export class TestCadre {
 
   /**
    * Starts the server and the worker. Throws ServerUnavailable if the test server is not installed; install
-   * it with `npx cadre server --fetch`.
+   * it with `npx --no-install cadre server --fetch`.
    */
   static async create(options: TestCadreOptions): Promise<TestCadre> {
     warnOfUnknown('TestCadre.create', options, {

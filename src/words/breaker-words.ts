@@ -147,7 +147,7 @@ export const NEXT = {
 
 /** Returns the command line that operates a breaker. */
 export function breakerCommandLine(key: string, how: BreakerCommandKind): string {
-  return `npx cadre breaker ${shellWord(key)} ${how}`;
+  return `npx --no-install cadre breaker ${shellWord(key)} ${how}`;
 }
 
 /** Quotes `text` if a shell would not read it as one word. */

@@ -48,7 +48,7 @@ async function asking(id: string): Promise<{ hash: string; run: CliProcess }> {
   const run = cli.follow(['saga', 'run', 'payment.yaml', '--id', id]);
   await run.says(
     new RegExp(
-      `pay +asks for approval of its input [0-9a-f]{12} \\(yes / no\\)\\n +→ npx cadre answer ${id} pay ANSWER --hash`,
+      `pay +asks for approval of its input [0-9a-f]{12} \\(yes / no\\)\\n +→ npx --no-install cadre answer ${id} pay ANSWER --hash`,
     ),
   );
   const shown = json(await cli.run(['answer', id, 'pay', '--json']));
@@ -65,7 +65,9 @@ test('the input is shown for approval, and runs after a yes', async () => {
   );
   expect(looked.stdout).toMatch(/"to": "ACME",\n +"order": \{\n +"amount": 42/);
   expect(looked.stdout).toContain(`hash  ${hash}`);
-  expect(looked.stdout).toContain(`→ npx cadre answer paid pay ANSWER --hash ${hash.slice(0, 12)}`);
+  expect(looked.stdout).toContain(
+    `→ npx --no-install cadre answer paid pay ANSWER --hash ${hash.slice(0, 12)}`,
+  );
   const outputs = { draft: { value: { amount: 42 } } };
   const instruction = 'pay the invoice';
   const input = { to: 'ACME', order: { $output: 'draft' } };

@@ -72,7 +72,9 @@ describe('before any call has failed', () => {
     );
     expect(ended.stdout).toMatch(/stays open +30 s, twice as long after each probe that fails, up to 10 min/);
     expect(ended.stdout).toMatch(/probes +1, each passed to another call after 2 min/);
-    expect(ended.stdout).toContain(String.raw`→ npx cadre breaker 'it'\''s spare' trip --note "..."`);
+    expect(ended.stdout).toContain(
+      String.raw`→ npx --no-install cadre breaker 'it'\''s spare' trip --note "..."`,
+    );
     expect(ended.stdout).not.toMatch(/Web UI/);
     expect(value).toMatchObject({
       key: 'model',
@@ -172,7 +174,9 @@ describe('while the agents fail', () => {
     expect(one.stdout).toMatch(/opened +[1-9] times? by itself\n/);
     expect(one.stdout).toMatch(/opens at .* over the last 4 calls, with 2 calls or more\n/);
     expect(one.stdout).toMatch(/agents +writer, critic\n/);
-    expect(one.stdout).toMatch(/→ npx cadre breaker model reset --note "\.\.\." +closes it at once\n/);
+    expect(one.stdout).toMatch(
+      /→ npx --no-install cadre breaker model reset --note "\.\.\." +closes it at once\n/,
+    );
     const open = {
       key: 'model',
       kind: 'open',
@@ -203,7 +207,7 @@ describe('while the agents fail', () => {
     sane(isolated);
     expect(isolated.code).toBe(0);
     expect(isolated.stdout).toMatch(
-      /✓ model is isolated: no calls until `npx cadre breaker model release`\n.* within about 6 s/,
+      /✓ model is isolated: no calls until `npx --no-install cadre breaker model release`\n.* within about 6 s/,
     );
     await following.says(/waits \d.* s for the breaker model: it is isolated by hand/);
     await watchTells('isolated');
@@ -215,7 +219,7 @@ describe('while the agents fail', () => {
     ]);
     expect(list.stdout).toMatch(/model +isolated .* after release +\d+ +by hand: its key has leaked\n/);
     expect(one.stdout).toMatch(/next probe +none until you release it\n/);
-    expect(one.stdout).toMatch(/→ npx cadre breaker model release --note "\.\.\." +closes it\n/);
+    expect(one.stdout).toMatch(/→ npx --no-install cadre breaker model release --note "\.\.\." +closes it\n/);
     expect(one.stdout).not.toMatch(/model trip/);
     sane(trip);
     expect(trip.code).toBe(2);
@@ -278,7 +282,7 @@ describe('while the agents work', () => {
     );
     const shown = await run('breaker', 'model');
     expect(shown.stdout).toMatch(/^model {2}closed: no calls in its window$/m);
-    expect(shown.stdout).toMatch(/→ npx cadre breaker model isolate/);
+    expect(shown.stdout).toMatch(/→ npx --no-install cadre breaker model isolate/);
     expect((await run('run', 'a goal', '--id', 'after', '--plan', plan('after', 'writer'))).code).toBe(0);
   }, 60_000);
 

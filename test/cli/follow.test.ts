@@ -24,16 +24,16 @@ async function linesAfter(code: number): Promise<string> {
 test('after Ctrl-C, a command that started the server names the two commands that continue the task', async () => {
   origin = 'started';
   expect(await linesAfter(EXIT.interrupted)).toMatch(
-    /server .* stops, too.*`npx cadre server` .*`npx cadre worker`/,
+    /server .* stops, too.*`npx --no-install cadre server` .*`npx --no-install cadre worker`/,
   );
 });
 
 test('after its end, a command that started the server says how to open the Web UI again', async () => {
   origin = 'started';
-  expect(await linesAfter(1)).toMatch(/stops now.*`npx cadre server`/);
+  expect(await linesAfter(1)).toMatch(/stops now.*`npx --no-install cadre server`/);
 });
 
 test('a command that found a running server prints neither', async () => {
   origin = 'running';
-  expect(await linesAfter(EXIT.interrupted)).not.toContain('npx cadre server');
+  expect(await linesAfter(EXIT.interrupted)).not.toContain('npx --no-install cadre server');
 });

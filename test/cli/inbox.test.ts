@@ -50,13 +50,13 @@ test('everything that waits for a person is listed, with the command to type', a
   sane(listed);
   expect(listed.code).toBe(0);
   expect(listed.stdout).toMatch(
-    /^all {2}pay asks: Shall I pay this\? \(yes \/ not now\)\n {2}for .* · from: ada · until 2\d{3}-.* UTC\n {2}→ npx cadre answer all pay ANSWER --hash [0-9a-f]{12} --as NAME$/m,
+    /^all {2}pay asks: Shall I pay this\? \(yes \/ not now\)\n {2}for .* · from: ada · until 2\d{3}-.* UTC\n {2}→ npx --no-install cadre answer all pay ANSWER --hash [0-9a-f]{12} --as NAME$/m,
   );
   expect(listed.stdout).toMatch(
-    /^all {2}ship asks for approval of its input .*\n {2}for .*\n {2}→ npx cadre answer all ship ANSWER/m,
+    /^all {2}ship asks for approval of its input .*\n {2}for .*\n {2}→ npx --no-install cadre answer all ship ANSWER/m,
   );
   expect(listed.stdout).toMatch(
-    /^all {2}tell failed for good: no such city \(retry \/ skip \/ fail\)\n {2}for .*\n {2}→ npx cadre saga resolve all tell/m,
+    /^all {2}tell failed for good: no such city \(retry \/ skip \/ fail\)\n {2}for .*\n {2}→ npx --no-install cadre saga resolve all tell/m,
   );
   expect(listed.stdout).toMatch(/^all {2}where asks: Where to\?$/m);
   expect(listed.stdout).toMatch(/\n4 questions wait for a person in the cadre "cadre"\.\n$/);
@@ -76,7 +76,7 @@ test('everything that waits for a person is listed, with the command to type', a
   expect((await cli.run(['show', 'all'])).stdout).toMatch(/pay +clerk .*asks: Shall I pay this\?/);
   expect((await cli.run(['saga', 'show', 'all'])).stdout).toMatch(/↑ pay +clerk .*asks a person/);
   expect((await cli.run(['status'])).stdout).toMatch(
-    /all +pay asks: Shall I pay this\? \(yes \/ not now\) +→ npx cadre answer all pay/,
+    /all +pay asks: Shall I pay this\? \(yes \/ not now\) +→ npx --no-install cadre answer all pay/,
   );
 });
 
@@ -84,7 +84,7 @@ test('a question is shown with its subject, and only the permitted answers and p
   const shown = await cli.run(['answer', 'all', 'pay']);
   sane(shown);
   expect(shown.stdout).toMatch(
-    /^pay {2}clerk asks:\n {2}Shall I pay\n {2}this\?\n\n {2}\{\n {4}"to": "ACME"\n {2}\}\n\n {2}answers {2}yes, not now\n {2}from {2}ada\n {2}until {2}\S+ UTC\n {2}hash {2}([0-9a-f]{64})\n\n {2}→ npx cadre answer all pay ANSWER --hash [0-9a-f]{12} --as NAME\n$/,
+    /^pay {2}clerk asks:\n {2}Shall I pay\n {2}this\?\n\n {2}\{\n {4}"to": "ACME"\n {2}\}\n\n {2}answers {2}yes, not now\n {2}from {2}ada\n {2}until {2}\S+ UTC\n {2}hash {2}([0-9a-f]{64})\n\n {2}→ npx --no-install cadre answer all pay ANSWER --hash [0-9a-f]{12} --as NAME\n$/,
   );
   const { hash } = json(await cli.run(['answer', 'all', 'pay', '--json']));
   const refused = await cli.run(['answer', 'all', 'pay', 'perhaps', '--as', 'ada']);

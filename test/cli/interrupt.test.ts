@@ -49,7 +49,9 @@ test('Ctrl-C ends a run with 130, shows how to continue the task, and lets the a
   team.open('drain');
   const { code, stdout, stderr } = await run.ended;
   expect(code).toBe(130);
-  expect(stdout).toMatch(/The task is not finished\. .*npx cadre show drain\. .*npx cadre cancel drain/);
+  expect(stdout).toMatch(
+    /The task is not finished\. .*npx --no-install cadre show drain\. .*npx --no-install cadre cancel drain/,
+  );
   expect(`${stdout}${stderr}`).not.toMatch(TRACE);
   expect(
     team

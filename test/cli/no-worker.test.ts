@@ -94,7 +94,7 @@ test('a program gets the same error for a team that never had a worker', async (
 test('starting or cancelling a task without a worker reports that the task waits', async () => {
   const none = ['--cadre', 'empty'];
   const warning =
-    '! No worker runs for the cadre empty: the request waits until one starts.\n  → npx cadre worker\n';
+    '! No worker runs for the cadre empty: the request waits until one starts.\n  → npx --no-install cadre worker\n';
   const started = await cli.run(['run', 'a goal', '--detach', '--id', 'early', ...none]);
   sane(started);
   expect([started.code, started.stdout]).toEqual([0, expect.stringContaining(warning)]);

@@ -258,17 +258,17 @@ describe('cadre saga run', () => {
     );
     const run = cli.follow(['saga', 'run', file, '--id', 'forward']);
     await run.says(
-      /ship +failed: no flight; needs attention \(retry \/ skip\)\n +→ npx cadre saga resolve forward ship ANSWER/,
+      /ship +failed: no flight; needs attention \(retry \/ skip\)\n +→ npx --no-install cadre saga resolve forward ship ANSWER/,
     );
     const shown = await cli.run(['saga', 'show', 'forward']);
     sane(shown);
     expect(shown.stdout).toMatch(/^forward {2}needs attention: ship failed for good\n/);
     expect(shown.stdout).toMatch(/↑ pay +booker +PIVOT +completed/);
     expect(shown.stdout).toMatch(
-      /! ship failed for good: no flight \(retry \/ skip\)\n {2}→ npx cadre saga resolve forward ship ANSWER --note/,
+      /! ship failed for good: no flight \(retry \/ skip\)\n {2}→ npx --no-install cadre saga resolve forward ship ANSWER --note/,
     );
     expect((await cli.run(['show', 'forward'])).stdout).toMatch(
-      /parked: no flight(.*\n)+.*→ npx cadre saga resolve/,
+      /parked: no flight(.*\n)+.*→ npx --no-install cadre saga resolve/,
     );
     await until(async () =>
       jsonLines((await cli.run(['list', '--needs-attention', '--json'])).stdout).some(

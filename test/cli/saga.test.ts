@@ -50,7 +50,7 @@ test('a failed compensation waits, and can be found, shown and resolved', async 
   expect(shown.stdout).toMatch(
     /↓ hotel +booker +failed: the hotel does not answer +1 +[\d.]+ m?s +trip\/\S+\/hotel\/undo/,
   );
-  expect(shown.stdout).toMatch(/npx cadre saga resolve trip hotel ANSWER/);
+  expect(shown.stdout).toMatch(/npx --no-install cadre saga resolve trip hotel ANSWER/);
   await until(async () => (await cli.run(['list', '--needs-attention'])).stdout.includes('waits: hotel'));
   const wrong = await cli.run(['saga', 'resolve', 'trip', 'train', 'retry']);
   sane(wrong);

@@ -123,7 +123,7 @@ describe('cadre list, show and cancel', () => {
     sane(shown);
     expect(shown.stdout).toMatch(/\n {2}result\n {2}\{\n {4}"a": \[\n {6}0,\n/);
     expect(shown.stdout).not.toMatch(/^ +19,?$/m);
-    expect(shown.stdout).toContain('  → npx cadre show resulting --result  prints all of it\n');
+    expect(shown.stdout).toContain('  → npx --no-install cadre show resulting --result  prints all of it\n');
     const whole = await cli.run(['show', 'resulting', '--result']);
     expect(JSON.parse(whole.stdout)).toEqual({ a: rows });
     expect(await cli.json(['show', 'resulting', '--result'])).toEqual({

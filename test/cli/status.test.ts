@@ -128,12 +128,12 @@ describe('of a busy team', () => {
     const { stdout } = await statusIn();
     expect(stdout).toMatch(/^! person {4}3 to decide$/m);
     expect(stdout).toMatch(
-      /^ +payment +pay asks for approval of its input [0-9a-f]{12} \(yes \/ no\) +→ npx cadre answer payment pay ANSWER --hash [0-9a-f]{12}$/m,
+      /^ +payment +pay asks for approval of its input [0-9a-f]{12} \(yes \/ no\) +→ npx --no-install cadre answer payment pay ANSWER --hash [0-9a-f]{12}$/m,
     );
     expect(stdout).toMatch(
-      /^ +parcel +send failed for good: no such city \(retry \/ skip \/ fail\) +→ npx cadre saga resolve parcel send ANSWER/m,
+      /^ +parcel +send failed for good: no such city \(retry \/ skip \/ fail\) +→ npx --no-install cadre saga resolve parcel send ANSWER/m,
     );
-    expect(stdout).toMatch(/^ +breaker depot +is isolated +→ npx cadre breaker depot release$/m);
+    expect(stdout).toMatch(/^ +breaker depot +is isolated +→ npx --no-install cadre breaker depot release$/m);
   });
 
   test('a breaker has the same state as in its own command', async () => {
@@ -228,7 +228,7 @@ longTest(
     const proxy = await TcpProxy.listen(cli.server.address);
     try {
       const watched = cli.follow(['status', '--watch', '--address', proxy.address]);
-      await watched.says(/→ npx cadre answer payment/);
+      await watched.says(/→ npx --no-install cadre answer payment/);
       proxy.set('blackhole');
       await watched.says(/person +could not be read: no answer within 3 s/);
       const before = watched.stdout.length;

@@ -243,7 +243,7 @@ describe('test.js', () => {
   });
 });
 
-test('npm shows the progress of the build, which the first `npx cadre` in a clone runs', () => {
+test('npm shows the progress of the build, which the first `npx --no-install cadre` in a clone runs', () => {
   const shown = spawnSync('npm', ['config', 'get', 'foreground-scripts'], { cwd: ROOT, encoding: 'utf8' });
   expect(shown.stdout).toBe('true\n');
 });

@@ -86,7 +86,7 @@ test('without a test server on this machine, TestCadre names the command to inst
   try {
     await expect(TestCadre.create({ agents: [] })).rejects.toMatchObject({
       type: 'ServerUnavailable',
-      message: expect.stringContaining('Run `npx cadre server --fetch` once') as string,
+      message: expect.stringContaining('Run `npx --no-install cadre server --fetch` once') as string,
     });
   } finally {
     delete process.env['CADRE_CACHE'];

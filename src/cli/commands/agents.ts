@@ -169,7 +169,9 @@ function writeLastDecisions({ agent: name, decisions: kept, decided }: AgentStat
   if (last.length === 0) return;
   output.table([DECISION_HEAD, ...last.map((decision) => decisionRow(decision, plain))]);
   if (decided > last.length)
-    output.line(`  → npx cadre agent ${name} decisions  all ${decided}, with their evidence in --json`);
+    output.line(
+      `  → npx --no-install cadre agent ${name} decisions  all ${decided}, with their evidence in --json`,
+    );
 }
 
 const DECISION_HEAD = ['DECIDED (UTC)', 'TYPE', 'TASK', 'STEP', 'WHY'];

@@ -188,7 +188,7 @@ async function left(id: string, session: TeamSession, output: Output, file: obje
       ? 'This command has stopped, but the batch continues on other workers. To see its results, run the same command again.'
       : 'Stopped. To continue, run the same command again. The batch also continues when another worker starts.',
   );
-  output.line(`  → npx cadre cancel ${id}  ends the batch and keeps its finished rows`);
+  output.line(`  → npx --no-install cadre cancel ${id}  ends the batch and keeps its finished rows`);
   output.value({ batch: id, status: 'running', continues, ...file });
   return EXIT.interrupted;
 }

@@ -73,7 +73,7 @@ async function init(folder: string, { model = false }: InitFlags, output: Output
       ? ['npm install --save-dev typescript @types/node   # to check the types with npx tsc']
       : []),
     ...(model ? ['export CADRE_MODEL=provider/model   # such as openai/gpt-5-mini; see docs/models.md'] : []),
-    'npx cadre run article --topic lighthouses',
+    'npx --no-install cadre run article --topic lighthouses',
     'node --test',
   ];
   for (const step of steps) output.line(`  ${step}`);

@@ -131,7 +131,7 @@ async function writeResultHead(task: TaskHandle, output: Output): Promise<void> 
   output.line('  result');
   for (const line of lines.slice(0, RESULT_LINES)) output.line(`  ${truncate(line, RESULT_LINE_LENGTH)}`);
   const isWhole = lines.length <= RESULT_LINES && lines.every((line) => line.length <= RESULT_LINE_LENGTH);
-  if (!isWhole) output.line(`  → npx cadre show ${task.id} --result  prints all of it`);
+  if (!isWhole) output.line(`  → npx --no-install cadre show ${task.id} --result  prints all of it`);
 }
 
 function valueText(value: unknown): string {

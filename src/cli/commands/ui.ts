@@ -41,7 +41,9 @@ async function serve(flags: UiFlags, output: Output): Promise<number> {
       output.line(`${output.paint('green', '✓')} the page of ${session.config.cadre}: ${page.link()}`);
       output.value({ url: page.link() });
       if (!(await hasWorker(session))) {
-        output.line(`${output.paint('yellow', '!')} No worker runs: \`npx cadre worker\` starts one.`);
+        output.line(
+          `${output.paint('yellow', '!')} No worker runs: \`npx --no-install cadre worker\` starts one.`,
+        );
       }
       output.line('Press Ctrl-C to stop.');
       await untilAborted(interrupt.signal);

@@ -144,12 +144,12 @@ interface Answerable extends Pick<AskedQuestion, 'hash' | 'from'> {
  */
 export function answerCommand(id: string, { step, hash, from }: Answerable): string {
   const who = from === undefined ? '' : ' --as NAME';
-  return `npx cadre answer ${id} ${step} ANSWER --hash ${shortHash(hash)}${who}`;
+  return `npx --no-install cadre answer ${id} ${step} ANSWER --hash ${shortHash(hash)}${who}`;
 }
 
 /** Returns the command that resolves a step or compensation that ran out of attempts. */
 export function resolveCommand(id: string, step: string): string {
-  return `npx cadre saga resolve ${id} ${step} ANSWER --note "..."`;
+  return `npx --no-install cadre saga resolve ${id} ${step} ANSWER --note "..."`;
 }
 
 /** Choices if the step can no longer fail. */

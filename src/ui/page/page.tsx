@@ -50,7 +50,7 @@ function WorkerWarning(): JSX.Element | null {
   if (workers === undefined || workers.functions || workers.workers.length > 0) return null;
   return (
     <p class="notice" role="status">
-      No worker runs, so tasks wait. Start one with <code>npx cadre worker</code>.
+      No worker runs, so tasks wait. Start one with <code>npx --no-install cadre worker</code>.
     </p>
   );
 }

@@ -38,7 +38,7 @@ export async function firstThatWorks(
   throw new CadreError(
     'ServerUnavailable',
     atHand
-      ? `Found no ${what}. Run \`npx cadre server --fetch\` once to install it. Looked in:${tried}`
+      ? `Found no ${what}. Run \`npx --no-install cadre server --fetch\` once to install it. Looked in:${tried}`
       : `Found no ${what}, and could not install one. Tried:${tried}`,
     {
       details: { tried: reasons },

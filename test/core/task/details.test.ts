@@ -36,14 +36,14 @@ test('a step that needs approval is shown with its hash and the command to type'
   expect(wordsOf(asking)).toEqual([
     {
       text: 'pay asks for approval of its input 0123456789ab (yes / no)',
-      command: 'npx cadre answer order-42 pay ANSWER --hash 0123456789ab',
+      command: 'npx --no-install cadre answer order-42 pay ANSWER --hash 0123456789ab',
     },
   ]);
   expect(statusWords(asking)).toBe('awaits approval of pay');
   const lines = taskDetails(asking).split('\n');
   expect(lines).toContain('| pay | payer | do pay | waits for approval (pivot) |');
   expect(lines).toContain(
-    '- pay asks for approval of its input 0123456789ab (yes / no): `npx cadre answer order-42 pay ANSWER --hash 0123456789ab`',
+    '- pay asks for approval of its input 0123456789ab (yes / no): `npx --no-install cadre answer order-42 pay ANSWER --hash 0123456789ab`',
   );
 });
 
@@ -53,13 +53,13 @@ test('a failed step that waits can be retried or skipped, and failed if it is be
   expect(wordsOf(before)).toEqual([
     {
       text: 'pay failed for good: no | answer (retry / skip / fail)',
-      command: 'npx cadre saga resolve order-42 pay ANSWER --note "..."',
+      command: 'npx --no-install cadre saga resolve order-42 pay ANSWER --note "..."',
     },
   ]);
   const after = state(completed('pay'), parked('ship'));
   expect(wordsOf(after)[0]?.text).toBe('ship failed for good: no | answer (retry / skip)');
   expect(taskDetails(after).split('\n')).toContain(
-    '- ship failed for good: no \\| answer (retry / skip): `npx cadre saga resolve order-42 ship ANSWER --note "..."`',
+    '- ship failed for good: no \\| answer (retry / skip): `npx --no-install cadre saga resolve order-42 ship ANSWER --note "..."`',
   );
 });
 
@@ -74,7 +74,7 @@ test('only failed compensations are asked about, and no step that waited before'
   expect(wordsOf(stuck)).toEqual([
     {
       text: 'reserve cannot be undone: no | answer (retry / skip)',
-      command: 'npx cadre saga resolve order-42 reserve ANSWER --note "..."',
+      command: 'npx --no-install cadre saga resolve order-42 reserve ANSWER --note "..."',
     },
   ]);
 });
@@ -86,6 +86,6 @@ test('an ended task asks nothing', () => {
 
 test('the commands name the workflow that asks, also after a resume', () => {
   expect(taskDetails(state(parked('pay')), 'order-42.resume')).toContain(
-    '`npx cadre saga resolve order-42.resume pay',
+    '`npx --no-install cadre saga resolve order-42.resume pay',
   );
 });

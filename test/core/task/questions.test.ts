@@ -82,12 +82,12 @@ describe('a question', () => {
     if (open === undefined) throw new Error('Nothing is asked');
     expect(questionWords('task', open)).toEqual({
       text: 'pay asks: May I refund 40 €? (yes / no)',
-      command: `npx cadre answer task pay ANSWER --hash ${hash.slice(0, 12)} --as NAME`,
+      command: `npx --no-install cadre answer task pay ANSWER --hash ${hash.slice(0, 12)} --as NAME`,
     });
     const { options: _options, ...free } = open as typeof open & { options?: unknown };
     expect(questionWords('task', free).text).toBe('pay asks: May I refund 40 €?');
     expect(taskDetails(asking)).toContain('asks: May I refund 40 €?');
-    expect(taskDetails(asking)).toContain('npx cadre answer task pay ANSWER');
+    expect(taskDetails(asking)).toContain('npx --no-install cadre answer task pay ANSWER');
   });
 
   test('gets an answer that the next attempts receive', () => {

@@ -36,7 +36,7 @@ export function LeaderAndWorkers(): JSX.Element {
               <p class="warning">
                 {functions
                   ? 'Functions run when there is work.'
-                  : 'No worker runs: `npx cadre worker` starts one.'}
+                  : 'No worker runs: `npx --no-install cadre worker` starts one.'}
               </p>
             )}
             <ul>

@@ -86,7 +86,7 @@ function Empty({ searched }: { readonly searched: boolean }): JSX.Element {
   if (searched) return <p class="empty">No task matches.</p>;
   return (
     <p class="empty">
-      There are no tasks yet. Start one here, or with <code>npx cadre run "your question"</code>.
+      There are no tasks yet. Start one here, or with <code>npx --no-install cadre run "your question"</code>.
     </p>
   );
 }
