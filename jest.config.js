@@ -4,6 +4,9 @@ const LONG = process.env.CADRE_TEST_LONG === '1';
 
 endWithParent();
 
+// AWS's credential chain must never contact the instance metadata service from a test or its child processes.
+process.env.AWS_EC2_METADATA_DISABLED = 'true';
+
 module.exports = {
   testEnvironment: '<rootDir>/test/support/environment.ts',
   testMatch: ['<rootDir>/test/**/*.test.ts'],

@@ -119,6 +119,7 @@ class Fleet {
       CADRE_DATA: join(home, 'data'),
       CADRE_CACHE: join(home, 'cache'),
       CADRE_ARTIFACTS: `s3://${bucket}/fleet?endpoint=http://${s3.address}&region=${region}`,
+      AWS_EC2_METADATA_DISABLED: 'true',
       AWS_ACCESS_KEY_ID: accessKeyId,
       AWS_SECRET_ACCESS_KEY: secretAccessKey,
       TEMPORAL_ADDRESS: temporal.address,

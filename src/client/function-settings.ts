@@ -1,5 +1,6 @@
-/** Reads the settings of an AWS Lambda function, with the credentials from the environment. */
+/** Reads the settings of an AWS Lambda function, with AWS's standard credential chain. */
 import { isRecord } from '../core/json';
+import { awsCredentials, awsSigner, lacksCredentials } from '../storage/aws-credentials';
 
 export interface FunctionSettings {
   /** Time limit of an invocation in seconds. */
@@ -13,31 +14,24 @@ const PATIENCE = 10_000;
 
 /** Returns the settings of the function `arn`, or the reason why they cannot be read. */
 export async function readFunctionSettings(arn: string): Promise<FunctionSettings | string> {
-  const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey } = process.env;
-  if (!accessKeyId || !secretAccessKey) return 'AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are not set';
+  const source = awsCredentials(process.env);
   const [, , , region = '', , , name = '', version = ''] = arn.split(':');
   const endpoint =
     process.env['AWS_ENDPOINT_URL_LAMBDA'] ||
     process.env['AWS_ENDPOINT_URL'] ||
     `https://lambda.${region}.amazonaws.com`;
-  const sessionToken = process.env['AWS_SESSION_TOKEN'];
-  const { AwsClient } = await import('aws4fetch');
-  const aws = new AwsClient({
-    accessKeyId,
-    secretAccessKey,
-    ...(sessionToken ? { sessionToken } : {}),
-    region,
-    service: 'lambda',
-    retries: 0,
-  });
   const url = `${endpoint.replace(/\/$/, '')}/2015-03-31/functions/${name}?Qualifier=${version}`;
   try {
+    const aws = awsSigner(typeof source === 'function' ? await source() : source, {
+      service: 'lambda',
+      region,
+    });
     const response = await aws.fetch(url, { signal: AbortSignal.timeout(PATIENCE), redirect: 'error' });
     if (response.ok) return settingsOf(await response.json());
     const type = response.headers.get('x-amzn-errortype')?.split(':')[0];
     return `AWS answers ${type ?? response.status}`;
-  } catch {
-    return 'AWS Lambda cannot be reached';
+  } catch (error) {
+    return lacksCredentials(error) ? error.message : 'AWS Lambda cannot be reached';
   }
 }
 

@@ -1,8 +1,9 @@
 import { CadreError } from '../core/failures';
 import { type ArtifactStore, FileArtifactStore } from './artifact-store';
+import { awsCredentials } from './aws-credentials';
 import { type Environment, artifactsFolder } from './folders';
 import { S3ArtifactStore } from './s3-artifact-store';
-import type { S3BucketOptions, S3Credentials } from './s3-bucket';
+import type { S3BucketOptions } from './s3-bucket';
 
 const FORM = 's3://BUCKET/PREFIX?endpoint=URL&region=REGION';
 
@@ -11,8 +12,8 @@ const FORM = 's3://BUCKET/PREFIX?endpoint=URL&region=REGION';
  * `s3://BUCKET/PREFIX?endpoint=URL&region=REGION`, of which only the bucket is required. Default: the folder
  * `artifacts` in the data folder.
  *
- * For S3, the default region is `AWS_REGION` or `AWS_DEFAULT_REGION`. The credentials are
- * `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and `AWS_SESSION_TOKEN`. Throws InputInvalid.
+ * For S3, the default region is `AWS_REGION` or `AWS_DEFAULT_REGION`. The credentials come from AWS's
+ * standard chain: variables, profiles, SSO, or the role of the container or instance. Throws InputInvalid.
  */
 export function openArtifacts(environment: Environment = process.env): ArtifactStore {
   const own = environment['CADRE_ARTIFACTS'];
@@ -38,10 +39,6 @@ export function bucketOf(
   }
   const unknown = [...url.searchParams.keys()].filter((key) => key !== 'endpoint' && key !== 'region');
   if (unknown.length > 0) throw invalid(`to be ${FORM}, without ${unknown.join(', ')}`);
-  const credentials = credentialsOf(environment);
-  if (credentials === undefined) {
-    throw invalid('in S3 with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY set');
-  }
   const endpoint = url.searchParams.get('endpoint');
   const region =
     url.searchParams.get('region') || environment['AWS_REGION'] || environment['AWS_DEFAULT_REGION'];
@@ -50,14 +47,6 @@ export function bucketOf(
     prefix: url.pathname.replace(/^\/|\/$/g, ''),
     ...(endpoint ? { endpoint } : {}),
     ...(region ? { region } : {}),
-    credentials,
+    credentials: awsCredentials(environment),
   };
-}
-
-function credentialsOf(environment: Environment): S3Credentials | undefined {
-  const accessKeyId = environment['AWS_ACCESS_KEY_ID'];
-  const secretAccessKey = environment['AWS_SECRET_ACCESS_KEY'];
-  const sessionToken = environment['AWS_SESSION_TOKEN'];
-  if (!accessKeyId || !secretAccessKey) return undefined;
-  return { accessKeyId, secretAccessKey, ...(sessionToken ? { sessionToken } : {}) };
 }

@@ -62,6 +62,11 @@ export class S3ArtifactStore implements ArtifactStore {
     return standing.content;
   }
 
+  /** Tests conditional writes, and returns the required headers that the server ignores. */
+  ignoredConditions(): Promise<readonly string[]> {
+    return this.bucket.ignoredConditions(['If-None-Match']);
+  }
+
   async recall(name: string): Promise<Uint8Array | undefined> {
     return (await this.bucket.read(recordPath(name)))?.content;
   }

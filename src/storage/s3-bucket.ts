@@ -11,15 +11,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { AwsClient } from 'aws4fetch';
 import { CadreError, type FailureType, inputInvalid } from '../core/failures';
+import { type AwsCredentials, awsSigner, lacksCredentials } from './aws-credentials';
 import { sha256 } from './sha256';
 import { omitUndefined } from '../core/omit-undefined';
 
-export interface S3Credentials {
-  readonly accessKeyId: string;
-  readonly secretAccessKey: string;
-  /** Only for temporary credentials. */
-  readonly sessionToken?: string;
-}
+export type S3Credentials = AwsCredentials;
 
 export interface S3BucketOptions {
   readonly bucket: string;
@@ -54,6 +50,14 @@ const BYTES_A_MILLISECOND = 100;
 const FIRST_PAUSE = 100;
 const PAUSE_MAXIMUM = 5000;
 
+/** Object that the check of conditional writes leaves in the bucket, and the check's retry time in ms. */
+const PROBE = 'doctor/record';
+const PROBE_PATIENCE = 3000;
+/** Conditions that are false for {@link PROBE} once it exists. */
+const FALSE_CONDITIONS = { 'If-None-Match': '*', 'If-Match': `"${'0'.repeat(32)}"` } as const;
+
+export type ConditionHeader = keyof typeof FALSE_CONDITIONS;
+
 export interface S3Object {
   readonly content: Uint8Array;
   /** Version of the object. */
@@ -82,6 +86,7 @@ export class S3Bucket {
   /** Address of the bucket, for messages. */
   readonly location: string;
   private readonly root: string;
+  private readonly region: string;
   private readonly signer: () => Promise<AwsClient>;
   private readonly patience: number;
 
@@ -98,6 +103,7 @@ export class S3Bucket {
     const below = prefix === '' ? '' : `/${prefix}`;
     this.root = `${bucketUrl(bucket, region, endpoint)}${below}`;
     this.location = `s3://${bucket}${below}${endpoint === undefined ? '' : ` at ${endpoint}`}`;
+    this.region = region;
     this.signer = signerOf(options.credentials, region);
     this.patience = options.patience ?? 20_000;
   }
@@ -127,10 +133,32 @@ export class S3Bucket {
     return hasContent(status) ? content.subarray(0, length) : undefined;
   }
 
-  private async send(request: S3Request): Promise<Tried & { readonly kind: 'answer' }> {
-    const deadline = performance.now() + this.patience;
+  /** Returns the `headers` that the server ignores on writes. Several clients can run this check at once. */
+  async ignoredConditions(headers: readonly ConditionHeader[]): Promise<ConditionHeader[]> {
+    const isWritten = async (header: ConditionHeader): Promise<boolean> => {
+      const condition = { [header]: FALSE_CONDITIONS[header] };
+      const request = { method: 'PUT', path: PROBE, content: new Uint8Array(1), headers: condition } as const;
+      const { status } = await this.send(request, Math.min(this.patience, PROBE_PATIENCE));
+      if (status === 404) throw this.unavailable('write', PROBE, '404');
+      return status !== 412;
+    };
+    // Create the object if it is missing.
+    await isWritten('If-None-Match');
+    const ignored: ConditionHeader[] = [];
+    for (const header of headers) if (await isWritten(header)) ignored.push(header);
+    return ignored;
+  }
+
+  private async send(
+    request: S3Request,
+    patience = this.patience,
+  ): Promise<Tried & { readonly kind: 'answer' }> {
+    const deadline = performance.now() + patience;
     for (let longest = FIRST_PAUSE; ; longest = Math.min(longest * 2, PAUSE_MAXIMUM)) {
-      const tried = await this.attempt(request);
+      const tried = await this.attempt(request).catch((cause: unknown): Tried => {
+        if (!lacksCredentials(cause)) throw cause;
+        return { kind: 'failed', reason: cause.message, passing: false, cause };
+      });
       if (tried.kind === 'answer') return tried;
       const pause = Math.random() * longest;
       if (!tried.passing || performance.now() + pause > deadline) {
@@ -163,7 +191,7 @@ export class S3Bucket {
     });
     try {
       const response = await fetch(signed);
-      return outcomeOf(response, new Uint8Array(await response.arrayBuffer()));
+      return outcomeOf(response, new Uint8Array(await response.arrayBuffer()), this.region);
     } catch (cause) {
       return { kind: 'failed', reason: reasonOf(cause), passing: true, cause };
     }
@@ -199,7 +227,7 @@ function validEndpoint(endpoint: string): string {
 }
 
 /**
- * Returns a function that creates a client for signing requests. The library is loaded at the first request.
+ * Returns a function that creates a client for signing requests.
  * The credentials are not in a field of the store, so that logging the store does not reveal them.
  */
 function signerOf(credentials: S3BucketOptions['credentials'], region: string): () => Promise<AwsClient> {
@@ -207,17 +235,8 @@ function signerOf(credentials: S3BucketOptions['credentials'], region: string): 
   const given = typeof credentials === 'function' ? credentials : undefined;
   const fixed = typeof credentials === 'function' ? undefined : validCredentials(credentials);
   return async () => {
-    const { AwsClient: Client } = await import('aws4fetch');
-    const { accessKeyId, secretAccessKey, sessionToken } =
-      fixed ?? validCredentials(await (given as () => Promise<S3Credentials>)());
-    return new Client({
-      accessKeyId,
-      secretAccessKey,
-      ...omitUndefined({ sessionToken }),
-      service: 's3',
-      region,
-      cache: keys,
-    });
+    const current = fixed ?? validCredentials(await (given as () => Promise<S3Credentials>)());
+    return awsSigner(current, { service: 's3', region, cache: keys });
   };
 }
 
@@ -239,18 +258,32 @@ function hasContent(status: number): boolean {
   return status === 200 || status === 206;
 }
 
-function outcomeOf({ status, headers }: Response, content: Uint8Array): Tried {
+function outcomeOf({ status, headers }: Response, content: Uint8Array, region: string): Tried {
   const code = hasContent(status) ? '' : codeOf(content);
   if (hasContent(status) || status === 412 || (status === 404 && code !== 'NoSuchBucket')) {
     return { kind: 'answer', status, content, etag: headers.get('etag') ?? '' };
   }
   // 409: two clients are writing the same object, and neither has finished.
   const passing = status === 409 || status === 429 || (status >= 500 && status !== 501);
+  const actual = regionOf(headers, content) ?? region;
+  const hint =
+    actual === region ? '' : `. The bucket is in the region ${actual}, not ${region}: set region=${actual}`;
   return {
     kind: 'failed',
-    reason: `${status} ${code}`.trim(),
+    reason: `${status} ${code}`.trim() + hint,
     passing: passing || code === 'RequestTimeout',
   };
+}
+
+/** Returns the bucket's region if an error response names it: in a header, the body or a redirect. */
+function regionOf(headers: Headers, content: Uint8Array): string | undefined {
+  const body = Buffer.from(content).toString('utf8');
+  const target = headers.get('location') ?? /<Endpoint>([^<]*)</.exec(body)?.[1] ?? '';
+  const region =
+    headers.get('x-amz-bucket-region') ??
+    /<Region>([^<]*)</.exec(body)?.[1] ??
+    /\bs3[.-]([a-z]{2}-[a-z-]+-\d)\.amazonaws\.com/.exec(target)?.[1];
+  return region !== undefined && REGION.test(region) ? region : undefined;
 }
 
 function reasonOf(error: unknown): string {

@@ -101,6 +101,11 @@ export class S3Ledger implements EffectLedger {
     );
   }
 
+  /** Tests conditional writes, and returns the required headers that the server ignores. */
+  ignoredConditions(): Promise<readonly string[]> {
+    return this.bucket.ignoredConditions(['If-None-Match', 'If-Match']);
+  }
+
   async isTombstoned(action: string): Promise<boolean> {
     const { record } = await this.read(action);
     return record.undoneAt !== undefined;

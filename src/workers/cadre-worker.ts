@@ -47,6 +47,7 @@ import type { ArtifactStore } from '../storage/artifact-store';
 import type { EffectLedger } from '../storage/effect-ledger';
 import { builtFunction } from '../storage/built-function';
 import { openLedger } from '../storage/open-ledger';
+import { warnOfBuckets } from '../storage/s3-check';
 import { ROLES, type Role } from '../core/roles';
 import { STREAM_INTERVAL } from '../core/text-stream';
 import { PREBUILT_BUNDLE, workerIdentity } from './build-id';
@@ -235,6 +236,8 @@ export class CadreWorker {
     const bundled = roles.includes('workflows') ? await bundles(options.workflowsPath) : {};
     const servers: Server[] = serverOptions({ ...settled, ...bundled });
     const queues = servers.map(({ taskQueue: queue }) => queue);
+    // Functions start too often for this check; `cadre deploy lambda` runs it.
+    if (options.lifetime === undefined) await warnOfBuckets(settled, Runtime.instance().logger);
     const mustShareLedger = roles.includes('agents') && !options.localLedger;
     if (mustShareLedger) await checkLedgerReach(client, ledger, queues);
     const [leading, serving] = await Promise.all([

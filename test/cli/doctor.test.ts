@@ -245,7 +245,9 @@ describe('cadre doctor', () => {
     test('reports missing variables', async () => {
       const { CADRE_ARTIFACTS = '' } = bucket.environment();
       const ended = await cli.run(['doctor'], { CADRE_ARTIFACTS });
-      expect(ended.stdout).toMatch(/✗ artifacts +Expected CADRE_ARTIFACTS in S3 with AWS_ACCESS_KEY_ID/);
+      expect(ended.stdout).toMatch(
+        /✗ artifacts +Cannot read .* found no AWS credentials.* AWS_ACCESS_KEY_ID/,
+      );
       expect(ended.code).toBe(1);
     });
   });

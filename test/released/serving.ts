@@ -39,7 +39,13 @@ export class Serving {
 
 /** Returns the environment without variables that select another server or folder. */
 export function cleanEnvironment(): NodeJS.ProcessEnv {
-  const kept = ['PATH', 'HOME', 'CADRE_TEMPORAL_BINARY', 'CADRE_TEST_SERVER_BINARY'];
+  const kept = [
+    'AWS_EC2_METADATA_DISABLED',
+    'PATH',
+    'HOME',
+    'CADRE_TEMPORAL_BINARY',
+    'CADRE_TEST_SERVER_BINARY',
+  ];
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => kept.includes(name)));
 }
 

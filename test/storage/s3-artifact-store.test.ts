@@ -236,11 +236,6 @@ describe('CADRE_ARTIFACTS', () => {
     expect(make).toThrow(message);
     expect(make).not.toThrow(/canary/);
   });
-
-  test('in S3 without credentials is rejected, with the variables to set', () => {
-    const { CADRE_ARTIFACTS } = server.environment();
-    expect(() => openArtifacts({ CADRE_ARTIFACTS })).toThrow(/AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY/);
-  });
 });
 
 test.each([

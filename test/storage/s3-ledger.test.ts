@@ -95,7 +95,6 @@ describe('CADRE_LEDGER', () => {
     expect(openLedger({ ...environment(), CADRE_LEDGER: '/a/file' })).toMatchObject({ path: '/a/file' });
     const { CADRE_ARTIFACTS: bucket = '', ...credentials } = environment();
     expect(openLedger({ ...credentials, CADRE_LEDGER: bucket })).toBeInstanceOf(S3Ledger);
-    expect(() => openLedger({ CADRE_LEDGER: bucket })).toThrow(/^Expected CADRE_LEDGER in S3 with AWS_/);
   });
 
   test('includes the contents of an earlier file', async () => {

@@ -127,7 +127,7 @@ export class Cli {
 
 /** Returns the environment of the tests without variables that name another server or shell. */
 function cleanEnvironment(): Record<string, string> {
-  const environment: Record<string, string> = {};
+  const environment: Record<string, string> = { AWS_EC2_METADATA_DISABLED: 'true' };
   for (const [name, value] of Object.entries(process.env)) {
     if (
       value !== undefined &&

@@ -9,7 +9,12 @@ import type { AddressInfo } from 'node:net';
 /** Error that the server causes for one request. */
 export type Mishap =
   /** Returns an error and changes nothing. */
-  | { readonly kind: 'refuse'; readonly status: number; readonly code: string }
+  | {
+      readonly kind: 'refuse';
+      readonly status: number;
+      readonly code: string;
+      readonly headers?: Record<string, string>;
+    }
   /** Closes the connection: before the request takes effect, or after it (`done`). */
   | { readonly kind: 'cut'; readonly done: boolean }
   /** Returns a redirect to `location`. */
@@ -92,7 +97,8 @@ export class S3Server {
   /** Returns the response. Undefined: the connection is closed. */
   private answer(request: IncomingMessage, body: Buffer): Answer | undefined {
     const mishap = this.mishaps.shift();
-    if (mishap?.kind === 'refuse') return failure(mishap.status, mishap.code);
+    if (mishap?.kind === 'refuse')
+      return { ...failure(mishap.status, mishap.code), headers: { ...mishap.headers } };
     if (mishap?.kind === 'redirect') return { status: 307, headers: { location: mishap.location } };
     if (mishap?.kind === 'cut' && !mishap.done) return undefined;
     const wrong = this.wrongIn(request, body);
@@ -194,6 +200,7 @@ function sha256(content: Uint8Array | string): string {
 
 /** Returns an error as S3 words it. S3 repeats parts of the request, including secrets. */
 function failure(status: number, code: string): Answer {
-  const body = `<?xml version="1.0" encoding="UTF-8"?>\n<Error><Code>${code}</Code><Message>No</Message><StringToSign>${S3_CREDENTIALS.secretAccessKey}</StringToSign></Error>`;
+  const region = code === 'AuthorizationHeaderMalformed' ? `<Region>${S3_REGION}</Region>` : '';
+  const body = `<?xml version="1.0" encoding="UTF-8"?>\n<Error><Code>${code}</Code><Message>No</Message>${region}<StringToSign>${S3_CREDENTIALS.secretAccessKey}</StringToSign></Error>`;
   return { status, body, headers: { 'content-type': 'application/xml' } };
 }

@@ -5,6 +5,9 @@ import { type FunctionSettings, readFunctionSettings } from '../../client/functi
 import { type FunctionOptions, deployFunction, functionVersion } from '../../client/functions';
 import { CadreError } from '../../core/failures';
 import { LOCAL_FUNCTIONS } from '../../core/names';
+import { openArtifacts } from '../../storage/open-artifacts';
+import { openLedger } from '../../storage/open-ledger';
+import { checkBuckets } from '../../storage/s3-check';
 import { type CommonFlags, withCommonOptions } from '../connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
@@ -45,11 +48,14 @@ async function deployLambda(flags: DeployFlags, output: Output): Promise<number>
     const { client, config } = session;
     const settings = await readFunctionSettings(flags.arn);
     if (typeof settings === 'string') {
-      const unchecked = 'so its variables and its time limit are not checked';
+      const unchecked = 'so its variables, its bucket and its time limit are not checked';
       output.line(
         `${output.paint('yellow', '!')} The function's settings cannot be read (${settings}), ${unchecked}.`,
       );
-    } else check(settings, config.agents, output);
+    } else {
+      check(settings, config.agents, output);
+      await checkStorage(settings, flags.arn, output);
+    }
     const deployed = await deployFunction(client.temporal, config.cadre, optionsOf(flags));
     const { deployment, buildId, queues } = deployed;
     output.value({
@@ -71,6 +77,27 @@ function optionsOf({ arn, role, externalId, deployment, buildId }: DeployFlags):
     arn,
     ...omitUndefined({ role, externalId, deployment, buildId }),
   };
+}
+
+/**
+ * Throws ConfigInvalid if a bucket of the function ignores conditional writes. Only warns if it cannot be
+ * checked, because the function's role may have access that the caller lacks.
+ */
+async function checkStorage({ environment }: FunctionSettings, arn: string, output: Output): Promise<void> {
+  if (!environment['CADRE_ARTIFACTS']?.startsWith('s3:')) return;
+  const variables = {
+    ...process.env,
+    CADRE_LEDGER: undefined,
+    AWS_REGION: arn.split(':')[3],
+    ...environment,
+  };
+  const problems = await checkBuckets({ artifacts: openArtifacts(variables), ledger: openLedger(variables) });
+  for (const { kind, message } of problems) {
+    if (kind === 'unsafe') throw new CadreError('ConfigInvalid', message);
+    output.line(`${output.paint('yellow', '!')} ${message}.`);
+  }
+  if (problems.length === 0)
+    output.line(`${output.paint('green', '✓')} Its bucket honours conditional writes.`);
 }
 
 /** Throws ConfigInvalid if the function cannot serve the cadre. */

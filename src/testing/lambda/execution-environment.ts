@@ -147,6 +147,8 @@ function environmentOf(definition: FunctionDefinition, region = REGION): NodeJS.
     ...environment,
     AWS_REGION: region,
     AWS_DEFAULT_REGION: region,
+    // Lambda has no instance metadata service.
+    AWS_EC2_METADATA_DISABLED: 'true',
     AWS_EXECUTION_ENV: `AWS_Lambda_nodejs${process.versions.node.split('.')[0]}.x`,
     AWS_LAMBDA_FUNCTION_NAME: name,
     AWS_LAMBDA_FUNCTION_VERSION: version,

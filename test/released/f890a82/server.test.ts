@@ -14,11 +14,6 @@ import { WAITING_ROWS, guestOf, halfDoneBatch, rowsOf } from './inputs';
 import { CONFIG, Installation } from './installation';
 import type { letter } from './team/tasks';
 
-// Jest cannot run the `import()` in the built module, so this process loads the same module from its source.
-jest.mock('../../../dist/storage/s3-bucket', () =>
-  jest.requireActual<object>('../../../src/storage/s3-bucket'),
-);
-
 const REFUNDED = { decision: 'refunded' };
 const folder = new TemporaryFolder();
 const site = new Installation(folder.path);

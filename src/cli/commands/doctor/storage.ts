@@ -10,9 +10,6 @@ import { S3ArtifactStore } from '../../../storage/s3-artifact-store';
 import { S3Ledger } from '../../../storage/s3-ledger';
 import { type Finding, ok } from './finding';
 
-/** Name of the object that the check leaves in the bucket. */
-const DOCTOR_RECORD = 'doctor/record';
-
 export async function checkArtifacts(): Promise<Finding> {
   const artifacts = openArtifacts();
   if (artifacts instanceof S3ArtifactStore) return checkBucket(artifacts);
@@ -27,13 +24,10 @@ export async function checkArtifacts(): Promise<Finding> {
   }
 }
 
-/** Writes a record twice, and reads one that does not exist, as workers do. Throws ArtifactsUnavailable. */
+/** Reads a missing record, as workers do, and tests conditional writes. Throws ArtifactsUnavailable. */
 async function checkBucket(artifacts: S3ArtifactStore): Promise<Finding> {
-  const name = `doctor/${randomUUID()}`;
-  await artifacts.recall(name);
-  const first = await artifacts.record(DOCTOR_RECORD, Buffer.from(name));
-  const second = await artifacts.record(DOCTOR_RECORD, Buffer.from(`${name} again`));
-  if (Buffer.compare(first, second) === 0) return ok('artifacts', artifacts.location);
+  await artifacts.recall(`doctor/${randomUUID()}`);
+  if ((await artifacts.ignoredConditions()).length === 0) return ok('artifacts', artifacts.location);
   const message = `${artifacts.location} overwrites existing objects: a call that two workers make at once is recorded twice`;
   const fix = 'Use a server that honours `If-None-Match: *` when an object is put.';
   return { check: 'artifacts', kind: 'failed', message, fix };
