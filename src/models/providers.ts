@@ -29,7 +29,7 @@ interface Provider {
   readonly completionTokens?: true;
 }
 
-const PROVIDERS = {
+export const PROVIDERS = {
   openai: {
     wire: 'openai',
     url: 'https://api.openai.com/v1',

@@ -1,13 +1,15 @@
-import { basename, join, relative, resolve } from 'node:path';
+import { relative, resolve } from 'node:path';
 import { type Command, Option } from 'commander';
 import { ARCHITECTURES, type Architecture, buildFunction } from '../../workers/function/build-function';
 import { installRuntime } from '../../workers/runtime';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
+import { type StackFlags, stackSettings } from '../lambda-stack/stack-settings';
+import { type WrittenStack, writeStack } from '../lambda-stack/write-stack';
 import { logLevel } from '../log-level';
 import type { Output } from '../output';
 
-interface BuildLambdaFlags {
+interface BuildLambdaFlags extends StackFlags {
   readonly out: string;
   readonly arch: Architecture;
   readonly json?: boolean;
@@ -20,17 +22,22 @@ const UNZIPPED_MAXIMUM = 250 * 1024 * 1024;
 export function buildLambdaCommand(build: Command, execute: Execute): void {
   build
     .command('lambda')
-    .description('bundle an AWS Lambda function into a folder that can be zipped and uploaded')
+    .description('bundle an AWS Lambda function and write its CloudFormation template')
     .argument('<file>', 'module that exports `handler`, such as lambda.ts')
     .option('--out <folder>', 'folder for the function', 'build/lambda')
     .addOption(new Option('--arch <arch>', 'processor of the function').choices(ARCHITECTURES).default('x64'))
+    .option('--stack <name>', 'name of the stack and the function (default: the name of the current folder)')
+    .option('--env <name=value>', 'environment variable of the function (repeatable)', append)
+    .option('--secret <name>', 'environment variable from AWS Secrets Manager (repeatable)', append)
     .option('--json', 'write JSON to standard output, and everything else to standard error')
     .action((file: string, flags: BuildLambdaFlags) =>
       execute({ ...build.opts(), ...flags }, (output) => buildLambda(file, flags, output)),
     );
 }
 
-async function buildLambda(file: string, { out, arch }: BuildLambdaFlags, output: Output): Promise<number> {
+async function buildLambda(file: string, flags: BuildLambdaFlags, output: Output): Promise<number> {
+  const { out, arch } = flags;
+  const settings = stackSettings(flags);
   // The bundler of workflows logs through the SDK's runtime.
   installRuntime(logLevel('WARN'));
   output.line('Bundling the function: up to half a minute.');
@@ -43,23 +50,37 @@ async function buildLambda(file: string, { out, arch }: BuildLambdaFlags, output
   const warning = output.paint('yellow', '!');
   if (zippedBytes > ZIPPED_MAXIMUM || bytes > UNZIPPED_MAXIMUM)
     output.line(`${warning} This is too large for AWS. Remove dependencies, or deploy a container image.`);
-  if (compiledFor === undefined) {
+  const stack = await writeStack(settings, folder, arch);
+  output.line(
+    `${done} CloudFormation template for ${stack.runtime} in ${relative(process.cwd(), stack.template)}`,
+  );
+  if (compiledFor !== stack.runtime) {
     output.line(
-      `${warning} Its code is not compiled, so it needs 0.1 s more to start. To have it compiled, build it on Linux on ${arch}.`,
+      `  The function starts faster if you build it with that version of Node.js, on Linux on ${arch}.`,
     );
   }
-  const zip = `${basename(folder)}.zip`;
-  output.line();
-  output.line(`Next, with the runtime ${compiledFor ?? 'nodejs22.x'} and the handler index.handler:`);
-  output.line(`  (cd ${at} && zip -qr ../${zip} .)`);
-  output.line(
-    `  aws lambda update-function-code --function-name NAME --zip-file fileb://${join(at, '..', zip)} --publish`,
-  );
-  output.line('  npx cadre deploy lambda --arn ARN');
-  output.value({ ...built, arch });
+  printCommands(stack, settings.secrets, output);
+  output.value({ ...built, arch, ...stack });
   return EXIT.done;
 }
 
 function megabytes(bytes: number): string {
   return `${(bytes / 1024 / 1024).toFixed(1)} MB`;
+}
+
+function printCommands({ commands }: WrittenStack, secrets: readonly string[], output: Output): void {
+  output.line();
+  output.line(`Export AWS_REGION, TEMPORAL_ADDRESS, TEMPORAL_NAMESPACE, ${secrets.join(', ')}. Then, once:`);
+  for (const command of commands.setup) output.line(`  ${command}`);
+  output.line('After each build:');
+  for (const command of commands.deploy) output.line(`  ${command}`);
+  output.line();
+  output.line('If your agents need other keys, build again with --secret NAME.');
+  output.line(
+    'For your own Temporal server, add the parameter TemporalPrincipals=ROLE_ARN, and UseApiKey=false if it has no API key.',
+  );
+}
+
+function append(value: string, before: readonly string[] = []): readonly string[] {
+  return [...before, value];
 }
