@@ -26,6 +26,9 @@ function commandLine([first, ...rest]) {
   return ['run', '--ui', ...(first === undefined ? [] : [first, ...rest])];
 }
 
+if (process.platform === 'win32')
+  process.stderr.write('Windows is not supported, and the development server cannot start there. Use WSL.\n');
+
 if (!dependenciesAreInstalled() || !isBuilt()) prepareApart();
 
 // Run the command in this process, so that standard input and output, signals and the exit code work without
