@@ -1,6 +1,7 @@
 /** The breakers of a cadre, each of which is a workflow on the server. */
 import { type Client, WithStartWorkflowOperation } from '@temporalio/client';
 import { type BreakerPhase, type BreakerState, evolveBreaker, newBreaker } from '../core/breaker/breaker';
+import { BreakerProjection } from '../core/breaker/breaker-projection';
 import { nextProbeAt, whyWords } from '../core/breaker/details';
 import {
   type BreakerCommand,
@@ -17,7 +18,8 @@ import { omitUndefined } from '../core/omit-undefined';
 import type { OpenBreaker } from '../core/policy';
 import { type BreakerAnswer, breakerQuery } from '../workflows/messages';
 import { answerBy, queryAwake } from './awake';
-import { isNotFound } from './grpc-status';
+import { isNotFound, readError } from './grpc-status';
+import { PRESENT_RUN, readFacts } from './history/history-reader';
 import { memosOf } from './listed';
 import { noAnswerError } from './no-worker';
 import { refusedUpdate } from './refused-update';
@@ -131,10 +133,33 @@ export class TemporalBreakers {
   /**
    * Lists the breakers in use, with those that are not closed first. About a second behind. Throws NoWorker.
    */
-  async list(): Promise<BreakerStatus[]> {
+  list(): Promise<BreakerStatus[]> {
+    return this.listWith((key) => this.read(key));
+  }
+
+  /** Like {@link list}, but reads histories. Needs no worker, and wakes no function. */
+  listRecorded(): Promise<BreakerStatus[]> {
+    return this.listWith((key) => this.recorded(key));
+  }
+
+  /** Reads the breaker of `key` from its history. Throws ServerUnreachable. */
+  async recorded(key: string): Promise<BreakerStatus> {
+    const asOf = Date.now();
+    const projection = new BreakerProjection();
+    try {
+      const facts = readFacts(this.client, breakerId(this.cadre, key), { firstRunId: PRESENT_RUN });
+      for await (const fact of facts) projection.next(fact);
+    } catch (error) {
+      if (!isNotFound(error)) throw await readError(error, this.client);
+    }
+    const keyed = projection.hasEnded ? undefined : projection.keyed;
+    return this.statusOf(keyed ?? { key, state: newBreaker() }, { asOf, running: keyed !== undefined });
+  }
+
+  private async listWith(read: (key: string) => Promise<BreakerStatus>): Promise<BreakerStatus[]> {
     // Without a deadline, the SDK would retry for half a minute if the server does not answer.
     const known = await this.client.withDeadline(Date.now() + COMMAND_TIME_LIMIT, () => this.running());
-    const statuses = await Promise.all(known.map(({ key }) => this.read(key)));
+    const statuses = await Promise.all(known.map(({ key }) => read(key)));
     const rank = ({ kind }: BreakerStatus): number => (kind === 'closed' ? 1 : 0);
     return statuses.sort((a, b) => rank(a) - rank(b) || (a.key < b.key ? -1 : 1));
   }

@@ -14,11 +14,10 @@ import { accountMemo, readAccountMemo, validAccount } from '../core/budget/start
 import { type AccountRow, accountRows, shortfallMessage } from '../core/budget/words';
 import { BUDGET_WORKFLOW, EXCHANGE_UPDATE, budgetId, resumeId, taskQueue } from '../core/names';
 import { taskRoot } from '../core/task/start-events';
-import { accountQuery } from '../workflows/messages';
-import { queryAwake } from './awake';
-import { isNotFound } from './grpc-status';
+import { isNotFound, readError } from './grpc-status';
+import { readAccountHistory } from './history/account-history';
 import { NOT_A_SERVICE, listed, memosOf } from './listed';
-import { noAnswerError } from './no-worker';
+import { mapConcurrently } from './map-concurrently';
 import { refusedUpdate } from './refused-update';
 import { omitUndefined } from '../core/omit-undefined';
 
@@ -81,6 +80,8 @@ export interface AccountTask {
  * ended last.
  */
 const TASKS_MAXIMUM = 2000;
+/** Maximum number of histories that a list reads at once. */
+const READS_AT_ONCE = 8;
 
 /** Reads and updates the budget accounts of one cadre. */
 export class TemporalBudgets {
@@ -124,7 +125,7 @@ export class TemporalBudgets {
 
   /**
    * Reads the budget account `cadre`, `agent.NAME` or `task.HASH`. The failure BudgetReached and {@link list}
-   * contain the names of accounts. Throws InputInvalid, NoWorker, ServerUnreachable.
+   * contain the names of accounts. Needs no worker. Throws InputInvalid, ServerUnreachable.
    */
   async read(account: string): Promise<AccountStatus> {
     const asked = await this.ask(account);
@@ -137,34 +138,36 @@ export class TemporalBudgets {
   }
 
   private async ask(account: string): Promise<AccountAnswer> {
-    const handle = this.client.workflow.getHandle(budgetId(this.cadre, validAccount(account)));
+    const id = budgetId(this.cadre, validAccount(account));
     const asOf = Date.now();
-    const unused = (): AccountAnswer => ({ state: newAccount(account), asOf, running: false });
-    try {
-      const { status } = await this.client.withDeadline(asOf + ACCOUNT_TIME_LIMIT, () => handle.describe());
-      if (status.name !== 'RUNNING') return unused();
-      const to = { cadre: this.cadre, id: handle.workflowId };
-      const state = await queryAwake(this.client, to, ACCOUNT_TIME_LIMIT, () =>
-        handle.query<AccountState>(accountQuery.name),
-      );
-      return { state, asOf, running: true };
-    } catch (error) {
-      if (isNotFound(error)) return unused();
-      throw await noAnswerError(error, this.client, `the budget "${account}"`);
-    }
+    const state = await this.client
+      .withDeadline(asOf + ACCOUNT_TIME_LIMIT, () => readAccountHistory(this.client, id))
+      .catch(async (error: unknown) => {
+        if (isNotFound(error)) return undefined;
+        throw await readError(error, this.client);
+      });
+    return { state: state ?? newAccount(account), asOf, running: state !== undefined };
   }
 
   /**
-   * Lists the limits and the usage of all budgets in use. About a second behind. Throws NoWorker,
+   * Lists the limits and the usage of all budgets in use. About a second behind. Needs no worker. Throws
    * ServerUnreachable.
    */
-  async list(): Promise<AccountStatus[]> {
+  list(): Promise<AccountStatus[]> {
+    return this.latest(Number.POSITIVE_INFINITY);
+  }
+
+  /** Lists the daily budgets and those of up to `limit` tasks. Prefers running tasks, then the newest. */
+  async latest(limit: number): Promise<AccountStatus[]> {
     // Without a deadline, the SDK would retry for half a minute if the server does not answer.
     const named = await this.client.withDeadline(Date.now() + ACCOUNT_TIME_LIMIT, () => this.running());
-    const accounts = [...new Set(named)];
-    const tasks = await this.tasksOf(accounts);
-    const statuses = await Promise.all(
-      accounts.map(async (account) => this.statusOf(await this.ask(account), tasks)),
+    const all = [...new Set(named)];
+    const tasks = await this.tasksOf(all);
+    const rank = (account: string): number => (tasks.get(account)?.running ? 0 : 1);
+    const ofTasks = all.filter((account) => !isDaily(account)).sort((a, b) => rank(a) - rank(b));
+    const accounts = [...all.filter(isDaily), ...ofTasks.slice(0, limit)];
+    const statuses = await mapConcurrently(accounts, READS_AT_ONCE, async (account) =>
+      this.statusOf(await this.ask(account), tasks),
     );
     return statuses.filter(({ running }) => running).sort((a, b) => (a.account < b.account ? -1 : 1));
   }

@@ -1,4 +1,5 @@
 import { type Client, WorkflowNotFoundError } from '@temporalio/client';
+import { CadreError, isCadreError } from '../core/failures';
 
 /**
  * gRPC status codes that Cadre distinguishes (https://grpc.io/docs/guides/status-codes). The SDK does not
@@ -42,6 +43,12 @@ export async function answers(client: Client): Promise<boolean> {
   } catch {
     return false;
   }
+}
+
+/** Returns ServerUnreachable if a read failed because the server is gone, otherwise `error`. */
+export async function readError(error: unknown, client: Client): Promise<unknown> {
+  if (isCadreError(error) || (await answers(client))) return error;
+  return new CadreError('ServerUnreachable', 'Lost the Temporal server', { cause: error });
 }
 
 /** Ignores the error of a call to a workflow that does not exist or has ended. Throws any other. */

@@ -55,7 +55,8 @@ export interface PageApi {
   leader(): Promise<LeaderReport>;
   breakers(): Promise<readonly BreakerStatus[]>;
   operate(request: BreakerRequest): Promise<BreakerStatus>;
-  budgets(): Promise<readonly AccountStatus[]>;
+  /** Returns the daily budgets and those of up to `tasks` tasks. */
+  budgets(request: { readonly tasks: number }): Promise<readonly AccountStatus[]>;
   cost(request: { readonly by: CostKey }): Promise<CadreCost<CostKey>>;
   agents(): Promise<readonly AgentStatus[]>;
   knowledge(): Promise<KnowledgeReport>;

@@ -2,6 +2,7 @@
 import { TestWorkflowEnvironment } from '@temporalio/testing';
 import { z } from 'zod';
 import { defineAgent } from '../../src/activities/define-agent';
+import { taskAccount } from '../../src/core/budget/budget';
 import { TestCadre, callAgent } from '../../src/testing';
 import { agent, step } from '../support/agents';
 
@@ -125,6 +126,14 @@ describe('TestCadre', () => {
   test('also runs the pools of its agents', async () => {
     const { outputs } = await cadre.run({ goal: 'pool', plan: { steps: [step('a', 'pooled')] } });
     expect(outputs).toEqual({ a: 'in the pool' });
+  });
+
+  test('reads the budget of a task', async () => {
+    const plan = { steps: [step('a', 'shout', { input: { text: 'hi' } })] };
+    const task = await cadre.client.start({ goal: 'shout', plan, budget: { steps: 5 } });
+    await task.result();
+    const { state } = await cadre.client.budgets.read(taskAccount((await task.describe()).state.root));
+    expect(state).toMatchObject({ limits: { steps: 5 }, reserved: { steps: 1 } });
   });
 
   test('can use the caller’s own environment, and leaves it running', async () => {

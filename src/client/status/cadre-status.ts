@@ -1,12 +1,10 @@
 import type { Client } from '@temporalio/client';
-import { BreakerProjection } from '../../core/breaker/breaker-projection';
 import type { BreakerState } from '../../core/breaker/breaker';
 import { breakerId } from '../../core/names';
 import { SharedKnowledge } from '../shared-knowledge';
 import { agentOf } from '../temporal-replicas';
 import type { KnowledgeCheck } from '../knowledge-check';
 import { TemporalBreakers } from '../breakers';
-import { PRESENT_RUN, readFacts } from '../history/history-reader';
 import { type LeaderReport, readLeader } from '../leader';
 import { type WatchOptions, watchChanges } from '../watch';
 import { omitUndefined } from '../../core/omit-undefined';
@@ -134,22 +132,17 @@ function picked<Value>(part: Part<Value>, pick: (value: Value) => unknown): unkn
 
 /** Returns the breakers that are not closed. Reads their state from the history, so no worker is needed. */
 async function readBreakers(client: Client, cadre: string, stateBy: number): Promise<OpenBreakerStatus[]> {
-  const running = await new TemporalBreakers(client, cadre).running();
+  const all = new TemporalBreakers(client, cadre);
+  const running = await all.running();
   const known = running.filter(({ kind }) => kind !== 'closed');
   const read = known.map(async ({ key, kind }): Promise<OpenBreakerStatus> => {
     const workflow = breakerId(cadre, key);
-    const state = await resultBy(stateBy, () => breakerState(client, workflow));
+    const state = await resultBy(stateBy, async () => (await all.recorded(key)).state);
     return { key, kind: state?.phase.kind ?? kind, workflow, ...omitUndefined({ state }) };
   });
   const breakers = await Promise.all(read);
   // The list is about a second behind, so a breaker may have closed in the meantime.
   return breakers.filter(({ kind }) => kind !== 'closed').sort(compareBy(({ key }) => key));
-}
-
-async function breakerState(client: Client, workflow: string): Promise<BreakerState | undefined> {
-  const projection = new BreakerProjection();
-  for await (const fact of readFacts(client, workflow, { firstRunId: PRESENT_RUN })) projection.next(fact);
-  return projection.keyed?.state;
 }
 
 async function readAgents(client: Client, cadre: string): Promise<AgentsStatus> {

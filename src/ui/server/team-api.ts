@@ -3,6 +3,8 @@ import { type Task, checkedTaskInput } from '../../activities/tasks/define-task'
 import { jsonSchemaOf } from '../../activities/json-schema';
 import type { FailedRow, HalfDoneRow } from '../../client/batch';
 import { readRow } from '../../client/batch/read-row';
+import { TemporalBreakers } from '../../client/breakers';
+import { TemporalBudgets } from '../../client/budgets';
 import type { CadreClient } from '../../client/cadre-client';
 import { previewFork } from '../../client/fork';
 import { isGone } from '../../client/queue';
@@ -76,8 +78,10 @@ export class TeamApi implements PageApi {
 
   inbox: PageApi['inbox'] = () => this.client.inbox();
   leader: PageApi['leader'] = () => this.client.leader.read();
-  breakers: PageApi['breakers'] = () => this.client.breakers.list();
-  budgets: PageApi['budgets'] = () => this.client.budgets.list();
+  breakers: PageApi['breakers'] = () =>
+    new TemporalBreakers(this.client.temporal, this.client.cadre).listRecorded();
+  budgets: PageApi['budgets'] = ({ tasks }) =>
+    new TemporalBudgets(this.client.temporal, this.client.cadre).latest(tasks);
   agents: PageApi['agents'] = () => this.client.agents.list();
   cost: PageApi['cost'] = ({ by }) => this.client.cost({ by });
 

@@ -1,5 +1,6 @@
 /** The budgets in use, and the cost of all calls of models. */
 import type { JSX } from 'preact';
+import { isDaily } from '../../../core/budget/account';
 import { amountWords } from '../../../core/budget/words';
 import { dollars } from '../../../words/usage-words';
 import { call } from '../data/call';
@@ -8,9 +9,14 @@ import { Failure } from '../parts/failure';
 import { Section } from './section';
 
 const INTERVAL = 10_000;
+const TASKS_SHOWN = 20;
 
 export function Budgets(): JSX.Element {
-  const { value: budgets, error } = usePolled(() => call('budgets'), 'budgets', INTERVAL);
+  const { value: budgets, error } = usePolled(
+    () => call('budgets', { tasks: TASKS_SHOWN }),
+    'budgets',
+    INTERVAL,
+  );
   return (
     <Section title="Budgets">
       {error !== undefined && <Failure failure={error} />}
@@ -40,6 +46,11 @@ export function Budgets(): JSX.Element {
           {short !== undefined && <p class="warning">{short.message}</p>}
         </div>
       ))}
+      {budgets?.filter(({ account }) => !isDaily(account)).length === TASKS_SHOWN && (
+        <p class="faint">
+          Showing {TASKS_SHOWN} tasks. <code>cadre budget</code> lists all.
+        </p>
+      )}
     </Section>
   );
 }
