@@ -1,3 +1,5 @@
+import { isCloud } from '../client/cloud';
+
 /**
  * Returns the link to a workflow in Temporal's Web UI, or undefined if the address of the Web UI is unknown.
  */
@@ -8,11 +10,6 @@ export function webUiLink(
   const base = (process.env['TEMPORAL_UI_URL'] || at.uiUrl) ?? guess(at.address);
   if (base === undefined) return undefined;
   return `${base.replace(/\/$/, '')}/namespaces/${encodeURIComponent(at.namespace)}/workflows/${encodeURIComponent(workflowId)}`;
-}
-
-/** Returns true for an address of Temporal Cloud. */
-export function isCloud(address: string): boolean {
-  return /\.(tmprl\.cloud|api\.temporal\.io)(:\d+)?$/.test(address);
 }
 
 /**

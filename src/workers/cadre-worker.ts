@@ -60,6 +60,9 @@ import { StartingLedgerCheck, checkLedgerReach } from './local-ledger';
 import { type Deployment, deploymentOf, versioned } from './deployment';
 import { LeaderWorker } from './leadership/leader-worker';
 import { checkConnection, checkSdk } from '../client/sdk';
+import type { QueueStatus } from '../activities/leadership/roster';
+import { electionPrice } from '../client/cloud';
+import { workerTarget } from './worker-target';
 import { queueStatus } from './queue-status';
 import { isBusy, stopWorker } from './stop-worker';
 import { StartingSweep, sweep } from './sweep';
@@ -69,7 +72,7 @@ import { warnOfIgnored, warnOfUnknown } from '../storage/warn-of-options';
 
 export interface CadreWorkerOptions {
   readonly connection: NativeConnection;
-  /** Default: `default`. */
+  /** Default: the namespace of `client`, then `TEMPORAL_NAMESPACE` or `temporal.toml`, then `default`. */
   readonly namespace?: string;
   /**
    * Client for leader elections, circuit breakers and replicas of the agents' knowledge. Default: a new
@@ -198,7 +201,8 @@ export class CadreWorker {
     const cadre = validName('cadre', options.cadre ?? DEFAULT_CADRE);
     const identity = options.identity ?? workerIdentity(options.agents, options.tasks);
     const roles = ROLES.filter((role) => (options.roles ?? ROLES).includes(role));
-    const { connection, namespace = 'default', lease } = options;
+    const { connection, lease } = options;
+    const { namespace, cloud } = workerTarget(options);
     if (lease !== undefined && !isLease(lease))
       throw new CadreError(
         'ConfigInvalid',
@@ -213,7 +217,7 @@ export class CadreWorker {
     const accounts = new TemporalBudgets(client, cadre);
     const budgets = new Budgets((account, message) => accounts.exchange(account, message), options.budget);
     const replicas = new TemporalReplicas(client, cadre, membersOf(options.agents));
-    const followers = new Followers(client, cadre);
+    const followers = new Followers(client, cadre, cloud);
     const ledger = options.ledger ?? openLedger();
     const deployment = deploymentOf(options.deployment);
     const stopping = new AbortController();
@@ -230,9 +234,12 @@ export class CadreWorker {
       replicas,
       followers,
       ledger,
+      namespace,
+      queueStatus: queueStatus(client, cloud),
       stopping: stopping.signal,
     };
     warnOfOptions(options, settled);
+    if (cloud) warnOfElectionPrice(settled);
     const bundled = roles.includes('workflows') ? await bundles(options.workflowsPath) : {};
     const servers: Server[] = serverOptions({ ...settled, ...bundled });
     const queues = servers.map(({ taskQueue: queue }) => queue);
@@ -327,23 +334,15 @@ type Settled = CadreWorkerOptions & {
   readonly replicas: TemporalReplicas;
   readonly followers: Followers;
   readonly ledger: EffectLedger;
+  readonly namespace: string;
+  readonly queueStatus: QueueStatus;
   readonly stopping: AbortSignal;
 };
 type Server = WorkerOptions & { readonly taskQueue: string };
 
 /** Returns the worker for the leader's queue, and the candidate that activates it if it wins an election. */
 async function leaderMembers(options: Settled): Promise<WorkerPart[]> {
-  const {
-    connection,
-    namespace = 'default',
-    cadre,
-    identity,
-    client,
-    agents,
-    tasks,
-    artifacts,
-    term,
-  } = options;
+  const { connection, namespace, cadre, identity, client, agents, tasks, artifacts, term } = options;
   const worker = await LeaderWorker.create({
     connection,
     namespace,
@@ -352,7 +351,7 @@ async function leaderMembers(options: Settled): Promise<WorkerPart[]> {
     agents,
     tasks,
     artifacts,
-    queueStatus: queueStatus(client),
+    queueStatus: options.queueStatus,
     breakers: options.breakers,
     budgets: options.budgets,
     memory: new Memory(options.replicas),
@@ -451,7 +450,7 @@ function serverOptions(options: Settled & Bundled & { readonly roles: readonly R
       tasks: tasksByName(options.tasks ?? []),
       rowTasks: new TemporalRowTasks(options.client, cadre, artifacts),
       cadre,
-      queueStatus: queueStatus(options.client),
+      queueStatus: options.queueStatus,
       artifacts,
       ledger,
       breakers,
@@ -491,7 +490,7 @@ function serverOptions(options: Settled & Bundled & { readonly roles: readonly R
 }
 
 function commonOptions(options: Settled, queue: string): Server {
-  const { connection, namespace = 'default', identity } = options;
+  const { connection, namespace, identity } = options;
   return {
     connection,
     namespace,
@@ -548,6 +547,12 @@ function workflowOptions(
       ? {}
       : { workflowTaskPollerBehavior: FUNCTION_POLLS, nonStickyToStickyPollRatio: 0.8 }),
   };
+}
+
+function warnOfElectionPrice({ roles, leadership, term, lease }: Settled): void {
+  if (!roles?.includes('leader') || leadership === 'server' || term !== undefined) return;
+  const { message, fix } = electionPrice(lease);
+  process.emitWarning(`${message}. ${fix}`, { code: 'CADRE_ELECTION_PRICE' });
 }
 
 /** Options of a role that this worker lacks cause no warning if all workers share them, such as `workflowsPath`. */

@@ -5,28 +5,27 @@ import { omitUndefined } from '../core/omit-undefined';
 
 /** Time for which a queue's status is cached, in ms. */
 const FRESH = 1000;
+/** Temporal Cloud counts these calls towards its limit of 30 visibility calls per second. */
+const FRESH_ON_CLOUD = 10_000;
 
 /**
  * Asks the server for the pollers and backlog of a queue. Fields that the server does not report are absent.
- * Answers are cached for {@link FRESH} ms, so that parallel plans share one request.
+ * Answers are cached for {@link FRESH} ms, so that parallel plans share one request. After a failed
+ * request, the last answer stays valid.
  */
-export function queueStatus(client: Client): QueueStatus {
+export function queueStatus(client: Client, cloud = false): QueueStatus {
   const asked = new Map<string, { at: number; status: ReturnType<QueueStatus> }>();
   return (queue) => {
     const now = performance.now();
     const last = asked.get(queue);
-    if (last !== undefined && now - last.at < FRESH) return last.status;
-    const status = ask(client, queue);
+    if (last !== undefined && now - last.at < (cloud ? FRESH_ON_CLOUD : FRESH)) return last.status;
+    const status = ask(client, queue).catch(() => last?.status ?? {});
     asked.set(queue, { at: now, status });
     return status;
   };
 }
 
 async function ask(client: Client, queue: string): ReturnType<QueueStatus> {
-  try {
-    const { pollers, backlog } = await describeQueue(client, queue, 'activity');
-    return { pollers: pollers.length, ...omitUndefined({ backlog }) };
-  } catch {
-    return {};
-  }
+  const { pollers, backlog } = await describeQueue(client, queue, 'activity');
+  return { pollers: pollers.length, ...omitUndefined({ backlog }) };
 }

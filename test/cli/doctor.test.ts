@@ -34,6 +34,7 @@ describe('cadre doctor', () => {
         'ledger',
         'configuration',
         'server',
+        'connection',
         'namespace',
         'worker',
       ]),

@@ -7,6 +7,7 @@ import { configOf, locateServer } from '../../session';
 import { type Finding, attempt, ok } from './finding';
 import { checkBundle, checkNode, checkTemporalSdk } from './installation';
 import { checkModel, checkPrices } from './model';
+import { checkNativeConnection } from './native-connection';
 import { checkCadre, checkServer } from './server';
 import { checkArtifacts, checkLedger } from './storage';
 
@@ -27,6 +28,8 @@ async function doctor(flags: CommonFlags, output: Output): Promise<number> {
     print(finding, output);
   };
   add(checkNode());
+  if (process.platform === 'win32')
+    add({ check: 'platform', kind: 'warning', message: 'Windows is not supported', fix: 'Use WSL.' });
   add(checkTemporalSdk());
   add(checkBundle());
   await attempt('artifacts', add, async () => add(await checkArtifacts()));
@@ -41,6 +44,7 @@ async function doctor(flags: CommonFlags, output: Output): Promise<number> {
   await attempt('model', add, () => checkModel(prices, add));
   const at = await attempt('connection', add, () => locateServer(flags));
   const client = at === undefined ? undefined : await attempt('server', add, () => checkServer(at, add));
+  if (at !== undefined && client !== undefined) add(await checkNativeConnection(at));
   if (at !== undefined && client !== undefined && config !== undefined) {
     await checkCadre(client, config, at, add);
     await client.connection.close();

@@ -14,7 +14,7 @@ import { buildId } from '../../../workers/build-id';
 import type { LoadedConfig } from '../../../workers/config';
 import { checkLedgerReach } from '../../../workers/local-ledger';
 import { describeQueue, livePollers, parseIdentity } from '../../../client/queue';
-import { isCloud } from '../../links';
+import { electionPrice, isCloud } from '../../../client/cloud';
 import { decidersText } from '../../status-words';
 import { type Finding, attempt, ok } from './finding';
 
@@ -34,7 +34,7 @@ export async function checkCadre(
   { address }: ResolvedConnection,
   add: (finding: Finding) => void,
 ): Promise<void> {
-  await attempt('namespace', add, () => checkNamespace(client, add));
+  await attempt('namespace', add, () => checkNamespace(client, isCloud(address), add));
   await attempt('worker', add, () => checkWorkers(client, config, add));
   await attempt('version', add, async () => {
     const versions = await readVersions(client, config.cadre);
@@ -48,7 +48,11 @@ export async function checkCadre(
   });
 }
 
-async function checkNamespace(client: Client, add: (finding: Finding) => void): Promise<void> {
+async function checkNamespace(
+  client: Client,
+  cloud: boolean,
+  add: (finding: Finding) => void,
+): Promise<void> {
   const { namespace } = client.options;
   const { config } = await client.workflowService.describeNamespace({ namespace }).catch((cause: unknown) => {
     if (hasStatus(cause, GRPC_STATUS.notFound)) return { config: undefined };
@@ -58,22 +62,25 @@ async function checkNamespace(client: Client, add: (finding: Finding) => void): 
     });
   });
   if (config === undefined) {
-    const fix = `Create it with \`temporal operator namespace create ${namespace}\`, or choose another with --namespace.`;
+    const fix = cloud
+      ? 'Set TEMPORAL_NAMESPACE to NAME.ACCOUNT, as the Web UI of Temporal Cloud shows it.'
+      : `Create it with \`temporal operator namespace create ${namespace}\`, or choose another with --namespace.`;
     add({ check: 'namespace', kind: 'failed', message: `there is no namespace "${namespace}"`, fix });
     return;
   }
   const days = Number(config?.workflowExecutionRetentionTtl?.seconds ?? 0) / 86_400;
   add(ok('namespace', `"${namespace}" keeps the history of ended tasks for ${days} days`));
-  add(attributeFinding(namespace, await hasAttentionAttribute(client)));
+  add(attributeFinding(namespace, await hasAttentionAttribute(client), cloud));
 }
 
-function attributeFinding(namespace: string, registered: boolean): Finding {
+function attributeFinding(namespace: string, registered: boolean, cloud: boolean): Finding {
   const { name } = NEEDS_ATTENTION_ATTRIBUTE;
   const check = 'attribute';
   if (registered) return ok(check, `${name} is registered: the Web UI finds what waits for a person`);
   const message = `no search attribute ${name}: only \`cadre list --needs-attention\` finds what waits for a person`;
   const command = `temporal operator search-attribute create --namespace ${namespace} --name ${name} --type Keyword`;
-  return { check, kind: 'warning', message, fix: `Optional: register it with \`${command}\`.` };
+  const how = cloud ? 'as a Keyword in the Web UI of Temporal Cloud' : `with \`${command}\``;
+  return { check, kind: 'warning', message, fix: `Optional: register it ${how}.` };
 }
 
 async function checkWorkers(
@@ -151,10 +158,7 @@ function versionFinding(version: VersionReport, someIsCurrent: boolean): Finding
 function idleFinding(billed: boolean, lease?: number): Finding {
   const heartbeats = `${(heartbeatsPerMonth(lease) / 1_000_000).toFixed(1)} million heartbeats per month`;
   const message = `an elected leader sends Temporal ${heartbeats}, even while it is idle`;
-  if (!billed) return ok('idle', message);
-  const fix =
-    "Set `leadership: 'server'`, or a longer `lease`, in the configuration: Temporal Cloud bills each heartbeat.";
-  return { check: 'idle', kind: 'warning', message, fix };
+  return billed ? { check: 'idle', kind: 'warning', ...electionPrice(lease) } : ok('idle', message);
 }
 
 function pollerFinding(identity: string): Finding {
