@@ -38,6 +38,11 @@ describeReal('over a real server', () => {
     });
   });
 
+  test('the server passes concurrent checks of conditional writes', async () => {
+    const checks = [1, 2, 3].map(() => new S3Ledger(server.bucket('checked')).ignoredConditions());
+    expect(await Promise.all(checks)).toEqual([[], [], []]);
+  });
+
   test('an operation waits for a server that was killed and is started again', async () => {
     const options = server.bucket('killed');
     await new S3Ledger(options).begin(EFFECT, intent('a'));
