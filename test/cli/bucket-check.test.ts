@@ -46,9 +46,12 @@ test('a function is not deployed with a bucket that ignores conditional writes',
   const handler = folder.write('index.js', 'exports.handler = async () => {};');
   const environment = { ...bucket, TEMPORAL_ADDRESS: server.address };
   const emulator = await LambdaEmulator.start({ functions: { 'shop:1': { handler, environment } } });
-  const { code, stdout } = await cli
-    .run(['deploy', 'lambda', '--arn', emulator.arn('shop:1')], { AWS_ENDPOINT_URL: emulator.url })
-    .finally(() => emulator.stop());
-  expect(stdout).toMatch(UNSAFE);
-  expect(code).toBe(2);
+  try {
+    const args = ['deploy', 'lambda', '--arn', emulator.arn('shop:1')];
+    const { code, stdout } = await cli.run(args, { AWS_ENDPOINT_URL: emulator.url });
+    expect(stdout).toMatch(UNSAFE);
+    expect(code).toBe(2);
+  } finally {
+    await emulator.stop();
+  }
 });
