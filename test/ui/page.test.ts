@@ -1,4 +1,5 @@
 // Tasks that people do on the page, with a real server, worker and browser.
+import { randomUUID } from 'node:crypto';
 import type { Page } from 'playwright-core';
 import { z } from 'zod';
 import type { AgentContext } from '../../src/activities/agent-context';
@@ -434,7 +435,8 @@ browserTest('a batch shows its failed rows and their logs', async () => {
 });
 
 browserTest('a cancelled batch lists its half-done rows and undoes them', async () => {
-  const batch = await cadre.client.batch({ task: 'trips', rows: [{}] });
+  // The ledger remembers undone steps, so each run needs a new id.
+  const batch = await cadre.client.batch({ task: 'trips', rows: [{}], id: `trips-${randomUUID()}` });
   const page = await open(server.link(batch.id));
   await page.getByText('Rows that continue as tasks').waitFor();
   await page.getByText('0 of 1 rows').waitFor();
