@@ -1,7 +1,7 @@
 /**
  * `npm test`: installs and builds what is missing, fetches the servers for the tests, and runs Jest with the
  * given arguments. The last line on standard output is `N passed, N failed`, with `, N skipped` if tests were
- * skipped.
+ * skipped. Without arguments, it leaves out the system tests; `--system` runs only those.
  */
 const { spawn } = require('node:child_process');
 const { mkdtempSync, readFileSync, rmSync } = require('node:fs');
@@ -14,11 +14,18 @@ const { ROOT, exitOnFailure, prepare, say } = require('./prepare');
 /** First version of Temporal's server with a worker controller. */
 const CONTROLLER_SERVER = '1.31';
 const JEST = path.join(ROOT, 'node_modules', 'jest', 'bin', 'jest.js');
+/** Folders of `test` whose tests start many processes, servers or a browser. */
+const SYSTEM = ['cli', 'released', 'server', 'ui'];
+const LEFT_OUT = [
+  `Left out: ${SYSTEM.map((folder) => `test/${folder}`).join(', ')} (npm run test:system)`,
+  'Left out: the installed package and its function (npm run test:shipped)',
+  'Left out: long tests, with many kills and random rounds (npm run test:long)',
+];
 
 async function main(allArgs) {
   await prepare();
-  const args = allArgs.filter((arg) => arg !== '--long');
-  if (args.length < allArgs.length) process.env.CADRE_TEST_LONG = '1';
+  const args = jestArguments(allArgs);
+  if (allArgs.includes('--long')) process.env.CADRE_TEST_LONG = '1';
   // With these options, Jest runs no tests, so no servers are needed.
   if (args.some((arg) => /^--(help|version|listTests|showConfig|clearCache)$/.test(arg))) {
     process.exitCode = await runJest(args, process.env);
@@ -31,11 +38,19 @@ async function main(allArgs) {
     const outputFile = path.join(folder, 'result.json');
     const code = await runJest([...args, '--json', `--outputFile=${outputFile}`], environment);
     const { passed, failed, skipped } = count(outputFile);
+    if (allArgs.length === 0) for (const line of LEFT_OUT) say(line);
     process.stdout.write(`${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}\n`);
     process.exitCode = code === 0 && passed + failed > 0 ? 0 : code || 1;
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
+}
+
+/** Replaces this script's flags with the patterns of test paths that they select. */
+function jestArguments(args) {
+  const system = `(^|/)test/(${SYSTEM.join('|')})/`;
+  if (args.length === 0) return [`^(?!.*${system})`];
+  return args.filter((arg) => arg !== '--long').map((arg) => (arg === '--system' ? `^.*${system}` : arg));
 }
 
 /** Without a browser, the tests of the page are skipped. CI must not skip them, so there it is an error. */

@@ -163,6 +163,12 @@ describe('test.js', () => {
     expect(run('test.js')).toMatchObject({ status: 0, stdout: '4 passed, 0 failed\n' });
   });
 
+  test('names the suites that it left out, unless the arguments chose the tests', () => {
+    fakeJest(PASSED, 0);
+    expect(run('test.js').stderr).toMatch(/Left out: .*test:system[^]*test:shipped[^]*test:long\)\n$/);
+    expect(run('test.js', ['test/core']).stderr).not.toContain('Left out');
+  });
+
   test('counts failures, what was skipped and what is to do, and passes the exit code on', () => {
     fakeJest({ ...PASSED, numFailedTests: 2, numPendingTests: 1, numTodoTests: 1 }, 1);
     expect(run('test.js')).toMatchObject({ status: 1, stdout: '4 passed, 2 failed, 2 skipped\n' });
