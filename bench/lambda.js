@@ -1,6 +1,6 @@
 // Measures the cost of an AWS Lambda function: the start until the worker polls, and a task of one step.
 const { execFile } = require('node:child_process');
-const { cpSync, readdirSync, rmSync, writeFileSync } = require('node:fs');
+const { writeFileSync } = require('node:fs');
 const { join } = require('node:path');
 const { promisify } = require('node:util');
 const { createJiti } = require('jiti');
@@ -21,17 +21,13 @@ const run = promisify(execFile);
  * cannot load anything from it.
  */
 async function handlersIn(folder) {
-  const compiled = join(folder, 'compiled');
-  const bundled = join(folder, 'bundled');
+  const built = join(folder, 'built');
   const arch = process.arch === 'arm64' ? 'arm64' : 'x64';
   const source = join(FUNCTIONS, 'cadre.js');
-  await run(process.execPath, [CLI, 'build', 'lambda', source, '--out', compiled, '--arch', arch]);
-  cpSync(compiled, bundled, { recursive: true });
-  for (const name of readdirSync(bundled)) if (name.endsWith('.cache')) rmSync(join(bundled, name));
+  await run(process.execPath, [CLI, 'build', 'lambda', source, '--out', built, '--arch', arch]);
   return {
     'Cadre, not bundled': source,
-    'Cadre, bundled, not compiled': join(bundled, 'index.js'),
-    'Cadre, as built': join(compiled, 'index.js'),
+    'Cadre, as built': join(built, 'index.js'),
     'plain SDK, not bundled': join(FUNCTIONS, 'plain.js'),
   };
 }

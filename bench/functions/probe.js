@@ -29,7 +29,7 @@ process.dlopen = function dlopen(module, ...rest) {
 
 async function main() {
   let began = now();
-  const { handler } = require(file);
+  const { handler } = await import(file);
   const invocations = [];
   for (let invocation = 0; invocation < 3; invocation += 1) {
     if (invocation > 0) began = now();

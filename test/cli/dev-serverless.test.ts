@@ -176,7 +176,7 @@ longTest(
       temporal.workflow.execute('greet', { taskQueue: 'shop', workflowId, args: ['you'] });
     expect(await greet('one')).toBe('hello you');
     folder.write('agents.ts', 'export enum Name {{');
-    await dev.says(/agents\.ts: .*\n(.*\n)*Waiting for a change/);
+    await dev.says(/agents\.ts:1.*\n(.*\n)*Waiting for a change/);
     folder.write('agents.ts', `export enum Name { clerk = 'berta' }`);
     folder.write('workflows.ts', `export async function greet(name: string) { return 'bye ' + name; }`);
     await deployed(dev, '2');

@@ -1,8 +1,10 @@
 // Code of an emulated function. Later changes to the project do not affect it.
+import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { readConfig, writeCode } from '../../src/cli/serverless/function-code';
-import { resolveConfig } from '../../src/workers/config';
+import { writeCode } from '../../src/cli/serverless/write-code';
+import { LOCAL_FUNCTIONS } from '../../src/core/names';
 import { ROOT } from '../support/cli';
+import { longTest } from '../support/long';
 import { TemporaryFolder } from '../support/temporary-folder';
 
 const folder = TemporaryFolder.ofEachTest();
@@ -12,35 +14,38 @@ import { defineAgent, defineConfig } from ${JSON.stringify(join(ROOT, 'dist'))};
 import { z } from ${JSON.stringify(join(ROOT, 'node_modules', 'zod'))};
 import { Name } from './name';
 const description = await Promise.resolve(__dirname + ' ' + Name.first);
+if (process.env.PRINT) process.stdout.write(description);
 const clerk = defineAgent({ name: 'clerk', description, input: z.unknown(), output: z.unknown(), act: () => 1 });
 export default defineConfig({ cadre: 'shop', agents: [clerk], embedded: false });
 `;
 
-test('a TypeScript configuration is stored as it was, with the files that it imports', async () => {
-  const config = folder.write('project/cadre.config.ts', CONFIG);
-  folder.write('project/name.ts', `export enum Name { first = 'anna' }`);
-  const [first = '', same = '', second = ''] = ['first', 'same', 'second'].map((name) =>
-    join(folder.path, name),
-  );
-  const code = await writeCode({ config }, first);
-  expect(code).toMatchObject({ cadre: 'shop', project: join(folder.path, 'project') });
-  expect(await writeCode({ config }, same)).toEqual(code);
-  folder.write('project/name.ts', `export enum Name { first = 'berta' }`);
-  expect((await writeCode({ config, cadre: 'other' }, second)).cadre).toBe('other');
-  const [before, after] = await Promise.all([first, second].map(descriptionIn));
-  expect([before, after]).toEqual(['anna', 'berta'].map((name) => `${code.project} ${name}`));
-});
+longTest(
+  'a TypeScript configuration is stored as it was, with the files that it imports',
+  async () => {
+    const config = folder.write('project/cadre.config.ts', CONFIG);
+    folder.write('project/name.ts', `export enum Name { first = 'anna' }`);
+    const [first = '', same = '', second = ''] = ['first', 'same', 'second'].map((name) =>
+      join(folder.path, name),
+    );
+    const code = await writeCode({ config }, first);
+    expect(code).toMatchObject({ cadre: 'shop', project: join(folder.path, 'project') });
+    expect(await writeCode({ config }, same)).toEqual(code);
+    folder.write('project/name.ts', `export enum Name { first = 'berta' }`);
+    expect((await writeCode({ config, cadre: 'other' }, second)).cadre).toBe('other');
+    const [before, after] = [first, second].map(descriptionIn);
+    expect([before, after]).toEqual(['anna', 'berta'].map((name) => `${code.project} ${name}`));
+  },
+  120_000,
+);
 
-async function descriptionIn(kept: string): Promise<string | undefined> {
-  return resolveConfig(await readConfig(kept), kept).agents[0]?.description;
+function descriptionIn(kept: string): string {
+  const env = { ...process.env, PRINT: '1', [LOCAL_FUNCTIONS]: '1' };
+  return execFileSync(process.execPath, [join(kept, 'index.js')], { env, encoding: 'utf8' });
 }
 
 test('an error names the file and the line', async () => {
   const config = folder.write('cadre.config.ts', 'export default {\n  cadre: ;\n};');
   const error = writeCode({ config }, join(folder.path, 'code'));
   await expect(error).rejects.toMatchObject({ type: 'ConfigInvalid' });
-  await expect(error).rejects.toThrow(
-    /^\.\/cadre\.config\.ts: x Expression expected\n.*cadre\.config\.ts:2:1\]/,
-  );
-  await expect(error).rejects.not.toThrow('Stack backtrace');
+  await expect(error).rejects.toThrow('cadre.config.ts:2:');
 });

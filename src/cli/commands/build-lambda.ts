@@ -1,6 +1,7 @@
 import { relative, resolve } from 'node:path';
 import { type Command, Option } from 'commander';
 import { ARCHITECTURES, type Architecture, buildFunction } from '../../workers/function/build-function';
+import { megabytes } from '../../workers/function/function-size';
 import { installRuntime } from '../../workers/runtime';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
@@ -12,12 +13,9 @@ import type { Output } from '../output';
 interface BuildLambdaFlags extends StackFlags {
   readonly out: string;
   readonly arch: Architecture;
+  readonly include?: readonly string[];
   readonly json?: boolean;
 }
-
-/** Size limits of AWS Lambda for a function that is uploaded as a ZIP file, in bytes. */
-const ZIPPED_MAXIMUM = 50 * 1024 * 1024;
-const UNZIPPED_MAXIMUM = 250 * 1024 * 1024;
 
 export function buildLambdaCommand(build: Command, execute: Execute): void {
   build
@@ -26,6 +24,7 @@ export function buildLambdaCommand(build: Command, execute: Execute): void {
     .argument('<file>', 'module that exports `handler`, such as lambda.ts')
     .option('--out <folder>', 'folder for the function', 'build/lambda')
     .addOption(new Option('--arch <arch>', 'processor of the function').choices(ARCHITECTURES).default('x64'))
+    .option('--include <path>', 'file or folder to copy into the function (repeatable)', append)
     .option('--stack <name>', 'name of the stack and the function (default: the name of the current folder)')
     .option('--env <name=value>', 'environment variable of the function (repeatable)', append)
     .option('--secret <name>', 'environment variable from AWS Secrets Manager (repeatable)', append)
@@ -41,31 +40,19 @@ async function buildLambda(file: string, flags: BuildLambdaFlags, output: Output
   // The bundler of workflows logs through the SDK's runtime.
   installRuntime(logLevel('WARN'));
   output.line('Bundling the function: up to half a minute.');
-  const built = await buildFunction(file, resolve(out), arch);
-  const { folder, compiledFor, bytes, zippedBytes } = built;
+  const built = await buildFunction(file, resolve(out), arch, flags.include);
+  const { folder, bytes, zippedBytes } = built;
   const at = relative(process.cwd(), folder) || '.';
   const done = output.paint('green', '✓');
   output.line(`${done} function for ${arch} in ${at}: ${megabytes(zippedBytes)} zipped (AWS allows 50 MB)`);
   output.line(`  and ${megabytes(bytes)} unzipped (250 MB)`);
-  const warning = output.paint('yellow', '!');
-  if (zippedBytes > ZIPPED_MAXIMUM || bytes > UNZIPPED_MAXIMUM)
-    output.line(`${warning} This is too large for AWS. Remove dependencies, or deploy a container image.`);
   const stack = await writeStack(settings, folder, arch);
   output.line(
     `${done} CloudFormation template for ${stack.runtime} in ${relative(process.cwd(), stack.template)}`,
   );
-  if (compiledFor !== stack.runtime) {
-    output.line(
-      `  The function starts faster if you build it with that version of Node.js, on Linux on ${arch}.`,
-    );
-  }
   printCommands(stack, settings.secrets, output);
   output.value({ ...built, arch, ...stack });
   return EXIT.done;
-}
-
-function megabytes(bytes: number): string {
-  return `${(bytes / 1024 / 1024).toFixed(1)} MB`;
 }
 
 function printCommands({ commands }: WrittenStack, secrets: readonly string[], output: Output): void {

@@ -12,20 +12,22 @@ import { CadreError, isCadreError } from '../../core/failures';
 import { LOCAL_FUNCTIONS } from '../../core/names';
 import { dataFolder } from '../../storage/folders';
 import { LambdaEmulator, type LambdaInvocation } from '../../testing';
+import { installRuntime } from '../../workers/runtime';
 import { CONTROLLER_SERVER, type TemporalServer, isOlder } from '../../workers/server';
 import { connectionFlags } from '../connection-options';
 import { EXIT } from '../exit';
 import { serverLine } from '../follow';
 import { onInterrupt, untilAborted } from '../interrupt';
 import { localPort } from '../local-port';
+import { logLevel } from '../log-level';
 import type { Output } from '../output';
 import { reportError } from '../report-error';
 import { startServer } from '../session';
 import { type WatchFlags, isSource, watchProject } from '../watch-project';
-import { writeCode } from './function-code';
 import { FunctionVersions } from './function-versions';
 import { InvocationLines } from './invocation-lines';
 import { triggerOf } from './trigger';
+import { writeCode } from './write-code';
 import { omitUndefined } from '../../core/omit-undefined';
 
 export interface ServerlessFlags extends WatchFlags {
@@ -57,6 +59,8 @@ export async function devServerless(flags: ServerlessFlags, output: Output): Pro
     output.line(serverLine(server, output));
     const { address, namespace } = server;
     client = await connect({ ...resolveConnection(connectionFlags(flags)), address, namespace });
+    // The bundler of workflows logs through the SDK's runtime.
+    installRuntime(logLevel('WARN'));
     team = new Team(flags, output, { emulator, client, server });
     await Promise.race([team.run(), untilAborted(interrupt.signal), server.ended]);
     return interrupt.signal.aborted ? EXIT.done : EXIT.failed;
@@ -152,8 +156,8 @@ class Team {
     // Each server counts versions separately.
     const of = server.origin === 'started' ? 'own-server' : server.address.replace(/\W/g, '-');
     const functions = join(dataFolder(), 'functions', of);
-    // Use a new path each time, because a process loads each file only once.
-    const written = join(functions, `new-${randomUUID()}`);
+    // This folder is as deep as the version's folder, because source maps contain relative paths.
+    const written = join(functions, '.new', randomUUID());
     try {
       const code = await writeCode(this.flags, written);
       // Agents may read files other than source files when they are loaded.

@@ -1,0 +1,67 @@
+/** Inspects installed packages, to decide if a function can bundle them. */
+import { existsSync, readFileSync, readdirSync, realpathSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join, sep } from 'node:path';
+
+type Versions = Readonly<Record<string, string>>;
+
+export interface Manifest {
+  readonly version?: string;
+  readonly type?: string;
+  readonly cpu?: readonly string[];
+  readonly os?: readonly string[];
+  readonly dependencies?: Versions;
+  readonly optionalDependencies?: Versions;
+  readonly peerDependencies?: Versions;
+}
+
+export interface InstalledPackage {
+  readonly name: string;
+  readonly folder: string;
+}
+
+const PACKAGES = `${sep}node_modules${sep}`;
+
+/** Returns the package that contains `file`, or undefined for a file of the project. */
+export function packageOf(file: string): InstalledPackage | undefined {
+  if (!file.includes(PACKAGES)) return undefined;
+  const end = file.lastIndexOf(PACKAGES) + PACKAGES.length;
+  const [first = '', second = ''] = file.slice(end).split(sep);
+  const name = first.startsWith('@') ? `${first}/${second}` : first;
+  return { name, folder: join(file.slice(0, end), name) };
+}
+
+export function manifestOf(folder: string): Manifest {
+  const file = join(folder, 'package.json');
+  return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as Manifest) : {};
+}
+
+/** Returns the installed dependencies of the package in `folder`, including optional ones and peers. */
+export function dependenciesOf(folder: string): InstalledPackage[] {
+  const { dependencies, optionalDependencies, peerDependencies } = manifestOf(folder);
+  const parents = createRequire(join(folder, 'package.json')).resolve.paths('any-package') ?? [];
+  return Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies }).flatMap((name) => {
+    const found = parents.map((parent) => join(parent, name)).find((path) => existsSync(path));
+    return found === undefined ? [] : [{ name, folder: realpathSync(found) }];
+  });
+}
+
+/** Returns the files of the package in `folder`, without those of nested packages. */
+export function filesOf(folder: string): string[] {
+  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
+    const path = join(folder, entry.name);
+    if (entry.isFile()) return [path];
+    return entry.isDirectory() && entry.name !== 'node_modules' ? filesOf(path) : [];
+  });
+}
+
+/** Returns the native addons of a package, and those of its per-platform dependencies. */
+export function addonsOf(folder: string): string[] {
+  return [folder, ...platformPackagesOf(folder)].flatMap(filesOf).filter((file) => file.endsWith('.node'));
+}
+
+function platformPackagesOf(folder: string): string[] {
+  return dependenciesOf(folder)
+    .map((dependency) => dependency.folder)
+    .filter((path) => manifestOf(path).cpu !== undefined);
+}
