@@ -3,6 +3,7 @@ import { type AccountState, current, exchange } from '../../core/budget/account'
 import { accountStart, readExchange } from '../../core/budget/start';
 import { isEnd } from '../../core/history-facts';
 import { EXCHANGE_UPDATE } from '../../core/names';
+import { accountQuery } from '../../workflows/messages';
 import { PRESENT_RUN, readFacts } from './history-reader';
 
 /**
@@ -20,6 +21,9 @@ export async function readAccountHistory(
     ended = isEnd(fact);
     if (fact.kind === 'workflowStarted') state = accountStart(fact.input);
     if (fact.kind === 'workflowStarted' || fact.kind === 'workflowTaskStarted') workflowTime = fact.time;
+    // The time-skipping test server does not record the requests of updates.
+    if (fact.kind === 'updateAccepted' && fact.name === '')
+      return client.workflow.getHandle(workflowId).query<AccountState>(accountQuery.name);
     if (fact.kind === 'updateAccepted' && fact.name === EXCHANGE_UPDATE && state !== undefined)
       [state] = exchange(state, readExchange(fact.input[0]), workflowTime);
   }
