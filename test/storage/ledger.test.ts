@@ -141,6 +141,9 @@ void (async () => {
   await pause(last + 500 - Date.now());
   histogram.enable();
   for (let from = 0; from < ${effects}; from += 10) {
+    // The processes meet before each round. Otherwise the fastest one may stay ahead and never compete.
+    writeFileSync(__dirname + '/' + process.pid + '.' + from + '.round', '');
+    while (readdirSync(__dirname).filter((file) => file.endsWith('.' + from + '.round')).length < ${processes}) await pause(1);
     await Promise.all(Array.from({ length: 10 }, async (_, index) => {
       const effect = { action: 't/r/s/act', agent: 'a', name: String(from + index) };
       const id = process.pid + '-' + (from + index);
