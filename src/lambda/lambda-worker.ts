@@ -107,7 +107,7 @@ export function lambdaWorker(config: CadreConfig = {}, options: LambdaWorkerOpti
       'The artifacts and the ledger must be in a bucket, because a function loses its folders when it ends. Set CADRE_ARTIFACTS=s3://BUCKET/PREFIX',
     );
   }
-  installRuntime('WARN');
+  installRuntime('WARN', 'console');
   // Keep the threads, so that the next invocation in this process starts faster.
   const threads = new WorkflowThreads(true);
   return async (_event, context) => {

@@ -19,8 +19,12 @@ function isHandingBack(error: unknown): boolean {
 /**
  * Configures the SDK's process-wide runtime. It writes logs of `level` and above to standard error and leaves
  * signals to the caller. Call this once, before the first connection.
+ *
+ * With `nativeLogs: 'console'`, the native code prints its own logs. Use this if the process repeatedly closes
+ * its last connection. The SDK then replaces the runtime, and never frees one that forwards its logs, which
+ * leaks four file descriptors.
  */
-export function installRuntime(level: LogLevel): void {
+export function installRuntime(level: LogLevel, nativeLogs: 'forward' | 'console' = 'forward'): void {
   Runtime.install({
     logger: new DefaultLogger(level, ({ level: of, message, meta }) => {
       if (message === AGENTS_ONLY || isHandingBack(meta?.['error'])) return;
@@ -32,7 +36,7 @@ export function installRuntime(level: LogLevel): void {
     }),
     telemetryOptions: {
       logging: {
-        forward: {},
+        ...(nativeLogs === 'forward' ? { forward: {} } : { console: {} }),
         filter: makeTelemetryFilterString({ core: level === 'TRACE' ? 'TRACE' : 'ERROR', other: 'ERROR' }),
       },
     },
