@@ -13,7 +13,7 @@ const { CadreClient } = require('cadre/client');
 const CLI = join(__dirname, '..', '..', 'dist', 'cli', 'main.js');
 const WAIT = 15_000;
 /** Time limit for one part of the demo, in ms. */
-const PATIENCE = 60_000;
+const PATIENCE = 120_000;
 
 /**
  * Prices in US dollars in us-east-1: https://aws.amazon.com/lambda/pricing (x86),
@@ -176,7 +176,7 @@ async function main() {
   process.once('SIGINT', () => void end(130));
   process.once('SIGTERM', () => void end(143));
   console.log('A team in AWS Lambda functions. Temporal is real, AWS is emulated on this machine.');
-  console.log('Both start now, which takes about 10 s.\n');
+  console.log('Both start now, which takes about 20 s.\n');
   try {
     await functions.invocation(1);
     client = await CadreClient.connect({ address, cadre: 'refunds' });

@@ -1,4 +1,5 @@
 import { readdirSync } from 'node:fs';
+import { checkSize } from '../../src/workers/function/function-size';
 import { Cli } from '../support/cli';
 import { TemporaryFolder } from '../support/temporary-folder';
 
@@ -27,6 +28,14 @@ test('a module without a handler is rejected, with the module to write', async (
 test('a folder with other files is not changed', async () => {
   folder.install();
   folder.write('lambda.js', HANDLER);
+  folder.write('workflows.js', '');
   expect(await refusal('lambda.js', '--out', '.')).toContain('Expected an empty folder');
-  expect(readdirSync(folder.path).sort()).toEqual(['lambda.js', 'node_modules']);
+  expect(readdirSync(folder.path).sort()).toEqual(['lambda.js', 'node_modules', 'workflows.js']);
+});
+
+test("a function above either of AWS's size limits is rejected", () => {
+  const [zippedBytes, bytes] = [50 * 2 ** 20, 250 * 2 ** 20];
+  expect(() => checkSize({ zippedBytes, bytes })).not.toThrow();
+  expect(() => checkSize({ zippedBytes: zippedBytes + 1, bytes })).toThrow("AWS's limits");
+  expect(() => checkSize({ zippedBytes, bytes: bytes + 1 })).toThrow("AWS's limits");
 });

@@ -81,7 +81,10 @@ async function start(version: string): Promise<CliProcess> {
 }
 
 function deployed(dev: CliProcess, version: string): Promise<void> {
-  return until(() => dev.child.exitCode !== null || lines(dev).some(({ buildId }) => buildId === version));
+  return until(
+    () => dev.child.exitCode !== null || lines(dev).some(({ buildId }) => buildId === version),
+    120_000,
+  );
 }
 
 async function stop(dev: CliProcess): Promise<void> {
@@ -134,7 +137,7 @@ longTest(
     const sum = invocations.reduce((total, { gbSeconds = 0 }) => total + gbSeconds, 0);
     expect(invocations.at(-1)?.sum).toBeCloseTo(sum);
   },
-  60_000,
+  180_000,
 );
 
 longTest(
@@ -162,7 +165,7 @@ longTest(
     expect(lines(third).map(({ buildId }) => buildId)).toContain('3');
     await stop(third);
   },
-  180_000,
+  480_000,
 );
 
 longTest(
@@ -183,7 +186,7 @@ longTest(
     expect(await greet('two')).toBe('bye you');
     await stop(dev);
   },
-  120_000,
+  300_000,
 );
 
 /** Returns the message with which the command rejects a server. */

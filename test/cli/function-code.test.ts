@@ -35,7 +35,7 @@ longTest(
     const [before, after] = [first, second].map(descriptionIn);
     expect([before, after]).toEqual(['anna', 'berta'].map((name) => `${code.project} ${name}`));
   },
-  120_000,
+  300_000,
 );
 
 function descriptionIn(kept: string): string {

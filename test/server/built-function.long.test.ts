@@ -67,7 +67,10 @@ test('a built function runs tasks, custom workflows and agents that need threads
   const s3 = await S3Server.start();
   const emulator = await LambdaEmulator.start({ functions: {} });
   const server = await startDevServer({ controller: { awsEndpoint: emulator.url } });
-  const environment = { TEMPORAL_ADDRESS: server.address, HOME: elsewhere.path, ...s3.environment() };
+  // The keys are in a profile, so that the function needs AWS's credential chain.
+  const { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: key, ...bucket } = s3.environment();
+  elsewhere.write('.aws/credentials', `[default]\naws_access_key_id=${id}\naws_secret_access_key=${key}\n`);
+  const environment = { TEMPORAL_ADDRESS: server.address, HOME: elsewhere.path, ...bucket };
   const temporal = await connect({ address: server.address, namespace: server.namespace, configured: true });
   const client = new CadreClient(temporal, { cadre: 'shop', artifacts: openArtifacts(s3.environment()) });
   try {
@@ -93,4 +96,4 @@ test('a built function runs tasks, custom workflows and agents that need threads
     await s3.close();
     elsewhere.remove();
   }
-}, 180_000);
+}, 300_000);

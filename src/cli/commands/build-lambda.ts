@@ -1,5 +1,6 @@
 import { relative, resolve } from 'node:path';
 import { type Command, Option } from 'commander';
+import { PROVIDERS } from '../../models/providers';
 import { ARCHITECTURES, type Architecture, buildFunction } from '../../workers/function/build-function';
 import { megabytes } from '../../workers/function/function-size';
 import { installRuntime } from '../../workers/runtime';
@@ -50,9 +51,22 @@ async function buildLambda(file: string, flags: BuildLambdaFlags, output: Output
   output.line(
     `${done} CloudFormation template for ${stack.runtime} in ${relative(process.cwd(), stack.template)}`,
   );
+  const warning = modelWarning(settings.variables['CADRE_MODEL']);
+  if (warning !== undefined) output.line(`${output.paint('yellow', '!')} ${warning}`);
   printCommands(stack, settings.secrets, output);
   output.value({ ...built, arch, ...stack });
   return EXIT.done;
+}
+
+function modelWarning(model: string | undefined): string | undefined {
+  if (model === undefined)
+    return 'The template sets no default model. If your agents need one, set CADRE_MODEL and build again.';
+  const isLocal = Object.entries(PROVIDERS).some(
+    ([name, provider]) => model.startsWith(`${name}/`) && !('urlFrom' in provider),
+  );
+  return isLocal
+    ? `${model} runs on this machine, which AWS cannot reach. Use compatible/MODEL with CADRE_MODEL_URL.`
+    : undefined;
 }
 
 function printCommands({ commands }: WrittenStack, secrets: readonly string[], output: Output): void {

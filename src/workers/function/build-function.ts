@@ -7,6 +7,7 @@ import { CONFIGURATIONS, WORKFLOWS_FILE } from '../../storage/built-function';
 import type { LoadedConfig } from '../config';
 import { importModule } from '../load-module';
 import { teamHash } from '../team-hash';
+import { WORKFLOW_THREAD_FILE } from './bundle-function';
 import { type FunctionSize, checkSize, sizeOf } from './function-size';
 import { writeFunction } from './write-function';
 
@@ -49,7 +50,7 @@ export async function buildFunction(
     return { folder, ...size };
   } catch (error) {
     // The template of an earlier build must not deploy a broken function.
-    await emptyFolder(folder);
+    await removeContents(folder);
     throw error;
   }
 }
@@ -91,7 +92,12 @@ async function emptyFolder(folder: string): Promise<void> {
   await mkdir(folder, { recursive: true });
   const names = readdirSync(folder);
   if (names.length === 0) return;
-  if (!names.includes(WORKFLOWS_FILE))
+  // Projects often have a `workflows.js` too, but not the script of the SDK's thread.
+  if (!names.includes(WORKFLOWS_FILE) || !names.includes(WORKFLOW_THREAD_FILE))
     throw new CadreError('ConfigInvalid', `Expected an empty folder, or one of an earlier build: ${folder}`);
-  await Promise.all(names.map((name) => rm(join(folder, name), { recursive: true })));
+  await removeContents(folder);
+}
+
+async function removeContents(folder: string): Promise<void> {
+  await Promise.all(readdirSync(folder).map((name) => rm(join(folder, name), { recursive: true })));
 }

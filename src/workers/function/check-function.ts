@@ -11,6 +11,8 @@ import { type FunctionSource, HANDLER_FILE, WORKFLOW_THREAD_FILE } from './bundl
 import { type Packages, THIS_PLATFORM, copyPackages } from './copy-packages';
 
 const TIMEOUT_SECONDS = 60;
+/** AWS Lambda disables these features of Node. */
+const LAMBDA_FLAGS = ['--no-experimental-require-module', '--no-experimental-detect-module'];
 /** Loads the handler and the scripts of both kinds of threads. */
 const PROGRAM = `
 const url = (name) => require('node:url').pathToFileURL(process.env.LAMBDA_TASK_ROOT + '/' + name);
@@ -41,12 +43,16 @@ export async function checkFunction(
   try {
     await cp(folder, copy, { recursive: true });
     await copyPackages(packages, copy, THIS_PLATFORM);
-    await promisify(execFile)(process.execPath, ['--no-global-search-paths', '-e', PROGRAM], {
-      cwd: local ? project : copy,
-      env: { ...process.env, [LOCAL_FUNCTIONS]: '1', LAMBDA_TASK_ROOT: copy },
-      timeout: TIMEOUT_SECONDS * 1000,
-      killSignal: 'SIGKILL',
-    }).catch(rethrow);
+    await promisify(execFile)(
+      process.execPath,
+      [...(local ? [] : LAMBDA_FLAGS), '--no-global-search-paths', '-e', PROGRAM],
+      {
+        cwd: local ? project : copy,
+        env: { ...process.env, [LOCAL_FUNCTIONS]: '1', LAMBDA_TASK_ROOT: copy },
+        timeout: TIMEOUT_SECONDS * 1000,
+        killSignal: 'SIGKILL',
+      },
+    ).catch(rethrow);
   } finally {
     await rm(copy, { recursive: true, force: true });
   }

@@ -3,7 +3,14 @@ import { existsSync, readFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { dirname, join, relative, sep } from 'node:path';
 import type { OnResolveArgs, OnResolveResult, Plugin, PluginBuild } from 'esbuild';
-import { type InstalledPackage, addonsOf, dependenciesOf, manifestOf, packageOf } from './installed-package';
+import {
+  type InstalledPackage,
+  addonsOf,
+  dependenciesOf,
+  findPackage,
+  manifestOf,
+  packageOf,
+} from './installed-package';
 
 export const DIST = join(__dirname, '..', '..', '..', 'dist');
 
@@ -12,7 +19,7 @@ const SINGLETON = /^(?:cadre$|@temporalio\/)/;
 /** Dependencies of the SDK that read their own files only for features that workers do not use. */
 const BUNDLED = /^(?:@grpc\/grpc-js|protobufjs)$/;
 /** Known results of {@link ExternalPackages.addFileReaders}. Listing them saves a second build. */
-const FILE_READERS = new Set(['piscina', 'source-map']);
+const FILE_READERS = new Set(['piscina', 'source-map', 'unpdf']);
 const OWN_PATH =
   /\b(?:__dirname|__filename|require\.resolve|import\.meta\.(?:url|dirname|filename|resolve))\b/;
 /** Namespace of modules whose path is their code. */
@@ -64,6 +71,7 @@ export class ExternalPackages {
     if (request.pluginData === this || isBuiltin(path)) return undefined;
     const isCadre = importer.startsWith(DIST + sep);
     if (isCadre && this.unused.includes(path)) return { external: true };
+    if (this.isBundled(request)) return undefined;
     const { errors, path: file } = await build.resolve(path, {
       importer,
       kind,
@@ -82,6 +90,14 @@ export class ExternalPackages {
     if (isEsModule(file)) return { path: copy, external: true };
     // With `import`, Node finds only some of the exports of a CommonJS module.
     return { path: `module.exports = require(${JSON.stringify(copy)});`, namespace: GENERATED };
+  }
+
+  /** Decides most imports without `build.resolve`, which reads all parent folders again in each call. */
+  private isBundled({ path, resolveDir }: OnResolveArgs): boolean {
+    const name = /^(?:@[^/]+\/)?[^/]+/.exec(path)?.[0];
+    const installed = name === undefined ? undefined : findPackage(name, resolveDir);
+    const found = installed === undefined ? undefined : packageOf(installed.folder);
+    return found !== undefined && !this.mustCopy(found);
   }
 
   private mustCopy(found: InstalledPackage): boolean {

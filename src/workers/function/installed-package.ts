@@ -1,7 +1,6 @@
 /** Inspects installed packages, to decide if a function can bundle them. */
 import { existsSync, readFileSync, readdirSync, realpathSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { join, sep } from 'node:path';
+import { dirname, join, sep } from 'node:path';
 
 type Versions = Readonly<Record<string, string>>;
 
@@ -39,11 +38,15 @@ export function manifestOf(folder: string): Manifest {
 /** Returns the installed dependencies of the package in `folder`, including optional ones and peers. */
 export function dependenciesOf(folder: string): InstalledPackage[] {
   const { dependencies, optionalDependencies, peerDependencies } = manifestOf(folder);
-  const parents = createRequire(join(folder, 'package.json')).resolve.paths('any-package') ?? [];
-  return Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies }).flatMap((name) => {
-    const found = parents.map((parent) => join(parent, name)).find((path) => existsSync(path));
-    return found === undefined ? [] : [{ name, folder: realpathSync(found) }];
-  });
+  const names = Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies });
+  return names.flatMap((name) => findPackage(name, folder) ?? []);
+}
+
+/** Returns the package that a module in `folder` imports as `name`, or undefined if it is not installed. */
+export function findPackage(name: string, folder: string): InstalledPackage | undefined {
+  const path = join(folder, 'node_modules', name);
+  if (existsSync(path)) return { name, folder: realpathSync.native(path) };
+  return folder === dirname(folder) ? undefined : findPackage(name, dirname(folder));
 }
 
 /** Returns the files of the package in `folder`, without those of nested packages. */

@@ -23,7 +23,7 @@ export interface FunctionBuild extends FunctionSource {
 
 /** Writes to the empty `folder`. Throws ConfigInvalid if the function cannot be bundled or does not load. */
 export async function writeFunction(source: FunctionBuild, folder: string): Promise<void> {
-  await writeFile(join(folder, WORKFLOWS_FILE), await workflowCode(source.workflowsPath));
+  const workflows = await workflowCode(source.workflowsPath);
   const model = process.env['CADRE_MODEL'] ?? '';
   const packages = await bundleFunction(source, folder, {
     sdk: sdkVersion(),
@@ -31,6 +31,7 @@ export async function writeFunction(source: FunctionBuild, folder: string): Prom
     team: source.team,
     model,
   });
+  await writeFile(join(folder, WORKFLOWS_FILE), workflows);
   await includeFiles(source.include, source.project, folder);
   await checkFunction(source, folder, packages);
   await copyPackages(packages, folder, source.platform);

@@ -32,7 +32,7 @@ async function worker({ cli }: HostOptions): Promise<Host> {
   };
 }
 
-/** Deploys `team/lambda.ts` from its source, because a function of `cadre build lambda` cannot run model agents. */
+/** Deploys `team/lambda.ts` from its source. */
 async function lambda({ client: { cadre, temporal }, cli, emulator }: HostOptions): Promise<Host> {
   await emulator.deploy(`${cadre}:1`, {
     handler: join(TEAM, 'lambda.ts'),
