@@ -19,6 +19,7 @@ type Lock = { readonly packages: Readonly<Record<string, Record<string, unknown>
 
 export class InstalledProject {
   readonly folder = new TemporaryFolder();
+  private readonly removed = new AbortController();
 
   constructor(
     manifest: Manifest = {},
@@ -63,6 +64,8 @@ export class InstalledProject {
       cwd: this.folder.path,
       env: { ...outerEnvironment(), ...PATIENCE, ...this.ownFolders(), ...this.environment },
       stdio: ['ignore', 'pipe', 'pipe'],
+      signal: this.removed.signal,
+      killSignal: 'SIGKILL',
     });
     let [stdout, all] = ['', ''];
     child.stdout.on('data', (chunk: Buffer) => {
@@ -89,7 +92,9 @@ export class InstalledProject {
     return { CADRE_DATA: join(path, 'data'), CADRE_CACHE: join(path, 'cache') };
   }
 
+  /** Removes the folder, and kills commands that still run after a test's timeout. */
   remove(): void {
+    this.removed.abort();
     this.folder.remove();
   }
 }

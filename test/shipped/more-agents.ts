@@ -1,0 +1,87 @@
+/** Agents and tasks that the test copies into the project of `cadre init --model`. */
+import { defineAgent, defineTask, modelAgent, step } from 'cadre';
+import { z } from 'zod';
+
+const nothing = z.object({});
+const instructions = 'Call each tool, and return the results.';
+const output = z.object({ results: z.array(z.string()) });
+
+const whereAmI = {
+  description: 'Returns the name of the function',
+  input: nothing,
+  effect: 'read',
+  run: (): string => `function ${process.env['AWS_LAMBDA_FUNCTION_NAME']}`,
+} as const;
+
+/** One model per provider package. */
+const MODELS = {
+  openai: 'openai/gpt-5-mini',
+  anthropic: 'anthropic/claude-haiku-4-5',
+  compatible: 'compatible/local',
+};
+
+const providerAgents = Object.entries(MODELS).map(([name, model]) =>
+  modelAgent({ name, description: name, instructions, model, input: nothing, output, tools: { whereAmI } }),
+);
+
+// The variables are absent during the build.
+const { MCP_URL = 'http://127.0.0.1', MCP_PROGRAM = 'server.js', HOME = '.' } = process.env;
+
+const mcp = modelAgent({
+  name: 'mcp',
+  description: 'Uses MCP servers',
+  instructions,
+  input: nothing,
+  output,
+  mcp: {
+    program: { command: process.execPath, args: [MCP_PROGRAM, HOME], tools: { count: { effect: 'read' } } },
+    remote: { url: MCP_URL, tools: { greet: { effect: 'read' } } },
+  },
+});
+
+/** Sends an effect to the test's service. */
+async function post(effect: string): Promise<string> {
+  const response = await fetch(String(process.env['EFFECTS_URL']), { method: 'POST', body: effect });
+  return response.text();
+}
+
+const cashier = defineAgent({
+  name: 'cashier',
+  description: 'Offers a refund, and pays it after an answer',
+  input: nothing,
+  output: z.string(),
+  async act(_input, { ask, once }) {
+    await once('offer', () => post('offered'));
+    const { answer } = await ask({ name: 'agree', question: 'Refund?', options: ['yes', 'no'] });
+    return once('pay', () => post(`paid after ${answer}`));
+  },
+});
+
+const booker = defineAgent({
+  name: 'booker',
+  description: 'Books an item',
+  input: z.string(),
+  output: z.string(),
+  act: (item, { once }) => once('book', () => post(`booked ${item}`)),
+  async compensate({ input }, { once }) {
+    await once('cancel', () => post(`cancelled ${input}`));
+  },
+});
+
+const decliner = defineAgent({
+  name: 'decliner',
+  description: 'Fails',
+  input: nothing,
+  output: z.string(),
+  policy: { retry: { maximumAttempts: 1 } },
+  act: () => Promise.reject(new Error('The card is declined')),
+});
+
+export const agents = [...providerAgents, mcp, cashier, booker, decliner];
+
+export const tasks = [
+  ...[...providerAgents, mcp].map((agent) =>
+    defineTask({ name: agent.name, description: agent.name, input: nothing, plan: () => step(agent, {}) }),
+  ),
+  defineTask({ name: 'refund', description: 'Refunds', input: nothing, plan: () => step(cashier, {}) }),
+];
