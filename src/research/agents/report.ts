@@ -79,6 +79,9 @@ class Composer {
       'Short answer',
       this.short.map((finding) => this.bullet(finding, this.doubt(finding))),
     );
+    const { unmatched = [] } = this.analysis;
+    if (unmatched.length > 0)
+      this.sections.push(`No source mentions ${quoted(unmatched)}. These are the closest passages.`);
   }
 
   written({ short, sections }: ModelReport): void {
@@ -128,7 +131,14 @@ class Composer {
   }
 
   gaps(): void {
-    this.section('What the sources do not answer', this.analysis.gaps.map(gapLine));
+    const lines = this.analysis.gaps.flatMap((gap) => {
+      if (gap.closest === undefined) return [gapLine(gap)];
+      return [
+        `${gapLine(gap)}. The closest passages:`,
+        ...gap.closest.map((quote) => `  ${this.bullet(quote)}`),
+      ];
+    });
+    this.section('What the sources do not answer', lines);
   }
 
   notes(more: readonly string[]): void {
@@ -225,10 +235,15 @@ function subject({ kind, left, right }: Difference): string {
   return `${one} / ${other}`;
 }
 
+function quoted(words: readonly string[]): string {
+  return [...new Set(words)].map((word) => `“${escaped(word)}”`).join(', ');
+}
+
 function gapLine({ part, missing }: Gap): string {
-  const words = missing.map((word) => `“${escaped(word)}”`).join(', ');
   const why =
-    missing.length === 0 ? 'no source contains all of these words together' : `no source mentions ${words}`;
+    missing.length === 0
+      ? 'no source contains all of these words together'
+      : `no source mentions ${quoted(missing)}`;
   return `- “${escaped(part)}”: ${why}`;
 }
 

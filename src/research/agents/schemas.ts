@@ -31,9 +31,15 @@ export const shardSchema = z
   ) satisfies z.ZodType<Shard>;
 
 export const statisticsSchema = z
-  .object({ passages: count, words: count, containing: z.array(count) })
+  .object({
+    passages: count,
+    words: count,
+    containing: z.array(count),
+    documents: z.array(count).optional(),
+    about: z.array(count).optional(),
+  })
   .describe(
-    'Ranking statistics: the number of passages, of their words, and of passages that mention each concept',
+    'Ranking statistics: the number of passages, of their words, and of passages and documents that mention each concept',
   );
 
 export const shardFindingsSchema = z.object({
@@ -64,7 +70,10 @@ export const analysisSchema = z.object({
   differences: z.array(
     z.object({ kind: z.enum(['number', 'negation', 'opposite']), left: claim, right: claim }),
   ),
-  gaps: z.array(z.object({ part: z.string(), missing: z.array(z.string()) })),
+  gaps: z.array(
+    z.object({ part: z.string(), missing: z.array(z.string()), closest: z.array(quote).optional() }),
+  ),
+  unmatched: z.array(z.string()).optional(),
   filesRead: count,
   notes: z.array(note),
   otherFormats: formats,

@@ -1,32 +1,13 @@
 /**
- * Converts the positioned text of PDF pages to blocks. A PDF has no paragraphs, so they are derived from the
+ * Converts the lines of PDF pages to blocks. A PDF has no paragraphs, so they are derived from the
  * distance between lines, and headings from the font size. Page headers and footers are removed.
  */
 import type { Block } from './document';
+import { isAmountLine, isFormLine } from './label-value';
+import { LineJoiner } from './line-joiner';
+import { type PdfLine, inReadingOrder, leftEdge, rowOf } from './pdf-lines';
 import { TextBuilder } from './text-builder';
 
-/** A line of text on a page. */
-export interface PdfLine {
-  readonly page: number;
-  readonly text: string;
-  /** Distance from the bottom of the page in points. */
-  readonly y: number;
-  /** Font size in points. */
-  readonly size: number;
-}
-
-/** A piece of text as returned by unpdf. Items without `str` mark structure. */
-export interface PdfItem {
-  readonly str?: string;
-  /**
-   * Transformation matrix. The last two numbers are the position from the left and from the bottom. The two
-   * before them give the font size.
-   */
-  readonly transform?: readonly number[];
-  readonly hasEOL?: boolean;
-}
-
-const SAME_LINE = 0.5;
 const WIDE_GAP = 1.35;
 const USUAL_PITCH = 1.2;
 const PITCH_MAXIMUM = 3;
@@ -37,52 +18,23 @@ const BULLET = /^(?:[•‣▪◦●·–—*-]|\d{1,3}[.)])\s+(?=\S)/u;
 const FINISHED = /[.!?:;。…]["'”’)\]]*$/u;
 const RUNNING_PAGES_MINIMUM = 3;
 
-/** Joins the text of a page to lines, in drawing order. */
-export function linesOfItems(page: number, items: readonly PdfItem[]): PdfLine[] {
-  const lines: PdfLine[] = [];
-  let open: { text: string; y: number; size: number } | undefined;
-  const close = (): void => {
-    if (open !== undefined && open.text.trim() !== '') lines.push({ page, ...open, text: open.text.trim() });
-    open = undefined;
-  };
-  for (const { str, transform, hasEOL } of items) {
-    if (str === undefined) continue;
-    const [, , c = 0, d = 0, , y = 0] = transform ?? [];
-    const size = Math.hypot(c, d);
-    if (
-      open !== undefined &&
-      str.trim() !== '' &&
-      Math.abs(open.y - y) > SAME_LINE * Math.max(size, open.size)
-    )
-      close();
-    if (open === undefined) open = { text: str, y, size };
-    else
-      open = {
-        text: open.text + str,
-        y: open.y,
-        size: str.trim() === '' ? open.size : Math.max(open.size, size),
-      };
-    if (hasEOL === true) close();
-  }
-  close();
-  return lines;
-}
-
 /** Converts the lines of a document to blocks. */
 export function blocksOfLines(all: readonly PdfLine[]): Block[] {
-  const lines = withoutRunningLines(all);
+  const lines = inReadingOrder(withoutRunningLines(all));
   const usual = mostText(lines);
   const sizes = [...new Set(lines.map(({ size }) => rounded(size)))]
     .filter((size) => size >= HEADING_SIZE * usual)
     .sort((left, right) => right - left);
   const layout = { usual, sizes, pitch: usualPitch(lines) };
-  const writer = new BlockWriter();
+  const writer = new BlockWriter(new LineJoiner(lines.map(({ text }) => text).join('\n')));
   lines.forEach((line, index) => {
     const previous = lines[index - 1];
     const next = lines[index + 1];
     const level = headingLevel(line, layout, isApart(previous, line, layout) && isApart(line, next, layout));
+    const row = rowOf(line) ?? (isFormLine(line.text, previous?.text, next?.text) ? line.text : undefined);
     if (level > 0) writer.heading(line, level);
     else if (BULLET.test(line.text)) writer.item(line);
+    else if (row !== undefined) writer.row(line, row);
     else writer.add(line, isApart(previous, line, layout));
   });
   return writer.finish();
@@ -99,32 +51,34 @@ interface Layout {
 
 class BlockWriter {
   private readonly blocks: Block[] = [];
-  private builder = new TextBuilder();
+  private lines: PdfLine[] = [];
   private kind: Block['kind'] = 'paragraph';
-  private last = '';
 
-  heading({ text, page }: PdfLine, level: number): void {
-    this.flush();
-    this.builder.add(text, page);
-    const block = this.builder.build('heading', level);
-    this.builder = new TextBuilder();
-    if (block !== undefined) this.blocks.push(block);
+  constructor(private readonly joiner: LineJoiner) {}
+
+  heading(line: PdfLine, level: number): void {
+    this.begin('heading', line);
+    this.flush(level);
   }
 
-  item({ text, page }: PdfLine): void {
-    this.flush();
-    this.kind = 'item';
-    this.write(text.replace(BULLET, ''), page);
+  item(line: PdfLine): void {
+    this.begin('item', { ...line, text: line.text.replace(BULLET, '') });
+  }
+
+  /** Starts a row, unless the line is justified text with wide spaces that continues a sentence. */
+  row(line: PdfLine, text: string): void {
+    if (this.kind !== 'row' && line.spans.length > 2 && this.continuesSentence(line)) this.lines.push(line);
+    else this.begin('row', { ...line, text });
   }
 
   /**
    * Adds a line. `apart`: the layout separates it from the previous line. It still joins the same block if it
-   * continues a sentence.
+   * continues a sentence. An indented line continues a row.
    */
-  add({ text, page }: PdfLine, apart: boolean): void {
-    const goesOn = !FINISHED.test(this.last) && /^\p{Ll}/u.test(text) && !this.builder.isEmpty;
-    if (apart && !goesOn) this.flush();
-    this.write(text, page);
+  add(line: PdfLine, apart: boolean): void {
+    const endsRow = this.kind === 'row' && leftEdge(line) < (this.lines[0]?.spans[0]?.to ?? 0);
+    if ((apart || endsRow) && !this.continuesSentence(line)) this.flush();
+    this.lines.push(line);
   }
 
   finish(): Block[] {
@@ -132,25 +86,32 @@ class BlockWriter {
     return this.blocks;
   }
 
-  /** Appends a line. A hyphen at a line end is kept, since it may be part of the word. */
-  private write(text: string, page: number): void {
-    const divided = /\p{L}-$/u.test(this.last) && /^\p{Ll}/u.test(text);
-    if (!this.builder.isEmpty && !divided) this.builder.add(' ', page);
-    this.builder.add(text, page);
-    this.last = text;
+  private continuesSentence({ text }: PdfLine): boolean {
+    const last = this.lines.at(-1);
+    return last !== undefined && !FINISHED.test(last.text) && /^\p{Ll}/u.test(text);
   }
 
-  private flush(): void {
-    const block = this.builder.build(this.kind);
+  private begin(kind: Block['kind'], line: PdfLine): void {
+    this.flush();
+    this.kind = kind;
+    this.lines.push(line);
+  }
+
+  private flush(level = 0): void {
+    const builder = new TextBuilder();
+    this.lines.forEach(({ text, page }, index) => {
+      builder.add(this.joiner.before(text, this.lines[index + 1]?.text ?? ''), page);
+    });
+    const block = builder.build(this.kind, level);
     if (block !== undefined) this.blocks.push(block);
-    this.builder = new TextBuilder();
+    this.lines = [];
     this.kind = 'paragraph';
-    this.last = '';
   }
 }
 
 function headingLevel(line: PdfLine, { usual, sizes }: Layout, alone: boolean): number {
   if (line.text.length > HEADING_MAXIMUM_LENGTH || !/\p{L}/u.test(line.text)) return 0;
+  if (isAmountLine(line.text)) return 0;
   if (line.size >= HEADING_SIZE * usual) return Math.min(6, sizes.indexOf(rounded(line.size)) + 1);
   return alone && NUMBERED_HEADING.test(line.text) ? Math.min(6, sizes.length + 1) : 0;
 }
@@ -196,7 +157,7 @@ const RUNNING_LINES_MAXIMUM = 4;
 
 /**
  * Removes page numbers, and lines that repeat at the top or bottom of most pages. Digits are ignored in the
- * comparison.
+ * comparison, except in amounts.
  */
 function withoutRunningLines(all: readonly PdfLine[]): readonly PdfLine[] {
   let lines = all;
@@ -225,5 +186,5 @@ function withoutOutermost(lines: readonly PdfLine[]): PdfLine[] {
 }
 
 function pattern(line: PdfLine): string {
-  return line.text.replace(/\d+/g, '#');
+  return isAmountLine(line.text) ? line.text : line.text.replace(/\d+/g, '#');
 }

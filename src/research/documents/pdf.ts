@@ -1,11 +1,13 @@
 import { oneLine } from '../../core/one-line';
 import { optionalPackage } from '../../activities/optional-package';
-import { type PdfItem, type PdfLine, blocksOfLines, linesOfItems } from './pdf-layout';
-import type { ReadDocument } from './document';
+import { blocksOfLines } from './pdf-layout';
+import { type PdfItem, type PdfLine, linesOfItems } from './pdf-lines';
+import type { Block, ReadDocument } from './document';
 
 type Unpdf = Awaited<ReturnType<typeof loadUnpdf>>;
 
 const PAGES_MAXIMUM = 5000;
+const RANGES_MAXIMUM = 10;
 const PROBLEM_MAXIMUM_LENGTH = 120;
 
 /** Reads a PDF with the optional dependency unpdf. Line numbers are page numbers, starting at 1. */
@@ -39,14 +41,28 @@ async function readPages(
     const blocks = blocksOfLines(lines);
     if (blocks.length === 0) return { kind: 'skipped', problem: 'contains no text; its pages may be images' };
     const unread = pdf.numPages - pages;
-    return {
-      kind: 'read',
-      blocks,
-      ...(unread > 0 ? { flaw: `${unread} pages after page ${pages} are not read` } : {}),
-    };
+    const flaws = describeEmptyPages(blocks, pages);
+    if (unread > 0) flaws.push(`${unread} pages after page ${pages} are not read`);
+    return { kind: 'read', blocks, ...(flaws.length > 0 ? { flaw: flaws.join('; ') } : {}) };
   } finally {
     await pdf.destroy();
   }
+}
+
+/** Returns a note if pages have no text other than a header, footer or page number. */
+function describeEmptyPages(blocks: readonly Block[], pages: number): string[] {
+  const read = new Set(blocks.flatMap(({ starts }) => starts.map(({ line }) => line)));
+  const ranges: string[] = [];
+  for (let page = 1; page <= pages; page++) {
+    if (read.has(page)) continue;
+    const first = page;
+    while (page < pages && !read.has(page + 1)) page++;
+    ranges.push(first === page ? `${page}` : `${first}-${page}`);
+  }
+  if (ranges.length === 0) return [];
+  const list =
+    ranges.slice(0, RANGES_MAXIMUM).join(', ') + (ranges.length > RANGES_MAXIMUM ? ' and others' : '');
+  return [`has no text on ${pages - read.size === 1 ? 'page' : 'pages'} ${list}; scanned pages are not read`];
 }
 
 /**

@@ -1,4 +1,6 @@
 import type { Block } from './document';
+import { isAmountLine } from './label-value';
+import { LineJoiner } from './line-joiner';
 import { TextBuilder } from './text-builder';
 
 const UNDERLINE = /^\s*(?:={3,}|-{3,}|~{3,}|\*{3,})\s*$/;
@@ -11,6 +13,7 @@ const NUMBERED_HEADING = /^\d+(?:\.\d+)*\.?\s+\p{Lu}[^.!?:;]{0,70}$/u;
  */
 export function readPlainText(text: string): Block[] {
   const lines = text.split('\n');
+  const joiner = new LineJoiner(text);
   const blocks: Block[] = [];
   let builder = new TextBuilder();
   let kind: Block['kind'] = 'paragraph';
@@ -31,7 +34,7 @@ export function readPlainText(text: string): Block[] {
       const item = ITEM.exec(line);
       if (item !== null) flush();
       if (item !== null) kind = 'item';
-      builder.add(`${line.slice(item?.[0].length ?? 0)}\n`, index + 1);
+      builder.add(joiner.before(line.slice(item?.[0].length ?? 0).trim(), next.trim()), index + 1);
     }
   });
   flush();
@@ -41,6 +44,7 @@ export function readPlainText(text: string): Block[] {
 function isHeading(line: string, previous: string, next: string): boolean {
   const text = line.trim();
   if (text.length > 90 || !/\p{L}/u.test(text)) return false;
+  if (isAmountLine(text.replace(/\s+/g, ' '))) return false;
   if (UNDERLINE.test(next) && previous.trim() === '') return true;
   const alone = (previous.trim() === '' || UNDERLINE.test(previous)) && next.trim() === '';
   if (!alone) return false;

@@ -43,7 +43,7 @@ export interface Question {
 const ASKING =
   'who|whom|whose|what|when|where|which|why|how|is|are|do|does|did|can|could|should|must|may|will|would';
 const PART_END = new RegExp(
-  `[?;]+\\s*|[,.]?\\s+(?:and|or|but)\\s+(?=(?:(?:at|by|for|from|in|on|to|with)\\s+)?(?:${ASKING})\\b)|,\\s+(?=(?:${ASKING})\\b)`,
+  `[?;？；]+\\s*|(?<=(?:什么|什麼|多少|多久|[谁誰哪几幾])[^，]{0,12})，|(?<=すか)[、。]|[,.]?\\s+(?:and|or|but)\\s+(?=(?:(?:at|by|for|from|in|on|to|with)\\s+)?(?:${ASKING})\\b)|,\\s+(?=(?:${ASKING})\\b)`,
   'iu',
 );
 /**
@@ -55,6 +55,9 @@ const PRONOUN = /\b(?:it|its|they|them|this|that|these|those|he|she|so|there)\b/
 /** Matches the person who acts: up to three words after the verb, ending with a role. */
 const ACTOR =
   /\b(?:should|must|may|might|can|could|shall|will|would|do|does|did|has|have)\s+(?:(?:the|a|an|any|our|my|your)\s+)?((?:[\p{L}-]+\s+){0,2}?(?:engineers?|developers?|managers?|operators?|administrators?|admins?|teams?|leads?|commanders?|employees?|colleagues?|members?|people|person|users?|owners?|staff))\b/iu;
+/** Question phrases whose parts would otherwise count as concepts, such as `time` in `how much time`. */
+const QUESTION_PHRASE =
+  /多[长長少][时時][间間]|多少[钱錢]|[什甚][么麼](?:[时時][间間]|地方)|何[日時年]間|กี่โมง/gu;
 const ACTOR_WEIGHT = 0.35;
 const PARTS_MAXIMUM = 6;
 const CONCEPTS_MAXIMUM = 32;
@@ -83,7 +86,7 @@ export function parseQuestion(text: string): Question {
 }
 
 function addConcepts(part: string, concepts: Concept[]): number[] {
-  const found = words(part);
+  const found = words(part.replace(QUESTION_PHRASE, (phrase) => ' '.repeat(phrase.length)));
   const actor = actorOf(part);
   const indexes = new Set<number>();
   found.forEach((word, at) => {

@@ -10,6 +10,10 @@ export interface PassageStatistics {
   readonly words: number;
   /** Number of passages that mention each concept. */
   readonly containing: readonly number[];
+  /** Number of documents that mention each concept. Absent in data of earlier versions. */
+  readonly documents?: number[] | undefined;
+  /** Number of documents that repeat each concept and have it in most passages. Absent in data of earlier versions. */
+  readonly about?: number[] | undefined;
 }
 
 /** Data of one passage for ranking. */
@@ -30,14 +34,18 @@ const PRESENCE = 0.25;
  */
 const SHORTEST = 0.6;
 
-export function sumStatistics(all: readonly PassageStatistics[], concepts: number): PassageStatistics {
-  const containing = new Array<number>(concepts).fill(0);
-  for (const one of all)
-    one.containing.forEach((count, index) => (containing[index] = (containing[index] ?? 0) + count));
+export function sumStatistics(
+  all: readonly PassageStatistics[],
+  concepts: number,
+): PassageStatistics & { readonly containing: number[] } {
+  const total = (field: 'containing' | 'documents' | 'about'): number[] =>
+    Array.from({ length: concepts }, (_, at) => all.reduce((sum, one) => sum + (one[field]?.[at] ?? 0), 0));
   return {
     passages: all.reduce((sum, one) => sum + one.passages, 0),
     words: all.reduce((sum, one) => sum + one.words, 0),
-    containing,
+    containing: total('containing'),
+    documents: total('documents'),
+    about: total('about'),
   };
 }
 

@@ -14,7 +14,7 @@ export interface Word {
  */
 const WORD = /[\p{L}\p{N}][\p{L}\p{M}\p{N}]*(?:[._'’][\p{L}\p{M}\p{N}]+)*/gu;
 /** Scripts without spaces between words. Finding words in them requires a dictionary. */
-const UNSPACED =
+export const UNSPACED =
   /[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Thai}\p{Script=Lao}\p{Script=Khmer}\p{Script=Myanmar}]/u;
 const PARTICLES = new Set(['over', 'out', 'up', 'down', 'off', 'back']);
 /** Maximum number of characters per segmentation, which otherwise needs many times the memory of the text. */

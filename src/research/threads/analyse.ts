@@ -24,6 +24,8 @@ export interface Gap {
   readonly part: string;
   /** Words of this part that no source contains. Empty if sources contain all words, but not together. */
   readonly missing: string[];
+  /** Sentences that best match the other words. Absent if there are none. */
+  readonly closest?: Quote[] | undefined;
 }
 
 /** Result of comparing the sources on a question. */
@@ -33,6 +35,8 @@ export interface Analysis {
   readonly findings: Finding[];
   readonly differences: Difference[];
   readonly gaps: Gap[];
+  /** Words of the answered parts that no source contains. */
+  readonly unmatched?: string[] | undefined;
   readonly filesRead: number;
   readonly notes: Note[];
   readonly otherFormats: Record<string, number>;
@@ -44,6 +48,8 @@ const RELEVANCE_FLOOR = 0.35;
 const COVERS_MINIMUM = 0.34;
 /** Minimum coverage of a part of the question. Below it, the part is a gap. */
 const ANSWERED_MINIMUM = 0.5;
+const CLOSEST_MAXIMUM = 3;
+const CLOSEST_COVERS_MINIMUM = 0.65;
 const SUPPORT_LIKENESS = 0.38;
 const SUPPORT_MAXIMUM = 2;
 const DIFFERENCE_FLOOR = 0.25;
@@ -68,7 +74,9 @@ export function analyse(request: {
   const chosen = question.parts.map((part) => choosePassages(part, question, candidates, statistics));
   const rarityOf = termRarity(distinct(chosen.flat().map((one) => one.candidate)));
   const weighed = question.parts.map((part, index) => {
-    const weights = partWeights(part, question, statistics);
+    // The weight of the topic must not hide that another word is missing.
+    const about = missingWords(part, question, sum).length > 0 ? [] : statistics.about;
+    const weights = partWeights(part, question, { ...statistics, about });
     return weighSentences({ part, question, weights, rarityOf }, chosen[index] ?? []);
   });
   const answered = question.parts.map((_, index) => isAnswered(weighed[index] ?? []));
@@ -78,8 +86,19 @@ export function analyse(request: {
     findings: chooseFindings(relevant, rarityOf),
     differences: findDifferences(strongest(relevant.flat()), rarityOf),
     gaps: question.parts.flatMap((part, index) => {
-      return answered[index] === true ? [] : [gapOf(part, question, sum.containing)];
+      if (answered[index] === true) return [];
+      const closest = closestTo(part, withoutMissing(question, sum), candidates, statistics);
+      return [
+        {
+          part: part.text,
+          missing: missingWords(part, question, sum),
+          ...(closest.length > 0 ? { closest } : {}),
+        },
+      ];
     }),
+    unmatched: question.parts.flatMap((part, index) =>
+      answered[index] === true ? missingWords(part, question, sum) : [],
+    ),
     filesRead: request.shards.reduce((count, shard) => count + shard.filesRead, 0),
     notes: sumNotes(request.shards),
     otherFormats: sumFormats(request.shards),
@@ -159,9 +178,35 @@ function keyOf(quote: Quote): string {
   return `${quote.file}\n${quote.line}\n${quote.text}`;
 }
 
-function gapOf(part: QuestionPart, question: Question, containing: readonly number[]): Gap {
+function missingWords(part: QuestionPart, question: Question, { containing }: PassageStatistics): string[] {
   const missing = part.concepts.filter((concept) => (containing[concept] ?? 0) === 0);
-  return { part: part.text, missing: missing.map((concept) => question.concepts[concept]?.label ?? '') };
+  return missing.map((concept) => question.concepts[concept]?.label ?? '');
+}
+
+/** Sets the weight of concepts that no source mentions to 0. */
+function withoutMissing(question: Question, { containing }: PassageStatistics): Question {
+  const concepts = question.concepts.map((one, at) => (containing[at] === 0 ? { ...one, weight: 0 } : one));
+  return { ...question, concepts };
+}
+
+/** Returns the best sentences for a part that lacks some of its concepts, but at most half of them. */
+function closestTo(
+  part: QuestionPart,
+  question: Question,
+  candidates: readonly Candidate[],
+  statistics: PassageStatistics,
+): Quote[] {
+  const missing = part.concepts.filter((concept) => question.concepts[concept]?.weight === 0).length;
+  if (missing === 0 || missing > part.concepts.length / 2) return [];
+  const chosen = choosePassages(part, question, candidates, statistics);
+  const rarityOf = termRarity(chosen.map((one) => one.candidate));
+  const weights = partWeights(part, question, statistics);
+  const close = weighSentences({ part, question, weights, rarityOf }, chosen).filter(
+    (one) => one.covers >= CLOSEST_COVERS_MINIMUM,
+  );
+  return chooseDiverse(close, CLOSEST_MAXIMUM, RELEVANCE_FLOOR)
+    .flatMap((index) => close[index] ?? [])
+    .map(quoteOf);
 }
 
 function distinct(candidates: readonly Candidate[]): Candidate[] {

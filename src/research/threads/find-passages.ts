@@ -124,8 +124,8 @@ class ShardSearch {
   /** Adds a document. Returns true if it has a sentence that can be cited. */
   add(file: string, document: IndexedDocument): boolean {
     const passages = this.counter.count(file, document);
+    this.sum.add(passages);
     passages.forEach((passage, at) => {
-      this.sum.add(passage);
       if (isCandidate(passage, document, at)) this.top.add({ ...passage, file, document, at });
     });
     for (const { counter, top } of this.others) {

@@ -1,7 +1,7 @@
 import type { IndexedDocument } from '../documents/indexed-document';
 import { ConceptCounter } from '../text/concept-counter';
 import type { Question } from '../text/question';
-import type { PassageStatistics, RankedText } from '../text/rank';
+import { type RankedText, sumStatistics } from '../text/rank';
 
 const HEADING_WEIGHT = 2;
 const TITLE_WEIGHT = 1;
@@ -41,23 +41,30 @@ export class PassageCounter {
 
 /** Collects the ranking statistics of passages. */
 export class StatisticsCounter {
-  private passages = 0;
-  private words = 0;
-  private readonly containing: number[];
+  private total: ReturnType<typeof sumStatistics>;
 
-  constructor(question: Question) {
-    this.containing = question.concepts.map(() => 0);
+  constructor(private readonly question: Question) {
+    this.total = sumStatistics([], question.concepts.length);
   }
 
-  add({ counts, words }: RankedText): void {
-    this.passages++;
-    this.words += words;
-    counts.forEach((count, concept) => {
-      if (count > 0) this.containing[concept] = (this.containing[concept] ?? 0) + 1;
-    });
+  /** Adds the passages of one document. */
+  add(passages: readonly RankedText[]): void {
+    const mentions = this.question.concepts.map((_, concept) =>
+      passages.map(({ counts }) => counts[concept] ?? 0).filter((count) => count > 0),
+    );
+    const isAbout = (counts: readonly number[]): boolean =>
+      counts.length > passages.length / 2 && (counts.length > 1 || counts.some((count) => count > 1));
+    const added = {
+      passages: passages.length,
+      words: passages.reduce((sum, { words }) => sum + words, 0),
+      containing: mentions.map((counts) => counts.length),
+      documents: mentions.map((counts) => Number(counts.length > 0)),
+      about: mentions.map((counts) => Number(isAbout(counts))),
+    };
+    this.total = sumStatistics([this.total, added], mentions.length);
   }
 
-  sum(): PassageStatistics & { readonly containing: number[] } {
-    return { passages: this.passages, words: this.words, containing: [...this.containing] };
+  sum(): ReturnType<typeof sumStatistics> {
+    return this.total;
   }
 }

@@ -38,7 +38,7 @@ export async function sampleStatistics(
       parsed.seconds += (performance.now() - began) / 1000;
     }
     if (indexed.kind === 'skipped') continue;
-    for (const passage of counter.count(document.file, indexed)) sum.add(passage);
+    sum.add(counter.count(document.file, indexed));
   }
   return { statistics: sum.sum(), parsed };
 }

@@ -50,7 +50,7 @@ describe('a PDF', () => {
     expect(passage?.headings).toEqual(['Berth lease', 'Repairs']);
     expect(passage?.sentences.map(({ kind, text }) => [kind, text])).toEqual([
       ['item', 'The harbour office repairs the quay walls at its own cost.'],
-      ['item', 'The ferry company repairs what its ferry has dam-aged at the berth.'],
+      ['item', 'The ferry company repairs what its ferry has damaged at the berth.'],
     ]);
     expect(JSON.stringify(candidates)).not.toContain('version 3');
   });
@@ -74,8 +74,15 @@ describe('a PDF', () => {
     ]);
   });
 
+  it('names its pages without text', async () => {
+    const { notes } = await search(temporaryFolder({ 'a.pdf': bytesOf('partly-scanned.pdf') }), 'Why?');
+    expect(notes).toEqual([
+      { file: 'a.pdf', problem: 'has no text on pages 2-3, 5; scanned pages are not read' },
+    ]);
+  });
+
   it('leaves out headers and footers of several lines, so that a sentence continues over pages', () => {
-    const line = (page: number, y: number, text: string) => ({ page, y, text, size: 10 });
+    const line = (page: number, y: number, text: string) => ({ page, y, text, size: 10, spans: [] });
     const pages = ['A tug may leave', 'only if the wind', 'is below six knots.'].flatMap((text, index) => [
       line(index + 1, 760, 'Harbour rules'),
       line(index + 1, 700, text),
@@ -88,7 +95,7 @@ describe('a PDF', () => {
   });
 
   it('continues paragraphs over columns and pages, and separates other blocks', () => {
-    const line = (page: number, y: number, text: string) => ({ page, y, text, size: 10 });
+    const line = (page: number, y: number, text: string) => ({ page, y, text, size: 10, spans: [] });
     const blocks = blocksOfLines([
       line(1, 700, 'The first column ends in the'),
       line(1, 688, 'middle of'),

@@ -33,8 +33,14 @@ describe('score', () => {
       { passages: 30, words: 1000, containing: [20, 0] },
       { passages: 70, words: 9000, containing: [30, 2] },
     ];
-    expect(sumStatistics(parts, 2)).toEqual(statistics);
-    expect(sumStatistics([], 2)).toEqual({ passages: 0, words: 0, containing: [0, 0] });
+    expect(sumStatistics(parts, 2)).toEqual({ ...statistics, documents: [0, 0], about: [0, 0] });
+    expect(sumStatistics([], 2)).toEqual({
+      passages: 0,
+      words: 0,
+      containing: [0, 0],
+      documents: [0, 0],
+      about: [0, 0],
+    });
   });
 
   it('covers by weight', () => {
