@@ -1,10 +1,24 @@
-/** The results of a batch in a file of JSON Lines. Each run of the command overwrites the file, because the batch stores all results too. */
-import { type FileHandle, open } from 'node:fs/promises';
+import { type FileHandle, open, writeFile } from 'node:fs/promises';
+import { basename, extname } from 'node:path';
 import type { RowResult } from '../client/batch';
 import { codeOf } from '../core/error-code';
-import { CadreError } from '../core/failures';
+import { CadreError, inputInvalid } from '../core/failures';
 import { MICRO, totalOf } from '../core/usage';
+import { ResultsTable } from './results-table/results-table';
 
+const DELIMITERS: Readonly<Record<string, string>> = { '.csv': ',', '.tsv': '\t', '.tab': '\t' };
+
+/** Throws InputInvalid if the extension of `path` promises a format that cannot be written. */
+export function checkResultsPath(path: string): void {
+  if (/\.(xls[xmb]?|ods|numbers|parquet|pdf|docx?|xml|html?|zip|gz)$/i.test(path)) {
+    throw inputInvalid('--out', 'a table (.csv, .tsv) or JSON Lines (.jsonl)', basename(path));
+  }
+}
+
+/**
+ * The results of a batch in JSON Lines, CSV or TSV. Each run of the command overwrites the file, because the
+ * batch stores all results too.
+ */
 export class ResultsFile {
   failed = 0;
   private readonly written = new Set<number>();
@@ -12,12 +26,21 @@ export class ResultsFile {
   private constructor(
     readonly path: string,
     private readonly file: FileHandle,
+    private readonly table: ResultsTable | undefined,
   ) {}
 
-  static async open(path: string): Promise<ResultsFile> {
+  /** `inputs`: the rows of the batch in order. They are read only for a table. */
+  static async open(
+    path: string,
+    inputs: AsyncIterable<unknown> | Iterable<unknown> = [],
+  ): Promise<ResultsFile> {
+    const delimiter = DELIMITERS[extname(path).toLowerCase()];
+    const table = delimiter === undefined ? undefined : new ResultsTable(delimiter);
+    await table?.addInputs(inputs);
     try {
-      return new ResultsFile(path, await open(path, 'w'));
+      return new ResultsFile(path, await open(path, 'w'), table);
     } catch (cause) {
+      table?.close();
       throw new CadreError('InputInvalid', `Cannot write to ${path}: ${codeOf(cause)}`, { cause });
     }
   }
@@ -26,18 +49,24 @@ export class ResultsFile {
     return this.written.size;
   }
 
-  /** Appends the results that the file does not have yet. */
+  /** Adds the results that the file does not have yet. A table is written when `results` ends or throws. */
   async addAll(results: AsyncIterable<RowResult>): Promise<void> {
-    for await (const result of results) if (!this.written.has(result.row)) await this.add(result);
+    try {
+      for await (const result of results) if (!this.written.has(result.row)) await this.add(result);
+    } finally {
+      if (this.table !== undefined) await writeFile(this.path, this.table.text(this.written));
+    }
   }
 
   private async add(result: RowResult): Promise<void> {
-    await this.file.write(`${JSON.stringify(lineOf(result))}\n`);
+    if (this.table !== undefined) this.table.add(result);
+    else await this.file.write(`${JSON.stringify(lineOf(result))}\n`);
     this.written.add(result.row);
     if (result.kind === 'failed') this.failed += 1;
   }
 
   async close(): Promise<void> {
+    this.table?.close();
     await this.file.close();
   }
 }

@@ -32,7 +32,7 @@ beforeAll(async () => {
     ] });`,
   );
   cli.folder.write('orders.csv', 'item;price\nbolt;1.234,50\nnut;12,50\nscrew;2.000\nwasher;3 €\n');
-  cli.folder.write('wrong.csv', 'Item;price;note\nbolt;12,50;\n');
+  cli.folder.write('wrong.csv', 'article;price;note\nbolt;12,50;\n');
   // Each row is so large that another activity runs it.
   const text = 'x'.repeat(600_000);
   cli.folder.write('wait.jsonl', [1, 2].map((n) => JSON.stringify({ n, text })).join('\n'));
@@ -47,7 +47,7 @@ test('a wrong task and wrong columns are refused before the batch starts', async
   const columns = await cli.run(['batch', 'wrong.csv', '--task', 'order']);
   expect(columns.code).toBe(2);
   expect(columns.stdout).toContain(
-    'The rows of wrong.csv have the fields Item, price, note; the task "order" needs item, price (missing: item)',
+    'The rows of wrong.csv have the fields article, price, note; the task "order" needs item, price (missing: item)',
   );
   expect((await cli.run(['list'])).stdout).toContain('No tasks');
 }, 30_000);

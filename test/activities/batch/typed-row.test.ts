@@ -25,7 +25,7 @@ const order = defineTask({
 });
 
 /** Returns the typed rows of a table. A row that is refused is its message. */
-async function typedRows(content: string | Uint8Array): Promise<unknown[]> {
+async function typedRows(content: string | Uint8Array, input?: z.ZodType): Promise<unknown[]> {
   const path = join(folder.path, 'orders.csv');
   writeFileSync(path, content);
   const table = await rowsOfFile(path);
@@ -34,7 +34,7 @@ async function typedRows(content: string | Uint8Array): Promise<unknown[]> {
   const decimals = table.decimals?.();
   return rows.map((row) => {
     try {
-      return typedRow(order, row, decimals);
+      return typedRow(input === undefined ? order : { ...order, input }, row, decimals, table.dateOrders?.());
     } catch (error) {
       return (error as Error).message;
     }
@@ -81,4 +81,59 @@ test.each(['12,50 €', '$12.50', '15 %'])('%s is refused with the value', async
 
 test('a text in a number field is refused with the value', async () => {
   expect(await prices('12.03.2024')).toEqual(['Expected a number in the field "price", got "12.03.2024"']);
+});
+
+const level = z.enum(['low', 'very_high']);
+const refused = (text: string): unknown => expect.stringContaining(text);
+
+test.each<[string, z.ZodType, string[], unknown[]]>([
+  [
+    'booleans',
+    z.boolean(),
+    ['1', '0', 'WAHR', ' No', 'maybe'],
+    [true, false, true, false, refused('got "maybe"')],
+  ],
+  ['choices', level, [' LOW', 'Very High', 'mid'], ['low', 'very_high', refused('one of low, very_high')]],
+  ['grades', z.enum(['A', 'B']), ['A-'], [refused('got "A-"')]],
+  ['named schemas', level.meta({ id: 'level' }).nullable(), ['Low', ''], ['low', null]],
+  ['optional texts', z.email().optional(), ['', ' a@b.co '], [undefined, 'a@b.co']],
+  ['defaults', z.string().nullable().default('en'), [''], [undefined]],
+  ['required texts', z.string(), ['', ' 007 '], ['', ' 007 ']],
+  ['long numbers', z.number(), ['1815234567890123457', '6e23'], [refused('too many digits'), 6e23]],
+  ['lists', z.array(z.number()), ['[1]', '[1815234567890123457]'], [[1], refused('too many digits')]],
+  ['US dates', z.iso.date(), ['3/4/2026', '11/22/2026 0:00'], ['2026-03-04', '2026-11-22']],
+  ['German dates', z.iso.date(), ['3.4.2026', '22.11.2026'], ['2026-04-03', '2026-11-22']],
+  [
+    'mixed dates',
+    z.iso.date(),
+    ['13/1/2026', '1/13/2026', '1/2/2026'],
+    ['2026-01-13', '2026-01-13', refused('both orders')],
+  ],
+  ['month names', z.iso.date(), ['4-Mar-2026', 'March 4, 2026'], ['2026-03-04', '2026-03-04']],
+  ['times', z.iso.datetime(), ['2026/3/4 12:05 AM UTC'], ['2026-03-04T00:05:00Z']],
+  [
+    'Date objects',
+    z.coerce.date().optional(),
+    ['3/4/2026', '46085', '2026-02-30', '3/4/26'],
+    ['2026-04-03 or 2026-03-04', 'got "46085"', 'a date', 'a date'].map(refused),
+  ],
+  ['preprocessed values', z.preprocess((text) => text === 'x', z.boolean()).optional(), ['x'], ['x']],
+  ['fallbacks', level.catch('low'), ['mid'], ['mid']],
+])('%s are read as they are meant, or refused', async (_what, value, cells, values) => {
+  const rows = await typedRows(
+    `id\tvalue\n${cells.map((cell) => `1\t${cell}\n`).join('')}`,
+    z.object({ value }),
+  );
+  expect(rows.map((row) => (typeof row === 'string' ? row : (row as { value: unknown }).value))).toEqual(
+    values,
+  );
+});
+
+test('headers match fields regardless of case and spaces, also next to a Date field', async () => {
+  const input = z.strictObject({ unitPrice: z.number(), due: z.coerce.date() });
+  expect(await typedRows(';Unit Price;DUE\n0;1.234;2026-03-04\n1;0,5;2026-03-05', input)).toEqual([
+    { unitPrice: 1234, due: '2026-03-04' },
+    { unitPrice: 0.5, due: '2026-03-05' },
+  ]);
+  expect(await typedRows('Due,DUE\na,b', input)).toEqual([refused('two columns "Due" and "DUE"')]);
 });

@@ -1,22 +1,17 @@
-/** Reads the rows of a batch from a file: JSON Lines, JSON, a table (CSV, TSV), or a folder of text files. */
+/**
+ * The reader of release f890a82. A batch's id is a hash of its rows, so only this reader finds the batches
+ * that the release started. Do not fix its faults, and do not use it for new batches.
+ */
 import { createReadStream } from 'node:fs';
 import { open, readFile, readdir, stat } from 'node:fs/promises';
-import { basename, extname, join } from 'node:path';
+import { extname, join } from 'node:path';
 import { TextDecoder } from 'node:util';
 import * as Papa from 'papaparse';
-import type { Decimals } from '../core/batch';
-import { codeOf } from '../core/error-code';
-import { CadreError, inputInvalid } from '../core/failures';
-import { readNumber } from '../core/typed-number';
-import { decodeText, parseJson } from '../storage/text-file';
-
-export interface RowsOfFile {
-  readonly rows: AsyncIterable<unknown>;
-  /** True if all fields are texts, because the file is a table. */
-  readonly fromTable: boolean;
-  /** Returns the decimal separators in the rows of a table that were read so far. */
-  readonly decimals?: () => Decimals;
-}
+import type { Decimals } from '../../core/batch';
+import { CadreError, inputInvalid } from '../../core/failures';
+import { readNumber } from '../../core/typed-number';
+import { decodeText, parseJson } from '../../storage/text-file';
+import type { RowsOfFile } from './rows-of-file';
 
 /** Larger files are read piece by piece, and must be UTF-8. */
 const WHOLE_MAXIMUM_BYTES = 64 * 1024 * 1024;
@@ -26,20 +21,15 @@ const HEADER_LINES = 20;
 const TABLES: readonly string[] = ['.csv', '.tsv', '.tab'];
 const LINES: readonly string[] = ['.jsonl', '.ndjson', '.json', '.txt'];
 
-/** Throws InputInvalid if the file cannot be read. Iterating throws InputInvalid with the line that is wrong. */
-export async function rowsOfFile(path: string): Promise<RowsOfFile> {
-  let isFolder: boolean;
-  try {
-    isFolder = (await stat(path)).isDirectory();
-  } catch (cause) {
-    throw new CadreError('InputInvalid', `Cannot read ${path}: ${codeOf(cause)}`, { cause });
-  }
-  if (isFolder) return { rows: documentsIn(path), fromTable: false };
+/** Returns undefined if the release could not open `path`. Iterating throws InputInvalid. */
+export async function legacyRowsOfFile(path: string): Promise<RowsOfFile | undefined> {
+  const found = await stat(path).catch(() => undefined);
+  if (found === undefined) return undefined;
+  if (found.isDirectory()) return { rows: documentsIn(path), fromTable: false };
   const extension = extname(path).toLowerCase();
   if (TABLES.includes(extension)) return table(path);
   if (LINES.includes(extension)) return { rows: jsonRows(path), fromTable: false };
-  const expected = `a file in JSON Lines (${LINES.slice(0, 3).join(', ')}) or a table (${TABLES.join(', ')}), or a folder`;
-  throw inputInvalid('the file of the rows', expected, basename(path));
+  return undefined;
 }
 
 async function* documentsIn(folder: string): AsyncGenerator {

@@ -1,0 +1,2 @@
+export { legacyRowsOfFile } from './legacy-rows';
+export { type RowsOfFile, rowsOfFile } from './rows-of-file';
