@@ -6,9 +6,6 @@ import { PAGES } from './pages';
 
 const INSTALLS =
   /\b(npx|bunx|(npm|pnpm|yarn) (exec|dlx|install|i|add))(\s+(?!--no-install)-[\w-]*)*\s+cadre(?![\w./-])/;
-/** Files that still use plain `npx`. */
-const EXEMPT =
-  /^(README\.md|CHANGELOG\.md|docs\/serverless\.md|src\/cli\/(commands\/build-lambda|serverless))/;
 
 test.each(['npx cadre run', 'npx -y cadre@latest', 'npm i -D cadre', 'pnpm dlx cadre'])(
   'the check finds `%s`',
@@ -21,8 +18,8 @@ test('no printed or documented command installs `cadre` from the registry', () =
       .filter((name) => /(\.(tsx?|m?js|json|ya?ml)|Dockerfile)$/.test(name))
       .map((name) => join(folder, name)),
   );
-  const unsafe = [...PAGES, ...sources].filter(
-    (file) => !EXEMPT.test(file) && INSTALLS.test(readFileSync(join(ROOT, file), 'utf8')),
+  const unsafe = [...PAGES, ...sources].filter((file) =>
+    INSTALLS.test(readFileSync(join(ROOT, file), 'utf8')),
   );
   // Write `npx --no-install cadre`.
   expect(unsafe).toEqual([]);

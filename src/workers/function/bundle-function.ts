@@ -15,7 +15,7 @@ export interface FunctionSource {
   readonly entry: string;
   /** Folder of the project. */
   readonly project: string;
-  /** True if the function runs on this machine, where it can use the project's files and a SQLite ledger. */
+  /** True if the function runs on this machine. It can then use the project's files and a SQLite ledger. */
   readonly local: boolean;
 }
 
