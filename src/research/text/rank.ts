@@ -12,7 +12,7 @@ export interface PassageStatistics {
   readonly containing: readonly number[];
   /** Number of documents that mention each concept. Absent in data of earlier versions. */
   readonly documents?: number[] | undefined;
-  /** Number of documents that repeat each concept and have it in most passages. Absent in data of earlier versions. */
+  /** Number of documents that are about each concept. Absent in data of earlier versions. */
   readonly about?: number[] | undefined;
 }
 

@@ -6,6 +6,8 @@ import { type RankedText, sumStatistics } from '../text/rank';
 const HEADING_WEIGHT = 2;
 const TITLE_WEIGHT = 1;
 const PATH_WEIGHT = 1.5;
+/** Maximum length of a document that is about a concept with only one mention. */
+const NOTE_WORDS = 30;
 
 /**
  * Counter of the last question. It caches the concepts of each word, so all shards that this thread reads for
@@ -52,11 +54,13 @@ export class StatisticsCounter {
     const mentions = this.question.concepts.map((_, concept) =>
       passages.map(({ counts }) => counts[concept] ?? 0).filter((count) => count > 0),
     );
+    const words = passages.reduce((sum, passage) => sum + passage.words, 0);
     const isAbout = (counts: readonly number[]): boolean =>
-      counts.length > passages.length / 2 && (counts.length > 1 || counts.some((count) => count > 1));
+      counts.length > passages.length / 2 &&
+      (words <= NOTE_WORDS || counts.length > 1 || counts.some((count) => count > 1));
     const added = {
       passages: passages.length,
-      words: passages.reduce((sum, { words }) => sum + words, 0),
+      words,
       containing: mentions.map((counts) => counts.length),
       documents: mentions.map((counts) => Number(counts.length > 0)),
       about: mentions.map((counts) => Number(isAbout(counts))),

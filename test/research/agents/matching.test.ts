@@ -66,7 +66,7 @@ describe('a word that no document contains', () => {
 describe('a document about the rare word of a question', () => {
   it.each([1, 8])('wins over documents with only the common words, with %d sections', async (sections) => {
     const files: Record<string, string> = {
-      'a.md': `# Sabbatical\n\n${'## Rules\n\nA sabbatical lasts up to six months after five years.\n\n'.repeat(sections)}`,
+      'a.md': '## Rules\n\nA sabbatical lasts up to six months after five years.\n\n'.repeat(sections),
     };
     for (const name of ['travel', 'laptops', 'training']) {
       files[`${name}.md`] =
