@@ -77,6 +77,8 @@ function lineOf(result: RowResult): Record<string, unknown> {
   return {
     row,
     ...(id === undefined ? {} : { id }),
+    ...('firstRow' in result ? { firstRow: result.firstRow } : {}),
+    ...('outdated' in result ? { outdated: result.outdated } : {}),
     ...(result.kind === 'failed' ? { failure: result.failure } : { result: result.output }),
     ...(usage.length === 0 ? {} : { tokens, cost: microUsd / MICRO }),
   };

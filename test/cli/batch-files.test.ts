@@ -37,6 +37,11 @@ test.each(['=1+1', '+1', '-1', '@A1', ' =1', '=1\n2'])(
   },
 );
 
+test('the result of an earlier input is marked', async () => {
+  const csv = await csvOf(['new'], { ...completed(1, 'old'), outdated: true });
+  expect(csv).toBe('input,result,error,outdated\r\nnew,old,,true\r\n');
+});
+
 test('an output format that cannot be written is refused', () => {
   expect(() => checkResultsPath('results.xlsx')).toThrow(/\.csv.*JSON Lines/);
 });

@@ -32,6 +32,7 @@ export class ResultsTable {
       this.outputs.set(row, isRecord(result.output) ? result.output : { result: result.output });
     this.details.set(row, {
       error: result.kind === 'failed' ? `${result.failure.type}: ${result.failure.message}` : '',
+      ...('outdated' in result ? { outdated: result.outdated } : {}),
       ...(usage.length === 0 ? {} : { tokens, cost: microUsd / MICRO }),
     });
   }

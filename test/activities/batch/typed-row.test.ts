@@ -100,6 +100,7 @@ test.each<[string, z.ZodType, string[], unknown[]]>([
   ['defaults', z.string().nullable().default('en'), [''], [undefined]],
   ['required texts', z.string(), ['', ' 007 '], ['', ' 007 ']],
   ['long numbers', z.number(), ['1815234567890123457', '6e23'], [refused('too many digits'), 6e23]],
+  ['negative amounts', z.number(), ['(12.25)', '3-', '(-3)'], [-12.25, -3, refused('a number')]],
   ['lists', z.array(z.number()), ['[1]', '[1815234567890123457]'], [[1], refused('too many digits')]],
   ['US dates', z.iso.date(), ['3/4/2026', '11/22/2026 0:00'], ['2026-03-04', '2026-11-22']],
   ['German dates', z.iso.date(), ['3.4.2026', '22.11.2026'], ['2026-04-03', '2026-11-22']],

@@ -81,7 +81,8 @@ function booleanOf(text: string): boolean | undefined {
 }
 
 function numberOf(text: string, column: Column): number | undefined {
-  const number = readNumber(text);
+  // Accounting programs write negative numbers as (12.50) or 12.50-.
+  const number = readNumber(text.replace(/^\((.+)\)$|^(.+)-$/, '-$1$2'));
   if (number === undefined) return undefined;
   if (number.kind === 'certain') {
     if (Math.abs(number.value) <= (/e/i.test(text) ? Number.MAX_VALUE : Number.MAX_SAFE_INTEGER))
@@ -102,7 +103,7 @@ function numberOf(text: string, column: Column): number | undefined {
   throw invalid(
     text,
     column,
-    `can mean ${asThousands} or ${asDecimals.toFixed(3)}, and ${why}: write ${asThousands} or ${text}0`,
+    `can mean ${asThousands} or ${asDecimals.toFixed(3)}, and ${why}: write ${asThousands} or ${text.replace(/\d(?=\D*$)/, '$&0')}`,
   );
 }
 
