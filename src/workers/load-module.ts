@@ -7,7 +7,12 @@ import { cacheFolder } from '../storage/folders';
 
 /** Returns the exports of `file`. It may be TypeScript with ES modules, but without top-level `await`. */
 export function requireModule(file: string): unknown {
-  return isTypeScript(file) ? loader(file)(file) : createRequire(file)(file);
+  if (!isTypeScript(file)) return createRequire(file)(file);
+  try {
+    return loader(file, true)(file);
+  } catch (error) {
+    return loaderWithoutPaths(file, error)(file);
+  }
 }
 
 /**
@@ -15,7 +20,13 @@ export function requireModule(file: string): unknown {
  * `module.exports` may itself be a promise, and that would be awaited here.
  */
 export async function importModule(file: string): Promise<{ readonly exports: unknown }> {
-  if (isTypeScript(file)) return { exports: await loader(file).import(file) };
+  if (isTypeScript(file)) {
+    try {
+      return { exports: await loader(file, true).import(file) };
+    } catch (error) {
+      return { exports: await loaderWithoutPaths(file, error).import(file) };
+    }
+  }
   try {
     return { exports: requireModule(file) };
   } catch (error) {
@@ -32,8 +43,30 @@ function isTypeScript(file: string): boolean {
  * Creates a loader for TypeScript. Node 20 cannot load it, and later versions support neither enums nor
  * imports without a file extension.
  */
-function loader(file: string): ReturnType<typeof CreateJiti> {
+function loader(file: string, tsconfigPaths: boolean): ReturnType<typeof CreateJiti> {
   // Loaded only if the project uses TypeScript.
   const { createJiti } = require('jiti') as { createJiti: typeof CreateJiti };
-  return createJiti(file, { fsCache: join(cacheFolder(), 'modules'), sourceMaps: true });
+  return createJiti(file, { fsCache: join(cacheFolder(), 'modules'), sourceMaps: true, tsconfigPaths });
+}
+
+/** Errors of jiti about a tsconfig.json. They have no code. */
+const TSCONFIG_ERROR =
+  /^(?:File '.*' not found\.|Cannot resolve tsconfig|Failed to parse tsconfig|Circularity detected|Non-relative paths are not allowed|(?:Pattern|Substitution) '.*' can have at most one)/;
+
+/**
+ * Returns a loader that ignores tsconfig.json if `error` is about that file, and otherwise throws `error`. In
+ * production, the file often extends a development dependency that is not installed.
+ */
+function loaderWithoutPaths(file: string, error: unknown): ReturnType<typeof CreateJiti> {
+  const { message = '' } = (error ?? {}) as Partial<Error>;
+  if (!TSCONFIG_ERROR.test(message)) throw error;
+  process.emitWarning(`Cannot read a tsconfig.json, so ${file} is loaded without \`paths\`: ${message}`, {
+    code: 'CADRE_TSCONFIG',
+  });
+  const jiti = loader(file, false);
+  // The failed attempt leaves unfinished modules in the cache.
+  for (const [path, cached] of Object.entries(jiti.cache)) {
+    if (isTypeScript(path) && !cached.loaded) delete jiti.cache[path];
+  }
+  return jiti;
 }

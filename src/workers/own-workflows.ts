@@ -28,6 +28,14 @@ export async function bundleOwnWorkflows(workflowsPath: string): Promise<OwnBund
     logger: Runtime.instance().logger,
     webpackConfigHook: (config) => ({
       ...config,
+      module: {
+        ...config.module,
+        rules: [
+          ...(config.module?.rules ?? []),
+          // The project's `paths` and `baseUrl` must not apply to the imports of installed packages.
+          { test: /\.[cm]?tsx?$/, exclude: /node_modules/, resolve: { tsconfig: true } },
+        ],
+      },
       plugins: [
         ...(config.plugins ?? []),
         (compiler) =>
