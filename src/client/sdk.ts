@@ -88,6 +88,11 @@ export function checkConnection(isOwn: boolean): void {
   );
 }
 
+/** Returns true if a bundler has moved this module out of its package. */
+export function isBundled(): boolean {
+  return resolved('../client/check-sdk') === undefined;
+}
+
 function isSupported(version: string): boolean {
   const [major = 0, minor = 0] = version.split('.').map(Number);
   return major === MINIMUM[0] && minor >= MINIMUM[1];
