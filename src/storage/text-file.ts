@@ -12,6 +12,7 @@
 import { readFileSync } from 'node:fs';
 import { TextDecoder } from 'node:util';
 import type * as jschardet from 'jschardet';
+import { parseWithPosition } from './json-syntax';
 
 export type DecodedText =
   | {
@@ -116,15 +117,15 @@ export function readTextFile(path: string): string {
 
 /** Parses a JSON file. Throws the errors of {@link readTextFile} and {@link parseJson}. */
 export function readJsonFile(path: string): unknown {
-  return parseJson(readTextFile(path));
+  return parseJson(readTextFile(path), parseWithPosition);
 }
 
 /**
  * Parses JSON. Accepts no-break and other special spaces between values, which text from web pages often has.
  * Throws SyntaxError, also for an integer that would lose digits.
  */
-export function parseJson(text: string): unknown {
-  const value: unknown = parseSpaced(text, JSON.parse);
+export function parseJson(text: string, parse: (text: string) => unknown = JSON.parse): unknown {
+  const value: unknown = parseSpaced(text, parse);
   for (const [part] of text.matchAll(TEXT_OR_WHOLE_NUMBER)) {
     if (!part.startsWith('"') && !Number.isSafeInteger(Number(part)))
       throw new SyntaxError(`${part} has too many digits for a number: write "${part}" in quotes`);
