@@ -41,7 +41,7 @@ export function fieldsUsage(task: Task): string {
   const inInput: string[] = [];
   let inputRequired = false;
   for (const [name, property] of fields) {
-    const type = (choicesOf(property) ?? typesOf(property)).join('|') || 'json';
+    const type = (shortChoices(property) ?? typesOf(property)).join('|') || 'json';
     const optional = !required.includes(name) || 'default' in property;
     if (RUN_OPTIONS.includes(name)) {
       inInput.push(`"${name}": <${type}>`);
@@ -125,10 +125,37 @@ function propertiesOf(schema: JsonSchema): Readonly<Record<string, JsonSchema>> 
 }
 
 /** Returns the allowed values of a property, if they fit into the usage. */
-function choicesOf({ enum: choices }: JsonSchema): readonly string[] | undefined {
-  if (!Array.isArray(choices) || choices.some((choice) => typeof choice === 'boolean')) return undefined;
-  const words = choices.map(String);
-  return words.join('|').length <= CHOICES_MAXIMUM_LENGTH ? words : undefined;
+function shortChoices(property: JsonSchema): readonly string[] | undefined {
+  const choices = choicesOf(property);
+  return choices !== undefined && choices.join('|').length <= CHOICES_MAXIMUM_LENGTH ? choices : undefined;
+}
+
+/** Returns the values of an enum, a literal or a union of them. Returns undefined for other schemas. */
+function choicesOf(schema: unknown): readonly string[] | undefined {
+  if (!isRecord(schema)) return undefined;
+  if (schema['type'] === 'null') return ['null'];
+  const values = 'const' in schema ? [schema['const']] : schema['enum'];
+  if (Array.isArray(values))
+    return values.some((value) => typeof value === 'boolean') ? undefined : values.map(String);
+  const members = listOf(schema['anyOf'] ?? schema['oneOf']).map(choicesOf);
+  return members.length > 0 && members.every((member) => member !== undefined) ? members.flat() : undefined;
+}
+
+/** Returns one line per enum that {@link fieldsUsage} does not show: long ones, and those in lists and objects. */
+export function choiceLines(task: Task): string[] {
+  return Object.entries(propertiesOf(jsonSchemaOf(task.input) ?? {})).flatMap(([name, property]) =>
+    shortChoices(property) === undefined ? choicesAt(name, property) : [],
+  );
+}
+
+function choicesAt(path: string, schema: unknown): string[] {
+  if (!isRecord(schema) || schema['type'] === 'null') return [];
+  const choices = choicesOf(schema);
+  if (choices !== undefined) return [`${path}: ${choices.join(' | ')}`];
+  return [
+    ...choicesAt(`${path}[]`, schema['items']),
+    ...Object.entries(propertiesOf(schema)).flatMap(([name, inner]) => choicesAt(`${path}.${name}`, inner)),
+  ];
 }
 
 /** Returns the JSON types of a property. Returns an empty list if the schema has no single place for them. */

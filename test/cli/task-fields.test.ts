@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { defineTask } from '../../src/activities/tasks/define-task';
 import { step } from '../../src/activities/tasks/step';
 import { runCommand } from '../../src/cli/commands/run';
-import { RUN_OPTIONS, fieldsUsage, readFields } from '../../src/cli/task-fields';
+import { RUN_OPTIONS, choiceLines, fieldsUsage, readFields } from '../../src/cli/task-fields';
 import { agent } from '../support/agents';
 import { TemporaryFolder } from '../support/temporary-folder';
 
@@ -66,4 +66,19 @@ test('the usage names the allowed values if they are few', () => {
   expect(fieldsUsage(task(z.object({ tone })))).toBe('--tone <plain|playful>');
   const country = z.enum(Array.from({ length: 50 }, (_, index) => `country-${index}`));
   expect(fieldsUsage(task(z.object({ country })))).toBe('--country <string>');
+});
+
+test('choices are shown for nullable enums, unions of literals, long enums, lists and objects', () => {
+  const size = z.enum(['s', 'm']);
+  const long = ['billing', 'shipping', 'returns', 'technical support'];
+  const sort = task(
+    z.object({
+      size: size.nullable(),
+      level: z.union([z.literal(1), z.literal(2)]),
+      desk: z.enum(long),
+      boxes: z.array(z.object({ size })),
+    }),
+  );
+  expect(fieldsUsage(sort)).toContain('--size <s|m|null> --level <1|2>');
+  expect(choiceLines(sort)).toEqual([`desk: ${long.join(' | ')}`, 'boxes[].size: s | m']);
 });

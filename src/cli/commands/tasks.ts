@@ -5,7 +5,7 @@ import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import type { Output } from '../output';
 import { configOf } from '../session';
-import { fieldsUsage } from '../task-fields';
+import { choiceLines, fieldsUsage } from '../task-fields';
 import { omitUndefined } from '../../core/omit-undefined';
 
 export function tasksCommand(program: Command, execute: Execute): void {
@@ -34,6 +34,7 @@ async function list(flags: CommonFlags, output: Output): Promise<number> {
   for (const task of listed) {
     output.line(`cadre run ${task.name} ${fieldsUsage(task)}`);
     output.line(`  ${task.description}`);
+    for (const line of choiceLines(task)) output.line(`  ${line}`);
   }
   return EXIT.done;
 }
