@@ -16,8 +16,13 @@ import { omitUndefined } from '../core/omit-undefined';
  * Reads the file of a saga. Also checks it against `agents` if they are known. Throws InputInvalid or
  * PlanInvalid with the first problems.
  */
-export async function readSaga(file: string, agents: readonly AnyAgent[] | undefined): Promise<SagaInput> {
+export async function readSaga(
+  file: string,
+  agents: readonly AnyAgent[] | undefined,
+  output: Output,
+): Promise<SagaInput> {
   const text = await loadSagaFile(file, inputTypes(agents));
+  writeWarnings(file, text, output);
   const problems = await problemsFor(text, agents);
   const { place } = text;
   return sagaOrThrow(problems.length === 0 ? text : { kind: 'refused', problems, place }, file);
@@ -120,4 +125,11 @@ async function inputProblems({ steps }: Plan, agents: readonly AnyAgent[]): Prom
 /** Writes one line per problem. */
 export function writeProblems(file: string, problems: readonly SagaFileProblem[], output: Output): void {
   for (const problem of problems) output.line(`${output.paint('red', '✗')} ${problemText(file, problem)}`);
+}
+
+/** Writes one line per warning. */
+export function writeWarnings(file: string, text: SagaText, output: Output): void {
+  if (text.kind === 'refused') return;
+  for (const warning of text.warnings)
+    output.line(`${output.paint('yellow', '!')} ${problemText(file, warning)}`);
 }

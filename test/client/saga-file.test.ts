@@ -131,9 +131,28 @@ steps:
     }
   });
 
+  test.each(['1.10', '12E5'])('warns of %s unless the schema decides its type', (typed) => {
+    const text = saga(`  - { id: a, agent: echo, input: [${typed}, 1.5, "${typed}"] }`);
+    const message: unknown = expect.stringContaining(`${typed} is read as the number ${Number(typed)}`);
+    for (const types of [[], ['string', 'number']])
+      expect(parseSaga(text, () => types)).toMatchObject({ warnings: [{ line: 3, column: 35, message }] });
+    for (const type of ['string', 'number'])
+      expect(parseSaga(text, () => [type])).toHaveProperty('warnings', []);
+  });
+
+  test('keeps the digits in the input of a compensation, or warns', () => {
+    const text = saga('  - { id: a, agent: echo, compensate: { agent: undo, input: [1.10, 007] } }');
+    expect(parseSaga(text)).toHaveProperty('warnings.length', 2);
+    expect(parseSaga(text, () => ['string'])).toHaveProperty('input.steps.0.compensate.input', [
+      '1.10',
+      '007',
+    ]);
+  });
+
   test('reads numbers in JSON files as JSON does', () => {
     const text = '{"name":"x","steps":[{"id":"a","agent":"echo","input":[1.10, 1E3]}]}';
     expect(sagaOrThrow(parseSaga(text), 'x').steps[0]?.input).toEqual([1.1, 1000]);
+    expect(parseSaga(text)).toHaveProperty('warnings', []);
   });
 
   test.each([

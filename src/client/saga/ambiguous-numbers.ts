@@ -10,11 +10,16 @@ export type InputTypes = (agent: string, path: Path) => readonly string[];
 /**
  * Finds numbers in the inputs of steps that would lose digits, such as the postcode 02139 or the version
  * 1.10. If the agent expects a text, the number becomes the text from the file. If the agent expects a
- * number, it stays a number. If the type is unknown, `19.50` stays a number, as in JSON. Returns the numbers
- * that JSON does not allow, such as 02139.
+ * number, it stays a number. If the type is unknown, `19.50` stays a number, with a warning. Numbers that
+ * JSON does not allow, such as 02139, are then errors.
  */
-export function ambiguousNumbers(document: Document.Parsed, text: string, types: InputTypes): Malformed[] {
-  const found: Malformed[] = [];
+export function ambiguousNumbers(
+  document: Document.Parsed,
+  text: string,
+  types: InputTypes,
+): { errors: Malformed[]; warnings: Malformed[] } {
+  const errors: Malformed[] = [];
+  const warnings: Malformed[] = [];
   const look = (node: unknown, agent: string, path: Path): void => {
     if (isMap(node)) {
       for (const { key, value } of node.items)
@@ -23,6 +28,7 @@ export function ambiguousNumbers(document: Document.Parsed, text: string, types:
     else if (isScalar(node) && typeof node.value === 'number') {
       const { value, source = '' } = node;
       if (source === '' || source === String(value)) return;
+      const offset = node.range?.[0] ?? 0;
       const taken = types(agent, path);
       const [asText, asNumber] = [
         taken.includes('string'),
@@ -31,16 +37,24 @@ export function ambiguousNumbers(document: Document.Parsed, text: string, types:
       if (asText && !asNumber) node.value = source;
       else if ((asText || !asNumber) && !JSON_NUMBER.test(source)) {
         const message = `${source} may be a text or the number ${value}: write "${source}" in quotes, or ${value}`;
-        found.push({ offset: node.range?.[0] ?? 0, message });
+        errors.push({ offset, message });
+      } else if (asText || !asNumber) {
+        const message = `${source} is read as the number ${value}: write "${source}" in quotes if it is a text, otherwise ${value}`;
+        warnings.push({ offset, message });
       }
     }
   };
   const steps = document.get('steps');
   for (const step of isSeq(steps) ? steps.items : []) {
-    if (isMap(step)) look(step.get('input', true), String(step.get('agent')), []);
+    if (!isMap(step)) continue;
+    look(step.get('input', true), String(step.get('agent')), []);
+    const before = errors.length;
+    look(step.getIn(['compensate', 'input'], true), String(step.getIn(['compensate', 'agent'])), []);
+    // Released versions accept these numbers in a compensation.
+    warnings.push(...errors.splice(before));
   }
   // In JSON, numbers are never ambiguous.
-  return found.length === 0 || isJson(text) ? [] : found;
+  return isJson(text) ? { errors: [], warnings: [] } : { errors, warnings };
 }
 
 const JSON_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[-+]?\d+)?$/i;

@@ -15,10 +15,14 @@ const PROBLEMS_KEPT = 50;
 
 /**
  * Reads the file of a saga. Throws InputInvalid or PlanInvalid: the message has the first problems, and
- * `details` has all of them as a list of {@link SagaFileProblem}.
+ * `details` has all of them as a list of {@link SagaFileProblem}. Emits a process warning for each number that
+ * may be meant as a text, such as `1.10`.
  */
 export async function readSagaFile(path: string): Promise<SagaInput & SagaOptions> {
-  const { unwinding, ...input } = sagaOrThrow(await loadSagaFile(path), path);
+  const text = await loadSagaFile(path);
+  for (const warning of text.kind === 'saga' ? text.warnings : [])
+    process.emitWarning(problemText(path, warning), { code: 'CADRE_AMBIGUOUS_NUMBER' });
+  const { unwinding, ...input } = sagaOrThrow(text, path);
   return { ...input, ...storedSagaOptions(omitUndefined({ unwinding })) };
 }
 

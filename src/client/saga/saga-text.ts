@@ -5,6 +5,7 @@ import { type InputTypes, ambiguousNumbers } from './ambiguous-numbers';
 import {
   INDENTING_TAB,
   JsonText,
+  type Malformed,
   NO_COMMON_SPACE,
   OTHER_SPACE_IN_LAYOUT,
   type Path,
@@ -41,7 +42,15 @@ export type SagaText = {
    * returns the position of the part that would contain it.
    */
   readonly place: (path: Path) => Place;
-} & ({ readonly kind: 'saga'; readonly input: SagaInput } | { readonly kind: 'refused' });
+} & (
+  | {
+      readonly kind: 'saga';
+      readonly input: SagaInput;
+      /** Values that may not be read as intended, at most 500. */
+      readonly warnings: readonly SagaFileProblem[];
+    }
+  | { readonly kind: 'refused' }
+);
 
 const PROBLEMS_MAXIMUM = 500;
 
@@ -70,21 +79,20 @@ export function parseSaga(text: string, types: InputTypes = () => []): SagaText 
 function parseText(text: string, types: InputTypes): SagaText {
   const json = new JsonText(text);
   const malformed = json.malformed();
-  const errors =
-    json.document.errors.length > 0
-      ? malformed
-      : [...malformed, ...ambiguousNumbers(json.document, text, types)];
-  if (errors.length > 0) {
-    const problems = errors.map(({ offset, message }) => syntaxProblem(json.placeAt(offset), message));
-    return refusal(inOrder(problems));
-  }
+  const locate = (found: readonly Malformed[]): SagaFileProblem[] =>
+    inOrder(found.map(({ offset, message }) => syntaxProblem(json.placeAt(offset), message)));
+  if (json.document.errors.length > 0) return refusal(locate(malformed));
+  const numbers = ambiguousNumbers(json.document, text, types);
+  const errors = [...malformed, ...numbers.errors];
+  if (errors.length > 0) return refusal(locate(errors));
+  const warnings = locate(numbers.warnings.slice(0, PROBLEMS_MAXIMUM));
   const { value, problem } = json.value();
   if (problem !== undefined) return refusal([syntaxProblem(START, problem)]);
   const place = (path: Path): Place => json.placeOf(path);
   const { input, found } = readInput(value);
   const problems = found.slice(0, PROBLEMS_MAXIMUM).map((one) => fileProblem(one, value, place));
   return problems.length === 0
-    ? { kind: 'saga', problems, place, input: input as SagaInput }
+    ? { kind: 'saga', problems, warnings, place, input: input as SagaInput }
     : { kind: 'refused', problems: inOrder(problems), place };
 }
 

@@ -7,7 +7,7 @@ import { type CommonFlags, withCommonOptions } from '../../connection-options';
 import type { Execute } from '../../execute';
 import { EXIT } from '../../exit';
 import { type Output, limit } from '../../output';
-import { inputTypes, problemsFor, writeProblems } from '../../saga-source';
+import { inputTypes, problemsFor, writeProblems, writeWarnings } from '../../saga-source';
 import { configOf } from '../../session';
 import { omitUndefined } from '../../../core/omit-undefined';
 
@@ -24,6 +24,7 @@ async function check(file: string, flags: CommonFlags, output: Output): Promise<
   const config = await configOf(flags);
   const agents = config.file === undefined ? undefined : config.agents;
   const text = await loadSagaFile(file, inputTypes(agents));
+  writeWarnings(file, text, output);
   const problems = await problemsFor(text, agents);
   const team = config.file === undefined ? {} : { configuration: config.file };
   if (text.kind === 'refused' || problems.length > 0) {
@@ -35,7 +36,8 @@ async function check(file: string, flags: CommonFlags, output: Output): Promise<
     return EXIT.usage;
   }
   const steps = sagaPlan(text.input).steps.map((step) => describe(step, agents));
-  output.value({ file, valid: true, name: text.input.name, steps, ...team });
+  const warnings = text.warnings.length === 0 ? {} : { warnings: text.warnings };
+  output.value({ file, valid: true, name: text.input.name, steps, ...warnings, ...team });
   if (!output.json) writeSaga(file, text.input, steps, output);
   if (agents === undefined) {
     output.line();

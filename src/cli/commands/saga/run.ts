@@ -43,7 +43,7 @@ export function sagaRunCommand(saga: Command, execute: Execute): void {
 
 async function run(file: string, flags: RunFlags, output: Output): Promise<number> {
   const options = startOptions(flags);
-  const input = await readSaga(file, await knownAgents(flags));
+  const input = await readSaga(file, await knownAgents(flags), output);
   return withTeam(
     flags,
     output,
