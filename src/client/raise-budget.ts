@@ -3,12 +3,13 @@
  * resumed and under which id. `core/budget/raise.ts` computes the new state.
  */
 import { randomUUID } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
 import {
   type Client,
   WorkflowExecutionAlreadyStartedError,
   type WorkflowExecutionDescription,
 } from '@temporalio/client';
-import { type Limits, neededFor, shownAmount } from '../core/budget/account';
+import { type AccountState, type Limits, neededFor, shownAmount } from '../core/budget/account';
 import { type Budget, type TaskBudget, readBudget, taskAccount } from '../core/budget/budget';
 import { raisedBudget, raisedState } from '../core/budget/raise';
 import { amountWords } from '../core/budget/words';
@@ -29,11 +30,17 @@ import { omitUndefined } from '../core/omit-undefined';
 import { resumeArguments } from './resume-arguments';
 
 const GOAL_MAXIMUM_LENGTH = 200;
+/** Time in ms for a refusal to reach the task. If the task does not fail by then, its code has handled it. */
+const REFUSAL_TIME_LIMIT = 5000;
+/** Time in ms for a failing task to stop its other steps. */
+const ENDING_TIME_LIMIT = 60_000;
+const POLL_INTERVAL = 250;
 
 /** A task with its current state and budget. */
 interface BudgetedTask {
   readonly execution: WorkflowExecutionDescription;
   readonly state: TaskState;
+  readonly account: AccountState;
   /** Number of changes of the limits. */
   readonly revision: number;
   /** Current limits: those from the start of the task, with all later changes. */
@@ -68,12 +75,47 @@ export async function raiseBudget(client: Client, id: string, more: Budget = {})
 
 /**
  * Raises the limits of a running task. Throws InputInvalid if they are not higher, or if the task's account
- * does not check them.
+ * does not check them. New limits do not revoke a refusal, so a task that fails because of one is resumed.
  */
 async function raiseRunning(client: Client, task: BudgetedTask, raise: Budget): Promise<string> {
   refuseUnlessWatched(task, raise);
   await sendLimits(client, task, raised(task, raise, Date.now()));
-  return task.execution.workflowId;
+  const id = task.execution.workflowId;
+  const { phase } = await stateAfterRefusal(client, task);
+  const short = phase.kind === 'failed' || phase.kind === 'compensated' ? phase.failure.short : undefined;
+  const isRaised =
+    short?.account === taskAccount(task.state.root) && Number(raise[short.limit]) > short.allowed;
+  return isRaised ? raiseBudget(client, id, raise) : id;
+}
+
+/**
+ * Returns the state of a task whose limits were just raised, after an earlier refusal has taken effect. Throws
+ * NothingToResume if the task is failing, but does not end in time.
+ */
+async function stateAfterRefusal(client: Client, before: BudgetedTask): Promise<TaskState> {
+  const { workflowId: id, taskQueue } = before.execution;
+  const { refused } = await new TemporalBudgets(client, taskQueue).state(taskAccount(before.state.root));
+  const wasRefused = before.account.short !== undefined || refused > before.account.refused;
+  const began = Date.now();
+  for (;;) {
+    const state = await stateOf(client, id);
+    const waited = Date.now() - began;
+    const mayFail = wasRefused && waited < REFUSAL_TIME_LIMIT;
+    if (!isOpen(state.phase) || !(mayFail || isFailingOnBudget(state))) return state;
+    if (waited > ENDING_TIME_LIMIT) {
+      throw new CadreError(
+        'NothingToResume',
+        `${id} reached its budget before the limits were raised, and is still stopping its steps: resume it again after it has ended`,
+      );
+    }
+    await delay(POLL_INTERVAL);
+  }
+}
+
+/** Workflow code may catch the failure of a step, and a person may retry it. Such a task is not failing. */
+function isFailingOnBudget({ own, phase, steps }: TaskState): boolean {
+  if (phase.kind === 'needsAttention' || (own && phase.kind !== 'compensating')) return false;
+  return Object.values(steps).some((step) => step.kind === 'failed' && step.failure.type === 'BudgetReached');
 }
 
 /** Raises the limits of `id`, which another caller has started at the same time. */
@@ -97,6 +139,7 @@ async function readTask(client: Client, id: string): Promise<BudgetedTask> {
   return {
     execution,
     state,
+    account,
     revision: Math.max(account.revision, revision),
     present: { ...given, ...told },
   };

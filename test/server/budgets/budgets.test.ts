@@ -117,6 +117,12 @@ beforeAll(async () => {
     // A quarter of its time limit is too short for a wait.
     agent('hasty', waitsAtGate, { policy: { startToClose: 3000, retry: { maximumAttempts: 1 } } }),
     agent('frugal', makeCalls, { budget: { calls: 2 }, policy: { retry: { maximumAttempts: 1 } } }),
+    agent('lingering', (input, context) =>
+      makeCalls(input, context).catch(async (error: unknown) => {
+        await gates.get('lingering');
+        throw error;
+      }),
+    ),
     agent('careful', makeCalls, { compensate: () => undefined }),
     agent(
       'parent',
@@ -321,6 +327,18 @@ test('the budget of a running task can be raised, but not lowered', async () => 
   await until(async () => (await accountOf(task)).task?.running === true, 10_000);
   await task.cancel();
   await failureOf(task);
+}, 60_000);
+
+test('a task whose budget is raised between a refusal and its failure is resumed', async () => {
+  let open = (): void => undefined;
+  gates.set('lingering', new Promise((resolve) => (open = resolve)));
+  const task = await start({ calls: 1 }, step('one', { calls: 3, tokens: 1 }, 'lingering'));
+  await until(async () => (await accountOf(task)).state.refused > 0);
+  const resuming = task.resume({ budget: { calls: 5 } });
+  await until(async () => (await accountOf(task)).state.limits.calls === 5);
+  open();
+  expect(await (await resuming).result()).toEqual({ one: 3 });
+  expect(paid.calls).toBe(3);
 }, 60_000);
 
 test('the usage of a child is also charged to its parent, whose limit applies', async () => {
