@@ -3,7 +3,7 @@
  * This file decides when no worker is there.
  *
  * 1. No call is sent while there is no worker.
- * 2. A worker that polls may take any time to answer.
+ * 2. A worker that polls may take any time to answer, unless the workflow keeps failing on it.
  */
 import { setMaxListeners } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -12,11 +12,13 @@ import { CadreError, isCadreError } from '../core/failures';
 import { isServerless } from './awake';
 import { answers } from './grpc-status';
 import { livePollers } from './queue';
+import { throwIfStuck } from './stuck-workflow';
 
 /** Interval between two checks for workers, in ms. */
 const LOOK_INTERVAL = 1000;
 /** Time in ms within which a worker must answer a test query. A worker that restarts is back by then. */
 const ANSWER_TIME_LIMIT = 3000;
+const SENT = 'the request may still take effect once the workflow recovers';
 
 /** A workflow, and the queue that its workers poll. */
 export interface Addressee {
@@ -26,7 +28,7 @@ export interface Addressee {
 
 /**
  * Returns the result of `send`, which needs a worker that runs the workflow `to`. Throws NoWorker if there is
- * no worker, or if the last worker stops. Also throws the errors of `send`.
+ * no worker, or if the last worker stops. Also throws WorkflowStuck and the errors of `send`.
  */
 export async function answeredByWorker<Answer>(
   client: Client,
@@ -36,21 +38,27 @@ export async function answeredByWorker<Answer>(
   if (await hasNoWorker(client, to)) {
     throw new CadreError('NoWorker', `No worker runs the workflows of "${to.queue}", so nothing was sent`);
   }
+  await throwIfStuck(client, to.id, 'nothing was sent');
   const over = new AbortController();
   const { signal } = over;
   // The SDK adds a listener for each call that waits and removes none.
   setMaxListeners(0, signal);
   try {
     return await Promise.race([client.withAbortSignal(signal, send), untilNoWorker(client, to, signal)]);
+  } catch (error) {
+    // The server may notice first, and rejects the call without the reason.
+    if (!isCadreError(error)) await throwIfStuck(client, to.id, SENT);
+    throw error;
   } finally {
     over.abort();
   }
 }
 
-/** Rejects when there is no worker any more, or when `signal` aborts. */
+/** Rejects when there is no worker any more, when the workflow is stuck, or when `signal` aborts. */
 async function untilNoWorker(client: Client, to: Addressee, signal: AbortSignal): Promise<never> {
   do {
     await delay(LOOK_INTERVAL, undefined, { signal });
+    await throwIfStuck(client, to.id, SENT);
   } while (!(await hasNoWorker(client, to)));
   throw new CadreError(
     'NoWorker',

@@ -187,7 +187,7 @@ export class TaskHandle<Result = Record<string, unknown>> {
    * `skip` continues without it. `fail` undoes the earlier steps, and is only allowed if the step certainly
    * had no effect. The log contains `note` (up to 500 characters). Throws NotParked if the step does not wait
    * for this decision. Throws NoWorker if no worker runs workflows for 3 s. Also throws InputInvalid,
-   * TaskNotFound.
+   * TaskNotFound, WorkflowStuck.
    */
   async resolve(step: string, how: Resolution, note = ''): Promise<void> {
     await this.update(RESOLVE_UPDATE, { step, how, note });
@@ -206,7 +206,7 @@ export class TaskHandle<Result = Record<string, unknown>> {
    * one of the options or any text. `hash` comes from {@link question}. If it does not match the current
    * question, the answer is rejected. The log contains `note` (up to 500 characters) and `by`, the name of
    * the person who answers (up to 200). Throws NotAsked. Throws NoWorker if no worker runs workflows for 3 s.
-   * Also throws InputInvalid, TaskNotFound.
+   * Also throws InputInvalid, TaskNotFound, WorkflowStuck.
    */
   async answer(step: string, answer: string, { hash, note = '', by }: AnswerOptions): Promise<void> {
     await this.update(ANSWER_UPDATE, { step, answer, hash, note, ...omitUndefined({ by }) });
@@ -216,8 +216,9 @@ export class TaskHandle<Result = Record<string, unknown>> {
    * Resumes a task that failed with BudgetReached. `budget` has the new totals. Other limits stay the same,
    * and time limits start again. Returns the new task, `<id>.resume`. It runs the steps that are not done,
    * and pays no recorded call again. If the task was resumed before, resumes the last task of the chain. If
-   * that task still runs, only raises its limits. Throws NothingToResume if the task ended in another way or
-   * was undone. Also throws InputInvalid, NoWorker, TaskNotFound.
+   * that task still runs, only raises its limits, unless it is already failing because of the old ones: then
+   * waits for its end and resumes it. Throws NothingToResume if the task ended in another way or was undone.
+   * Also throws InputInvalid, NoWorker, TaskNotFound.
    */
   async resume(options: { readonly budget?: Budget } = {}): Promise<TaskHandle<Result>> {
     warnOfUnknown('task.resume', options, { budget: true });

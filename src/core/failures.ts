@@ -233,6 +233,10 @@ export const FAILURES = {
     retryable: true,
     fix: 'Start a worker that runs workflows: `cadre worker`.',
   },
+  WorkflowStuck: {
+    retryable: true,
+    fix: 'Run workers whose code matches the task, then try again. See "A deployment broke replay" in docs/troubleshooting.md.',
+  },
   ServerUnreachable: {
     retryable: true,
     fix: 'Start a server with `cadre server`, or set TEMPORAL_ADDRESS.',

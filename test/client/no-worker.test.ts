@@ -20,7 +20,7 @@ function server(age: number, answers: boolean): Client {
         return Promise.resolve({ pollers: [{ identity: '1@another.example/0.1.0', lastAccessTime }] });
       },
     },
-    workflow: { getHandle: () => ({ query }) },
+    workflow: { getHandle: () => ({ query, describe: () => Promise.resolve({ raw: {} }) }) },
     withDeadline: (_deadline: number, ask: () => unknown) => ask(),
     withAbortSignal: (_signal: AbortSignal, send: () => unknown) => send(),
   };

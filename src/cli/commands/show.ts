@@ -30,6 +30,7 @@ import { writeResume } from '../resume-words';
 import { writeQuestions } from '../questions';
 import { type Session, openSession } from '../session';
 import { usageWords } from '../../words/usage-words';
+import { FAILING_ATTEMPTS } from '../../client/stuck-workflow';
 
 const CELL_MAXIMUM_LENGTH = 60;
 /** Part of a result that is shown below the steps. */
@@ -207,12 +208,6 @@ function failedStepFix(task: string, state: TaskState): string | undefined {
   }
   return undefined;
 }
-
-/**
- * After this many failed attempts, the workflow's code is probably the cause. A killed worker only causes a
- * second attempt.
- */
-const FAILING_ATTEMPTS = 3;
 
 /** Warns if the workflow itself fails. The table of steps does not show this. */
 function writeWorkflowFailure(
