@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /** Entry point of `cadre`. Normally, only this file ends the process. */
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { Command } from 'commander';
 import { keepCompiled } from './compile-cache';
 import type { AddCommand, Execute } from './execute';
@@ -60,6 +60,8 @@ function removeCarriageReturns(environment: NodeJS.ProcessEnv): void {
 const execute: Execute = async (flags, body) => {
   const output = new Output(flags.json ?? false);
   try {
+    const { loadEnvFile } = await import('../storage/env-file.js');
+    loadEnvFile(flags.config === undefined ? process.cwd() : dirname(resolve(flags.config)));
     process.exitCode = await body(output);
   } catch (error) {
     const { reportError } = await import('./report-error.js');
@@ -123,7 +125,7 @@ async function failedToLoad(error: unknown): Promise<undefined> {
 }
 
 function flushed(stream: NodeJS.WriteStream): Promise<void> {
-  return new Promise((resolve) => stream.write('', () => resolve()));
+  return new Promise((done) => stream.write('', () => done()));
 }
 
 for (const stream of [process.stdout, process.stderr]) {

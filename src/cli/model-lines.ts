@@ -1,6 +1,7 @@
 import { chosenModel, modelConfigError } from '../models/providers';
 import type { LoadedConfig } from '../workers/config';
 import type { Output } from './output';
+import { withEnvFileHint } from '../storage/env-file';
 
 /** Writes which model the embedded agents use. Writes nothing if the team does not contain them. */
 export function writeModel({ embedded }: LoadedConfig, output: Output): void {
@@ -8,7 +9,7 @@ export function writeModel({ embedded }: LoadedConfig, output: Output): void {
   const model = chosenModel();
   output.line(
     model === undefined
-      ? 'Embedded agents (no model); set CADRE_MODEL=provider/model to use one'
+      ? withEnvFileHint('Embedded agents (no model); set CADRE_MODEL=provider/model to use one')
       : `Model ${model}`,
   );
 }

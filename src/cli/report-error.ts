@@ -6,6 +6,7 @@ import { isRecord } from '../core/json';
 import { EXIT } from './exit';
 import type { Output } from './output';
 import { omitUndefined } from '../core/omit-undefined';
+import { withEnvFileHint } from '../storage/env-file';
 
 const UNREACHABLE: ReadonlySet<string> = new Set<FailureType>([
   'ServerUnreachable',
@@ -34,7 +35,8 @@ const USAGE: ReadonlySet<string> = new Set<FailureType>([
  */
 export function reportError(thrown: unknown, output: Output, also: Record<string, unknown> = {}): number {
   const error = orLostServer(thrown);
-  const { type, message } = describe(error);
+  const { type, message: reason } = describe(error);
+  const message = withEnvFileHint(reason);
   const cause = causeOf(error);
   const names = {
     ...textsOf(also, 'task'),

@@ -11,6 +11,7 @@ import { reasoningExtractor } from './reasoning-details';
 import { keylessFetch, providerFetch } from './provider-fetch';
 import { withChatFallback, withoutStorage, withStrictSchemas } from './openai-model';
 import { omitUndefined } from '../core/omit-undefined';
+import { withEnvFileHint } from '../storage/env-file';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -84,7 +85,7 @@ export function requireModel(environment: Environment = process.env): string {
   if (model !== undefined) return model;
   throw new CadreError(
     'ModelUnknown',
-    'No model is configured: CADRE_MODEL is not set, or CADRE_OFFLINE=1 disables it',
+    withEnvFileHint('No model is configured: CADRE_MODEL is not set, or CADRE_OFFLINE=1 disables it'),
   );
 }
 
@@ -189,7 +190,7 @@ function addressOf(name: string, { url, urlFrom }: Provider, environment: Enviro
   if (address !== undefined && /^https?:$/.test(protocolOf(address))) return address;
   throw new CadreError(
     'ModelUnknown',
-    `Expected ${urlFrom} to be the http or https address of the provider "${name}"`,
+    withEnvFileHint(`Expected ${urlFrom} to be the http or https address of the provider "${name}"`),
   );
 }
 
@@ -208,7 +209,9 @@ function keyOf(
   if (keyed === undefined || (elsewhere && wire === 'openai')) return undefined;
   throw new CadreError(
     'ModelKeyMissing',
-    `Expected ${keyFrom} to contain the API key of the provider "${name}", but it is not set`,
+    withEnvFileHint(
+      `Expected ${keyFrom} to contain the API key of the provider "${name}", but it is not set`,
+    ),
   );
 }
 

@@ -21,6 +21,7 @@ import type * as planners from '../research/model-team/planner';
 import type { CadreWorkerOptions } from './cadre-worker';
 import { importModule, requireModule } from './load-module';
 import { omitUndefined } from '../core/omit-undefined';
+import { loadEnvFile, withEnvFileHint } from '../storage/env-file';
 
 export interface LoadedConfig {
   readonly cadre: string;
@@ -55,6 +56,7 @@ const FILES = ['cadre.config.ts', 'cadre.config.js', 'cadre.config.mjs', 'cadre.
  */
 export async function importConfig(path?: string, folder: string = process.cwd()): Promise<LoadedConfig> {
   const file = configFile(path, folder);
+  loadEnvFile(file === undefined ? folder : dirname(file));
   if (file === undefined) return embeddedTeam();
   const { exports } = await importModule(file).catch((error: unknown) => {
     throw cannotLoad(file, error);
@@ -66,6 +68,7 @@ export async function importConfig(path?: string, folder: string = process.cwd()
 /** Like {@link importConfig}, for a configuration without top-level `await`. */
 export function loadConfig(path?: string, folder: string = process.cwd()): LoadedConfig {
   const file = configFile(path, folder);
+  loadEnvFile(file === undefined ? folder : dirname(file));
   if (file === undefined) return embeddedTeam();
   let loaded: unknown;
   try {
@@ -245,7 +248,7 @@ export function checkExports(exports: unknown, file: string): void {
 
 export function cannotLoad(file: string, cause: unknown): CadreError {
   const reason = cause instanceof Error ? cause.message : String(cause);
-  return new CadreError('ConfigInvalid', `Cannot load ${file}: ${reason}`, { cause });
+  return new CadreError('ConfigInvalid', `Cannot load ${file}: ${withEnvFileHint(reason)}`, { cause });
 }
 
 /** Returns a module's default export. Compilers may wrap it twice. */

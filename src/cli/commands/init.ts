@@ -7,6 +7,7 @@ import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { PACKAGE, cadreManifest, packCadre, tarballName } from '../init/pack-cadre';
 import type { Output } from '../output';
+import { RC_FILE, rcText } from '../../storage/env-file';
 
 interface InitFlags {
   readonly json?: boolean;
@@ -52,6 +53,7 @@ async function init(folder: string, { model = false }: InitFlags, output: Output
   const texts = Object.entries(files).map(
     ([name, source]) => [name, readFileSync(join(EXAMPLE, source), 'utf8')] as const,
   );
+  texts.push([RC_FILE, `${rcText()}\n`], ['.gitignore', 'node_modules/\nreports/\n.env\n']);
   if (!installed) texts.push(['package.json', packageText(folder)]);
   const written: string[] = [];
   const kept: string[] = [];
@@ -72,7 +74,11 @@ async function init(folder: string, { model = false }: InitFlags, output: Output
     ...(installed && !finds('@types/node/package.json', folder)
       ? ['npm install --save-dev typescript @types/node   # to check the types with npx tsc']
       : []),
-    ...(model ? ['export CADRE_MODEL=provider/model   # such as openai/gpt-5-mini; see docs/models.md'] : []),
+    ...(model
+      ? [
+          'echo CADRE_MODEL=provider/model >> .env   # such as openai/gpt-5-mini; add its key too, see docs/models.md',
+        ]
+      : []),
     'npx --no-install cadre run article --topic lighthouses',
     'node --test',
   ];

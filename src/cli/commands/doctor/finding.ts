@@ -1,5 +1,6 @@
 import { fixFor, isCadreError } from '../../../core/failures';
 import { omitUndefined } from '../../../core/omit-undefined';
+import { withEnvFileHint } from '../../../storage/env-file';
 
 /** Result of one check. */
 export interface Finding {
@@ -19,7 +20,7 @@ export async function attempt<Result>(
     return await run();
   } catch (error) {
     const fix = isCadreError(error) ? fixFor(error.type) : undefined;
-    const message = error instanceof Error ? error.message : String(error);
+    const message = withEnvFileHint(error instanceof Error ? error.message : String(error));
     add({ check, kind: 'failed', message, ...omitUndefined({ fix }) });
     return undefined;
   }

@@ -1,0 +1,93 @@
+/**
+ * Loads the `.env` file of a project that names it in `.cadrerc`. The setting is not in the configuration file,
+ * because the modules of that file already read variables while they load.
+ */
+import { existsSync } from 'node:fs';
+import { join, relative, resolve } from 'node:path';
+import { parseEnv } from 'node:util';
+import { CadreError } from '../core/failures';
+import { isRecord } from '../core/json';
+import { readJsonFile, readTextFile } from './text-file';
+
+export const RC_FILE = '.cadrerc';
+
+/** Variables that this module has set. */
+const loaded = new Set<string>();
+/** Folder of the last loaded project. */
+let project: string | undefined;
+
+/** Returns the content of a `.cadrerc` that loads `envFile`. */
+export function rcText(envFile = '.env'): string {
+  return `{ "envFile": ${JSON.stringify(envFile)} }`;
+}
+
+/** Returns the file that `.cadrerc` in `folder` names, if any. It may not exist. Throws ConfigInvalid. */
+export function envFileOf(folder: string): string | undefined {
+  const file = join(folder, RC_FILE);
+  if (!existsSync(file)) return undefined;
+  const settings = read(file, readJsonFile);
+  if (isRecord(settings) && typeof settings['envFile'] === 'string' && Object.keys(settings).length === 1)
+    return resolve(folder, settings['envFile']);
+  throw new CadreError(
+    'ConfigInvalid',
+    `Expected ${file} to have only the path \`envFile\`, as in ${rcText()}`,
+  );
+}
+
+/** Sets the variables of the project in `folder`, except those that are already set. Throws ConfigInvalid. */
+export function loadEnvFile(folder: string): void {
+  project = folder;
+  const file = envFileOf(folder);
+  if (file === undefined || !existsSync(file)) return;
+  for (const [name, value] of Object.entries(read(file, readVariables))) {
+    if (process.env[name] !== undefined) continue;
+    process.env[name] = value;
+    loaded.add(name);
+  }
+}
+
+/** Replaces the loaded variables with those that the file has now. Throws ConfigInvalid. */
+export function reloadEnvFile(folder: string): void {
+  for (const name of loaded) delete process.env[name];
+  loaded.clear();
+  loadEnvFile(folder);
+}
+
+const UNREAD = 'which this process has not loaded';
+
+/** Adds a hint to `message` if it names a variable that is not set, but is in a `.env` file. */
+export function withEnvFileHint(message: string): string {
+  const unset = (message.match(/\b[A-Z][A-Z\d_]{2,}\b/g) ?? []).filter(
+    (name) => process.env[name] === undefined,
+  );
+  if (unset.length === 0 || message.includes(UNREAD)) return message;
+  const root = project ?? process.cwd();
+  const files = [root, process.cwd()].flatMap((folder) => [join(folder, '.env'), join(folder, '.env.local')]);
+  for (const file of new Set(files)) {
+    try {
+      const variables = readVariables(file);
+      const name = unset.find((one) => variables[one]);
+      if (name === undefined) continue;
+      const advice =
+        envFileOf(root) === file
+          ? 'restart it'
+          : `write ${rcText(relative(root, file))} to ${RC_FILE} next to the configuration, or use node --env-file`;
+      return `${message.replace(/\.$/, '')}. ${name} is in ${file}, ${UNREAD}: ${advice}`;
+    } catch {
+      // A missing or unreadable file must not hide the original error.
+    }
+  }
+  return message;
+}
+
+function readVariables(file: string): NodeJS.Dict<string> {
+  return parseEnv(readTextFile(file));
+}
+
+function read<Content>(file: string, reader: (file: string) => Content): Content {
+  try {
+    return reader(file);
+  } catch (cause) {
+    throw new CadreError('ConfigInvalid', `Cannot read ${file}: ${(cause as Error).message}`, { cause });
+  }
+}
