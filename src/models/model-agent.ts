@@ -34,6 +34,7 @@ import { REASONING_EFFORTS, type ReasoningEffort, effortOptions } from './reason
 import { structured } from './structured';
 import { type ToolRights, ToolRun } from './tool-run';
 import { omitUndefined } from '../core/omit-undefined';
+import { withModel } from './agent-model';
 
 /** Fields that both kinds of model agents have in addition to those of `defineAgent`. */
 interface Common<Input, Output> extends Omit<AgentDefinition<Input, Output>, 'input' | 'output' | 'act'> {
@@ -130,7 +131,7 @@ export function modelAgent<Input, Output, Name extends string>(
   if (output !== undefined) checkOutput(definition.name, output);
   warnOfUnused(definition.name, { ...definition });
   const factory = 'agent' in definition ? loopOfAgent(definition) : loopOfModel(definition);
-  return defineAgent<Input, Output, Name>({
+  const agent = defineAgent<Input, Output, Name>({
     ...without(rest, OWN_FIELDS),
     name: definition.name,
     input: input ?? (ANYTHING as StandardSchemaV1<unknown, Input>),
@@ -155,6 +156,7 @@ export function modelAgent<Input, Output, Name extends string>(
       });
     },
   });
+  return withModel(agent, factory.option);
 }
 
 function warnOfUnused(name: string, definition: Record<string, unknown>): void {
@@ -185,6 +187,8 @@ const OUTPUT_TOKENS_RANGE = [1, 1_000_000] as const;
  * Creates the model loop of an agent. `model` is known when the agent is defined. `open` runs when it acts.
  */
 interface LoopFactory {
+  /** The option `model`, as it was given. */
+  readonly option: unknown;
   /** Model that identifies the circuit breaker. Undefined if no model is set yet. */
   readonly model: string | undefined;
   readonly open: (
@@ -209,6 +213,7 @@ function loopOfModel<Input, Output>(definition: ModelAgentDefinition<Input, Outp
   }
   if (model !== undefined) checkModel(model);
   return {
+    option: model,
     model: model === undefined ? chosenModel() : modelName(languageModel(model)),
     open: async (context) => {
       const { ToolLoopAgent } = aiSdk();
@@ -252,6 +257,7 @@ function loopOfAgent<Input, Output>({
   checkModel(model);
   const Class = agent.constructor as new (settings: LoopSettings) => Loop;
   return {
+    option: model,
     model: modelName(model),
     open: () =>
       Promise.resolve({

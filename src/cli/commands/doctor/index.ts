@@ -6,7 +6,7 @@ import { type Output, table } from '../../output';
 import { configOf, locateServer } from '../../session';
 import { type Finding, attempt, ok } from './finding';
 import { checkBundle, checkNode, checkTemporalSdk } from './installation';
-import { checkModel, checkPrices } from './model';
+import { checkAgentModels, checkModel, checkPrices } from './model';
 import { checkNativeConnection } from './native-connection';
 import { checkCadre, checkServer } from './server';
 import { checkArtifacts, checkLedger } from './storage';
@@ -42,6 +42,7 @@ async function doctor(flags: CommonFlags, output: Output): Promise<number> {
   });
   const prices = await attempt('prices', add, () => checkPrices(add));
   await attempt('model', add, () => checkModel(prices, add));
+  await checkAgentModels(config?.agents ?? [], add);
   const at = await attempt('connection', add, () => locateServer(flags));
   const client = at === undefined ? undefined : await attempt('server', add, () => checkServer(at, add));
   if (at !== undefined && client !== undefined) add(await checkNativeConnection(at));

@@ -2,10 +2,12 @@
 import { FAILURES } from '../../../core/failures';
 import type { Prices } from '../../../models/price-file';
 import { loadPrices, priceOf, usageOf } from '../../../models/prices';
-import { chosenModel } from '../../../models/providers';
+import { chosenModel, modelConfigError, requireModel } from '../../../models/providers';
 import { duration } from '../../output';
 import { usageWords } from '../../../words/usage-words';
-import { type Finding, ok } from './finding';
+import { type Finding, attempt, ok } from './finding';
+import type { AnyAgent } from '../../../activities/define-agent';
+import { modelOf } from '../../../models/agent-model';
 
 /** Returns the prices that workers use. Throws ConfigInvalid if the file of CADRE_PRICES is invalid. */
 export function checkPrices(add: (finding: Finding) => void): Prices {
@@ -37,6 +39,30 @@ export async function checkModel(prices: Prices | undefined, add: (finding: Find
         ? ok(check, can)
         : { check, kind: 'warning', message: `${cannot}: ${problem}`, fix },
     );
+  }
+}
+
+/** Checks that each model agent has a model, with its key and address. Sends no request. */
+export async function checkAgentModels(
+  agents: readonly AnyAgent[],
+  add: (finding: Finding) => void,
+): Promise<void> {
+  const users = new Map<string | undefined, string[]>();
+  for (const agent of agents) {
+    const model = modelOf(agent);
+    if (model !== undefined) users.set(model.name, [...(users.get(model.name) ?? []), agent.name]);
+  }
+  for (const [model, names] of users) {
+    const report = (finding: Finding): void =>
+      add({ ...finding, message: `${names.join(', ')}: ${finding.message}` });
+    await attempt('model agents', report, () => {
+      const name = model ?? requireModel();
+      // `checkModel` reports on this model.
+      if (name === chosenModel()) return;
+      const error = modelConfigError(name);
+      if (error !== undefined) throw error;
+      report(ok('model agents', `${name} is configured (no request was sent)`));
+    });
   }
 }
 
