@@ -3,10 +3,19 @@
  * after Ctrl-C.
  */
 import { EXIT } from './exit';
+import type { LoadedConfig } from '../workers/config';
+import { configChannel } from './dev/config-channel';
 
 process.once('disconnect', () => {
   // Until the worker is ready, there is no handler for Ctrl-C.
   if (!process.emit('SIGINT')) process.exit(EXIT.interrupted);
+});
+
+// The parent cannot find the workflow module and computed imports without running the configuration.
+configChannel.subscribe((config) => {
+  const { workflowsPath = [] } = config as LoadedConfig;
+  // The callback ignores the error if the parent has already disconnected.
+  process.send?.(Object.keys(require.cache).concat(workflowsPath), () => undefined);
 });
 
 void import('./main.js');

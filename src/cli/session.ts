@@ -17,6 +17,7 @@ import {
 import { type CommonFlags, connectionFlags } from './connection-options';
 import type { Output } from './output';
 import { omitUndefined } from '../core/omit-undefined';
+import { configChannel } from './dev/config-channel';
 
 export interface Session {
   readonly client: CadreClient;
@@ -29,6 +30,7 @@ export interface Session {
 /** Returns the configuration, with the values of the options. Throws ConfigInvalid, NameInvalid. */
 export async function configOf(flags: CommonFlags): Promise<LoadedConfig> {
   const config = await importConfig(flags.config);
+  configChannel.publish(config);
   if (flags.cadre === undefined) return config;
   // Copying the object would load the agents, which most commands do not need.
   return Object.create(config, {

@@ -2,7 +2,7 @@ import { type FSWatcher, type WatchEventType, readdirSync, statSync, watch } fro
 import { basename, join, sep } from 'node:path';
 
 /** Folders that contain no source files of the project. */
-const SKIPPED = /^(?:node_modules|\..*)$/;
+export const SKIPPED = /^(?:node_modules|\..*)$/;
 
 /**
  * Calls `changed` when a file below `root` that `matches` is written, created or removed, until the process ends. Skips

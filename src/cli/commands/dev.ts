@@ -62,7 +62,7 @@ async function dev(flags: DevFlags, output: Output): Promise<number> {
   server = await startServer(resolveConnection(connectionFlags(flags)), output, interrupt.signal);
   try {
     output.line(serverLine(server, output));
-    watchProject(flags, (file) => workers.restart(file));
+    workers.onModules = watchProject(flags, (file) => workers.restart(file));
     workers.start();
     await workers.stopped;
   } finally {
@@ -75,6 +75,8 @@ async function dev(flags: DevFlags, output: Output): Promise<number> {
 /** The current process of the worker, and earlier ones whose agents are still running. */
 class Workers {
   readonly stopped: Promise<void>;
+  /** Receives the files of the modules that a worker uses. */
+  onModules: (files: readonly string[]) => void = () => undefined;
   private readonly running = new Set<ChildProcess>();
   private current: ChildProcess | undefined;
   private isStopping = false;
@@ -100,6 +102,9 @@ class Workers {
     );
     this.current = worker;
     this.running.add(worker);
+    worker.on('message', (files) => {
+      if (Array.isArray(files)) this.onModules(files.map(String));
+    });
     worker.once('exit', () => {
       this.running.delete(worker);
       if (this.isStopping) this.endIfIdle();
