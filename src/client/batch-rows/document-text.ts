@@ -6,21 +6,19 @@ import { MEGABYTE, type Source, firstFew, readWhole, reasonOf, rowTooLarge } fro
 import { textOf } from './source-text';
 
 const FORMATS = new Map([
-  ['.pdf', { library: 'unpdf', read: pdfText }],
-  ['.docx', { library: 'mammoth', read: docxText }],
+  ['.pdf', pdfText],
+  ['.docx', docxText],
 ]);
 
 /** Returns the text of a PDF, DOCX or text file. Throws InputInvalid and InputTooLarge. */
 export async function documentText(source: Source): Promise<string> {
   const { name, bytes } = source;
-  const format = FORMATS.get(extname(name).toLowerCase());
-  if (format === undefined) return plainText(source);
+  const read = FORMATS.get(extname(name).toLowerCase());
+  if (read === undefined) return plainText(source);
   const content = Buffer.concat(await readWhole(bytes(), name, 'split the document'));
-  const text = await format.read(content, source).catch((cause: unknown) => {
+  const text = await read(content, source).catch((cause: unknown) => {
     if (isCadreError(cause)) throw cause;
-    const message = codeOf(cause).endsWith('MODULE_NOT_FOUND')
-      ? `${name} requires the package ${format.library}: npm install ${format.library}`
-      : `Cannot read ${name} (${reasonOf(cause)}): save it again without a password, or remove it from the folder`;
+    const message = `Cannot read ${name} (${reasonOf(cause)}): save it again without a password, or remove it from the folder`;
     throw new CadreError('InputInvalid', message, { cause });
   });
   if (text.length > MEGABYTE) throw rowTooLarge(name);
@@ -41,7 +39,7 @@ async function plainText(source: Source): Promise<string> {
 }
 
 async function pdfText(bytes: Buffer, { name, warn }: Source): Promise<string> {
-  const { getDocumentProxy } = await import('unpdf');
+  const { getDocumentProxy } = await import('unpdf').catch(notInstalled('unpdf', name));
   const pdf = await getDocumentProxy(new Uint8Array(bytes), { verbosity: 0 });
   try {
     let text = '';
@@ -64,8 +62,8 @@ async function pdfText(bytes: Buffer, { name, warn }: Source): Promise<string> {
 /** Converts through HTML, because mammoth's plain text lacks footnotes and line breaks. */
 async function docxText(buffer: Buffer, { name }: Source): Promise<string> {
   // Refuses an archive that would exhaust the memory.
-  await officeParts(buffer, name);
-  const mammoth = await import('mammoth');
+  officeParts(buffer, name);
+  const mammoth = await import('mammoth').catch(notInstalled('mammoth', name));
   const { DomUtils, parseDocument } = await import('htmlparser2');
   const convertImage = mammoth.images.imgElement(() => Promise.resolve({ src: '' }));
   const { value } = await mammoth.convertToHtml({ buffer }, { convertImage });
@@ -74,4 +72,14 @@ async function docxText(buffer: Buffer, { name }: Source): Promise<string> {
     .replace(/<\/(?:p|h\d|li)>|<[ou]l>/g, '$&\n')
     .replaceAll('<br />', '\n');
   return DomUtils.textContent(parseDocument(html));
+}
+
+/** Handles a missing optional package. Bundlers accept one only if `catch` follows its `import()` directly. */
+function notInstalled(library: string, name: string): (cause: unknown) => never {
+  return (cause) => {
+    if (!codeOf(cause).endsWith('MODULE_NOT_FOUND')) throw cause;
+    throw new CadreError('InputInvalid', `${name} requires the package ${library}: npm install ${library}`, {
+      cause,
+    });
+  };
 }

@@ -1,11 +1,13 @@
+import type * as fflate from 'fflate';
 import { CadreError } from '../../core/failures';
 import { MEGABYTE } from './source';
 
 const UNPACKED_MAXIMUM_BYTES = 128 * MEGABYTE;
 
 /** Unpacks the XML files of an XLSX or DOCX file, by path. Throws InputTooLarge above 128 MB. */
-export async function officeParts(bytes: Buffer, name: string): Promise<Map<string, string>> {
-  const { unzipSync } = await import('fflate');
+export function officeParts(bytes: Buffer, name: string): Map<string, string> {
+  // The ES module of fflate declares `createRequire`, which collides with the usual banner of an ESM bundle.
+  const { unzipSync } = require('fflate') as typeof fflate;
   let size = 0;
   const parts = unzipSync(bytes, {
     filter(part) {

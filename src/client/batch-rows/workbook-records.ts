@@ -1,3 +1,4 @@
+import type * as fflate from 'fflate';
 import type readWorkbook from 'read-excel-file/node' with { 'resolution-mode': 'import' };
 import { CadreError, isCadreError } from '../../core/failures';
 import { officeParts } from './office-parts';
@@ -35,7 +36,7 @@ export async function* workbookRecords(source: Source): AsyncGenerator<TableReco
 }
 
 async function firstSheet({ name, bytes, warn }: Source): Promise<Sheet | undefined> {
-  const parts = await officeParts(Buffer.concat(await readWhole(bytes(), name, 'save it as CSV')), name);
+  const parts = officeParts(Buffer.concat(await readWhole(bytes(), name, 'save it as CSV')), name);
   const files: Record<string, Uint8Array> = {};
   for (const [path, xml] of parts) {
     for (const [pattern, warning] of DIFFERENCES) if (pattern.test(xml)) warn(`${name} has ${warning}`);
@@ -48,7 +49,7 @@ async function firstSheet({ name, bytes, warn }: Source): Promise<Sheet | undefi
     // The library reads errors such as #N/A as empty cells. Mark them as texts to keep them.
     files[path] = Buffer.from(xml.replace(ERROR_CELL, '$1"str"'));
   }
-  const { zipSync } = await import('fflate');
+  const { zipSync } = require('fflate') as typeof fflate;
   const read = require('read-excel-file/node') as typeof readWorkbook;
   const sheets: Sheet[] = await read(Buffer.from(zipSync(files, { level: 0 })), { trim: false, parseNumber });
   const tags = parts.get('xl/workbook.xml')?.match(/<(?:\w+:)?sheet\s[^<]*/g) ?? [];
