@@ -1,6 +1,7 @@
 /** Parses the input of a task from options such as `--field value`, according to the task's schema. */
 import { existsSync } from 'node:fs';
-import { type JsonSchema, jsonSchemaOf } from '../activities/json-schema';
+import type { JsonSchema } from '../activities/json-schema';
+import { inputSchemaOf } from '../activities/tasks/input-schema';
 import type { Task } from '../activities/tasks/define-task';
 import { CadreError, inputInvalid } from '../core/failures';
 import { isRecord } from '../core/json';
@@ -33,7 +34,7 @@ const CHOICES_MAXIMUM_LENGTH = 40;
 
 /** Returns the input of the task as options, such as `--topic <string> [--words <number>]`. */
 export function fieldsUsage(task: Task): string {
-  const schema = jsonSchemaOf(task.input) ?? {};
+  const schema = inputSchemaOf(task);
   const fields = Object.entries(propertiesOf(schema));
   if (fields.length === 0) return '--input <json>';
   const required = Array.isArray(schema['required']) ? schema['required'] : [];
@@ -65,7 +66,7 @@ export function fieldsUsage(task: Task): string {
 export function readFields(args: readonly string[], json: string | undefined, task: Task): unknown {
   const given = json === undefined ? {} : parseInput(json);
   if (args.length === 0) return given;
-  const properties = propertiesOf(jsonSchemaOf(task.input) ?? {});
+  const properties = propertiesOf(inputSchemaOf(task));
   const fields: Record<string, unknown> = {};
   const left = [...args];
   for (let argument = left.shift(); argument !== undefined; argument = left.shift()) {
@@ -143,7 +144,7 @@ function choicesOf(schema: unknown): readonly string[] | undefined {
 
 /** Returns one line per enum that {@link fieldsUsage} does not show: long ones, and those in lists and objects. */
 export function choiceLines(task: Task): string[] {
-  return Object.entries(propertiesOf(jsonSchemaOf(task.input) ?? {})).flatMap(([name, property]) =>
+  return Object.entries(propertiesOf(inputSchemaOf(task))).flatMap(([name, property]) =>
     shortChoices(property) === undefined ? choicesAt(name, property) : [],
   );
 }
