@@ -11,6 +11,8 @@ export type FieldPath = readonly string[];
 interface OutputReference {
   readonly step: string;
   readonly path: FieldPath;
+  /** True if the output may lack the last field of the path. */
+  readonly optional?: boolean;
 }
 
 /** The valid forms of a reference, for messages. */
@@ -39,11 +41,12 @@ function readPath(text: string): FieldPath {
 /** Returns `value` as a reference, or undefined if it is not one. */
 function readReference(value: unknown): OutputReference | undefined {
   if (!isRecord(value) || typeof value['$output'] !== 'string') return undefined;
-  const { $output: step, path, ...rest } = value;
+  const { $output: step, path, optional, ...rest } = value;
   if (Object.keys(rest).length > 0) return undefined;
+  if (optional !== undefined && (optional !== true || path === undefined)) return undefined;
   if (!Object.hasOwn(value, 'path')) return { step, path: [] };
   const fields = typeof path === 'string' ? readPath(path) : [''];
-  return fields.includes('') ? undefined : { step, path: fields };
+  return fields.includes('') ? undefined : { step, path: fields, optional: optional === true };
 }
 
 /** Returns the steps whose outputs `value` refers to. Each appears once. */
@@ -94,7 +97,20 @@ export function fillInput(input: unknown, outputs: ReadonlyMap<string, unknown>)
   if (!isRecord(input)) return input;
   const reference = readReference(input);
   if (reference !== undefined) return fieldOf(outputs.get(reference.step), reference);
-  return Object.fromEntries(Object.entries(input).map(([key, value]) => [key, fillInput(value, outputs)]));
+  return Object.fromEntries(
+    Object.entries(input).flatMap(([key, value]) =>
+      isAbsent(value, outputs) ? [] : [[key, fillInput(value, outputs)]],
+    ),
+  );
+}
+
+/** Returns true for an optional reference to a field that the output lacks. */
+function isAbsent(value: unknown, outputs: ReadonlyMap<string, unknown>): boolean {
+  const reference = readReference(value);
+  if (!reference?.optional) return false;
+  const { step, path } = reference;
+  const parent = fieldOf(outputs.get(step), { step, path: path.slice(0, -1) });
+  return isRecord(parent) && !Object.hasOwn(parent, path.at(-1) ?? '');
 }
 
 function fieldOf(output: unknown, { step, path }: OutputReference): unknown {

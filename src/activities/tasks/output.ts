@@ -1,5 +1,7 @@
+import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { CadreError } from '../../core/failures';
 import { type FieldPath, writePath, writeReference } from '../../core/output-reference';
+import { isOptionalField } from './optional-field';
 
 declare const VALUE: unique symbol;
 
@@ -29,10 +31,17 @@ type PartsOf<Value> = Value extends Primitive
   : { readonly [Field in keyof Value]: WithReferences<Value[Field]> };
 
 /** Step and field of each reference. */
-const references = new WeakMap<object, { readonly step: string; readonly path: FieldPath }>();
+const references = new WeakMap<
+  object,
+  { readonly step: string; readonly path: FieldPath; readonly schema: StandardSchemaV1 | undefined }
+>();
 
 /** Returns a reference to the output of `step`. Its fields are references, too. */
-export function outputOf<Value>(step: string, path: FieldPath = []): OutputReference<Value> {
+export function outputOf<Value>(
+  step: string,
+  path: FieldPath = [],
+  schema?: StandardSchemaV1,
+): OutputReference<Value> {
   const refuse = (use: string): never => {
     const name = path.length === 0 ? '' : `, "${writePath(path)}",`;
     throw new CadreError(
@@ -44,14 +53,14 @@ export function outputOf<Value>(step: string, path: FieldPath = []): OutputRefer
     get: (_target, field) => {
       const use = USES.get(field);
       if (use !== undefined) return refuse(use);
-      return typeof field === 'string' ? outputOf(step, [...path, field]) : undefined;
+      return typeof field === 'string' ? outputOf(step, [...path, field], schema) : undefined;
     },
     apply: () => refuse('called'),
     has: () => refuse('searched'),
     ownKeys: () => refuse('copied or listed'),
     set: () => refuse('changed'),
   });
-  references.set(reference, { step, path });
+  references.set(reference, { step, path, schema });
   return reference as unknown as OutputReference<Value>;
 }
 
@@ -73,7 +82,10 @@ const USES: ReadonlyMap<string | symbol, string> = new Map<string | symbol, stri
 export function writeReferences(value: unknown): unknown {
   if ((typeof value !== 'object' && typeof value !== 'function') || value === null) return value;
   const reference = references.get(value);
-  if (reference !== undefined) return writeReference(reference.step, reference.path);
+  if (reference !== undefined) {
+    const { step, path, schema } = reference;
+    return { ...writeReference(step, path), ...(isOptionalField(schema, path) ? { optional: true } : {}) };
+  }
   if (Array.isArray(value)) return value.map(writeReferences);
   if (typeof value === 'function' || 'toJSON' in value) return value;
   return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, writeReferences(item)]));

@@ -92,7 +92,7 @@ export function step(
       ? { ...common, agent: who.name, ...agentOptions(id, rest as StepOptions) }
       : { ...common, vote: { ...rest, agents: who.map(({ name }) => name) } },
   );
-  return { id, output: outputOf(id) };
+  return { id, output: outputOf(id, [], 'name' in who ? who.output : undefined) };
 }
 
 /** Callers without type checking often pass the name of an agent. */

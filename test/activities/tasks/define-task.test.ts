@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { fillInput } from '../../../src/core/output-reference';
 import { planProblems } from '../../../src/core/task/plan';
 import type { InputOfTask, ResultOfTask } from '../../../src/core/typed-task';
 import { type Task, type WithReferences, defineAgent, defineTask, person, step } from '../../../src/index';
@@ -38,6 +39,17 @@ const article = defineTask({
 
 const planOf = (plan: () => { id: string; output: never } | object) =>
   defineTask({ name: 'any', description: 'any', input: z.unknown(), plan: plan as never }).plan?.(undefined);
+
+test('an absent optional field of an output is left out, and an absent required field fails', () => {
+  const input = planOf(() => {
+    const { output } = step(researcher, { topic: 'tides' });
+    return step(refunder, { facts: output.facts, best: output.best });
+  })?.steps[1]?.input;
+  const filled = (output: object) => fillInput(input, new Map([['researcher', output]]));
+  expect(filled({ facts: [] })).toStrictEqual({ facts: [] });
+  expect(filled({ facts: [], best: 1 })).toEqual({ facts: [], best: 1 });
+  expect(() => filled({})).toThrow('has no "facts"');
+});
 
 test('the steps that the function adds become a plan, with ids from the agents and needs from the references', () => {
   const plan = article.plan?.({ topic: 'tides', words: 300, drafts: 2 });
