@@ -7,6 +7,7 @@ import type { FailureInfo } from './failures';
 import { isRecord } from './json';
 import type { ArtifactReference, Stored } from './stored';
 import type { TaskEvent } from './task/event';
+import type { DateOrders } from './typed-date';
 import type { DecimalSeparator } from './typed-number';
 import { type ModelUsage, addUsage } from './usage';
 
@@ -23,10 +24,17 @@ export interface BatchInput {
   /** Largest number of rows that run at the same time. */
   readonly atOnce: number;
   readonly budget?: BatchBudget;
-  /** Number of times that the failed rows were started again. Default 0. */
+  /** The generation: number of times that the batch was updated or its failed rows were started again. Default 0. */
   readonly retries?: number;
   /** Cost of the batch before its failed rows were started again. */
   readonly usageBefore?: BatchTotals['usage'];
+  /** Present if failed rows whose input is unchanged keep their results in this generation. */
+  readonly keepsFailed?: true;
+  readonly updated?: BatchUpdate;
+  /** Present if this run pauses before the end of the batch. */
+  readonly pause?: BatchPause;
+  /** Hashes of the agents and tasks with which the batch has run, if they are known. */
+  readonly teams?: readonly string[];
   /** Present if this run only undoes the half-done rows. */
   readonly undo?: true;
   /**
@@ -36,6 +44,36 @@ export interface BatchInput {
   readonly fromTable?: true;
   /** Decimal separators of the table, by column. Columns without certain decimals are absent. */
   readonly decimals?: Decimals;
+  readonly dateOrders?: DateOrders;
+}
+
+/** The last update of a batch. Rows keep their numbers and ranges, and new rows get new ranges. */
+export interface BatchUpdate {
+  /** The ranges with which the batch first started. Its root derives from them. */
+  readonly origin: ArtifactReference;
+  /** The ranges of the rows as the update gave them. */
+  readonly given: ArtifactReference;
+  /** The numbers of the rows in the given order, as JSON. */
+  readonly order: ArtifactReference;
+  readonly changes: RowChanges;
+}
+
+/** Numbers of rows that an update has found. */
+export interface RowChanges {
+  readonly added: number;
+  /** Changed rows that run with their new input. */
+  readonly changed: number;
+  /** Changed rows that keep their earlier input, because their effects still stand. */
+  readonly outdated: number;
+  readonly removed: number;
+}
+
+export interface BatchPause {
+  /** Number of rows that run before the pause. */
+  readonly limit: number;
+  /** The last row that runs, and the index of its range. */
+  readonly row: number;
+  readonly range: number;
 }
 
 /** Decimal separators by column. `both` if a column has numbers with decimal points and with decimal commas. */
@@ -53,6 +91,12 @@ export interface RowRange {
   /** Number of its first row, from 1. */
   readonly first: number;
   readonly count: number;
+  /** The generation in which an update last replaced the input, by row. */
+  readonly revisions?: Readonly<Record<number, number>>;
+  /** Hashes of changed inputs that an update has not applied, by row. */
+  readonly outdated?: Readonly<Record<number, string>>;
+  /** Rows that an update has removed. They neither run nor count. */
+  readonly removed?: readonly number[];
 }
 
 /** Counts of rows, and their cost. */
@@ -125,11 +169,13 @@ export type RowRecord = RowOutcome & {
   readonly usage?: readonly ModelUsage[];
   /** Id of the task in which the row ended. */
   readonly task?: string;
+  /** See {@link RowRange.revisions}. */
+  readonly revision?: number;
 };
 
 /** Returns the field `id` of a row. */
 export function idOfRow(row: unknown): Pick<RowRecord, 'id'> {
-  const id = isRecord(row) ? row['id'] : undefined;
+  const id = isRecord(row) ? (row['id'] ?? row['ID'] ?? row['Id']) : undefined;
   return typeof id === 'string' || typeof id === 'number' ? { id } : {};
 }
 
@@ -193,8 +239,11 @@ export function countRow(
  * Returns the id of a batch's work. It is the same if the same batch is started again. Recorded steps and
  * results are then found, and idempotency keys stay the same.
  */
-export function batchRoot(id: string, { task, ranges }: Pick<BatchInput, 'task' | 'ranges'>): string {
-  return `${id}/${digest(`${task}\n${ranges.artifact}`).slice(0, 16)}`;
+export function batchRoot(
+  id: string,
+  { task, ranges, updated }: Pick<BatchInput, 'task' | 'ranges' | 'updated'>,
+): string {
+  return `${id}/${digest(`${task}\n${(updated?.origin ?? ranges).artifact}`).slice(0, 16)}`;
 }
 
 /** Returns the default id of a batch. It is the same for the same task and rows. */

@@ -434,6 +434,19 @@ browserTest('a batch shows its failed rows and their logs', async () => {
     .waitFor();
 });
 
+browserTest('a paused batch shows its estimate and its last update', async () => {
+  const options = { task: 'tickets', id: `tickets-${randomUUID()}`, limit: 1 };
+  const rows = [{ text: 'T-1' }, { text: 'T-2' }, { text: 'T-3' }];
+  const page = await open(server.link((await cadre.client.batch({ ...options, rows })).id));
+  await page.getByText('Estimate for the 2 remaining rows').waitFor();
+  await taskIs(page, 'paused');
+  await cadre.client.batch({ ...options, rows: [{ text: 'T-4' }, ...rows], update: true });
+  await page.reload();
+  await page.getByText('Last update: 1 added').waitFor();
+  await page.locator('.task-row', { hasText: 'row 3' }).click();
+  await stepIs(page, 'answer', 'failed');
+});
+
 browserTest('a cancelled batch lists its half-done rows and undoes them', async () => {
   // The ledger remembers undone steps, so each run needs a new id.
   const batch = await cadre.client.batch({ task: 'trips', rows: [{}], id: `trips-${randomUUID()}` });

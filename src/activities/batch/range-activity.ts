@@ -127,12 +127,14 @@ class RangeAttempt {
     const [range] = await Promise.all([rangeOf(artifacts, request), this.checkCancelled()]);
     const planner = new RowPlanner(request.batch, this.root, agents, tasks);
     const shared = { host, batchId, request, team, planner, rowTasks, stop };
-    const rows = await claimRows(stored, await readInputs(artifacts, range), range.first, shared);
+    const rows = await claimRows(stored, await readInputs(artifacts, range), range, shared);
     // An earlier attempt may have finished the range and deleted its journal just before the claim.
     const finished = await stored.totals();
     if (finished !== undefined) return finished;
     this.rows = rows;
-    await new RangeRun(rows.runs, request, stop).execute();
+    const pause = request.stop || request.batch.undo ? undefined : request.batch.pause;
+    const due = rows.runs.filter(({ log }) => log.row <= (pause?.row ?? Infinity));
+    await new RangeRun(due, request, stop).execute();
     const logs = rows.runs.map(({ log }) => log);
     const failed = (await Promise.allSettled(logs.map((log) => log.durable()))).find(
       (one) => one.status === 'rejected',
@@ -140,11 +142,14 @@ class RangeAttempt {
     if (failed !== undefined) throw failed.reason;
     await shareKnowledge(logs, batchId, dependencies);
     const withTasks = request.retryFollows === true && stop.stopped === undefined;
-    const results = [...rows.kept, ...rows.runs.flatMap((run) => run.result(withTasks) ?? [])].sort(
-      (a, b) => a.row - b.row,
-    );
+    const results = [
+      ...rows.kept,
+      ...rows.removed,
+      ...rows.runs.flatMap((run) => run.result(withTasks) ?? []),
+    ].sort((a, b) => a.row - b.row);
     if (results.length === range.count) return stored.finish(totalsOf(rows), results, rows.lines);
     if (stop.stopped !== undefined) throw stop.stopped.reason;
+    if (pause !== undefined && due.every((run) => run.result(withTasks))) return totalsOf(rows);
     return { ...totalsOf(rows), open: true };
   }
 

@@ -102,7 +102,9 @@ export class RangeRun {
     // Requeued rows do not count. Otherwise a few rows that a provider refuses would block all others.
     const count = this.faulty.filter(({ log }) => !log.facts.requeued).length;
     const hasMore =
-      this.queue.length + this.waiting.length > 0 || this.request.range + 1 < this.request.batch.rangeCount;
+      this.request.batch.pause !== undefined ||
+      this.queue.length + this.waiting.length > 0 ||
+      this.request.range + 1 < this.request.batch.rangeCount;
     if (count < FAULTS_MAXIMUM || !hasMore) return;
     this.hasFault = true;
     this.stop.drain(ApplicationFailure.nonRetryable(fault.message, fault.type));

@@ -24,9 +24,9 @@ export class RowPlanner {
 
   /** Returns the first events of a row, as an ordinary task has them. Throws InputInvalid, PlanInvalid. */
   async start(row: number, input: unknown): Promise<TaskEvent[]> {
-    const { task: name, fromTable, decimals, version } = this.batch;
+    const { task: name, fromTable, decimals, dateOrders, version } = this.batch;
     const task = taskNamed(this.tasks, name);
-    const typed = fromTable ? typedRow(task, input, decimals) : input;
+    const typed = fromTable ? typedRow(task, input, decimals, dateOrders) : input;
     const plan = await planOf(task, typed);
     // Rows have different inputs, but mostly the same steps. They are checked once.
     const shape = JSON.stringify(plan.steps.map((step) => [{ ...step, input: undefined }, stepNeeds(step)]));

@@ -19,6 +19,7 @@ import {
   returnedState,
   stateForTask,
 } from '../../core/batch/row-snapshots';
+import { outdatedSteps } from '../../core/batch/row-revisions';
 import type { RowState } from '../../core/batch/row-state';
 import type { RowTaskStatus, RowTasks } from '../../core/batch/row-tasks';
 import { budgetReached, spendingOf } from '../../core/budget/budget';
@@ -50,8 +51,10 @@ export interface RowDependencies {
 
 /** The state in which a row starts, if it is not new. */
 export interface RowPast {
-  /** The row when it failed, before the failed rows were started again. */
-  readonly failed?: RowState | undefined;
+  /** Revision of the row's input, if an update has replaced it. */
+  readonly revision?: number | undefined;
+  /** The row before a retry or an update started it again. */
+  readonly earlier?: RowState | undefined;
   /** Events that f890a82 recorded. It recorded neither the start of a row nor its hand-over. */
   readonly unplanned?: readonly TaskEvent[] | undefined;
 }
@@ -121,7 +124,13 @@ export class RowRun {
     const { row, facts } = this.log;
     if (facts.end) return facts.end;
     return withTask && facts.handOver
-      ? { row, ...idOfRow(this.input), kind: 'task', task: this.id }
+      ? {
+          row,
+          ...idOfRow(this.input),
+          kind: 'task',
+          task: this.id,
+          ...omitUndefined({ revision: this.past.revision }),
+        }
       : undefined;
   }
 
@@ -136,23 +145,29 @@ export class RowRun {
     const fault = planner.fault();
     if (fault !== undefined) throw fault;
     const mayHaveOldTask =
-      request.batch.version === 1 && (past.failed === undefined || past.unplanned !== undefined);
+      request.batch.version === 1 && (past.earlier === undefined || past.unplanned !== undefined);
     const old = mayHaveOldTask ? await rowTasks.status(this.id) : undefined;
     if (old !== undefined && old.handOver === undefined) return this.end({ kind: 'task', task: this.id });
-    const { failed } = past;
+    const { earlier, revision } = past;
     try {
       log.record({ events: await planner.start(log.row, this.input) });
     } catch (error) {
       // A later retry must still know the completed steps and the keys.
-      if (failed?.state.plan !== undefined) {
-        const facts = { ...omitUndefined({ spent: failed.facts.spent }), counted: failed.usage };
-        log.record({ events: [resumedEvent(failed.snapshot())], facts });
+      if (earlier?.state.plan !== undefined) {
+        const kept = omitUndefined({ spent: earlier.facts.spent, revision: earlier.facts.revision });
+        log.record({
+          events: [resumedEvent(earlier.snapshot())],
+          facts: { ...kept, counted: earlier.usage },
+        });
       }
       return this.end({ kind: 'failed', failure: failureInfo(error) });
     }
-    if (failed?.state.plan !== undefined) {
-      const { events, facts } = restart(failed, log.snapshot());
-      log.record({ events, facts: { ...facts, counted: failed.usage } });
+    if (revision !== undefined) log.record({ facts: { revision } });
+    if (earlier?.state.plan !== undefined) {
+      const outdated =
+        earlier.facts.revision === revision ? [] : outdatedSteps(earlier.state, log.state.plan);
+      const { events, facts } = restart(earlier, log.snapshot(), outdated);
+      log.record({ events, facts: { ...facts, counted: earlier.usage } });
     }
     // The journal has these events already. Readers put the start before them.
     if (past.unplanned === undefined) return;
@@ -273,6 +288,7 @@ export class RowRun {
       row: log.row,
       ...idOfRow(this.input),
       ...outcome,
+      ...omitUndefined({ revision: this.past.revision }),
       ...(usage.length === 0 ? {} : { usage }),
     };
     log.record({ facts: { end } });

@@ -1,14 +1,22 @@
 import { basename, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Command } from 'commander';
+import type { Task } from '../../activities/tasks/define-task';
 import { taskNamed, tasksByName } from '../../activities/tasks/tasks-by-name';
 import type { BatchHandle, BatchOptions } from '../../client/batch';
-import { type StartListener, startBatch } from '../../client/batch/start-batch';
+import { acceptsChanges, checkedOptions } from '../../client/batch/batch-options';
+import { findBatch } from '../../client/batch/find-batch';
+import { type StartContext, startFound, stopForUpdate } from '../../client/batch/start-batch';
 import { failureInfo } from '../../core/failure-info';
 import { inputInvalid } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';
+import { PAUSE_ADVICE, restWords } from '../../words/batch-start-words';
 import { continueAdvice } from '../../words/rows-words';
+import { checkRows, planOfRow, refuseWorkflow } from '../../workers/check-batch';
+import { teamHash } from '../../workers/team-hash';
 import { checkFields } from '../batch-fields';
+import { checkOnly, writeCheck } from '../batch-start/check';
+import { StartOutput } from '../batch-start/start-output';
 import { hasStopped, writeStop } from '../batch-stop';
 import { writeCauses, writeProgress } from '../batch-words';
 import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../budget-flag';
@@ -17,10 +25,11 @@ import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { type TeamSession, withTeam } from '../follow';
 import { warnOfFlag } from '../ignored-flags';
+import { onInterrupt } from '../interrupt';
 import { webUiLink } from '../links';
 import { type Output, count } from '../output';
-import { ResultsFile } from '../results-file';
-import { configOf } from '../session';
+import { ResultsFile, checkResultsPath } from '../results-file';
+import { configOf, openSessionWithServer } from '../session';
 import { wholeNumber } from '../whole-number';
 import { hasWorker } from '../with-worker';
 
@@ -31,36 +40,99 @@ interface BatchFlags extends CommonFlags {
   readonly budget?: string;
   readonly id?: string;
   readonly retryFailed?: boolean;
+  readonly update?: boolean;
+  readonly rerunChanged?: boolean;
+  readonly check?: boolean;
+  readonly limit?: number;
   readonly worker: boolean;
 }
 
 const PROGRESS_INTERVAL = 5000;
 const IDLE_CHECK_INTERVAL = 50;
-const FLAGS = { atOnce: '--at-once', budget: '--budget', retryFailed: '--retry-failed' } as const;
+const FLAGS = {
+  atOnce: '--at-once',
+  budget: '--budget',
+  retryFailed: '--retry-failed',
+  update: '--update',
+  rerunChanged: '--rerun-changed',
+  limit: '--limit',
+  id: '--id',
+  out: '--out',
+} as const;
+const WAITS = {
+  retry: 'still runs. --retry-failed waits until each row has ended or waits for a person.',
+  update: 'still runs. It stops first, and then continues with the changed rows.',
+  stop: 'is stopping. It continues when it has stopped.',
+} as const;
 
 export function batchCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('batch')
       .description('run a task for each row of a file, or continue an interrupted batch')
-      .argument('<file>', 'the rows: JSON Lines, JSON, CSV, TSV, or a folder of text files')
+      .argument(
+        '<file>',
+        'the rows: CSV, TSV, XLSX, JSON Lines, JSON, a folder of documents, or - for standard input',
+      )
       .requiredOption('--task <name>', 'a task of the configuration: see cadre tasks')
-      .option('--out <file>', 'file for the results, one line per row (default: FILE.results.jsonl)')
+      .option(
+        '--out <file>',
+        'file for the results: JSON Lines, or a table if it ends in .csv or .tsv (default: FILE.results.jsonl)',
+      )
       .option('--at-once <rows>', 'rows that run at the same time (default: 50)', wholeNumber(1, 1000))
       .option(BUDGET_FLAG, `limits for all rows together, ${BUDGET_HELP}`)
       .option('--id <id>', "the batch's id (default: made of the task and the rows)")
-      .option('--retry-failed', 'run the rows again that have failed')
+      .option('--check', 'only validate the rows')
+      .option(
+        '--limit <rows>',
+        'pause after this many rows, and estimate cost and time of the rest',
+        wholeNumber(1, 1_000_000),
+      )
+      .option(
+        '--update',
+        'continue the earlier batch of a changed file: run new rows and corrected failed rows',
+      )
+      .option('--retry-failed', 'like --update, and run all failed rows again')
+      .option(
+        '--rerun-changed',
+        'like --update, and run changed rows again even if their effects still stand',
+      )
       .option('--no-worker', 'leave the work to workers that run elsewhere'),
-  ).action((file: string, flags: BatchFlags) => execute(flags, (output) => runBatch(file, flags, output)));
+  ).action((file: string, flags: BatchFlags) =>
+    execute(flags, (output) => {
+      if (flags.check) return check(file, flags, output);
+      const ordered = new StartOutput(output.json);
+      return runBatch(file, flags, ordered).finally(() => ordered.release());
+    }),
+  );
 }
 
-async function runBatch(file: string, flags: BatchFlags, output: Output): Promise<number> {
-  const path = resolve(flags.out ?? `${basename(file)}.results.jsonl`);
+async function check(file: string, flags: BatchFlags, output: Output): Promise<number> {
+  for (const [name, flag] of Object.entries(FLAGS)) if (name in flags) warnOfFlag(flag, 'with --check');
+  if (!flags.worker) warnOfFlag('--no-worker', 'with --check');
+  const { tasks = [] } = await configOf(flags);
+  return checkOnly(file, taskNamed(tasksByName(tasks), flags.task), output);
+}
+
+async function runBatch(file: string, flags: BatchFlags, output: StartOutput): Promise<number> {
+  const path = resolve(flags.out ?? `${file === '-' ? 'stdin' : basename(file)}.results.jsonl`);
+  checkResultsPath(path);
   if (path === resolve(file)) throw inputInvalid('--out', 'another file than that of the rows', path);
   const budget = flags.budget === undefined ? undefined : budgetOf(flags.budget);
   const { tasks = [] } = await configOf(flags);
   const task = tasks.find(({ name }) => name === flags.task);
-  if (task !== undefined) await checkFields(file, task);
+  if (task !== undefined) refuseWorkflow(task);
+  const { id, atOnce, retryFailed, update, rerunChanged, limit } = flags;
+  const options = checkedOptions({
+    task: flags.task,
+    rows: file,
+    ...omitUndefined({ id, atOnce, budget, retryFailed, update, rerunChanged, limit }),
+  });
+  if (flags.worker && acceptsChanges(options)) {
+    const interrupt = onInterrupt(() => undefined);
+    await stopBeforeWorker(file, task, options, flags, output).finally(() => interrupt.release());
+    if (interrupt.signal.aborted) return notStarted(output);
+  }
   return withTeam(
     flags,
     output,
@@ -68,17 +140,12 @@ async function runBatch(file: string, flags: BatchFlags, output: Output): Promis
       const { at } = session;
       // Other workers may have tasks that the configuration here does not have.
       if (session.worker() !== undefined) taskNamed(tasksByName(tasks), flags.task);
-      const options = {
-        task: flags.task,
-        rows: file,
-        ...omitUndefined({ id: flags.id, atOnce: flags.atOnce, budget, retryFailed: flags.retryFailed }),
-      };
-      const started = await start(session, options, output, signal);
+      const started = await start(session, file, task, options, output, signal);
+      if (started === undefined) return notStarted(output);
       if (typeof started === 'string') return left(started, session, output);
-      output.line(`  batch   ${started.id}: ${count(started.rows, 'row')}`);
       const link = webUiLink(at, started.id);
       if (link !== undefined) output.line(`  watch   ${link}`);
-      const results = await ResultsFile.open(path);
+      const results = await ResultsFile.open(path, started.inputs());
       try {
         await follow(started, results, output, signal);
         return await summarize(started, results, output);
@@ -97,30 +164,66 @@ async function runBatch(file: string, flags: BatchFlags, output: Output): Promis
   );
 }
 
-/** Starts or continues the batch. Returns only its id if Ctrl-C ends the wait for its current run. */
-async function start(
-  { client }: TeamSession,
+function notStarted(output: Output): number {
+  output.line('Stopped: nothing was started.');
+  return EXIT.interrupted;
+}
+
+/** Requests the stop of an interrupted batch first. The worker of this command would continue it with the old rows. */
+async function stopBeforeWorker(
+  file: string,
+  task: Task | undefined,
   options: BatchOptions,
+  flags: BatchFlags,
   output: Output,
+): Promise<void> {
+  const session = await openSessionWithServer(flags, output);
+  try {
+    await stopForUpdate(
+      session.client,
+      await findBatch(session.client, options, task && (() => checkFields(file, task))),
+    );
+  } finally {
+    await session.close();
+    await session.server.stop();
+  }
+}
+
+/** Starts or continues the batch. Returns only its id if Ctrl-C ends the wait for its current run, and undefined if it came before a new batch. */
+async function start(
+  { client, config }: TeamSession,
+  file: string,
+  task: Task | undefined,
+  options: BatchOptions,
+  output: StartOutput,
   signal: AbortSignal,
-): Promise<BatchHandle | string> {
+): Promise<BatchHandle | string | undefined> {
   const wait = new AbortController();
   let awaited: string | undefined;
-  const listener: StartListener = {
+  const found = await findBatch(client, options, task && (() => checkFields(file, task)));
+  const checked = task && (await checkRows(task, found.inputs, found.rows, found.place));
+  if (signal.aborted && found.known === undefined) return undefined;
+  const context: StartContext = {
+    team: task && teamHash(config.agents, config.tasks),
+    planOf: task && ((row) => planOfRow(task, row, found.rows)),
+    starts(begun) {
+      output.start(begun, checked);
+      if (checked === undefined)
+        output.line(`! The rows were not validated: the configuration here has no task "${options.task}".`);
+      else if (checked.invalid > 0) writeCheck(checked, output);
+    },
     ignored: (option, reason) => warnOfFlag(FLAGS[option], `because ${reason}`),
-    waits(id) {
+    waits(id, reason) {
       awaited = id;
       signal.throwIfAborted();
       signal.addEventListener('abort', () => wait.abort());
-      output.line(
-        options.retryFailed
-          ? `The batch ${id} still runs. --retry-failed waits until each row has ended or waits for a person.`
-          : `The batch ${id} is stopping. It continues when it has stopped.`,
-      );
+      output.release(`The batch ${id} ${WAITS[reason]}`);
     },
   };
   try {
-    return await client.temporal.withAbortSignal(wait.signal, () => startBatch(client, options, listener));
+    return await client.temporal.withAbortSignal(wait.signal, () =>
+      startFound(client, found, options, context),
+    );
   } catch (error) {
     if (signal.aborted && awaited !== undefined) return awaited;
     throw error;
@@ -144,11 +247,22 @@ async function follow(
 
 async function summarize(batch: BatchHandle, results: ResultsFile, output: Output): Promise<number> {
   const { failed } = results;
-  const mark = failed === 0 ? output.paint('green', '✓') : output.paint('yellow', '!');
-  output.line(`${mark} ${count(results.rows, 'row')}, ${failed} failed: ${results.path}`);
+  const { paused } = batch.start?.limit === undefined ? {} : await batch.status();
+  const outdated = batch.start?.outdated.length ?? 0;
+  const mark = failed + outdated === 0 ? output.paint('green', '✓') : output.paint('yellow', '!');
+  const rows = paused
+    ? `Paused after ${results.rows} of ${count(batch.rows, 'row')}`
+    : count(results.rows, 'row');
+  output.line(
+    `${mark} ${rows}, ${failed} failed${outdated === 0 ? '' : `, ${outdated} outdated`}: ${results.path}`,
+  );
   const causes = await writeCauses(batch, failed, output);
-  if (failed > 0) output.line('  → To run them again, add --retry-failed to the command.');
-  output.value({ batch: batch.id, rows: results.rows, failed, out: results.path, causes });
+  if (failed > 0)
+    output.line(
+      '  → To run them again, add --retry-failed to the command. You can correct them in the file first.',
+    );
+  if (paused) output.line(`  ${restWords(paused)}\n  → ${PAUSE_ADVICE}`);
+  output.value({ batch: batch.id, rows: results.rows, failed, out: results.path, causes, paused });
   return failed === 0 ? EXIT.done : EXIT.failed;
 }
 

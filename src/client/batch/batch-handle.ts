@@ -5,6 +5,7 @@ import {
   type BatchInput,
   type BatchTotals,
   NO_ROWS,
+  type RowChanges,
   type RowEvents,
   type RowRecord,
   addByAgent,
@@ -23,13 +24,21 @@ import { load } from '../../storage/stored-values';
 import { type ExecutionStatus, executionStatus } from '../execution-status';
 import { BatchReader, type EndedRow, type HalfDoneRow } from './batch-reader';
 import { errorOfRun, startRun } from './batch-workflow';
+import { type PausedBatch, estimateRest, isPause } from './batch-pause';
+import type { BatchStart } from './batch-start';
 import { RowFollower } from './follow-rows';
+import { RowOrder } from './row-order';
+import { StoredRows } from './stored-rows';
 import { type UndoReport, undoReport } from './undo-report';
 
 /** The result of one row. */
 export type RowResult = {
-  /** Number of the row, from 1. */
+  /** Position of the row in the rows that were given last, from 1. */
   readonly row: number;
+  /** The number in the id `BATCH.row-NUMBER`. Present if it differs from `row` after an update. */
+  readonly firstRow?: number;
+  /** Present if the row has changed, and this is the result of its earlier input. */
+  readonly outdated?: true;
   /** The field `id` of the row, if it has one. */
   readonly id?: string | number;
   readonly usage: readonly ModelUsage[];
@@ -49,6 +58,10 @@ export interface BatchStatus extends BatchTotals {
   readonly lastFailure?: string;
   /** The reason why a failed batch has stopped, such as BudgetReached. */
   readonly failure?: FailureInfo;
+  /** Present if the batch has stopped at its `limit`. */
+  readonly paused?: PausedBatch;
+  /** The changes of the last update, if there was one. */
+  readonly changes?: RowChanges;
 }
 
 const { PENDING_WORKFLOW_TASK_STATE_SCHEDULED } = proto.api.enums.v1.PendingWorkflowTaskState;
@@ -65,6 +78,8 @@ export class BatchHandle implements AsyncIterable<RowResult> {
     private readonly artifacts: ArtifactStore,
     readonly id: string,
     private readonly input: BatchInput,
+    /** The findings of `client.batch`. Undefined for a handle from `openBatch`. */
+    readonly start?: BatchStart,
   ) {
     this.workflow = temporal.workflow.getHandle(id);
     this.root = batchRoot(id, input);
@@ -80,7 +95,7 @@ export class BatchHandle implements AsyncIterable<RowResult> {
     return this.input.budget?.given;
   }
 
-  /** Number of times that the failed rows were started again. */
+  /** Number of times that the batch was updated or its failed rows were started again. */
   get retries(): number {
     return this.input.retries ?? 0;
   }
@@ -96,22 +111,39 @@ export class BatchHandle implements AsyncIterable<RowResult> {
   /** Returns the results like the handle itself. Waiting ends with the reason of `signal` when it aborts. */
   async *results({ signal = NEVER }: { readonly signal?: AbortSignal } = {}): AsyncGenerator<RowResult> {
     const follower = new RowFollower(this.temporal, this.id, this.reader, signal);
-    for await (const record of follower.rows()) yield await rowResult(this.artifacts, record);
+    const order = await this.order();
+    try {
+      for await (const record of follower.rows(order))
+        yield order.placed(await rowResult(this.artifacts, record));
+    } catch (error) {
+      // Only the caller that asked for the pause expects fewer results than rows.
+      if (this.start?.limit === undefined || !isPause(this.input, failureInfo(error))) throw error;
+    }
+  }
+
+  /** Returns the inputs of the results, in the order of the rows. */
+  async *inputs(): AsyncGenerator {
+    const rows = new StoredRows(this.artifacts, await this.reader.ranges());
+    const { numbers } = await this.order();
+    if (numbers === undefined) yield* rows;
+    else for (const row of numbers) yield await rows.at(row);
   }
 
   /** Returns the results of the rows that have ended so far, in order. Does not wait, and needs no worker. */
   async *finished(): AsyncGenerator<RowResult> {
-    for await (const record of this.records())
-      if (record.kind !== 'task') yield await rowResult(this.artifacts, record);
+    const order = await this.order();
+    for await (const record of order.arrange(this.records()))
+      if (record.kind !== 'task') yield order.placed(await rowResult(this.artifacts, record));
   }
 
   /** Returns the first failed rows. Does not wait. */
   async failed({ limit = 100 }: { readonly limit?: number } = {}): Promise<FailedRow[]> {
     const failed: FailedRow[] = [];
-    for await (const record of this.records()) {
+    const order = await this.order();
+    for await (const record of order.arrange(this.records())) {
       if (failed.length >= limit) break;
       if (record.kind === 'failed')
-        failed.push({ ...baseOf(record), kind: 'failed', failure: record.failure });
+        failed.push({ ...order.placed(baseOf(record)), kind: 'failed', failure: record.failure });
     }
     return failed;
   }
@@ -149,7 +181,18 @@ export class BatchHandle implements AsyncIterable<RowResult> {
     }
     const failure = status === 'failed' ? failureInfo(await errorOfRun(this.temporal, this.id)) : undefined;
     const usage = addByAgent(input.usageBefore ?? {}, all.usage);
-    return { ...all, usage, rows: this.rows, status, ...omitUndefined({ lastFailure: problem, failure }) };
+    const rows = input.rowCount;
+    const paused = isPause(input, failure)
+      ? await estimateRest(this.readerOf(input), input, rows - all.completed - all.failed)
+      : undefined;
+    const changes = input.updated?.changes;
+    return {
+      ...all,
+      usage,
+      rows,
+      status,
+      ...omitUndefined({ lastFailure: problem, failure, paused, changes }),
+    };
   }
 
   /**
@@ -184,6 +227,10 @@ export class BatchHandle implements AsyncIterable<RowResult> {
     if (found === undefined || record === undefined || record.kind === 'task' || record.task)
       return undefined;
     return { input: found.input, result: await rowResult(this.artifacts, record), events: found.events };
+  }
+
+  private async order(): Promise<RowOrder> {
+    return RowOrder.read(this.artifacts, this.input, await this.reader.ranges());
   }
 
   /** Starts a run that only undoes, and cancels it, so that it ends as cancelled. */
@@ -224,7 +271,7 @@ export class BatchHandle implements AsyncIterable<RowResult> {
   }
 
   private async *records(reader = this.reader): AsyncGenerator<RowRecord> {
-    for (let range = 0; range < this.input.rangeCount; range += 1) yield* (await reader.rows(range)).records;
+    for (const range of (await reader.ranges()).keys()) yield* (await reader.rows(range)).records;
   }
 }
 

@@ -12,6 +12,7 @@ import {
   idOfRow,
   rowTaskId,
 } from '../../core/batch';
+import { isRemoved, keepsResult } from '../../core/batch/row-revisions';
 import { lostTask, outcomeOfTask, resumedEvent } from '../../core/batch/row-snapshots';
 import { type RowEntry, RowState, entriesByRow } from '../../core/batch/row-state';
 import { HAND_OVER_MEMO } from '../../core/names';
@@ -19,6 +20,7 @@ import { addUsage } from '../../core/usage';
 import { isOpen, mustComplete } from '../../core/task/state';
 import { usageOf } from '../../core/task/usage';
 import type { ArtifactStore } from '../../storage/artifact-store';
+import { type RangeHistory, readHistory } from '../../storage/range-history';
 import { StoredRange, readInputs, readRanges } from '../../storage/stored-range';
 import { isNotFound, unlessNotFound } from '../grpc-status';
 import { mapConcurrently } from '../map-concurrently';
@@ -64,6 +66,7 @@ const READ_AT_ONCE = 8;
 export class BatchReader {
   /** Unfinished ranges. Their journals fetch only new records from a bucket. */
   private readonly open = new Map<number, StoredRange>();
+  private listed: readonly RowRange[] | undefined;
 
   constructor(
     private readonly temporal: Client,
@@ -72,8 +75,13 @@ export class BatchReader {
     private readonly input: BatchInput,
   ) {}
 
-  ranges(): Promise<readonly RowRange[]> {
-    return readRanges(this.artifacts, this.input);
+  async ranges(): Promise<readonly RowRange[]> {
+    return (this.listed ??= await readRanges(this.artifacts, this.input));
+  }
+
+  /** Returns the latest records of a range's rows, including removed rows. */
+  history(range: number): Promise<RangeHistory> {
+    return readHistory(this.stored(range));
   }
 
   /** Returns the rows of a range, or undefined if it is not finished. */
@@ -81,7 +89,9 @@ export class BatchReader {
     const results = await this.stored(range).results();
     if (results === undefined) return undefined;
     this.open.delete(range);
-    return { isFinished: true, records: await this.withTaskResults(results), states: new Map() };
+    const rows = (await this.ranges())[range] as RowRange;
+    const present = results.filter(({ row }) => !isRemoved(rows, row));
+    return { isFinished: true, records: await this.withTaskResults(present), states: new Map() };
   }
 
   async rows(range: number): Promise<RangeRows> {
@@ -94,9 +104,18 @@ export class BatchReader {
     const meanwhile = await this.finished(range);
     if (meanwhile !== undefined) return meanwhile;
     const states = new Map([...journal].map(([row, entries]) => [row, new RowState(entries)]));
+    const rows = (await this.ranges())[range] as RowRange;
+    const { results, entries } = await readHistory(stored.earlier());
+    const isInherited = (row: number): boolean => !states.has(row) && !isRemoved(rows, row);
+    for (const [row, before] of entries) {
+      if (results.has(row) || !isInherited(row)) continue;
+      const halfDone = new RowState(before);
+      halfDone.apply({ facts: { counted: halfDone.usage } });
+      states.set(row, halfDone);
+    }
     await this.addLateTasks(range, states);
-    const earlier = ((await stored.earlier()?.results()) ?? []).filter(({ row }) => !states.has(row));
-    const kept = (await this.withTaskResults(earlier)).filter(({ kind }) => kind !== 'failed');
+    const earlier = [...results.values()].filter(({ row }) => isInherited(row));
+    const kept = (await this.withTaskResults(earlier)).filter((one) => keepsResult(one, rows, this.input));
     const ended = await this.withTaskResults([...states.values()].flatMap(({ facts }) => facts.end ?? []));
     return { isFinished: false, records: [...kept, ...ended].sort((a, b) => a.row - b.row), states };
   }
@@ -108,7 +127,7 @@ export class BatchReader {
     const found = ranges[range];
     if (found === undefined) return undefined;
     const record = (await this.rows(range)).records.find((one) => one.row === row);
-    const entries = await this.entries(range, row);
+    const entries = (await this.history(range)).entries.get(row) ?? [];
     // Until a row of f890a82 has ended, its journal has steps but no plan.
     const hasStart = entries[0]?.version !== undefined || entries[0]?.events[0]?.type === 'taskStarted';
     return {
@@ -118,18 +137,6 @@ export class BatchReader {
       events: entries.flatMap(({ at, events }) => (events.length === 0 ? [] : [{ row, at, events }])),
       run: new RowState(hasStart ? entries : []),
     };
-  }
-
-  private async entries(range: number, row: number): Promise<RowEntry[]> {
-    const stored = this.stored(range);
-    const ofRow = (entries: readonly RowEntry[] = []): RowEntry[] | undefined =>
-      entriesByRow(entries).get(row);
-    return (
-      ofRow(await stored.entries()) ??
-      ofRow((await stored.journal.read()) as RowEntry[]) ??
-      ofRow((await stored.entries()) ?? (await stored.earlier()?.entries())) ??
-      []
-    );
   }
 
   /** Returns the totals of each range, and its rows if it is not finished. */
@@ -162,7 +169,11 @@ export class BatchReader {
     const inTasks = [...states].filter(([, { facts }]) => facts.handOver && !facts.end);
     if (inTasks.length === 0) return;
     const batch = this.root.slice(0, this.root.lastIndexOf('/'));
-    if ((await this.temporal.workflow.getHandle(batch).describe()).status.name === 'RUNNING') return;
+    if (
+      (await this.temporal.workflow.getHandle(batch).describe().catch(unlessNotFound))?.status.name ===
+      'RUNNING'
+    )
+      return;
     const rows = (await this.ranges())[range] as RowRange;
     const inputs = await readInputs(this.artifacts, rows);
     await mapConcurrently(inTasks, READ_AT_ONCE, async ([row, run]) => {

@@ -3,10 +3,12 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
 import type { RowRecord } from '../../core/batch';
 import { isBatchFault } from '../../core/batch/batch-fault';
+import { rowsIn } from '../../core/batch/row-revisions';
 import { CadreError } from '../../core/failures';
 import { orAborted } from '../../core/or-aborted';
 import type { BatchReader, EndedRow, RangeRows } from './batch-reader';
 import { errorOfRun } from './batch-workflow';
+import type { RowOrder } from './row-order';
 
 /** Time between two looks for results: this share of the time waited so far, within these limits in ms. */
 const LOOK_SHARE = 1 / 5;
@@ -31,18 +33,21 @@ export class RowFollower {
   ) {}
 
   /** Yields the rows in order, and those that had a task last. If the batch stops, throws after the last ended row. */
-  async *rows(): AsyncGenerator<EndedRow> {
+  async *rows(order: RowOrder): AsyncGenerator<EndedRow> {
     const postponed: number[][] = [];
-    for (const [range, { first, count }] of (await this.reader.ranges()).entries()) {
-      const numbers = Array.from({ length: count }, (_, index) => first + index);
-      yield* this.inOrder(range, numbers, (postponed[range] = []));
-    }
+    yield* order.arrange(this.firstPass(postponed));
     for (const [range, numbers] of postponed.entries())
       if (numbers.length > 0) yield* this.inOrder(range, numbers);
     if (this.ended?.error !== undefined) throw this.ended.error;
     // A caller that also runs the worker may stop it after the last result, and the workflow would never end.
     const ended = errorOfRun(this.temporal, this.id).catch(() => undefined);
     await orAborted(Promise.race([ended, delay(END_TIME_LIMIT, undefined, { ref: false })]), this.signal);
+  }
+
+  private async *firstPass(postponed: number[][]): AsyncGenerator<EndedRow> {
+    for (const [range, rows] of (await this.reader.ranges()).entries()) {
+      yield* this.inOrder(range, rowsIn(rows), (postponed[range] = []));
+    }
   }
 
   /** Yields the rows `numbers` of a range. If `postponed` is given, adds to it the rows that may take long. */

@@ -1,172 +1,236 @@
 /** Stores the rows of a batch, and starts or continues it. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Client } from '@temporalio/client';
-import { type BatchInput, type RowRange, batchId, batchRoot } from '../../core/batch';
-import { type Budget, readBudget, taskBudget } from '../../core/budget/budget';
-import { CadreError, inputInvalid } from '../../core/failures';
-import {
-  BATCH_MEMO,
-  RETRY_FOLLOWS_SIGNAL,
-  ROW_CHANGED_SIGNAL,
-  taskQueue,
-  validName,
-  validTaskId,
-} from '../../core/names';
+import { type BatchInput, addByAgent, batchRoot } from '../../core/batch';
+import { type Budget, taskBudget } from '../../core/budget/budget';
+import { failureInfo } from '../../core/failure-info';
+import { CadreError } from '../../core/failures';
+import { RETRY_FOLLOWS_SIGNAL, ROW_CHANGED_SIGNAL, taskQueue } from '../../core/names';
 import { omitUndefined } from '../../core/omit-undefined';
-import { strictJson } from '../../core/strict-json';
 import type { ArtifactStore } from '../../storage/artifact-store';
-import { warnOfIgnored, warnOfUnknown } from '../../storage/warn-of-options';
-import { type RowsOfFile, rowsOfFile } from '../batch-rows';
+import { readRanges } from '../../storage/stored-range';
+import { warnOfIgnored } from '../../storage/warn-of-options';
 import { unlessNotFound } from '../grpc-status';
+import { livePollers, parseIdentity } from '../queue';
 import { BatchHandle } from './batch-handle';
+import { type BatchClient, BatchIndex, type KnownBatch } from './batch-index';
+import { type BatchOptions, checkedOptions } from './batch-options';
+import { isPause, pauseAfter } from './batch-pause';
+import { BatchReader } from './batch-reader';
+import type { BatchStart } from './batch-start';
 import { errorOfRun, inputOfRun, startRun } from './batch-workflow';
+import { type FoundBatch, findBatch, givenRanges } from './find-batch';
+import { RowOrder } from './row-order';
+import { type PlanOfRow, updateRows } from './update-rows';
 
-export interface BatchOptions {
-  /** Name of a task of the configuration. Its plan runs for each row. */
-  readonly task: string;
-  /** The inputs of the task, or a file with them: JSON Lines, JSON, CSV, TSV, or a folder of text files. */
-  readonly rows: Iterable<unknown> | AsyncIterable<unknown> | string;
-  /** Default: made of the task and the rows, so that the same batch continues if it is started again. */
-  readonly id?: string;
-  /** Largest number of rows that run at the same time. Default 50; 1 to 1,000. */
-  readonly atOnce?: number;
-  /** Limits for all rows together. */
-  readonly budget?: Budget;
-  /** Runs the failed rows of a finished batch again. Completed steps run again only if they were undone. Default false. */
-  readonly retryFailed?: boolean;
-}
-
-interface BatchClient {
-  readonly temporal: Client;
-  readonly cadre: string;
-  readonly artifacts: ArtifactStore;
-}
-
-/** Receives notices about the start of a batch. */
-export interface StartListener {
-  ignored(option: 'atOnce' | 'budget' | 'retryFailed', reason: string): void;
+/** The caller's part in the start of a batch. */
+export interface StartContext {
+  ignored(option: Exclude<keyof BatchOptions, 'task' | 'rows' | 'id'>, reason: string): void;
+  /** Called before any row starts. */
+  starts(start: BatchStart): void;
   /** Called if the start must wait for the end of the current run. */
-  waits?(id: string): void;
+  waits?(id: string, reason: 'retry' | 'update' | 'stop'): void;
+  /** Hash of the agents and tasks. Default: that of the running workers. */
+  readonly team?: string | undefined;
+  readonly planOf?: PlanOfRow | undefined;
 }
 
-const OPTIONS = { task: true, rows: true, id: true, atOnce: true, budget: true, retryFailed: true } as const;
-const RANGE_ROWS = 500;
-const RANGE_BYTES = 1024 * 1024;
-const ROW_MAXIMUM_BYTES = 1024 * 1024;
-const AT_ONCE_MAXIMUM = 1000;
+/** The next run of a batch, or its last run if it needs no other. */
+interface NextRun extends Pick<BatchStart, 'kind' | 'changes'> {
+  readonly input: BatchInput;
+  readonly isNeeded: boolean;
+}
+
+const AT_ONCE = 50;
 
 /** Stores the rows and starts the batch, unless it runs already. Throws InputInvalid and InputTooLarge before it starts. */
-export async function startBatch(
-  { temporal, cadre, artifacts }: BatchClient,
-  options: BatchOptions,
-  listener: StartListener = {
+export async function startBatch(client: BatchClient, given: BatchOptions): Promise<BatchHandle> {
+  const options = checkedOptions(given);
+  return startFound(client, await findBatch(client, options), options, {
     ignored: (option, reason) => warnOfIgnored('client.batch', options, [option], reason),
-  },
+    starts({ warnings }) {
+      for (const warning of warnings) process.emitWarning(warning, { code: 'CADRE_BATCH' });
+    },
+  });
+}
+
+export async function startFound(
+  client: BatchClient,
+  found: FoundBatch,
+  options: BatchOptions,
+  context: StartContext,
 ): Promise<BatchHandle> {
-  warnOfUnknown('client.batch', options, OPTIONS);
-  const { task, rows, id: givenId, atOnce = 50, budget, retryFailed = false } = options;
-  if (givenId !== undefined) validTaskId(givenId);
-  validName('task', task);
-  if (!Number.isInteger(atOnce) || atOnce < 1 || atOnce > AT_ONCE_MAXIMUM)
-    throw inputInvalid('`atOnce`', `a whole number from 1 to ${AT_ONCE_MAXIMUM}`, atOnce);
-  const given = budget === undefined ? undefined : readBudget(budget);
-  const {
-    rows: list,
-    fromTable,
-    decimals,
-  }: Omit<RowsOfFile, 'rows'> & Pick<BatchOptions, 'rows'> = typeof rows === 'string'
-    ? await rowsOfFile(rows)
-    : { rows, fromTable: false };
-  const ranges = await storeRows(artifacts, list);
-  const last = ranges.at(-1);
-  if (last === undefined) throw new CadreError('InputInvalid', 'The batch has no rows');
-  const stored = await artifacts.put(Buffer.from(JSON.stringify(ranges)));
-  const id = givenId ?? batchId({ task, ranges: stored });
-  const root = batchRoot(id, { task, ranges: stored });
-  const first: BatchInput = {
-    version: 2,
-    task,
-    ranges: stored,
-    rangeCount: ranges.length,
-    rowCount: last.first + last.count - 1,
-    atOnce,
-    ...(fromTable ? { fromTable, ...omitUndefined({ decimals: decimals?.() }) } : {}),
-    ...budgetOf(root, given),
-  };
+  const { temporal, cadre, artifacts } = client;
+  const { id, known } = found;
+  const team = context.team ?? (await teamOfWorkers(client));
+  const next: NextRun =
+    known === undefined
+      ? {
+          kind: 'new',
+          isNeeded: true,
+          input: { version: 2, task: options.task, atOnce: AT_ONCE, ...found.rows },
+        }
+      : await nextRun(client, found, known, options, context);
+  const wanted = next.isNeeded ? await withOptions(client, id, next.input, options, team) : next.input;
+  const outdated = wanted.updated?.changes.outdated
+    ? (await RowOrder.read(artifacts, wanted, await readRanges(artifacts, wanted))).outdatedRows()
+    : [];
+  const start = { ...describeStart(found, { ...next, input: wanted }, options, team), outdated };
+  context.starts(start);
   const run = {
     workflowId: id,
     taskQueue: taskQueue(cadre),
-    workflowIdReusePolicy: 'REJECT_DUPLICATE',
+    workflowIdReusePolicy: known === undefined ? 'REJECT_DUPLICATE' : 'ALLOW_DUPLICATE',
   } as const;
-  const isNew = await startRun(temporal, run, first);
-  const input = isNew
-    ? first
-    : await continueBatch({ temporal, cadre, artifacts }, id, first, retryFailed, listener);
-  if (isNew && retryFailed) listener.ignored('retryFailed', `the batch ${id} is new, so all its rows run`);
-  if (options.atOnce !== undefined && atOnce !== input.atOnce)
-    listener.ignored('atOnce', await whyUnchanged(temporal, id, `${input.atOnce} at once`));
-  if (
-    given !== undefined &&
-    !isDeepStrictEqual(omitUndefined(given), omitUndefined(input.budget?.given ?? {}))
-  )
-    listener.ignored(
-      'budget',
-      await whyUnchanged(temporal, id, input.budget ? 'another budget' : 'no budget'),
-    );
-  return new BatchHandle(temporal, artifacts, id, input);
-}
-
-async function whyUnchanged(temporal: Client, id: string, setting: string): Promise<string> {
-  const { status } = await temporal.workflow.getHandle(id).describe();
-  return status.name === 'COMPLETED'
-    ? `the batch ${id} has completed. To run its rows again, choose another id`
-    : `the batch ${id} already runs with ${setting}. Stop it with \`cadre cancel ${id}\`, then start it again`;
-}
-
-/**
- * Continues a batch that has stopped, or starts its failed rows again. A batch that runs or has completed stays as it is.
- * Returns the input of its last run.
- */
-async function continueBatch(
-  { temporal, cadre, artifacts }: BatchClient,
-  id: string,
-  wanted: BatchInput,
-  retryFailed: boolean,
-  listener: StartListener,
-): Promise<BatchInput> {
-  const workflow = temporal.workflow.getHandle(id);
-  const { memo, status, raw } = await workflow.describe();
-  const earlier = memo?.[BATCH_MEMO] as BatchInput | undefined;
-  if (earlier === undefined || batchRoot(id, earlier) !== batchRoot(id, wanted)) {
+  // Another client may have been first, also with a whole generation.
+  const isCurrent =
+    known === undefined || ((await inputOfRun(temporal, id)) ?? known.input).retries === known.input.retries;
+  const isStarted = next.isNeeded && isCurrent && (await startRun(temporal, run, wanted));
+  const input = isStarted ? wanted : await inputOfRun(temporal, id);
+  if (input?.task !== wanted.task || givenRanges(input) !== givenRanges(wanted)) {
     throw new CadreError('TaskExists', `"${id}" exists, with another task or other rows: choose another id`);
   }
-  const { version, retries, usageBefore, undo } = earlier;
-  if (status.name === 'RUNNING' && !undo && !raw.workflowExtendedInfo?.cancelRequested) {
-    await workflow.signal(retryFailed ? RETRY_FOLLOWS_SIGNAL : ROW_CHANGED_SIGNAL).catch(unlessNotFound);
-    if (!retryFailed) return earlier;
+  await new BatchIndex(client).add(id, input, found.names);
+  warnOfOptions(id, { ...next, input, isNeeded: isStarted }, options, context);
+  return new BatchHandle(temporal, artifacts, id, input, start);
+}
+
+/** Asks a running batch to stop if its rows are about to change, so that it starts no further row with an old input. */
+export async function stopForUpdate(
+  { temporal }: BatchClient,
+  { id, known, update }: FoundBatch,
+): Promise<void> {
+  if (update === undefined || known?.state !== 'running') return;
+  await temporal.workflow.getHandle(id).cancel().catch(unlessNotFound);
+}
+
+async function nextRun(
+  client: BatchClient,
+  found: FoundBatch,
+  { id, input, state }: KnownBatch,
+  options: BatchOptions,
+  context: StartContext,
+): Promise<NextRun> {
+  const { temporal } = client;
+  const { update } = found;
+  const { retryFailed = false, rerunChanged = false } = options;
+  await stopForUpdate(client, found);
+  if (state === 'running' && update === undefined) {
+    await temporal.workflow
+      .getHandle(id)
+      .signal(retryFailed ? RETRY_FOLLOWS_SIGNAL : ROW_CHANGED_SIGNAL)
+      .catch(unlessNotFound);
+    if (!retryFailed) return { kind: 'continued', input, isNeeded: false };
   }
-  if (status.name === 'RUNNING') listener.waits?.(id);
-  const cause = await errorOfRun(temporal, id);
-  if (cause === undefined && !retryFailed) return earlier;
-  if (cause !== undefined && retryFailed && retries === undefined) {
-    const message = 'The batch has not finished: run it to its end before its failed rows run again';
-    throw new CadreError('InputInvalid', message, { cause });
+  if (state === 'running') context.waits?.(id, update ? 'update' : 'retry');
+  if (state === 'stopping') context.waits?.(id, 'stop');
+  const cause = state === 'expired' ? undefined : await errorOfRun(temporal, id);
+  const isComplete = state !== 'expired' && cause === undefined;
+  if (update === undefined) {
+    if (isComplete && !retryFailed) return { kind: 'done', input, isNeeded: false };
+    const isStoppedRetry =
+      !isComplete && state !== 'expired' && input.retries !== undefined && !input.keepsFailed;
+    if (!retryFailed || isStoppedRetry) return { kind: 'continued', input, isNeeded: true };
+    // A waiting retry must not override a cancellation or a budget.
+    const hasJustStopped = state === 'running' && !isPause(input, failureInfo(cause));
+    if (cause !== undefined && (input.version === 1 || hasJustStopped)) {
+      throw new CadreError(
+        'InputInvalid',
+        'The batch has not finished: run it to its end before its failed rows run again',
+        { cause },
+      );
+    }
   }
-  const past =
-    cause === undefined
-      ? {
-          retries: (retries ?? 0) + 1,
-          usageBefore: (await new BatchHandle(temporal, artifacts, id, earlier).status()).usage,
-        }
-      : omitUndefined({ retries, usageBefore });
-  const budget = budgetOf(batchRoot(id, wanted), wanted.budget?.given, earlier);
-  await startRun(
-    temporal,
-    { workflowId: id, taskQueue: taskQueue(cadre) },
-    { ...wanted, version, ...past, ...budget },
-  );
-  // Another client may have been first.
-  return (await workflow.describe()).memo?.[BATCH_MEMO] as BatchInput;
+  const reader = readerOf(client, id, input);
+  const { keepsFailed: _keepsFailed, ...rest } = input;
+  const generation: BatchInput = {
+    ...rest,
+    retries: (input.retries ?? 0) + 1,
+    usageBefore: addByAgent(input.usageBefore ?? {}, (await reader.totals()).usage),
+    ...(retryFailed ? {} : { keepsFailed: true }),
+  };
+  if (update === undefined) return { kind: 'continued', input: generation, isNeeded: true };
+  const updated = await updateRows(client.artifacts, reader, generation, update, {
+    id,
+    rerunChanged,
+    planOf: context.planOf,
+  });
+  return { kind: 'continued', input: updated, isNeeded: true, changes: updated.updated.changes };
+}
+
+/** Replaces the options of the previous run. */
+async function withOptions(
+  client: BatchClient,
+  id: string,
+  before: BatchInput,
+  { atOnce = AT_ONCE, budget, limit }: BatchOptions,
+  team: string | undefined,
+): Promise<BatchInput> {
+  const { budget: _budget, pause: _pause, undo: _undo, ...input } = before;
+  const pause = limit === undefined ? undefined : await pauseAfter(readerOf(client, id, input), limit);
+  const teams = team === undefined ? input.teams : [...new Set([...(input.teams ?? []), team])];
+  return {
+    ...input,
+    atOnce,
+    ...budgetOf(batchRoot(id, input), budget, before),
+    ...omitUndefined({ pause, teams }),
+  };
+}
+
+function describeStart(
+  { id, known, earlier, warnings }: FoundBatch,
+  { kind, input, changes }: NextRun,
+  options: BatchOptions,
+  team: string | undefined,
+): Omit<BatchStart, 'outdated'> {
+  const agentsChanged = team === undefined ? undefined : known?.input.teams?.some((one) => one !== team);
+  const limit = options.limit === undefined ? undefined : input.pause?.limit;
+  return {
+    id,
+    kind,
+    rows: input.rowCount,
+    warnings,
+    ...omitUndefined({ agentsChanged, earlier, changes, limit }),
+  };
+}
+
+function warnOfOptions(
+  id: string,
+  { kind, input, isNeeded }: NextRun,
+  options: BatchOptions,
+  context: StartContext,
+): void {
+  for (const option of ['retryFailed', 'update', 'rerunChanged'] as const) {
+    if (kind === 'new' && options[option])
+      context.ignored(option, `the batch ${id} is new, so all its rows run`);
+  }
+  if (isNeeded) return;
+  const why = (setting: string): string =>
+    kind === 'done'
+      ? `the batch ${id} has completed. To run its rows again, choose another id`
+      : `the batch ${id} already runs with ${setting}. Stop it with \`cadre cancel ${id}\`, then start it again`;
+  const { atOnce, budget, limit } = options;
+  if (atOnce !== undefined && atOnce !== input.atOnce)
+    context.ignored('atOnce', why(`${input.atOnce} at once`));
+  if (
+    budget !== undefined &&
+    !isDeepStrictEqual(omitUndefined(budget), omitUndefined(input.budget?.given ?? {}))
+  )
+    context.ignored('budget', why(input.budget ? 'another budget' : 'no budget'));
+  if (limit !== undefined && limit !== input.pause?.limit)
+    context.ignored('limit', why(input.pause ? 'another limit' : 'no limit'));
+}
+
+/** Returns undefined if no worker runs, or if the workers have different agents. */
+async function teamOfWorkers({ temporal, cadre }: BatchClient): Promise<string | undefined> {
+  // The time-skipping test server does not list pollers.
+  const pollers = await livePollers(temporal, taskQueue(cadre)).catch(() => []);
+  const teams = new Set(pollers.map(({ identity }) => parseIdentity(identity)?.team));
+  return teams.size === 1 ? [...teams][0] : undefined;
+}
+
+function readerOf({ temporal, artifacts }: BatchClient, id: string, input: BatchInput): BatchReader {
+  return new BatchReader(temporal, artifacts, batchRoot(id, input), input);
 }
 
 /** Returns a batch that was started before; undefined if there is none with that id. Needs no worker. */
@@ -185,42 +249,4 @@ function budgetOf(root: string, given: Budget | undefined, earlier?: BatchInput)
   const revision = Math.max(Math.floor(now / 1000), (earlier?.budget?.lines[0]?.revision ?? 0) + 1);
   const { lines = [], until, depth } = taskBudget(root, now, { budget: given, revision }) ?? {};
   return { budget: { given, lines, ...omitUndefined({ until, depth }) } };
-}
-
-/** Stores the rows in parts of at most 500 rows and about 1 MB. */
-async function storeRows(
-  artifacts: ArtifactStore,
-  rows: Iterable<unknown> | AsyncIterable<unknown>,
-): Promise<RowRange[]> {
-  const ranges: RowRange[] = [];
-  let first = 1;
-  let lines: string[] = [];
-  let bytes = 0;
-  const flush = async (): Promise<void> => {
-    if (lines.length === 0) return;
-    ranges.push({ rows: await artifacts.put(Buffer.from(lines.join('\n'))), first, count: lines.length });
-    first += lines.length;
-    lines = [];
-    bytes = 0;
-  };
-  for await (const row of rows) {
-    const number = first + lines.length;
-    const line = lineOf(row, number);
-    const size = Buffer.byteLength(line);
-    if (size > ROW_MAXIMUM_BYTES) {
-      const message = `Row ${number} has ${size} bytes of JSON; the limit is ${ROW_MAXIMUM_BYTES}: pass large values by path`;
-      throw new CadreError('InputTooLarge', message);
-    }
-    if (lines.length === RANGE_ROWS || bytes + size > RANGE_BYTES) await flush();
-    lines.push(line);
-    bytes += size;
-  }
-  await flush();
-  return ranges;
-}
-
-function lineOf(row: unknown, number: number): string {
-  const line = strictJson(row);
-  if (line === undefined) throw inputInvalid(`row ${number}`, 'a value that JSON can hold', typeof row);
-  return line;
 }

@@ -76,11 +76,15 @@ export function outcomeOfTask(state: TaskState): Exclude<RowOutcome, { kind: 'ta
 /**
  * Returns the change with which a failed or undone row starts again from `planned`, its state before any step.
  * Undone steps and their dependants run again under new keys. All other steps keep their keys, and stay
- * completed if they were.
+ * completed if they were. `outdated`: further steps that run again under new keys.
  */
-export function restart(row: RowState, planned: TaskState): Required<Pick<RowChange, 'events' | 'facts'>> {
+export function restart(
+  row: RowState,
+  planned: TaskState,
+  outdated: readonly string[] = [],
+): Required<Pick<RowChange, 'events' | 'facts'>> {
   const before = row.snapshot();
-  const renewed = renewedSteps(before, planned);
+  const renewed = renewedSteps(before, planned, outdated);
   const isKept = (id: string): boolean => !renewed.has(id) && stepState(before, id).kind === 'completed';
   const isRenewedWork = (key: string): boolean => renewed.has(readKey(key).step.split('/')[0] ?? '');
   const steps = Object.keys(planned.steps).map(
@@ -108,11 +112,15 @@ export function restart(row: RowState, planned: TaskState): Required<Pick<RowCha
 }
 
 /** Returns the undone steps and their dependants. A completed step whose compensation was skipped still stands. */
-function renewedSteps({ compensations = [], steps }: TaskState, { plan }: TaskState): Set<string> {
+function renewedSteps(
+  { compensations = [], steps }: TaskState,
+  { plan }: TaskState,
+  outdated: readonly string[],
+): Set<string> {
   const undone = compensations.filter(
     ({ kind, step }) => kind !== 'skipped' || steps[step]?.kind !== 'completed',
   );
-  const renewed = new Set(undone.map(({ step }) => step));
+  const renewed = new Set([...undone.map(({ step }) => step), ...outdated]);
   // The loop also visits the steps that it adds.
   for (const id of renewed) {
     for (const step of plan?.steps ?? []) if (stepNeeds(step).includes(id)) renewed.add(step.id);

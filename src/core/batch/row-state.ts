@@ -30,6 +30,8 @@ export interface RowFacts {
   readonly counted?: Usage;
   /** Present if the row starts again because of a fault of the whole batch. */
   readonly requeued?: true;
+  /** Revision of the input from which the plan was made. Absent for the first input. */
+  readonly revision?: number;
 }
 
 export interface RowChange extends RunChange {

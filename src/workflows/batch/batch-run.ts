@@ -6,6 +6,7 @@
  * 2. A range stays open while its rows wait for people. It runs again when the task of such a row changes.
  * 3. The batch completes when all rows have ended. If it stops earlier, it first takes its rows back from
  *    their tasks.
+ * 4. A run with a pause stops when the rows up to that pause have ended.
  */
 import {
   ActivityCancellationType,
@@ -32,6 +33,7 @@ import {
   batchRoot,
 } from '../../core/batch';
 import { wallTimeReached } from '../../core/budget/budget';
+import { countOf } from '../../core/count-of';
 import { failureInfo, toApplicationFailure } from '../../core/failure-info';
 import { CadreError } from '../../core/failures';
 import { PROGRESS_MEMO, RANGE_ACTIVITY, USAGE_MEMO } from '../../core/names';
@@ -86,7 +88,12 @@ export class BatchRun {
     CancellationScope.current().cancelRequested.catch((reason: unknown) => (this.stop ??= { reason }));
     void CancellationScope.nonCancellable(() => this.watchWaitingRows());
     await Promise.all(this.lanes().map((slots) => this.runLane(slots)));
-    if (this.isDone()) return this.finished;
+    if (this.isDone()) {
+      const { pause } = this.batch;
+      if (pause === undefined) return this.finished;
+      const message = `The batch is paused at its limit of ${countOf(pause.limit, 'row')}`;
+      throw toApplicationFailure(new CadreError('BatchStopped', message));
+    }
     if (this.stop === undefined) {
       return continueAsNew(this.batch, {
         next: this.next,
@@ -129,10 +136,16 @@ export class BatchRun {
     }
   }
 
+  /** Number of ranges that this run covers. */
+  private get rangeCount(): number {
+    const { pause, rangeCount } = this.batch;
+    return pause === undefined ? rangeCount : pause.range + 1;
+  }
+
   /** Returns the number of slots of each lane. */
   private lanes(): number[] {
-    const { rangeCount, atOnce } = this.batch;
-    const length = Math.min(ACTIVITIES_MAXIMUM, rangeCount, Math.ceil(atOnce / ROWS_PER_ACTIVITY));
+    const { atOnce } = this.batch;
+    const length = Math.min(ACTIVITIES_MAXIMUM, this.rangeCount, Math.ceil(atOnce / ROWS_PER_ACTIVITY));
     return Array.from({ length }, (_, lane) => Math.ceil((atOnce - lane) / length));
   }
 
@@ -170,11 +183,11 @@ export class BatchRun {
   /** Returns the range to run next. Rows that a person has answered go before new rows. */
   private due(): OpenRange | undefined {
     for (const one of this.open.values()) if (one.changed && !this.running.has(one.range)) return one;
-    return this.next < this.batch.rangeCount ? { range: this.next, totals: NO_ROWS } : undefined;
+    return this.next < this.rangeCount ? { range: this.next, totals: NO_ROWS } : undefined;
   }
 
   private isDone(): boolean {
-    return this.next >= this.batch.rangeCount && this.open.size === 0;
+    return this.next >= this.rangeCount && this.open.size === 0;
   }
 
   private isOver(): boolean {

@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { totalOf } from '../../../core/usage';
 import { rowTaskId } from '../../../core/batch';
+import { PAUSE_ADVICE, changesWords, restWords } from '../../../words/batch-start-words';
 import { continueAdvice } from '../../../words/rows-words';
 import { dollars } from '../../../words/usage-words';
 import type { TaskFacts } from '../../api';
@@ -27,7 +28,7 @@ interface BatchViewProps {
 
 export function BatchView({ id, facts }: BatchViewProps): JSX.Element {
   const { batch, webUi } = facts;
-  const { rows, completed, failed, tasks, status } = batch;
+  const { rows, completed, failed, tasks, status, paused, changes } = batch;
   const ended = completed + failed;
   const stopped = status !== 'running' && status !== 'completed';
   const { tokens, microUsd } = totalOf(Object.values(batch.usage).flat());
@@ -40,7 +41,7 @@ export function BatchView({ id, facts }: BatchViewProps): JSX.Element {
         </p>
         <h1>{id}</h1>
         <p>
-          <Badge {...summaryLook({ status })} />
+          {paused ? <Badge tone="idle" text="paused" /> : <Badge {...summaryLook({ status })} />}
           {webUi !== undefined && (
             <a href={webUi} target="_blank" rel="noreferrer">
               Open in Temporal
@@ -59,10 +60,11 @@ export function BatchView({ id, facts }: BatchViewProps): JSX.Element {
       {batch.lastFailure !== undefined && (
         <Failure failure={{ type: 'Tried again', message: batch.lastFailure }} />
       )}
-      {batch.failure !== undefined && <Failure failure={batch.failure} />}
+      {paused ? <p>{restWords(paused)}</p> : batch.failure && <Failure failure={batch.failure} />}
+      {changes && <p>Last update: {changesWords(changes)}.</p>}
       {stopped && (
         <p>
-          <Commands text={continueAdvice(batch.failure)} />
+          <Commands text={paused ? PAUSE_ADVICE : continueAdvice(batch.failure)} />
         </p>
       )}
       <progress value={ended} max={rows} aria-label="Rows that have ended" />
@@ -86,7 +88,7 @@ export function BatchView({ id, facts }: BatchViewProps): JSX.Element {
             type="number"
             required
             min={1}
-            max={rows}
+            max={changes ? undefined : rows}
             value={row}
             onInput={({ currentTarget }) => setRow(currentTarget.value)}
           />
@@ -133,9 +135,9 @@ function FailedRows({ id, running }: { readonly id: string; readonly running: bo
       <h2>Failed rows</h2>
       {error !== undefined && <Failure failure={error} />}
       <ul class="tasks">
-        {rows.map(({ row, id: name, failure }) => (
+        {rows.map(({ row, firstRow = row, id: name, failure }) => (
           <li key={row}>
-            <Link to={taskPath(rowTaskId(id, row))} class="task-row">
+            <Link to={taskPath(rowTaskId(id, firstRow))} class="task-row">
               <Badge tone="bad" text={failure.type} />
               <span class="goal">{failure.message}</span>
               <span class="faint id">

@@ -1,0 +1,48 @@
+import type { BatchInput } from '../../core/batch';
+import { CadreError } from '../../core/failures';
+import { omitUndefined } from '../../core/omit-undefined';
+import type { ArtifactStore } from '../../storage/artifact-store';
+import { type RowsOfFile, rowsOfFile } from '../batch-rows';
+import type { BatchOptions } from './batch-options';
+import { StoredRows, storeJson, storeRows } from './stored-rows';
+
+export type RowSource = Omit<RowsOfFile, 'rows'> & {
+  readonly rows: Iterable<unknown> | AsyncIterable<unknown>;
+};
+
+/** The settings with which the texts of a table get their types. */
+export type TableFormat = Pick<BatchInput, 'fromTable' | 'decimals' | 'dateOrders'>;
+
+/** The rows of a start, after they were stored. */
+export interface GivenRows {
+  readonly rows: TableFormat & Pick<BatchInput, 'ranges' | 'rangeCount' | 'rowCount'>;
+  readonly inputs: StoredRows;
+  /** Returns the place of a row in its file, such as `line 12`. */
+  readonly place: (row: number) => string | undefined;
+  readonly warnings: readonly string[];
+}
+
+export async function sourceOf(rows: BatchOptions['rows']): Promise<RowSource> {
+  return typeof rows === 'string' ? rowsOfFile(rows) : { rows, fromTable: false };
+}
+
+/** The format is complete only after all rows were read. */
+export function formatOf(source: RowSource): TableFormat {
+  if (!source.fromTable) return {};
+  return {
+    fromTable: true,
+    ...omitUndefined({ decimals: source.decimals?.(), dateOrders: source.dateOrders?.() }),
+  };
+}
+
+export async function storeGiven(artifacts: ArtifactStore, source: RowSource): Promise<GivenRows> {
+  const inputs = new StoredRows(artifacts, await storeRows(artifacts, source.rows));
+  if (inputs.count === 0) throw new CadreError('InputInvalid', 'The batch has no rows');
+  const ranges = await storeJson(artifacts, inputs.ranges);
+  return {
+    rows: { ranges, rangeCount: inputs.ranges.length, rowCount: inputs.count, ...formatOf(source) },
+    inputs,
+    place: (row) => source.place?.(row),
+    warnings: source.warnings?.() ?? [],
+  };
+}

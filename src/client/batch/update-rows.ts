@@ -1,0 +1,128 @@
+/** Applies changed rows to a batch that does not run. Rows keep their numbers, and therefore their idempotency keys. */
+import {
+  type BatchInput,
+  type BatchUpdate,
+  type RowRange,
+  type RowRecord,
+  rowTaskId,
+} from '../../core/batch';
+import { isRemoved, outdatedSteps, standingSteps } from '../../core/batch/row-revisions';
+import { RowState } from '../../core/batch/row-state';
+import { CadreError } from '../../core/failures';
+import type { Plan } from '../../core/task/plan';
+import type { ArtifactStore } from '../../storage/artifact-store';
+import type { RangeHistory } from '../../storage/range-history';
+import { readInputs } from '../../storage/stored-range';
+import type { BatchReader } from './batch-reader';
+import type { GivenRows } from './given-rows';
+import { matchRows } from './match-rows';
+import { RowOrder } from './row-order';
+import { StoredRows, storeJson, storeRows } from './stored-rows';
+
+export type PlanOfRow = (input: unknown) => Promise<Plan | undefined>;
+
+interface UpdateOptions {
+  readonly id: string;
+  readonly rerunChanged: boolean;
+  /** Without it, a change is assumed to affect all steps of the row. */
+  readonly planOf: PlanOfRow | undefined;
+}
+
+/** Returns `generation` with the given rows. `reader` reads the generation before it. */
+export async function updateRows(
+  artifacts: ArtifactStore,
+  reader: BatchReader,
+  generation: BatchInput,
+  given: GivenRows,
+  options: UpdateOptions,
+): Promise<BatchInput & { readonly updated: BatchUpdate }> {
+  const before = new StoredRows(artifacts, await reader.ranges());
+  const matches = await matchRows(
+    before,
+    given.inputs,
+    (await RowOrder.read(artifacts, generation, before.ranges)).numbers,
+  );
+  const changes = { added: given.rows.rowCount - matches.size, changed: 0, outdated: 0, removed: 0 };
+  const ranges: RowRange[] = [];
+  for (const [index, range] of before.ranges.entries()) {
+    const inputs = await readInputs(artifacts, range);
+    const revisions = { ...range.revisions };
+    const outdated: Record<number, string> = {};
+    const removed: number[] = [];
+    let history: RangeHistory | undefined;
+    for (let row = range.first; row < range.first + range.count; row += 1) {
+      const match = matches.get(row);
+      if (match === undefined) removed.push(row);
+      if (match === undefined ? isRemoved(range, row) : match.changed === undefined) continue;
+      history ??= await reader.history(index);
+      const result = history.results.get(row);
+      const run = new RowState(history.entries.get(row));
+      const isOpen = result === undefined && (run.hasOpenEffects || run.kind === 'task');
+      if (isOpen && (match === undefined || options.rerunChanged)) throw halfDone(options.id, row);
+      if (match?.changed === undefined) {
+        changes.removed += 1;
+        continue;
+      }
+      const input = await given.inputs.at(match.position);
+      if (await mayChange(result, run, input, options)) {
+        inputs[row - range.first] = input;
+        revisions[row] = generation.retries ?? 0;
+        changes.changed += 1;
+      } else {
+        outdated[row] = match.changed;
+        changes.outdated += 1;
+      }
+    }
+    const rows = history
+      ? await artifacts.put(Buffer.from(inputs.map((one) => JSON.stringify(one)).join('\n')))
+      : range.rows;
+    ranges.push({ ...range, rows, revisions, outdated, removed });
+  }
+  const rowAt = new Map([...matches].map(([row, { position }]) => [position, row]));
+  let last = before.count;
+  ranges.push(...(await storeRows(artifacts, without(given.inputs, rowAt), last + 1)));
+  const order = Array.from(
+    { length: given.rows.rowCount },
+    (_, index) => rowAt.get(index + 1) ?? (last += 1),
+  );
+  return {
+    ...generation,
+    ...given.rows,
+    ranges: await storeJson(artifacts, ranges),
+    rangeCount: ranges.length,
+    updated: {
+      origin: generation.updated?.origin ?? generation.ranges,
+      given: given.rows.ranges,
+      order: await storeJson(artifacts, order),
+      changes,
+    },
+  };
+}
+
+async function mayChange(
+  result: RowRecord | undefined,
+  { state, facts }: RowState,
+  input: unknown,
+  { rerunChanged, planOf }: UpdateOptions,
+): Promise<boolean> {
+  // Only the task knows the effects of such a row.
+  if (facts.handOver || result?.kind === 'task') return false;
+  if (rerunChanged) return true;
+  if (result?.kind === 'completed') return false;
+  if (standingSteps(state).length === 0) return true;
+  // A half-done row would start from a new plan, and an undo before that would miss its steps.
+  if (result === undefined) return false;
+  return outdatedSteps(state, await planOf?.(input).catch(() => undefined)).length === 0;
+}
+
+function halfDone(id: string, row: number): CadreError {
+  return new CadreError(
+    'InputInvalid',
+    `The row ${rowTaskId(id, row)} is half done, so it cannot be removed or replaced. The batch has stopped: restore the row, or undo it with \`cadre cancel ${id} --undo\`. Then update again`,
+  );
+}
+
+async function* without(rows: StoredRows, positions: ReadonlyMap<number, unknown>): AsyncGenerator {
+  let position = 0;
+  for await (const row of rows) if (!positions.has((position += 1))) yield row;
+}

@@ -1,0 +1,94 @@
+/** Validates the rows of a batch as a worker would, without running a step. */
+import { typedRow } from '../activities/batch/typed-row';
+import { type Task, checkedTaskInput, planOf } from '../activities/tasks/define-task';
+import type { BatchOptions } from '../client/batch/batch-options';
+import { type RowSource, type TableFormat, formatOf, sourceOf } from '../client/batch/given-rows';
+import { lineOf } from '../client/batch/stored-rows';
+import { failureInfo } from '../core/failure-info';
+import { CadreError } from '../core/failures';
+import type { Plan } from '../core/task/plan';
+
+export interface BatchCheck {
+  readonly rows: number;
+  readonly invalid: number;
+  /** The invalid rows by problem, the most frequent first. */
+  readonly problems: readonly RowProblem[];
+}
+
+export interface RowProblem {
+  /** The message of the first row. The others differ only in their values. */
+  readonly message: string;
+  /** Positions of the rows, from 1. */
+  readonly rows: readonly number[];
+  /** Places of the first five rows in the file, such as `line 12`. */
+  readonly places: readonly string[];
+}
+
+const PLACES = 5;
+/** Quoted values and numbers in a message. The first group matches the names of fields, which are not values. */
+const VALUES = /((?:field|column) "[^"]*")|"(?:[^"\\]|\\.)*"|\b\d+\b/g;
+
+/** Validates all rows. Needs no server. Throws InputInvalid and InputTooLarge if the batch could not start. */
+export async function checkBatch(
+  task: Task,
+  rows: BatchOptions['rows'],
+): Promise<BatchCheck & { readonly warnings: readonly string[] }> {
+  refuseWorkflow(task);
+  const source = await sourceOf(rows);
+  // A later row can decide the decimal separator of an earlier one, so a table is read twice.
+  if (source.fromTable) for await (const _ of source.rows);
+  const again = source.fromTable ? await sourceOf(rows) : source;
+  const check = await checkRows(task, asStored(again.rows), formatOf(source), (row) => source.place?.(row));
+  if (check.rows === 0) throw new CadreError('InputInvalid', 'The batch has no rows');
+  return { ...check, warnings: source.warnings?.() ?? [] };
+}
+
+export async function checkRows(
+  task: Task,
+  inputs: AsyncIterable<unknown>,
+  format: TableFormat,
+  place: (row: number) => string | undefined,
+): Promise<BatchCheck> {
+  const problems = new Map<string, { message: string; rows: number[]; places: string[] }>();
+  let rows = 0;
+  let invalid = 0;
+  for await (const input of inputs) {
+    rows += 1;
+    try {
+      await planOfRow(task, input, format);
+    } catch (error) {
+      invalid += 1;
+      const { message } = failureInfo(error);
+      const key = message.replace(VALUES, '$1');
+      const problem = problems.get(key) ?? { message, rows: [], places: [] };
+      if (problem.rows.push(rows) <= PLACES) problem.places.push(place(rows) ?? `row ${rows}`);
+      problems.set(key, problem);
+    }
+  }
+  return { rows, invalid, problems: [...problems.values()].sort((a, b) => b.rows.length - a.rows.length) };
+}
+
+/** Validates a row, and returns its plan if the task has one. */
+export async function planOfRow(
+  task: Task,
+  row: unknown,
+  { fromTable, decimals, dateOrders }: TableFormat,
+): Promise<Plan | undefined> {
+  const input = fromTable ? typedRow(task, row, decimals, dateOrders) : row;
+  if (task.plan !== undefined) return planOf(task, input);
+  await checkedTaskInput(task, input);
+  return undefined;
+}
+
+export function refuseWorkflow({ name, workflow }: Task): void {
+  if (workflow === undefined) return;
+  throw new CadreError(
+    'InputInvalid',
+    `The task "${name}" is workflow code, which cannot run in a batch: choose another task`,
+  );
+}
+
+async function* asStored(rows: RowSource['rows']): AsyncGenerator {
+  let number = 0;
+  for await (const row of rows) yield JSON.parse(lineOf(row, (number += 1)));
+}
