@@ -18,12 +18,15 @@ export type { Budget, DailyBudget, ParentTask } from './core/budget/budget';
 export type { BreakerPolicy, OnOpenPolicy } from './activities/breaker/policy';
 export {
   type PlannedTaskDefinition,
+  type RunTaskDefinition,
   type Task,
   type WorkflowTaskDefinition,
   defineTask,
 } from './activities/tasks/define-task';
 export { type PlannedStep, type StepOptions, type VoteOptions, step } from './activities/tasks/step';
 export type { OutputReference, ReferenceTo, WithReferences } from './activities/tasks/output';
+export type { ReceiveOptions, RunContext } from './activities/run/run-context';
+export type { AgentCallOptions, CallAgent, VoteCallOptions } from './activities/delegation/call';
 export type { Outcome } from './core/outcome';
 export type { Amount, ModelUsage } from './core/usage';
 export type { AgentContext } from './activities/agent-context';

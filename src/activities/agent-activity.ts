@@ -6,7 +6,7 @@ import { failureInfo } from '../core/failure-info';
 import { type Envelope, idempotencyKey } from '../core/envelope';
 import { orAborted } from '../core/or-aborted';
 import type { Operation } from '../core/crdt/replica';
-import { actInput } from '../core/task/step-inputs';
+import { actInput, inputSteps } from '../core/task/step-inputs';
 import type {
   ActOutcome,
   ActRequest,
@@ -33,6 +33,7 @@ import { load, loadAll, store } from '../storage/stored-values';
 import { INLINE_MAXIMUM_BYTES, isArtifactReference } from '../core/stored';
 import { isParsed } from './parsed-values';
 import { validate } from './validate';
+import { AgentCalls, SUSPENDED } from './delegation/agent-calls';
 
 /** Temporal activity that runs an agent. It has the agent's name. */
 export type AgentActivity = (envelope: Envelope, request: ActRequest) => Promise<ActOutcome>;
@@ -47,6 +48,8 @@ export interface AgentStores {
  * Dependencies that all agent activities of a worker share. Without a server, the optional ones are absent.
  */
 export interface AgentDependencies extends AgentStores {
+  /** The team, by name. Absent: agents cannot call other agents. */
+  readonly agents?: ReadonlyMap<string, AnyAgent>;
   /** Absent: agents run without circuit breakers. */
   readonly breakers?: Breakers | undefined;
   /** Absent: no budget applies. */
@@ -64,27 +67,51 @@ export interface AgentDependencies extends AgentStores {
  * output.
  */
 export function agentActivity(agent: AnyAgent, around: AgentDependencies): AgentActivity {
-  const { artifacts, memory } = around;
+  const { agents, artifacts, memory } = around;
   return (envelope, request) => {
     const learning = learningOf(agent, envelope, request, memory);
     const answers = isStep(envelope, request) ? (request.answers ?? []) : undefined;
-    return runAttempt(agent, envelope, { ...request, learning, answers }, around, async (attempt) => {
-      const { ballot, undoes } = request;
-      const input =
-        undoes === undefined
-          ? await inputOf(request, artifacts)
-          : await inputToUndo(envelope, request, undoes, artifacts);
-      const checked = await (undoes === undefined ? checkedInput : recordedInput)(agent, input);
-      const output = await actOn(agent, checked, attempt);
-      if (ballot !== undefined) {
-        const made = await callReport(attempt, request.inlineMaximum);
-        return { output: { value: ballotOf(output, ballot.choices) }, ...made };
-      }
-      const { operations } = learning;
-      await memory?.checkRoom(agent, envelope.root, operations);
-      return outcomeOf(attempt, agent, output, request, operations);
-    });
+    const delegation =
+      agents &&
+      answers &&
+      new AgentCalls(envelope.step, request.called ?? [], () => inputSteps(request)[0], {
+        agents,
+        artifacts,
+      });
+    return runAttempt(
+      agent,
+      envelope,
+      { ...request, learning, answers, delegation },
+      around,
+      async (attempt) => {
+        const { ballot, undoes } = request;
+        const input =
+          undoes === undefined
+            ? await inputOf(request, artifacts)
+            : await inputToUndo(envelope, request, undoes, artifacts);
+        const checked = await (undoes === undefined ? checkedInput : recordedInput)(agent, input);
+        const acting = actOn(agent, checked, attempt);
+        const output = await (delegation?.untilSuspended(acting) ?? acting);
+        if (delegation !== undefined && output === SUSPENDED) return suspend(attempt, delegation);
+        if (ballot !== undefined) {
+          const made = await callReport(attempt, request.inlineMaximum);
+          return { output: { value: ballotOf(output, ballot.choices) }, ...made };
+        }
+        const { operations } = learning;
+        await memory?.checkRoom(agent, envelope.root, operations);
+        return outcomeOf(attempt, agent, output, request, operations);
+      },
+    );
   };
+}
+
+/** Ends an attempt that waits for other agents. It does not count, and the next one gets its checkpoint. */
+async function suspend(attempt: Attempt, delegation: AgentCalls): Promise<ActOutcome> {
+  const asked = attempt.asked();
+  if (asked !== undefined) throw asked;
+  attempt.abort(new Error('The step waits for the agents that it called'));
+  const suspension = { ...(await delegation.suspension()), handedBack: attempt.kept() };
+  return { output: { value: null }, suspension, ...usageField(await attempt.report()) };
 }
 
 /** Returns the knowledge for one attempt. Only attempts that run a step can write to it. */
@@ -254,6 +281,8 @@ async function recordedInput(agent: AnyAgent, input: unknown): Promise<unknown> 
 }
 
 async function inputOf(request: StepInputs, artifacts: ArtifactStore): Promise<unknown> {
+  if (request.input === undefined && request.storedInput !== undefined)
+    return load(artifacts, request.storedInput);
   return actInput(request, await loadAll(artifacts, request.outputs));
 }
 

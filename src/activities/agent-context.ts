@@ -6,6 +6,7 @@ import type { AgentLog } from './agent-log';
 import type { Ask } from './ask';
 import type { RecordedCalls } from './calls/call';
 import type { Once } from './once';
+import type { CallAgent } from './delegation/call';
 
 /** Context of one attempt: the second argument of an agent's `act` and `compensate`. */
 export interface AgentContext {
@@ -26,6 +27,8 @@ export interface AgentContext {
   readonly inputFrom: readonly string[];
   /** Id of the step in the plan. */
   readonly step: string;
+  /** Id of the step that called this one. Absent for a step of a plan or of workflow code. */
+  readonly caller?: string;
   /** Workflow id of the task. */
   readonly task: string;
   /**
@@ -85,6 +88,12 @@ export interface AgentContext {
    * run a step can use this function. See {@link Ask} for parameters and errors.
    */
   readonly ask: Ask;
+  /**
+   * Runs another agent as a step of the same task. The attempt ends, and this step waits without occupying a worker.
+   * When all its calls have ended or one has failed, it runs again from its start and must make the same calls. Do not
+   * use it inside `once` or a recorded call. Only agents that run a step can use this function.
+   */
+  readonly call: CallAgent;
   /** Records a decision. Decisions of failed attempts are discarded. */
   readonly decide: (decision: Decision) => void;
   /**

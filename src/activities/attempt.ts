@@ -30,6 +30,8 @@ import type { ArtifactStore } from '../storage/artifact-store';
 import type { EffectLedger } from '../storage/effect-ledger';
 import { type TaskGoal, goalFields } from '../core/task/goal';
 import { omitUndefined } from '../core/omit-undefined';
+import { type AgentCalls, refuseCall } from './delegation/agent-calls';
+import type { RecordedCalls } from './calls/call';
 
 /** Options of an {@link Attempt}. */
 export interface AttemptStart extends TaskGoal {
@@ -38,6 +40,10 @@ export interface AttemptStart extends TaskGoal {
   readonly input?: unknown;
   readonly outputs?: StepInputs['outputs'];
   readonly madeByCode?: ActRequest['madeByCode'];
+  readonly caller?: string;
+  readonly untrusted?: string;
+  /** Absent: the agent cannot call other agents. */
+  readonly delegation?: AgentCalls | undefined;
   /** Present if another agent undoes the step. */
   readonly undoes?: ActRequest['undoes'];
   readonly handedBack?: HandedBack | undefined;
@@ -267,7 +273,9 @@ export class Attempt {
   private makeContext(task: string): AgentContext {
     const { envelope, heartbeat, start } = this;
     const signal = (): AbortSignal => this.signal;
-    const calls = (): AttemptCalls => this.calls;
+    const { delegation, caller } = start;
+    const tracked = <Result>(work: Promise<Result>): Promise<Result> => delegation?.track(work) ?? work;
+    const calls: RecordedCalls = { run: (call) => tracked(this.calls.run(call)) };
     const { step, term } = envelope;
     const { instruction, resolutions = 0, artifacts } = start;
     const { knowledge } = start.learning ?? startLearning({ refusal: NOTHING_KEPT });
@@ -276,6 +284,7 @@ export class Attempt {
       instruction,
       inputFrom: inputFrom(envelope, start),
       step,
+      ...(caller === undefined || delegation === undefined ? {} : { caller }),
       task,
       parent: { task, ...spendingOf(envelope.budget ?? { lines: [] }) },
       get signal() {
@@ -289,10 +298,9 @@ export class Attempt {
       checkpoint: (value) => heartbeat.checkpoint(value),
       heartbeat: () => heartbeat.send(),
       stream: (text) => heartbeat.stream(text),
-      once: (name, run, options) => (this.madeOnce ??= this.makeOnce())(name, run, options),
-      get calls() {
-        return calls();
-      },
+      once: (name, run, options) => tracked((this.madeOnce ??= this.makeOnce())(name, run, options)),
+      calls,
+      call: delegation?.call ?? refuseCall,
       ask: this.makeAsk(),
       decide: (decision) => void this.decisions.push(decisionOf(decision)),
       knowledge,
@@ -328,13 +336,13 @@ const NOTHING_KEPT = 'Only an agent that runs a step can write to its knowledge'
 /** Returns the steps whose outputs are in the agent's input. */
 function inputFrom(
   { kind, step }: Envelope,
-  { input, outputs = {}, madeByCode, undoes }: AttemptStart,
+  { input, outputs = {}, madeByCode, untrusted, undoes }: AttemptStart,
 ): readonly string[] {
   const isOfUndone = kind === 'undo' && (undoes === undefined || input === undefined);
   return inputSteps({
     input,
     outputs,
-    ...omitUndefined({ madeByCode }),
+    ...omitUndefined({ madeByCode, untrusted }),
     undone: isOfUndone ? step : undefined,
   });
 }

@@ -41,7 +41,7 @@ type Activity =
   | PinActivity
   | RememberActivity;
 
-export interface ActivityDependencies extends Omit<AgentDependencies, 'memory'> {
+export interface ActivityDependencies extends Omit<AgentDependencies, 'agents' | 'memory'> {
   readonly agents: readonly AnyAgent[];
   /** Locks of sagas. Absent: there is no activity `lock`. */
   readonly locks?: Locks | undefined;
@@ -57,7 +57,11 @@ export function createActivities({
   ...rest
 }: ActivityDependencies): Record<string, Activity> {
   const known = agentsByName(agents);
-  const around = { ...rest, memory: replicas === undefined ? undefined : new Memory(replicas) };
+  const around = {
+    ...rest,
+    agents: known,
+    memory: replicas === undefined ? undefined : new Memory(replicas),
+  };
   const activities: Record<string, Activity> = {
     default: refuseUnknown,
     [PIN_ACTIVITY]: pinActivity(known),

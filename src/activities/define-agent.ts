@@ -38,6 +38,11 @@ export interface AgentDefinition<Input, Output> {
   /** Schema of the output, which must be JSON. The output is checked before it is recorded. */
   output: StandardSchemaV1<unknown, Output>;
   policy?: AgentPolicy;
+  /**
+   * True if the output never contains untrusted text, such as a receipt or a choice from a list. Write tools in
+   * later calls of the same caller then need no approval. Default false.
+   */
+  trusted?: boolean;
   /** Daily budget (UTC) of the agent over all tasks. Default: no limit. */
   budget?: DailyBudget;
   /** Settings for the knowledge that the agent keeps. */
@@ -152,6 +157,7 @@ export function defineAgent<
       ...resolvePolicy(name, policy),
       ...omitUndefined({
         pool,
+        trusted: definition.trusted === true ? (true as const) : undefined,
         breaker: guarded?.breaker,
         compensation: definition.compensate && resolveCompensation(name, policy, compensation),
       }),
@@ -252,6 +258,7 @@ function warnOfFields(given: AgentDefinition<unknown, unknown> & Partial<Agent>)
     input: true,
     output: true,
     policy: true,
+    trusted: true,
     budget: true,
     memory: true,
     act: true,

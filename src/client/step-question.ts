@@ -85,7 +85,9 @@ async function approvalQuestion(
   const { agent, outputs, ...given } = approvalSubject(state, step);
   const hash = inputHash({ agent, outputs, ...given });
   if (hash !== asked) throw otherHash(id, step, hash, asked);
-  const input = actInput(given, await loadAll(artifacts, outputs));
+  const input = given.storedInput
+    ? await load(artifacts, given.storedInput)
+    : actInput(given, await loadAll(artifacts, outputs));
   return { kind: 'approval', step: step.id, agent, instruction: given.instruction, input, hash };
 }
 

@@ -2,7 +2,7 @@ import { type Client, WorkflowFailedError } from '@temporalio/client';
 import type { HumanAnswer } from '../core/task/approval';
 import type { Budget } from '../core/budget/budget';
 import { CadreError } from '../core/failures';
-import { ANSWER_UPDATE, RESOLVE_UPDATE } from '../core/names';
+import { ANSWER_UPDATE, RESOLVE_UPDATE, MESSAGE_SIGNAL } from '../core/names';
 import type { HistoryFact } from '../core/history-facts';
 import { isRecord } from '../core/json';
 import type { Resolution } from '../core/task/compensation-stack';
@@ -36,6 +36,7 @@ import { type StepQuestion, questionOf } from './step-question';
 import { type PendingStep, type TaskDescription, describeTask, toPendingStep } from './task-description';
 import { taskFailed } from './task-failed-error';
 import { warnOfUnknown } from '../storage/warn-of-options';
+import { type SendOptions, makeMessage } from './send-message';
 
 /** Options of {@link TaskHandle.answer}. */
 export type AnswerOptions = Pick<HumanAnswer, 'hash' | 'by'> & Partial<Pick<HumanAnswer, 'note'>>;
@@ -177,6 +178,17 @@ export class TaskHandle<Result = Record<string, unknown>> {
   async cancel(): Promise<void> {
     try {
       await this.client.workflow.getHandle(this.id).cancel();
+    } catch (error) {
+      throw this.translate(error);
+    }
+  }
+
+  /** Sends a message to `receive` in the task's function. Needs no worker. Throws InputInvalid, TaskNotFound. */
+  async send(name: string, data?: unknown, options: SendOptions = {}): Promise<void> {
+    warnOfUnknown('task.send', options, { id: true });
+    const message = await makeMessage(this.artifacts, name, data, options);
+    try {
+      await this.client.workflow.getHandle(this.id).signal(MESSAGE_SIGNAL, message);
     } catch (error) {
       throw this.translate(error);
     }

@@ -158,6 +158,18 @@ export const FAILURES = {
     retryable: false,
     fix: 'Run `cadre show ID` to see the cause, and `cadre saga show ID` to see which steps were undone.',
   },
+  CallInvalid: {
+    retryable: false,
+    fix: 'Correct the code that makes the call, and start the task again.',
+  },
+  CodeChanged: {
+    retryable: false,
+    fix: 'Deploy the earlier code again. The task then continues by itself, or at once with `cadre saga resolve ID STEP retry`. To undo it, use `fail` instead of `retry`. Calls must not depend on Date.now() or Math.random().',
+  },
+  MessageTimedOut: {
+    retryable: false,
+    fix: 'Catch this error in `run`, or start again and send the message in time with `cadre send`.',
+  },
   VoteUndecided: {
     retryable: false,
     fix: 'Run `cadre show ID --events` to see why no voter gave a valid answer.',

@@ -76,6 +76,8 @@ export const PROGRESS_MEMO = 'progress';
 /** Memos of a row's task: the hand-over that started it, and whether it waits for a slot of its batch. */
 export const HAND_OVER_MEMO = 'handOver';
 export const NEEDS_SLOT_MEMO = 'needsSlot';
+/** Memo of a row's task that sleeps or waits for a message. */
+export const WAITS_MEMO = 'waits';
 
 /** Signals to a batch and to the tasks of its rows. */
 export const ROW_CHANGED_SIGNAL = 'rowChanged';
@@ -121,6 +123,10 @@ export const PIN_ACTIVITY = 'pin';
 
 /** Local activity that finds a task in workflow code and parses its input. */
 export const RESOLVE_TASK_ACTIVITY = 'cadreResolveTask';
+/** Local activity that runs a pass of a task's function. */
+export const PASS_ACTIVITY = 'cadrePass';
+/** Signal with a message from `task.send`. */
+export const MESSAGE_SIGNAL = 'message';
 
 /** Local activity that fetches a value from the artifact store for workflow code. */
 export const LOAD_ACTIVITY = 'load';
@@ -169,7 +175,6 @@ export const HAS_ATTRIBUTE = 'hasAttentionAttribute';
  */
 export const RESERVED_ACTIVITIES: readonly string[] = [
   ...LEADER_WORK,
-  LEAD_ACTIVITY,
   PIN_ACTIVITY,
   LOAD_ACTIVITY,
   LOCK_ACTIVITY,

@@ -95,6 +95,9 @@ const OWN: readonly string[] = [
   'QuestionAsked',
   'QuestionInvalid',
   'QuestionExpired',
+  'StepFailed',
+  'CallInvalid',
+  'CodeChanged',
   'Cancelled',
   'CancelledFailure',
 ].map((type) => type.toLowerCase());

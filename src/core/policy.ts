@@ -79,6 +79,8 @@ export interface ResolvedPolicy extends Readonly<TimeLimits> {
    * a step needs it, they determine its replacement.
    */
   readonly skills?: readonly string[];
+  /** Present if the agent's outputs never contain untrusted text. */
+  readonly trusted?: true;
 }
 
 /** The part of an agent's breaker that a task needs. The workers have the other settings. */

@@ -9,6 +9,7 @@ import { requireModel } from './providers';
 import { structured } from './structured';
 import { ToolRun } from './tool-run';
 import { omitUndefined } from '../core/omit-undefined';
+import { refuseCall } from '../activities/delegation/agent-calls';
 
 /** Options of {@link generate}. */
 export interface Generation<Value> {
@@ -42,7 +43,11 @@ export interface Generation<Value> {
  * with the reason, at most twice. All calls are recorded. Throws ModelOutputInvalid, ModelRefused,
  * ModelUnavailable, ModelUnknown, ModelKeyMissing, BudgetReached.
  */
-export async function generate<Value>(context: AgentContext, generation: Generation<Value>): Promise<Value> {
+export async function generate<Value>(
+  given: Omit<AgentContext, 'call'>,
+  generation: Generation<Value>,
+): Promise<Value> {
+  const context = { call: refuseCall, ...given };
   warnOfUnknown('generate', generation, {
     model: true,
     system: true,

@@ -52,7 +52,10 @@ export interface ToolRights {
  * Context of a running tool. Each call has its own `idempotencyKey` and its own names for `once` and `ask`.
  * The tool's result is recorded as a whole, so there is no `calls`.
  */
-export type ToolContext = Omit<AgentContext, 'calls' | 'knowledge' | 'checkpoint' | 'lastCheckpoint'> & {
+export type ToolContext = Omit<
+  AgentContext,
+  'call' | 'calls' | 'knowledge' | 'checkpoint' | 'lastCheckpoint'
+> & {
   /**
    * Versions of the files that the conversation has read and written, by path. They are restored in a retry.
    */
@@ -235,7 +238,14 @@ export class ToolRun {
 }
 
 function toolContext(context: AgentContext, id: string): ToolContext {
-  const { calls: _calls, knowledge: _knowledge, checkpoint: _set, lastCheckpoint: _last, ...rest } = context;
+  const {
+    call: _call,
+    calls: _calls,
+    knowledge: _knowledge,
+    checkpoint: _set,
+    lastCheckpoint: _last,
+    ...rest
+  } = context;
   return {
     ...rest,
     idempotencyKey: `${context.idempotencyKey}/tool-${id}`,

@@ -22,7 +22,7 @@ export async function store<Value>(
   inlineMaximum: number,
   what = "The agent's output or decision",
 ): Promise<Stored<Value>> {
-  const json = await toJson(value);
+  const json = await toJson(value, what);
   if (typeof json === 'number') throw tooLarge(what, json);
   // Return the parsed JSON, not `value`, so that callers get the same result in both cases.
   return Buffer.byteLength(json) <= inlineMaximum
@@ -36,7 +36,7 @@ function tooLarge(what: string, bytes: number): CadreError {
 }
 
 /** Returns `value` as JSON, large values in UTF-8. If it is too large, returns only a lower limit for its size. */
-async function toJson(value: unknown): Promise<string | Buffer | number> {
+async function toJson(value: unknown, what: string): Promise<string | Buffer | number> {
   let reason = `it is a ${typeof value}`;
   try {
     const least = textBytes(value);
@@ -47,10 +47,7 @@ async function toJson(value: unknown): Promise<string | Buffer | number> {
   } catch (cause) {
     reason = cause instanceof Error ? cause.message : String(cause);
   }
-  throw new CadreError(
-    'AgentOutputInvalid',
-    `The agent's output or decision cannot be stored as JSON: ${reason}`,
-  );
+  throw new CadreError('AgentOutputInvalid', `${what} cannot be stored as JSON: ${reason}`);
 }
 
 /** Returns a stored value, from the artifact store if necessary. Throws ArtifactMissing. */

@@ -27,6 +27,10 @@ import { type CallOptions, TEST_ROOT, answering, memoryOf, storesOf } from './ca
 import { memoryAccounts } from './local-task/memory-accounts';
 import { MemoryRecord } from './local-task/memory-record';
 import { outcomeError } from './local-task/outcome-error';
+import { functionPlan } from '../activities/run/function-plan';
+import { FunctionCache } from '../activities/run/function-cache';
+import { TIMER_MAXIMUM } from '../activities/local-run/work';
+import { PERSON } from '../core/names';
 
 /** Options of {@link callTask}. All fields are optional. */
 export interface CallTaskOptions extends Pick<CallOptions, 'answers' | 'artifacts' | 'ledger' | 'signal'> {
@@ -40,6 +44,8 @@ export interface CallTaskOptions extends Pick<CallOptions, 'answers' | 'artifact
   readonly budget?: Budget;
   /** Answers to approvals, by step id. Default: `yes`. */
   readonly approvals?: Readonly<Record<string, 'yes' | 'no'>>;
+  /** Messages for `receive`. They arrive before the start. Sleeps and time limits of `receive` take no time. */
+  readonly messages?: readonly { readonly name: string; readonly data?: unknown }[];
   /** Shared knowledge that the agents read. Their changes are applied to it when the task ends. */
   readonly knowledge?: Replica;
   /** Receives each event of the task. */
@@ -50,8 +56,8 @@ export interface CallTaskOptions extends Pick<CallOptions, 'answers' | 'artifact
 // oxlint-disable-next-line typescript/no-explicit-any -- see above.
 type ResultOrAny<Task extends TypedTask> = unknown extends ResultOfTask<Task> ? any : ResultOfTask<Task>;
 
-/** The longest delay that Node's timers support, in ms. */
-const TIMER_MAXIMUM = 2 ** 31 - 1;
+/** Up to this number of calls, each pass replays the task's function, so that a test finds code that does not repeat. */
+const REPLAYED_CALLS = 100;
 
 /**
  * Runs a task of the configuration in this process, without a server, and returns its result. By default each
@@ -69,6 +75,7 @@ export async function callTask<Task extends TypedTask>(
     budget: true,
     approvals: true,
     answers: true,
+    messages: true,
     artifacts: true,
     ledger: true,
     knowledge: true,
@@ -79,9 +86,12 @@ export async function callTask<Task extends TypedTask>(
   const config = await importConfig(options.config);
   const budget = options.budget && readBudget(options.budget);
   const agents = agentsByName(config.agents.map((agent) => testedAgent(agent, options)));
-  const plan = await planOf(taskNamed(tasksByName(config.tasks ?? []), task), input);
-  const policies = checkedPolicies(plan, agents);
-  checkSteps(plan, approvals);
+  const tasks = tasksByName(config.tasks ?? []);
+  const defined = taskNamed(tasks, task);
+  const stores = storesOf(options);
+  const plan = await (defined.run ? functionPlan(defined, input, stores.artifacts) : planOf(defined, input));
+  const policies = defined.run ? {} : checkedPolicies(plan, agents);
+  checkSteps(plan, approvals, false);
   const log = new MemoryRecord(options.onEvent);
   const started = startEvents(
     { goal: goalOf(task, input), generatedGoal: true, budget },
@@ -89,9 +99,14 @@ export async function callTask<Task extends TypedTask>(
     Date.now(),
   );
   log.record({ events: [...started, { type: 'planned', plan, policies, by: task, term: 1 }] });
-  const stores = storesOf(options);
+  for (const [index, { name, data = null }] of (options.messages ?? []).entries())
+    log.record({
+      events: [{ type: 'messageArrived', id: `${index + 1}`, name, data: { value: data }, sentAt: 0 }],
+    });
   const team = localTeam({
     ...stores,
+    tasks,
+    functions: new FunctionCache(undefined, REPLAYED_CALLS),
     agents,
     cadre: 'test',
     queueStatus: () => Promise.resolve({}),
@@ -114,6 +129,7 @@ export async function callTask<Task extends TypedTask>(
       knowledge.apply(operation);
   }
   if (outcome.kind !== 'completed') throw outcomeError(log.state, outcome);
+  checkSteps(log.state.plan ?? plan, approvals, true);
   return load(stores.artifacts, resultOutput(log.state));
 }
 
@@ -122,11 +138,20 @@ function testedAgent(agent: AnyAgent, { answers }: CallTaskOptions): AnyAgent {
   const { pool: _pool, ...rest } = agent;
   return {
     ...rest,
-    act: (input, context) => agent.act(input, { ...context, ask: answering(context, answers) }),
+    act: (input, context) => {
+      const ask = answering(context, answers);
+      // The questions of `run` are steps, so their answers are found by the step's id.
+      const byStep = agent.name === PERSON && context.caller !== undefined;
+      return agent.act(input, {
+        ...context,
+        ask: byStep ? (question) => ask({ ...question, name: context.step }) : ask,
+      });
+    },
   };
 }
 
-function checkSteps({ steps }: Plan, approvals: Readonly<Record<string, unknown>>): void {
+/** `isFinal`: false while callers may still add steps. */
+function checkSteps({ steps }: Plan, approvals: Readonly<Record<string, unknown>>, isFinal: boolean): void {
   const vote = steps.find((step) => step.vote !== undefined);
   if (vote !== undefined)
     throw new CadreError('InputInvalid', `Step "${vote.id}" is a vote, which needs TestCadre`);
@@ -135,7 +160,8 @@ function checkSteps({ steps }: Plan, approvals: Readonly<Record<string, unknown>
     .map(({ id }) => id);
   for (const [step, answer] of Object.entries(approvals)) {
     const expected = `a step with an approval (${asking.join(', ') || 'there is none'})`;
-    if (!asking.includes(step)) throw inputInvalid('each key of `approvals`', expected, step);
+    const mayFollow = !isFinal && steps.some(({ id, run }) => run !== undefined || step.startsWith(`${id}.`));
+    if (!asking.includes(step) && !mayFollow) throw inputInvalid('each key of `approvals`', expected, step);
     if (answer !== 'yes' && answer !== 'no') throw inputInvalid(`\`approvals.${step}\``, 'yes or no', answer);
   }
 }

@@ -167,6 +167,12 @@ export class EventWords {
       case 'taskStarted':
       case 'taskResumed':
       case 'pinned':
+      case 'stepSuspended':
+      case 'stepRechecked':
+      case 'messageArrived':
+      case 'messageIgnored':
+      case 'messageRead':
+      case 'messageRejected':
       case 'stepAdded':
       case 'lockRequested':
       case 'compensationStarted':

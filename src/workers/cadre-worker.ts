@@ -42,6 +42,7 @@ import {
   poolQueue,
   taskQueue,
   validName,
+  PASS_ACTIVITY,
 } from '../core/names';
 import type { ArtifactStore } from '../storage/artifact-store';
 import type { EffectLedger } from '../storage/effect-ledger';
@@ -69,6 +70,7 @@ import { StartingSweep, sweep } from './sweep';
 import { omitUndefined } from '../core/omit-undefined';
 import { resolveTaskActivity } from '../activities/tasks/resolve-task';
 import { warnOfIgnored, warnOfUnknown } from '../storage/warn-of-options';
+import { passActivity } from '../activities/run/pass-activity';
 
 export interface CadreWorkerOptions {
   readonly connection: NativeConnection;
@@ -445,6 +447,11 @@ function serverOptions(options: Settled & Bundled & { readonly roles: readonly R
     ...activities,
     [SWEEP_WORKFLOW]: () => sweep(options.client, cadre),
     [RESOLVE_TASK_ACTIVITY]: resolveTaskActivity(options.tasks ?? []),
+    [PASS_ACTIVITY]: passActivity({
+      agents: agentsByName(agents),
+      tasks: tasksByName(options.tasks ?? []),
+      artifacts,
+    }),
     [RANGE_ACTIVITY]: rangeActivity({
       agents: agentsByName(agents),
       tasks: tasksByName(options.tasks ?? []),

@@ -38,7 +38,10 @@ export function callAgent(state: TaskState, step: Step, call: AgentCall): Promis
   if (pinned === undefined)
     throw new CadreError('AgentUnknown', `The task has no policy for the agent "${agent}"`);
   const policy = envelope.kind === 'act' ? policyOfStep(pinned, step.policy) : pinned;
-  const summary = stepSummary({ id: envelope.step, instruction });
+  const summary = stepSummary({
+    id: envelope.step,
+    instruction: step.call ? `${instruction} (called by ${step.call.by})`.trim() : instruction,
+  });
   const attemptsUsed = request.handedBack?.attemptsUsed ?? 0;
   // History has no trace of a local activity that is running when the workflow is terminated. So a step that
   // must be recorded (a pivot, or a step that can be undone) is never a local activity.

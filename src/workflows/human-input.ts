@@ -17,7 +17,7 @@ import { CadreError, inputInvalid } from '../core/failures';
 import { canonicalJson } from '../core/json';
 import { HAS_ATTRIBUTE, NEEDS_ATTENTION, NEEDS_ATTENTION_ATTRIBUTE } from '../core/names';
 import { openQuestions } from '../core/task/details';
-import { type TaskPhase, isUnwinding, pivotPassed, stepState } from '../core/task/state';
+import { type TaskPhase, isUnwinding, pivotPassed, stepState, planStep } from '../core/task/state';
 import {
   ASKED_MEMO,
   type AttemptWithQuestion,
@@ -36,7 +36,7 @@ import {
 import type { TaskRecord } from './task-record';
 
 export class HumanInput {
-  /** Number of waits for a person that have ended in this run. */
+  /** Number of waits for a person, a timer or a message that have ended in this run. */
   waitsEnded = 0;
   /** Deadlines of the open questions, by step, in ms since 1970. */
   private readonly deadlines = new Map<string, number>();
@@ -120,6 +120,9 @@ export class HumanInput {
       }
       if (how === 'fail' && (isUnwinding(state) || pivotPassed(state))) {
         throw inputInvalid('`how`', 'retry or skip, since the task can no longer fail', how);
+      }
+      if (how === 'skip' && planStep(state, step)?.run !== undefined && !pivotPassed(state)) {
+        throw inputInvalid('`how`', 'retry or fail, since the task would end without its result', how);
       }
       return resolving;
     });

@@ -26,9 +26,11 @@ import {
   REPORT_UPDATE,
   RESIGN_UPDATE,
   RESOLVE_UPDATE,
+  MESSAGE_SIGNAL,
 } from '../core/names';
 import type { RowAddress, TaskState } from '../core/task/state';
 import type { HumanDecision } from '../core/task/human-input';
+import type { TaskMessage } from '../core/delegation/types';
 
 /** Result of the query `state`. */
 export interface TaskReport {
@@ -125,3 +127,6 @@ export const agentQuery = defineQuery<AgentReport>('agent');
 
 /** Asks an `agent` for its knowledge: everything, or only what is newer than the context `seen`. */
 export const knowledgeQuery = defineQuery<KnowledgePart, [seen?: ContextJson]>('knowledge');
+
+/** Gives a task a message for `receive`. */
+export const messageSignal = defineSignal<[TaskMessage]>(MESSAGE_SIGNAL);

@@ -1,6 +1,6 @@
 /** The steps of a `Saga`: checks each one, runs it, and keeps its output. */
 import { CancelledFailure } from '@temporalio/common';
-import { log, patched } from '@temporalio/workflow';
+import { CancellationScope, log, patched } from '@temporalio/workflow';
 import { deepCopy } from '../core/deep-copy';
 import { toApplicationFailure } from '../core/failure-info';
 import { CadreError, type FailureInfo } from '../core/failures';
@@ -25,6 +25,8 @@ import type { CompensationContext, SagaCompensation, SagaStep } from './saga-ste
 import { StepRun } from './step-run';
 import type { TaskRecord } from './task-record';
 import { unknownOptions } from '../core/ignored-options';
+import { StepScheduler } from './step-scheduler';
+import { callsOf } from '../core/delegation/call-tree';
 
 /** Larger outputs cannot enter a workflow: Temporal's limit is 2 MB. */
 const OUTPUT_MAXIMUM_BYTES = 1024 * 1024;
@@ -121,11 +123,27 @@ export class SagaSteps {
     const made = input === undefined || trusted ? {} : { madeByCode: true as const };
     const own = { added, returnMaximum: OUTPUT_MAXIMUM_BYTES, ...made };
     const run = new StepRun(this.task, this.humanInput, step, this.inlineMaximum(), own);
-    const failure = await run.execute();
+    let failure = await run.execute();
+    if (callsOf(this.task.state, id).length > 0) failure = await this.runCalls(step, run);
     if (failure !== undefined) throw stepFailed(step, failure, this.task.state);
     if (run.returned !== undefined) this.outputs.set(id, run.returned);
     this.outputBytes += jsonBytes(stepState(this.task.state, id));
     return this.outputOf(id);
+  }
+
+  /** Runs the calls of a step, and the step again, until it ends. Returns its failure. */
+  private async runCalls(step: AgentStep, run: StepRun): Promise<FailureInfo | undefined> {
+    const scheduler = new StepScheduler(this.task, this.humanInput, {
+      reassigns: false,
+      within: { step, run },
+    });
+    try {
+      await CancellationScope.cancellable(() => scheduler.runSteps({ steps: [step] }));
+    } catch (error) {
+      throw toApplicationFailure(error);
+    }
+    const now = stepState(this.task.state, step.id);
+    return now.kind === 'failed' ? now.failure : undefined;
   }
 
   /**

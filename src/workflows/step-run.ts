@@ -7,20 +7,22 @@ import { CancellationScope, condition, isCancellation, sleep, workflowInfo } fro
 import { APPROVAL_VALID_FOR, inputHash } from '../core/task/approval';
 import { isQuestionFailure, readQuestionFailure } from '../core/task/questions';
 import { actRequest } from '../core/engine/requests';
-import { stepAction } from '../core/engine/step-action';
+import { stepAction, isShielded } from '../core/engine/step-action';
 import { type Refusal, afterRefusal, isRefusal, refusalTimer } from '../core/breaker/refusal';
 import { failureDetails, failureInfo } from '../core/failure-info';
-import { type FailureInfo, isHandedBack } from '../core/failures';
+import { type FailureInfo, isHandedBack, type FailureType } from '../core/failures';
 import type { AgentStep } from '../core/task/plan';
 import { approvalSubject } from '../core/task/step-inputs';
 import type { ActOutcome, ActRequest } from '../core/task/activity-payloads';
-import { actEvents, failureEvent, refusalEvents } from '../core/task/step-events';
+import { outcomeEvents, failureEvent, refusalEvents } from '../core/task/step-events';
 import { type HandedBack, readHandedBack } from '../core/handed-back';
-import { type TaskState, agentOf, mustComplete, pivotPassed, planStep, stepState } from '../core/task/state';
+import { type TaskState, agentOf, mustComplete, planStep, stepState } from '../core/task/state';
 import { usageField } from '../core/usage';
 import { callAgent } from './agent-call';
 import type { HumanInput } from './human-input';
 import type { TaskRecord } from './task-record';
+import { withRecheck } from './run/timers';
+import { isDraining } from './draining';
 
 /** Slots for steps in flight. A step that waits for a breaker frees its slot. */
 export interface StepSlots {
@@ -66,7 +68,7 @@ export class StepRun {
   }
 
   /**
-   * Runs the step. Resolves to undefined if it has completed or was cancelled, and to the failure if it has
+   * Runs the step. Resolves to undefined if it has completed, is suspended or was cancelled, and to the failure if it has
    * run out of attempts. Rejects with the cancellation if the step had not begun.
    */
   async execute(): Promise<FailureInfo | undefined> {
@@ -77,10 +79,12 @@ export class StepRun {
         if (!(await (action?.kind === 'reassign' && this.reassign?.(now.failure)))) return now.failure;
         continue;
       }
-      if (action === undefined) return undefined;
-      if (now.kind === 'waiting' && now.handedBack !== undefined) this.handedBack = now.handedBack;
+      if (action === undefined || action.kind === 'pass') return undefined;
+      if ('handedBack' in now) this.handedBack = now.handedBack;
       if (action.kind === 'waitForResolution') {
-        await this.shieldPastPivot(() => this.humanInput.resolution(this.step.id));
+        await this.shieldPastPivot(() => this.resolution());
+        // Rechecks of a caller may continue for a long time.
+        if (this.task.state.calls !== undefined && this.continuesInNextRun()) return undefined;
       } else if (action.kind === 'waitForAnswer') {
         // The next run resumes here.
         if (!(await this.uncancellable(() => this.answered(action.until)))) return undefined;
@@ -101,11 +105,20 @@ export class StepRun {
         const { before, historyLength } = this.begin();
         try {
           this.succeeded(await this.shieldPastPivot(() => this.call()));
+          if (this.now().kind === 'suspended') return undefined;
         } catch (error) {
           this.ended(error, before, historyLength);
         }
       }
     }
+  }
+
+  /** Waits for a person. A caller that its code has parked also continues after a deployment. */
+  private resolution(): Promise<void> {
+    const now = this.now();
+    const wait = (): Promise<void> => this.humanInput.resolution(this.step.id);
+    const hasChanged = now.kind === 'parked' && now.failure.type === ('CodeChanged' satisfies FailureType);
+    return hasChanged || this.step.run ? withRecheck(this.task, this.step, wait) : wait();
   }
 
   private now() {
@@ -117,7 +130,7 @@ export class StepRun {
    * neither undone nor completed safely.
    */
   private shieldPastPivot<Result>(work: () => Promise<Result>): Promise<Result> {
-    const forward = this.step.kind === 'pivot' || pivotPassed(this.task.state);
+    const forward = isShielded(this.task.state, this.step);
     return forward ? CancellationScope.nonCancellable(work) : work();
   }
 
@@ -171,13 +184,14 @@ export class StepRun {
   }
 
   private continuesInNextRun(): boolean {
-    return this.inWorkflowCode === undefined && workflowInfo().continueAsNewSuggested;
+    return this.inWorkflowCode === undefined && isDraining(this.task.state);
   }
 
   /** Asks for approval, unless the step needs none or has one that is still valid. */
   private async isApproved(): Promise<boolean> {
     const { id, approval } = this.step;
-    if (approval === undefined) return true;
+    // A caller has started with an approval, and only continues.
+    if (approval === undefined || this.now().kind === 'suspended') return true;
     this.addToPlan();
     const hash = inputHash(approvalSubject(this.task.state, this.step));
     if (this.approved?.hash === hash && Date.now() < this.approved.until) return true;
@@ -224,7 +238,7 @@ export class StepRun {
 
   private succeeded(outcome: ActOutcome): void {
     this.returned = outcome.returned;
-    for (const event of actEvents(this.step.id, outcome)) this.task.record(event);
+    for (const event of outcomeEvents(this.task.state, this.step.id, outcome)) this.task.record(event);
   }
 
   /** Records why an attempt ended without an output. Throws the cancellation if the attempt never began. */
@@ -255,7 +269,7 @@ export class StepRun {
     const { handedBack } = this;
     this.handedBack = undefined;
     return {
-      ...actRequest(this.task.state, this.step, this.inlineMaximum, handedBack),
+      ...actRequest(this.task.state, this.step, this.inlineMaximum, handedBack, this.reassign !== undefined),
       ...this.inWorkflowCode,
     };
   }

@@ -1,63 +1,38 @@
 /**
- * One run of a task or saga: the plan, its steps, then the result. `core/engine/next-actions.ts` decides what
- * happens to the steps, and this file carries it out with activities. `core/task/event.ts` defines the events.
+ * One run of a task or saga: the plan, its steps, then the result. `step-scheduler.ts` runs the steps.
+ * `core/task/event.ts` defines the events.
  *
  * 1. Every change of state is an event, recorded at the point where history records the same fact.
- * 2. At most {@link STEPS_IN_FLIGHT} activities run at once, so that the response to a workflow task stays
- *    under Temporal's 4 MB. Steps that wait for a breaker are not counted.
- * 3. No step starts after a failure, after a cancellation, or when Temporal suggests to continue as new. The
- *    task waits for the running steps. After a failure or cancellation it cancels them first.
- * 4. After the pivot, neither a failure nor a cancellation stops the task.
- * 5. The leader plans, assigns steps, decides votes and makes the result (see `on-leader.ts`). A saga has no
+ * 2. After the pivot, neither a failure nor a cancellation stops the task.
+ * 3. The leader plans, assigns steps, decides votes and makes the result (see `on-leader.ts`). A saga has no
  *    leader.
  */
 import {
-  ApplicationFailure,
   CancellationScope,
   isCancellation,
   makeContinueAsNewFunc,
   patched,
+  setHandler,
   sleep,
   workflowInfo,
 } from '@temporalio/workflow';
 import { failureInfo } from '../core/failure-info';
-import { CadreError, type FailureInfo } from '../core/failures';
-import {
-  CANCELLED,
-  type Ending,
-  type Stop,
-  stepFailure,
-  stopOf,
-  timeLimitReached,
-} from '../core/engine/ending';
-import { endingIn, isStepAction, nextActions } from '../core/engine/next-actions';
-import { assignRequest } from '../core/engine/step-action';
+import { CadreError } from '../core/failures';
+import { type Stop, timeLimitReached } from '../core/engine/ending';
+import { endingIn, nextActions } from '../core/engine/next-actions';
 import {
   type AggregateOutcome,
   type AggregateRequest,
-  type AssignOutcome,
-  type AssignRequest,
   type PlanOutcome,
   type PlanRequest,
   aggregateEvents,
-  assignEvents,
   planEvents,
 } from '../core/task/leader-requests';
 import { AGGREGATE_STEP, LONG_WORKFLOW_TASK_TIMEOUT, PLAN_STEP } from '../core/names';
-import {
-  type AgentStep,
-  type Plan,
-  type Step,
-  type VoteStep,
-  agentsOf,
-  inlineMaximumBytes,
-  kindProblem,
-  stepAgents,
-} from '../core/task/plan';
+import { agentsOf, kindProblem } from '../core/task/plan';
 import type { Resume } from '../core/resume';
 import { parseSagaInput } from '../core/task/saga-input';
 import { safeToResumeAt } from '../core/task/saga-resume';
-import { stepInputs } from '../core/task/step-inputs';
 import {
   type TaskResult,
   type TaskState,
@@ -65,15 +40,11 @@ import {
   policyOf,
   finalOutputs,
   mustComplete,
-  pivotPassed,
   resultOf,
-  stepState,
 } from '../core/task/state';
 import { type TaskInput, parseTaskInput } from '../core/task/input';
 import { startEvents, taskRoot } from '../core/task/start-events';
 import { readResume } from '../core/task/resume';
-import { ballotStep } from '../core/task/vote';
-import { callAgent } from './agent-call';
 import { RowTask } from './batch/row-task';
 import { HumanInput } from './human-input';
 import { claimLock, giveLockBack } from './claim';
@@ -81,22 +52,19 @@ import { endOf } from './ending';
 import { onLeader } from './on-leader';
 import { pinPolicies } from './pin';
 import { remember } from './remembering';
-import { type StepSlots, StepRun } from './step-run';
 import { TaskRecord } from './task-record';
 import { startedAt, startTimeLimit } from './time-limit';
 import { undoGivenUp, unwind } from './unwinding';
-import { VoteRun } from './vote-run';
 import { omitUndefined } from '../core/omit-undefined';
+import { StepScheduler, errorOf, shieldPastPivot } from './step-scheduler';
+import { messageSignal } from './messages';
+import { messageEvent } from '../core/delegation/waits';
+import { isClosed } from '../core/delegation/call-tree';
 
 /** The fields of a task's input from which its plan is made. */
 type GivenPlan = Pick<TaskInput, 'plan' | 'task' | 'input'>;
 
-const STEPS_IN_FLIGHT = 100;
-/**
- * Patches for histories of f890a82, which ignored a step that was failed at the start of a run, or that had
- * cancelled itself. Such a run that is still open stops at the second patch.
- */
-const STARTS_FAILED = 'starts-with-failed-step';
+/** Patch for histories of f890a82, which could complete with a failed step, or one that had cancelled itself. */
 const ENDS_FAILED = 'ends-with-failed-step';
 
 export class TaskRun {
@@ -104,39 +72,9 @@ export class TaskRun {
   readonly humanInput = new HumanInput(this.task);
   /** Scope of all work except the compensations. */
   private readonly forward = new CancellationScope();
-  private inFlight = 0;
-  /** Number of steps that wait for a breaker. They do not count as in flight. */
-  private held = 0;
-  private readonly slots: StepSlots = {
-    free: () => {
-      this.inFlight -= 1;
-      this.held += 1;
-      this.wake();
-    },
-    tryTake: () => {
-      if (this.inFlight >= STEPS_IN_FLIGHT) return false;
-      this.slots.take();
-      return true;
-    },
-    take: () => {
-      this.inFlight += 1;
-      this.held -= 1;
-    },
-    ofBatch: () => this.row?.slot(),
-  };
-  /** Steps that run or are in {@link ready}. */
-  private readonly running = new Set<string>();
-  /** Steps that wait for a slot, in the order in which they became ready. */
-  private ready: Step[] = [];
-  /** The ending in the last decision. Undefined while the task continues. */
-  private ending: Ending | undefined;
   /** Present if the task continues a row of a batch. */
   private row: RowTask | undefined;
-  /**
-   * Makes the loop of {@link runActions} check again: a slot is free, a step is ready to start, or a step
-   * has failed.
-   */
-  private wake: () => void = () => undefined;
+  private scheduler: StepScheduler | undefined;
 
   /** `led`: true if a leader plans and makes the result; false if the input has all steps. */
   constructor(private readonly led: boolean) {}
@@ -187,6 +125,9 @@ export class TaskRun {
     const { workflowId, firstExecutionRunId, continuedFromExecutionRunId } = workflowInfo();
     const root = taskRoot(workflowId, firstExecutionRunId, continuedFromExecutionRunId);
     for (const event of startEvents(start, root, startedAt())) this.task.record(event);
+    setHandler(messageSignal, (message) => this.receive(message), {
+      description: 'Gives the task a message for `receive`',
+    });
     const { row } = this.state;
     if (row !== undefined) this.row = new RowTask(row, this.task, this.humanInput, this.forward);
     if (readResume(start) !== undefined) return {};
@@ -195,17 +136,23 @@ export class TaskRun {
     return {};
   }
 
+  private receive(message: unknown): void {
+    this.task.record(messageEvent(this.state, message));
+    this.scheduler?.notify();
+  }
+
   private async goForward(start: unknown, given: GivenPlan): Promise<void> {
     const resume = readResume(start);
     if (resume?.origin.kind === 'terminated') await this.afterTerminate(resume);
     if (this.state.options?.lock !== undefined) await claimLock(this.task);
     if (!this.led || resume?.origin.kind === 'forked') await this.pin();
     else if (this.state.plan === undefined) await this.makePlan(given);
-    if (this.state.plan !== undefined) await this.runSteps(this.state.plan);
+    this.scheduler = new StepScheduler(this.task, this.humanInput, { reassigns: this.led, row: this.row });
+    if (this.state.plan !== undefined) await this.scheduler.runSteps(this.state.plan);
     const aggregates = this.led && this.row === undefined && !this.unfinished();
-    if (aggregates) await this.shieldPastPivot(() => this.aggregate());
+    if (aggregates) await shieldPastPivot(this.state, () => this.aggregate());
     const stop = this.finalStop();
-    if (stop !== undefined && patched(ENDS_FAILED)) throw this.errorOf(stop);
+    if (stop !== undefined && patched(ENDS_FAILED)) throw errorOf(this.state, stop);
   }
 
   /**
@@ -274,170 +221,17 @@ export class TaskRun {
     });
   }
 
-  /**
-   * Runs the steps of the plan. If the pivot may have taken effect, the steps are completed despite a
-   * cancellation.
-   */
-  private async runSteps(plan: Plan): Promise<void> {
-    try {
-      await this.runActions(plan);
-    } catch (error) {
-      if (!isCancellation(error) || !mustComplete(this.state)) throw error;
-      await CancellationScope.nonCancellable(() =>
-        CancellationScope.cancellable(() => this.runActions(plan)),
-      );
-    }
-  }
-
-  private shieldPastPivot<Result>(work: () => Promise<Result>): Promise<Result> {
-    return pivotPassed(this.state) ? CancellationScope.nonCancellable(work) : work();
-  }
-
-  /** Carries out the actions on steps until none is left. If a step fails, cancels the current scope. */
-  private async runActions(plan: Plan): Promise<void> {
-    const scope = CancellationScope.current();
-    const inlineMaximum = inlineMaximumBytes(plan);
-    this.decideFirst(plan);
-    for (;;) {
-      while (this.mayStart(scope)) {
-        const step = this.ready.shift();
-        if (step === undefined) break;
-        this.runStep(step, inlineMaximum);
-      }
-      if (this.inFlight + this.held === 0) break;
-      if (this.hasFailed() && !scope.consideredCancelled) scope.cancel();
-      await new Promise<void>((resolve) => (this.wake = resolve));
-    }
-    // A step that was only cancelled does not outrank the cancellation.
-    const stop = stopOf(this.state, { running: this.running, reassigns: this.led });
-    if (scope.consideredCancelled && stop?.kind !== 'failed') await scope.cancelRequested;
-    if (stop !== undefined) throw this.errorOf(stop);
-  }
-
-  private decideFirst({ steps }: Plan): void {
-    this.running.clear();
-    this.ready = [];
-    const failed = this.state.own
-      ? []
-      : steps.filter(({ id }) => stepState(this.state, id).kind === 'failed');
-    if (failed.length > 0 && !patched(STARTS_FAILED)) for (const { id } of failed) this.running.add(id);
-    this.decide();
-  }
-
-  /** Queues the steps that can advance now. */
-  private decide(): void {
-    const actions = nextActions(this.state, { running: this.running, reassigns: this.led });
-    this.ending = endingIn(actions[0]);
-    for (const { step } of actions.filter(isStepAction)) {
-      this.running.add(step.id);
-      this.ready.push(step);
-    }
-  }
-
-  /** Decides again without `step`, which has ended or cannot advance in this run. */
-  private release({ id }: Step): void {
-    if (this.running.delete(id)) this.decide();
-    this.wake();
-  }
-
   /** Returns the failed step that keeps the task from completing, if there is one. */
   private finalStop(): Stop | undefined {
     const ending = endingIn(nextActions(this.state, { running: new Set(), reassigns: false })[0]);
     return ending?.kind === 'failed' ? ending : undefined;
   }
 
-  private errorOf(stop: Stop): Error {
-    if (stop.kind === 'failed') return stepFailure(this.state, stop);
-    // The task started with a cancelled state. Temporal accepts only a cancellation that it has requested.
-    return ApplicationFailure.nonRetryable(CANCELLED.message, CANCELLED.type);
-  }
-
-  private hasFailed(): boolean {
-    return this.ending?.kind === 'failed';
-  }
-
-  private mayStart(scope: CancellationScope): boolean {
-    return (
-      this.inFlight < STEPS_IN_FLIGHT &&
-      this.ending === undefined &&
-      !scope.consideredCancelled &&
-      !workflowInfo().continueAsNewSuggested
-    );
-  }
-
-  /** Runs a step, which keeps its outcome in the state. */
-  private runStep(step: Step, inlineMaximum: number): void {
-    const weight = stepAgents(step).length;
-    this.inFlight += weight;
-    const over = (): void => {
-      this.inFlight -= weight;
-      this.release(step);
-    };
-    const run =
-      step.vote === undefined ? this.runAgent(step, inlineMaximum) : this.runVote(step, inlineMaximum);
-    run.then(over, (error: unknown) => {
-      if (!isCancellation(error))
-        this.task.record({ type: 'stepFailed', step: step.id, failure: failureInfo(error) });
-      over();
-    });
-  }
-
-  /**
-   * Runs a step until an agent completes it, it is cancelled, or it fails and the leader assigns no other
-   * agent.
-   */
-  private runAgent(step: AgentStep, inlineMaximum: number): Promise<unknown> {
-    const reassign = this.led ? (failure: FailureInfo) => this.assignToAnother(step, failure) : undefined;
-    const { task, humanInput, slots } = this;
-    return new StepRun(task, humanInput, step, inlineMaximum, undefined, slots, reassign).execute();
-  }
-
-  private async runVote(step: VoteStep, inlineMaximum: number): Promise<void> {
-    const vote = new VoteRun(this.task, step, (agent, voter, handedBack) => {
-      const id = ballotStep(step.id, voter);
-      const { choices } = step.vote;
-      return callAgent(this.state, step, {
-        agent,
-        envelope: this.task.envelope(id, 'act'),
-        activityId: id,
-        instruction: step.instruction,
-        request: {
-          ...stepInputs(this.state, step),
-          inlineMaximum,
-          ballot: choices === undefined ? {} : { choices },
-          ...omitUndefined({ handedBack }),
-        },
-      });
-    });
-    await this.shieldPastPivot(() => vote.execute(() => this.release(step)));
-  }
-
-  /** Asks the leader to assign the step to another agent. Returns true if the leader did. */
-  private async assignToAnother(step: AgentStep, failure: FailureInfo): Promise<boolean> {
-    if (this.hasFailed()) return false;
-    const { id } = step;
-    const request = assignRequest(this.state, step, failure);
-    try {
-      await onLeader<AssignRequest, AssignOutcome>(this.task, {
-        work: 'assign',
-        step: id,
-        activityId: `${id}/assign`,
-        summary: `${id}: another agent than ${request.tried.join(', ')}`,
-        request,
-        requested: (term) => ({ type: 'assignRequested', step: id, term }),
-        succeeded: (outcome, state) => assignEvents(id, outcome, state),
-        failed: (reason) => ({ type: 'assignFailed', step: id, failure: reason }),
-      });
-    } catch (error) {
-      if (isCancellation(error) && !this.hasFailed()) throw error;
-      return false;
-    }
-    return !this.hasFailed() && stepState(this.state, id).kind === 'waiting';
-  }
-
   private unfinished(): boolean {
     const { steps } = this.state;
-    return Object.entries(steps).some(([id, { kind }]) => kind !== 'completed' && !isGivenUp(this.state, id));
+    return Object.entries(steps).some(
+      ([id, { kind }]) => kind !== 'completed' && !isGivenUp(this.state, id) && !isClosed(this.state, id),
+    );
   }
 
   private continueAsNew(): Promise<never> {

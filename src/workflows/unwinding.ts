@@ -8,7 +8,7 @@ import {
   proxyActivities,
   workflowInfo,
 } from '@temporalio/workflow';
-import { CANCELLED } from '../core/engine/ending';
+import { discardReason } from '../core/engine/ending';
 import { undoAction } from '../core/engine/next-actions';
 import {
   type StepToUndo,
@@ -31,11 +31,12 @@ import {
   stepSummary,
 } from '../core/task/activity-payloads';
 import { compensatedEvent } from '../core/task/step-events';
-import { policyOf, stepState, undoStep } from '../core/task/state';
+import { policyOf, undoStep } from '../core/task/state';
 import { callAgent } from './agent-call';
 import type { HumanInput } from './human-input';
 import { retryPolicy } from './retry-policy';
 import type { TaskRecord } from './task-record';
+import { isDiscarded } from '../core/delegation/call-tree';
 
 type CompensateActivities = Record<
   string,
@@ -76,7 +77,7 @@ export async function unwind(
 }
 
 /**
- * Undoes failed and cancelled steps that the workflow continued without. Called before the workflow
+ * Undoes failed and cancelled steps that the workflow continued without, and their calls. Called before the workflow
  * completes.
  */
 export async function undoGivenUp(
@@ -85,11 +86,8 @@ export async function undoGivenUp(
   inputOf?: InputOfUndoing,
 ): Promise<void> {
   // No step is running any more, so this includes steps that were cancelled while they waited.
-  const includes = ({ step }: StackEntry) => stepState(task.state, step).kind !== 'completed';
-  const reasonOf = (step: string): FailureInfo => {
-    const now = stepState(task.state, step);
-    return now.kind === 'failed' ? now.failure : CANCELLED;
-  };
+  const includes = ({ step }: StackEntry) => isDiscarded(task.state, step);
+  const reasonOf = (step: string): FailureInfo => discardReason(task.state, step);
   if (task.state.stack?.some(includes))
     await runCompensations(task, humanInput, { includes, reasonOf, inputOf });
 }

@@ -101,7 +101,6 @@ export class Cluster {
       const death = new Promise<void>((died) => (die = died));
       const activity = rangeActivity({
         ...this.teamOptions(points),
-        tasks: new Map([[scriptedTask.name, scriptedTask]]),
         rowTasks: this.rowTasks(points),
         replicas: this.replicas(points),
         stopping: stopping.signal,
@@ -136,6 +135,7 @@ export class Cluster {
   private teamOptions(points: FaultPoints): LocalTeamOptions {
     return {
       cadre: 'simulation',
+      tasks: new Map([[scriptedTask.name, scriptedTask]]),
       agents: new Map(scriptedAgents(() => this.world, points).map((agent) => [agent.name, agent])),
       artifacts: points.artifacts(this.artifacts),
       ledger: points.ledger(this.ledger),

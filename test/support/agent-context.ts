@@ -3,6 +3,7 @@ import type { AgentContext } from '../../src/activities/agent-context';
 import { startLearning } from '../../src/activities/knowledge/learning';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import type { Decision } from '../../src/core/decision';
+import { refuseCall } from '../../src/activities/delegation/agent-calls';
 
 /** {@link AgentContext} that stores the agent's decisions. */
 export interface FakeAgentContext extends AgentContext {
@@ -17,6 +18,7 @@ export function fakeAgentContext(overrides: Partial<AgentContext> = {}): FakeAge
     goal: 'a goal',
     instruction: 'an instruction',
     inputFrom: [],
+    call: refuseCall,
     step: 'step',
     task: 'task',
     parent: { task: 'task', lines: [] },

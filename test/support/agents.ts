@@ -9,7 +9,7 @@ export function agent(
   options: Partial<
     Pick<
       AgentDefinition<unknown, unknown>,
-      'policy' | 'pool' | 'skills' | 'compensate' | 'compensation' | 'budget'
+      'policy' | 'pool' | 'skills' | 'compensate' | 'compensation' | 'budget' | 'trusted'
     >
   > = {},
 ): AnyAgent {

@@ -22,7 +22,7 @@ test('functions are activities; other exports are not', () => {
   expect(ownActivities(undefined, {})).toEqual({});
 });
 
-test.each(['default', 'lead', 'plan', 'writer'])('an activity named %s is rejected', (name) => {
+test.each(['default', 'plan', 'writer'])('an activity named %s is rejected', (name) => {
   expect(() => ownActivities({ [name]: () => null }, { writer: () => null })).toThrow(
     `Cadre or one of your agents already uses the activity name "${name}": rename your activity`,
   );

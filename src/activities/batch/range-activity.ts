@@ -17,7 +17,7 @@ import {
 } from '../../core/batch';
 import { wallTimeReached } from '../../core/budget/budget';
 import type { RowTasks } from '../../core/batch/row-tasks';
-import { CANCELLED } from '../../core/engine/ending';
+import { CANCELLED } from '../../core/engine/step-failure';
 import { toApplicationFailure } from '../../core/failure-info';
 import { CadreError, type FailureType } from '../../core/failures';
 import type { ArtifactStore } from '../../storage/artifact-store';
@@ -125,7 +125,7 @@ class RangeAttempt {
     const { changed: _changed, ...forAll } = this.request;
     const request = host.info.attempt > 1 ? forAll : this.request;
     const [range] = await Promise.all([rangeOf(artifacts, request), this.checkCancelled()]);
-    const planner = new RowPlanner(request.batch, this.root, agents, tasks);
+    const planner = new RowPlanner(request.batch, this.root, agents, tasks, this.dependencies.artifacts);
     const shared = { host, batchId, request, team, planner, rowTasks, stop };
     const rows = await claimRows(stored, await readInputs(artifacts, range), range, shared);
     // An earlier attempt may have finished the range and deleted its journal just before the claim.

@@ -2,13 +2,15 @@ import { type BatchInput, rowRoot } from '../../core/batch';
 import { CadreError } from '../../core/failures';
 import type { TaskEvent } from '../../core/task/event';
 import { goalOf } from '../../core/task/input';
-import { stepNeeds } from '../../core/task/plan';
+import { stepNeeds, type Plan } from '../../core/task/plan';
 import type { TaskState } from '../../core/task/state';
 import type { AnyAgent } from '../define-agent';
 import { checkedPolicies } from '../pin';
 import { type Task, planOf } from '../tasks/define-task';
 import { taskNamed } from '../tasks/tasks-by-name';
 import { typedRow } from './typed-row';
+import { functionPlan } from '../run/function-plan';
+import type { ArtifactStore } from '../../storage/artifact-store';
 
 /** Makes the plans of a batch's rows. */
 export class RowPlanner {
@@ -20,6 +22,7 @@ export class RowPlanner {
     private readonly root: string,
     private readonly agents: ReadonlyMap<string, AnyAgent>,
     private readonly tasks: ReadonlyMap<string, Task>,
+    private readonly artifacts: ArtifactStore,
   ) {}
 
   /** Returns the first events of a row, as an ordinary task has them. Throws InputInvalid, PlanInvalid. */
@@ -27,11 +30,8 @@ export class RowPlanner {
     const { task: name, fromTable, decimals, dateOrders, version } = this.batch;
     const task = taskNamed(this.tasks, name);
     const typed = fromTable ? typedRow(task, input, decimals, dateOrders) : input;
-    const plan = await planOf(task, typed);
-    // Rows have different inputs, but mostly the same steps. They are checked once.
-    const shape = JSON.stringify(plan.steps.map((step) => [{ ...step, input: undefined }, stepNeeds(step)]));
-    const policies = this.shapes.get(shape) ?? checkedPolicies(plan, this.agents);
-    this.shapes.set(shape, policies);
+    const plan = await (task.run ? functionPlan(task, typed, this.artifacts) : planOf(task, typed));
+    const policies = task.run ? {} : this.policiesOf(plan);
     const goal = { goal: goalOf(name, typed), ...(version === 1 ? {} : { generatedGoal: true as const }) };
     return [
       { type: 'taskStarted', root: rowRoot(this.root, row), ...goal },
@@ -39,15 +39,25 @@ export class RowPlanner {
     ];
   }
 
+  /** Rows have different inputs, but mostly the same steps. They are checked once. */
+  private policiesOf(plan: Plan): TaskState['policies'] {
+    const shape = JSON.stringify(plan.steps.map((step) => [{ ...step, input: undefined }, stepNeeds(step)]));
+    const policies = this.shapes.get(shape) ?? checkedPolicies(plan, this.agents);
+    this.shapes.set(shape, policies);
+    return policies;
+  }
+
   /** Returns the error if no row can have a plan on this worker. */
   fault(): CadreError | undefined {
     const { task: name } = this.batch;
-    if (this.tasks.get(name)?.plan !== undefined) return undefined;
-    const planned = [...this.tasks.values()].flatMap((task) => (task.plan === undefined ? [] : [task.name]));
+    const planned = [...this.tasks.values()].flatMap((task) =>
+      task.workflow === undefined ? [task.name] : [],
+    );
+    if (planned.includes(name)) return undefined;
     const got = this.tasks.has(name) ? 'is workflow code' : 'the worker does not have';
     return new CadreError(
       'InputInvalid',
-      `Expected \`task\` to be a task with a plan (${planned.join(', ') || 'there is none'}), got "${name}", which ${got}`,
+      `Expected \`task\` to be a task with \`run\` or \`plan\` (${planned.join(', ') || 'there is none'}), got "${name}", which ${got}`,
     );
   }
 }

@@ -28,7 +28,7 @@ import type { FailureType } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { TaskEvent } from '../../core/task/event';
 import { foldTask } from '../../core/task/fold';
-import { type Plan, inlineMaximumBytes, planProblems } from '../../core/task/plan';
+import { type Plan, inlineMaximumBytes, planProblems, declaredPlan } from '../../core/task/plan';
 import type { TaskState } from '../../core/task/state';
 import { addUsage } from '../../core/usage';
 import { type LocalOutcome, LocalRun } from '../local-run/local-run';
@@ -113,7 +113,13 @@ export class RowRun {
     if (plan === undefined) return;
     const planned = foldTask([
       { type: 'taskStarted', root, goal, ...omitUndefined({ generatedGoal }) },
-      { type: 'planned', plan, policies, by: 'caller', term: 0 },
+      {
+        type: 'planned',
+        plan: { ...plan, steps: plan.steps.filter(({ call }) => call === undefined) },
+        policies,
+        by: 'caller',
+        term: 0,
+      },
     ]);
     const { events, facts } = restart(log, planned);
     log.record({ events, facts: { ...facts, requeued: true } });
@@ -194,7 +200,7 @@ export class RowRun {
     const { log } = this;
     if (outcome.kind === 'cancelled') return this.requeue();
     if (outcome.kind !== 'blocked') return this.end(outcomeOfRow(log.state, outcome));
-    const [problem] = planProblems(log.state.plan, undefined);
+    const [problem] = planProblems(declaredPlan(log.state.plan as Plan), undefined);
     if (problem === undefined) return log.record({ facts: { handOver: randomUUID() } });
     // The inputs of a row may be larger than a task allows.
     log.record({ events: [{ type: 'cancelRequested' }] });

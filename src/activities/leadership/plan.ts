@@ -13,6 +13,7 @@ import { taskNamed } from '../tasks/tasks-by-name';
 import { makeRoster, rosterAgents } from './roster';
 import { candidatesOf, planWithoutPlanner } from './without-planner';
 import { omitUndefined } from '../../core/omit-undefined';
+import { functionPlan } from '../run/function-plan';
 
 /**
  * Makes the activity that plans a task. The plan comes from the caller, from a task of the configuration, or
@@ -21,6 +22,13 @@ import { omitUndefined } from '../../core/omit-undefined';
 export function planActivity(dependencies: LeaderDependencies): LeaderActivity<PlanRequest, PlanOutcome> {
   const { agents } = dependencies;
   return leaderActivity(dependencies, 'make a plan', async (request: PlanRequest, leaderAgents) => {
+    const task = dependencies.tasks.get(request.task ?? '');
+    if (task?.run !== undefined)
+      return {
+        plan: await functionPlan(task, request.input, dependencies.artifacts),
+        policies: {},
+        by: task.name,
+      };
     const { output, by } = await makePlan(request, leaderAgents, dependencies);
     const plan = validatePlan(output, new Set(rosterAgents(agents).map(({ name }) => name)));
     const policies = policiesOf(plan.steps.flatMap(agentsOf), agents);

@@ -1,8 +1,9 @@
 /** Carries out single actions of a task in this process, and records their events. */
+import { ApplicationFailure } from '@temporalio/common';
 import { backoff } from '../../core/backoff';
 import { afterRefusal, isRefusal, readRefusal } from '../../core/breaker/refusal';
 import type { Spending } from '../../core/budget/budget';
-import { type Stop, undoReason } from '../../core/engine/ending';
+import { type Ending, discardReason, undoReason, type FailedStep } from '../../core/engine/ending';
 import type { Action } from '../../core/engine/next-actions';
 import {
   actRequest,
@@ -27,7 +28,7 @@ import { assignEvents } from '../../core/task/leader-requests';
 import type { AgentStep, Step } from '../../core/task/plan';
 import { isQuestionFailure, readQuestionFailure } from '../../core/task/questions';
 import { type TaskState, agentOf, planStep, policyOf, stepState, undoStep } from '../../core/task/state';
-import { actEvents, compensatedEvent, failureEvent, refusalEvents } from '../../core/task/step-events';
+import { outcomeEvents, compensatedEvent, failureEvent, refusalEvents } from '../../core/task/step-events';
 import { approvalSubject } from '../../core/task/step-inputs';
 import { recordsOf, undoKey, usageKey } from '../../core/task/usage';
 import { usageField } from '../../core/usage';
@@ -35,6 +36,7 @@ import type { LocalAgent, LocalTeam } from './local-team';
 import { type ActivityCall, type ActivityEnd, Retries } from './retries';
 import type { RunRecord } from './run-record';
 import type { HostActivity, Work } from './work';
+import { passEvents, passRequest } from '../../core/delegation/pass';
 
 export interface LocalRunOptions {
   readonly host: HostActivity;
@@ -49,7 +51,7 @@ export interface LocalRunOptions {
   readonly approves?: (step: string) => boolean;
   /**
    * For tests. `atOnce`: retries without pauses. `never`: attempts have no time limit, and the run rejects with
-   * the first error of a step. Default: as the policies say.
+   * the first uncaught error of a step. Both skip the time of waits. Default: as the policies say.
    */
   readonly retries?: 'atOnce' | 'never';
 }
@@ -58,7 +60,12 @@ export interface LocalRunOptions {
 const ASSIGN_TIME_LIMIT = 10 * 60 * 1000;
 const ASSIGN_PAUSES = [1000, 30_000] as const;
 
+const ALWAYS_POSSIBLE: readonly Action['kind'][] = ['reassign', 'pass', 'wait', 'abandon'];
+
 export class LocalActions {
+  /** Token of the last pass. */
+  private token: string | undefined;
+  private readonly errors = new Map<string, unknown>();
   /** Refusals of this run. After a refusal of an earlier run, the breaker knows how much of the wait is left. */
   private readonly refused = new Set<string>();
 
@@ -72,11 +79,17 @@ export class LocalActions {
     return this.log.state;
   }
 
+  /** True if a failed step may get another agent. */
+  get reassigns(): boolean {
+    return this.options.retries !== 'never' && this.options.team.reassigns(this.state);
+  }
+
   /** Returns false if `action` needs a person, a vote or another worker. */
   isPossible(action: Action): boolean {
     const { team, approves } = this.options;
     if (action.kind === 'undo') return action.entries.every((entry) => team.agents.has(this.undoerOf(entry)));
-    if (action.kind !== 'start' && action.kind !== 'waitForBreaker') return action.kind === 'reassign';
+    if (action.kind !== 'start' && action.kind !== 'waitForBreaker')
+      return ALWAYS_POSSIBLE.includes(action.kind);
     return this.hasAgentOf(action.step) && (action.step.approval === undefined || approves !== undefined);
   }
 
@@ -95,7 +108,7 @@ export class LocalActions {
       if (work.isStopped) return;
     }
     const resumes = now.kind === 'scheduled';
-    if (!resumes && !this.isApproved(step)) return;
+    if (!resumes && now.kind !== 'suspended' && !this.isApproved(step)) return;
     if (!resumes) this.record({ type: 'stepScheduled', step: id, agent, term: this.state.term });
     const { act, policy } = this.agent(agent);
     const isSingle = this.options.retries === 'never';
@@ -108,12 +121,30 @@ export class LocalActions {
         : policyOfStep(policy, step.policy),
       resumes,
       handedBack:
-        now.kind === 'refused' ? afterRefusal(now) : now.kind === 'waiting' ? now.handedBack : undefined,
+        now.kind === 'refused' ? afterRefusal(now) : 'handedBack' in now ? now.handedBack : undefined,
       run: (handedBack) =>
-        act(this.envelope(id, 'act'), actRequest(this.state, step, this.options.inlineMaximum, handedBack)),
+        act(
+          this.envelope(id, 'act'),
+          actRequest(this.state, step, this.options.inlineMaximum, handedBack, this.reassigns),
+        ),
       interrupts: (error) => this.pausesAtBudget(error) && !neverBegan(failureInfo(error)),
       ended: (end) => this.record(...this.stepEvents(id, agent, end, work)),
     });
+  }
+
+  /** Runs a pass of the task's function. */
+  async pass(step: Step): Promise<void> {
+    const { token, reassigns } = this;
+    const outcome = await this.options.team.pass(
+      passRequest(this.state, step as AgentStep, { now: Date.now(), token, reassigns }),
+    );
+    this.token = outcome.token;
+    if (!outcome.missed) this.record(...passEvents(this.state, outcome));
+  }
+
+  /** Returns the error that the agent of a failed step threw. Only kept if `retries` is `never`. */
+  errorOf({ step, failure }: FailedStep): unknown {
+    return this.errors.get(step.id) ?? ApplicationFailure.nonRetryable(failure.message, failure.type);
   }
 
   /** Asks for another agent for a failed step. */
@@ -155,9 +186,10 @@ export class LocalActions {
   }
 
   /** Runs the compensation of `entry`, or continues it. */
-  async undo(entry: StackEntry, stop: Stop, work: Work): Promise<void> {
+  async undo(entry: StackEntry, stop: Ending, work: Work): Promise<void> {
     const { step } = entry;
-    const one = stepToUndo(this.state, entry, undoReason(this.state, stop));
+    const reason = stop.kind === 'completed' ? discardReason(this.state, step) : undoReason(this.state, stop);
+    const one = stepToUndo(this.state, entry, reason);
     const { compensate: other } = one.planned;
     const agent = this.undoerOf(entry);
     const { act, compensate, policy } = this.agent(agent);
@@ -187,10 +219,15 @@ export class LocalActions {
       return [{ type: work.isCancelled ? 'stepCancelled' : 'stepHandedBack', step }];
     if (end.kind === 'completed') {
       this.options.team.refused.wakeNext(agent);
-      return actEvents(step, end.result);
+      return outcomeEvents(this.state, step, end.result);
     }
-    if (this.options.retries === 'never') throw end.error;
     const failure = failureInfo(end.error);
+    if (this.options.retries === 'never') {
+      // A caller may catch the failure, or pass it on.
+      if (this.state.calls === undefined || failureEvent(this.state, step, failure).type === 'stepParked')
+        throw end.error;
+      this.errors.set(step, end.error);
+    }
     const details = failureDetails(end.error);
     const asked = isQuestionFailure(failure) ? readQuestionFailure(details) : undefined;
     if (asked !== undefined) {

@@ -4,24 +4,29 @@
  *
  * 1. The record has everything that decides the outcome. A new run on the same record continues the task.
  * 2. The run is blocked by an action that needs a person, a vote or another worker. Running attempts finish first.
+ *    A wait blocks it only if nothing else runs.
  * 3. A pause or an interruption undoes nothing.
  */
 import { CancelledFailure } from '@temporalio/common';
 import type { Ending } from '../../core/engine/ending';
-import { type Action, nextActions } from '../../core/engine/next-actions';
+import { type Action, nextActions, endingIn } from '../../core/engine/next-actions';
 import { assertNever } from '../../core/json';
 import type { Step } from '../../core/task/plan';
-import { isUnwinding, pivotPassed, stepState } from '../../core/task/state';
+import { isUnwinding, stepState } from '../../core/task/state';
 import { LocalActions, type LocalRunOptions } from './local-actions';
 import type { RunRecord } from './run-record';
-import { Work } from './work';
+import { TIMER_MAXIMUM, Work } from './work';
+import { isShielded, type StepAction } from '../../core/engine/step-action';
+import { waitOverEvents } from '../../core/delegation/waits';
+import { isApprovalFailure } from '../../core/task/approval';
 
 /** The end of a run. `blocked`: the action that this process cannot carry out. */
 export type LocalOutcome = Ending | { readonly kind: 'blocked'; readonly action: Action };
 
 export class LocalRun {
   private readonly actions: LocalActions;
-  private readonly works = new Set<Work>();
+  /** The id of the step of each work. */
+  private readonly works = new Map<Work, string>();
   /** Ids of the steps that {@link works} run or undo. */
   private readonly running = new Set<string>();
   private blockedBy: Action | undefined;
@@ -40,22 +45,45 @@ export class LocalRun {
   /** Runs the task until it ends or is blocked. Rejects with the reason of a pause. */
   async execute(): Promise<LocalOutcome> {
     const { log, running } = this;
-    const reassigns = this.options.team.reassigns(log.state);
     for (const step of log.state.plan?.steps ?? []) {
       if (stepState(log.state, step.id).kind === 'scheduled') this.resume(step);
     }
     for (;;) {
       // Compensations that started together end before the next decision, as in the workflow.
       const isUndoing = this.works.size > 0 && isUnwinding(log.state);
-      const next = isUndoing ? [] : nextActions(log.state, { running, reassigns });
+      const next = isUndoing ? [] : nextActions(log.state, { running, reassigns: this.actions.reassigns });
       const [first] = next;
+      if (this.options.retries === 'never') this.throwIfFailed(endingIn(first));
       if (first?.kind === 'end' && !this.isBroken) return first.ending;
       if (first?.kind === 'cancel') this.cancelSteps();
       else if (this.paused === undefined) this.carryOut(next);
-      if (this.works.size > 0) await new Promise<void>((resolve) => (this.wake = resolve));
+      const wait = this.paused === undefined && this.blockedBy === undefined ? earliestWait(next) : undefined;
+      const left = (wait?.step.wait?.until ?? Infinity) - Date.now();
+      const skips = this.options.retries !== undefined && this.works.size === 0 && left < Infinity;
+      if (wait !== undefined && (left <= 0 || skips))
+        log.record({ events: waitOverEvents(log.state, wait.step.id) });
+      else if (this.works.size > 0) await this.changed(left);
       else if (this.paused !== undefined) throw this.paused.reason;
-      else if (this.blockedBy !== undefined) return { kind: 'blocked', action: this.blockedBy };
+      else if (this.blockedBy ?? wait) return { kind: 'blocked', action: (this.blockedBy ?? wait) as Action };
     }
+  }
+
+  /** Resolves when a work has ended, or after `ms`. */
+  private changed(ms: number): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = ms < TIMER_MAXIMUM ? setTimeout(resolve, ms) : undefined;
+      this.wake = () => {
+        clearTimeout(timer);
+        resolve();
+      };
+    });
+  }
+
+  /** Ends a test without `full` at the first failure that no caller has caught. */
+  private throwIfFailed(ending: Ending | undefined): void {
+    if (ending?.kind !== 'failed' || isApprovalFailure(ending.failure) || this.paused !== undefined) return;
+    this.abandon();
+    throw this.actions.errorOf(ending);
   }
 
   /** Cancels the task, which then undoes its steps. `why`: the event to record. */
@@ -67,19 +95,21 @@ export class LocalRun {
   /** Starts no further attempt. {@link execute} rejects with `reason` when the running attempts have ended. */
   pause(reason: unknown): void {
     this.paused ??= { reason };
-    for (const work of this.works) work.stop();
+    for (const work of this.works.keys()) work.stop();
   }
 
   /** Pauses the run and aborts its attempts. Pivots, later steps and compensations finish, unless `all` is true. */
   interrupt(reason: unknown, all: boolean): void {
     this.pause(reason);
-    for (const work of this.works) if (all || !work.isShielded) work.abort(reason);
+    for (const work of this.works.keys()) if (all || !work.isShielded) work.abort(reason);
   }
 
   private carryOut(next: readonly Action[]): void {
+    const last = next.at(-1);
+    if (last?.kind === 'abandon') this.cancelSteps(last.steps);
     this.blockedBy = next.find((action) => !this.actions.isPossible(action));
     if (this.blockedBy === undefined) for (const action of next) this.start(action);
-    else for (const work of this.works) work.stop();
+    else for (const work of this.works.keys()) work.stop();
   }
 
   private start(action: Action): void {
@@ -87,9 +117,14 @@ export class LocalRun {
     switch (action.kind) {
       case 'start':
       case 'waitForBreaker':
-        return this.spawn(action.step.id, this.isShielded(action.step), (work) =>
+        return this.spawn(action.step.id, isShielded(this.log.state, action.step), (work) =>
           actions.runStep(action.step, work),
         );
+      case 'pass':
+        return this.spawn(action.step.id, true, () => actions.pass(action.step));
+      case 'wait':
+      case 'abandon':
+        return;
       case 'reassign':
         return this.spawn(action.step.id, false, (work) =>
           actions.reassign(action.step, action.failure, work),
@@ -113,15 +148,13 @@ export class LocalRun {
   private resume(step: Step): void {
     if (!this.actions.hasAgentOf(step))
       this.log.record({ events: [{ type: 'stepHandedBack', step: step.id }] });
-    else this.spawn(step.id, this.isShielded(step), (work) => this.actions.runStep(step, work));
+    else this.spawn(step.id, isShielded(this.log.state, step), (work) => this.actions.runStep(step, work));
   }
 
-  private isShielded({ kind }: Step): boolean {
-    return kind === 'pivot' || pivotPassed(this.log.state);
-  }
-
-  private cancelSteps(): void {
-    for (const work of this.works) {
+  /** Cancels the steps `only`. Default: all. */
+  private cancelSteps(only?: readonly string[]): void {
+    for (const [work, step] of this.works) {
+      if (only?.includes(step) === false) continue;
       if (!work.isShielded) work.cancel(new CancelledFailure('CANCELLED'));
       // A pivot that only waits for its breaker has had no effect.
       else work.stop();
@@ -129,14 +162,14 @@ export class LocalRun {
   }
 
   private abandon(): void {
-    for (const work of this.works) work.abort(new CancelledFailure('CANCELLED'));
+    for (const work of this.works.keys()) work.abort(new CancelledFailure('CANCELLED'));
     this.works.clear();
   }
 
-  private spawn(step: string, isShielded: boolean, run: (work: Work) => Promise<void>): void {
-    const work = new Work(this.options.host, isShielded);
+  private spawn(step: string, shielded: boolean, run: (work: Work) => Promise<void>): void {
+    const work = new Work(this.options.host, shielded);
     if (this.paused !== undefined) work.stop();
-    this.works.add(work);
+    this.works.set(work, step);
     this.running.add(step);
     const ended = (): void => {
       this.works.delete(work);
@@ -151,4 +184,9 @@ export class LocalRun {
       ended();
     });
   }
+}
+
+function earliestWait(actions: readonly Action[]): StepAction | undefined {
+  const until = ({ step }: StepAction): number => step.wait?.until ?? Number.MAX_VALUE;
+  return actions.filter((action) => action.kind === 'wait').sort((a, b) => until(a) - until(b))[0];
 }

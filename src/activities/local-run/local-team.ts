@@ -17,6 +17,7 @@ import type { LeaderActivity } from '../leadership/leader-activity';
 import type { RosterDependencies } from '../leadership/roster';
 import { Isolation } from './isolation';
 import { RefusedSteps } from './refused-steps';
+import { type PassActivity, type PassDependencies, passActivity } from '../run/pass-activity';
 
 export interface LocalAgent {
   readonly act: AgentActivity;
@@ -26,6 +27,7 @@ export interface LocalAgent {
 export interface LocalTeam {
   /** The agents that can run here, by name. Agents in a pool are absent. */
   readonly agents: ReadonlyMap<string, LocalAgent>;
+  readonly pass: PassActivity;
   readonly assign: LeaderActivity<AssignRequest, AssignOutcome>;
   /** Returns false if no failed step of the task could get another agent. */
   reassigns(state: TaskState): boolean;
@@ -35,7 +37,7 @@ export interface LocalTeam {
   readonly isolation: Isolation;
 }
 
-export type LocalTeamOptions = AgentDependencies & RosterDependencies;
+export type LocalTeamOptions = AgentDependencies & RosterDependencies & PassDependencies;
 
 export function localTeam(options: LocalTeamOptions): LocalTeam {
   const agents = new Map<string, LocalAgent>();
@@ -48,10 +50,10 @@ export function localTeam(options: LocalTeamOptions): LocalTeam {
   }
   return {
     agents,
+    pass: passActivity(options),
     // The record of the task has a single writer, so its decisions need no election.
     assign: assignActivity({
       ...options,
-      tasks: new Map(),
       term: () => ({ held: () => true, over: new AbortController().signal }),
     }),
     reassigns: ({ policies }) =>

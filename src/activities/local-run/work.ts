@@ -20,7 +20,7 @@ export interface AttemptInfo {
 }
 
 /** The longest delay that Node's timers support, in ms. */
-const TIMER_MAXIMUM = 2 ** 31 - 1;
+export const TIMER_MAXIMUM = 2 ** 31 - 1;
 
 export class Work {
   /** True once no further attempt may start. */

@@ -5,6 +5,7 @@ import type { Plan } from '../../core/task/plan';
 import { validate } from '../validate';
 import { type PlannedStep, collectPlan } from './step';
 import { warnOfUnknown } from '../../storage/warn-of-options';
+import type { RunContext } from '../run/run-context';
 
 interface CommonDefinition<Schema extends StandardSchemaV1, Name extends string> {
   /** Name of the task, for `cadre run NAME`. Must match `[a-z][a-z0-9-]{0,62}`. */
@@ -15,6 +16,16 @@ interface CommonDefinition<Schema extends StandardSchemaV1, Name extends string>
    * Schema of the input: any Standard Schema (https://standardschema.dev), such as zod, valibot or arktype.
    */
   readonly input: Schema;
+}
+
+/** Task that is an async function. */
+export interface RunTaskDefinition<Schema extends StandardSchemaV1, Result, Name extends string>
+  extends CommonDefinition<Schema, Name> {
+  /**
+   * Calls agents and returns the task's result, which must be JSON. It may await only what `context` gives. It runs
+   * again from its start after a restart, so it must have no effects, and must not read a clock, a file or the network.
+   */
+  run(input: StandardSchemaV1.InferOutput<Schema>, context: RunContext): Result;
 }
 
 /** Task whose steps depend only on its input. */
@@ -43,11 +54,13 @@ export interface Task<Input = unknown, Result = unknown, Name extends string = s
   readonly name: Name;
   readonly description: string;
   readonly input: StandardSchemaV1;
-  /** Makes the plan for a checked input. Absent if the task is a workflow. */
+  /** The task's function. A task has either this, `plan` or `workflow`. */
+  readonly run?: (input: unknown, context: RunContext) => unknown;
+  /** Makes the plan for a checked input. */
   readonly plan?: (input: unknown) => Plan;
-  /** Source code of `plan`, to detect workers with an older version of it. */
+  /** Source code of `run` or `plan`, to detect workers with an older version of it. */
   readonly planCode?: string;
-  /** Type of the workflow. Absent if the task has a plan. */
+  /** Type of the workflow. */
   readonly workflow?: string;
   /** Never present at run time. It carries the types. */
   readonly types?: { readonly input: Input; readonly result: Result };
@@ -56,6 +69,10 @@ export interface Task<Input = unknown, Result = unknown, Name extends string = s
 /** Output of a step. If branches of a plan return different steps, the union of their outputs. */
 type ResultOf<Returned extends PlannedStep> = Returned extends PlannedStep<infer Result> ? Result : never;
 
+/** Defines a task that is an async function. Throws CadreError NameInvalid or ConfigInvalid. */
+export function defineTask<Schema extends StandardSchemaV1, Result, const Name extends string>(
+  definition: RunTaskDefinition<Schema, Result, Name>,
+): Task<StandardSchemaV1.InferInput<Schema>, Awaited<Result>, Name>;
 /** Defines a task that is a workflow. Throws CadreError NameInvalid or ConfigInvalid. */
 export function defineTask<Schema extends StandardSchemaV1, Result, const Name extends string>(
   definition: WorkflowTaskDefinition<Schema, Result, Name>,
@@ -71,29 +88,34 @@ export function defineTask<
 ): Task<StandardSchemaV1.InferInput<Schema>, ResultOf<Returned>, Name>;
 export function defineTask(
   definition: CommonDefinition<StandardSchemaV1, string> & {
+    readonly run?: (input: unknown, context: RunContext) => unknown;
     readonly plan?: (input: unknown) => unknown;
     readonly workflow?: (input: unknown) => unknown;
   },
 ): Task {
-  const { name, description, input, plan, workflow } = definition;
+  const { name, description, input, run, plan, workflow } = definition;
   validName('task', name);
   warnOfUnknown(`the task "${name}"`, definition, {
     name: true,
     description: true,
     input: true,
+    run: true,
     plan: true,
     workflow: true,
   });
   const invalid = (expected: string): CadreError =>
     new CadreError('ConfigInvalid', `Expected ${expected} in the task "${name}"`);
   if (typeof input?.['~standard']?.validate !== 'function') throw invalid('`input` to be a Standard Schema');
-  if (typeof plan === 'function' && workflow === undefined) {
+  const isSingle = [run, plan, workflow].filter((one) => one !== undefined).length === 1;
+  if (isSingle && typeof run === 'function')
+    return { name, description, input, run, planCode: run.toString() };
+  if (isSingle && typeof plan === 'function') {
     const planOfInput = (given: unknown): Plan => collectPlan(() => plan(given) as PlannedStep);
     return { name, description, input, plan: planOfInput, planCode: plan.toString() };
   }
-  if (typeof workflow === 'function' && plan === undefined)
+  if (isSingle && typeof workflow === 'function')
     return { name, description, input, workflow: workflow.name };
-  throw invalid('one function, `plan` or `workflow`,');
+  throw invalid('one function, `run`, `plan` or `workflow`,');
 }
 
 /** Parses `input` with the task's schema. Throws InputInvalid. */

@@ -46,7 +46,7 @@ export function outputOf<Value>(
     const name = path.length === 0 ? '' : `, "${writePath(path)}",`;
     throw new CadreError(
       'PlanInvalid',
-      `The output of step "${step}"${name} has no value while the plan is made, so it cannot be ${use}: pass it to a step, or use a workflow`,
+      `The output of step "${step}"${name} has no value while the plan is made, so it cannot be ${use}: pass it to a step, or use \`run\` instead of \`plan\``,
     );
   };
   const reference = new Proxy(() => undefined, {

@@ -4,17 +4,24 @@ import { isRecord, shownJson } from '../../core/json';
 import type { Approval } from '../../core/task/approval';
 import type { AgentStep, CompensatingAgent, Plan, Step } from '../../core/task/plan';
 import type { Vote, VoteOutcome } from '../../core/task/vote';
-import type { AnyAgent } from '../define-agent';
 import { type OutputReference, type WithReferences, outputOf, writeReferences } from './output';
 import { warnOfUnknown } from '../../storage/warn-of-options';
 
+/** The parts of an agent that give a step its types. */
+export interface AgentLike {
+  readonly name: string;
+  readonly input: StandardSchemaV1;
+  readonly output: StandardSchemaV1;
+  act(input: never, context: never): unknown;
+}
+
 /** Input of an agent, before its schema fills in defaults. */
-type InputOf<Agent extends AnyAgent> =
+export type InputOf<Agent extends AgentLike> =
   unknown extends StandardSchemaV1.InferInput<Agent['input']>
     ? Parameters<Agent['act']>[0]
     : StandardSchemaV1.InferInput<Agent['input']>;
 
-type OutputOf<Agent extends AnyAgent> = StandardSchemaV1.InferOutput<Agent['output']>;
+export type OutputOf<Agent extends AgentLike> = StandardSchemaV1.InferOutput<Agent['output']>;
 
 /** Step of the plan that is being made. */
 export interface PlannedStep<Output = unknown> {
@@ -44,20 +51,20 @@ export interface StepOptions<Output = unknown> extends CommonOptions, Pick<Agent
 }
 
 interface Undoing<Output = unknown> {
-  readonly agent: AnyAgent;
+  readonly agent: AgentLike;
   readonly input?: (output: OutputReference<Output>) => unknown;
 }
 
 /** Options of a step that several agents vote on. */
 export type VoteOptions = CommonOptions & Omit<Vote, 'agents'>;
 
-type AgentOf<Who> = Who extends AnyAgent
+export type AgentOf<Who> = Who extends AgentLike
   ? Who
-  : Who extends readonly (infer Agent extends AnyAgent)[]
+  : Who extends readonly (infer Agent extends AgentLike)[]
     ? Agent
     : never;
-type OptionsOf<Who> = Who extends AnyAgent ? StepOptions<OutputOf<Who>> : VoteOptions;
-type StepOutputOf<Who> = Who extends AnyAgent ? OutputOf<Who> : VoteOutcome;
+type OptionsOf<Who> = Who extends AgentLike ? StepOptions<OutputOf<Who>> : VoteOptions;
+export type StepOutputOf<Who> = Who extends AgentLike ? OutputOf<Who> : VoteOutcome;
 
 /** Steps of the plan that is being made. Undefined at other times. */
 let steps: Step[] | undefined;
@@ -66,42 +73,50 @@ let steps: Step[] | undefined;
  * Adds a step to the plan, in which an agent gets `input`. References to outputs of other steps can replace
  * any value in it. A list of agents votes on the input. Call this only in the function `plan` of a task.
  */
-export function step<const Who extends AnyAgent | readonly AnyAgent[]>(
+export function step<const Who extends AgentLike | readonly AgentLike[]>(
   who: Who,
   input: WithReferences<InputOf<AgentOf<Who>>>,
   options?: OptionsOf<Who>,
 ): PlannedStep<StepOutputOf<Who>>;
 export function step(
-  who: AnyAgent | readonly AnyAgent[],
+  who: AgentLike | readonly AgentLike[],
   input: unknown,
   options: StepOptions | VoteOptions = {},
 ): PlannedStep {
   if (steps === undefined) {
     throw new CadreError('PlanInvalid', '`step` was called outside of the function `plan` of a task');
   }
-  checkAgents(who);
-  const { id = freeId('name' in who ? who.name : 'vote', steps), instruction = '', needs, ...rest } = options;
+  checkAgents(who, 'step');
+  const { id = freeId('name' in who ? who.name : 'vote', steps), ...rest } = options;
+  steps.push(makeStep(id, who, input, rest));
+  return { id, output: outputOf(id, [], 'name' in who ? who.output : undefined) };
+}
+
+/** Returns a step as plans contain it. */
+export function makeStep(
+  id: string,
+  who: AgentLike | readonly AgentLike[],
+  input: unknown,
+  { instruction = '', needs, ...rest }: StepOptions | VoteOptions,
+): Step {
   const common = {
     id,
     instruction,
     ...(input === undefined ? {} : { input: writeReferences(input) }),
     ...(needs === undefined ? {} : { needs: needs.map((need) => need.id) }),
   };
-  steps.push(
-    'name' in who
-      ? { ...common, agent: who.name, ...agentOptions(id, rest as StepOptions) }
-      : { ...common, vote: { ...rest, agents: who.map(({ name }) => name) } },
-  );
-  return { id, output: outputOf(id, [], 'name' in who ? who.output : undefined) };
+  return 'name' in who
+    ? { ...common, agent: who.name, ...agentOptions(id, rest as StepOptions) }
+    : { ...common, vote: { ...rest, agents: who.map(({ name }) => name) } };
 }
 
 /** Callers without type checking often pass the name of an agent. */
-function checkAgents(who: unknown): void {
+export function checkAgents(who: unknown, of: 'step' | 'call'): void {
   const isAgent = (one: unknown): boolean => isRecord(one) && typeof one['name'] === 'string';
   if (isAgent(who) || (Array.isArray(who) && who.length > 0 && who.every(isAgent))) return;
   throw new CadreError(
-    'PlanInvalid',
-    `Expected the first argument of \`step\` to be an agent, such as a result of \`defineAgent\`, or a list of agents, got ${shownJson(who)}`,
+    of === 'step' ? 'PlanInvalid' : 'CallInvalid',
+    `Expected the first argument of \`${of}\` to be an agent, such as a result of \`defineAgent\`, or a list of agents, got ${shownJson(who)}`,
   );
 }
 

@@ -23,5 +23,8 @@ export function taskNamed(tasks: ReadonlyMap<string, Task>, name: string): Task 
 
 /** True for a task from `defineTask`, even if another copy of this module made it. */
 export function isTask(value: unknown): value is Task {
-  return isRecord(value) && (typeof value['plan'] === 'function' || typeof value['workflow'] === 'string');
+  return (
+    isRecord(value) &&
+    (typeof (value['run'] ?? value['plan']) === 'function' || typeof value['workflow'] === 'string')
+  );
 }

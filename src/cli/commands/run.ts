@@ -153,7 +153,7 @@ async function namedStart(task: Task, fields: readonly string[], flags: RunFlags
       led: false,
     };
   }
-  validatePlan(await planOf(task, given), undefined);
+  if (task.plan !== undefined) validatePlan(await planOf(task, given), undefined);
   const { docs: _docs, ...input } = taskInput(goal, flags, { generatedGoal: true, task: name, input: given });
   return { input, start: (client, options) => client.start(input, options), led: true };
 }

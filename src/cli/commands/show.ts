@@ -299,6 +299,7 @@ export function stateWords(step: StepState): string {
       return `waited for the breaker ${step.breaker}`;
     case 'waiting':
     case 'scheduled':
+    case 'suspended':
     case 'cancelled':
       return step.kind;
     default:

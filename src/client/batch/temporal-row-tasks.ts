@@ -14,6 +14,7 @@ import {
   SLOT_GRANTED_SIGNAL,
   TASK_WORKFLOW,
   taskQueue,
+  WAITS_MEMO,
 } from '../../core/names';
 import { oneLine } from '../../core/one-line';
 import type { Resume } from '../../core/resume';
@@ -94,7 +95,9 @@ function kindOf(task: WorkflowExecutionDescription): RowTaskStatus['kind'] {
   if (task.status.name !== 'RUNNING' && task.status.name !== 'CONTINUED_AS_NEW') return 'ended';
   if (raw.pendingWorkflowTask) return 'runs';
   if (memo?.[NEEDS_SLOT_MEMO]) return 'waitsForSlot';
-  return memo?.[NEEDS_ATTENTION] && !raw.pendingActivities?.length ? 'waitsForPerson' : 'runs';
+  return (memo?.[NEEDS_ATTENTION] || memo?.[WAITS_MEMO]) && !raw.pendingActivities?.length
+    ? 'waitsForPerson'
+    : 'runs';
 }
 
 /** Reads the state of a task from its last run, which starts with the state of the earlier runs. */

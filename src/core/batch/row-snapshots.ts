@@ -1,7 +1,7 @@
 /** States with which a row moves to a task, returns from it, or starts again. */
 import { type RowOutcome, addByAgent } from '../batch';
 import { usageMemo } from '../cost';
-import { CANCELLED, type Ending, resultOutput, stopOf } from '../engine/ending';
+import { type Ending, resultOutput, stopOf } from '../engine/ending';
 import type { RunState } from '../engine/run-state';
 import type { FailureInfo, FailureType } from '../failures';
 import { handedBackOf } from '../handed-back';
@@ -10,6 +10,11 @@ import { stepNeeds } from '../task/plan';
 import { type StepState, type TaskState, agentOf, stepState } from '../task/state';
 import { readKey, usageKey } from '../task/usage';
 import type { RowChange, RowState } from './row-state';
+import { isClosed, subtreeOf } from '../delegation/call-tree';
+import { rewindCalls, withCallers } from '../delegation/rewind';
+import { CANCELLED } from '../engine/step-failure';
+import { canonicalJson } from '../json';
+import { omitUndefined } from '../omit-undefined';
 
 /** Returns the event that replaces the state of a row. */
 export function resumedEvent(snapshot: TaskState): TaskEvent & { type: 'taskResumed' } {
@@ -33,6 +38,7 @@ export function returnedState(ended: TaskState): TaskState {
   const { failures: _failures, ...rest } = ended;
   let state: TaskState = { ...rest, phase: { kind: 'running' } };
   for (const [id, step] of Object.entries(ended.steps)) {
+    if (isClosed(ended, id)) continue;
     if (step.kind === 'cancelled' || step.kind === 'voting' || step.kind === 'arbitrating') {
       state = interrupted(state, id, WAITING);
     } else if (step.kind === 'failed' && step.failure.short !== undefined) {
@@ -85,6 +91,10 @@ export function restart(
 ): Required<Pick<RowChange, 'events' | 'facts'>> {
   const before = row.snapshot();
   const renewed = renewedSteps(before, planned, outdated);
+  const called = keptCalls(before, planned, renewed);
+  // The id of a dropped call may get another input.
+  for (const { id, call } of before.plan?.steps ?? [])
+    if (call && !Object.hasOwn(called.steps, id)) renewed.add(id);
   const isKept = (id: string): boolean => !renewed.has(id) && stepState(before, id).kind === 'completed';
   const isRenewedWork = (key: string): boolean => renewed.has(readKey(key).step.split('/')[0] ?? '');
   const steps = Object.keys(planned.steps).map(
@@ -97,7 +107,8 @@ export function restart(
   const snapshot: TaskState = {
     ...planned,
     policies: { ...before.policies, ...planned.policies },
-    steps: Object.fromEntries(steps),
+    ...called,
+    steps: { ...Object.fromEntries(steps), ...called.steps },
     reruns: Object.fromEntries(reruns),
     assignments: pick(before.assignments, isKept),
     resolutions: pick(before.resolutions, () => true),
@@ -111,16 +122,30 @@ export function restart(
   return { events: [resumedEvent(snapshot)], facts: { end: null, sharedAs: null, spent } };
 }
 
+/** Returns the plan of `planned` with the earlier calls that its callers can use again, and their states. */
+function keptCalls(
+  before: TaskState,
+  { plan, steps }: TaskState,
+  undone: ReadonlySet<string>,
+): Pick<TaskState, 'plan' | 'steps' | 'calls'> {
+  if (before.calls === undefined || plan === undefined) return { steps: {} };
+  const hasSameInput = canonicalJson(before.plan?.steps[0]) === canonicalJson(plan.steps[0]);
+  const rewound = rewindCalls(before, { undone, keeps: hasSameInput ? 'outputs' : 'nothing' });
+  const calls = Object.keys(steps).flatMap((id) => subtreeOf(rewound, id));
+  return {
+    plan: { ...plan, steps: [...plan.steps, ...calls] },
+    steps: Object.fromEntries(calls.map(({ id }) => [id, keptStep(rewound, id)])),
+    ...omitUndefined({ calls: rewound.calls }),
+  };
+}
+
 /** Returns the undone steps and their dependants. A completed step whose compensation was skipped still stands. */
-function renewedSteps(
-  { compensations = [], steps }: TaskState,
-  { plan }: TaskState,
-  outdated: readonly string[],
-): Set<string> {
+function renewedSteps(before: TaskState, { plan }: TaskState, outdated: readonly string[]): Set<string> {
+  const { compensations = [], steps } = before;
   const undone = compensations.filter(
     ({ kind, step }) => kind !== 'skipped' || steps[step]?.kind !== 'completed',
   );
-  const renewed = new Set([...undone.map(({ step }) => step), ...outdated]);
+  const renewed = withCallers(before, new Set([...undone.map(({ step }) => step), ...outdated]));
   // The loop also visits the steps that it adds.
   for (const id of renewed) {
     for (const step of plan?.steps ?? []) if (stepNeeds(step).includes(id)) renewed.add(step.id);

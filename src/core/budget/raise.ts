@@ -2,6 +2,7 @@
 import { CadreError } from '../failures';
 import { type StepState, type TaskState, isOpen } from '../task/state';
 import { type Budget, type TaskBudget, taskBudget } from './budget';
+import { callStep, isClosed } from '../delegation/call-tree';
 
 /**
  * Returns the state from which a task continues after BudgetReached. Unfinished steps run again with the same
@@ -19,7 +20,7 @@ export function raisedState(state: TaskState, budget: TaskBudget, now: number): 
   const ends = [timeLimit, budget.until].filter((end) => end !== undefined);
   const steps = Object.entries(state.steps).map(([id, step]) => [
     id,
-    state.own && isHandled(step) ? step : again(step, told),
+    isHandled(state, id, step) ? step : again(step, told),
   ]);
   return {
     ...rest,
@@ -49,9 +50,11 @@ function again(step: StepState, told: boolean): StepState {
   return rest;
 }
 
-/** True for a failure that workflow code has caught. It must fail again, so that the code takes the same path. */
-function isHandled(step: StepState): boolean {
-  return step.kind === 'failed' && step.failure.type !== 'BudgetReached';
+/** True for a failure that code has caught, and for a call that was given up. The code must take the same path again. */
+function isHandled(state: TaskState, id: string, step: StepState): boolean {
+  if (step.kind !== 'completed' && isClosed(state, id)) return true;
+  const isOfCode = state.own === true || callStep(state, id) !== undefined;
+  return isOfCode && step.kind === 'failed' && step.failure.type !== 'BudgetReached';
 }
 
 function cannotContinue({ phase, own }: TaskState): CadreError {

@@ -5,7 +5,9 @@ import { failureInfo } from '../failure-info';
 import { CadreError, type FailureInfo } from '../failures';
 import type { Step } from '../task/plan';
 import { type StepState, type TaskState, actorOf, mustComplete, resultOf, stepState } from '../task/state';
-import { stepAction } from './step-action';
+import { CANCELLED, finalFailure } from './step-failure';
+import { callersOf, isClosed, subtreeOf } from '../delegation/call-tree';
+import { uncaughtCall } from '../delegation/call-results';
 
 /** A step whose failure fails its task. */
 export interface FailedStep {
@@ -19,30 +21,51 @@ export type Stop = FailedStep | { readonly kind: 'cancelled' };
 
 export type Ending = Stop | { readonly kind: 'completed' };
 
-export const CANCELLED: FailureInfo = { type: 'Cancelled', message: 'Cancelled' };
+/** The facts about a driver that a decision needs. */
+export interface Driver {
+  /** Steps that the driver works on. They get no action, and their dependants wait. */
+  readonly running: ReadonlySet<string>;
+  /** True if a failed step can be assigned to another agent. */
+  readonly reassigns: boolean;
+  /** Present if the driver runs only this step of workflow code and its calls. */
+  readonly within?: Step | undefined;
+}
+
+/** Returns the steps that `driver` is responsible for. */
+export function stepsOf(state: TaskState, { within }: Driver): readonly Step[] {
+  return within === undefined ? (state.plan?.steps ?? []) : [within, ...subtreeOf(state, within.id)];
+}
 
 /** Returns why the task must stop, or undefined if it continues. A failure outranks a cancellation. */
-export function stopOf(
-  state: TaskState,
-  { running, reassigns }: { readonly running: ReadonlySet<string>; readonly reassigns: boolean },
-): Stop | undefined {
+export function stopOf(state: TaskState, driver: Driver): Stop | undefined {
+  const { running, reassigns, within } = driver;
   const failed: FailedStep[] = [];
-  // Workflow code decides itself whether a failed step fails the task.
-  for (const step of state.own ? [] : (state.plan?.steps ?? [])) {
+  for (const step of stepsOf(state, driver)) {
     const failure = finalFailure(state, step, reassigns);
-    if (failure !== undefined && !running.has(step.id)) failed.push({ kind: 'failed', step, failure });
+    if (failure === undefined || running.has(step.id)) continue;
+    // Workflow code and callers decide themselves whether a failed step fails the task.
+    const stops = step.call ? failure.short !== undefined && !isClosed(state, step.id) : !state.own;
+    if (stops) failed.push({ kind: 'failed', step, failure });
   }
   const position = ({ step }: FailedStep): number =>
     state.failures?.findIndex((one) => one.step === step.id) ?? 0;
   const [first] = failed.sort((a, b) => position(a) - position(b));
-  if (first !== undefined) return first;
+  if (first !== undefined) return rootCause(state, first);
+  if (within !== undefined) return undefined;
   return state.cancellation !== undefined && !mustComplete(state) ? { kind: 'cancelled' } : undefined;
+}
+
+/** Follows a failure that callers did not catch down to the step at which it began. */
+function rootCause(state: TaskState, failed: FailedStep): FailedStep {
+  const step = uncaughtCall(state, failed.step, failed.failure);
+  const failure = step && finalFailure(state, step, false);
+  return step && failure ? rootCause(state, { kind: 'failed', step, failure }) : failed;
 }
 
 /** Returns the ending of a task that has nothing left to run. A step without an output fails it. */
 export function endingOf(state: TaskState): Ending {
   const steps = state.own ? [] : (state.plan?.steps ?? []);
-  const unfinished = steps.filter(({ id }) => stepState(state, id).kind !== 'completed');
+  const unfinished = steps.filter(({ id, call }) => !call && stepState(state, id).kind !== 'completed');
   const step = unfinished.find(({ id }) => stepState(state, id).kind !== 'waiting') ?? unfinished[0];
   return step === undefined ? { kind: 'completed' } : { kind: 'failed', step, failure: CANCELLED };
 }
@@ -80,19 +103,19 @@ export function undoReason(state: TaskState, stop: Stop): FailureInfo {
   return state.cancellation === 'timeLimit' ? failureInfo(timeLimitReached(state)) : CANCELLED;
 }
 
+/** Returns the reason for the compensation of a step that a completing task has discarded. */
+export function discardReason(state: TaskState, step: string): FailureInfo {
+  for (const id of [step, ...callersOf(state, step).map((caller) => caller.id)]) {
+    const now = stepState(state, id);
+    if (now.kind === 'failed') return now.failure;
+  }
+  return CANCELLED;
+}
+
 /** Returns the output of the step that is the result of a completed task from `defineTask`. */
 export function resultOutput(state: TaskState): Stored {
   const { outputs, result = '' } = resultOf(state);
   const output = outputs[result];
   if (output === undefined) throw new CadreError('PlanInvalid', `The task ${state.root} has no result`);
   return output;
-}
-
-/** Returns the failure of a step that neither another agent nor the leader can complete. */
-function finalFailure(state: TaskState, step: Step, reassigns: boolean): FailureInfo | undefined {
-  const now = stepState(state, step.id);
-  if (now.kind === 'failed')
-    return stepAction(state, step, reassigns) === undefined ? now.failure : undefined;
-  if (now.kind !== 'arbitrating') return undefined;
-  return state.failures?.some((one) => one.step === step.id && one.final) ? now.failure : undefined;
 }

@@ -5,27 +5,23 @@
  * 1. The decision is a pure function of the recorded state, so a restarted driver decides the same.
  * 2. Each decision reads the whole plan, so a plan may grow while it runs.
  * 3. No step starts after a failure or a cancellation. Running steps end before anything is undone.
- * 4. A task completes only if each of its steps has completed, or if its own code gave up the step.
+ * 4. A task completes only if each of its steps has completed, or if its own code or a caller gave up the step.
+ *    Such steps and their calls are undone first.
  */
 import { type StackEntry, UndoOrder } from '../task/compensation-stack';
 import { type Step, stepNeeds } from '../task/plan';
 import { type TaskState, stepState } from '../task/state';
-import { type Ending, type Stop, endingOf, stopOf } from './ending';
+import { type Ending, type Stop, endingOf, stopOf, type Driver, stepsOf } from './ending';
 import { type StepAction, stepAction } from './step-action';
-
-/** The facts about a driver that a decision needs. */
-export interface Driver {
-  /** Steps that the driver works on. They get no action, and their dependants wait. */
-  readonly running: ReadonlySet<string>;
-  /** True if a failed step can be assigned to another agent. */
-  readonly reassigns: boolean;
-}
+import { isClosed, isDiscarded } from '../delegation/call-tree';
 
 export type Action =
   | StepAction
   /** Cancel the running steps. */
   | { readonly kind: 'cancel'; readonly stop: Stop }
-  | (UndoAction & { readonly stop: Stop })
+  /** Cancel these running calls, because no caller waits for them. */
+  | { readonly kind: 'abandon'; readonly steps: readonly string[] }
+  | (UndoAction & { readonly stop: Ending })
   | { readonly kind: 'end'; readonly ending: Ending };
 
 export type UndoAction =
@@ -39,11 +35,13 @@ export function nextActions(state: TaskState, driver: Driver): readonly Action[]
   const stop = stopOf(state, driver);
   const isBusy = driver.running.size > 0;
   if (stop !== undefined && isBusy) return [{ kind: 'cancel', stop }];
-  const actions = stop === undefined ? stepActions(state, driver) : [];
+  const actions = stop === undefined ? [...stepActions(state, driver), ...abandonment(state, driver)] : [];
   if (actions.length > 0 || isBusy) return actions;
   const ending = stop ?? endingOf(state);
-  if (ending.kind === 'completed') return [{ kind: 'end', ending }];
-  const undo = undoAction(state, new UndoOrder(state.stack ?? []));
+  const { stack = [] } = state;
+  const entries =
+    ending.kind === 'completed' ? stack.filter(({ step }) => state.calls && isDiscarded(state, step)) : stack;
+  const undo = undoAction(state, new UndoOrder(entries));
   return [undo === undefined ? { kind: 'end', ending } : { ...undo, stop: ending }];
 }
 
@@ -65,14 +63,20 @@ export function isStepAction(action: Action): action is StepAction {
 
 /** Returns why the task stops or ends, or undefined if `action` continues it. */
 export function endingIn(action: Action | undefined): Ending | undefined {
-  if (action === undefined || isStepAction(action)) return undefined;
+  if (action === undefined || isStepAction(action) || action.kind === 'abandon') return undefined;
   return action.kind === 'end' ? action.ending : action.stop;
 }
 
-function stepActions(state: TaskState, { running, reassigns }: Driver): StepAction[] {
+function abandonment(state: TaskState, { running }: Driver): Action[] {
+  const steps = state.calls === undefined ? [] : [...running].filter((id) => isClosed(state, id));
+  return steps.length === 0 ? [] : [{ kind: 'abandon', steps }];
+}
+
+function stepActions(state: TaskState, driver: Driver): StepAction[] {
+  const { running, reassigns } = driver;
   const isDone = (id: string): boolean => stepState(state, id).kind === 'completed' && !running.has(id);
   const actions: StepAction[] = [];
-  for (const step of state.plan?.steps ?? []) {
+  for (const step of stepsOf(state, driver)) {
     if (running.has(step.id)) continue;
     const action = stepAction(state, step, reassigns);
     if (action !== undefined && needsOf(step).every(isDone)) actions.push(action);

@@ -20,6 +20,9 @@ import {
   undoStep,
 } from '../task/state';
 import { stepInputs } from '../task/step-inputs';
+import { callsOf } from '../delegation/call-tree';
+import { callRecord } from '../delegation/call-results';
+import { inlineBytesAt } from '../delegation/call-limits';
 
 export function envelopeOf(state: TaskState, step: string, kind: Envelope['kind']): Envelope {
   const { term, budget } = state;
@@ -33,17 +36,27 @@ export function actRequest(
   step: AgentStep,
   inlineMaximum: number,
   handedBack: HandedBack | undefined,
+  reassigns: boolean,
 ): ActRequest {
   const { id } = step;
   const answers = answersTo(state, id);
+  const called = callsOf(state, id).map((call) => callRecord(state, call, reassigns));
   return {
     ...stepInputs(state, step),
-    inlineMaximum,
+    inlineMaximum: inlineMaximumOf(state, step, inlineMaximum),
+    ...(called.length === 0 ? {} : { called }),
     ...(isUndoable(state, { step: id, agent: agentOf(state, step) ?? step.agent }) ? { undoable: true } : {}),
     ...resolutionsField(state, id),
     ...(answers.length === 0 ? {} : { answers }),
     ...omitUndefined({ handedBack }),
   };
+}
+
+/** Returns the largest inline output of `step`, in bytes. `ofPlan`: the limit for steps that are no calls. */
+export function inlineMaximumOf({ plan }: TaskState, { id, call }: Step, ofPlan: number): number {
+  return call === undefined
+    ? ofPlan
+    : inlineBytesAt(plan?.steps.findLastIndex((step) => step.id === id) ?? 0);
 }
 
 /** A step to undo, and what is known about it. */

@@ -1,15 +1,21 @@
 /** Decides what happens next to one step whose needs are completed. */
 import type { Refusal } from '../breaker/refusal';
-import type { FailureInfo, FailureType } from '../failures';
+import type { FailureInfo } from '../failures';
 import { assertNever } from '../json';
 import { omitUndefined } from '../omit-undefined';
-import { neverBegan } from '../task/compensation-stack';
 import type { AssignRequest } from '../task/leader-requests';
 import type { AgentStep, Step } from '../task/plan';
-import { type TaskState, assignmentOf, isUnwinding, policyOf, stepState } from '../task/state';
+import { type TaskState, policyOf, stepState, pivotPassed } from '../task/state';
+import { finalFailure, triedAgents } from './step-failure';
+import { canContinue, duePivot } from '../delegation/call-results';
+import { callersOf } from '../delegation/call-tree';
 
 export type StepAction = { readonly step: Step } & (
   | { readonly kind: 'start' }
+  /** Run the function of the task until it waits again. */
+  | { readonly kind: 'pass' }
+  /** Wait for the step's time or message. */
+  | { readonly kind: 'wait' }
   /** Wait for an answer to the agent's question. `until`: in ms since 1970. */
   | { readonly kind: 'waitForAnswer'; readonly until: number | undefined }
   /** Wait until a person resolves the parked step. */
@@ -19,23 +25,16 @@ export type StepAction = { readonly step: Step } & (
   | { readonly kind: 'reassign'; readonly failure: FailureInfo }
 );
 
-/** Number of times that a failed step may be assigned to another agent. */
-const ASSIGNMENTS_MAXIMUM = 2;
-
-const NOT_REASSIGNABLE: readonly FailureType[] = [
-  'ApprovalRefused',
-  'ApprovalTimedOut',
-  'QuestionExpired',
-  'OutcomeUnknown',
-  'BudgetReached',
-];
-
 /** Returns the next action of `step`, or undefined if it runs or has ended. Starting includes the approval. */
 export function stepAction(state: TaskState, step: Step, reassigns: boolean): StepAction | undefined {
   const now = stepState(state, step.id);
   switch (now.kind) {
     case 'waiting':
-      return { kind: 'start', step };
+      return startAction(state, step, reassigns);
+    case 'suspended':
+      return step.wait || canContinue(state, step, reassigns)
+        ? startAction(state, step, reassigns)
+        : undefined;
     case 'asking':
       return { kind: 'waitForAnswer', step, until: now.until };
     case 'parked':
@@ -43,7 +42,7 @@ export function stepAction(state: TaskState, step: Step, reassigns: boolean): St
     case 'refused':
       return { kind: 'waitForBreaker', step, refusal: now };
     case 'failed':
-      return reassigns && step.vote === undefined && mayBeAssigned(state, step, now.failure)
+      return finalFailure(state, step, reassigns) === undefined
         ? { kind: 'reassign', step, failure: now.failure }
         : undefined;
     case 'awaitingApproval':
@@ -56,6 +55,14 @@ export function stepAction(state: TaskState, step: Step, reassigns: boolean): St
     default:
       return assertNever(now);
   }
+}
+
+function startAction(state: TaskState, step: Step, reassigns: boolean): StepAction | undefined {
+  const { id, wait, run, call, kind } = step;
+  if (wait !== undefined) return { kind: 'wait', step };
+  if (run !== undefined) return duePivot(state, id, reassigns) ? undefined : { kind: 'pass', step };
+  const isEarly = call !== undefined && kind === 'pivot' && duePivot(state, call.by, reassigns)?.id !== id;
+  return isEarly ? undefined : { kind: 'start', step };
 }
 
 /** Returns the request for another agent for a failed step. */
@@ -72,22 +79,7 @@ export function assignRequest(state: TaskState, step: AgentStep, failure: Failur
   };
 }
 
-/**
- * Returns true if another agent might complete the step. False if a person refused or did not answer in time,
- * if a budget is used up, or if an effect that cannot be undone may have happened.
- */
-function mayBeAssigned(state: TaskState, step: AgentStep, failure: FailureInfo): boolean {
-  const assignments = triedAgents(state, step).length - (assignmentOf(state, step.id)?.fellBack ?? 0);
-  return (
-    !isUnwinding(state) &&
-    assignments <= ASSIGNMENTS_MAXIMUM &&
-    (step.kind !== 'pivot' || neverBegan(failure)) &&
-    !NOT_REASSIGNABLE.some((type) => type === failure.type) &&
-    !state.failures?.some((one) => one.step === step.id && one.final)
-  );
-}
-
-function triedAgents(state: TaskState, { id, agent }: AgentStep): readonly string[] {
-  const last = assignmentOf(state, id);
-  return last === undefined ? [agent] : [...last.before, last.agent];
+/** Returns true if a cancellation must not interrupt the step: it is a pivot, part of one, or comes after one. */
+export function isShielded(state: TaskState, step: Step): boolean {
+  return pivotPassed(state) || [step, ...callersOf(state, step.id)].some(({ kind }) => kind === 'pivot');
 }

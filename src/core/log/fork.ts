@@ -2,10 +2,20 @@
 import { CadreError, inputInvalid } from '../failures';
 import { type Budget, taskBudget } from '../budget/budget';
 import { isRecord, valueAt } from '../json';
-import { validatePlan } from '../task/plan';
-import { type TaskState, agentOf, isUnwinding, pivotPassed, policyOf, stepState } from '../task/state';
+import { validatePlan, type Plan, declaredPlan } from '../task/plan';
+import {
+  type TaskState,
+  agentOf,
+  isUnwinding,
+  pivotPassed,
+  policyOf,
+  stepState,
+  planStep,
+} from '../task/state';
 import { withoutUndone } from './undone';
 import { omitUndefined } from '../omit-undefined';
+import { rewindCalls } from '../delegation/rewind';
+import { isClosed } from '../delegation/call-tree';
 
 /**
  * Values that a fork changes, by path: `goal`, or a field of a step that is not completed, such as
@@ -67,12 +77,13 @@ export function forkOf(
   { undone = new Set(), beforeUndoing }: ForkPoint = {},
 ): Fork {
   refuseUnlessForkable(original, beforeUndoing);
-  const state = withoutUndone(original, undone);
+  const state = rewindCalls(withoutUndone(original, undone), { undone: new Set(), keeps: 'failures' });
+  refuseOverridesOfCalls(original, overrides);
   const changed = withOverrides(state, overrides);
   const { goal, docs, options, plan, plannedBy, policies } = changed;
   const generatedGoal = goal === original.goal ? original.generatedGoal : undefined;
   const steps = (plan?.steps ?? []).map(({ id }) => [id, forkedStep(changed, id)] as const);
-  if (steps.every(([, { kind }]) => kind === 'completed')) {
+  if (steps.every(([id, { kind }]) => kind === 'completed' || isClosed(changed, id))) {
     throw refused('All steps are completed at this event: fork at an earlier one');
   }
   const snapshot: TaskState = {
@@ -87,19 +98,22 @@ export function forkOf(
     ...omitUndefined({ plan, plannedBy }),
     policies,
     steps: Object.fromEntries(steps),
-    ...omitUndefined({ assignments: changed.assignments }),
+    ...omitUndefined({
+      assignments: changed.assignments,
+      calls: changed.calls,
+      mailbox: forkedMailbox(changed),
+    }),
   };
   const shared = steps.flatMap(([id, { kind }]) => (kind === 'completed' ? [id] : []));
+  const again = (original.plan?.steps ?? []).flatMap(({ id, run, wait }) =>
+    run || wait || shared.includes(id) ? [] : [id],
+  );
   return {
     snapshot,
     shared,
     sharedEffects: shared.filter((id) => mayHaveEffect(state, id)),
-    begunBefore: steps.flatMap(([id, { kind }]) =>
-      kind !== 'completed' && hasStarted(state, id) && !undone.has(id) ? [id] : [],
-    ),
-    undone: steps.flatMap(([id]) =>
-      undone.has(id) && stepState(original, id).kind === 'completed' ? [id] : [],
-    ),
+    begunBefore: again.filter((id) => hasStarted(original, id) && !undone.has(id)),
+    undone: again.filter((id) => undone.has(id) && stepState(original, id).kind === 'completed'),
     added: Object.keys(overrides).filter((path) => isAdded(path, original)),
   };
 }
@@ -113,7 +127,8 @@ export function hasStarted(state: TaskState, id: string): boolean {
 /** Leaves out decisions and knowledge, because the agents already remember them from the original. */
 function forkedStep(state: TaskState, id: string): TaskState['steps'][string] {
   const step = stepState(state, id);
-  if (step.kind !== 'completed') return { kind: 'waiting' };
+  if (step.kind === 'scheduled' && isClosed(state, id)) return { kind: 'cancelled' };
+  if (step.kind !== 'completed') return isClosed(state, id) ? step : { kind: 'waiting' };
   const { output, skipped } = step;
   return { kind: 'completed', output, ...omitUndefined({ skipped }) };
 }
@@ -129,6 +144,25 @@ function mayHaveEffect(state: TaskState, id: string): boolean {
     policyOf(state, agent)?.compensation !== undefined
   );
 }
+
+/** A fork keeps the unread messages. The others may be sent to it again with their ids. */
+function forkedMailbox({ mailbox }: TaskState): TaskState['mailbox'] {
+  return mailbox && { ids: mailbox.unread.map(({ id }) => id), unread: mailbox.unread };
+}
+
+function refuseOverridesOfCalls(state: TaskState, overrides: ForkOverrides): void {
+  for (const path of Object.keys(overrides)) {
+    const { id = '', fields = [] } = stepAt(path, state) ?? {};
+    const step = planStep(state, id);
+    if (step?.call === undefined && step?.run === undefined && !INTERNAL_FIELDS.includes(fields[0] ?? ''))
+      continue;
+    throw refused(
+      `Cannot override \`${path}\`, because code decides it: change the code, or start a new task with another input`,
+    );
+  }
+}
+
+const INTERNAL_FIELDS: readonly string[] = ['call', 'run', 'storedInput'];
 
 function refuseUnlessForkable(state: TaskState, beforeUndoing: number | undefined): void {
   if (state.own) {
@@ -171,7 +205,8 @@ function withOverrides(state: TaskState, overrides: ForkOverrides): TaskState {
     }
   }
   const { assignments: _before, ...rest } = state;
-  const plan = validatePlan({ ...state.plan, steps }, undefined);
+  const plan = { ...state.plan, steps } as unknown as Plan;
+  validatePlan(declaredPlan(plan), undefined);
   return { ...rest, goal, plan, ...(Object.keys(assignments).length === 0 ? {} : { assignments }) };
 }
 

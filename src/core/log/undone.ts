@@ -4,6 +4,9 @@
  */
 import { stepNeeds } from '../task/plan';
 import { type TaskState, mustComplete, isUnwinding, stepState } from '../task/state';
+import { isDiscarded } from '../delegation/call-tree';
+import { withCallers, rewindCalls } from '../delegation/rewind';
+import { endingOf } from '../engine/ending';
 
 /**
  * Returns the steps that a task in `state` has undone or will undo. If a person skipped a compensation, the
@@ -15,7 +18,15 @@ export function undoneSteps(state: TaskState): ReadonlySet<string> {
   const unwinds = isUnwinding(state) || (phase.kind === 'terminated' && !mustComplete(state));
   if (!unwinds) return new Set();
   const skipped = compensations.filter(({ kind }) => kind === 'skipped').map(({ step }) => step);
-  return new Set(stack.map(({ step }) => step).filter((step) => !skipped.includes(step)));
+  // A task that has its result undoes only the steps that it gave up.
+  const completes =
+    state.calls !== undefined &&
+    state.cancellation === undefined &&
+    phase.kind !== 'terminated' &&
+    endingOf(state).kind === 'completed' &&
+    phase.kind !== 'compensated';
+  const entries = completes ? stack.filter(({ step }) => isDiscarded(state, step)) : stack;
+  return new Set(entries.map(({ step }) => step).filter((step) => !skipped.includes(step)));
 }
 
 /**
@@ -27,7 +38,7 @@ export function withoutUndone(
   undone: ReadonlySet<string>,
   candidates: ReadonlySet<string> = new Set(Object.keys(state.steps)),
 ): TaskState {
-  const again = new Set([...undone].filter((id) => mayRunAgain(state, id, candidates)));
+  const again = new Set([...withCallers(state, undone)].filter((id) => mayRunAgain(state, id, candidates)));
   if (again.size === 0) return state;
   const steps = state.plan?.steps ?? [];
   for (let before = 0; before < again.size; ) {
@@ -38,10 +49,11 @@ export function withoutUndone(
       }
     }
   }
-  const ids = [...again];
+  const rewound = rewindCalls(state, { undone: again, keeps: 'failures' });
+  const ids = steps.filter(({ id, call }) => call === undefined && again.has(id)).map(({ id }) => id);
   return {
-    ...state,
-    steps: { ...state.steps, ...Object.fromEntries(ids.map((id) => [id, { kind: 'waiting' as const }])) },
+    ...rewound,
+    steps: { ...rewound.steps, ...Object.fromEntries(ids.map((id) => [id, { kind: 'waiting' as const }])) },
     attempted: { ...state.attempted, ...Object.fromEntries(ids.map((id) => [id, true as const])) },
   };
 }

@@ -155,6 +155,12 @@ class Causes {
       case 'planned':
       case 'planFailed':
       case 'pinned':
+      case 'stepSuspended':
+      case 'stepRechecked':
+      case 'messageArrived':
+      case 'messageIgnored':
+      case 'messageRead':
+      case 'messageRejected':
       case 'stepAdded':
       case 'lockRequested':
       case 'lockAcquired':

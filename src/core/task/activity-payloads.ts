@@ -6,17 +6,24 @@ import type { Decision } from '../decision';
 import type { FailureInfo } from '../failures';
 import type { HandedBack } from '../handed-back';
 import { oneLine } from '../one-line';
-import type { AgentStep } from './plan';
+import type { AgentStep, Step } from './plan';
 import type { ResolvedPolicy } from '../policy';
 import type { SagaOptions, StepOutcome } from './compensation-stack';
 import type { Stored } from '../stored';
 import type { ModelUsage } from '../usage';
+import type { CallRecord, Delivery } from '../delegation/types';
 
 /** The data that an agent receives to run or undo a step. */
 export interface StepInputs extends TaskGoal {
   readonly instruction: string;
   /** The step's input from the plan. References to outputs are not resolved yet. */
   readonly input?: unknown;
+  /** Replaces `input`. It contains no references to outputs. */
+  readonly storedInput?: Stored;
+  /** Id of the step that called this one. */
+  readonly caller?: string;
+  /** The first step whose untrusted output the caller had. */
+  readonly untrusted?: string;
   /** Outputs of the steps that this step needs, by step id. */
   readonly outputs: Readonly<Record<string, Stored>>;
 }
@@ -48,6 +55,20 @@ export interface ActRequest extends StepInputs {
   readonly resolutions?: number;
   /** People's answers to the questions of earlier attempts. Default: none. */
   readonly answers?: readonly GivenAnswer[];
+  /** Calls of other agents by earlier attempts. Default: none. */
+  readonly called?: readonly CallRecord[];
+}
+
+/** The state of a caller that waits for its calls. */
+export interface Suspension {
+  /** New calls. */
+  readonly calls: readonly Step[];
+  readonly policies: Readonly<Record<string, ResolvedPolicy>>;
+  /** Results that the caller has received, in order. Those that are already recorded may be left out. */
+  readonly delivered: readonly Delivery[];
+  /** The caller's clock at its start, in ms since 1970. */
+  readonly since: number;
+  readonly handedBack?: HandedBack;
 }
 
 /** The data about a step that another agent has to undo. */
@@ -77,6 +98,8 @@ export interface CompensateRequest extends StepInputs, Pick<ActRequest, 'handedB
 /** The result of an agent's activity. */
 export interface ActOutcome {
   readonly output: Stored;
+  /** Present if the agent waits for other agents. `output` is then null. */
+  readonly suspension?: Suspension;
   /** The value that a reference in `output` points to. See {@link ActRequest.returnMaximum}. */
   readonly returned?: unknown;
   /** Absent if the agent made no decisions. */

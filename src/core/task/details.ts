@@ -226,6 +226,7 @@ function stepWords(step: StepState): string {
       return step.failure === undefined ? 'undecided, with the leader' : `failed: ${step.failure.type}`;
     case 'waiting':
     case 'completed':
+    case 'suspended':
     case 'cancelled':
       return step.kind;
     default:

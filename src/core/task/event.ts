@@ -19,11 +19,12 @@ import type { ResolvedPolicy } from '../policy';
 import type { ResumeOrigin } from '../resume';
 import type { Resolution, SagaOptions, StackEntry, StepOutcome } from './compensation-stack';
 import type { Stored } from '../stored';
-import type { PinOutcome } from './activity-payloads';
+import type { PinOutcome, Suspension } from './activity-payloads';
 import type { HandedBack } from '../handed-back';
 import type { TaskState } from './state';
 import type { ModelUsage } from '../usage';
 import type { CastBallot, Undecided, VoteOutcome } from './vote';
+import type { TaskMessage } from '../delegation/types';
 
 /** Model usage of all attempts. For failed work, the failure contains it. Absent if there were no calls. */
 type Usage = readonly ModelUsage[];
@@ -61,6 +62,26 @@ export type TaskEvent =
   | ({ readonly type: 'pinned' } & PinOutcome)
   /** Workflow code added a step to its saga. The steps of such a saga only become known when they start. */
   | { readonly type: 'stepAdded'; readonly step: AgentStep }
+  /** The step waits for its calls, which become steps of the plan. */
+  | ({ readonly type: 'stepSuspended'; readonly step: string; readonly usage?: Usage } & Suspension)
+  /** A parked caller runs again, because its code may have been rolled back. */
+  | { readonly type: 'stepRechecked'; readonly step: string }
+  | ({ readonly type: 'messageArrived' } & TaskMessage)
+  | {
+      readonly type: 'messageIgnored';
+      readonly id: string;
+      readonly name: string;
+      readonly why: 'repeated' | 'tooMany' | 'invalid';
+    }
+  | { readonly type: 'messageRead'; readonly step: string; readonly id: string; readonly name: string }
+  /** The message does not match the schema of `receive`, which continues to wait. */
+  | {
+      readonly type: 'messageRejected';
+      readonly step: string;
+      readonly id: string;
+      readonly name: string;
+      readonly problem: string;
+    }
   | { readonly type: 'lockRequested'; readonly key: string }
   | { readonly type: 'lockAcquired'; readonly key: string }
   | { readonly type: 'lockRefused'; readonly key: string; readonly failure: FailureInfo }

@@ -19,6 +19,7 @@ import { INITIAL_TASK_STATE, type TaskState, mayBeCancelled, planStep, stepState
 import { usageReport } from './usage';
 import { assertNever } from '../json';
 import { omitUndefined } from '../omit-undefined';
+import { CALL_CHANGES, settleCalls, withoutSuspended } from './fold/calls';
 
 /** Returns the state after `event`. */
 export function evolve(state: TaskState, event: TaskEvent): TaskState {
@@ -28,7 +29,11 @@ export function evolve(state: TaskState, event: TaskEvent): TaskState {
 function evolveBy(put: Put, state: TaskState, event: TaskEvent): TaskState {
   const change = CHANGES[event.type] as ((...of: [TaskState, TaskEvent, Put]) => TaskState) | undefined;
   if (change === undefined) return assertNever(event as never);
-  const next = change(state, event, put);
+  const changed = change(state, event, put);
+  const next =
+    'step' in event && typeof event.step === 'string' && changed !== state
+      ? settleCalls(changed, event.step, put)
+      : changed;
   const report = usageReport(state, event);
   return report === undefined ? next : { ...next, usage: put(next.usage, report.key, report.usage) };
 }
@@ -37,6 +42,7 @@ const unchanged = (state: TaskState): TaskState => state;
 
 const CHANGES: Changes<TaskEventType> = {
   ...STEP_CHANGES,
+  ...CALL_CHANGES,
   ...VOTE_CHANGES,
   ...QUESTION_CHANGES,
   ...COMPENSATION_CHANGES,
@@ -81,11 +87,11 @@ const CHANGES: Changes<TaskEventType> = {
   notAssigned: (state, { step }) => withFailure(state, { step, final: true }),
   assignFailed: withLeaderFailure,
   taskCompleted: (state) => ({ ...state, phase: { kind: 'completed' } }),
-  taskFailed: (state, { failure }) => ({
-    ...state,
+  taskFailed: (state, { failure }, put) => ({
+    ...withoutSuspended(state, put),
     phase: { kind: state.compensations === undefined ? 'failed' : 'compensated', failure },
   }),
-  taskCancelled: (state) => ({ ...state, phase: { kind: 'cancelled' } }),
+  taskCancelled: (state, _event, put) => ({ ...withoutSuspended(state, put), phase: { kind: 'cancelled' } }),
   taskTerminated: (state, { how }) => ({ ...state, phase: { kind: 'terminated', how } }),
   aggregateFailed: unchanged,
   approvalTimedOut: unchanged,
@@ -118,7 +124,7 @@ export function restoreStep(state: TaskState, step: string, before: TaskState): 
   );
   const restored = withStack(state, stack);
   if (planStep(before, step) === undefined) return withoutStep(restored, step);
-  return withStep(restored, step, stepState(before, step), copied);
+  return settleCalls(withStep(restored, step, stepState(before, step), copied), step, copied);
 }
 
 /** Returns the state without a step that was just added. */

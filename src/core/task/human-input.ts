@@ -14,6 +14,7 @@ import { type TaskState, isUnwinding, planStep, stepState } from './state';
 import type { ModelUsage } from '../usage';
 import { voteOfTimer } from './vote';
 import { omitUndefined } from '../omit-undefined';
+import { callTimerEvents } from '../delegation/waits';
 
 /** A person's decision about a step or compensation that ran out of attempts. */
 export interface HumanDecision {
@@ -225,7 +226,7 @@ export function timerEvents(state: TaskState, summary: string): TaskEvent[] {
     return stepState(state, vote).kind === 'voting' ? [{ type: 'voteTimedOut', step: vote }] : [];
   }
   const step = /^answer to (.+)$/.exec(summary)?.[1];
-  if (step === undefined) return [];
+  if (step === undefined) return callTimerEvents(state, summary);
   const { kind } = stepState(state, step);
   if (kind === 'asking') return [{ type: 'questionExpired', step }];
   if (kind !== 'awaitingApproval') return [];

@@ -6,6 +6,7 @@ import { type ResolvedPolicy, type StepPolicy, fallbackOf, stepPolicyProblems } 
 import { STEP_KINDS, type StepKind, pivotProblem } from './compensation-stack';
 import { INLINE_MAXIMUM_BYTES } from '../stored';
 import { type Vote, voteProblems } from './vote';
+import type { InternalStepFields } from '../delegation/types';
 
 /**
  * A directed acyclic graph of steps. The `planner` agent or the caller makes it. The plan is validated before
@@ -61,7 +62,7 @@ export interface VoteStep extends StepBase {
   readonly policy?: undefined;
 }
 
-interface StepBase {
+interface StepBase extends InternalStepFields {
   /** Unique within the plan. Up to 63 letters, digits, `.`, `_` or `-`. */
   readonly id: string;
   /** Description of the work, shown with the step. Up to 2,000 characters. */
@@ -172,6 +173,12 @@ export function planProblems(candidate: unknown, agents: ReadonlySet<string> | u
   const malformed = steps.flatMap((step, index) => shapeProblems(step, index));
   if (malformed.length > 0) return malformed;
   return [...resultProblems(candidate as unknown as Plan), ...graphProblems(steps as Step[], agents)];
+}
+
+/** Returns the part of a running task's plan that the rules for plans apply to. Calls are checked when they are made. */
+export function declaredPlan(plan: Plan): Plan {
+  const steps = plan.steps.filter(({ call }) => call === undefined);
+  return { ...plan, steps: steps.map(({ run: _run, storedInput: _stored, ...step }) => step) };
 }
 
 function resultProblems({ steps, result }: Plan): PlanProblem[] {
@@ -421,7 +428,8 @@ export function stepAgents(step: Step): readonly string[] {
 
 /** Returns the agents that the plan names to run or undo `step`. */
 export function agentsOf(step: Step): readonly string[] {
-  const { compensate } = step;
+  const { compensate, run, wait } = step;
+  if (run !== undefined || wait !== undefined) return [];
   return compensate ? [...stepAgents(step), compensate.agent] : stepAgents(step);
 }
 
@@ -450,7 +458,7 @@ export function stepNeeds(step: Step): string[] {
 export function finalSteps(plan: Plan): Step[] {
   if (plan.result !== undefined) return plan.steps.filter(({ id }) => id === plan.result);
   const needed = new Set(plan.steps.flatMap(stepNeeds));
-  return plan.steps.filter((step) => !needed.has(step.id));
+  return plan.steps.filter((step) => !needed.has(step.id) && step.call === undefined);
 }
 
 /** Returns how many outputs of other steps are sent for `step`. Each need counts once per voter. */

@@ -22,6 +22,8 @@ import {
   SAGA_WORKFLOW,
   TASK_WORKFLOW,
   compensatingAgent,
+  MESSAGE_SIGNAL,
+  PASS_ACTIVITY,
 } from '../names';
 import { type AgentStep, stepNeeds } from './plan';
 import {
@@ -47,7 +49,7 @@ import {
   type PinOutcome,
   stepOfSummary,
 } from './activity-payloads';
-import { actEvents, compensatedEvent, ballotRefusal, failureEvent, refusalEvents } from './step-events';
+import { outcomeEvents, compensatedEvent, ballotRefusal, failureEvent, refusalEvents } from './step-events';
 import type { TaskEvent } from './event';
 import { rootOf, startEvents } from './start-events';
 import { TaskFold } from './fold';
@@ -62,10 +64,14 @@ import {
   resolvedEvent,
   humanDecisionOf,
   timerEvents,
+  questionAskedEvent,
 } from './human-input';
 import { usageField } from '../usage';
 import { readBallotStep } from './vote';
 import { omitUndefined } from '../omit-undefined';
+import { messageEvent } from '../delegation/waits';
+import { type PassOutcome, lostPassEvent, passEvents } from '../delegation/pass';
+import { isClosed, callsOf } from '../delegation/call-tree';
 
 /** An event with its log entry. */
 export type LoggedTaskEvent = LogEntry & TaskEvent;
@@ -109,6 +115,8 @@ type Reading = { event: TaskEvent; actor: string; cause?: number | undefined };
 export class TaskProjection {
   private readonly fold = new TaskFold();
   private count = 0;
+  /** True for a user's workflow, whose signals have their own meaning. */
+  private isOwn = false;
   private lastOutcome: number | undefined;
   private begun: number | undefined;
   private cancelRequested: number | undefined;
@@ -175,7 +183,7 @@ export class TaskProjection {
         return;
       case 'localActivityCompleted':
       case 'localActivityFailed':
-        yield* this.readLocal(fact);
+        yield* fact.activityType === PASS_ACTIVITY ? this.readPass(fact) : this.readLocal(fact);
         return;
       case 'timerStarted':
       case 'timerFired':
@@ -188,6 +196,9 @@ export class TaskProjection {
         yield* this.readMemo(fact);
         return;
       case 'signalled':
+        if (fact.name === MESSAGE_SIGNAL && !this.isOwn)
+          yield { event: messageEvent(this.current, fact.input[0]), actor: 'caller', cause: this.begun };
+        return;
       case 'unread':
       case 'updateCompleted':
       case 'signalSent':
@@ -212,6 +223,7 @@ export class TaskProjection {
     this.timers.clear();
     const { workflowType: type = TASK_WORKFLOW } = fact;
     const own = type === TASK_WORKFLOW || type === SAGA_WORKFLOW ? undefined : (fact.settings ?? {});
+    this.isOwn = own !== undefined;
     for (const event of startEvents(fact.input, rootOf(fact), fact.time + (fact.delay ?? 0), own)) {
       if (event.type === 'taskResumed') yield { event, actor: 'task', cause: this.lastOutcome };
       else yield { event, actor: 'caller', cause: this.begun };
@@ -295,7 +307,7 @@ export class TaskProjection {
   private *readActed(step: string, agent: string, outcome: ActOutcome, cause: number): Generator<Reading> {
     const ballot = readBallotStep(step);
     if (ballot === undefined) {
-      for (const event of actEvents(step, outcome)) yield { event, actor: agent, cause };
+      for (const event of outcomeEvents(this.current, step, outcome)) yield { event, actor: agent, cause };
       return;
     }
     const event = ballotEvent(ballot, agent, outcome, this.current);
@@ -340,8 +352,10 @@ export class TaskProjection {
     const ballot = readBallotStep(step);
     const asked = isQuestionFailure(failure) ? readQuestionFailure(details) : undefined;
     if (asked !== undefined && ballot === undefined) {
-      // The time limit of the question is in the workflow's memo.
-      this.asked.set(step, { agent, number: cause, asked, ...usageField(failure) });
+      const ended = { agent, number: cause, asked, ...usageField(failure) };
+      // The time limit of the question is in the workflow's memo. The question of a closed call never gets there.
+      if (!isClosed(this.current, step)) this.asked.set(step, ended);
+      else yield { event: questionAskedEvent(step, ended, undefined), actor: agent, cause };
     } else if (isHandedBack(failure)) {
       if (ballot === undefined) yield { event: { type: 'stepHandedBack', step }, actor: agent, cause };
     } else if (isRefusal(failure) && ballot === undefined) {
@@ -434,6 +448,16 @@ export class TaskProjection {
     } else yield* this.readActed(step, agent, actOutcome(fact.result), number);
   }
 
+  private *readPass(
+    fact: HistoryFact & { kind: 'localActivityCompleted' | 'localActivityFailed' },
+  ): Generator<Reading> {
+    const events =
+      fact.kind === 'localActivityFailed'
+        ? [lostPassEvent(fact.failure)]
+        : passEvents(this.current, (fact.result ?? {}) as PassOutcome);
+    for (const event of events) yield { event, actor: 'task', cause: this.lastOutcome ?? this.begun };
+  }
+
   private *readEnd(fact: EndFact): Generator<Reading> {
     const cause = this.lastOutcome ?? this.begun;
     switch (fact.kind) {
@@ -468,7 +492,10 @@ export class TaskProjection {
     if (kind !== 'act') return kind === 'plan' ? this.begun : (this.lastOutcome ?? this.begun);
     const id = readBallotStep(step)?.step ?? step;
     const definition = planStep(this.current, id);
-    const needs = definition === undefined ? [] : stepNeeds(definition);
+    const needs =
+      definition === undefined
+        ? []
+        : [...stepNeeds(definition), ...callsOf(this.current, id).map((call) => call.id)];
     const assigned = this.assignedBy.get(id);
     const causes = [
       ...needs.flatMap((need) => this.completedBy.get(need) ?? []),
@@ -496,6 +523,12 @@ export class TaskProjection {
       case 'stepFellBack':
         this.assignedBy.set(event.step, number);
         return;
+      case 'stepSuspended':
+        for (const { id } of event.calls) this.assignedBy.set(id, number);
+        return;
+      case 'messageArrived':
+      case 'messageRead':
+      case 'stepRechecked':
       case 'continuedAsNew':
       case 'planFailed':
       case 'stepFailed':
@@ -518,6 +551,8 @@ export class TaskProjection {
         return;
       case 'planRequested':
       case 'pinned':
+      case 'messageIgnored':
+      case 'messageRejected':
       case 'stepAdded':
       case 'lockRequested':
       case 'lockRefused':

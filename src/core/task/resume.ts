@@ -1,5 +1,5 @@
 import { isRecord } from '../json';
-import { addedStepProblem, planProblems } from './plan';
+import { addedStepProblem, planProblems, type Plan, declaredPlan } from './plan';
 import type { Resume } from '../resume';
 import type { StepState, TaskPhase, TaskState } from './state';
 
@@ -24,6 +24,7 @@ const STEP_KINDS: readonly StepState['kind'][] = [
   'asking',
   'refused',
   'scheduled',
+  'suspended',
   'voting',
   'arbitrating',
   'completed',
@@ -63,16 +64,14 @@ function isTaskState(value: unknown): value is TaskState {
     Object.values(steps).every(
       (step) => isRecord(step) && STEP_KINDS.some((kind) => kind === step['kind']),
     ) &&
-    (plan === undefined ||
-      (value['own'] === true ? hasSteps(plan) : planProblems(plan, undefined).length === 0))
+    (plan === undefined || isPlan(plan, value['own'] === true))
   );
 }
 
-/**
- * Checks steps that workflow code added. They have no complete plan to validate, so each step is checked
- * alone.
- */
-function hasSteps(plan: unknown): boolean {
-  if (!isRecord(plan) || !Array.isArray(plan['steps'])) return false;
-  return plan['steps'].every((step: unknown) => addedStepProblem(step) === undefined);
+/** Steps that workflow code added (`own`) have no complete plan to validate, so each is checked alone. */
+function isPlan(plan: unknown, own: boolean): boolean {
+  if (!isRecord(plan) || !Array.isArray(plan['steps']) || !plan['steps'].every(isRecord)) return false;
+  const declared = declaredPlan(plan as unknown as Plan);
+  if (own) return declared.steps.every((step) => addedStepProblem(step) === undefined);
+  return planProblems(declared, undefined).length === 0;
 }

@@ -155,6 +155,12 @@ class TimelineBuilder {
       case 'planned':
       case 'planFailed':
       case 'pinned':
+      case 'stepSuspended':
+      case 'stepRechecked':
+      case 'messageArrived':
+      case 'messageIgnored':
+      case 'messageRead':
+      case 'messageRejected':
       case 'stepAdded':
       case 'lockRequested':
       case 'lockAcquired':
@@ -297,6 +303,7 @@ const STATES = {
   awaitingApproval: 'awaitingApproval',
   asking: 'asking',
   refused: 'waiting',
+  suspended: 'running',
   scheduled: 'running',
   voting: 'running',
   arbitrating: 'running',

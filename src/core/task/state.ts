@@ -14,6 +14,7 @@ import type { Stored } from '../stored';
 import type { HandedBack } from '../handed-back';
 import type { ModelUsage } from '../usage';
 import type { CastBallot, Undecided } from './vote';
+import type { CallsState, Mailbox } from '../delegation/types';
 
 /** The phase of a task. */
 export type TaskPhase =
@@ -49,6 +50,8 @@ export type StepState =
   | ({ readonly kind: 'asking'; readonly until?: number } & AskedQuestion & HandedBack)
   /** The step waits because a breaker refused its agent. */
   | ({ readonly kind: 'refused' } & Refusal)
+  /** The step waits for its calls, a timer or a message. It occupies no worker. */
+  | { readonly kind: 'suspended'; readonly handedBack?: HandedBack }
   | { readonly kind: 'scheduled'; readonly decisions?: Stored<readonly Decision[]> }
   | {
       readonly kind: 'voting';
@@ -105,6 +108,10 @@ export interface TaskState {
   readonly policies: Readonly<Record<string, ResolvedPolicy>>;
   /** States of all steps in the plan, by step id. */
   readonly steps: Readonly<Record<string, StepState>>;
+  /** Present if a step has called others. */
+  readonly calls?: CallsState;
+  /** Present if a message was sent to the task. */
+  readonly mailbox?: Mailbox;
   /** Steps that have a different agent than in the plan, by step id. */
   readonly assignments?: Readonly<Record<string, Assignment>>;
   /** Failed steps, in the order in which they failed. The first one that no agent takes over fails the task. */
@@ -328,7 +335,7 @@ export function isUnsettled(state: TaskState, step: string): boolean {
   return WAITS.includes(kind) && state.attempted?.[step] === true;
 }
 
-const WAITS: readonly StepState['kind'][] = ['waiting', 'awaitingApproval', 'asking', 'refused'];
+const WAITS: readonly StepState['kind'][] = ['waiting', 'awaitingApproval', 'asking', 'refused', 'suspended'];
 
 /** Returns true if `step` can be undone after `agent` has started it. */
 export function isUndoable(state: TaskState, { step, agent }: StackEntry): boolean {

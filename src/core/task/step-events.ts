@@ -4,12 +4,34 @@ import { type Refusal, isShortRefusal, readRefusal } from '../breaker/refusal';
 import { type FailureInfo, type FailureType, isFailureType } from '../failures';
 import { isRecord } from '../json';
 import type { OnOpen } from '../policy';
-import type { ActOutcome } from './activity-payloads';
+import type { ActOutcome, Suspension } from './activity-payloads';
 import { type StackEntry, neverBegan } from './compensation-stack';
 import type { TaskEvent } from './event';
 import { type TaskState, mustComplete, pivotPassed, planStep, policyOf } from './state';
 import { usageField } from '../usage';
 import { omitUndefined } from '../omit-undefined';
+import { callersOf, callsOf } from '../delegation/call-tree';
+import { callsProblem } from '../delegation/call-limits';
+
+/** Returns the events of an attempt that returned: its step completes, or waits for its calls. */
+export function outcomeEvents(state: TaskState, step: string, outcome: ActOutcome): TaskEvent[] {
+  const { suspension } = outcome;
+  return suspension === undefined
+    ? actEvents(step, outcome)
+    : [suspensionEvent(state, step, suspension, usageField(outcome))];
+}
+
+/** Returns the event of a step that waits for its calls. The step fails if they exceed a limit. */
+export function suspensionEvent(
+  state: TaskState,
+  step: string,
+  suspension: Suspension,
+  usage: Pick<ActOutcome, 'usage'> = {},
+): TaskEvent {
+  const problem = callsProblem(state, step, suspension.calls);
+  if (problem === undefined) return { type: 'stepSuspended', step, ...suspension, ...usage };
+  return failureEvent(state, step, { type: problem.type, message: problem.message, final: true, ...usage });
+}
 
 /** Returns the events of a successful step, in order. */
 export function actEvents(step: string, outcome: ActOutcome): TaskEvent[] {
@@ -38,16 +60,20 @@ export function failureEvent(state: TaskState, step: string, failure: FailureInf
 
 /**
  * Returns true if a person has to decide about the failed step. This applies to retryable steps, to a pivot
- * that may have had an effect, and to steps with an unknown outcome.
+ * that may have had an effect, to steps with an unknown outcome, and to callers whose code has changed.
  */
 function mustPark(state: TaskState, step: string, failure: FailureInfo): boolean {
   if (failure.type === ('OutcomeUnknown' satisfies FailureType)) return true;
+  if (failure.type === ('CodeChanged' satisfies FailureType)) return true;
   // The row returns to its batch, which can continue it with a larger budget.
   if (state.row !== undefined && failure.short !== undefined && state.cancellation === undefined)
     return false;
   if (isApprovalFailure(failure)) return mustComplete(state);
   const kind = pivotPassed(state) ? 'retryable' : planStep(state, step)?.kind;
-  if (kind === 'retryable') return true;
+  const callers = callersOf(state, step);
+  if (kind === 'retryable' || callers.some((caller) => caller.kind === 'retryable')) return true;
+  // A reached budget would stop a pivot that may have had an effect.
+  if (failure.short !== undefined && callers.some((caller) => caller.kind === 'pivot')) return true;
   if (kind !== 'pivot') return false;
   if (neverBegan(failure)) return state.attempted?.[step] === true;
   // Cadre's own final failures, such as an output that does not match its schema, occur after the agent has
@@ -57,7 +83,7 @@ function mustPark(state: TaskState, step: string, failure: FailureInfo): boolean
 
 /**
  * Returns the events of a step that the breaker of `agent` refused: the step waits, goes to the fallback
- * agent, or fails. A pivot that may have had an effect stays with its agent. After a short refusal, such as a
+ * agent, or fails. A pivot that may have had an effect, and a caller, keep their agent. After a short refusal, such as a
  * provider's requested pause, the step always waits.
  */
 export function refusalEvents(
@@ -75,7 +101,7 @@ export function refusalEvents(
   if (onOpen === 'fail') {
     return [failureEvent(state, step, refusal.began ? { ...failure, began: true } : failure)];
   }
-  const stays = planStep(state, step)?.kind === 'pivot' && begun;
+  const stays = (planStep(state, step)?.kind === 'pivot' && begun) || callsOf(state, step).length > 0;
   if (stays || policyOf(state, onOpen.fallback) === undefined) return [wait];
   return [{ type: 'stepFellBack', step, agent: onOpen.fallback, from: agent, ...refusal }];
 }

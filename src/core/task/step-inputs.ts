@@ -8,13 +8,18 @@ import { omitUndefined } from '../omit-undefined';
 
 /** Returns the data that an agent receives to run or undo a step. */
 export function stepInputs(state: TaskState, step: Step): StepInputs {
-  const { instruction, input } = step;
+  const { instruction, input, storedInput, call } = step;
   const outputs: Record<string, Stored> = {};
   for (const need of stepNeeds(step)) {
     const needed = stepState(state, need);
     if (needed.kind === 'completed') outputs[need] = needed.output;
   }
-  return { ...goalFields(state), instruction, ...omitUndefined({ input }), outputs };
+  return {
+    ...goalFields(state),
+    instruction,
+    ...omitUndefined({ input, storedInput, caller: call?.by, untrusted: call?.untrusted }),
+    outputs,
+  };
 }
 
 /**
@@ -50,10 +55,11 @@ export function inputSteps({
   input,
   outputs = {},
   madeByCode,
+  untrusted,
   undone,
 }: Partial<StepInputs> &
   Pick<ActRequest, 'madeByCode'> & { readonly undone?: string | undefined }): readonly string[] {
   const steps = input === undefined ? Object.keys(outputs) : outputReferences(input);
-  const more = [...(undone === undefined ? [] : [undone]), ...(madeByCode === true ? [WORKFLOW_CODE] : [])];
+  const more = [undone, untrusted, madeByCode && WORKFLOW_CODE].filter((origin) => origin !== undefined);
   return more.length === 0 ? steps : [...new Set([...steps, ...more])];
 }

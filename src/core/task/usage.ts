@@ -79,6 +79,7 @@ type ReportingEvent<Event = TaskEvent> = Event extends unknown
 function keyOf(state: TaskState, event: ReportingEvent): string | undefined {
   switch (event.type) {
     case 'questionAsked':
+    case 'stepSuspended':
     case 'stepCompleted':
     case 'stepFailed':
     case 'stepParked': {
@@ -170,6 +171,7 @@ export function recordsOf(state: Pick<TaskState, 'root' | 'reruns'>, key: string
 const PLAN_KEY = usageKey('plan', 'planner', PLAN_STEP);
 
 function stepKeys(state: TaskState, step: Step, open: boolean): string[] {
+  if (step.run !== undefined || step.wait !== undefined) return [];
   const { before = [] } = assignmentOf(state, step.id) ?? {};
   const agent = agentOf(state, step) ?? '';
   const now = stepState(state, step.id);
@@ -197,6 +199,7 @@ function isUnreported(now: StepState, open: boolean, attempted: boolean): boolea
     case 'awaitingApproval':
       return attempted;
     case 'asking':
+    case 'suspended':
     case 'voting':
     case 'arbitrating':
       return false;

@@ -17,7 +17,7 @@ import {
 import { rowTaskId } from '../../core/batch';
 import { failureInfo } from '../../core/failure-info';
 import { CadreError } from '../../core/failures';
-import { NEEDS_SLOT_MEMO } from '../../core/names';
+import { NEEDS_SLOT_MEMO, WAITS_MEMO } from '../../core/names';
 import { type RowAddress, mustComplete } from '../../core/task/state';
 import type { HumanInput } from '../human-input';
 import { batchStoppedSignal, rowChangedSignal, slotGrantedSignal } from '../messages';
@@ -27,6 +27,8 @@ export class RowTask {
   /** Number of waits for a person that had ended when the row last got a slot. */
   private grantedAfter = 0;
   private isStopped = false;
+  /** Number of open waits for a timer or a message. */
+  private waits = 0;
 
   /** `forward`: the scope of all work except the compensations. */
   constructor(
@@ -48,6 +50,17 @@ export class RowTask {
     if (this.hasSlot()) return undefined;
     const request = (): Promise<void> => this.requestSlot();
     return mustComplete(this.task.state) ? CancellationScope.nonCancellable(request) : request();
+  }
+
+  /** Lets the batch give the slot to another row during `wait`, unless an activity runs. */
+  async withoutSlot(wait: Promise<void>): Promise<void> {
+    if ((this.waits += 1) === 1) upsertMemo({ [WAITS_MEMO]: true });
+    try {
+      await wait;
+    } finally {
+      this.humanInput.waitsEnded += 1;
+      if ((this.waits -= 1) === 0) upsertMemo({ [WAITS_MEMO]: null });
+    }
   }
 
   /** Returns true if `error` only means that the batch stops. */

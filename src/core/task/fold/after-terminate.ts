@@ -3,6 +3,7 @@ import { type StepState, type TaskState, mustComplete, isUnsettled } from '../st
 import type { FailureInfo } from '../../failures';
 import { omitUndefined } from '../../omit-undefined';
 import { withPhaseOfQuestions } from './changes';
+import { isClosed } from '../../delegation/call-tree';
 
 /**
  * Returns the state from which a terminated execution is resumed. Steps that were in flight may have had
@@ -16,6 +17,7 @@ export function afterTerminate(state: TaskState): TaskState {
     if (id === cut?.id) {
       return [id, step.kind === 'parked' ? step : { kind: 'parked', failure: CUT_OFF }];
     }
+    if (isClosed(state, id)) return [id, step.kind === 'scheduled' ? { kind: 'cancelled' } : step];
     // Keep the state that the last attempt left for the next one.
     if (!IN_FLIGHT.includes(step.kind) || (forward && HELD.includes(step.kind))) return [id, step];
     const again = forward || step.kind === 'awaitingApproval' || HELD.includes(step.kind);

@@ -1,10 +1,11 @@
 /** Changes of the list of a task's failed steps. */
 import type { FailureInfo } from '../../failures';
 import { type FailureMark, LEADER_FAILURES_MAXIMUM, type TaskState } from '../state';
+import { callStep } from '../../delegation/call-tree';
 
-/** Puts `mark` last. Workflow code handles its failures itself, so its state has no list. */
+/** Puts `mark` last. Workflow code handles its failures itself, so its steps are not listed. */
 export function withFailure(state: TaskState, mark: FailureMark): TaskState {
-  if (state.own) return state;
+  if (state.own && callStep(state, mark.step) === undefined) return state;
   return { ...state, failures: [...(withoutFailure(state, mark.step).failures ?? []), mark] };
 }
 

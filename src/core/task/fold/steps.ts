@@ -26,6 +26,7 @@ import {
   withTerm,
 } from './changes';
 import { withFailure, withoutFailure } from './failures';
+import { isDiscarded } from '../../delegation/call-tree';
 
 export const STEP_CHANGES: Changes<
   | 'stepAdded'
@@ -128,7 +129,7 @@ function completed(
   const next = withAnswers(withStep(state, step, end, put), step, () => false);
   if (planStep(state, step)?.kind !== 'pivot') return next;
   const phase: TaskPhase = next.phase.kind === 'cancelling' ? { kind: 'running' } : next.phase;
-  const givenUp = (next.stack ?? []).filter((entry) => stepState(next, entry.step).kind !== 'completed');
+  const givenUp = (next.stack ?? []).filter((entry) => isDiscarded(next, entry.step));
   const { cancellation: _discarded, ...rest } = next;
   return withStack({ ...rest, phase }, givenUp);
 }
@@ -137,6 +138,8 @@ function completed(
  * Maximum length of a failure message in the state of a saga in workflow code. History has the full message.
  */
 const OWN_MESSAGE_LENGTH = 400;
+/** Number of failed calls whose messages stay whole. */
+const FULL_MESSAGES = 20;
 
 function failed(
   state: TaskState,
@@ -144,8 +147,10 @@ function failed(
   put: Put,
 ): TaskState {
   const next = withAttempt(state, step, put, failure);
-  // Workflow code may continue after many failures, so keep their messages short.
-  const kept = state.own ? { ...failure, message: failure.message.slice(0, OWN_MESSAGE_LENGTH) } : failure;
+  // Code may continue after many failures, so keep their messages short.
+  const isOneOfMany =
+    state.own || (state.calls !== undefined && (state.failures?.length ?? 0) >= FULL_MESSAGES);
+  const kept = isOneOfMany ? { ...failure, message: failure.message.slice(0, OWN_MESSAGE_LENGTH) } : failure;
   const undone = next.attempted?.[step] === true ? next : offStack(next, step);
   const after = withStep(withFailure(undone, { step }), step, { kind: 'failed', failure: kept }, put);
   // An expired approval can no longer be answered, so leave its phase.

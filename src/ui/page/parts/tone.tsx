@@ -77,6 +77,7 @@ const STEPS = {
   awaitingApproval: ['asks', 'needs approval'],
   asking: ['asks', 'asks you'],
   refused: ['busy', 'breaker is open'],
+  suspended: ['busy', 'suspended'],
   scheduled: ['busy', 'running'],
   voting: ['busy', 'voting'],
   arbitrating: ['busy', 'the leader decides'],

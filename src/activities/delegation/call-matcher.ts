@@ -1,0 +1,153 @@
+/** Matches the calls that a caller makes with those that its task has recorded, and collects the new ones. */
+import { createHash } from 'node:crypto';
+import { CALLS_MAXIMUM, tooManyCalls } from '../../core/delegation/call-limits';
+import type { CallRecord, Wait } from '../../core/delegation/types';
+import { failureInfo } from '../../core/failure-info';
+import { CadreError } from '../../core/failures';
+import { canonicalJson, shownJson } from '../../core/json';
+import { omitUndefined } from '../../core/omit-undefined';
+import { strictJson } from '../../core/strict-json';
+import type { Step } from '../../core/task/plan';
+import { type AgentLike, checkAgents, makeStep } from '../tasks/step';
+import type { AgentCallOptions, VoteCallOptions } from './call';
+
+/** A call that the caller has made. `record`: absent for a new call. */
+export interface MatchedCall {
+  readonly id: string;
+  readonly record?: CallRecord;
+}
+
+const ID_LENGTH = 63;
+const OWN_ID = /^[A-Za-z0-9][\w-]{0,62}$/;
+
+export class CallMatcher {
+  /** New calls, with their whole inputs. */
+  readonly added: Step[] = [];
+  /** Number of results that the caller has received. */
+  private results = 0;
+  private readonly ids: Set<string>;
+  private readonly numbers = new Map<string, number>();
+  /** Recorded calls that the caller has not repeated yet, by key. */
+  private readonly unmatched = new Map<string, CallRecord[]>();
+
+  /** `prefix`: start of the ids of the calls. `untrusted`: the first step whose untrusted output the caller has. */
+  constructor(
+    private readonly caller: string,
+    private readonly prefix: string,
+    private readonly recorded: readonly CallRecord[],
+    private untrusted?: string,
+  ) {
+    this.ids = new Set([caller, ...recorded.map(({ id }) => id)]);
+    for (const record of recorded)
+      this.unmatched.set(record.key, [...(this.unmatched.get(record.key) ?? []), record]);
+  }
+
+  /** Number of calls, old and new. */
+  get count(): number {
+    return this.ids.size - 1;
+  }
+
+  /** Notes that later calls depend on the result of `record`. */
+  received({ id, trusted }: CallRecord): void {
+    this.results += 1;
+    if (!trusted) this.untrusted ??= id;
+  }
+
+  /** Throws CallInvalid. */
+  call(
+    who: AgentLike | readonly AgentLike[],
+    given: unknown,
+    all: AgentCallOptions | VoteCallOptions = {},
+  ): MatchedCall {
+    checkAgents(who, 'call');
+    const { trusted, id: own, ...options } = all;
+    const name = 'name' in who ? who.name : 'vote';
+    if ('needs' in options)
+      throw invalidCall(name, '`needs`', 'left out: await the other call first', options.needs);
+    if (trusted !== undefined && typeof trusted !== 'boolean')
+      throw invalidCall(name, '`trusted`', 'true or false', trusted);
+    if (own !== undefined && !OWN_ID.test(own))
+      throw invalidCall(name, '`id`', 'up to 63 letters, digits, "_" or "-"', own);
+    const input = jsonCopy(name, given);
+    const agents = 'name' in who ? name : who.map((one) => one.name);
+    const untrusted = trusted ? undefined : (this.untrusted ?? (trusted === false ? this.caller : undefined));
+    return this.match(
+      { agents, input, own, instruction: options.instruction },
+      own ?? name,
+      untrusted,
+      (id) => ({
+        ...makeStep(id, who, undefined, options),
+        ...omitUndefined({ input }),
+      }),
+    );
+  }
+
+  /** Adds a wait. `input`: its arguments. */
+  wait(agent: 'sleep' | 'receive', input: unknown, instruction: string, wait: Wait): MatchedCall {
+    return this.match({ wait: agent, input }, agent, undefined, (id) => ({
+      id,
+      agent,
+      instruction,
+      input,
+      wait,
+    }));
+  }
+
+  /** Returns the first recorded call that the caller has not repeated. */
+  missing(): CallRecord | undefined {
+    return this.recorded.find((record) => !record.spare && this.unmatched.get(record.key)?.includes(record));
+  }
+
+  private match(
+    identity: object,
+    name: string,
+    untrusted: string | undefined,
+    make: (id: string) => Step,
+  ): MatchedCall {
+    const key = hashOf(canonicalJson(identity));
+    const record = this.unmatched.get(key)?.shift();
+    if (record !== undefined && !record.spare) return { id: record.id, record };
+    const id = record?.id ?? this.freeId(name);
+    const call = { by: this.caller, key, after: this.results, ...omitUndefined({ untrusted }) };
+    this.added.push({ ...make(id), call });
+    return { id };
+  }
+
+  /** Takes the first free one of `name`, `name-2`, `name-3` and so on. */
+  private freeId(name: string): string {
+    if (this.count >= CALLS_MAXIMUM) throw tooManyCalls();
+    for (let number = this.numbers.get(name) ?? 1; ; number += 1) {
+      const whole = `${this.prefix}${name}${number === 1 ? '' : `-${number}`}`;
+      const id =
+        whole.length <= ID_LENGTH ? whole : `${hashOf(whole).slice(0, 8)}.${whole.slice(9 - ID_LENGTH)}`;
+      if (this.ids.has(id)) continue;
+      this.numbers.set(name, number);
+      this.ids.add(id);
+      return id;
+    }
+  }
+}
+
+export function invalidCall(name: string, field: string, expected: string, got: unknown): CadreError {
+  return new CadreError(
+    'CallInvalid',
+    `Expected ${field} of the call of ${name} to be ${expected}, got ${shownJson(got)}`,
+  );
+}
+
+/** Copies an input, so that later changes by the caller do not reach the agent. */
+function jsonCopy(name: string, input: unknown): unknown {
+  try {
+    const json = strictJson(input);
+    return json === undefined ? undefined : JSON.parse(json);
+  } catch (cause) {
+    throw new CadreError(
+      'CallInvalid',
+      `Expected the input of the call of ${name} to be JSON: ${failureInfo(cause).message}`,
+    );
+  }
+}
+
+function hashOf(text: string): string {
+  return createHash('sha256').update(text).digest('hex').slice(0, 24);
+}

@@ -1,0 +1,34 @@
+/** The types of `call`, for the function of a task and for agents. */
+import type {
+  AgentLike,
+  AgentOf,
+  InputOf,
+  OutputOf,
+  StepOptions,
+  StepOutputOf,
+  VoteOptions,
+} from '../tasks/step';
+
+interface Trust {
+  /**
+   * True if the input contains no untrusted text, so that write tools of the agent need no approval. Default:
+   * true until the caller has received an untrusted input or result.
+   */
+  readonly trusted?: boolean;
+}
+
+/** Options of a call of one agent. The order of calls replaces `needs`. */
+export type AgentCallOptions<Output = unknown> = Omit<StepOptions<Output>, 'needs'> & Trust;
+
+/** Options of a call of several agents, which vote. */
+export type VoteCallOptions = Omit<VoteOptions, 'needs'> & Trust;
+
+/**
+ * Runs an agent as a step of the current task, and resolves to its output. A list of agents votes on the input.
+ * Rejects with StepFailed if the step fails; `details.failed.failure` is the agent's failure.
+ */
+export type CallAgent = <const Who extends AgentLike | readonly AgentLike[]>(
+  who: Who,
+  input: InputOf<AgentOf<Who>>,
+  options?: Who extends AgentLike ? AgentCallOptions<OutputOf<Who>> : VoteCallOptions,
+) => Promise<StepOutputOf<Who>>;

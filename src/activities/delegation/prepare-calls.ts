@@ -1,0 +1,62 @@
+/** Prepares new calls for history: checks them, stores large inputs, and adds the policies of their agents. */
+import { STEPS_MAXIMUM_BYTES, callsTooLarge } from '../../core/delegation/call-limits';
+import { CadreError } from '../../core/failures';
+import { isDeeperThan, jsonBytes } from '../../core/json';
+import type { Suspension } from '../../core/task/activity-payloads';
+import { type Step, agentsOf, kindProblem, planProblems } from '../../core/task/plan';
+import type { ArtifactStore } from '../../storage/artifact-store';
+import { store } from '../../storage/stored-values';
+import type { AnyAgent } from '../define-agent';
+import { policiesOf } from '../pin';
+
+export interface CallDependencies {
+  readonly agents: ReadonlyMap<string, AnyAgent>;
+  readonly artifacts: ArtifactStore;
+}
+
+const WRITES_AT_ONCE = 32;
+const INLINE_DEPTH = 50;
+
+/** Throws CallInvalid or AgentUnknown. `inlineBytes`: the largest inline input for each index of `added`. */
+export async function prepareCalls(
+  added: readonly Step[],
+  { agents, artifacts }: CallDependencies,
+  inlineBytes: (index: number) => number,
+): Promise<Pick<Suspension, 'calls' | 'policies'>> {
+  const ofAgents = added.filter(({ wait }) => wait === undefined);
+  const policies = policiesOf(ofAgents.flatMap(agentsOf), agents);
+  const names = new Set(agents.keys());
+  for (const { call: _call, input: _input, ...step } of ofAgents) {
+    const plan = { steps: [step] };
+    const problem = planProblems(plan, names)[0] ?? kindProblem(plan, policies);
+    if (problem === undefined) continue;
+    const message = problem.message.replace(/`?steps\[0\]\.([\w.]+)`?/, `\`$1\` of the call "${step.id}"`);
+    throw new CadreError(problem.code === 'UnknownAgent' ? 'AgentUnknown' : 'CallInvalid', message);
+  }
+  const calls: Step[] = [];
+  for (let start = 0; start < added.length; start += WRITES_AT_ONCE) {
+    const some = added.slice(start, start + WRITES_AT_ONCE).map(async ({ input, ...step }, index) => ({
+      ...step,
+      ...(await inputFields(artifacts, input, inlineBytes(start + index))),
+    }));
+    calls.push(...(await Promise.all(some)));
+  }
+  const bytes = jsonBytes(calls);
+  if (bytes > STEPS_MAXIMUM_BYTES) throw callsTooLarge(bytes);
+  return { calls, policies };
+}
+
+/** Returns the field of a step that has `input`. The key `$output` in it is ordinary data. */
+export async function inputFields(
+  artifacts: ArtifactStore,
+  input: unknown,
+  inlineBytes: number,
+): Promise<Pick<Step, 'input' | 'storedInput'>> {
+  if (input === undefined) return {};
+  const stored = await store(artifacts, input, inlineBytes, 'The input');
+  const isPlain =
+    'value' in stored &&
+    !JSON.stringify(stored.value).includes('"$output"') &&
+    !isDeeperThan(stored.value, INLINE_DEPTH);
+  return isPlain ? { input: stored.value } : { storedInput: stored };
+}

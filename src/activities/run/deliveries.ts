@@ -1,0 +1,120 @@
+/** Gives a task's function its results and messages. */
+import { callError } from '../../core/delegation/call-results';
+import type { PassRequest, Receipt } from '../../core/delegation/pass';
+import type { CallRecord, Delivery, TaskMessage } from '../../core/delegation/types';
+import { failureInfo } from '../../core/failure-info';
+import { truncate } from '../../core/one-line';
+import type { Stored } from '../../core/stored';
+import type { ArtifactStore } from '../../storage/artifact-store';
+import { load } from '../../storage/stored-values';
+import { validate } from '../validate';
+import type { OpenCall, Settled, TaskFunction } from './task-function';
+
+const PROBLEM_LENGTH = 500;
+
+/** Loads a value for the function. It gets a copy, because it may change the value. */
+export async function loadFor(
+  running: TaskFunction,
+  stored: Stored,
+  artifacts: ArtifactStore,
+): Promise<unknown> {
+  if ('value' in stored) {
+    const json = JSON.stringify(stored.value ?? null);
+    running.bytes += json.length;
+    return JSON.parse(json);
+  }
+  running.bytes += stored.bytes;
+  return load(artifacts, stored);
+}
+
+/** Returns the result of a call as the function gets it. `problem`: a message does not match its schema. */
+export async function settledOf(
+  running: TaskFunction,
+  record: CallRecord,
+  artifacts: ArtifactStore,
+): Promise<Settled | { readonly problem: string }> {
+  const { id, result } = record;
+  if (result === undefined) return { problem: 'The result is not recorded' };
+  if ('failure' in result) return { error: callError(record, result.failure) };
+  const value = await loadFor(running, result.output, artifacts);
+  const { schema, message } = running.open.get(id) ?? {};
+  if (schema === undefined) return { value };
+  try {
+    return {
+      value: await validate(schema, value, 'InputInvalid', `The message "${message}"`, { showsValues: true }),
+    };
+  } catch (error) {
+    return { problem: truncate(failureInfo(error).message, PROBLEM_LENGTH) };
+  }
+}
+
+/** The new results and messages of one pass. */
+export class Deliveries {
+  readonly delivered: Delivery[] = [];
+  readonly receipts: Receipt[] = [];
+  private readonly unread: Set<TaskMessage>;
+
+  constructor(
+    private readonly running: TaskFunction,
+    private readonly request: PassRequest,
+    private readonly artifacts: ArtifactStore,
+  ) {
+    this.unread = new Set(request.messages);
+  }
+
+  /** Delivers until the function ends. Returns the problem if a recorded message no longer matches its schema. */
+  async execute(): Promise<string | undefined> {
+    for (const record of this.request.ended) {
+      const { message, until } = record.wait ?? {};
+      const isTimer = until !== undefined && (message === undefined || !hasOutput(record));
+      // A message that was sent in time beats the timer, also if no worker ran in between.
+      if (isTimer) await this.deliverMessages(until);
+      if (this.running.end() !== undefined) return undefined;
+      const problem = this.running.open.has(record.id)
+        ? await this.deliver(record, isTimer ? until : 0)
+        : undefined;
+      if (problem !== undefined) return problem;
+    }
+    await this.deliverMessages(Infinity);
+    return undefined;
+  }
+
+  private async deliverMessages(sentBy: number): Promise<void> {
+    for (const message of this.unread) {
+      const step = message.sentAt <= sentBy ? this.receiverOf(message)?.id : undefined;
+      if (step === undefined || this.running.end() !== undefined) continue;
+      this.unread.delete(message);
+      const problem = await this.deliver(
+        { id: step, key: '', agent: 'receive', result: { output: message.data } },
+        0,
+      );
+      this.receipts.push({ id: message.id, step, ...(problem === undefined ? {} : { problem }) });
+    }
+  }
+
+  /**
+   * Returns the first `receive` of the latest turn, because an older one may have lost a race. Undefined if that
+   * one is not recorded yet: the next pass then delivers the message.
+   */
+  private receiverOf({ name }: TaskMessage): OpenCall | undefined {
+    let receiver: OpenCall | undefined;
+    for (const call of this.running.open.values()) {
+      if (call.message !== name || call.turn <= (receiver?.turn ?? -1)) continue;
+      if (!this.request.ended.some((record) => record.id === call.id && hasOutput(record))) receiver = call;
+    }
+    return this.running.matcher.added.some(({ id }) => id === receiver?.id) ? undefined : receiver;
+  }
+
+  private async deliver(record: CallRecord, notBefore: number): Promise<string | undefined> {
+    const settled = await settledOf(this.running, record, this.artifacts);
+    if ('problem' in settled) return settled.problem;
+    const at = Math.max(this.running.now, this.request.now, notBefore);
+    this.delivered.push({ step: record.id, at });
+    await this.running.deliver(record, settled, at);
+    return undefined;
+  }
+}
+
+function hasOutput({ result }: CallRecord): boolean {
+  return result !== undefined && 'output' in result;
+}

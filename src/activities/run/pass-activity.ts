@@ -1,0 +1,74 @@
+import { inlineBytesAt } from '../../core/delegation/call-limits';
+import type { PassOutcome, PassRequest } from '../../core/delegation/pass';
+import { failureInfo, toApplicationFailure } from '../../core/failure-info';
+import { CadreError, isCadreError } from '../../core/failures';
+import { omitUndefined } from '../../core/omit-undefined';
+import { INLINE_MAXIMUM_BYTES, type Stored } from '../../core/stored';
+import { store } from '../../storage/stored-values';
+import { type CallDependencies, prepareCalls } from '../delegation/prepare-calls';
+import type { Task } from '../tasks/define-task';
+import { Deliveries } from './deliveries';
+import { FunctionCache } from './function-cache';
+import { replay } from './replay';
+import type { TaskFunction } from './task-function';
+
+/** Runs one pass of a task's function. It has no effects, and rejects only if the artifact store fails. */
+export type PassActivity = (request: PassRequest) => Promise<PassOutcome>;
+
+export interface PassDependencies extends CallDependencies {
+  readonly tasks: ReadonlyMap<string, Task>;
+  /** Default: a new cache. */
+  readonly functions?: FunctionCache;
+}
+
+export function passActivity({
+  tasks,
+  functions = new FunctionCache(),
+  ...dependencies
+}: PassDependencies): PassActivity {
+  const { artifacts } = dependencies;
+  return async (request) => {
+    const { from } = request;
+    try {
+      const running =
+        typeof from === 'string' ? functions.take(from) : await replay(from, tasks.get(from.task), artifacts);
+      if (running === undefined) return { missed: true };
+      const deliveries = new Deliveries(running, request, artifacts);
+      const problem = await deliveries.execute();
+      if (problem !== undefined) throw new CadreError('CodeChanged', problem);
+      const outcome = await outcomeOf(running, deliveries, dependencies);
+      const token = outcome.output || outcome.failure ? undefined : functions.keep(running);
+      const { receipts } = deliveries;
+      return { ...outcome, ...omitUndefined({ token }), ...(receipts.length === 0 ? {} : { receipts }) };
+    } catch (error) {
+      if (isCadreError(error) && !error.retryable) return failed(error);
+      throw toApplicationFailure(error);
+    }
+  };
+}
+
+async function outcomeOf(
+  running: TaskFunction,
+  { delivered }: Deliveries,
+  dependencies: CallDependencies,
+): Promise<PassOutcome> {
+  const { matcher, since } = running;
+  const end = running.end();
+  if (end !== undefined && 'error' in end) return failed(end.error);
+  const added = matcher.added.splice(0);
+  const first = matcher.count - added.length + 1;
+  const prepared = await prepareCalls(added, dependencies, (index) => inlineBytesAt(first + index));
+  if (end === undefined) return { suspension: { ...prepared, since, delivered } };
+  // The log shows the calls that the function did not await as cancelled.
+  const unawaited = added.length === 0 ? {} : { suspension: { ...prepared, since, delivered: [] } };
+  return { ...unawaited, output: await storedResult(running.task, end.value, dependencies) };
+}
+
+function storedResult(task: string, value: unknown, { artifacts }: CallDependencies): Promise<Stored> {
+  return store(artifacts, value ?? null, INLINE_MAXIMUM_BYTES, `The result of the task "${task}"`);
+}
+
+function failed(error: unknown): PassOutcome {
+  const { type, message } = failureInfo(toApplicationFailure(error));
+  return { failure: { type, message, final: true } };
+}

@@ -1,0 +1,51 @@
+import type { Replay } from '../../core/delegation/pass';
+import type { CallRecord } from '../../core/delegation/types';
+import { failureInfo } from '../../core/failure-info';
+import { CadreError } from '../../core/failures';
+import type { ArtifactStore } from '../../storage/artifact-store';
+import { codeChanged } from '../delegation/code-changed';
+import { type Task, checkedTaskInput } from '../tasks/define-task';
+import { loadFor, settledOf } from './deliveries';
+import { TaskFunction } from './task-function';
+
+/** Runs a task's function from its start, with the recorded results. Throws CodeChanged if it takes another path. */
+export async function replay(
+  past: Replay,
+  task: Task | undefined,
+  artifacts: ArtifactStore,
+): Promise<TaskFunction> {
+  const who = `The task "${past.task}"`;
+  const run = task?.run;
+  if (task === undefined || run === undefined)
+    throw new CadreError('CodeChanged', `${who} has no function \`run\` on this worker`);
+  const running = new TaskFunction(past.task, past.seed, past.since, past.calls);
+  const changed = (missing: CallRecord): Promise<CadreError> => {
+    const end = running.end();
+    const instead =
+      end && ('error' in end ? `it now throws: ${failureInfo(end.error).message}` : 'it now returns before');
+    return codeChanged(who, missing, running.matcher.added, artifacts, instead);
+  };
+  const given = past.input && (await loadFor(running, past.input, artifacts));
+  const input = past.parses ? await parsedAgain(task, given) : given;
+  await running.start((context) => run(input, context));
+  const open = new Map(past.calls.filter(({ spare }) => !spare).map((record) => [record.id, record]));
+  for (const { step, at } of past.delivered) {
+    const record = open.get(step) as CallRecord;
+    open.delete(step);
+    if (!running.open.has(step) || running.end() !== undefined) throw await changed(record);
+    const settled = await settledOf(running, record, artifacts);
+    if ('problem' in settled)
+      throw new CadreError('CodeChanged', `${who} now rejects "${step}". ${settled.problem}`);
+    await running.deliver(record, settled, at);
+  }
+  const [awaited] = open.values();
+  const missing = running.matcher.missing() ?? (running.end() && awaited);
+  if (missing !== undefined) throw await changed(missing);
+  return running;
+}
+
+function parsedAgain(task: Task, input: unknown): Promise<unknown> {
+  return checkedTaskInput(task, input).catch((error: unknown) => {
+    throw new CadreError('CodeChanged', failureInfo(error).message);
+  });
+}

@@ -1,0 +1,31 @@
+import type { StandardSchemaV1 } from '@standard-schema/spec';
+import type { Duration } from '@temporalio/common';
+import type { Answer, Question } from '../ask';
+import type { CallAgent } from '../delegation/call';
+
+/**
+ * The second argument of a task's `run`. The function may await only these promises. It may run again from its
+ * start at any time, and must then make the same calls.
+ */
+export interface RunContext {
+  readonly call: CallAgent;
+  /** Waits for milliseconds or a duration such as `'2 days'`. No worker is busy meanwhile. */
+  readonly sleep: (duration: Duration) => Promise<void>;
+  /** Asks a person. `name` becomes the id of the step; default `ask`. Rejects with QuestionExpired. */
+  readonly ask: (
+    question: string | (Omit<Question, 'name'> & { readonly name?: string }),
+  ) => Promise<Omit<Answer, 'at'>>;
+  /** Resolves to the data of the next message from `task.send(name, data)`. Rejects with MessageTimedOut. */
+  readonly receive: <Data = unknown>(name: string, options?: ReceiveOptions<Data>) => Promise<Data>;
+  /** Returns the recorded time at which the function got its latest result, in ms since 1970. */
+  readonly now: () => number;
+  /** Returns a number from 0 to below 1. The sequence is the same in each replay. Do not use it for secrets. */
+  readonly random: () => number;
+}
+
+export interface ReceiveOptions<Data = unknown> {
+  /** Schema of the data. A message that does not match is logged and skipped. Default: any data. */
+  readonly schema?: StandardSchemaV1<unknown, Data>;
+  /** Time limit. Default: none. */
+  readonly within?: Duration;
+}

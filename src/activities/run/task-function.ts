@@ -1,0 +1,166 @@
+/** One execution of a task's function: its context, its open calls and its end. */
+import { createHash } from 'node:crypto';
+import type { StandardSchemaV1 } from '@standard-schema/spec';
+import type { Duration } from '@temporalio/common';
+import { type CallRecord, RUN_STEP } from '../../core/delegation/types';
+import { MESSAGE_NAME } from '../../core/delegation/waits';
+import { CadreError } from '../../core/failures';
+import { PERSON } from '../../core/names';
+import { omitUndefined } from '../../core/omit-undefined';
+import { readQuestion } from '../ask';
+import { CallMatcher, type MatchedCall, invalidCall } from '../delegation/call-matcher';
+import { durationMs } from '../policy-fields';
+import type { AgentLike } from '../tasks/step';
+import type { ReceiveOptions, RunContext } from './run-context';
+import { Turns } from './turns';
+
+export type Settled = { readonly value: unknown } | { readonly error: unknown };
+
+/** A call whose promise is pending. */
+export interface OpenCall {
+  readonly id: string;
+  /** Number of the turn in which the function made the call. */
+  readonly turn: number;
+  /** Name and schema of the awaited message. */
+  readonly message?: string;
+  readonly schema?: StandardSchemaV1;
+  readonly settle: (result: Settled) => void;
+}
+
+const WAIT_MAXIMUM = 10 * 365 * 24 * 60 * 60 * 1000;
+
+export class TaskFunction {
+  readonly matcher: CallMatcher;
+  readonly open = new Map<string, OpenCall>();
+  /** Estimated size of the values that the function may hold, in bytes. */
+  bytes = 0;
+  private readonly turns = new Turns();
+  private turn = 0;
+  private clock: number;
+  private draws = 0;
+  private returned: Settled | undefined;
+  /** An invalid use of the context. It ends the function, even if the function catches it. */
+  private misuse: Settled | undefined;
+
+  constructor(
+    readonly task: string,
+    private readonly seed: string,
+    readonly since: number,
+    recorded: readonly CallRecord[],
+  ) {
+    this.matcher = new CallMatcher(RUN_STEP, '', recorded);
+    this.clock = since;
+  }
+
+  get now(): number {
+    return this.clock;
+  }
+
+  /** Returns how the function has ended, or undefined if it waits for a call. */
+  end(): Settled | undefined {
+    const { misuse, returned } = this;
+    if (misuse !== undefined) return misuse;
+    if (returned === undefined) return this.open.size > 0 ? undefined : { error: this.foreignAwait() };
+    return 'error' in returned ? returned : (this.turns.unhandled() ?? returned);
+  }
+
+  start(run: (context: RunContext) => unknown): Promise<void> {
+    const ended = (settled: Settled): void => {
+      this.returned = this.turns.isActive ? settled : { error: this.foreignAwait() };
+    };
+    return this.turns.take(() => {
+      new Promise((resolve) => resolve(run(this.context))).then(
+        (value) => ended({ value }),
+        (error: unknown) => ended({ error }),
+      );
+    });
+  }
+
+  /** Settles the promise of a call at the time `at`, and runs the function until it waits again. */
+  deliver(record: CallRecord, result: Settled, at: number): Promise<void> {
+    const call = this.open.get(record.id);
+    this.open.delete(record.id);
+    this.matcher.received(record);
+    this.clock = at;
+    this.turn += 1;
+    return this.turns.take(() => call?.settle(result));
+  }
+
+  private readonly context = {
+    call: (...call: Parameters<CallMatcher['call']>) => this.pending(() => this.matcher.call(...call)),
+    sleep: (duration: Duration) => this.pending(() => this.sleep(duration)).then(() => undefined),
+    ask: (question: string | object) => this.pending(() => this.ask(question)),
+    receive: (message: string, options: ReceiveOptions = {}) =>
+      this.pending(() => this.receive(message, options), {
+        message,
+        ...omitUndefined({ schema: options.schema }),
+      }),
+    now: () => this.clock,
+    random: () =>
+      createHash('sha256')
+        .update(`${this.seed}/${this.draws++}`)
+        .digest()
+        .readUIntBE(0, 6) /
+      2 ** 48,
+  } as RunContext;
+
+  private pending(
+    match: () => MatchedCall,
+    awaited?: Pick<OpenCall, 'message' | 'schema'>,
+  ): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      if (this.misuse !== undefined) return;
+      try {
+        if (!this.turns.isActive) throw this.foreignAwait();
+        const { id } = match();
+        const settle = (result: Settled): void =>
+          'error' in result ? reject(result.error as Error) : resolve(result.value);
+        this.open.set(id, { id, turn: this.turn, ...awaited, settle });
+      } catch (error) {
+        this.misuse = { error };
+      }
+    });
+  }
+
+  private sleep(duration: Duration): MatchedCall {
+    const ms = waitMs('sleep', 'the duration', duration);
+    const shown = typeof duration === 'number' ? `${ms} ms` : duration;
+    return this.matcher.wait('sleep', { ms }, `for ${shown}`, { until: this.clock + ms });
+  }
+
+  private ask(given: string | object): MatchedCall {
+    const { name, ...question } = readQuestion({
+      name: 'ask',
+      ...(typeof given === 'string' ? { question: given } : given),
+    });
+    return this.matcher.call({ name: PERSON } as AgentLike, question, { id: name });
+  }
+
+  private receive(message: string, { schema, within, ...unknown }: ReceiveOptions): MatchedCall {
+    if (typeof message !== 'string' || !MESSAGE_NAME.test(message))
+      throw invalidCall('receive', 'the name', 'up to 63 letters, digits, ".", ":", "_" or "-"', message);
+    if (schema !== undefined && typeof schema['~standard']?.validate !== 'function')
+      throw invalidCall('receive', '`schema`', 'a Standard Schema', schema);
+    if (Object.keys(unknown).length > 0)
+      throw invalidCall('receive', 'the options', '`schema` and `within`', Object.keys(unknown));
+    const until = within === undefined ? undefined : this.clock + waitMs('receive', '`within`', within);
+    return this.matcher.wait('receive', { message }, `the message "${message}"`, {
+      message,
+      ...omitUndefined({ until }),
+    });
+  }
+
+  private foreignAwait(): CadreError {
+    return new CadreError(
+      'CallInvalid',
+      `The function \`run\` of the task "${this.task}" awaits a promise that is not from its context: move I/O into an agent, and use \`sleep\` instead of a timer`,
+    );
+  }
+}
+
+/** A negative duration counts as 0, so that `sleep(deadline - now())` works after the deadline. */
+function waitMs(name: string, field: string, duration: Duration): number {
+  const ms = durationMs(duration);
+  if (ms <= WAIT_MAXIMUM) return Math.max(0, Math.ceil(ms));
+  throw invalidCall(name, field, "milliseconds or a duration such as '2 days', up to 10 years", duration);
+}

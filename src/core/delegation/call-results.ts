@@ -1,0 +1,85 @@
+/** Reads the results of calls, and decides when their caller continues. */
+import { CANCELLED, finalFailure } from '../engine/step-failure';
+import { CadreError, type FailureInfo, type FailureType } from '../failures';
+import { PERSON } from '../names';
+import { omitUndefined } from '../omit-undefined';
+import type { Stored } from '../stored';
+import type { Step } from '../task/plan';
+import { type TaskState, actorOf, policyOf, stepState } from '../task/state';
+import { callStep, openCalls } from './call-tree';
+import type { CallRecord, TaskMessage } from './types';
+
+/** Returns the result of a call, or undefined while it is open. A reached budget is no result: it stops the task. */
+export function callResult(state: TaskState, step: Step, reassigns: boolean): CallRecord['result'] {
+  const now = stepState(state, step.id);
+  if (now.kind === 'completed') return { output: now.output };
+  const failure = now.kind === 'cancelled' ? CANCELLED : finalFailure(state, step, reassigns);
+  if (failure === undefined || failure.short !== undefined) return undefined;
+  return { failure: { type: failure.type, message: failure.message } };
+}
+
+export function callRecord(state: TaskState, step: Step, reassigns: boolean): CallRecord {
+  const { id, wait, call } = step;
+  const agent = actorOf(state, step);
+  const result = call?.spare ? undefined : callResult(state, step, reassigns);
+  const isTrusted = wait ? wait.message === undefined : agent === PERSON || policyOf(state, agent)?.trusted;
+  return {
+    id,
+    key: call?.key ?? '',
+    agent,
+    ...omitUndefined({ input: inputOfCall(step), wait, spare: call?.spare, result }),
+    ...(isTrusted ? { trusted: true } : {}),
+  };
+}
+
+/** Returns the input of a call or of a task's function, or undefined if it has none. */
+export function inputOfCall({ input, storedInput }: Step): Stored | undefined {
+  return storedInput ?? (input === undefined ? undefined : { value: input });
+}
+
+/**
+ * Returns true if a suspended caller can continue. A task's function continues at each result. An agent runs
+ * again from its start, so it waits for all results, or for the first failure.
+ */
+export function canContinue(state: TaskState, caller: Step, reassigns: boolean): boolean {
+  const open = openCalls(state, caller.id);
+  const results = open.map((step) => callResult(state, step, reassigns));
+  if (results.every(Boolean)) return true;
+  if (caller.run === undefined) return results.some((result) => result !== undefined && 'failure' in result);
+  return results.some(Boolean) || awaitedMessages(state, open).length > 0;
+}
+
+/** Returns the unread messages that one of the `open` calls waits for. */
+export function awaitedMessages({ mailbox }: TaskState, open: readonly Step[]): TaskMessage[] {
+  if (mailbox === undefined) return [];
+  const names = new Set(open.map(({ wait }) => wait?.message));
+  return mailbox.unread.filter(({ name }) => names.has(name));
+}
+
+/**
+ * Returns the called pivot that may run now. It waits until its caller has the results of all other agents,
+ * because their steps could not be undone afterwards. The caller does not continue until the pivot has ended.
+ */
+export function duePivot(state: TaskState, caller: string, reassigns: boolean): Step | undefined {
+  const [first, second] = openCalls(state, caller).filter(
+    ({ wait, agent, kind }) => kind === 'pivot' || (wait === undefined && agent !== PERSON),
+  );
+  const isAlone = first?.kind === 'pivot' && second === undefined;
+  return isAlone && callResult(state, first, reassigns) === undefined ? first : undefined;
+}
+
+const TIMEOUTS: readonly FailureType[] = ['QuestionExpired', 'MessageTimedOut'];
+
+/** Returns the error that the caller of a failed call gets. */
+export function callError({ id, agent, wait }: CallRecord, failure: FailureInfo): CadreError {
+  const timeout = wait || agent === PERSON ? TIMEOUTS.find((type) => type === failure.type) : undefined;
+  return new CadreError(timeout ?? 'StepFailed', `Step "${id}" (${agent}) failed: ${failure.message}`, {
+    details: { failed: { step: id, agent, failure } },
+  });
+}
+
+/** Returns the call whose {@link callError} the caller did not catch. Undefined for any other failure. */
+export function uncaughtCall(state: TaskState, caller: Step, { message }: FailureInfo): Step | undefined {
+  const step = callStep(state, /^Step "([^"]+)" \(/.exec(message)?.[1] ?? '');
+  return step?.call?.by === caller.id ? step : undefined;
+}

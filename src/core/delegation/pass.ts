@@ -1,0 +1,109 @@
+/**
+ * A pass gives the function of a task its new results, and returns its new calls. History stores only the
+ * outcome of a pass, so the outcome has everything that the log needs.
+ */
+import type { FailureInfo } from '../failures';
+import type { Stored } from '../stored';
+import type { Suspension } from '../task/activity-payloads';
+import type { TaskEvent } from '../task/event';
+import type { AgentStep } from '../task/plan';
+import { type TaskState, stepState } from '../task/state';
+import { failureEvent, suspensionEvent } from '../task/step-events';
+import { omitUndefined } from '../omit-undefined';
+import { awaitedMessages, callRecord, inputOfCall } from './call-results';
+import { callerState, callsOf, openCalls } from './call-tree';
+import { type CallRecord, type CallerState, RUN_STEP, type TaskMessage } from './types';
+
+export interface PassRequest {
+  /** In ms since 1970. */
+  readonly now: number;
+  /** The token of the last pass, if a worker may still have the suspended function. Otherwise its past. */
+  readonly from: string | Replay;
+  /** Calls with a new result, in the order in which they ended. */
+  readonly ended: readonly CallRecord[];
+  readonly messages: readonly TaskMessage[];
+}
+
+/** The data with which a function runs from its start to the point at which it was suspended. */
+export interface Replay extends CallerState {
+  readonly task: string;
+  readonly input?: Stored;
+  readonly parses?: true;
+  readonly seed: string;
+  readonly calls: readonly CallRecord[];
+}
+
+/** The use of a message: the step that got it, or the reason why it does not match the schema. */
+export type Receipt = { readonly id: string; readonly step: string; readonly problem?: string };
+
+export interface PassOutcome {
+  /** Present if the worker does not know the token. The pass has done nothing. */
+  readonly missed?: true;
+  readonly receipts?: readonly Receipt[];
+  readonly suspension?: Suspension;
+  readonly token?: string;
+  /** Present if the function returned. */
+  readonly output?: Stored;
+  /** Present if the function threw, or does not repeat its calls. */
+  readonly failure?: FailureInfo;
+}
+
+export function passRequest(
+  state: TaskState,
+  step: AgentStep,
+  {
+    now,
+    token,
+    reassigns,
+  }: { readonly now: number; readonly token: string | undefined; readonly reassigns: boolean },
+): PassRequest {
+  const open = openCalls(state, step.id);
+  const order = new Map(state.calls?.ended.map((id, position) => [id, position]));
+  const ended = open
+    .map((call) => callRecord(state, call, reassigns))
+    .filter(({ result }) => result !== undefined)
+    .sort((a, b) => (order.get(a.id) ?? 0) - (order.get(b.id) ?? 0));
+  const isSuspended = token !== undefined && stepState(state, step.id).kind === 'suspended';
+  const from = isSuspended
+    ? token
+    : {
+        task: step.agent,
+        ...omitUndefined({ input: inputOfCall(step), parses: step.run?.parses }),
+        seed: state.calls?.seed ?? state.root,
+        ...(callerState(state, step.id) ?? { since: now, delivered: [] }),
+        calls: callsOf(state, step.id).map((call) => callRecord(state, call, reassigns)),
+      };
+  return { now, from, ended, messages: awaitedMessages(state, open) };
+}
+
+/** Returns the events of a pass, in order. */
+export function passEvents(
+  state: TaskState,
+  { receipts = [], suspension, output, failure }: PassOutcome,
+): TaskEvent[] {
+  const events = receipts.flatMap((receipt) => receiptEvents(state, receipt));
+  if (suspension !== undefined) {
+    const event = suspensionEvent(state, RUN_STEP, suspension);
+    events.push(event);
+    if (event.type !== 'stepSuspended') return events;
+  }
+  if (output !== undefined) events.push({ type: 'stepCompleted', step: RUN_STEP, output });
+  if (failure !== undefined) events.push(failureEvent(state, RUN_STEP, failure));
+  return events;
+}
+
+/** Returns the event of a pass that could not run. The function is not at fault, so the task is not undone. */
+export function lostPassEvent(failure: FailureInfo): TaskEvent {
+  return { type: 'stepParked', step: RUN_STEP, failure };
+}
+
+function receiptEvents({ mailbox }: TaskState, { id, step, problem }: Receipt): TaskEvent[] {
+  const message = mailbox?.unread.find((one) => one.id === id);
+  if (message === undefined) return [];
+  const { name, data } = message;
+  if (problem !== undefined) return [{ type: 'messageRejected', step, id, name, problem }];
+  return [
+    { type: 'messageRead', step, id, name },
+    { type: 'stepCompleted', step, output: data },
+  ];
+}

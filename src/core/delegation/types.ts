@@ -1,0 +1,92 @@
+/**
+ * Data of calls. A caller is a step that adds other steps: the function `run` of a task, or an agent that
+ * delegates. Histories store these types, so only add fields.
+ */
+import type { FailureInfo } from '../failures';
+import type { Stored } from '../stored';
+
+/** Id of the step that stands for the function `run` of a task. */
+export const RUN_STEP = 'run';
+
+/** The fields of a step that only Cadre sets. Plans of users and planners cannot contain them. */
+export interface InternalStepFields {
+  /** Present if another step added this one. */
+  readonly call?: CallOrigin;
+  /** Present if the step is the function of the task that `agent` names. `parses`: the input is not parsed yet. */
+  readonly run?: { readonly parses?: true };
+  /** Present if the step waits, without an agent. */
+  readonly wait?: Wait;
+  /** Replaces `input` if that is large, or looks like a reference to an output. */
+  readonly storedInput?: Stored;
+}
+
+export interface CallOrigin {
+  /** Id of the caller. */
+  readonly by: string;
+  /** Hash of the agent and the input. Equal calls are told apart by their order. */
+  readonly key: string;
+  /** Number of results that the caller had received. The call depends on all of them. */
+  readonly after: number;
+  /** The first step whose untrusted output may be in the input. */
+  readonly untrusted?: string;
+  /** Present if the call is left from before a fork or a retry. It counts only if the caller makes it again. */
+  readonly spare?: true;
+}
+
+export interface Wait {
+  /** Name of the awaited message. Absent for a sleep. */
+  readonly message?: string;
+  /** End of the wait, in ms since 1970. */
+  readonly until?: number;
+}
+
+/** A result that a caller received. `at`: the caller's clock, in ms since 1970. */
+export interface Delivery {
+  readonly step: string;
+  readonly at: number;
+}
+
+/** The progress of a caller. */
+export interface CallerState {
+  /** The caller's clock at its start, in ms since 1970. */
+  readonly since: number;
+  readonly delivered: readonly Delivery[];
+}
+
+/** The calls of a task. */
+export interface CallsState {
+  /** Seed of `random()`. A fork keeps it. */
+  readonly seed: string;
+  readonly callers: Readonly<Record<string, CallerState>>;
+  /** Calls with a result that is not delivered yet, in the order in which they ended. */
+  readonly ended: readonly string[];
+}
+
+/** A call as its caller sees it. */
+export interface CallRecord {
+  readonly id: string;
+  readonly key: string;
+  readonly agent: string;
+  readonly input?: Stored;
+  readonly wait?: Wait;
+  readonly spare?: true;
+  /** Absent while the call is open. */
+  readonly result?: { readonly output: Stored } | { readonly failure: FailureInfo };
+  /** Present if the result contains no untrusted text. */
+  readonly trusted?: true;
+}
+
+/** A message from `task.send`. */
+export interface TaskMessage {
+  readonly id: string;
+  readonly name: string;
+  readonly data: Stored;
+  /** The sender's clock, in ms since 1970. */
+  readonly sentAt: number;
+}
+
+export interface Mailbox {
+  /** Ids of all accepted messages. */
+  readonly ids: readonly string[];
+  readonly unread: readonly TaskMessage[];
+}

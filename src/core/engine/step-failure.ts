@@ -1,0 +1,53 @@
+/** Decides whether the failure of a step is final. */
+import { callsOf, isClosed } from '../delegation/call-tree';
+import type { FailureInfo, FailureType } from '../failures';
+import { neverBegan } from '../task/compensation-stack';
+import type { AgentStep, Step } from '../task/plan';
+import { type TaskState, assignmentOf, isUnwinding, stepState } from '../task/state';
+
+export const CANCELLED: FailureInfo = { type: 'Cancelled', message: 'Cancelled' };
+
+/** Number of times that a failed step may be assigned to another agent. */
+const ASSIGNMENTS_MAXIMUM = 2;
+
+const NOT_REASSIGNABLE: readonly FailureType[] = [
+  'ApprovalRefused',
+  'ApprovalTimedOut',
+  'QuestionExpired',
+  'OutcomeUnknown',
+  'BudgetReached',
+];
+
+/** Returns the failure of a step that neither another agent nor the leader can complete. */
+export function finalFailure(state: TaskState, step: Step, reassigns: boolean): FailureInfo | undefined {
+  const now = stepState(state, step.id);
+  if (now.kind !== 'failed' && now.kind !== 'arbitrating') return undefined;
+  if (isClosed(state, step.id)) return now.failure;
+  if (now.kind === 'failed')
+    return reassigns && step.vote === undefined && mayBeAssigned(state, step, now.failure)
+      ? undefined
+      : now.failure;
+  return state.failures?.some((one) => one.step === step.id && one.final) ? now.failure : undefined;
+}
+
+/**
+ * Returns true if another agent might complete the step. False if a person refused or did not answer in time,
+ * if a budget is used up, or if an effect that cannot be undone may have happened.
+ */
+function mayBeAssigned(state: TaskState, step: AgentStep, failure: FailureInfo): boolean {
+  // Another agent could not continue the calls of a caller.
+  if (step.run !== undefined || step.wait !== undefined || callsOf(state, step.id).length > 0) return false;
+  const assignments = triedAgents(state, step).length - (assignmentOf(state, step.id)?.fellBack ?? 0);
+  return (
+    !isUnwinding(state) &&
+    assignments <= ASSIGNMENTS_MAXIMUM &&
+    (step.kind !== 'pivot' || neverBegan(failure)) &&
+    !NOT_REASSIGNABLE.some((type) => type === failure.type) &&
+    !state.failures?.some((one) => one.step === step.id && one.final)
+  );
+}
+
+export function triedAgents(state: TaskState, { id, agent }: AgentStep): readonly string[] {
+  const last = assignmentOf(state, id);
+  return last === undefined ? [agent] : [...last.before, last.agent];
+}
