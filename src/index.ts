@@ -38,6 +38,7 @@ export type { AgentKnowledge } from './activities/knowledge/learning';
 export type { Once, OnceOptions, Reconciled } from './activities/once';
 export { type CadreConfig, defineConfig } from './activities/define-config';
 export { type ModelAgentDefinition, type WrappedAgentDefinition, modelAgent } from './models/model-agent';
+export type { Delegate } from './models/delegation/delegates';
 export type { ReasoningEffort } from './models/reasoning-effort';
 export type { ModelTool } from './models/model-tools';
 export type { McpAddress, McpProgram, McpServer, McpServers, McpToolRights } from './models/mcp/mcp-server';

@@ -7,6 +7,7 @@ import type { Ask } from './ask';
 import type { RecordedCalls } from './calls/call';
 import type { Once } from './once';
 import type { CallAgent } from './delegation/call';
+import type { Stored } from '../core/stored';
 
 /** Context of one attempt: the second argument of an agent's `act` and `compensate`. */
 export interface AgentContext {
@@ -29,6 +30,8 @@ export interface AgentContext {
   readonly step: string;
   /** Id of the step that called this one. Absent for a step of a plan or of workflow code. */
   readonly caller?: string;
+  /** Text of the conversation that the caller has handed over. Model agents continue it. */
+  readonly conversation?: Stored<string>;
   /** Workflow id of the task. */
   readonly task: string;
   /**

@@ -41,6 +41,7 @@ export interface AttemptStart extends TaskGoal {
   readonly outputs?: StepInputs['outputs'];
   readonly madeByCode?: ActRequest['madeByCode'];
   readonly caller?: string;
+  readonly conversation?: StepInputs['conversation'];
   readonly untrusted?: string;
   /** Absent: the agent cannot call other agents. */
   readonly delegation?: AgentCalls | undefined;
@@ -273,7 +274,7 @@ export class Attempt {
   private makeContext(task: string): AgentContext {
     const { envelope, heartbeat, start } = this;
     const signal = (): AbortSignal => this.signal;
-    const { delegation, caller } = start;
+    const { delegation, caller, conversation } = start;
     const tracked = <Result>(work: Promise<Result>): Promise<Result> => delegation?.track(work) ?? work;
     const calls: RecordedCalls = { run: (call) => tracked(this.calls.run(call)) };
     const { step, term } = envelope;
@@ -284,7 +285,7 @@ export class Attempt {
       instruction,
       inputFrom: inputFrom(envelope, start),
       step,
-      ...(caller === undefined || delegation === undefined ? {} : { caller }),
+      ...(caller === undefined || delegation === undefined ? {} : omitUndefined({ caller, conversation })),
       task,
       parent: { task, ...spendingOf(envelope.budget ?? { lines: [] }) },
       get signal() {

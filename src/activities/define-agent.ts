@@ -38,6 +38,8 @@ export interface AgentDefinition<Input, Output> {
   /** Schema of the output, which must be JSON. The output is checked before it is recorded. */
   output: StandardSchemaV1<unknown, Output>;
   policy?: AgentPolicy;
+  /** Agents that `act` calls. They join the team, so the configuration need not list them. */
+  agents?: readonly AnyAgent[];
   /**
    * True if the output never contains untrusted text, such as a receipt or a choice from a list. Write tools in
    * later calls of the same caller then need no approval. Default false.
@@ -258,6 +260,7 @@ function warnOfFields(given: AgentDefinition<unknown, unknown> & Partial<Agent>)
     input: true,
     output: true,
     policy: true,
+    agents: true,
     trusted: true,
     budget: true,
     memory: true,

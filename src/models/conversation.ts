@@ -32,6 +32,7 @@ import { lastCallReason } from './last-call';
 import { type ToolRights, type ToolRun, recordedTool } from './tool-run';
 import { UNTRUSTED_RULE, holdsUntrusted } from './untrusted';
 import { omitUndefined } from '../core/omit-undefined';
+import type { Delegation } from './delegation/delegation';
 
 /** A model object of the AI SDK, or `provider/model` with a provider that Cadre supports. */
 export type Model = string | ModelObject;
@@ -48,6 +49,8 @@ export type Reading<Value> = { readonly value: Value } | { readonly problem: str
 export interface Conversation<Value> {
   readonly context: AgentContext;
   readonly tools: ToolRun;
+  /** Present if the model can call other agents. */
+  readonly delegation?: Delegation;
   readonly settings: LoopSettings;
   /** Returns the rights of a tool by its name. */
   readonly rights: (tool: string) => ToolRights;
@@ -77,7 +80,7 @@ const REPAIRS_MAXIMUM = 2;
  * tools that end the attempt.
  */
 export async function converse<Value>(conversation: Conversation<Value>): Promise<Value> {
-  const { context, tools, prompt, maxSteps, read } = conversation;
+  const { context, tools, delegation, prompt, maxSteps, read } = conversation;
   const limits: Limits = {
     outputTokens:
       conversation.settings.maxOutputTokens ?? outputTokensFor(modelName(conversation.settings.model)),
@@ -95,6 +98,9 @@ export async function converse<Value>(conversation: Conversation<Value>): Promis
     limits.last = repairs === REPAIRS_MAXIMUM;
     const answer = await ask(loop, messages === undefined ? { prompt } : { messages }, context.signal);
     tools.throwIfEnded();
+    messages ??= [{ role: 'user', content: prompt }];
+    if (delegation?.handsOver)
+      return delegation.handOver([...messages, ...answer.response.messages]) as Promise<Value>;
     limits.steps -= answer.steps.length;
     const reading = await readAnswer(answer, { text: before + answer.text, fixed, limits, read });
     if ('value' in reading) return reading.value;
@@ -111,7 +117,6 @@ export async function converse<Value>(conversation: Conversation<Value>): Promis
     const cut = answer.finishReason === 'length';
     const continues = cut && fixed && conversation.settings.output === undefined && answer.text.trim() !== '';
     before = continues ? before + answer.text : '';
-    messages ??= [{ role: 'user', content: prompt }];
     if (cut && !fixed) {
       limits.outputTokens = moreOutputTokens(limits.outputTokens);
       messages = [...messages, ...usableMessages(answer)];
@@ -240,7 +245,7 @@ function usableMessages({ response: { messages }, finishReason, text, toolCalls 
 
 /** Returns the settings with all model and tool calls recorded. Hooks in the settings run as before. */
 function recorded<Value>(
-  { context, tools, settings, rights, system, prompt, stream }: Conversation<Value>,
+  { context, tools, delegation, settings, rights, system, prompt, stream }: Conversation<Value>,
   limits: Limits,
 ): LoopSettings {
   const record = recorder(context, tools, limits, stream);
@@ -264,16 +269,18 @@ function recorded<Value>(
     },
     prepareCall: async (options) => {
       const prepared = (await prepareCall?.(options)) ?? options;
-      hasTools = prepared.tools !== undefined;
-      const marks = prepared.tools !== undefined || holdsUntrusted(prompt) ? [UNTRUSTED_RULE] : [];
+      const own = recordedTools(prepared.tools, rights, tools);
+      const offered = delegation === undefined ? own : { ...own, ...delegation.tools };
+      hasTools = offered !== undefined;
+      const marks = hasTools || holdsUntrusted(prompt) ? [UNTRUSTED_RULE] : [];
       instructions = withParagraphs(prepared.instructions, [...system, ...marks]);
       const call = {
         ...prepared,
         maxRetries: 0,
         model: await record(prepared.model),
-        tools: recordedTools(prepared.tools, rights, tools),
+        tools: offered,
         instructions,
-        stopWhen: [prepared.stopWhen ?? [], stopsAt(limits)].flat(),
+        stopWhen: [prepared.stopWhen ?? [], stopsAt(limits), () => delegation?.handsOver === true].flat(),
       };
       return call as Awaited<ReturnType<NonNullable<LoopSettings['prepareCall']>>>;
     },
@@ -294,7 +301,7 @@ function recorder(
     maxOutputTokens: () => limits.outputTokens,
     onCall: (asked) => {
       tools.beforeCall();
-      if (holdsUntrusted(asked)) tools.holds('text of others in its prompt');
+      if (!tools.hasReadUntrusted && holdsUntrusted(asked)) tools.holds('text of others in its prompt');
     },
     onMake: () => {
       limits.made = true;

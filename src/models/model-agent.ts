@@ -6,7 +6,7 @@ import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { ToolLoopAgent } from 'ai';
 import type { AgentContext } from '../activities/agent-context';
 import { ANYTHING, invalid, without } from '../activities/agent-fields';
-import { type Agent, type AgentDefinition, defineAgent } from '../activities/define-agent';
+import { type Agent, type AgentDefinition, defineAgent, type AnyAgent } from '../activities/define-agent';
 import { type JsonSchema, jsonSchemaOf } from '../activities/json-schema';
 import { CadreError } from '../core/failures';
 import { failureInfo } from '../core/failure-info';
@@ -35,9 +35,19 @@ import { structured } from './structured';
 import { type ToolRights, ToolRun } from './tool-run';
 import { omitUndefined } from '../core/omit-undefined';
 import { withModel } from './agent-model';
+import { Delegation } from './delegation/delegation';
+import { type Delegate, readDelegates } from './delegation/delegates';
+import { markParsed } from '../activities/parsed-values';
+import type { OutputOf } from '../activities/tasks/step';
+import { load } from '../storage/stored-values';
 
 /** Fields that both kinds of model agents have in addition to those of `defineAgent`. */
-interface Common<Input, Output> extends Omit<AgentDefinition<Input, Output>, 'input' | 'output' | 'act'> {
+interface Common<Input, Output>
+  extends Omit<AgentDefinition<Input, Output>, 'input' | 'output' | 'act' | 'agents'> {
+  /** Agents that the model can call as tools. Each call is a step of the task. They join the team. Default: none. */
+  readonly agents?: readonly (AnyAgent | Delegate)[];
+  /** Agents to which the model can hand the conversation. The chosen agent's output is the step's output. Default: none. */
+  readonly handoffs?: readonly AnyAgent[];
   /** Any Standard Schema. Default: accepts any input from the plan. */
   readonly input?: StandardSchemaV1<unknown, Input>;
   /**
@@ -109,16 +119,25 @@ export function modelAgent<
   Output = string,
   const Name extends string = string,
   Tools = Record<string, never>,
+  const Handoffs extends readonly AnyAgent[] = [],
 >(
-  definition: ModelAgentDefinition<Input, Output, Tools> & { readonly name: Name },
-): Agent<Input, Output> & { readonly name: Name };
+  definition: ModelAgentDefinition<Input, Output, Tools> & {
+    readonly name: Name;
+    readonly handoffs?: Handoffs;
+  },
+): Agent<Input, Output | NoInfer<OutputOf<Handoffs[number]>>> & { readonly name: Name };
 /**
  * Defines an agent from a `ToolLoopAgent` of the AI SDK. Without `output`, it returns the output of that
  * agent, or the text of the answer.
  */
-export function modelAgent<Input = unknown, Output = unknown, const Name extends string = string>(
-  definition: WrappedAgentDefinition<Input, Output> & { readonly name: Name },
-): Agent<Input, Output> & { readonly name: Name };
+export function modelAgent<
+  Input = unknown,
+  Output = unknown,
+  const Name extends string = string,
+  const Handoffs extends readonly AnyAgent[] = [],
+>(
+  definition: WrappedAgentDefinition<Input, Output> & { readonly name: Name; readonly handoffs?: Handoffs },
+): Agent<Input, Output | NoInfer<OutputOf<Handoffs[number]>>> & { readonly name: Name };
 export function modelAgent<Input, Output, Name extends string>(
   definition: (ModelAgentDefinition<Input, Output, unknown> | WrappedAgentDefinition<Input, Output>) & {
     readonly name: Name;
@@ -131,6 +150,8 @@ export function modelAgent<Input, Output, Name extends string>(
   if (output !== undefined) checkOutput(definition.name, output);
   warnOfUnused(definition.name, { ...definition });
   const factory = 'agent' in definition ? loopOfAgent(definition) : loopOfModel(definition);
+  const toolNames = Object.keys(('agent' in definition ? definition.rights : definition.tools) ?? {});
+  const delegates = readDelegates(definition.name, definition, toolNames);
   const agent = defineAgent<Input, Output, Name>({
     ...without(rest, OWN_FIELDS),
     name: definition.name,
@@ -138,22 +159,30 @@ export function modelAgent<Input, Output, Name extends string>(
     output: output ?? (ANYTHING as StandardSchemaV1<unknown, Output>),
     policy: modelPolicy(factory.model, policy),
     resumable: true,
-    settings: [factory.model, ...('agent' in definition ? [] : settingsOf(definition))],
+    ...(delegates.size === 0 ? {} : { agents: [...delegates.values()].map((one) => one.agent) }),
+    settings: [factory.model, ...('agent' in definition ? [] : settingsOf(definition)), ...delegates.keys()],
     act: async (given, context) => {
       const asked = output === undefined ? undefined : structured(context, output);
       const said = await factory.open(context);
-      return converse<Output>({
+      const tools = new ToolRun(context, definition.name);
+      const delegation =
+        delegates.size === 0 ? undefined : new Delegation(definition.name, delegates, context, tools);
+      const earlier = context.conversation && (await load(context.artifacts, context.conversation));
+      const answer = await converse<Output>({
         context,
-        tools: new ToolRun(context, definition.name),
+        tools,
         rights: said.rights,
         loop: said.loop,
         settings: { ...said.settings, ...(asked === undefined ? {} : { output: asked.output }) },
         system: asked?.paragraphs ?? [],
-        prompt: stepPrompt(given, context),
+        prompt: stepPrompt(given, context, earlier),
         maxSteps,
-        ...omitUndefined({ stream }),
+        ...omitUndefined({ stream, delegation }),
         read: asked === undefined ? readerOf<Output>(said.settings) : (_answer, text) => asked.read(text),
       });
+      // The schema of the other agent has checked its output.
+      if (output !== undefined && delegation?.handsOver) markParsed(context, output, answer);
+      return answer;
     },
   });
   return withModel(agent, factory.option);
@@ -341,4 +370,4 @@ const MODEL_FIELDS = [
   'maxOutputTokens',
   'reasoningEffort',
 ] as const;
-const OWN_FIELDS = [...MODEL_FIELDS, 'agent', 'rights'] as const;
+const OWN_FIELDS = [...MODEL_FIELDS, 'agent', 'rights', 'agents', 'handoffs'] as const;

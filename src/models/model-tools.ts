@@ -126,7 +126,8 @@ export async function aiTools(tools: AnyTools): Promise<Record<string, AiTool>> 
   );
 }
 
-async function checked(
+/** Validates the input of a tool, in the form that the AI SDK expects. */
+export async function checked(
   schema: StandardSchemaV1,
   value: unknown,
 ): Promise<{ success: true; value: unknown } | { success: false; error: Error }> {

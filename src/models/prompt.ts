@@ -3,9 +3,12 @@ import { isRecord } from '../core/json';
 import { WORKFLOW_CODE } from '../core/task/step-inputs';
 import { untrusted } from './untrusted';
 
+const HANDED_OVER = 'The conversation above has been handed to you. Continue it.';
+
 /**
  * Returns the prompt of a step: the goal, the step's instruction and its input. Outputs of other steps in the
  * input are marked as untrusted text. A generated goal is left out, because it quotes the input of the task.
+ * After a handoff, the `conversation` so far replaces goal and instruction.
  */
 export function stepPrompt(
   input: unknown,
@@ -15,7 +18,10 @@ export function stepPrompt(
     instruction,
     inputFrom,
   }: Pick<AgentContext, 'goal' | 'generatedGoal' | 'instruction' | 'inputFrom'>,
+  conversation?: string,
 ): string {
+  if (conversation !== undefined)
+    return [conversation, HANDED_OVER, ...inputText(input, inputFrom)].join('\n\n');
   const opening = generatedGoal === true ? [] : [`Goal: ${goal}`];
   return [...opening, `Your part of it: ${instruction}`, ...inputText(input, inputFrom)].join('\n\n');
 }

@@ -4,7 +4,7 @@
  * 1. Whether a tool may run depends only on the model's answer and on the prompt before it. So a retry
  *    decides the same.
  * 2. A tool that may write does not run after the model has read untrusted text, unless the tool's rights
- *    allow it.
+ *    allow it. If that text came only from its caller or its delegates, a person decides.
  * 3. The result or error of a tool is recorded with its decisions, so a retry does not run the tool again. A
  *    call is identified by the tool, its input, and a sequence number among equal calls. Its position is not
  *    used, since it may change if the next attempt sends another prompt.
@@ -26,6 +26,7 @@ import { WORKFLOW_CODE } from '../core/task/step-inputs';
 import { RESULT_BYTES, truncateBytes } from './cut-bytes';
 import { withQuestions } from './tool-questions';
 import { untrusted } from './untrusted';
+import { approveWrite } from './delegation/approve-write';
 
 /** Rights of a tool and limits for its results. All fields are optional. */
 export interface ToolRights {
@@ -95,13 +96,16 @@ export class ToolRun {
   private read: { readonly place: number; readonly origin: string } | undefined;
   /** Origin of the first untrusted text that the model had read when it gave the latest answer. */
   private known: string | undefined;
+  /** True if the next prompt, or the one of the latest answer, has untrusted text from the caller or a delegate. */
+  private readonly fromAgents = { next: false, latest: false };
 
   constructor(
     private readonly context: AgentContext,
     private readonly agent = '',
   ) {
     const [step] = context.inputFrom;
-    if (step !== undefined) {
+    if (step !== undefined && context.caller !== undefined) this.readsAgent();
+    else if (step !== undefined) {
       this.reads(step === WORKFLOW_CODE ? 'an input that workflow code made' : `the output of step ${step}`);
     }
   }
@@ -110,6 +114,22 @@ export class ToolRun {
   beforeCall(): void {
     this.throwIfEnded();
     this.known = this.read?.origin;
+    this.fromAgents.latest = this.fromAgents.next;
+  }
+
+  /** True if the model had read untrusted text when it gave the latest answer. */
+  get hasReadUntrusted(): boolean {
+    return this.known !== undefined || this.fromAgents.latest;
+  }
+
+  /** Records that the next prompts contain untrusted text from the caller or a delegate. */
+  readsAgent(): void {
+    this.fromAgents.next = true;
+  }
+
+  /** Ends the conversation with `error` before the next model call. */
+  end(error: unknown): void {
+    this.ended ??= { by: error };
   }
 
   /** Must run after each model call, with the tool calls in its answer. */
@@ -157,12 +177,15 @@ export class ToolRun {
       place: firstPlace,
       writes: effect === 'write',
     };
+    const needsApproval = effect === 'write' && !allowWritesAfterUntrusted && this.fromAgents.latest;
+    const approved = (context: ToolContext): unknown =>
+      needsApproval ? approveWrite(context, name, asking.input).then(() => run(context)) : run(context);
     const ran = withQuestions(this.context, asking, (ask) =>
       this.context.calls.run<Ran>({
         kind: 'tool',
         name,
         request: { input },
-        run: () => this.runOnce(id, ask, run),
+        run: () => this.runOnce(id, ask, approved),
         unpaid: (error) => !this.context.signal.aborted || (isCadreError(error) && isQuestionFailure(error)),
       }),
     );
@@ -178,7 +201,7 @@ export class ToolRun {
         return output;
       },
       (error: unknown) => {
-        this.ended ??= { by: error };
+        this.end(error);
         throw error;
       },
     );

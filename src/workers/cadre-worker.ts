@@ -71,6 +71,7 @@ import { omitUndefined } from '../core/omit-undefined';
 import { resolveTaskActivity } from '../activities/tasks/resolve-task';
 import { warnOfIgnored, warnOfUnknown } from '../storage/warn-of-options';
 import { passActivity } from '../activities/run/pass-activity';
+import { wholeTeam } from '../activities/delegation/whole-team';
 
 export interface CadreWorkerOptions {
   readonly connection: NativeConnection;
@@ -199,7 +200,8 @@ export class CadreWorker {
    * two agents have the same name, a pool has no agents, a workflow or activity has a name that Cadre uses,
    * or the lease is out of range.
    */
-  static async create(options: CadreWorkerOptions, threads = new WorkflowThreads()): Promise<CadreWorker> {
+  static async create(given: CadreWorkerOptions, threads = new WorkflowThreads()): Promise<CadreWorker> {
+    const options = { ...given, agents: wholeTeam(given.agents, given.tasks) };
     const cadre = validName('cadre', options.cadre ?? DEFAULT_CADRE);
     const identity = options.identity ?? workerIdentity(options.agents, options.tasks);
     const roles = ROLES.filter((role) => (options.roles ?? ROLES).includes(role));

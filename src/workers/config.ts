@@ -22,6 +22,7 @@ import type { CadreWorkerOptions } from './cadre-worker';
 import { importModule, requireModule } from './load-module';
 import { omitUndefined } from '../core/omit-undefined';
 import { loadEnvFile, withEnvFileHint } from '../storage/env-file';
+import { wholeTeam } from '../activities/delegation/whole-team';
 
 export interface LoadedConfig {
   readonly cadre: string;
@@ -191,7 +192,7 @@ export function resolveConfig(loaded: unknown, folder: string, file?: string): L
     cadre: validName('cadre', cadre),
     // Loaded on first access, because most commands do not need the agents.
     get agents() {
-      return (all ??= addMissing(embedded ? team : withPlanner(team), personAgent()));
+      return (all ??= addMissing(wholeTeam(embedded ? team : withPlanner(team)), personAgent()));
     },
     embedded,
     ...(tasksByName(tasks).size === 0 ? {} : { tasks }),

@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { ApplicationFailure } from '@temporalio/common';
 import { z } from 'zod';
 import type { AgentContext } from '../../src/activities/agent-context';
-import { person } from '../../src/activities/person';
+import type { AnyAgent } from '../../src/activities/define-agent';
 import type { RunContext } from '../../src/activities/run/run-context';
 import { defineTask } from '../../src/activities/tasks/define-task';
 import type { TaskHandle } from '../../src/client/task-handle';
@@ -54,11 +54,11 @@ const job = defineTask({
 });
 
 /** Starts the team for the tests of the current `describe`. A run continues as new after `runEvents` events. */
-export function useStage({ cache = '', runEvents = 4000 } = {}) {
+export function useStage({ cache = '', runEvents = 4000, agents = [] as AnyAgent[] } = {}) {
   let cadre: ServerCadre;
   beforeAll(async () => {
     process.env['CADRE_RUN_CACHE'] = cache;
-    cadre = await startServerCadre([echo, safe, origin, mail, book, hang, lead, broken, person], {
+    cadre = await startServerCadre([echo, safe, origin, mail, book, hang, lead, broken, ...agents], {
       tasks: [job],
       settings: [{ key: 'limit.historyCount.suggestContinueAsNew', value: runEvents }],
     });

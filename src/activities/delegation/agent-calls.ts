@@ -106,5 +106,8 @@ export class AgentCalls {
 /** Rejects every call. For agents that lead, vote or undo. */
 export const refuseCall: CallAgent = () =>
   Promise.reject(
-    new CadreError('CallInvalid', 'Only an agent that runs a step of a task can call other agents'),
+    new CadreError(
+      'CallInvalid',
+      'Only an agent that runs a step of a task can call other agents; in a test, use `callTask`',
+    ),
   );

@@ -9,7 +9,7 @@ import { omitUndefined } from '../../core/omit-undefined';
 import { strictJson } from '../../core/strict-json';
 import type { Step } from '../../core/task/plan';
 import { type AgentLike, checkAgents, makeStep } from '../tasks/step';
-import type { AgentCallOptions, VoteCallOptions } from './call';
+import type { HandoffOptions, VoteCallOptions } from './call';
 
 /** A call that the caller has made. `record`: absent for a new call. */
 export interface MatchedCall {
@@ -57,10 +57,10 @@ export class CallMatcher {
   call(
     who: AgentLike | readonly AgentLike[],
     given: unknown,
-    all: AgentCallOptions | VoteCallOptions = {},
+    all: HandoffOptions & VoteCallOptions = {},
   ): MatchedCall {
     checkAgents(who, 'call');
-    const { trusted, id: own, ...options } = all;
+    const { trusted, id: own, conversation, ...options } = all;
     const name = 'name' in who ? who.name : 'vote';
     if ('needs' in options)
       throw invalidCall(name, '`needs`', 'left out: await the other call first', options.needs);
@@ -77,7 +77,7 @@ export class CallMatcher {
       untrusted,
       (id) => ({
         ...makeStep(id, who, undefined, options),
-        ...omitUndefined({ input }),
+        ...omitUndefined({ input, conversation }),
       }),
     );
   }

@@ -8,6 +8,7 @@ import type {
   StepOutputOf,
   VoteOptions,
 } from '../tasks/step';
+import type { Stored } from '../../core/stored';
 
 interface Trust {
   /**
@@ -19,6 +20,9 @@ interface Trust {
 
 /** Options of a call of one agent. The order of calls replaces `needs`. */
 export type AgentCallOptions<Output = unknown> = Omit<StepOptions<Output>, 'needs'> & Trust;
+
+/** Options of a call with which a model agent hands over its conversation. */
+export type HandoffOptions = AgentCallOptions & { readonly conversation?: Stored<string> };
 
 /** Options of a call of several agents, which vote. */
 export type VoteCallOptions = Omit<VoteOptions, 'needs'> & Trust;

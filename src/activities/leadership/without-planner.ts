@@ -9,10 +9,11 @@ import { jsonSchemaOf } from '../json-schema';
 /** Agent that may get the goal. */
 type Candidate = Pick<RosterEntry, 'name' | 'input'>;
 
-/** Returns the agents that may get the goal: all except `person`. */
+/** Returns the agents that may get the goal: all except `person` and the delegates of other agents. */
 export function candidatesOf(agents: readonly AnyAgent[]): Candidate[] {
+  const delegates = agents.flatMap((agent) => agent.agents ?? []).map(({ name }) => name);
   return agents
-    .filter(({ name }) => name !== PERSON)
+    .filter(({ name }) => name !== PERSON && !delegates.includes(name))
     .map(({ name, input }) => ({ name, input: jsonSchemaOf(input) ?? {} }));
 }
 

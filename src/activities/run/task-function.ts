@@ -114,7 +114,7 @@ export class TaskFunction {
         if (!this.turns.isActive) throw this.foreignAwait();
         const { id } = match();
         const settle = (result: Settled): void =>
-          'error' in result ? reject(result.error as Error) : resolve(result.value);
+          'error' in result ? reject(result.error) : resolve(result.value);
         this.open.set(id, { id, turn: this.turn, ...awaited, settle });
       } catch (error) {
         this.misuse = { error };

@@ -1,6 +1,6 @@
 /** Rules for rows that an update of the batch has changed or removed. */
 import type { BatchInput, RowRange, RowRecord } from '../batch';
-import { CANCELLED } from '../engine/ending';
+import { CANCELLED } from '../engine/step-failure';
 import { canonicalJson } from '../json';
 import { type Plan, stepNeeds } from '../task/plan';
 import { type TaskState, isUnsettled } from '../task/state';

@@ -18,6 +18,8 @@ export interface InternalStepFields {
   readonly wait?: Wait;
   /** Replaces `input` if that is large, or looks like a reference to an output. */
   readonly storedInput?: Stored;
+  /** Text of the conversation that the caller has handed over. */
+  readonly conversation?: Stored<string>;
 }
 
 export interface CallOrigin {

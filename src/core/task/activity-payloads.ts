@@ -22,6 +22,8 @@ export interface StepInputs extends TaskGoal {
   readonly storedInput?: Stored;
   /** Id of the step that called this one. */
   readonly caller?: string;
+  /** Text of the conversation that the caller has handed over. */
+  readonly conversation?: Stored<string>;
   /** The first step whose untrusted output the caller had. */
   readonly untrusted?: string;
   /** Outputs of the steps that this step needs, by step id. */

@@ -70,7 +70,7 @@ import { usageField } from '../usage';
 import { readBallotStep } from './vote';
 import { omitUndefined } from '../omit-undefined';
 import { messageEvent } from '../delegation/waits';
-import { type PassOutcome, lostPassEvent, passEvents } from '../delegation/pass';
+import { lostPassEvent, passEvents } from '../delegation/pass';
 import { isClosed, callsOf } from '../delegation/call-tree';
 
 /** An event with its log entry. */
@@ -454,7 +454,7 @@ export class TaskProjection {
     const events =
       fact.kind === 'localActivityFailed'
         ? [lostPassEvent(fact.failure)]
-        : passEvents(this.current, (fact.result ?? {}) as PassOutcome);
+        : passEvents(this.current, fact.result ?? {});
     for (const event of events) yield { event, actor: 'task', cause: this.lastOutcome ?? this.begun };
   }
 

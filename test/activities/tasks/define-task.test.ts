@@ -224,8 +224,8 @@ test('a definition needs a name, a schema, and either a plan or a workflow', () 
   const plan = () => undefined;
   expect(define({ plan, name: 'A b' })).toThrow(expect.objectContaining({ type: 'NameInvalid' }));
   expect(define({ plan, input: {} })).toThrow(/`input` to be a Standard Schema in the task "a"/);
-  expect(define({})).toThrow(/one function, `plan` or `workflow`/);
-  expect(define({ plan, workflow: plan })).toThrow(/one function, `plan` or `workflow`/);
+  expect(define({})).toThrow(/one function, `run`, `plan` or `workflow`/);
+  expect(define({ plan, workflow: plan })).toThrow(/one function, `run`, `plan` or `workflow`/);
   expect(define({ workflow: async function polish() {} })()).toMatchObject({ workflow: 'polish' });
 });
 

@@ -1,0 +1,64 @@
+/** The agents that a model can call or hand over to, and their checks. */
+import { invalid } from '../../activities/agent-fields';
+import type { AnyAgent } from '../../activities/define-agent';
+import type { AgentCallOptions } from '../../activities/delegation/call';
+import { refuseUnknown } from '../../activities/policy-fields';
+import { isRecord } from '../../core/json';
+
+/** An agent that a model can call, with options for these calls. */
+export interface Delegate extends Pick<AgentCallOptions, 'approval' | 'policy' | 'trusted'> {
+  readonly agent: AnyAgent;
+  /** `fail` (default): a failure of the agent fails the caller. `return`: the model gets the error and continues. */
+  readonly onFailure?: 'fail' | 'return';
+}
+
+/** Delegates by the names of their tools. */
+export type Delegates = ReadonlyMap<string, Delegate & { readonly isHandoff: boolean }>;
+
+const FIELDS = ['agent', 'onFailure', 'approval', 'policy', 'trusted'] satisfies (keyof Delegate)[];
+const TOOL_NAME_LENGTH = 64;
+
+/** Throws ConfigInvalid or PolicyInvalid. `tools`: the names of the agent's other tools. */
+export function readDelegates(
+  name: string,
+  lists: { readonly agents?: readonly (AnyAgent | Delegate)[]; readonly handoffs?: readonly AnyAgent[] },
+  tools: readonly string[],
+): Delegates {
+  const delegates = new Map<string, Delegate & { readonly isHandoff: boolean }>();
+  for (const field of ['agents', 'handoffs'] as const) {
+    const list: unknown = lists[field] ?? [];
+    if (!Array.isArray(list)) throw invalid(name, field, 'a list of agents', typeof list);
+    const isHandoff = field === 'handoffs';
+    for (const [index, given] of list.entries()) {
+      const delegate = readDelegate(
+        name,
+        `${field}[${index}]`,
+        isHandoff || isAgent(given) ? { agent: given } : given,
+      );
+      const tool = `${isHandoff ? 'transfer_to_' : ''}${delegate.agent.name}`.slice(0, TOOL_NAME_LENGTH);
+      if (delegates.has(tool) || tools.includes(tool))
+        throw invalid(name, `${field}[${index}]`, 'an agent whose name no other tool has', tool);
+      delegates.set(tool, { ...delegate, isHandoff });
+    }
+  }
+  return delegates;
+}
+
+function readDelegate(name: string, field: string, given: unknown): Delegate {
+  if (!isRecord(given) || !isAgent(given['agent']))
+    throw invalid(
+      name,
+      field,
+      'an agent, such as a result of `modelAgent`',
+      isRecord(given) ? given['agent'] : given,
+    );
+  refuseUnknown(name, field, given, FIELDS);
+  const { onFailure = 'fail' } = given;
+  if (onFailure !== 'fail' && onFailure !== 'return')
+    throw invalid(name, `${field}.onFailure`, "'fail' or 'return'", onFailure);
+  return given as unknown as Delegate;
+}
+
+function isAgent(value: unknown): value is AnyAgent {
+  return isRecord(value) && 'resolvedPolicy' in value;
+}
