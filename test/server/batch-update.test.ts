@@ -140,7 +140,9 @@ test('an update runs new and corrected rows, and a moved row keeps its result an
 test('a changed row whose effects stand runs only on request', async () => {
   const world = new World('mail');
   await world.run('a1 b-1 c1');
+  world.keys.delete('b-1');
   expect(await world.run('c1 a2 b2', { retryFailed: true })).toEqual(['c1 a1 Declined', '']);
+  expect(world.keys.has('b-1')).toBe(false);
   expect((await world.start('c1 a2 b2')).start?.outdated).toEqual([2, 3]);
   expect(await world.run('c1 a2 b2', { rerunChanged: true })).toEqual(['c1 a2 b2', 'mail:a2 a2 mail:b2 b2']);
   expect(world.keys.get('a2')).not.toBe(world.keys.get('a1'));
@@ -163,14 +165,14 @@ test('a limit pauses with an estimate, and a paused batch can be updated', async
 });
 
 test('a half-done row continues after its budget and two updates, and each call counts once', async () => {
-  const world = new World('book');
+  const world = new World('mail');
   const budget = { calls: 1 };
   expect(await world.run('a1 b1 c1', { budget, limit: 2 })).toEqual([
     'a1 stopped:BudgetReached',
-    'book:a1 a1 book:b1',
+    'mail:a1 a1 mail:b1',
   ]);
   expect(await world.run('a1 b1 c2', { ...update, budget })).toEqual(['a1 stopped:BudgetReached', '']);
-  expect(await world.run('c3 a1 b1', update)).toEqual(['c3 a1 b1', 'b1 book:c3 c3']);
+  expect(await world.run('c3 a1 b1', update)).toEqual(['c3 a1 b1', 'b1 mail:c3 c3']);
   expect(await world.status()).toMatchObject({ usage: { pay: [{ calls: 3 }] } });
 });
 
