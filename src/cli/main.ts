@@ -18,6 +18,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   run: async () => (await import('./commands/run.js')).runCommand,
   batch: async () => (await import('./commands/batch.js')).batchCommand,
   tasks: async () => (await import('./commands/tasks.js')).tasksCommand,
+  schedules: async () => (await import('./commands/schedules.js')).schedulesCommand,
   ui: async () => (await import('./commands/ui.js')).uiCommand,
   status: async () => (await import('./commands/status.js')).statusCommand,
   list: async () => (await import('./commands/list.js')).listCommand,

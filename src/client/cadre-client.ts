@@ -41,6 +41,7 @@ import { Agents } from './agents';
 import { TemporalBreakers } from './breakers';
 import { TemporalBudgets } from './budgets';
 import { Leader } from './leader';
+import { Schedules } from './schedules';
 import { SharedKnowledge } from './shared-knowledge';
 import { type Budget, type ParentTask, readBudget, readParent } from '../core/budget/budget';
 import { isRecord } from '../core/json';
@@ -98,6 +99,8 @@ export class CadreClient extends DeprecatedMethods {
   readonly agents: MethodGroup<Agents, 'list', 'read' | 'decisions' | 'leave'>;
   /** The knowledge that the agents share. */
   readonly knowledge: MethodGroup<SharedKnowledge, 'read', 'watch' | 'check' | 'exchange'>;
+  /** The schedules that start tasks. */
+  readonly schedules: Pick<Schedules, 'list' | 'apply' | 'pause' | 'resume'>;
 
   /** Uses a Temporal client. The caller must close it. */
   constructor(
@@ -115,6 +118,7 @@ export class CadreClient extends DeprecatedMethods {
     this.budgets = methodGroup(new TemporalBudgets(temporal, cadre), 'list', 'read');
     this.agents = methodGroup(new Agents(temporal, cadre), 'list', 'read', 'decisions', 'leave');
     this.knowledge = methodGroup(new SharedKnowledge(temporal, cadre), 'read', 'watch', 'check', 'exchange');
+    this.schedules = new Schedules(temporal, cadre);
   }
 
   /**

@@ -27,6 +27,7 @@ export type { BreakerStatus } from './breakers';
 export type { BreakerPhase, BreakerReason, BreakerState } from '../core/breaker/breaker';
 export type { BreakerCommandKind } from '../core/breaker/report';
 export type { BreakerSettings } from '../core/breaker/settings';
+export type { Schedule, ScheduleChange, ScheduleStatus } from '../core/schedule';
 export type { AccountStatus, AccountTask } from './budgets';
 export type { AccountRow } from '../core/budget/words';
 export type { Budget, ParentTask } from '../core/budget/budget';

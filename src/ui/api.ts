@@ -19,6 +19,7 @@ import type { StreamedText } from '../client/task-stream';
 import type { BreakerCommandKind } from '../core/breaker/report';
 import type { Budget } from '../core/budget/budget';
 import type { CostKey } from '../core/cost';
+import type { ScheduleStatus } from '../core/schedule';
 import type { Stored } from '../core/stored';
 import type { LoggedTaskEvent } from '../core/task/projection';
 import type { Resolution } from '../core/task/compensation-stack';
@@ -58,6 +59,8 @@ export interface PageApi {
   /** Returns the daily budgets and those of up to `tasks` tasks. */
   budgets(request: { readonly tasks: number }): Promise<readonly AccountStatus[]>;
   cost(request: { readonly by: CostKey }): Promise<CadreCost<CostKey>>;
+  schedules(): Promise<readonly ScheduleStatus[]>;
+  pauseSchedule(request: { readonly task: string; readonly paused: boolean }): Promise<ScheduleStatus>;
   agents(): Promise<readonly AgentStatus[]>;
   knowledge(): Promise<KnowledgeReport>;
 }

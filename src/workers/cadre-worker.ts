@@ -65,6 +65,7 @@ import type { QueueStatus } from '../activities/leadership/roster';
 import { electionPrice } from '../client/cloud';
 import { workerTarget } from './worker-target';
 import { queueStatus } from './queue-status';
+import { scheduleCheck } from './schedule-check';
 import { isBusy, stopWorker } from './stop-worker';
 import { StartingSweep, sweep } from './sweep';
 import { omitUndefined } from '../core/omit-undefined';
@@ -263,6 +264,10 @@ export class CadreWorker {
       ...serving,
       { run: () => Promise.resolve(), shutdown: () => stopping.abort() },
       ...(sweeps ? [new StartingSweep(client, cadre)] : []),
+      // Functions start too often for this check; `cadre deploy lambda` runs it.
+      ...(options.lifetime === undefined && options.tasks !== undefined
+        ? [scheduleCheck(client, cadre, options.tasks)]
+        : []),
       ...(mustShareLedger ? [new StartingLedgerCheck(client, ledger, queues, identity)] : []),
     ];
     return new CadreWorker(

@@ -2,6 +2,8 @@ import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { CadreError } from '../../core/failures';
 import { validName } from '../../core/names';
 import type { Plan } from '../../core/task/plan';
+import type { DeclaredSchedule, Schedule } from '../../core/schedule';
+import { declareSchedule } from './declare-schedule';
 import { validate } from '../validate';
 import { type PlannedStep, collectPlan } from './step';
 import { warnOfUnknown } from '../../storage/warn-of-options';
@@ -16,6 +18,8 @@ interface CommonDefinition<Schema extends StandardSchemaV1, Name extends string>
    * Schema of the input: any Standard Schema (https://standardschema.dev), such as zod, valibot or arktype.
    */
   readonly input: Schema;
+  /** Starts the task at fixed times, after `cadre schedules apply`. Default: none. */
+  readonly schedule?: Schedule<NoInfer<StandardSchemaV1.InferInput<Schema>>>;
 }
 
 /** Task that is an async function. */
@@ -54,6 +58,7 @@ export interface Task<Input = unknown, Result = unknown, Name extends string = s
   readonly name: Name;
   readonly description: string;
   readonly input: StandardSchemaV1;
+  readonly schedule?: DeclaredSchedule;
   /** The task's function. A task has either this, `plan` or `workflow`. */
   readonly run?: (input: unknown, context: RunContext) => unknown;
   /** Makes the plan for a checked input. */
@@ -93,12 +98,13 @@ export function defineTask(
     readonly workflow?: (input: unknown) => unknown;
   },
 ): Task {
-  const { name, description, input, run, plan, workflow } = definition;
+  const { name, description, input, schedule, run, plan, workflow } = definition;
   validName('task', name);
   warnOfUnknown(`the task "${name}"`, definition, {
     name: true,
     description: true,
     input: true,
+    schedule: true,
     run: true,
     plan: true,
     workflow: true,
@@ -106,15 +112,19 @@ export function defineTask(
   const invalid = (expected: string): CadreError =>
     new CadreError('ConfigInvalid', `Expected ${expected} in the task "${name}"`);
   if (typeof input?.['~standard']?.validate !== 'function') throw invalid('`input` to be a Standard Schema');
+  const common = {
+    name,
+    description,
+    input,
+    ...(schedule === undefined ? {} : { schedule: declareSchedule(name, input, schedule) }),
+  };
   const isSingle = [run, plan, workflow].filter((one) => one !== undefined).length === 1;
-  if (isSingle && typeof run === 'function')
-    return { name, description, input, run, planCode: run.toString() };
+  if (isSingle && typeof run === 'function') return { ...common, run, planCode: run.toString() };
   if (isSingle && typeof plan === 'function') {
     const planOfInput = (given: unknown): Plan => collectPlan(() => plan(given) as PlannedStep);
-    return { name, description, input, plan: planOfInput, planCode: plan.toString() };
+    return { ...common, plan: planOfInput, planCode: plan.toString() };
   }
-  if (isSingle && typeof workflow === 'function')
-    return { name, description, input, workflow: workflow.name };
+  if (isSingle && typeof workflow === 'function') return { ...common, workflow: workflow.name };
   throw invalid('one function, `run`, `plan` or `workflow`,');
 }
 

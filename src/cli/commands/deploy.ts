@@ -12,6 +12,7 @@ import { type CommonFlags, withCommonOptions } from '../connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { type Output, duration } from '../output';
+import { warnOfSchedules } from '../schedule-warnings';
 import { openSession } from '../session';
 import { omitUndefined } from '../../core/omit-undefined';
 
@@ -66,6 +67,7 @@ async function deployLambda(flags: DeployFlags, output: Output): Promise<number>
       `${output.paint('green', '✓')} Temporal invokes the function for new tasks of ${config.cadre}.`,
     );
     output.line(`  version ${buildId} of the deployment ${deployment}; queues ${queues.join(', ')}`);
+    await warnOfSchedules(session, output);
     return EXIT.done;
   } finally {
     await session.close();

@@ -84,6 +84,14 @@ export class TeamApi implements PageApi {
     new TemporalBudgets(this.client.temporal, this.client.cadre).latest(tasks);
   agents: PageApi['agents'] = () => this.client.agents.list();
   cost: PageApi['cost'] = ({ by }) => this.client.cost({ by });
+  pauseSchedule: PageApi['pauseSchedule'] = ({ task, paused }) =>
+    this.client.schedules[paused ? 'pause' : 'resume'](task);
+
+  /** A page that was started outside the project has no tasks to compare with. */
+  schedules(): ReturnType<PageApi['schedules']> {
+    const { tasks } = this.options;
+    return this.client.schedules.list(tasks.length === 0 ? undefined : tasks);
+  }
 
   async knowledge(): Promise<KnowledgeReport> {
     const check = await this.client.knowledge.check();

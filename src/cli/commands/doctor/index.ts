@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { checkSchedules } from './schedules';
 import { type CommonFlags, withCommonOptions } from '../../connection-options';
 import type { Execute } from '../../execute';
 import { EXIT } from '../../exit';
@@ -48,6 +49,7 @@ async function doctor(flags: CommonFlags, output: Output): Promise<number> {
   if (at !== undefined && client !== undefined) add(await checkNativeConnection(at));
   if (at !== undefined && client !== undefined && config !== undefined) {
     await checkCadre(client, config, at, add);
+    await checkSchedules(client, config, add);
     await client.connection.close();
   }
   output.value({ ok: findings.every(({ kind }) => kind !== 'failed'), findings });

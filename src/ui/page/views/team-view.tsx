@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { Breakers } from '../team/breakers';
 import { LeaderAndWorkers } from '../team/leader-and-workers';
 import { Agents, Knowledge } from '../team/learning';
+import { Schedules } from '../team/schedules';
 import { Budgets, Costs } from '../team/spending';
 
 export function TeamView(): JSX.Element {
@@ -13,6 +14,7 @@ export function TeamView(): JSX.Element {
       </header>
       <div class="cards">
         <LeaderAndWorkers />
+        <Schedules />
         <Breakers />
         <Budgets />
         <Costs />

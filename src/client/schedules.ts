@@ -1,0 +1,202 @@
+import {
+  type Client,
+  ScheduleAlreadyRunning,
+  type ScheduleDescription,
+  type ScheduleHandle,
+  ScheduleNotFoundError,
+  type ScheduleOptions,
+} from '@temporalio/client';
+import { failureInfo } from '../core/failure-info';
+import { CadreError, inputInvalid } from '../core/failures';
+import { canonicalJson } from '../core/json';
+import { HAS_ATTRIBUTE, NEEDS_ATTENTION_ATTRIBUTE, TASK_WORKFLOW, taskQueue, validName } from '../core/names';
+import { omitUndefined } from '../core/omit-undefined';
+import {
+  type DeclaredSchedule,
+  type SchedulableTask,
+  type ScheduleChange,
+  type ScheduleStatus,
+  scheduleWarning,
+} from '../core/schedule';
+import { type TaskInput, goalOf, parseTaskInput } from '../core/task/input';
+import { hasAttentionAttribute } from './attention-attribute';
+import { GRPC_STATUS, hasStatus } from './grpc-status';
+import { reportLostServer } from './lost-server';
+import { mapConcurrently } from './map-concurrently';
+
+type Settings = DeclaredSchedule['settings'];
+
+/** The server keeps only a parsed form of a cron expression, so this memo of the action has its text. */
+const CRON_MEMO = 'cron';
+const CONCURRENT_READS = 8;
+
+/** The Temporal Schedules that start the tasks of a team. No method needs a worker. */
+export class Schedules {
+  private readonly prefix: string;
+
+  constructor(
+    private readonly client: Client,
+    private readonly cadre: string,
+  ) {
+    this.prefix = `${cadre}.schedule.`;
+  }
+
+  /**
+   * Lists the team's schedules by task name. A new schedule appears after a few seconds, unless its task is in `tasks`.
+   * With all `tasks` of the team, also reports the changes that `apply` would make.
+   */
+  async list(tasks?: readonly SchedulableTask[]): Promise<ScheduleStatus[]> {
+    const declared = new Map(tasks?.map(({ name, schedule }) => [name, schedule?.settings]));
+    const names = new Set(declared.keys());
+    for await (const { scheduleId } of this.client.schedule.list()) {
+      if (scheduleId.startsWith(this.prefix)) names.add(scheduleId.slice(this.prefix.length));
+    }
+    const statuses = await mapConcurrently([...names].sort(), CONCURRENT_READS, async (task) => {
+      const applied = await this.read(task);
+      return tasks === undefined ? applied : compare(task, applied, declared.get(task));
+    });
+    return statuses.filter((status) => status !== undefined);
+  }
+
+  /** Returns a warning for each schedule that needs attention. Never rejects. */
+  async warnings(tasks: readonly SchedulableTask[] = []): Promise<string[]> {
+    try {
+      return (await this.list(tasks)).flatMap((status) => scheduleWarning(status) ?? []);
+    } catch (error) {
+      // A team without schedules does not need a server that supports them.
+      const isNeeded = tasks.some(({ schedule }) => schedule !== undefined);
+      return isNeeded ? [`Could not check the schedules: ${failureInfo(error).message}`] : [];
+    }
+  }
+
+  /**
+   * Creates and updates the schedules of `tasks`, and deletes all other schedules of the team. Paused schedules stay
+   * paused. Safe to repeat. Checks all inputs before the first change. Throws ConfigInvalid, InputTooLarge.
+   */
+  async apply(tasks: readonly SchedulableTask[]): Promise<ScheduleChange[]> {
+    const wanted = new Map<string, ScheduleOptions>();
+    for (const { name, schedule } of tasks) {
+      if (schedule === undefined) continue;
+      await schedule.checkInput();
+      wanted.set(name, await this.optionsOf(name, schedule.settings));
+    }
+    const changes = (await this.list(tasks)).map(
+      ({ task, pending }): ScheduleChange => ({ task, change: pending ?? 'none' }),
+    );
+    for (const { task, change } of changes) {
+      const options = wanted.get(task);
+      if (options !== undefined && change !== 'none') await this.write(task, options);
+    }
+    // Delete last: a renamed task keeps its old schedule if the server rejects the new one.
+    for (const { task, change } of changes) {
+      if (change === 'delete') await this.handle(task).delete().catch(unlessMissing);
+    }
+    return changes;
+  }
+
+  /** Stops new starts. A running task continues. Throws InputInvalid if the schedule is not applied. */
+  pause(task: string): Promise<ScheduleStatus> {
+    return this.operate(task, 'pause');
+  }
+
+  /** Ends a pause. Starts that fell into the pause are not made up. Throws InputInvalid if the schedule is not applied. */
+  resume(task: string): Promise<ScheduleStatus> {
+    return this.operate(task, 'unpause');
+  }
+
+  private async operate(task: string, how: 'pause' | 'unpause'): Promise<ScheduleStatus> {
+    await this.handle(validName('task', task))[how]().catch(unlessMissing);
+    const status = await this.read(task);
+    if (status !== undefined) return status;
+    throw inputInvalid('the name', 'that of a task with an applied schedule (see `cadre schedules`)', task);
+  }
+
+  private handle(task: string): ScheduleHandle {
+    return this.client.schedule.getHandle(`${this.prefix}${task}`);
+  }
+
+  private async read(task: string): Promise<ScheduleStatus | undefined> {
+    const description = await this.handle(task).describe().catch(unlessMissing);
+    return description && statusOf(task, description);
+  }
+
+  private async write(task: string, options: ScheduleOptions): Promise<void> {
+    const { spec, action } = options;
+    try {
+      await this.client.schedule.create(options).catch((error: unknown) => {
+        if (!(error instanceof ScheduleAlreadyRunning)) throw error;
+        return this.handle(task).update(({ state, policies }) => ({ spec, action, state, policies }));
+      });
+    } catch (cause) {
+      // The SDK reports some of the server's rejections as a TypeError.
+      if (
+        !(cause instanceof Error) ||
+        !(cause.name === 'TypeError' || hasStatus(cause, GRPC_STATUS.invalidArgument))
+      )
+        throw cause;
+      throw new CadreError(
+        'ConfigInvalid',
+        `Temporal rejects \`schedule\` of the task "${task}" (${spec.cronExpressions?.[0]}, ${spec.timezone}): ${failureInfo(cause.cause ?? cause).message}`,
+        { cause },
+      );
+    }
+  }
+
+  private async optionsOf(
+    task: string,
+    { cron, timeZone, input, budget }: Settings,
+  ): Promise<ScheduleOptions> {
+    const goal = goalOf(task, input);
+    const hasAttribute = await hasAttentionAttribute(this.client);
+    return {
+      scheduleId: `${this.prefix}${task}`,
+      spec: { cronExpressions: [cron], timezone: timeZone },
+      policies: { overlap: 'SKIP' },
+      action: {
+        type: 'startWorkflow',
+        workflowType: TASK_WORKFLOW,
+        // The server appends the time. Teams of one namespace may have tasks with the same name.
+        workflowId: `${this.cadre}_${task}`,
+        taskQueue: taskQueue(this.cadre),
+        args: [parseTaskInput({ goal, generatedGoal: true, task, input, budget })],
+        memo: { goal, [CRON_MEMO]: cron, ...(hasAttribute ? { [HAS_ATTRIBUTE]: true } : {}) },
+        staticSummary: goal,
+        ...(hasAttribute ? { typedSearchAttributes: [{ key: NEEDS_ATTENTION_ATTRIBUTE, value: 'no' }] } : {}),
+      },
+    };
+  }
+}
+
+reportLostServer(Schedules);
+
+function statusOf(task: string, { action, spec, state, info }: ScheduleDescription): ScheduleStatus {
+  const { input, budget } = (action.args?.[0] ?? {}) as Partial<TaskInput>;
+  const cron = action.memo?.[CRON_MEMO];
+  return {
+    task,
+    state: state.paused ? 'paused' : 'active',
+    cron: typeof cron === 'string' ? cron : '',
+    timeZone: spec.timezone || 'UTC',
+    input,
+    ...omitUndefined({
+      budget,
+      nextAt: state.paused ? undefined : info.nextActionTimes[0]?.getTime(),
+      lastTask: info.recentActions.at(-1)?.action.workflow.workflowId,
+    }),
+    skipped: info.numActionsSkippedOverlap,
+  };
+}
+
+function compare(task: string, applied?: ScheduleStatus, declared?: Settings): ScheduleStatus | undefined {
+  if (applied === undefined)
+    return declared && { task, state: 'notApplied', ...declared, skipped: 0, pending: 'create' };
+  if (declared === undefined) return { ...applied, pending: 'delete' };
+  const { cron, timeZone, input, budget } = applied;
+  const isSame = canonicalJson({ cron, timeZone, input, budget }) === canonicalJson(declared);
+  return isSame ? applied : { ...applied, pending: 'update' };
+}
+
+function unlessMissing(error: unknown): undefined {
+  if (!(error instanceof ScheduleNotFoundError)) throw error;
+  return undefined;
+}
