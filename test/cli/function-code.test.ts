@@ -49,3 +49,12 @@ test('an error names the file and the line', async () => {
   await expect(error).rejects.toMatchObject({ type: 'ConfigInvalid' });
   await expect(error).rejects.toThrow('cadre.config.ts:2:');
 });
+
+test('the workflow module is reported before it is bundled', async () => {
+  const workflows = folder.write('shared/workflows.ts', 'export {');
+  const config = folder.write('team/cadre.config.ts', `export default { workflows: '../shared/workflows' };`);
+  const written = writeCode({ config }, join(folder.path, 'code'), (files) => {
+    throw new Error(`watch ${files.join()}`);
+  });
+  await expect(written).rejects.toThrow(`watch ${workflows}`);
+}, 30_000);

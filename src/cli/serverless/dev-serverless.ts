@@ -125,14 +125,14 @@ class Team {
   async run(): Promise<never> {
     let changed: string | undefined;
     let wake = (): void => undefined;
-    watchProject(this.flags, (file) => {
+    const watchModules = watchProject(this.flags, (file) => {
       changed = file;
       wake();
     });
     for (;;) {
       const file = changed;
       changed = undefined;
-      await this.deploy(file);
+      await this.deploy(file, watchModules);
       if (changed === undefined) await new Promise<void>((resolve) => (wake = resolve));
     }
   }
@@ -150,7 +150,10 @@ class Team {
     return version === this.current ? reason : `${reason ?? 'unknown'} (version ${version})`;
   }
 
-  private async deploy(changed: string | undefined): Promise<void> {
+  private async deploy(
+    changed: string | undefined,
+    watchModules: (files: readonly string[]) => void,
+  ): Promise<void> {
     const { output } = this;
     const { server, emulator } = this.services;
     // Each server counts versions separately.
@@ -159,7 +162,7 @@ class Team {
     // This folder is as deep as the version's folder, because source maps contain relative paths.
     const written = join(functions, '.new', randomUUID());
     try {
-      const code = await writeCode(this.flags, written);
+      const code = await writeCode(this.flags, written, watchModules);
       // Agents may read files other than source files when they are loaded.
       const isOther = changed !== undefined && !isSource(changed);
       if (code.digest === this.digest && !isOther) {

@@ -17,13 +17,18 @@ import type { ConfigSummary, Inspection } from './inspect-config';
 
 /**
  * Writes the function to the new folder `folder`. `flags` select the configuration. Throws ConfigInvalid and
- * NameInvalid.
+ * NameInvalid. `onModules` receives the workflow module before it is bundled, which may fail.
  */
-export async function writeCode(flags: CommonFlags, folder: string): Promise<FunctionCode> {
+export async function writeCode(
+  flags: CommonFlags,
+  folder: string,
+  onModules?: (files: readonly string[]) => void,
+): Promise<FunctionCode> {
   await mkdir(folder, { recursive: true });
   const file = configFile(flags.config, process.cwd());
   const project = file === undefined ? process.cwd() : dirname(file);
   const { team, workflowsPath, cadre: configured } = await inspect(file);
+  onModules?.(workflowsPath === undefined ? [] : [workflowsPath]);
   const cadre = validName('cadre', flags.cadre ?? configured);
   const entry = `
     import { lambdaWorker } from ${JSON.stringify(join(DIST, 'lambda', 'index.js'))};
