@@ -4,15 +4,17 @@ import { DefaultLogger } from '@temporalio/worker';
 import { agentsByName } from '../activities/agents-by-name';
 import { Budgets } from '../activities/budget/budgets';
 import type { AnyAgent } from '../activities/define-agent';
+import type { CadreConfig } from '../activities/define-config';
 import { loadLearned } from '../activities/knowledge/remember';
 import { LocalRun } from '../activities/local-run/local-run';
 import { localTeam } from '../activities/local-run/local-team';
 import { checkedPolicies } from '../activities/pin';
 import { planOf } from '../activities/tasks/define-task';
 import { taskNamed, tasksByName } from '../activities/tasks/tasks-by-name';
+import { makeMessage } from '../client/send-message';
 import { type Budget, readBudget } from '../core/budget/budget';
 import { resultOutput, timeLimitReached } from '../core/engine/ending';
-import { CadreError, inputInvalid } from '../core/failures';
+import { CadreError, inputInvalid, isCadreError } from '../core/failures';
 import type { TaskEvent } from '../core/task/event';
 import { goalOf } from '../core/task/input';
 import { rememberRequest } from '../core/task/memory';
@@ -22,7 +24,7 @@ import type { InputOfTask, ResultOfTask, TypedTask } from '../core/typed-task';
 import { Replica } from '../knowledge/replica';
 import { load } from '../storage/stored-values';
 import { warnOfUnknown } from '../storage/warn-of-options';
-import { importConfig } from '../workers/config';
+import { importConfig, resolveConfig } from '../workers/config';
 import { type CallOptions, TEST_ROOT, answering, memoryOf, storesOf } from './call-agent';
 import { memoryAccounts } from './local-task/memory-accounts';
 import { MemoryRecord } from './local-task/memory-record';
@@ -34,8 +36,8 @@ import { PERSON } from '../core/names';
 
 /** Options of {@link callTask}. All fields are optional. */
 export interface CallTaskOptions extends Pick<CallOptions, 'answers' | 'artifacts' | 'ledger' | 'signal'> {
-  /** Path of the configuration file. Default: the one in the working directory. */
-  readonly config?: string;
+  /** The configuration, or the path of its file. Default: the file in the working directory. */
+  readonly config?: string | CadreConfig;
   /**
    * Runs the task as a worker does: it retries (without pauses), reassigns, undoes, applies daily budgets and
    * rejects with a TaskFailedError. Default false: the first failure of an agent ends the call.
@@ -83,9 +85,13 @@ export async function callTask<Task extends TypedTask>(
     onEvent: true,
   });
   const { full = false, approvals = {}, knowledge = Replica.create('agent') } = options;
-  const config = await importConfig(options.config);
+  const config =
+    typeof options.config === 'object'
+      ? resolveConfig(options.config, process.cwd())
+      : await importConfig(options.config);
   const budget = options.budget && readBudget(options.budget);
-  const agents = agentsByName(config.agents.map((agent) => testedAgent(agent, options)));
+  const stop = (error: unknown): void => run.interrupt(error, true);
+  const agents = agentsByName(config.agents.map((agent) => testedAgent(agent, options, stop)));
   const tasks = tasksByName(config.tasks ?? []);
   const defined = taskNamed(tasks, task);
   const stores = storesOf(options);
@@ -99,10 +105,10 @@ export async function callTask<Task extends TypedTask>(
     Date.now(),
   );
   log.record({ events: [...started, { type: 'planned', plan, policies, by: task, term: 1 }] });
-  for (const [index, { name, data = null }] of (options.messages ?? []).entries())
-    log.record({
-      events: [{ type: 'messageArrived', id: `${index + 1}`, name, data: { value: data }, sentAt: 0 }],
-    });
+  for (const [index, { name, data }] of (options.messages ?? []).entries()) {
+    const message = await makeMessage(stores.artifacts, name, data, { id: `${index + 1}` });
+    log.record({ events: [{ type: 'messageArrived', ...message, sentAt: 0 }] });
+  }
   const team = localTeam({
     ...stores,
     tasks,
@@ -134,17 +140,26 @@ export async function callTask<Task extends TypedTask>(
 }
 
 /** Returns the agent with the given answers, and without its pool, so that it runs here. */
-function testedAgent(agent: AnyAgent, { answers }: CallTaskOptions): AnyAgent {
+function testedAgent(
+  agent: AnyAgent,
+  { answers }: CallTaskOptions,
+  stop: (error: unknown) => void,
+): AnyAgent {
   const { pool: _pool, ...rest } = agent;
   return {
     ...rest,
     act: (input, context) => {
       const ask = answering(context, answers);
-      // The questions of `run` are steps, so their answers are found by the step's id.
-      const byStep = agent.name === PERSON && context.caller !== undefined;
+      if (agent.name !== PERSON || context.caller === undefined) return agent.act(input, { ...context, ask });
       return agent.act(input, {
         ...context,
-        ask: byStep ? (question) => ask({ ...question, name: context.step }) : ask,
+        // The questions of `run` are steps, so their answers are found by the step's id.
+        ask: (question) =>
+          ask({ ...question, name: context.step }).catch((error: unknown) => {
+            // An invalid answer is a mistake in the test, which `run` must not catch.
+            if (isCadreError(error) && error.type === 'InputInvalid') stop(error);
+            throw error;
+          }),
       });
     },
   };
