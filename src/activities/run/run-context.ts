@@ -16,7 +16,7 @@ export interface RunContext {
     question: string | (Omit<Question, 'name'> & { readonly name?: string }),
   ) => Promise<Omit<Answer, 'at'>>;
   /** Resolves to the data of the next message from `task.send(name, data)`. Rejects with MessageTimedOut. */
-  readonly receive: <Data = unknown>(name: string, options?: ReceiveOptions<Data>) => Promise<Data>;
+  readonly receive: <Data = unknown>(name: string, options?: ReceiveOptions<Data>) => Promise<NoInfer<Data>>;
   /** Returns the recorded time at which the function got its latest result, in ms since 1970. */
   readonly now: () => number;
   /** Returns a number from 0 to below 1. The sequence is the same in each replay. Do not use it for secrets. */
