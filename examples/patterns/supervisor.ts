@@ -1,0 +1,36 @@
+// A model chooses which specialists to call. If one fails, the bookings of the others are undone.
+import { ApplicationFailure, defineAgent, defineConfig, defineTask, modelAgent } from 'cadre';
+import { z } from 'zod';
+
+/** Replaces a booking service. The keys are idempotency keys. */
+export const bookings = new Map<string, string>();
+
+const specialist = (name: string) =>
+  defineAgent({
+    name,
+    description: `Books a ${name}`,
+    input: z.object({ city: z.string() }),
+    output: z.string(),
+    act({ city }, { idempotencyKey }) {
+      if (name === 'car' && city === 'Venice') throw ApplicationFailure.nonRetryable('Venice has no cars');
+      bookings.set(idempotencyKey, `${name}: ${city}`);
+      return 'booked';
+    },
+    compensate: ({ action }) => void bookings.delete(action),
+  });
+
+const lead = modelAgent({
+  name: 'lead',
+  description: 'Organises a trip',
+  instructions: 'Book what the traveller asks for, then summarise the trip.',
+  agents: [specialist('flight'), specialist('hotel'), specialist('car')],
+});
+
+export const trip = defineTask({
+  name: 'trip',
+  description: 'Books a whole trip, or nothing',
+  input: z.object({ wish: z.string() }),
+  run: ({ wish }, { call }) => call(lead, wish),
+});
+
+export default defineConfig({ agents: [lead], tasks: [trip], embedded: false });
