@@ -1,4 +1,4 @@
-import { defineConfig, defineTask, step } from 'cadre';
+import { defineConfig, defineTask } from 'cadre';
 import { z } from 'zod';
 import { researcher, writer } from './agents';
 
@@ -6,9 +6,9 @@ export const article = defineTask({
   name: 'article',
   description: 'Writes an article about a topic',
   input: z.object({ topic: z.string(), title: z.string().default('Did you know') }),
-  plan({ topic, title }) {
-    const found = step(researcher, { topic });
-    return step(writer, { title, facts: found.output.facts });
+  async run({ topic, title }, { call }) {
+    const { facts } = await call(researcher, { topic });
+    return call(writer, { title, facts });
   },
 });
 
