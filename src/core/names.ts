@@ -123,6 +123,8 @@ export const PIN_ACTIVITY = 'pin';
 
 /** Local activity that finds a task in workflow code and parses its input. */
 export const RESOLVE_TASK_ACTIVITY = 'cadreResolveTask';
+/** Local activity that does the leader's work if no agent takes part. */
+export const DECIDE_ACTIVITY = 'cadreDecide';
 /** Local activity that runs a pass of a task's function. */
 export const PASS_ACTIVITY = 'cadrePass';
 /** Signal with a message from `task.send`. */

@@ -33,6 +33,7 @@ import type { DailyBudget } from '../core/budget/budget';
 import { isLease } from '../core/election/election';
 import { CadreError } from '../core/failures';
 import {
+  DECIDE_ACTIVITY,
   DEFAULT_CADRE,
   MAIN,
   RANGE_ACTIVITY,
@@ -59,7 +60,8 @@ import { WorkflowThreads } from './workflow-threads';
 import { Candidate } from './leadership/candidate';
 import { StartingLedgerCheck, checkLedgerReach } from './local-ledger';
 import { type Deployment, deploymentOf, versioned } from './deployment';
-import { LeaderWorker } from './leadership/leader-worker';
+import { decideLocallyActivity } from '../activities/leadership/decide-locally';
+import { LeaderWorker, type PresentTerm } from './leadership/leader-worker';
 import { checkConnection, checkSdk } from '../client/sdk';
 import type { QueueStatus } from '../activities/leadership/roster';
 import { electionPrice } from '../client/cloud';
@@ -242,6 +244,7 @@ export class CadreWorker {
       namespace,
       queueStatus: queueStatus(client, cloud),
       stopping: stopping.signal,
+      present: { term: undefined },
     };
     warnOfOptions(options, settled);
     if (cloud) warnOfElectionPrice(settled);
@@ -346,29 +349,33 @@ type Settled = CadreWorkerOptions & {
   readonly namespace: string;
   readonly queueStatus: QueueStatus;
   readonly stopping: AbortSignal;
+  readonly present: PresentTerm;
 };
 type Server = WorkerOptions & { readonly taskQueue: string };
 
 /** Returns the worker for the leader's queue, and the candidate that activates it if it wins an election. */
 async function leaderMembers(options: Settled): Promise<WorkerPart[]> {
   const { connection, namespace, cadre, identity, client, agents, tasks, artifacts, term } = options;
-  const worker = await LeaderWorker.create({
-    connection,
-    namespace,
-    cadre,
-    identity: options.leadership === 'server' ? `${identity}${DECIDER}` : identity,
-    agents,
-    tasks,
-    artifacts,
-    queueStatus: options.queueStatus,
-    breakers: options.breakers,
-    budgets: options.budgets,
-    memory: new Memory(options.replicas),
-    followers: options.followers,
-    concurrency: options.concurrency ?? CONCURRENCY,
-    // An elected leader works for tasks of all versions.
-    deployment: options.leadership === 'server' ? options.deployment : undefined,
-  });
+  const worker = await LeaderWorker.create(
+    {
+      connection,
+      namespace,
+      cadre,
+      identity: options.leadership === 'server' ? `${identity}${DECIDER}` : identity,
+      agents,
+      tasks,
+      artifacts,
+      queueStatus: options.queueStatus,
+      breakers: options.breakers,
+      budgets: options.budgets,
+      memory: new Memory(options.replicas),
+      followers: options.followers,
+      concurrency: options.concurrency ?? CONCURRENCY,
+      // An elected leader works for tasks of all versions.
+      deployment: options.leadership === 'server' ? options.deployment : undefined,
+    },
+    options.present,
+  );
   if (options.leadership === 'server') return [leaderWithoutElection(worker)];
   if (term === undefined) {
     return [
@@ -449,19 +456,16 @@ function serverOptions(options: Settled & Bundled & { readonly roles: readonly R
     lifetime: options.lifetime,
   });
   const own = ownActivities(options.activities, activities);
+  const team = { agents: agentsByName(agents), tasks: tasksByName(options.tasks ?? []) };
   const all = {
     ...own,
     ...activities,
     [SWEEP_WORKFLOW]: () => sweep(options.client, cadre),
     [RESOLVE_TASK_ACTIVITY]: resolveTaskActivity(options.tasks ?? []),
-    [PASS_ACTIVITY]: passActivity({
-      agents: agentsByName(agents),
-      tasks: tasksByName(options.tasks ?? []),
-      artifacts,
-    }),
+    [DECIDE_ACTIVITY]: decideLocallyActivity({ ...options, ...team, term: () => options.present.term }),
+    [PASS_ACTIVITY]: passActivity({ ...team, artifacts }),
     [RANGE_ACTIVITY]: rangeActivity({
-      agents: agentsByName(agents),
-      tasks: tasksByName(options.tasks ?? []),
+      ...team,
       rowTasks: new TemporalRowTasks(options.client, cadre, artifacts),
       cadre,
       queueStatus: options.queueStatus,

@@ -4,6 +4,7 @@
  */
 import {
   ActivityCancellationType,
+  CancellationScope,
   isCancellation,
   proxyActivities,
   sleep,
@@ -22,6 +23,8 @@ import { oneLine } from '../core/one-line';
 import { SUMMARY_MAXIMUM_LENGTH } from '../core/task/activity-payloads';
 import type { TaskEvent } from '../core/task/event';
 import { LEADER_FAILURES_MAXIMUM, type TaskState } from '../core/task/state';
+import type { LocalWork } from '../core/task/local-decisions';
+import { decideLocally, decidesLocally } from './decide-locally';
 import type { TaskRecord } from './task-record';
 import { omitUndefined } from '../core/omit-undefined';
 
@@ -33,6 +36,8 @@ export interface LeaderCall<Request, Outcome> {
   readonly activityId: string;
   readonly summary: string;
   readonly request: Request;
+  /** Present if the worker of the workflow may decide instead. */
+  readonly local?: LocalWork | undefined;
   readonly requested: (term: number) => TaskEvent;
   readonly succeeded: (outcome: Outcome, state: TaskState) => TaskEvent[];
   readonly failed: (failure: FailureInfo) => TaskEvent;
@@ -50,7 +55,35 @@ const RETURN_PAUSE = 50;
 const RETURN_PAUSE_MAXIMUM = 5000;
 
 /** Runs `call` on the leader and records its events. Throws its last failure, or the cancellation. */
-export async function onLeader<Request, Outcome>(
+export function onLeader<Request, Outcome>(
+  task: TaskRecord,
+  call: LeaderCall<Request, Outcome>,
+): Promise<void> {
+  const { local } = call;
+  const isLocal = local !== undefined && !CancellationScope.current().consideredCancelled && decidesLocally();
+  return isLocal ? locallyFirst(task, call, local) : onLeaderQueue(task, call);
+}
+
+async function locallyFirst<Request, Outcome>(
+  task: TaskRecord,
+  call: LeaderCall<Request, Outcome>,
+  work: LocalWork,
+): Promise<void> {
+  const { term } = task.state;
+  const decision = await decideLocally<Outcome>(
+    { ...work, step: call.step, term, requested: call.requested(term) },
+    oneLine(call.summary, SUMMARY_MAXIMUM_LENGTH),
+  );
+  if (decision !== null) {
+    task.record(decision.requested);
+    const events = call.succeeded(decision.outcome, task.state);
+    for (const event of events) task.record(event);
+    if (events[0]?.type !== 'leaderWorkReturned') return;
+  }
+  await onLeaderQueue(task, call);
+}
+
+async function onLeaderQueue<Request, Outcome>(
   task: TaskRecord,
   call: LeaderCall<Request, Outcome>,
 ): Promise<void> {

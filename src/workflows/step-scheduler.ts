@@ -27,6 +27,7 @@ import { ballotStep } from '../core/task/vote';
 import { callAgent } from './agent-call';
 import type { RowTask } from './batch/row-task';
 import type { HumanInput } from './human-input';
+import { localWork } from '../core/task/local-decisions';
 import { onLeader } from './on-leader';
 import { type StepSlots, StepRun } from './step-run';
 import type { TaskRecord } from './task-record';
@@ -268,6 +269,7 @@ export class StepScheduler {
         activityId: `${id}/assign`,
         summary: `${id}: another agent than ${request.tried.join(', ')}`,
         request,
+        local: localWork(this.state, { kind: 'assign', request }),
         requested: (term) => ({ type: 'assignRequested', step: id, term }),
         succeeded: (outcome, state) => assignEvents(id, outcome, state),
         failed: (reason) => ({ type: 'assignFailed', step: id, failure: reason }),

@@ -5,7 +5,7 @@
  * 1. Every change of state is an event, recorded at the point where history records the same fact.
  * 2. After the pivot, neither a failure nor a cancellation stops the task.
  * 3. The leader plans, assigns steps, decides votes and makes the result (see `on-leader.ts`). A saga has no
- *    leader.
+ *    leader. A task from `defineTask` avoids the leader's queue if it can (see `decide-locally.ts`).
  */
 import {
   CancellationScope,
@@ -48,6 +48,8 @@ import { readResume } from '../core/task/resume';
 import { RowTask } from './batch/row-task';
 import { HumanInput } from './human-input';
 import { claimLock, giveLockBack } from './claim';
+import { resultEvents } from '../core/task/local-decisions';
+import { decidesLocally } from './decide-locally';
 import { endOf } from './ending';
 import { onLeader } from './on-leader';
 import { pinPolicies } from './pin';
@@ -110,6 +112,7 @@ export class TaskRun {
     if (this.state.locked) await giveLockBack(this.task);
     const reporting = this.report();
     if (reporting !== undefined) await reporting;
+    for (const event of resultEvents(this.state)) this.task.record(event);
     this.task.record({ type: 'taskCompleted' });
     return resultOf(this.state);
   }
@@ -149,8 +152,7 @@ export class TaskRun {
     else if (this.state.plan === undefined) await this.makePlan(given);
     this.scheduler = new StepScheduler(this.task, this.humanInput, { reassigns: this.led, row: this.row });
     if (this.state.plan !== undefined) await this.scheduler.runSteps(this.state.plan);
-    const aggregates = this.led && this.row === undefined && !this.unfinished();
-    if (aggregates) await shieldPastPivot(this.state, () => this.aggregate());
+    if (this.aggregates()) await shieldPastPivot(this.state, () => this.aggregate());
     const stop = this.finalStop();
     if (stop !== undefined && patched(ENDS_FAILED)) throw errorOf(this.state, stop);
   }
@@ -197,10 +199,17 @@ export class TaskRun {
       activityId: PLAN_STEP,
       summary: plan === undefined ? `${task ?? 'planner'}: ${goal}` : 'check the given plan',
       request,
+      local: task === undefined ? undefined : { kind: 'plan', request },
       requested: (term) => ({ type: 'planRequested', term }),
       succeeded: planEvents,
       failed: (failure) => ({ type: 'planFailed', failure }),
     });
+  }
+
+  /** Returns true if the leader must make the result now. */
+  private aggregates(): boolean {
+    if (!this.led || this.row !== undefined || this.unfinished()) return false;
+    return !(this.state.defined && decidesLocally());
   }
 
   private async aggregate(): Promise<void> {

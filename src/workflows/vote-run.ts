@@ -15,6 +15,7 @@ import { type HandedBack, readHandedBack } from '../core/handed-back';
 import { ballotRefusal, onOpenOf } from '../core/task/step-events';
 import { policyOf, stepState } from '../core/task/state';
 import { VOTE_TIME_LIMIT, ballotStep, verdictOf, voteTimer } from '../core/task/vote';
+import { localWork } from '../core/task/local-decisions';
 import { onLeader } from './on-leader';
 import type { TaskRecord } from './task-record';
 import { omitUndefined } from '../core/omit-undefined';
@@ -152,6 +153,7 @@ export class VoteRun {
       activityId: `${step}/arbitrate`,
       summary: `${step}: ${instruction}`,
       request,
+      local: localWork(this.task.state, { kind: 'arbitrate', request }),
       requested: (term) => ({ type: 'arbitrationRequested', step, why, term }),
       succeeded: (outcome, state) => arbitrateEvents(step, outcome, state),
       failed: (failure) => ({ type: 'arbitrationFailed', step, failure }),

@@ -32,7 +32,8 @@ function arbitersChoice(output: unknown, { choices }: ArbitrateRequest): Choice 
   return { choice, by: 'arbiter', reason };
 }
 
-function plurality({ ballots, why }: ArbitrateRequest): Choice {
+/** Returns the answer with the most ballots. Throws VoteUndecided if there is none. */
+export function plurality({ ballots, why }: ArbitrateRequest): Choice {
   const [first, second] = tallyOf(ballots);
   if (first === undefined) {
     throw new CadreError('VoteUndecided', `No voter returned a valid answer (${why})`);

@@ -4,7 +4,7 @@ import type { AssignOutcome, AssignRequest } from '../../core/task/leader-reques
 import type { Roster, RosterEntry } from '../../core/policy';
 import { type LeaderActivity, type LeaderDependencies, leaderActivity } from './leader-activity';
 import { policiesOf } from '../pin';
-import { makeRoster } from './roster';
+import { type RosterDependencies, makeRoster, rosterAgents } from './roster';
 
 type Choice = Omit<AssignOutcome, 'term' | 'decisions'>;
 
@@ -16,16 +16,35 @@ type Choice = Omit<AssignOutcome, 'term' | 'decisions'>;
 export function assignActivity(
   dependencies: LeaderDependencies,
 ): LeaderActivity<AssignRequest, AssignOutcome> {
-  const { agents } = dependencies;
   return leaderActivity(dependencies, 'name another agent', async (request: AssignRequest, leaderAgents) => {
+    if (!leaderAgents.has('assigner')) return assignBySkills(request, dependencies);
     const roster = await makeRoster(dependencies);
-    const choice = leaderAgents.has('assigner')
-      ? choiceOf((await leaderAgents.ask('assigner', { ...request, roster })).output, request, roster)
-      : mostSkilled(request, roster);
-    if (choice.agent === undefined) return choice;
-    const { [choice.agent]: policy } = policiesOf([choice.agent], agents);
-    return policy === undefined ? choice : { ...choice, policy };
+    const { output } = await leaderAgents.ask('assigner', { ...request, roster });
+    return withPolicy(choiceOf(output, request, roster), dependencies);
   });
+}
+
+/** Chooses another agent without an `assigner`. */
+export async function assignBySkills(
+  request: AssignRequest,
+  dependencies: RosterDependencies,
+): Promise<Choice> {
+  // The roster costs requests to the server.
+  const agents = hasCandidate(request, dependencies) ? (await makeRoster(dependencies)).agents : [];
+  return withPolicy(mostSkilled(request, agents), dependencies);
+}
+
+/** Returns true if an agent that has not tried the step shares a skill with one that has. */
+export function hasCandidate(request: AssignRequest, { agents }: RosterDependencies): boolean {
+  const listed = rosterAgents(agents);
+  const shared = sharedSkills(request, listed);
+  return listed.some((agent) => shared(agent).length > 0);
+}
+
+function withPolicy(choice: Choice, { agents }: RosterDependencies): Choice {
+  if (choice.agent === undefined) return choice;
+  const { [choice.agent]: policy } = policiesOf([choice.agent], agents);
+  return policy === undefined ? choice : { ...choice, policy };
 }
 
 /** Parses the output of an `assigner`: `{ agent?, reason? }`. */
@@ -43,12 +62,23 @@ function choiceOf(output: unknown, { tried }: AssignRequest, roster: Roster): Ch
   );
 }
 
-function mostSkilled({ tried, skills: planned = [] }: AssignRequest, roster: Roster): Choice {
-  const present = roster.agents.filter(({ name }) => tried.includes(name));
+type Skilled = Pick<RosterEntry, 'name' | 'skills'>;
+
+/** Returns a function that lists the skills that qualify an agent for the step. */
+function sharedSkills(
+  { tried, skills: planned = [] }: AssignRequest,
+  agents: readonly Skilled[],
+): (agent: Skilled) => string[] {
+  const present = agents.filter(({ name }) => tried.includes(name));
   const wanted = new Set([...planned, ...present.flatMap(({ skills }) => skills)]);
-  const shared = ({ skills }: RosterEntry): string[] => skills.filter((skill) => wanted.has(skill));
-  const [best] = roster.agents
-    .filter((entry) => !tried.includes(entry.name) && shared(entry).length > 0)
+  return ({ name, skills }) => (tried.includes(name) ? [] : skills.filter((skill) => wanted.has(skill)));
+}
+
+function mostSkilled(request: AssignRequest, agents: readonly RosterEntry[]): Choice {
+  const { tried } = request;
+  const shared = sharedSkills(request, agents);
+  const [best] = agents
+    .filter((entry) => shared(entry).length > 0)
     .sort(
       (a, b) =>
         callable(b) - callable(a) || shared(b).length - shared(a).length || readiness(b) - readiness(a),

@@ -20,33 +20,42 @@ import { functionPlan } from '../run/function-plan';
  * from the planner. The activity checks it and adds the policies of its agents.
  */
 export function planActivity(dependencies: LeaderDependencies): LeaderActivity<PlanRequest, PlanOutcome> {
-  const { agents } = dependencies;
   return leaderActivity(dependencies, 'make a plan', async (request: PlanRequest, leaderAgents) => {
-    const task = dependencies.tasks.get(request.task ?? '');
-    if (task?.run !== undefined)
-      return {
-        plan: await functionPlan(task, request.input, dependencies.artifacts),
-        policies: {},
-        by: task.name,
-      };
+    if (request.task !== undefined) return planOfTask(request.task, request.input, dependencies);
     const { output, by } = await makePlan(request, leaderAgents, dependencies);
-    const plan = validatePlan(output, new Set(rosterAgents(agents).map(({ name }) => name)));
-    const policies = policiesOf(plan.steps.flatMap(agentsOf), agents);
-    const problem = kindProblem(plan, policies);
-    if (problem !== undefined) throw new CadreError('PlanInvalid', problem.message, { details: [problem] });
-    return { plan, policies, by };
+    return { ...checked(output, dependencies), by };
   });
+}
+
+/** Plans a task of the configuration. No agent takes part. */
+export async function planOfTask(
+  name: string,
+  input: unknown,
+  dependencies: LeaderDependencies,
+): Promise<Omit<PlanOutcome, 'term'>> {
+  const task = taskNamed(dependencies.tasks, name);
+  const planned =
+    task.run === undefined
+      ? checked(await planOf(task, input), dependencies)
+      : { plan: await functionPlan(task, input, dependencies.artifacts), policies: {} };
+  return { ...planned, by: name, defined: true };
+}
+
+function checked(output: unknown, { agents }: LeaderDependencies): Pick<PlanOutcome, 'plan' | 'policies'> {
+  const plan = validatePlan(output, new Set(rosterAgents(agents).map(({ name }) => name)));
+  const policies = policiesOf(plan.steps.flatMap(agentsOf), agents);
+  const problem = kindProblem(plan, policies);
+  if (problem !== undefined) throw new CadreError('PlanInvalid', problem.message, { details: [problem] });
+  return { plan, policies };
 }
 
 /** Returns a plan that is not checked yet, and its author. */
 async function makePlan(
-  { goal, docs, plan, task, input }: PlanRequest,
+  { goal, docs, plan }: PlanRequest,
   leaderAgents: LeaderAgents,
   dependencies: LeaderDependencies,
 ): Promise<{ output: unknown; by: string }> {
   if (plan !== undefined) return { output: plan, by: 'caller' };
-  if (task !== undefined)
-    return { output: await planOf(taskNamed(dependencies.tasks, task), input), by: task };
   if (leaderAgents.has('planner')) {
     const roster = await makeRoster(dependencies);
     return leaderAgents.ask('planner', { goal, ...omitUndefined({ docs }), roster });

@@ -230,7 +230,7 @@ const VOTE_OUTCOME = ['choice', 'by', 'term', 'tally', 'voters'] satisfies (keyo
  */
 function common(state: TaskState, known: ReadonlySet<string>): Record<string, unknown> {
   const { root: _root, deadline: _deadline, attempted: _attempted, term: _term, ...rest } = keyed(state);
-  const { planDecisions, ...others } = rest;
+  const { planDecisions, defined: _defined, ...others } = rest;
   const steps = Object.entries(state.steps).map(([id, step]) => [id, commonStep(step, known.has(id))]);
   const aggregated = state.aggregated === undefined ? {} : { aggregated: { ...state.aggregated, term: 0 } };
   return {

@@ -80,7 +80,7 @@ export function forkOf(
   const state = rewindCalls(withoutUndone(original, undone), { undone: new Set(), keeps: 'failures' });
   refuseOverridesOfCalls(original, overrides);
   const changed = withOverrides(state, overrides);
-  const { goal, docs, options, plan, plannedBy, policies } = changed;
+  const { goal, docs, options, plan, plannedBy, defined, policies } = changed;
   const generatedGoal = goal === original.goal ? original.generatedGoal : undefined;
   const steps = (plan?.steps ?? []).map(({ id }) => [id, forkedStep(changed, id)] as const);
   if (steps.every(([id, { kind }]) => kind === 'completed' || isClosed(changed, id))) {
@@ -95,7 +95,7 @@ export function forkOf(
     ...omitUndefined({ budget: state.budget }),
     phase: { kind: 'running' },
     term: 0,
-    ...omitUndefined({ plan, plannedBy }),
+    ...omitUndefined({ plan, plannedBy, defined }),
     policies,
     steps: Object.fromEntries(steps),
     ...omitUndefined({

@@ -53,6 +53,8 @@ export type TaskEvent =
       readonly policies: Readonly<Record<string, ResolvedPolicy>>;
       /** Who made the plan: the name of an agent or task, or `caller`. */
       readonly by: string;
+      /** Present if the plan is from `defineTask`. */
+      readonly defined?: true;
       readonly term: number;
       readonly decisions?: Decisions;
       readonly usage?: Usage;

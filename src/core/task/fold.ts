@@ -66,13 +66,13 @@ const CHANGES: Changes<TaskEventType> = {
     ...omitUndefined({ options, deadline }),
   }),
   lockAcquired: (state) => ({ ...state, locked: true }),
-  planned: (state, { plan, policies, by, term, decisions }) => ({
+  planned: (state, { plan, policies, by, defined, term, decisions }) => ({
     ...withTerm(state, term),
     phase: state.phase.kind === 'planning' ? { kind: 'running' } : state.phase,
     plan,
     policies,
     plannedBy: by,
-    ...omitUndefined({ planDecisions: decisions }),
+    ...omitUndefined({ defined, planDecisions: decisions }),
     steps: Object.fromEntries(plan.steps.map((step) => [step.id, { kind: 'waiting' }])),
   }),
   aggregateRequested: (state) =>

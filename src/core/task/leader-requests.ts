@@ -54,6 +54,8 @@ export interface PlanOutcome extends LeaderOutcome {
   readonly policies: Readonly<Record<string, ResolvedPolicy>>;
   /** The agent or task that made the plan, or `caller`. */
   readonly by: string;
+  /** Present if the plan is from `defineTask`. */
+  readonly defined?: true;
 }
 
 /** Second argument of the activity `assign`. */
@@ -139,13 +141,14 @@ function unlessStale(
 
 /** Returns the events of a new plan, in order. */
 export function planEvents(outcome: PlanOutcome, state: TaskState): TaskEvent[] {
-  const { plan, policies, by, term, decisions } = outcome;
+  const { plan, policies, by, defined, term, decisions } = outcome;
   const planned: TaskEvent = {
     type: 'planned',
     plan,
     policies,
     by,
     term,
+    ...ifAny({ defined }),
     ...ifAny({ decisions }),
     ...usageField(outcome),
   };

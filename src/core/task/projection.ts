@@ -14,6 +14,7 @@ import type { HistoryFact } from '../history-facts';
 import { assertNever, isRecord } from '../json';
 import {
   ANSWER_UPDATE,
+  DECIDE_ACTIVITY,
   LEADER_WORK,
   type LeaderWork,
   PIN_ACTIVITY,
@@ -53,6 +54,7 @@ import { outcomeEvents, compensatedEvent, ballotRefusal, failureEvent, refusalEv
 import type { TaskEvent } from './event';
 import { rootOf, startEvents } from './start-events';
 import { TaskFold } from './fold';
+import { type LocalDecision, resultEvents } from './local-decisions';
 import { rememberedEvent } from './memory';
 import { type TaskState, planStep } from './state';
 import {
@@ -108,6 +110,8 @@ type EndFact = Extract<
       | 'continuedAsNew';
   }
 >;
+
+type Work = Pick<Envelope, 'kind' | 'step'>;
 
 type Reading = { event: TaskEvent; actor: string; cause?: number | undefined };
 
@@ -183,7 +187,7 @@ export class TaskProjection {
         return;
       case 'localActivityCompleted':
       case 'localActivityFailed':
-        yield* fact.activityType === PASS_ACTIVITY ? this.readPass(fact) : this.readLocal(fact);
+        yield* this.readMarker(fact);
         return;
       case 'timerStarted':
       case 'timerFired':
@@ -279,12 +283,23 @@ export class TaskProjection {
       const key = this.current.options?.lock ?? '';
       yield { event: { type: 'lockAcquired', key }, actor: agent, cause: number };
     }
-    if (!isRecord(fact.result) || typeof fact.result['term'] !== 'number') return;
-    const by = typeof fact.result['by'] === 'string' ? fact.result['by'] : agent;
-    for (const event of this.leaderEvents(envelope, fact.result)) yield { event, actor: by, cause: number };
+    yield* this.readDecided(envelope, fact.result, number);
   }
 
-  private leaderEvents({ kind, step }: Envelope, result: unknown): TaskEvent[] {
+  private *readDecided(work: Work, result: unknown, cause: number): Generator<Reading> {
+    if (!isRecord(result) || typeof result['term'] !== 'number') return;
+    const actor = typeof result['by'] === 'string' ? result['by'] : 'leader';
+    for (const event of this.leaderEvents(work, result)) yield { event, actor, cause };
+  }
+
+  private *readLocalDecision(result: unknown): Generator<Reading> {
+    if (this.isOwn || !isRecord(result) || !isRecord(result['requested'])) return;
+    const decision = result as unknown as LocalDecision;
+    yield { event: decision.requested, actor: 'task', cause: this.causeOf(decision) };
+    yield* this.readDecided(decision, decision.outcome, this.count);
+  }
+
+  private leaderEvents({ kind, step }: Work, result: unknown): TaskEvent[] {
     switch (kind) {
       case 'plan':
         return isPlanOutcome(result) ? planEvents(result, this.current) : [];
@@ -415,6 +430,14 @@ export class TaskProjection {
     for (const event of timerEvents(this.current, summary)) yield { event, actor: 'task', cause: this.begun };
   }
 
+  private *readMarker(
+    fact: HistoryFact & { kind: 'localActivityCompleted' | 'localActivityFailed' },
+  ): Generator<Reading> {
+    if (fact.activityType === PASS_ACTIVITY) yield* this.readPass(fact);
+    else if (fact.activityType !== DECIDE_ACTIVITY) yield* this.readLocal(fact);
+    else if (fact.kind === 'localActivityCompleted') yield* this.readLocalDecision(fact.result);
+  }
+
   /**
    * Reads the marker of a local activity's end. It gives two events, because history has no event for the
    * start.
@@ -462,7 +485,12 @@ export class TaskProjection {
     const cause = this.lastOutcome ?? this.begun;
     switch (fact.kind) {
       case 'workflowCompleted':
-        yield { event: { type: 'taskCompleted' }, actor: 'task', cause };
+        for (const event of resultEvents(this.current)) {
+          yield event.type === 'aggregated'
+            ? { event, actor: event.by, cause: this.count }
+            : { event, actor: 'task', cause };
+        }
+        yield { event: { type: 'taskCompleted' }, actor: 'task', cause: this.lastOutcome ?? cause };
         return;
       case 'workflowFailed':
         yield { event: { type: 'taskFailed', failure: fact.failure }, actor: 'task', cause };
@@ -488,7 +516,7 @@ export class TaskProjection {
    * Returns the number of the event that made the work possible. For a step, this is the latest completion
    * among its needs. For other work, it is the last outcome.
    */
-  private causeOf({ kind, step }: Envelope): number | undefined {
+  private causeOf({ kind, step }: Work): number | undefined {
     if (kind !== 'act') return kind === 'plan' ? this.begun : (this.lastOutcome ?? this.begun);
     const id = readBallotStep(step)?.step ?? step;
     const definition = planStep(this.current, id);

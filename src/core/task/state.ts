@@ -105,6 +105,8 @@ export interface TaskState {
   readonly planDecisions?: Stored<readonly Decision[]>;
   /** Who made the plan: the name of an agent or task, or `caller`. Absent until there is a plan. */
   readonly plannedBy?: string;
+  /** Present if the plan is from `defineTask`. */
+  readonly defined?: true;
   readonly policies: Readonly<Record<string, ResolvedPolicy>>;
   /** States of all steps in the plan, by step id. */
   readonly steps: Readonly<Record<string, StepState>>;
@@ -254,7 +256,7 @@ export function answersTo({ answers = {} }: TaskState, step: string): readonly G
 export interface TaskResult {
   /** The outputs of the leader's `aggregator`. Default: the outputs of the steps that no other step needs. */
   readonly outputs: Readonly<Record<string, Stored>>;
-  /** The leader's term when the result was made. */
+  /** The highest leader term that the task had seen when the result was made. */
   readonly term: number;
   /** Id of the step whose output is the result. Absent if all `outputs` are the result. */
   readonly result?: string;

@@ -10,6 +10,11 @@ import { type Deployment, versioned } from '../deployment';
 import { isBusy, stopWorker } from '../stop-worker';
 import { GatedSlots } from './gated-slots';
 
+/** The term in which this process leads. Only its {@link LeaderWorker} changes it. */
+export interface PresentTerm {
+  term: LeaderTerm | undefined;
+}
+
 export interface LeaderWorkerOptions extends Omit<LeaderActivitiesOptions, 'term'> {
   readonly connection: NativeConnection;
   readonly namespace: string;
@@ -34,13 +39,15 @@ export class LeaderWorker implements LeaderQueuePoller {
   private constructor(
     private readonly worker: Worker,
     private readonly slots: GatedSlots,
-    private readonly present: { term: LeaderTerm | undefined },
+    private readonly present: PresentTerm,
   ) {}
 
   /** Throws ConfigInvalid if two agents have the same name, or an error of Temporal. */
-  static async create({ concurrency, ...options }: LeaderWorkerOptions): Promise<LeaderWorker> {
+  static async create(
+    { concurrency, ...options }: LeaderWorkerOptions,
+    present: PresentTerm,
+  ): Promise<LeaderWorker> {
     const slots = new GatedSlots(concurrency);
-    const present: { term: LeaderTerm | undefined } = { term: undefined };
     const worker = await Worker.create(workerOptions(options, slots, () => present.term));
     return new LeaderWorker(worker, slots, present);
   }
