@@ -120,6 +120,7 @@ test.each([
   ['id,text\n1,a\nb\n2,c', /Line 3 .* fewer cells/],
   ['id,text\n1,a\nid,text\n2,c', /Line 3 .* repeated header/],
   ['id,text\n1,"Never\n2,b\n3,size 5"', /join the lines 2 to 4/],
+  ['id,text,n\n1,"Never,1\n2,short\n3,size 5",2', /join the lines 2 to 4/],
   ['text,amount\na,1\nTotal,1', /Line 3 .* total/],
   ['1,a\n2,b', /Line 1 .* read as the header/],
   ['id,text\n1,"a\nb"', /^$/],

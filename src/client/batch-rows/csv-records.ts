@@ -45,12 +45,13 @@ export async function* csvRecords(source: Source, given?: string): AsyncGenerato
   }
 }
 
-/** Two stray quotes are valid CSV. They show only in that each line between them is as wide as a row. */
+/** Two stray quotes are valid CSV. They show only in that most lines between them are as wide as a row. */
 function looksLikeRows({ cells }: TableRecord, separator: string): boolean {
-  return cells
+  const isWide = cells
     .join(separator)
     .split(/[\r\n]+/)
-    .every((line) => line.split(separator).length >= cells.length);
+    .map((line) => line.split(separator).length >= cells.length);
+  return isWide[0] === true && isWide.at(-1) === true && 2 * isWide.filter(Boolean).length > isWide.length;
 }
 
 async function firstLines(source: Source): Promise<Line[]> {
