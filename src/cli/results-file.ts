@@ -1,5 +1,5 @@
-import { type FileHandle, open, writeFile } from 'node:fs/promises';
-import { basename, extname } from 'node:path';
+import { type FileHandle, access, constants, open, stat, writeFile } from 'node:fs/promises';
+import { basename, dirname, extname } from 'node:path';
 import type { RowResult } from '../client/batch';
 import { codeOf } from '../core/error-code';
 import { CadreError, inputInvalid } from '../core/failures';
@@ -13,6 +13,29 @@ export function checkResultsPath(path: string): void {
   if (/\.(xls[xmb]?|ods|numbers|parquet|pdf|docx?|xml|html?|zip|gz)$/i.test(path)) {
     throw inputInvalid('--out', 'a table (.csv, .tsv) or JSON Lines (.jsonl)', basename(path));
   }
+}
+
+/** Throws InputInvalid if `path` cannot be written, or is the file `rows` under any name. Changes no file. */
+export async function checkWritable(path: string, rows: string): Promise<void> {
+  const [out, input] = await Promise.all(
+    [path, rows === '-' ? '/dev/stdin' : rows].map((one) =>
+      stat(one, { bigint: true }).catch(() => undefined),
+    ),
+  );
+  if (out?.isDirectory()) throw inputInvalid('--out', 'a file, not a folder', path);
+  if (out?.isFile() && out.ino === input?.ino && out.dev === input.dev)
+    throw inputInvalid('--out', 'another file than that of the rows', path);
+  await access(out ? path : dirname(path), constants.W_OK).catch((cause: unknown) => {
+    throw cannotWrite(path, cause);
+  });
+}
+
+function cannotWrite(path: string, cause: unknown): CadreError {
+  return new CadreError(
+    'InputInvalid',
+    `Cannot write to ${path}: ${codeOf(cause)}. Create its folder, or choose another --out`,
+    { cause },
+  );
 }
 
 /**
@@ -29,19 +52,20 @@ export class ResultsFile {
     private readonly table: ResultsTable | undefined,
   ) {}
 
-  /** `inputs`: the rows of the batch in order. They are read only for a table. */
+  /** `inputs`: the rows of the batch in order. They are read only for a table. `columns`: their header. */
   static async open(
     path: string,
     inputs: AsyncIterable<unknown> | Iterable<unknown> = [],
+    columns: readonly string[] = [],
   ): Promise<ResultsFile> {
     const delimiter = DELIMITERS[extname(path).toLowerCase()];
     const table = delimiter === undefined ? undefined : new ResultsTable(delimiter);
-    await table?.addInputs(inputs);
+    await table?.addInputs(inputs, columns);
     try {
       return new ResultsFile(path, await open(path, 'w'), table);
     } catch (cause) {
       table?.close();
-      throw new CadreError('InputInvalid', `Cannot write to ${path}: ${codeOf(cause)}`, { cause });
+      throw cannotWrite(path, cause);
     }
   }
 

@@ -1,12 +1,14 @@
 /** Validates the rows of a batch as a worker would, without running a step. */
-import { typedRow } from '../activities/batch/typed-row';
+import { affectedSteps } from '../activities/batch/affected-steps';
+import { typedRow, usedCells } from '../activities/batch/typed-row';
 import { type Task, checkedTaskInput, planOf } from '../activities/tasks/define-task';
 import type { BatchOptions } from '../client/batch/batch-options';
 import { type RowSource, type TableFormat, formatOf, sourceOf } from '../client/batch/given-rows';
+import type { TaskView } from '../client/batch/row-meanings';
 import { lineOf } from '../client/batch/stored-rows';
 import { failureInfo } from '../core/failure-info';
-import { CadreError } from '../core/failures';
-import type { Plan } from '../core/task/plan';
+import { CadreError, isCadreError } from '../core/failures';
+import type { ArtifactStore } from '../storage/artifact-store';
 
 export interface BatchCheck {
   readonly rows: number;
@@ -55,7 +57,7 @@ export async function checkRows(
   for await (const input of inputs) {
     rows += 1;
     try {
-      await planOfRow(task, input, format);
+      await (task.plan ? planOf : checkedTaskInput)(task, inputOf(task, input, format));
     } catch (error) {
       invalid += 1;
       const { message } = failureInfo(error);
@@ -68,16 +70,23 @@ export async function checkRows(
   return { rows, invalid, problems: [...problems.values()].sort((a, b) => b.rows.length - a.rows.length) };
 }
 
-/** Validates a row, and returns its plan if the task has one. */
-export async function planOfRow(
-  task: Task,
-  row: unknown,
-  { fromTable, decimals, dateOrders }: TableFormat,
-): Promise<Plan | undefined> {
-  const input = fromTable ? typedRow(task, row, decimals, dateOrders) : row;
-  if (task.plan !== undefined) return planOf(task, input);
-  await checkedTaskInput(task, input);
-  return undefined;
+/** Returns the answers that an update needs from the task. */
+export function viewOfTask(task: Task, artifacts: ArtifactStore): TaskView {
+  return {
+    read: (row, { decimals, dateOrders }) => usedCells(task, row, decimals, dateOrders),
+    async affects(run, row, format) {
+      try {
+        return (await affectedSteps(task, run, inputOf(task, row, format), artifacts)).length > 0;
+      } catch (error) {
+        if (isCadreError(error) && !error.retryable) return true;
+        throw error;
+      }
+    },
+  };
+}
+
+function inputOf(task: Task, row: unknown, { fromTable, decimals, dateOrders }: TableFormat): unknown {
+  return fromTable ? typedRow(task, row, decimals, dateOrders) : row;
 }
 
 export function refuseWorkflow({ name, workflow }: Task): void {

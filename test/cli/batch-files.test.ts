@@ -1,10 +1,10 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { z } from 'zod';
 import { defineTask } from '../../src/activities/tasks/define-task';
 import { checkFields } from '../../src/cli/batch-fields';
-import { ResultsFile, checkResultsPath } from '../../src/cli/results-file';
+import { ResultsFile, checkResultsPath, checkWritable } from '../../src/cli/results-file';
 import { TemporaryFolder } from '../support/temporary-folder';
 
 const folder = new TemporaryFolder();
@@ -59,4 +59,24 @@ test('a column that fills no field is named', async () => {
   expect(await checkFields(join(folder.path, 'a.csv'), task)).toEqual([
     'The task "note" does not use these columns of a.csv: Amout. Its fields are text, amount',
   ]);
+});
+
+test('a column named by a year keeps its place', async () => {
+  const file = await ResultsFile.open(
+    join(folder.path, 'years.csv'),
+    [{ name: 'a', 2026: 'b' }],
+    ['name', '2026'],
+  );
+  await file.addAll(Readable.from([completed(1, 'c')]));
+  await file.close();
+  expect(readFileSync(file.path, 'utf8')).toBe('name,2026,result,error\r\na,b,c,\r\n');
+});
+
+test('an output in a missing folder, or the input under another name, is refused', async () => {
+  const rows = folder.write('rows.csv', 'text');
+  const link = join(folder.path, 'latest.csv');
+  symlinkSync(rows, link);
+  await expect(checkWritable(rows, link)).rejects.toThrow('another file than that of the rows');
+  await expect(checkWritable(join(folder.path, 'none', 'out.csv'), rows)).rejects.toThrow('ENOENT');
+  await expect(checkWritable(join(folder.path, 'out.csv'), rows)).resolves.toBeUndefined();
 });

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { matchRows } from '../../src/client/batch/match-rows';
+import { RowMeanings } from '../../src/client/batch/row-meanings';
 import { StoredRows, storeRows } from '../../src/client/batch/stored-rows';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 
@@ -26,7 +27,13 @@ test.each<[string, unknown[], unknown[], string]>([
   ],
   ['a similar row elsewhere is new', [{ a: 1, b: 1 }, 'x'], ['x', { a: 1, b: 2 }], '2>1'],
 ])('%s', async (_title, before, given, expected) => {
-  const matches = [...(await matchRows(await stored(before), await stored(given)))];
+  const matches = [
+    ...(await matchRows(
+      await stored(before),
+      await stored(given),
+      new RowMeanings({ before: {}, given: {} }),
+    )),
+  ];
   const found = matches.map(([row, { position, changed }]) => `${row}>${position}${changed ? '*' : ''}`);
   expect(found.sort().join(' ')).toBe(expected);
 });

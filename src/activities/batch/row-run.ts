@@ -19,7 +19,6 @@ import {
   returnedState,
   stateForTask,
 } from '../../core/batch/row-snapshots';
-import { outdatedSteps } from '../../core/batch/row-revisions';
 import type { RowState } from '../../core/batch/row-state';
 import type { RowTaskStatus, RowTasks } from '../../core/batch/row-tasks';
 import { budgetReached, spendingOf } from '../../core/budget/budget';
@@ -170,9 +169,7 @@ export class RowRun {
     }
     if (revision !== undefined) log.record({ facts: { revision } });
     if (earlier?.state.plan !== undefined) {
-      const outdated =
-        earlier.facts.revision === revision ? [] : outdatedSteps(earlier.state, log.state.plan);
-      const { events, facts } = restart(earlier, log.snapshot(), outdated);
+      const { events, facts } = restart(earlier, log.snapshot(), earlier.facts.revision !== revision);
       log.record({ events, facts: { ...facts, counted: earlier.usage } });
     }
     // The journal has these events already. Readers put the start before them.

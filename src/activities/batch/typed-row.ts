@@ -10,13 +10,14 @@ const UNNAMED = /^column \d+$/;
 
 /**
  * Converts a row of a table to the field names and types of the task's input. Throws InputInvalid if a cell
- * does not have the type of its field, or has two meanings.
+ * does not have the type of its field, or has two meanings. `read` converts one cell.
  */
 export function typedRow(
   task: Task,
   row: unknown,
   decimals: Decimals = {},
   dateOrders: DateOrders = {},
+  read = cellValue,
 ): unknown {
   if (!isRecord(row)) return row;
   const taskFields = TaskFields.of(task);
@@ -26,7 +27,7 @@ export function typedRow(
       const field = fields.get(name);
       if (field === undefined) return UNNAMED.test(name) && !taskFields.isOpen ? [] : [[name, cell]];
       if (typeof cell !== 'string') return [[field.name, cell]];
-      const value = cellValue(cell, {
+      const value = read(cell, {
         name,
         field,
         decimal: () => styleOf(name, decimals, fields, isNumeric),
@@ -35,6 +36,27 @@ export function typedRow(
       return value === undefined ? [] : [[field.name, value]];
     }),
   );
+}
+
+/** Returns the cells that the task receives, with their types. Invalid cells stay texts. */
+export function usedCells(
+  task: Task,
+  row: unknown,
+  decimals?: Decimals,
+  dateOrders?: DateOrders,
+): { cells: Record<string, unknown>; isValid: boolean } {
+  const { all, isOpen } = TaskFields.of(task);
+  let isValid = true;
+  const typed = typedRow(task, row, decimals, dateOrders, (cell, column) => {
+    try {
+      return cellValue(cell, column);
+    } catch {
+      isValid = false;
+      return cell;
+    }
+  });
+  const used = Object.entries(typed ?? {}).filter(([key]) => isOpen || all.some(({ name }) => name === key));
+  return { cells: Object.fromEntries(used), isValid };
 }
 
 /** Returns the style of a column. If its cells show none, the other columns of its type decide. */

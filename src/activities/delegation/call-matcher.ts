@@ -107,10 +107,21 @@ export class CallMatcher {
     const key = hashOf(canonicalJson(identity));
     const record = this.unmatched.get(key)?.shift();
     if (record !== undefined && !record.spare) return { id: record.id, record };
-    const id = record?.id ?? this.freeId(name);
+    const id = record?.id ?? this.correctedId(name) ?? this.freeId(name);
     const call = { by: this.caller, key, after: this.results, ...omitUndefined({ untrusted }) };
     this.added.push({ ...make(id), call });
     return { id };
+  }
+
+  /** Takes the id of the next unrepeated call of that name, if that call is correctable. */
+  private correctedId(name: string): string | undefined {
+    if (!this.recorded.some(({ correctable }) => correctable)) return undefined;
+    const next = this.recorded.find(
+      (record) =>
+        [record.id, record.id.replace(/-\d+$/, '')].includes(this.prefix + name) &&
+        this.unmatched.get(record.key)?.includes(record),
+    );
+    return next?.correctable ? this.unmatched.get(next.key)?.shift()?.id : undefined;
   }
 
   /** Takes the first free one of `name`, `name-2`, `name-3` and so on. */

@@ -5,14 +5,13 @@ import type { Task } from '../../activities/tasks/define-task';
 import { taskNamed, tasksByName } from '../../activities/tasks/tasks-by-name';
 import type { BatchHandle, BatchOptions } from '../../client/batch';
 import { acceptsChanges, checkedOptions } from '../../client/batch/batch-options';
-import { findBatch } from '../../client/batch/find-batch';
+import { type FoundBatch, findBatch } from '../../client/batch/find-batch';
 import { type StartContext, startFound, stopForUpdate } from '../../client/batch/start-batch';
 import { failureInfo } from '../../core/failure-info';
-import { inputInvalid } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';
 import { PAUSE_ADVICE, restWords } from '../../words/batch-start-words';
 import { continueAdvice } from '../../words/rows-words';
-import { checkRows, planOfRow, refuseWorkflow } from '../../workers/check-batch';
+import { checkRows, refuseWorkflow, viewOfTask } from '../../workers/check-batch';
 import { teamHash } from '../../workers/team-hash';
 import { checkFields } from '../batch-fields';
 import { checkOnly, writeCheck } from '../batch-start/check';
@@ -28,7 +27,7 @@ import { warnOfFlag } from '../ignored-flags';
 import { onInterrupt } from '../interrupt';
 import { webUiLink } from '../links';
 import { type Output, count } from '../output';
-import { ResultsFile, checkResultsPath } from '../results-file';
+import { ResultsFile, checkResultsPath, checkWritable } from '../results-file';
 import { configOf, openSessionWithServer } from '../session';
 import { wholeNumber } from '../whole-number';
 import { hasWorker } from '../with-worker';
@@ -117,7 +116,7 @@ async function check(file: string, flags: BatchFlags, output: Output): Promise<n
 async function runBatch(file: string, flags: BatchFlags, output: StartOutput): Promise<number> {
   const path = resolve(flags.out ?? `${file === '-' ? 'stdin' : basename(file)}.results.jsonl`);
   checkResultsPath(path);
-  if (path === resolve(file)) throw inputInvalid('--out', 'another file than that of the rows', path);
+  await checkWritable(path, file);
   const budget = flags.budget === undefined ? undefined : budgetOf(flags.budget);
   const { tasks = [] } = await configOf(flags);
   const task = tasks.find(({ name }) => name === flags.task);
@@ -140,12 +139,13 @@ async function runBatch(file: string, flags: BatchFlags, output: StartOutput): P
       const { at } = session;
       // Other workers may have tasks that the configuration here does not have.
       if (session.worker() !== undefined) taskNamed(tasksByName(tasks), flags.task);
-      const started = await start(session, file, task, options, output, signal);
+      const found = await findBatch(session.client, options, task && (() => checkFields(file, task)));
+      const started = await start(session, found, task, options, output, signal);
       if (started === undefined) return notStarted(output);
       if (typeof started === 'string') return left(started, session, output);
       const link = webUiLink(at, started.id);
       if (link !== undefined) output.line(`  watch   ${link}`);
-      const results = await ResultsFile.open(path, started.inputs());
+      const results = await ResultsFile.open(path, started.inputs(), found.columns);
       try {
         await follow(started, results, output, signal);
         return await summarize(started, results, output);
@@ -192,7 +192,7 @@ async function stopBeforeWorker(
 /** Starts or continues the batch. Returns only its id if Ctrl-C ends the wait for its current run, and undefined if it came before a new batch. */
 async function start(
   { client, config }: TeamSession,
-  file: string,
+  found: FoundBatch,
   task: Task | undefined,
   options: BatchOptions,
   output: StartOutput,
@@ -200,12 +200,11 @@ async function start(
 ): Promise<BatchHandle | string | undefined> {
   const wait = new AbortController();
   let awaited: string | undefined;
-  const found = await findBatch(client, options, task && (() => checkFields(file, task)));
   const checked = task && (await checkRows(task, found.inputs, found.rows, found.place));
   if (signal.aborted && found.known === undefined) return undefined;
   const context: StartContext = {
     team: task && teamHash(config.agents, config.tasks),
-    planOf: task && ((row) => planOfRow(task, row, found.rows)),
+    task: task && viewOfTask(task, client.artifacts),
     starts(begun) {
       output.start(begun, checked);
       if (checked === undefined)

@@ -20,9 +20,15 @@ export class ResultsTable {
     this.details.columns.add('error');
   }
 
-  async addInputs(inputs: AsyncIterable<unknown> | Iterable<unknown>): Promise<void> {
+  async addInputs(
+    inputs: AsyncIterable<unknown> | Iterable<unknown>,
+    header: readonly string[],
+  ): Promise<void> {
     let row = 0;
     for await (const input of inputs) this.inputs.set(++row, isRecord(input) ? input : { input });
+    // Objects list names such as `2026` first, so the rows do not have the order of the header.
+    const { columns } = this.inputs;
+    for (const name of new Set([...header, ...columns])) if (columns.delete(name)) columns.add(name);
   }
 
   add(result: RowResult): void {

@@ -16,6 +16,7 @@ export interface RowsOfFile {
   readonly rows: AsyncIterable<unknown>;
   /** True if all fields are texts, because the file is a table. */
   readonly fromTable: boolean;
+  readonly columns?: () => readonly string[];
   readonly decimals?: () => Decimals;
   readonly dateOrders?: () => DateOrders;
   /** Returns the place of a row, such as `line 12`. Rows start at 1. */
@@ -56,6 +57,7 @@ export async function rowsOfFile(path: string): Promise<RowsOfFile> {
     ...common,
     ...withPlaces(table.rows(records)),
     fromTable: true,
+    columns: () => table.columns,
     decimals: () => Object.fromEntries(table.decimals),
     dateOrders: () => Object.fromEntries(table.dateOrders),
   };

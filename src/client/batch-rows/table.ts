@@ -11,6 +11,7 @@ const SHOWN_LENGTH = 40;
 export class Table {
   readonly decimals = new Map<string, DecimalSeparator | 'both'>();
   readonly dateOrders = new Map<string, DateOrder | 'both'>();
+  columns: readonly string[] = [];
 
   constructor(private readonly source: Source) {}
 
@@ -75,6 +76,7 @@ export class Table {
       columns.set(key, index + 1);
     }
     if (names.some(isValue)) this.warn('read as the header, although it has numbers or dates', [line]);
+    this.columns = [...columns.keys()];
     return names;
   }
 

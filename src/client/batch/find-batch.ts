@@ -92,7 +92,7 @@ export async function findBatch(
     );
   }
   if (ofFile === undefined) return found;
-  const warning = `An earlier batch of this file exists: ${ofFile.id}${ofFile.state === 'running' ? ', which still runs' : ''}. This new batch runs all rows again. To keep the earlier results, use --update --id ${ofFile.id} instead.`;
+  const warning = `An earlier batch of this file exists: ${ofFile.id}${ofFile.state === 'running' ? ', which still runs' : ''}. This new batch runs all rows again. To keep the earlier results, stop it with \`cadre cancel ${id}\` and use --update --id ${ofFile.id} instead.`;
   return { ...found, earlier: ofFile.id, warnings: [warning, ...given.warnings] };
 }
 

@@ -17,6 +17,8 @@ export type TableFormat = Pick<BatchInput, 'fromTable' | 'decimals' | 'dateOrder
 export interface GivenRows {
   readonly rows: TableFormat & Pick<BatchInput, 'ranges' | 'rangeCount' | 'rowCount'>;
   readonly inputs: StoredRows;
+  /** The header of a table, in order. */
+  readonly columns: readonly string[];
   /** Returns the place of a row in its file, such as `line 12`. */
   readonly place: (row: number) => string | undefined;
   readonly warnings: readonly string[];
@@ -42,6 +44,7 @@ export async function storeGiven(artifacts: ArtifactStore, source: RowSource): P
   return {
     rows: { ranges, rangeCount: inputs.ranges.length, rowCount: inputs.count, ...formatOf(source) },
     inputs,
+    columns: source.columns?.() ?? [],
     place: (row) => source.place?.(row),
     warnings: source.warnings?.() ?? [],
   };

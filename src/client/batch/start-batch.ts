@@ -20,8 +20,9 @@ import { BatchReader } from './batch-reader';
 import type { BatchStart } from './batch-start';
 import { errorOfRun, inputOfRun, startRun } from './batch-workflow';
 import { type FoundBatch, findBatch, givenRanges } from './find-batch';
+import type { TaskView } from './row-meanings';
 import { RowOrder } from './row-order';
-import { type PlanOfRow, updateRows } from './update-rows';
+import { updateRows } from './update-rows';
 
 /** The caller's part in the start of a batch. */
 export interface StartContext {
@@ -32,7 +33,7 @@ export interface StartContext {
   waits?(id: string, reason: 'retry' | 'update' | 'stop'): void;
   /** Hash of the agents and tasks. Default: that of the running workers. */
   readonly team?: string | undefined;
-  readonly planOf?: PlanOfRow | undefined;
+  readonly task?: TaskView | undefined;
 }
 
 /** The next run of a batch, or its last run if it needs no other. */
@@ -153,7 +154,7 @@ async function nextRun(
   const updated = await updateRows(client.artifacts, reader, generation, update, {
     id,
     rerunChanged,
-    planOf: context.planOf,
+    task: context.task,
   });
   return { kind: 'continued', input: updated, isNeeded: true, changes: updated.updated.changes };
 }

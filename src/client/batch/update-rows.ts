@@ -6,26 +6,24 @@ import {
   type RowRecord,
   rowTaskId,
 } from '../../core/batch';
-import { isRemoved, outdatedSteps, standingSteps } from '../../core/batch/row-revisions';
+import { isRemoved, standingSteps } from '../../core/batch/row-revisions';
 import { RowState } from '../../core/batch/row-state';
 import { CadreError } from '../../core/failures';
-import type { Plan } from '../../core/task/plan';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import type { RangeHistory } from '../../storage/range-history';
 import { readInputs } from '../../storage/stored-range';
 import type { BatchReader } from './batch-reader';
-import type { GivenRows } from './given-rows';
+import type { GivenRows, TableFormat } from './given-rows';
 import { matchRows } from './match-rows';
+import { RowMeanings, type TaskView } from './row-meanings';
 import { RowOrder } from './row-order';
 import { StoredRows, storeJson, storeRows } from './stored-rows';
-
-export type PlanOfRow = (input: unknown) => Promise<Plan | undefined>;
 
 interface UpdateOptions {
   readonly id: string;
   readonly rerunChanged: boolean;
   /** Without it, a change is assumed to affect all steps of the row. */
-  readonly planOf: PlanOfRow | undefined;
+  readonly task: TaskView | undefined;
 }
 
 /** Returns `generation` with the given rows. `reader` reads the generation before it. */
@@ -37,9 +35,11 @@ export async function updateRows(
   options: UpdateOptions,
 ): Promise<BatchInput & { readonly updated: BatchUpdate }> {
   const before = new StoredRows(artifacts, await reader.ranges());
+  const meanings = new RowMeanings({ before: generation, given: given.rows }, options.task);
   const matches = await matchRows(
     before,
     given.inputs,
+    meanings,
     (await RowOrder.read(artifacts, generation, before.ranges)).numbers,
   );
   const changes = { added: given.rows.rowCount - matches.size, changed: 0, outdated: 0, removed: 0 };
@@ -53,23 +53,33 @@ export async function updateRows(
     for (let row = range.first; row < range.first + range.count; row += 1) {
       const match = matches.get(row);
       if (match === undefined) removed.push(row);
-      if (match === undefined ? isRemoved(range, row) : match.changed === undefined) continue;
+      const earlier = inputs[row - range.first];
+      const listed = range.outdated?.[row];
+      const differs =
+        match && (match.changed || match.hash === listed || meanings.isReadDifferently(earlier));
+      if (match === undefined ? isRemoved(range, row) : !differs) continue;
       history ??= await reader.history(index);
       const result = history.results.get(row);
       const run = new RowState(history.entries.get(row));
+      const input = match && (await given.inputs.at(match.position));
+      // An invalid row has no plan, and any change may correct it.
+      const hasStarted = run.state.plan !== undefined || result?.kind === 'completed';
+      if (match && hasStarted && match.hash !== listed && meanings.isSame(earlier, input)) {
+        inputs[row - range.first] = input;
+        continue;
+      }
       const isOpen = result === undefined && (run.hasOpenEffects || run.kind === 'task');
       if (isOpen && (match === undefined || options.rerunChanged)) throw halfDone(options.id, row);
-      if (match?.changed === undefined) {
+      if (match === undefined) {
         changes.removed += 1;
         continue;
       }
-      const input = await given.inputs.at(match.position);
-      if (await mayChange(result, run, input, options)) {
+      if (await mayChange(result, run, input, given.rows, options)) {
         inputs[row - range.first] = input;
         revisions[row] = generation.retries ?? 0;
         changes.changed += 1;
       } else {
-        outdated[row] = match.changed;
+        outdated[row] = match.hash;
         changes.outdated += 1;
       }
     }
@@ -101,18 +111,19 @@ export async function updateRows(
 
 async function mayChange(
   result: RowRecord | undefined,
-  { state, facts }: RowState,
+  run: RowState,
   input: unknown,
-  { rerunChanged, planOf }: UpdateOptions,
+  format: TableFormat,
+  { rerunChanged, task }: UpdateOptions,
 ): Promise<boolean> {
   // Only the task knows the effects of such a row.
-  if (facts.handOver || result?.kind === 'task') return false;
+  if (run.facts.handOver || result?.kind === 'task') return false;
   if (rerunChanged) return true;
   if (result?.kind === 'completed') return false;
-  if (standingSteps(state).length === 0) return true;
+  if (standingSteps(run.state).length === 0) return true;
   // A half-done row would start from a new plan, and an undo before that would miss its steps.
   if (result === undefined) return false;
-  return outdatedSteps(state, await planOf?.(input).catch(() => undefined)).length === 0;
+  return task !== undefined && !(await task.affects(run, input, format));
 }
 
 function halfDone(id: string, row: number): CadreError {

@@ -1,5 +1,6 @@
 /** Rules for rows that an update of the batch has changed or removed. */
 import type { BatchInput, RowRange, RowRecord } from '../batch';
+import { callersOf } from '../delegation/call-tree';
 import { CANCELLED } from '../engine/step-failure';
 import { canonicalJson } from '../json';
 import { type Plan, stepNeeds } from '../task/plan';
@@ -27,24 +28,31 @@ export function removedRecord(row: number): RowRecord {
   };
 }
 
-/** Returns the steps that have completed or were interrupted, and were not undone. */
+/** Returns the steps that have completed or were interrupted, and were not undone. Waits and an unfinished `run` have no effects. */
 export function standingSteps(state: TaskState): string[] {
   const undone = new Set(
     state.compensations?.filter(({ kind }) => kind === 'undone').map(({ step }) => step),
   );
-  return Object.keys(state.steps).filter(
-    (id) => !undone.has(id) && (state.steps[id]?.kind === 'completed' || isUnsettled(state, id)),
-  );
+  return (state.plan?.steps ?? [])
+    .filter(({ id, wait }) => !undone.has(id) && wait === undefined)
+    .filter(({ id, run }) => state.steps[id]?.kind === 'completed' || (!run && isUnsettled(state, id)))
+    .map(({ id }) => id);
 }
 
-/** Returns the standing steps that `plan` changes or drops, directly or through a step that they need. */
-export function outdatedSteps(state: TaskState, plan: Plan | undefined): string[] {
-  const before = state.plan?.steps ?? [];
+/** Returns the planned steps that `plan` changes or drops, directly or through a step that they need. */
+export function changedSteps(state: TaskState, plan: Plan | undefined): Set<string> {
+  const before = state.plan?.steps.filter(({ call }) => call === undefined) ?? [];
   const after = new Set(plan?.steps.map((step) => canonicalJson(step)));
   const changed = new Set(before.filter((step) => !after.has(canonicalJson(step))).map(({ id }) => id));
   // The loop also visits the steps that it adds.
   for (const id of changed) for (const step of before) if (stepNeeds(step).includes(id)) changed.add(step.id);
-  return standingSteps(state).filter((id) => changed.has(id));
+  return changed;
+}
+
+/** Returns the standing steps that `plan` may change: changed steps and all their calls. */
+export function outdatedSteps(state: TaskState, plan: Plan | undefined): string[] {
+  const changed = changedSteps(state, plan);
+  return standingSteps(state).filter((id) => changed.has(callersOf(state, id).at(-1)?.id ?? id));
 }
 
 /** Returns the numbers of a range's rows, without the removed ones. */

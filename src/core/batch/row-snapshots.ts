@@ -6,9 +6,10 @@ import type { RunState } from '../engine/run-state';
 import type { FailureInfo, FailureType } from '../failures';
 import { handedBackOf } from '../handed-back';
 import type { TaskEvent } from '../task/event';
-import { stepNeeds } from '../task/plan';
+import { type Step, stepNeeds } from '../task/plan';
 import { type StepState, type TaskState, agentOf, stepState } from '../task/state';
 import { readKey, usageKey } from '../task/usage';
+import { changedSteps, standingSteps } from './row-revisions';
 import type { RowChange, RowState } from './row-state';
 import { isClosed, subtreeOf } from '../delegation/call-tree';
 import { rewindCalls, withCallers } from '../delegation/rewind';
@@ -82,16 +83,22 @@ export function outcomeOfTask(state: TaskState): Exclude<RowOutcome, { kind: 'ta
 /**
  * Returns the change with which a failed or undone row starts again from `planned`, its state before any step.
  * Undone steps and their dependants run again under new keys. All other steps keep their keys, and stay
- * completed if they were. `outdated`: further steps that run again under new keys.
+ * completed if they were. `isRevised`: the input has changed, so changed steps that stand also get new keys.
  */
 export function restart(
   row: RowState,
-  planned: TaskState,
-  outdated: readonly string[] = [],
+  fresh: TaskState,
+  isRevised = false,
 ): Required<Pick<RowChange, 'events' | 'facts'>> {
   const before = row.snapshot();
-  const renewed = renewedSteps(before, planned, outdated);
-  const called = keptCalls(before, planned, renewed);
+  const planned = isRevised ? fresh : withEarlierInput(fresh, before);
+  const changed = isRevised ? changedSteps(before, planned.plan) : new Set<string>();
+  const renewed = renewedSteps(
+    before,
+    planned,
+    standingSteps(before).filter((id) => changed.has(id)),
+  );
+  const called = keptCalls(before, planned, renewed, changed);
   // The id of a dropped call may get another input.
   for (const { id, call } of before.plan?.steps ?? [])
     if (call && !Object.hasOwn(called.steps, id)) renewed.add(id);
@@ -122,16 +129,30 @@ export function restart(
   return { events: [resumedEvent(snapshot)], facts: { end: null, sharedAs: null, spent } };
 }
 
+/** Keeps the input of a function whose calls stand. With a newly generated default, it would make them again. */
+function withEarlierInput(planned: TaskState, before: TaskState): TaskState {
+  const earlier = before.plan?.steps[0];
+  if (!earlier?.run || !planned.plan?.steps[0]?.run || standingSteps(before).length === 0) return planned;
+  return { ...planned, plan: { ...planned.plan, steps: [earlier] } };
+}
+
 /** Returns the plan of `planned` with the earlier calls that its callers can use again, and their states. */
 function keptCalls(
   before: TaskState,
   { plan, steps }: TaskState,
   undone: ReadonlySet<string>,
+  changed: ReadonlySet<string>,
 ): Pick<TaskState, 'plan' | 'steps' | 'calls'> {
   if (before.calls === undefined || plan === undefined) return { steps: {} };
   const hasSameInput = canonicalJson(before.plan?.steps[0]) === canonicalJson(plan.steps[0]);
   const rewound = rewindCalls(before, { undone, keeps: hasSameInput ? 'outputs' : 'nothing' });
-  const calls = Object.keys(steps).flatMap((id) => subtreeOf(rewound, id));
+  const correctable = (step: Step): Step =>
+    step.call?.spare && stepState(before, step.id).kind === 'failed'
+      ? { ...step, call: { ...step.call, correctable: true } }
+      : step;
+  const calls = Object.keys(steps).flatMap((id) =>
+    subtreeOf(rewound, id).map((step) => (changed.has(id) ? correctable(step) : step)),
+  );
   return {
     plan: { ...plan, steps: [...plan.steps, ...calls] },
     steps: Object.fromEntries(calls.map(({ id }) => [id, keptStep(rewound, id)])),

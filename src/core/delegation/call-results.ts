@@ -27,7 +27,13 @@ export function callRecord(state: TaskState, step: Step, reassigns: boolean): Ca
     id,
     key: call?.key ?? '',
     agent,
-    ...omitUndefined({ input: inputOfCall(step), wait, spare: call?.spare, result }),
+    ...omitUndefined({
+      input: inputOfCall(step),
+      wait,
+      spare: call?.spare,
+      correctable: call?.correctable,
+      result,
+    }),
     ...(isTrusted ? { trusted: true } : {}),
   };
 }

@@ -33,6 +33,8 @@ export interface CallOrigin {
   readonly untrusted?: string;
   /** Present if the call is left from before a fork or a retry. It counts only if the caller makes it again. */
   readonly spare?: true;
+  /** Present if a spare call failed before its row was corrected. The call in its place gets its id and keys. */
+  readonly correctable?: true;
 }
 
 export interface Wait {
@@ -72,6 +74,7 @@ export interface CallRecord {
   readonly input?: Stored;
   readonly wait?: Wait;
   readonly spare?: true;
+  readonly correctable?: true;
   /** Absent while the call is open. */
   readonly result?: { readonly output: Stored } | { readonly failure: FailureInfo };
   /** Present if the result contains no untrusted text. */

@@ -1,9 +1,10 @@
 import { CadreError } from '../../../core/failures';
+import { folded } from '../../../core/folded';
 import { oneLine } from '../../../core/one-line';
 import { type DateOrder, readDate } from '../../../core/typed-date';
 import { type DecimalSeparator, readNumber } from '../../../core/typed-number';
 import { parseJson } from '../../../storage/text-file';
-import { type Field, folded } from './task-fields';
+import type { Field } from './task-fields';
 
 /** A column, and how the table writes its values. Undefined if no cell shows it. */
 export interface Column {

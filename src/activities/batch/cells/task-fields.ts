@@ -1,4 +1,5 @@
 import { CadreError } from '../../../core/failures';
+import { folded } from '../../../core/folded';
 import { isRecord } from '../../../core/json';
 import type { JsonSchema } from '../../json-schema';
 import type { Task } from '../../tasks/define-task';
@@ -72,14 +73,6 @@ export class TaskFields {
     this.last = { header, fields };
     return fields;
   }
-}
-
-/** Removes case and word separators, so that `Due Date` equals `due_date` and `dueDate`. */
-export function folded(name: string): string {
-  return name
-    .normalize('NFKC')
-    .toLowerCase()
-    .replace(/[\s_\p{Cf}]|(?<=\p{L})-(?=\p{L})/gu, '');
 }
 
 function fieldOf(name: string, schemas: readonly JsonSchema[], isRequired: boolean): Field {
