@@ -120,12 +120,17 @@ export function modelAgent<
   const Name extends string = string,
   Tools = Record<string, never>,
   const Handoffs extends readonly AnyAgent[] = [],
+  Given = unknown,
 >(
   definition: ModelAgentDefinition<Input, Output, Tools> & {
     readonly name: Name;
+    readonly input?: StandardSchemaV1<Given, Input>;
     readonly handoffs?: Handoffs;
   },
-): Agent<Input, Output | NoInfer<OutputOf<Handoffs[number]>>> & { readonly name: Name };
+): Agent<Input, Output | NoInfer<OutputOf<Handoffs[number]>>> & {
+  readonly name: Name;
+  readonly input: StandardSchemaV1<Given, Input>;
+};
 /**
  * Defines an agent from a `ToolLoopAgent` of the AI SDK. Without `output`, it returns the output of that
  * agent, or the text of the answer.
@@ -135,9 +140,17 @@ export function modelAgent<
   Output = unknown,
   const Name extends string = string,
   const Handoffs extends readonly AnyAgent[] = [],
+  Given = unknown,
 >(
-  definition: WrappedAgentDefinition<Input, Output> & { readonly name: Name; readonly handoffs?: Handoffs },
-): Agent<Input, Output | NoInfer<OutputOf<Handoffs[number]>>> & { readonly name: Name };
+  definition: WrappedAgentDefinition<Input, Output> & {
+    readonly name: Name;
+    readonly input?: StandardSchemaV1<Given, Input>;
+    readonly handoffs?: Handoffs;
+  },
+): Agent<Input, Output | NoInfer<OutputOf<Handoffs[number]>>> & {
+  readonly name: Name;
+  readonly input: StandardSchemaV1<Given, Input>;
+};
 export function modelAgent<Input, Output, Name extends string>(
   definition: (ModelAgentDefinition<Input, Output, unknown> | WrappedAgentDefinition<Input, Output>) & {
     readonly name: Name;

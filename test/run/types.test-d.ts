@@ -20,7 +20,10 @@ const counter = defineAgent({
   output: z.object({ count: z.number() }),
   act: () => ({ count: 1 }),
 });
-const writer = modelAgent({ ...prompted, input: z.object({ topic: z.string() }) });
+const writer = modelAgent({
+  ...prompted,
+  input: z.object({ topic: z.string(), tone: z.string().default('calm') }),
+});
 const critic = modelAgent({
   ...prompted,
   input: z.object({ text: z.string() }),
@@ -73,6 +76,14 @@ export const calls = defineTask({
     // @ts-expect-error -- A vote has no approval.
     await call([counter, critic], input, { approval: true });
   },
+});
+
+export const scheduled = defineTask({
+  ...common,
+  input: z.object({ topic: z.string() }),
+  // @ts-expect-error -- The error is reported here, and not at `run`.
+  schedule: { cron: '@daily', input: { topic: 1 } },
+  run: ({ topic }, { call }) => call(writer, { topic }),
 });
 
 export const waits = defineTask({

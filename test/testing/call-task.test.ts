@@ -33,6 +33,12 @@ const curious = defineAgent({
   name: 'curious',
   act: async (_item, { ask }) => (await ask({ name: 'tone', question: 'Tone?' })).answer,
 });
+const origins = defineAgent({
+  ...common,
+  name: 'origins',
+  trusted: true,
+  act: (_item, { inputFrom }) => inputFrom.join(),
+});
 const lead = defineAgent({ ...common, name: 'lead', act: (item, { call }) => call(book, item) });
 
 describe.each([false, true])('with full: %s', (full) => {
@@ -45,7 +51,7 @@ describe.each([false, true])('with full: %s', (full) => {
       run: (_input, context) => body(context),
     });
     return callTask('job', '', {
-      config: { agents: [book, slow, curious, lead], tasks: [job], embedded: false },
+      config: { agents: [book, slow, curious, origins, lead], tasks: [job], embedded: false },
       full,
       ...options,
     });
@@ -187,6 +193,19 @@ describe.each([false, true])('with full: %s', (full) => {
       Promise.race([call(book, 'room'), call(book, 'tent')]).then(() => sleep('1 day')),
     );
     expect(log.toSorted()).toEqual(['room', 'tent']);
+  });
+
+  test('a call is trusted until an untrusted result or a message arrives', async () => {
+    const result = await run(
+      async ({ ask, call, receive }) => [
+        await call(origins, '', { trusted: false }),
+        await ask('Go?').then(() => call(origins, '')),
+        await receive('bid').then(() => call(origins, '')),
+        await call(origins, '', { trusted: true }),
+      ],
+      { answers: { ask: 'yes' }, messages: [{ name: 'bid' }] },
+    );
+    expect(result).toEqual(['run', '', 'receive', '']);
   });
 
   test('a function that does not repeat its calls rejects with the difference', async () => {

@@ -27,12 +27,19 @@ export type HandoffOptions = AgentCallOptions & { readonly conversation?: Stored
 /** Options of a call of several agents, which vote. */
 export type VoteCallOptions = Omit<VoteOptions, 'needs'> & Trust;
 
+/** Input that each of several agents accepts: the intersection of their inputs. */
+type InputOfAll<Agents> = (Agents extends AgentLike ? (input: InputOf<Agents>) => void : never) extends (
+  input: infer Input,
+) => void
+  ? Input
+  : never;
+
 /**
  * Runs an agent as a step of the current task, and resolves to its output. A list of agents votes on the input.
  * Rejects with StepFailed if the step fails; `details.failed.failure` is the agent's failure.
  */
 export type CallAgent = <const Who extends AgentLike | readonly AgentLike[]>(
   who: Who,
-  input: InputOf<AgentOf<Who>>,
+  input: InputOfAll<AgentOf<Who>>,
   options?: Who extends AgentLike ? AgentCallOptions<OutputOf<Who>> : VoteCallOptions,
 ) => Promise<StepOutputOf<Who>>;

@@ -46,7 +46,7 @@ export interface PlannedTaskDefinition<
   plan(input: StandardSchemaV1.InferOutput<Schema>): Returned;
 }
 
-/** Task that is a workflow, for code that needs the values of outputs. */
+/** Task that is a workflow, for code that needs Temporal's own APIs. */
 export interface WorkflowTaskDefinition<Schema extends StandardSchemaV1, Result, Name extends string>
   extends CommonDefinition<Schema, Name> {
   /** Function that the module `workflows` of the configuration exports under its own name. */
@@ -83,7 +83,6 @@ export function defineTask<Schema extends StandardSchemaV1, Result, const Name e
   definition: WorkflowTaskDefinition<Schema, Result, Name>,
 ): Task<StandardSchemaV1.InferInput<Schema>, Result, Name>;
 /** Defines a task with a plan. Throws CadreError NameInvalid or ConfigInvalid. */
-// This overload is last because TypeScript explains only why the last one does not match.
 export function defineTask<
   Schema extends StandardSchemaV1,
   Returned extends PlannedStep,
@@ -91,6 +90,12 @@ export function defineTask<
 >(
   definition: PlannedTaskDefinition<Schema, Returned, Name>,
 ): Task<StandardSchemaV1.InferInput<Schema>, ResultOf<Returned>, Name>;
+// TypeScript explains only why the last overload does not match, so this one covers both `run` and `plan`.
+export function defineTask<Schema extends StandardSchemaV1>(
+  definition:
+    | (RunTaskDefinition<Schema, unknown, string> & { plan?: never })
+    | (PlannedTaskDefinition<Schema, PlannedStep, string> & { run?: never }),
+): Task<StandardSchemaV1.InferInput<Schema>>;
 export function defineTask(
   definition: CommonDefinition<StandardSchemaV1, string> & {
     readonly run?: (input: unknown, context: RunContext) => unknown;
