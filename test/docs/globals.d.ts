@@ -29,20 +29,9 @@ declare global {
   function findBooking(key: string): Promise<string | undefined>;
   function cancelBooking(booking: string): Promise<void>;
   function translate(options: { text: string; to: string; signal: AbortSignal }): Promise<string>;
-  type Voter = cadre.Agent<{ failedTests: number; openBugs: number }, 'ship' | 'wait'>;
-  const tester: Voter;
-  const supporter: Voter;
-  const manager: Voter;
 
   // people.md
   function payBack(order: string, amount: number): Promise<void>;
-
-  const payer: cadre.Agent<{ order: string; cents: number }, { charge: string }>;
-
-  // sagas.md
-  function bookRoom(city: string, nights: number): Promise<{ room: string }>;
-  function cancelRoom(key: string): Promise<void>;
-  function sendMail(text: string): Promise<null>;
 
   // breakers.md
   function callTheModel(text: string, signal: AbortSignal): Promise<string>;

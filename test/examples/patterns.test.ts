@@ -6,6 +6,7 @@ import guardrails from '../../examples/patterns/guardrails';
 import handoff, { seats } from '../../examples/patterns/handoff';
 import parallel from '../../examples/patterns/parallel';
 import routing from '../../examples/patterns/routing';
+import schedule, { lesson } from '../../examples/patterns/schedule';
 import supervisor, { bookings } from '../../examples/patterns/supervisor';
 import webhook from '../../examples/patterns/webhook';
 import type { TaskEvent } from '../../src/core/task/event';
@@ -146,4 +147,9 @@ test('webhook: the letter waits for the signature', async () => {
   expect(rounds()).toEqual(['receive', 'sleep', 'writer']);
   expect(prompts()[0]).toContain('Ada');
   await expect(run(webhook, { company: 'Acme' }, [])).rejects.toThrow('No message "signed" arrived in time');
+});
+
+test('schedule: the task accepts its scheduled input, and passes on the date', async () => {
+  expect(await run(schedule, lesson.schedule?.settings.input as object, ['Hei'])).toBe('Hei');
+  expect(prompts()[0]).toMatch(/"language":"Norwegian","date":"20\d\d-/);
 });
