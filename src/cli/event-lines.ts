@@ -1,10 +1,12 @@
 import type { PendingStep } from '../client/task-description';
 import { LEADER_WORK } from '../core/names';
 import { oneLine } from '../core/one-line';
-import { answerCommand, resolveCommand } from '../core/task/details';
+import { answerCommand, isCodeChanged, resolveCommand } from '../core/task/details';
 import type { LoggedTaskEvent } from '../core/task/projection';
 import { EventWords, whoOf } from '../words/event-words';
 import { type Output, duration } from './output';
+import { sendCommand } from '../core/delegation/call-words';
+import { fixFor } from '../core/failures';
 
 const LINE_MAXIMUM_LENGTH = 160;
 /** Time in ms before a wait for a leader is reported. A failover takes about this long. */
@@ -17,6 +19,9 @@ const SILENCE = 10_000;
 const SILENCE_AGAIN = 30_000;
 /** Maximum number of steps in that line. */
 const RUNNING_MAXIMUM = 3;
+/** Time in ms from which a wait counts as long. */
+const LONG_WAIT = 60_000;
+const MAY_LEAVE = 'Ctrl-C stops only this command. After its wait, the task continues when a worker runs.';
 
 /** Formats the events of a task as lines. */
 export class EventLines {
@@ -26,6 +31,10 @@ export class EventLines {
   private readonly words: EventWords;
   /** Last reported attempt by step. */
   private readonly attempts = new Map<string, number>();
+  /** Advice about waits that was written. A loop would repeat it. */
+  private readonly advised = new Set<string>();
+  /** The reason for which each step is parked. */
+  private readonly parked = new Map<string, string>();
   private writtenAt = Date.now();
   private silence = SILENCE;
 
@@ -79,10 +88,23 @@ export class EventLines {
     this.startedAt ??= event.time;
     const text = this.words.of(event);
     const reported = event.type === 'stepRetried' && !this.every && this.attempts.has(event.step);
-    if (text === undefined || reported) return;
+    if (this.isParkedAgain(event) || text === undefined || reported) return;
     this.line(event.time, whoOf(event), text);
     const command = this.id === undefined ? undefined : commandFor(this.id, event);
     if (command !== undefined) this.output.line(`        → ${command}`);
+    for (const advice of this.id === undefined ? [] : waitAdvice(this.id, event)) {
+      if (!this.advised.has(advice)) this.output.line(`        → ${advice}`);
+      this.advised.add(advice);
+    }
+  }
+
+  /** Returns true if a caller has rechecked its code, with the same result. */
+  private isParkedAgain(event: LoggedTaskEvent): boolean {
+    if (event.type === 'stepResolved' || event.type === 'stepSuspended') this.parked.delete(event.step);
+    if (event.type !== 'stepParked' || this.every) return false;
+    const before = this.parked.get(event.step);
+    this.parked.set(event.step, event.failure.message);
+    return before === event.failure.message;
   }
 
   private line(time: number, who: string, text: string): void {
@@ -98,4 +120,14 @@ function commandFor(id: string, event: LoggedTaskEvent): string | undefined {
   if (event.type === 'approvalRequested' || event.type === 'questionAsked') return answerCommand(id, event);
   const parked = event.type === 'stepParked' || event.type === 'compensationFailed';
   return parked ? resolveCommand(id, event.step) : undefined;
+}
+
+/** Returns advice on the waits that `event` starts: for a message, a timer or a rollback. */
+function waitAdvice(id: string, event: LoggedTaskEvent): string[] {
+  if (event.type === 'stepParked' && isCodeChanged(event.failure))
+    return [fixFor(event.failure.type, { task: id, step: event.step }) ?? ''];
+  const waits = event.type === 'stepSuspended' ? event.calls.flatMap(({ wait }) => wait ?? []) : [];
+  const commands = waits.flatMap(({ message }) => (message === undefined ? [] : [sendCommand(id, message)]));
+  const isLong = waits.some(({ until = Infinity }) => until - event.time >= LONG_WAIT);
+  return isLong ? [...commands, MAY_LEAVE] : commands;
 }

@@ -7,7 +7,7 @@ import { TASK_EVENT_TYPES } from '../core/log/diff';
 import { oneLine } from '../core/one-line';
 import { type Stored, isArtifactReference } from '../core/stored';
 import type { LoggedTaskEvent } from '../core/task/projection';
-import { EventWords, whoOf } from '../words/event-words';
+import { EventWords, addsCall, whoOf } from '../words/event-words';
 import type { OpenLog } from './log-source';
 import { type Output, count, size } from './output';
 
@@ -32,7 +32,7 @@ export function filterOf({ agent, type, step }: LogFilter): (event: LoggedTaskEv
   }
   return (event) =>
     (types === undefined || types.includes(event.type)) &&
-    (step === undefined || stepOf(event) === step) &&
+    (step === undefined || stepOf(event) === step || addsCall(event, step)) &&
     (agent === undefined || event.actor === agent || ('agent' in event && event.agent === agent));
 }
 

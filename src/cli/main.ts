@@ -31,6 +31,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   fork: async () => (await import('./commands/fork.js')).forkCommand,
   inbox: async () => (await import('./commands/inbox.js')).inboxCommand,
   answer: async () => (await import('./commands/answer.js')).answerCommand,
+  send: async () => (await import('./commands/send.js')).sendCommand,
   resume: async () => (await import('./commands/resume.js')).resumeCommand,
   saga: async () => (await import('./commands/saga/index.js')).sagaCommand,
   export: async () => (await import('./commands/export.js')).exportCommand,

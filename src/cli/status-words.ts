@@ -11,6 +11,7 @@ import { openQuestions, questionWords, statusWords } from '../core/task/details'
 import { agreementLine } from '../words/agent-words';
 import { breakerCommandLine } from '../words/breaker-words';
 import { count, duration, stamp } from './output';
+import { progressWords } from '../core/task/progress';
 
 /** One section of a status. Ages have their own fields, because a watch must not report them as changes. */
 export interface Section {
@@ -171,9 +172,8 @@ function openSection({ tasks, sagas, latest }: OpenStatus, now: number): Omit<Se
 }
 
 function taskRow({ id, type, goal, startedAt, state }: OpenTask, now: number): Row {
-  const planned = state?.plan?.steps.length ?? 0;
-  const done = Object.values(state?.steps ?? {}).filter(({ kind }) => kind === 'completed').length;
-  const steps = planned === 0 ? '' : `, ${done} of ${count(planned, 'step')}`;
+  const progress = state && progressWords(state);
+  const steps = progress === undefined ? '' : `, ${progress}`;
   const stands = state === undefined ? `${type}, not read in time` : `${statusWords(state)}${steps}`;
   return {
     key: id,

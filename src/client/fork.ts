@@ -18,6 +18,7 @@ import { startFindable } from './attention-attribute';
 import type { TaskLog } from './history/task-log';
 import { latestState, undoneSince } from './undone';
 import { omitUndefined } from '../core/omit-undefined';
+import { callStep, isClosed } from '../core/delegation/call-tree';
 
 export interface ForkOptions {
   /**
@@ -116,8 +117,14 @@ export async function previewFork(client: Client, log: TaskLog, at: Point): Prom
   ]);
   const fork = forkOf(state, {}, Date.now(), { undone, beforeUndoing });
   const { shared, sharedEffects } = fork;
-  const runs = (state.plan?.steps ?? []).map(({ id }) => id).filter((id) => !shared.includes(id));
-  const repeated = runs.filter((id) => hasStarted(latest, id) && !undone.has(id));
+  // The fork also keeps the failures that a task's function has caught.
+  const isKept = (id: string): boolean =>
+    shared.includes(id) || (isClosed(fork.snapshot, id) && !callStep(fork.snapshot, id)?.call?.spare);
+  const runs = (state.plan?.steps ?? []).map(({ id }) => id).filter((id) => !isKept(id));
+  // The latest plan also has the calls that were made after `at`.
+  const repeated = (latest.plan?.steps ?? [])
+    .filter(({ id, run, wait }) => !run && !wait && !isKept(id) && hasStarted(latest, id) && !undone.has(id))
+    .map(({ id }) => id);
   return { shared, sharedEffects, undone: fork.undone, runs, repeated };
 }
 

@@ -7,6 +7,7 @@ import { actorOf, isOpen, planStep } from '../core/task/state';
 import { isNotFound } from './grpc-status';
 import { readFacts } from './history/history-reader';
 import { mapConcurrently } from './map-concurrently';
+import { omitUndefined } from '../core/omit-undefined';
 
 /**
  * A step that waits for a person: for an approval, for the answer to its agent's question, or for a decision
@@ -18,6 +19,8 @@ export type InboxItem = Question & {
   /** Name of the step's agent. */
   readonly agent: string;
   readonly instruction: string;
+  /** Id of the step that called this one. Absent for a step of the plan. */
+  readonly calledBy?: string;
   /** Start of the wait in ms since 1970. */
   readonly since: number;
 };
@@ -41,9 +44,16 @@ export async function readInbox(client: Client, tasks: AsyncIterable<ListedTask>
 async function itemsOf(client: Client, { id, goal }: ListedTask): Promise<InboxItem[]> {
   const projection = new TaskProjection();
   const since = new Map<string, number>();
+  /** Parked callers that try their code again. If they are parked again, the same wait continues. */
+  const rechecked = new Set<string>();
   try {
     for await (const fact of readFacts(client, id)) {
-      for (const event of projection.next(fact)) if (asks(event)) since.set(event.step, event.time);
+      for (const event of projection.next(fact)) {
+        if (event.type === 'stepRechecked') rechecked.add(event.step);
+        if (event.type === 'stepSuspended') rechecked.delete(event.step);
+        if (asks(event) && !(rechecked.delete(event.step) && event.type === 'stepParked'))
+          since.set(event.step, event.time);
+      }
     }
   } catch (error) {
     // The task was deleted after it was listed.
@@ -60,6 +70,7 @@ async function itemsOf(client: Client, { id, goal }: ListedTask): Promise<InboxI
       goal,
       agent: step === undefined ? '' : actorOf(state, step),
       instruction: step?.instruction ?? '',
+      ...omitUndefined({ calledBy: step?.call?.by }),
       since: since.get(question.step) ?? 0,
     };
   });

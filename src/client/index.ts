@@ -53,6 +53,7 @@ export type { StepCall } from './step-calls';
 export type { AgentQuestion, ApprovalQuestion, StepQuestion } from './step-question';
 export type { PendingStep, TaskDescription } from './task-description';
 export { TaskFailedError } from './task-failed-error';
+export type { SendOptions, SentMessage } from './send-message';
 export { type AnswerOptions, TaskHandle } from './task-handle';
 export type { InboxItem } from './inbox';
 export { type ArtifactStore, FileArtifactStore } from '../storage/artifact-store';

@@ -2,7 +2,7 @@ import { type Client, WorkflowFailedError } from '@temporalio/client';
 import type { HumanAnswer } from '../core/task/approval';
 import type { Budget } from '../core/budget/budget';
 import { CadreError } from '../core/failures';
-import { ANSWER_UPDATE, RESOLVE_UPDATE, MESSAGE_SIGNAL } from '../core/names';
+import { ANSWER_UPDATE, RESOLVE_UPDATE } from '../core/names';
 import type { HistoryFact } from '../core/history-facts';
 import { isRecord } from '../core/json';
 import type { Resolution } from '../core/task/compensation-stack';
@@ -36,7 +36,7 @@ import { type StepQuestion, questionOf } from './step-question';
 import { type PendingStep, type TaskDescription, describeTask, toPendingStep } from './task-description';
 import { taskFailed } from './task-failed-error';
 import { warnOfUnknown } from '../storage/warn-of-options';
-import { type SendOptions, makeMessage } from './send-message';
+import { type SendOptions, type SentMessage, makeMessage, sendMessage } from './send-message';
 
 /** Options of {@link TaskHandle.answer}. */
 export type AnswerOptions = Pick<HumanAnswer, 'hash' | 'by'> & Partial<Pick<HumanAnswer, 'note'>>;
@@ -183,12 +183,16 @@ export class TaskHandle<Result = Record<string, unknown>> {
     }
   }
 
-  /** Sends a message to `receive` in the task's function. Needs no worker. Throws InputInvalid, TaskNotFound. */
-  async send(name: string, data?: unknown, options: SendOptions = {}): Promise<void> {
+  /**
+   * Sends a message to `receive` in the task's function. The task keeps it until the function asks for it.
+   * `data` must be JSON. Needs no worker. Throws MessageRefused if the task has ended, has no function `run`,
+   * or already has 1,000 messages. A repeated `id` is never refused. Also throws InputInvalid, TaskNotFound.
+   */
+  async send(name: string, data?: unknown, options: SendOptions = {}): Promise<SentMessage> {
     warnOfUnknown('task.send', options, { id: true });
     const message = await makeMessage(this.artifacts, name, data, options);
     try {
-      await this.client.workflow.getHandle(this.id).signal(MESSAGE_SIGNAL, message);
+      return await sendMessage({ temporal: this.client, artifacts: this.artifacts }, this.id, message);
     } catch (error) {
       throw this.translate(error);
     }

@@ -166,6 +166,10 @@ export const FAILURES = {
     retryable: false,
     fix: 'Deploy the earlier code again. The task then continues by itself, or at once with `cadre saga resolve ID STEP retry`. To undo it, use `fail` instead of `retry`. Calls must not depend on Date.now() or Math.random().',
   },
+  MessageRefused: {
+    retryable: false,
+    fix: 'Nothing was sent. Run `cadre show ID` to see the state of the task.',
+  },
   MessageTimedOut: {
     retryable: false,
     fix: 'Catch this error in `run`, or start again and send the message in time with `cadre send`.',

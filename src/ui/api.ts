@@ -11,6 +11,7 @@ import type { KnowledgeStatus } from '../client/knowledge-status';
 import type { LeaderReport } from '../client/leader';
 import type { TaskSummary } from '../client/list-tasks';
 import type { CadreStatus } from '../client/status/cadre-status';
+import type { SentMessage } from '../client/send-message';
 import type { StepCall } from '../client/step-calls';
 import type { StepQuestion } from '../client/step-question';
 import type { PendingStep } from '../client/task-description';
@@ -46,6 +47,7 @@ export interface PageApi {
   stored(request: { readonly value: Stored }): Promise<StoredValue>;
   start(request: StartRequest): Promise<TaskRequest>;
   answer(request: AnswerRequest): Promise<void>;
+  send(request: TaskRequest & { readonly name: string; readonly data: unknown }): Promise<SentMessage>;
   resolve(request: StepRequest & { readonly how: Resolution; readonly note: string }): Promise<void>;
   /** `undo`: also undoes the half-done rows of a batch, and waits for that. */
   cancel(request: TaskRequest & { readonly undo?: boolean }): Promise<void>;

@@ -8,13 +8,18 @@ import { EMBEDDED_PREFIX } from '../core/names';
 import { oneLine } from '../core/one-line';
 import type { Stored } from '../core/stored';
 import { ANSWERS } from '../core/task/approval';
-import { ONWARD, choiceWords, shortHash } from '../core/task/details';
+import { ONWARD, choiceWords, isCodeChanged, shortHash } from '../core/task/details';
+import type { Suspension } from '../core/task/activity-payloads';
+import { stepActor } from '../core/task/plan';
 import type { ReturnReason } from '../core/task/event';
 import type { LoggedTaskEvent } from '../core/task/projection';
 import { usageIn } from '../core/task/usage';
 import type { Undecided } from '../core/task/vote';
 import { duration } from './units';
 import { usageWords } from './usage-words';
+import { someOf, waitWords } from '../core/delegation/call-words';
+import { RUN_STEP } from '../core/delegation/types';
+import { MESSAGES_MAXIMUM } from '../core/delegation/waits';
 
 const LINE_MAXIMUM_LENGTH = 160;
 const RETURNED = {
@@ -30,6 +35,12 @@ const UNDECIDED = {
   noBallots: 'no valid vote',
   timeLimit: 'no quorum in time',
 } as const satisfies Record<Undecided, string>;
+
+const IGNORED = {
+  repeated: 'its id was sent before',
+  tooMany: `the task already has ${MESSAGES_MAXIMUM} messages`,
+  invalid: 'its format is invalid',
+} as const;
 
 /** Emphasises a text, for example with a colour. */
 export type Paint = (style: 'yellow' | 'red', text: string) => string;
@@ -61,6 +72,8 @@ export class EventWords {
   private brief(event: LoggedTaskEvent): string | undefined {
     switch (event.type) {
       case 'planned': {
+        if (event.plan.steps[0]?.run !== undefined)
+          return this.every ? 'its function decides the steps' : undefined;
         const agents = new Map<string, number>();
         for (const agent of event.plan.steps.flatMap(({ agent: name = 'vote' }) => name))
           agents.set(agent, (agents.get(agent) ?? 0) + 1);
@@ -148,8 +161,26 @@ export class EventWords {
       case 'approvalWithdrawn':
       case 'questionWithdrawn':
         return 'withdrawn';
-      case 'stepParked':
-        return this.paint('red', `failed: ${event.failure.message}; needs attention${choiceWords(ONWARD)}`);
+      case 'stepParked': {
+        const { step, actor, failure } = event;
+        if (isCodeChanged(failure)) return this.paint('red', `${failure.message}; needs attention`);
+        // The choices for a task's function depend on the state of the task.
+        const choices = step === RUN_STEP && actor === 'task' ? '' : choiceWords(ONWARD);
+        return this.paint('red', `failed: ${failure.message}; needs attention${choices}`);
+      }
+      case 'stepSuspended':
+        return suspensionWords(event, this.every);
+      case 'messageArrived':
+        return `the message "${event.name}" arrived${this.every ? ` (id ${event.id})` : ''}`;
+      case 'messageIgnored':
+        return this.paint(
+          'yellow',
+          `ignored ${event.name === '' ? 'a message' : `the message "${event.name}"`}: ${IGNORED[event.why]}`,
+        );
+      case 'messageRead':
+        return this.every ? `read the message "${event.name}" (id ${event.id})` : undefined;
+      case 'messageRejected':
+        return this.paint('yellow', `still waits: ${oneLine(event.problem, LINE_MAXIMUM_LENGTH)}`);
       case 'lockAcquired':
         return `holds the lock ${event.key}`;
       case 'lockRefused':
@@ -167,12 +198,7 @@ export class EventWords {
       case 'taskStarted':
       case 'taskResumed':
       case 'pinned':
-      case 'stepSuspended':
       case 'stepRechecked':
-      case 'messageArrived':
-      case 'messageIgnored':
-      case 'messageRead':
-      case 'messageRejected':
       case 'stepAdded':
       case 'lockRequested':
       case 'compensationStarted':
@@ -218,6 +244,26 @@ export class EventWords {
     const decisions = this.decisions.get(step);
     return decisions !== undefined && 'value' in decisions ? decisions.value.at(-1)?.rationale : undefined;
   }
+}
+
+/** Describes the new calls and waits of a caller. `withResults`: also name the results that it has received. */
+function suspensionWords({ calls, delivered }: Suspension, withResults: boolean): string | undefined {
+  const called = calls
+    .filter(({ wait }) => wait === undefined)
+    .map((step) => (step.id.includes(stepActor(step)) ? step.id : `${step.id} (${stepActor(step)})`));
+  const parts = [
+    withResults && delivered.length > 0
+      ? `got the result of ${someOf(delivered.map(({ step }) => step))}`
+      : '',
+    called.length > 0 ? `calls ${someOf(called)}` : '',
+    someOf(calls.flatMap(({ wait }) => (wait === undefined ? [] : [waitWords(wait)]))),
+  ];
+  return parts.filter((part) => part !== '').join('; ') || undefined;
+}
+
+/** Returns true if the event adds `step` as a call. */
+export function addsCall(event: LoggedTaskEvent, step: string): boolean {
+  return event.type === 'stepSuspended' && event.calls.some(({ id }) => id === step);
 }
 
 function choiceText(choice: unknown): string {

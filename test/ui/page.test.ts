@@ -114,6 +114,15 @@ const trips = defineTask({
   input: z.object({}),
   plan: (input) => planned(editor, planned(booker, input, { id: 'seat' }).output),
 });
+const contract = defineTask({
+  name: 'contract',
+  description: 'books after a signature',
+  input: z.object({}),
+  async run(_input, { call, receive }) {
+    await call(clerk, { title: 'Lease', text: 'term '.repeat(5000) });
+    return call(booker, await receive('signed', { schema: z.string(), within: '7 days' }));
+  },
+});
 
 let cadre: ServerCadre;
 let server: PageServer;
@@ -121,7 +130,7 @@ const open = useBrowser();
 
 beforeAll(async () => {
   const agents = [echo, clerk, learner, waiting, writer, booker, editor, caller, guarded];
-  const tasks = [article, tickets, trips];
+  const tasks = [article, tickets, trips, contract];
   cadre = await startServerCadre(agents, { tasks });
   const info = { version: '1.2.3', user: 'ada' };
   server = await servePage(
@@ -416,6 +425,35 @@ browserTest('the slider shows earlier moments, which can be compared and forked'
   await compare.getByRole('cell', { name: 'write it in verse' }).first().waitFor();
   await compare.getByRole('cell', { name: 'do text' }).first().waitFor();
 });
+
+browserTest(
+  'a call shows its caller and its stored input, and a form sends the awaited message',
+  async () => {
+    const task = await cadre.client.start('contract', {});
+    const page = await show(task);
+    await taskIs(page, 'waits for the message "signed" until');
+    await page.locator('[data-step="run"]').click();
+    await page.getByRole('list', { name: 'Called steps' }).getByRole('button', { name: 'clerk' }).click();
+    await page.getByRole('list', { name: 'Called by' }).getByText('waits for receive').waitFor();
+    await page.getByText('Input', { exact: true }).click();
+    await page.getByText('Lease', { exact: true }).waitFor();
+    expect(await page.locator('.steps path').count()).toBe(2);
+
+    await page.getByLabel('Data, as JSON').fill('7');
+    await press(page, 'Send the message');
+    await page.getByText('The last message was rejected').waitFor();
+    await page.getByLabel('Data, as JSON').fill('"Ada"');
+    await checkAccessible(page);
+    const { events } = await task.describe();
+    await press(page, 'Send the message');
+    await taskIs(page, 'completed');
+
+    await page.getByRole('slider').fill(String(events));
+    await press(page, 'Fork from here');
+    await page.getByText('already started and were not undone: booker.').waitFor();
+    expect(await page.getByLabel('Change a step').count()).toBe(0);
+  },
+);
 
 browserTest('a batch shows its failed rows and their logs', async () => {
   const batch = await cadre.client.batch({

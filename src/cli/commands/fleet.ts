@@ -10,6 +10,7 @@ import { EXIT } from '../exit';
 import { type Output, count, stamp } from '../output';
 import { openSession } from '../session';
 import { parseWhen } from '../when';
+import { progressOf } from '../../core/task/progress';
 
 export interface FleetFlags extends CommonFlags {
   /** Time in a format of `parseWhen`, or `last` for now. Default: now. */
@@ -77,8 +78,7 @@ function leaderWords(election: FleetCut['election']): string {
 }
 
 function taskRow({ id, number, time, state }: TaskAt): string[] {
-  const steps = state.plan?.steps.length ?? 0;
-  const done = Object.values(state.steps).filter(({ kind }) => kind === 'completed').length;
+  const { done, total: steps } = progressOf(state);
   return [
     id,
     statusWords(state),

@@ -35,6 +35,7 @@ function writeItem(item: InboxItem, output: Output): void {
   const { text, command } = questionWords(task, item);
   const details = [
     `for ${duration(Math.max(0, Date.now() - since))}`,
+    ...(item.calledBy === undefined ? [] : [`called by ${item.calledBy}`]),
     ...(item.kind === 'question' ? questionDetails(item) : []),
   ];
   output.value(item);

@@ -8,14 +8,7 @@ import { assertNever } from '../../core/json';
 import { REFUSAL_WORDS, waitsFor } from '../../core/breaker/refusal';
 import { oneLine, truncate } from '../../core/one-line';
 import { shortHash, statusWords } from '../../core/task/details';
-import {
-  type StepState,
-  type TaskState,
-  actorOf,
-  isOpen,
-  isUnwinding,
-  stepState,
-} from '../../core/task/state';
+import { type StepState, type TaskState, isOpen, isUnwinding, stepState } from '../../core/task/state';
 import { usageOf } from '../../core/task/usage';
 import { showRow, showRowResult } from '../batch-row';
 import { showBatch } from '../batch-words';
@@ -31,6 +24,8 @@ import { writeQuestions } from '../questions';
 import { type Session, openSession } from '../session';
 import { usageWords } from '../../words/usage-words';
 import { FAILING_ATTEMPTS } from '../../client/stuck-workflow';
+import { stepTable, writeMessages } from '../call-lines';
+import { uncaughtCall } from '../../core/delegation/call-results';
 
 const CELL_MAXIMUM_LENGTH = 60;
 /** Part of a result that is shown below the steps. */
@@ -167,6 +162,7 @@ async function showTask(session: Session, task: TaskHandle, output: Output): Pro
   for (const line of stepLines(description)) output.line(`  ${line}`);
   writeWorkflowFailure(description, output);
   writeQuestions(task.id, state, output);
+  writeMessages(task.id, state, output);
   writeResume(description, output);
   const { phase } = state;
   if (phase.kind === 'completed') await writeResultHead(task, output);
@@ -199,12 +195,15 @@ function forkFix(task: string, { own, row }: TaskState): string | undefined {
 }
 
 /** Returns advice on the failure of the step that ended the task, if there is any. */
-function failedStepFix(task: string, state: TaskState): string | undefined {
-  for (const [id, step] of Object.entries(state.steps)) {
-    const failure = step.kind === 'failed' || step.kind === 'arbitrating' ? step.failure : undefined;
-    if (failure !== undefined) {
-      return fixFor(failure.type, { task, step: id, short: failure.short, undone: isUnwinding(state) });
-    }
+function failedStepFix(task: string, state: TaskState, steps = state.plan?.steps ?? []): string | undefined {
+  for (const step of steps) {
+    const now = stepState(state, step.id);
+    const failure = now.kind === 'failed' || now.kind === 'arbitrating' ? now.failure : undefined;
+    // A failed call ends the task only through its caller, or by reaching the budget.
+    if (failure === undefined || (steps.some(({ id }) => id === step.call?.by) && !failure.short)) continue;
+    const call = uncaughtCall(state, step, failure);
+    if (call !== undefined) return failedStepFix(task, state, [call]);
+    return fixFor(failure.type, { task, step: step.id, short: failure.short, undone: isUnwinding(state) });
   }
   return undefined;
 }
@@ -240,20 +239,14 @@ function stepLines({
       ? ['plan: the leader is asked again in a moment']
       : ['no plan yet: no worker has taken the task; start one with `cadre worker`'];
   }
-  const rows = state.plan.steps.map((step) => {
-    const { id, instruction } = step;
+  const rows = stepTable(state, (id) => {
     const now = stepState(state, id);
-    const words =
-      now.kind === 'refused' && isOpen(state.phase)
-        ? refusedWords(now, refusedUntil[id])
-        : stepWords(now, id, waiting);
-    return [id, actorOf(state, step), words, oneLine(instruction, CELL_MAXIMUM_LENGTH)];
+    return now.kind === 'refused' && isOpen(state.phase)
+      ? refusedWords(now, refusedUntil[id])
+      : stepWords(now, id, waiting);
   });
   const aggregating = waiting.get('aggregate');
-  return [
-    ...table([['STEP', 'AGENT', 'STATE', 'INSTRUCTION'], ...rows]),
-    ...(aggregating === undefined ? [] : [`result: ${leaderWords(aggregating)}`]),
-  ];
+  return [...table(rows), ...(aggregating === undefined ? [] : [`result: ${leaderWords(aggregating)}`])];
 }
 
 function stepWords(step: StepState, id: string, waiting: ReadonlyMap<string, PendingStep>): string {

@@ -7,7 +7,7 @@ import { oneLine } from '../../core/one-line';
 import type { Compensation } from '../../core/task/compensation-stack';
 import type { Stored } from '../../core/stored';
 import { statusWords } from '../../core/task/details';
-import { type TaskState, actorOf, stepState } from '../../core/task/state';
+import { type TaskState, stepState } from '../../core/task/state';
 import { type CommonFlags, withCommonOptions } from '../connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
@@ -18,6 +18,8 @@ import { parsePoint } from '../point';
 import { fleetState } from './fleet';
 import { stateWords } from './show';
 import { omitUndefined } from '../../core/omit-undefined';
+import { stepTable } from '../call-lines';
+import { progressOf } from '../../core/task/progress';
 
 const CELL_MAXIMUM_LENGTH = 120;
 
@@ -153,14 +155,7 @@ function writeState({ id, moment, outputs, decisions, leader }: Shown, output: O
   for (const line of table(factsOf(state, { number, time, leader }))) output.line(`  ${line}`);
   const { plan } = state;
   if (plan === undefined) output.line('  no plan yet');
-  else {
-    const steps = plan.steps.map((step) => {
-      const { id: name, instruction } = step;
-      const words = stateWords(stepState(state, name));
-      return [name, actorOf(state, step), words, oneLine(instruction, 60)];
-    });
-    output.table([['STEP', 'AGENT', 'STATE', 'INSTRUCTION'], ...steps]);
-  }
+  else output.table(stepTable(state, (step) => stateWords(stepState(state, step))));
   const outputRows = [...outputs].map(([step, value]) => [step, loadedWords(value, CELL_MAXIMUM_LENGTH)]);
   if (outputRows.length > 0) output.table([['STEP', 'OUTPUT'], ...outputRows]);
   const decided = [...decisions].flatMap(([of, value]) => decisionRows(of, value));
@@ -181,7 +176,7 @@ function factsOf(
       : [
           [
             'plan',
-            `${count(plan.steps.length, 'step')}${plannedBy === undefined ? '' : `, by ${plannedBy}`}`,
+            `${count(progressOf(state).total, 'step')}${plannedBy === undefined ? '' : `, by ${plannedBy}`}`,
           ],
         ]),
     ...(term === 0 ? [] : [['term', `${term}${leader === undefined ? '' : `, led by ${leader}`}`]]),

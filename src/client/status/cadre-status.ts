@@ -19,6 +19,8 @@ import {
 import { type Part, resultBy, readPart } from './part';
 import { compareBy } from '../compare-by';
 import { type WorkersStatus, readWorkers } from './workers';
+import { progressOf } from '../../core/task/progress';
+import { idleWords } from '../../core/delegation/call-words';
 
 /** Status of a cadre. Times are in ms since 1970. */
 export interface CadreStatus {
@@ -122,8 +124,7 @@ function seen({ leader, workers, breakers, agents, open, attention }: CadreStatu
 }
 
 function progress({ id, state }: OpenTask): unknown[] {
-  const done = Object.values(state?.steps ?? {}).filter(({ kind }) => kind === 'completed').length;
-  return [id, state?.phase.kind, done];
+  return [id, state && [state.phase.kind, progressOf(state), idleWords(state)]];
 }
 
 function picked<Value>(part: Part<Value>, pick: (value: Value) => unknown): unknown {

@@ -3,7 +3,7 @@
  * attempts, terms and the order of concurrent work are ignored.
  */
 import { isRecord } from '../json';
-import type { Plan } from '../task/plan';
+import type { Plan, Step } from '../task/plan';
 import type { StackEntry } from '../task/compensation-stack';
 import type { TaskEvent, TaskEventType } from '../task/event';
 import { foldTask } from '../task/fold';
@@ -151,16 +151,30 @@ function partsOf(
 ): ReadonlyMap<string, readonly PartContent[]> {
   const parts = new Map<string, PartContent[]>();
   for (const [index, event] of events.entries()) {
+    const add = (part: string, says: PartContent['says']): void => {
+      if (parts.get(part)?.push({ event, says }) === undefined) parts.set(part, [{ event, says }]);
+    };
+    // Each call counts in its own part, because timing decides which calls share an event.
+    for (const call of callsIn(event, index)) if (!known.has(call.id)) add(call.id, { ...commonCall(call) });
     const all = index === 0 ? opening(event) : [event];
     for (const one of all.map((each) => withoutReasons(each, known))) {
       const saying = isUnknownTo(one, known) ? undefined : contentOf(one);
-      if (saying === undefined) continue;
-      const { part, says } = saying;
-      parts.set(part, parts.get(part) ?? []);
-      parts.get(part)?.push({ event, says });
+      if (saying !== undefined) add(saying.part, saying.says);
     }
   }
   return parts;
+}
+
+/** Returns the calls that the event at `index` adds to its log. */
+function callsIn(event: TaskEvent, index: number): readonly Step[] {
+  if (event.type === 'stepSuspended') return event.calls;
+  const steps = index === 0 && event.type === 'taskResumed' ? event.snapshot.plan?.steps : undefined;
+  return (steps ?? []).filter(({ call }) => call !== undefined && !call.spare);
+}
+
+/** Returns a step without the end of its wait and its place among the results, which depend on timing. */
+function commonCall({ call, wait: _wait, ...step }: Step): Step & { readonly calledBy?: string } {
+  return { ...step, ...omitUndefined({ calledBy: call?.by }) };
 }
 
 /** Returns true for an event before the completion of a step that one of the logs only knows as completed. */
@@ -190,7 +204,12 @@ function opening(event: LoggedTaskEvent): TaskEvent[] {
   const done = Object.entries(steps).flatMap(([step, now]): TaskEvent[] =>
     now.kind === 'completed' ? [{ type: 'stepCompleted', step, output: now.output }] : [],
   );
-  return [started, { type: 'planned', plan, policies, by, term }, ...done];
+  const caught = callsIn(event, 0).flatMap(({ id: step }): TaskEvent[] => {
+    const now = steps[step];
+    return now?.kind === 'failed' ? [{ type: 'stepFailed', step, failure: now.failure }] : [];
+  });
+  const declared = { ...plan, steps: plan.steps.filter(({ call }) => call === undefined) };
+  return [started, { type: 'planned', plan: declared, policies, by, term }, ...done, ...caught];
 }
 
 /** Returns the relevant content of an event, or undefined if there is none. */
@@ -235,6 +254,8 @@ function common(state: TaskState, known: ReadonlySet<string>): Record<string, un
   const aggregated = state.aggregated === undefined ? {} : { aggregated: { ...state.aggregated, term: 0 } };
   return {
     ...others,
+    plan: planById({ steps: (state.plan?.steps ?? []).map(commonCall) }),
+    mailbox: (state.mailbox?.unread ?? []).map(({ name, data }) => ({ name, data })),
     ...(known.has(PLAN) ? {} : { planDecisions }),
     steps: Object.fromEntries(steps) as unknown,
     ...aggregated,
@@ -253,8 +274,16 @@ function commonStep(step: StepState, isKnown: boolean): unknown {
  * the others.
  */
 function keyed(state: TaskState): Record<string, unknown> {
-  // The steps and the phase already show failures and cancellations.
-  const { plan, stack = [], compensations = [], failures: _failures, cancellation: _why, ...rest } = state;
+  // The steps and the phase already show failures, cancellations and the progress of callers.
+  const {
+    plan,
+    stack = [],
+    compensations = [],
+    failures: _failures,
+    cancellation: _why,
+    calls: _calls,
+    ...rest
+  } = state;
   return {
     ...rest,
     plan: planById(plan ?? { steps: [] }),
@@ -325,7 +354,8 @@ const COUNTED = {
   stepAdded: ['step'],
   stepSuspended: undefined,
   stepRechecked: undefined,
-  messageArrived: ['name', 'data'],
+  // The output of `receive` has the data, and the final state has the unread messages.
+  messageArrived: undefined,
   messageIgnored: undefined,
   messageRead: undefined,
   messageRejected: ['problem'],

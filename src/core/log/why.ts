@@ -6,9 +6,10 @@
  * 2. Each event appears once, at its first occurrence.
  */
 import { assertNever } from '../json';
-import { type Plan, finalSteps, stepNeeds } from '../task/plan';
+import { type Plan, type Step, finalSteps, stepNeeds } from '../task/plan';
 import type { TaskEvent, TaskEventType } from '../task/event';
 import type { LoggedTaskEvent } from '../task/projection';
+import { RUN_STEP } from '../delegation/types';
 
 /** An event and the events that led to it. */
 export interface Reason {
@@ -51,6 +52,11 @@ class Causes {
   private readonly bySteps = new Map<string, LoggedTaskEvent[]>();
   private readonly needs = new Map<string, readonly string[]>();
   private readonly breaks: LoggedTaskEvent[] = [];
+  /** The caller of each call, and the event that made the call, by step id. */
+  private readonly calls = new Map<string, { readonly by: string; readonly event: LoggedTaskEvent }>();
+  /** Number of the event that delivered the result of a call, by step id. */
+  private readonly deliveredAt = new Map<string, number>();
+  private readonly messages = new Map<string, LoggedTaskEvent>();
   private plan: Plan | undefined;
 
   constructor(events: Iterable<LoggedTaskEvent>) {
@@ -65,20 +71,23 @@ class Causes {
 
   /**
    * Returns the last event that determines the step's state. For a step that has not started, returns the
-   * event of its plan.
+   * event of its call or its plan.
    */
   lastOf(step: string): LoggedTaskEvent | undefined {
     const events = this.bySteps.get(step) ?? [];
     return (
       events.findLast((one) => !isIntermediate(one) && !('voter' in one)) ??
       events.findLast((one) => !isIntermediate(one)) ??
+      this.calls.get(step)?.event ??
       (this.needs.has(step) ? this.beginning(Infinity) : undefined)
     );
   }
 
   /** Returns the last event that determines the task's state. */
   lastOfTask(): LoggedTaskEvent | undefined {
-    return this.ofTask.findLast((one) => !isIntermediate(one));
+    const last = this.ofTask.findLast((one) => !isIntermediate(one) && !MESSAGES.includes(one.type));
+    const ofFunction = this.plan?.steps[0]?.run && this.lastOf(RUN_STEP);
+    return ofFunction && ofFunction.number > (last?.number ?? 0) ? ofFunction : last;
   }
 
   /** Returns the events that led directly to `event`, latest first. */
@@ -112,6 +121,7 @@ class Causes {
       case 'ballotRequested':
         return [
           ...this.readiness(event.step, number),
+          ...this.newResults(event.step, number),
           this.last(event.step, ['approvalAnswered'], number),
           this.last(event.step, ['questionAnswered', 'questionExpired'], number),
         ];
@@ -128,6 +138,8 @@ class Causes {
       case 'stepCompleted':
         return [
           this.last(event.step, ['decisionsRecorded'], number),
+          this.last(event.step, ['messageRead'], number),
+          ...this.withoutActivity(event.step, number),
           this.last(event.step, ['voteDecided'], number),
         ];
       case 'voteDecided':
@@ -138,9 +150,19 @@ class Causes {
         return [this.last(event.step, ['stepFailed', 'stepParked'], number)];
       case 'stepFailed':
       case 'stepParked':
-        return [this.last(event.step, BEFORE_FAILURE, number)];
+        return [this.last(event.step, BEFORE_FAILURE, number), ...this.withoutActivity(event.step, number)];
+      case 'stepSuspended':
+        return [
+          ...event.delivered.map(({ step }) => this.last(step, RESULTS, number)),
+          this.last(event.step, ['stepScheduled', 'stepSuspended'], number) ?? this.beginning(number),
+        ];
+      case 'stepRechecked':
+        return [this.last(event.step, ['stepParked'], number)];
+      case 'messageRead':
+      case 'messageRejected':
+        return [this.messages.get(event.id), this.calls.get(event.step)?.event];
       case 'stepCancelled':
-        return [this.breaks.findLast((one) => one.number < number)];
+        return [this.endOfCaller(event.step, number) ?? this.breaks.findLast((one) => one.number < number)];
       case 'compensationScheduled':
         return [this.last(event.step, OUTCOMES, number)];
       case 'compensationResolved':
@@ -155,12 +177,8 @@ class Causes {
       case 'planned':
       case 'planFailed':
       case 'pinned':
-      case 'stepSuspended':
-      case 'stepRechecked':
       case 'messageArrived':
       case 'messageIgnored':
-      case 'messageRead':
-      case 'messageRejected':
       case 'stepAdded':
       case 'lockRequested':
       case 'lockAcquired':
@@ -209,8 +227,34 @@ class Causes {
       ...needed,
       this.last(step, ['assigned', 'stepFellBack'], number),
       this.last(step, ['stepResolved'], number),
-      this.last(step, ['stepAdded'], number) ?? this.beginning(number),
+      this.last(step, ['stepAdded'], number) ?? this.calls.get(step)?.event ?? this.beginning(number),
     ];
+  }
+
+  /** Returns the results of calls that `caller` had not received before the event `number`. */
+  private newResults(caller: string, number: number): (LoggedTaskEvent | undefined)[] {
+    const results: (LoggedTaskEvent | undefined)[] = [];
+    for (const [id, { by }] of this.calls) {
+      if (by === caller && (this.deliveredAt.get(id) ?? Infinity) > number)
+        results.push(this.last(id, RESULTS, number));
+    }
+    return results;
+  }
+
+  /** Returns the causes of the end of a wait or of a task's function. Neither is ever scheduled. */
+  private withoutActivity(step: string, number: number): (LoggedTaskEvent | undefined)[] {
+    if (this.last(step, ['stepScheduled'], number) !== undefined) return [];
+    return [
+      this.calls.get(step)?.event,
+      this.last(step, ['stepSuspended'], number),
+      ...this.newResults(step, number),
+    ];
+  }
+
+  /** Returns the end of the nearest caller above `step` that has ended. It cancels the open calls. */
+  private endOfCaller(step: string, number: number): LoggedTaskEvent | undefined {
+    const by = this.calls.get(step)?.by;
+    return by === undefined ? undefined : (this.last(by, RESULTS, number) ?? this.endOfCaller(by, number));
   }
 
   /** Returns the event of the plan, or the first event of the log. */
@@ -241,6 +285,16 @@ class Causes {
     const added = event.type === 'stepAdded' ? [event.step] : [];
     const planned = event.type === 'planned' || event.type === 'taskResumed' ? this.plan?.steps : [];
     for (const step of [...added, ...(planned ?? [])]) this.needs.set(step.id, stepNeeds(step));
+    if (event.type === 'messageArrived') this.messages.set(event.id, event);
+    if (event.type === 'taskResumed' && !isIntermediate(event)) this.learnCalls(planned ?? [], event);
+    if (event.type !== 'stepSuspended') return;
+    this.learnCalls(event.calls, event);
+    for (const { step } of event.delivered)
+      if (!this.deliveredAt.has(step)) this.deliveredAt.set(step, event.number);
+  }
+
+  private learnCalls(steps: readonly Step[], event: LoggedTaskEvent): void {
+    for (const { id, call } of steps) if (call !== undefined) this.calls.set(id, { by: call.by, event });
   }
 }
 
@@ -254,7 +308,9 @@ function stepOf(event: TaskEvent): string | undefined {
  * Returns true for an event that only reports a request or progress. The list shows the causes of such an
  * event instead.
  */
-function isIntermediate({ type, cause }: LoggedTaskEvent): boolean {
+function isIntermediate(event: LoggedTaskEvent): boolean {
+  const { type, cause } = event;
+  if (type === 'stepSuspended') return event.calls.length === 0;
   return PASSING.includes(type) || (type === 'taskResumed' && cause !== undefined);
 }
 
@@ -287,6 +343,8 @@ const BEFORE_FAILURE: readonly TaskEventType[] = [
   'ballotSpoiled',
   'arbitrationFailed',
 ];
-const OUTCOMES: readonly TaskEventType[] = ['stepCompleted', 'stepFailed', 'stepCancelled', 'stepScheduled'];
+const MESSAGES: readonly TaskEventType[] = ['messageArrived', 'messageIgnored'];
+const RESULTS: readonly TaskEventType[] = ['stepCompleted', 'stepFailed', 'stepCancelled'];
+const OUTCOMES: readonly TaskEventType[] = [...RESULTS, 'stepScheduled'];
 /** Event types that cancel steps running at the same time. */
 const BREAKS: readonly TaskEventType[] = ['cancelRequested', 'timeLimitReached', 'stepFailed'];

@@ -3,7 +3,7 @@ import type { AskedQuestion } from './questions';
 import { waitsFor } from '../breaker/refusal';
 import { countOf } from '../count-of';
 import { WEB_UI_END, escaped } from '../details-text';
-import type { FailureInfo } from '../failures';
+import type { FailureInfo, FailureType } from '../failures';
 import { assertNever } from '../json';
 import { oneLine } from '../one-line';
 import type { Step } from './plan';
@@ -16,8 +16,19 @@ import {
   isOpen,
   isUnwinding,
   pivotPassed,
+  planStep,
   stepState,
 } from './state';
+import {
+  callStateWords,
+  idleWords,
+  inCallOrder,
+  openWaits,
+  sendCommand,
+  waitWords,
+} from '../delegation/call-words';
+import { progressWords } from './progress';
+import { hasEnded } from '../delegation/call-tree';
 
 const ROWS_MAXIMUM = 20;
 /** Maximum length of a question that is shown on one line. */
@@ -30,18 +41,34 @@ const HASH_SHOWN = 12;
  * workflow id for the commands that a person can type. Default: the id of the task's first execution.
  */
 export function taskDetails(state: TaskState, id: string = idOf(state)): string {
-  const steps = state.plan?.steps ?? [];
-  const done = steps.filter((step) => stepState(state, step.id).kind === 'completed').length;
-  const progress = steps.length === 0 ? '' : ` · ${done} of ${countOf(steps.length, 'step')}`;
-  const lines = [`**${cell(state.goal)}**`, '', `${statusWords(state)}${leaderWords(state)}${progress}`];
+  const steps = inCallOrder(state);
+  const progress = progressWords(state);
+  const status = `${statusWords(state)}${leaderWords(state)}${progress === undefined ? '' : ` · ${progress}`}`;
+  const lines = [`**${cell(state.goal)}**`, '', status];
   if (steps.length > 0) lines.push('', '| step | agent | instruction | state |', '|---|---|---|---|');
-  for (const step of steps.slice(0, ROWS_MAXIMUM)) {
-    const words = `${stepWords(stepState(state, step.id))}${kindWords(step)}`;
-    lines.push(`| ${step.id} | ${actorOf(state, step)} | ${cell(step.instruction)} | ${words} |`);
+  for (const step of shownSteps(state, steps)) {
+    const name = step.call === undefined ? step.id : `${step.call.by} → ${step.id}`;
+    const words = `${callStateWords(state, step) ?? stepWords(stepState(state, step.id))}${kindWords(step)}`;
+    lines.push(`| ${name} | ${actorOf(state, step)} | ${cell(step.instruction)} | ${words} |`);
   }
   if (steps.length > ROWS_MAXIMUM) lines.push('', `and ${steps.length - ROWS_MAXIMUM} more steps`);
-  lines.push(...compensationLines(state), ...askingLines(state, id));
+  lines.push(...compensationLines(state), ...askingLines(state, id), ...messageLines(state, id));
   return [...lines, WEB_UI_END].join('\n');
+}
+
+/** Returns the steps that fit into the table. In a task with calls, open steps and then the latest ones have priority. */
+function shownSteps(state: TaskState, steps: readonly Step[]): Step[] {
+  if (state.calls === undefined) return steps.slice(0, ROWS_MAXIMUM);
+  const open = steps.filter(({ id }) => !hasEnded(state, id) && stepState(state, id).kind !== 'cancelled');
+  const shown = [...new Set([...open, ...steps.toReversed()])].slice(0, ROWS_MAXIMUM);
+  return steps.filter((step) => shown.includes(step));
+}
+
+function messageLines(state: TaskState, id: string): string[] {
+  const lines = openWaits(state).flatMap((wait) =>
+    wait.message === undefined ? [] : [`- ${escaped(waitWords(wait))}: \`${sendCommand(id, wait.message)}\``],
+  );
+  return lines.length === 0 ? [] : ['', ...lines.slice(0, ROWS_MAXIMUM)];
 }
 
 function compensationLines({ compensations = [] }: TaskState): string[] {
@@ -78,7 +105,6 @@ export function openQuestions(state: TaskState): Question[] {
         : [],
     );
   }
-  const answers = pivotPassed(state) ? ONWARD : RESOLUTIONS;
   return Object.entries(state.steps).flatMap(([step, now]): Question[] => {
     if (now.kind === 'awaitingApproval') return [{ kind: 'approval', step, hash: now.hash }];
     if (now.kind === 'asking') {
@@ -86,9 +112,24 @@ export function openQuestions(state: TaskState): Question[] {
       return [{ ...asked, kind: 'question', step }];
     }
     return now.kind === 'parked'
-      ? [{ kind: 'parked', step, failure: now.failure, undoing: false, answers }]
+      ? [{ kind: 'parked', step, failure: now.failure, undoing: false, answers: resolutionsFor(state, step) }]
       : [];
   });
+}
+
+/** Returns the choices for a parked step. Skipping the function `run` would end the task without its result. */
+function resolutionsFor(state: TaskState, step: string): readonly Resolution[] {
+  if (pivotPassed(state)) return ONWARD;
+  return planStep(state, step)?.run === undefined ? RESOLUTIONS : ['retry', 'fail'];
+}
+
+/** Returns true if a caller is parked because it does not repeat its calls. It continues after a rollback. */
+export function isCodeChanged({ type }: FailureInfo): boolean {
+  return type === ('CodeChanged' satisfies FailureType);
+}
+
+function parkedWords(failure: FailureInfo): string {
+  return isCodeChanged(failure) ? 'waits for a rollback of its code' : 'failed for good';
 }
 
 /**
@@ -105,7 +146,7 @@ export function questionWords(id: string, question: Question): { text: string; c
     const text = `${step} asks: ${oneLine(question.question, QUESTION_SHOWN)}${choiceWords(question.options)}`;
     return { text, command: answerCommand(id, question) };
   }
-  const what = question.undoing ? 'cannot be undone' : 'failed for good';
+  const what = question.undoing ? 'cannot be undone' : parkedWords(question.failure);
   return {
     text: `${step} ${what}: ${question.failure.message}${choiceWords(question.answers)}`,
     command: resolveCommand(id, step),
@@ -171,8 +212,8 @@ function leaderWords({ phase, term }: TaskState): string {
 /** Returns the task's status as a short text for a table. */
 export function statusWords(state: TaskState): string {
   const { phase } = state;
-  if (phase.kind !== 'needsAttention') return phaseWords(phase);
-  return `needs attention: ${isUnwinding(state) ? `cannot undo ${phase.step}` : `${phase.step} failed for good`}`;
+  if (phase.kind !== 'needsAttention') return idleWords(state) ?? phaseWords(phase);
+  return `needs attention: ${isUnwinding(state) ? `cannot undo ${phase.step}` : `${phase.step} ${parkedWords(phase.failure)}`}`;
 }
 
 /** Returns the phase as a short text for a table. */

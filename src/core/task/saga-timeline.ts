@@ -15,6 +15,8 @@ export interface TimelineEntry {
   /** The agent of the step. For a vote, the number of voters. */
   readonly agent: string;
   readonly kind?: StepKind;
+  /** Id of the step that called this one. */
+  readonly calledBy?: string;
   readonly state:
     | 'waiting'
     | 'awaitingApproval'
@@ -36,7 +38,7 @@ export interface TimelineEntry {
    */
   readonly startedAt?: number;
   readonly endedAt?: number;
-  /** Idempotency key for calls to external services. Absent for a vote. */
+  /** Idempotency key for calls to external services. Absent for a vote, a wait and the function `run`. */
   readonly key?: string;
   /** Failure of the last failed attempt. */
   readonly failure?: FailureInfo;
@@ -65,6 +67,8 @@ class TimelineBuilder {
   private readonly known = new Map<string, TimelineEntry>();
   /** Number of attempts before the current schedule. A step may be scheduled more than once. */
   private readonly before = new Map<string, number>();
+  /** Callers and calls that have not ended. They can be cancelled without an event. */
+  private readonly open = new Set<string>();
 
   private get state(): TaskState {
     return this.fold.passing;
@@ -80,10 +84,36 @@ class TimelineBuilder {
 
   add(event: LoggedTaskEvent): void {
     this.fold.next(event);
+    this.apply(event);
+    for (const step of this.open) {
+      const { kind } = stepState(this.state, step);
+      if (kind === 'completed' || kind === 'cancelled') this.open.delete(step);
+      if (kind !== 'cancelled') continue;
+      const entry = this.known.get(keyOf({ direction: 'up', step, agent: this.actor(step) }));
+      if (entry !== undefined) this.put({ ...entry, state: 'cancelled', endedAt: event.time });
+    }
+  }
+
+  /** Starts the waits of a caller. The attempt of the caller continues later, and counts once. */
+  private suspended({ step, calls, time }: LoggedTaskEvent & { type: 'stepSuspended' }): void {
+    this.handedBack('up', step, this.actor(step));
+    this.begin('up', step, this.actor(step), time, { state: 'running' });
+    this.open.add(step);
+    for (const { id } of calls) {
+      this.open.add(id);
+      if (stepState(this.state, id).kind === 'suspended')
+        this.begin('up', id, this.actor(id), time, { state: 'running' });
+    }
+  }
+
+  private apply(event: LoggedTaskEvent): void {
     const { time } = event;
     switch (event.type) {
       case 'taskResumed':
         if (event.number === 1) this.resumed();
+        return;
+      case 'stepSuspended':
+        this.suspended(event);
         return;
       case 'approvalRequested':
         this.end('up', event.step, this.actor(event.step), { state: 'awaitingApproval' });
@@ -92,6 +122,7 @@ class TimelineBuilder {
         this.handedBack('up', event.step, event.agent);
         this.end('up', event.step, event.agent, { state: 'asking' });
         return;
+      case 'stepRechecked':
       case 'approvalAnswered':
       case 'approvalWithdrawn':
       case 'questionAnswered':
@@ -155,8 +186,6 @@ class TimelineBuilder {
       case 'planned':
       case 'planFailed':
       case 'pinned':
-      case 'stepSuspended':
-      case 'stepRechecked':
       case 'messageArrived':
       case 'messageIgnored':
       case 'messageRead':
@@ -205,9 +234,10 @@ class TimelineBuilder {
    */
   private resumed(): void {
     const { plan, compensations = [] } = this.state;
-    for (const { id } of plan?.steps ?? []) {
+    for (const { id, call } of plan?.steps ?? []) {
       const now = stepState(this.state, id);
-      if (now.kind === 'waiting') continue;
+      if (now.kind === 'waiting' || (call?.spare && now.kind === 'cancelled')) continue;
+      if (now.kind === 'suspended') this.open.add(id);
       const failure = 'failure' in now && now.failure !== undefined ? { failure: now.failure } : {};
       const skipped = now.kind === 'completed' && now.skipped !== undefined;
       const end = skipped ? { state: 'skipped' as const, note: now.skipped } : { state: STATES[now.kind] };
@@ -234,10 +264,10 @@ class TimelineBuilder {
       direction,
       step,
       agent,
-      ...omitUndefined({ kind }),
+      ...omitUndefined({ kind, calledBy: planned?.call?.by }),
       state: 'waiting',
       attempts: 0,
-      ...(planned?.vote === undefined
+      ...((planned?.vote ?? planned?.wait ?? planned?.run) === undefined
         ? { key: idempotencyKey({ root: rootOfStep(this.state, step), step, kind: act }) }
         : {}),
     };

@@ -191,6 +191,7 @@ const CALLS: ReadonlySet<string> = new Set<keyof PageApi>([
   'resolve',
   'resume',
   'schedules',
+  'send',
   'start',
   'status',
   'stored',

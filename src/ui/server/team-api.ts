@@ -179,6 +179,7 @@ export class TeamApi implements PageApi {
     return this.client.task(id).answer(step, answer, { ...question, ...(by === '' ? {} : { by }) });
   }
 
+  send: PageApi['send'] = ({ id, name, data }) => this.client.task(id).send(name, data);
   resolve: PageApi['resolve'] = ({ id, step, how, note }) => this.client.task(id).resolve(step, how, note);
 
   async cancel({ id, undo }: Parameters<PageApi['cancel']>[0]): Promise<void> {

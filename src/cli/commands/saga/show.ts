@@ -3,7 +3,7 @@ import type { PendingStep, TaskDescription } from '../../../client/task-descript
 import { oneLine } from '../../../core/one-line';
 import { type TimelineEntry, sagaTimeline } from '../../../core/task/saga-timeline';
 import { statusWords } from '../../../core/task/details';
-import { type TaskState, isOpen, stepState } from '../../../core/task/state';
+import { type TaskState, isOpen, planStep, stepState } from '../../../core/task/state';
 import type { LoggedTaskEvent } from '../../../core/task/projection';
 import { type CommonFlags, withCommonOptions } from '../../connection-options';
 import type { Execute } from '../../execute';
@@ -14,6 +14,8 @@ import { writeQuestions } from '../../questions';
 import { writeResume } from '../../resume-words';
 import { openSession } from '../../session';
 import { omitUndefined } from '../../../core/omit-undefined';
+import { callStateWords } from '../../../core/delegation/call-words';
+import { writeMessages } from '../../call-lines';
 
 const CELL_MAXIMUM_LENGTH = 60;
 const HEADINGS = ['STATE', 'ATTEMPTS', 'TIME', 'KEY'];
@@ -68,7 +70,7 @@ function writeTimeline(
   output.line(`${output.paint('bold', id)}  ${statusWords(state)}`);
   for (const [what, text] of factsOf(state)) output.line(`  ${what.padEnd(10)}  ${text}`);
   const rows = (wanted: TimelineEntry['direction']): string[][] =>
-    timeline.filter(({ direction }) => direction === wanted).map(rowOf);
+    timeline.filter(({ direction }) => direction === wanted).map((entry) => rowOf(entry, state));
   const [begun, undone] = [rows('up'), rows('down')];
   if (begun.length === 0) output.line('  no step has started');
   else output.table([['DONE', 'AGENT', 'KIND', ...HEADINGS], ...begun]);
@@ -82,6 +84,7 @@ function writeTimeline(
     output.line(`  not started: ${notBegun.join(', ')}`);
   }
   writeQuestions(id, state, output);
+  writeMessages(id, state, output);
   writeResume(description, output);
 }
 
@@ -109,14 +112,15 @@ function withPending(entry: TimelineEntry, pending: readonly PendingStep[]): Tim
   return { ...entry, attempts: Math.max(entry.attempts, found.attempt) };
 }
 
-function rowOf(entry: TimelineEntry): string[] {
-  const { direction, step, agent, kind, attempts, startedAt, endedAt, key } = entry;
+function rowOf(entry: TimelineEntry, state: TaskState): string[] {
+  const { direction, step, agent, kind, attempts, startedAt, endedAt, key, calledBy } = entry;
+  const planned = direction === 'up' ? planStep(state, step) : undefined;
   const time = startedAt === undefined ? '' : duration((endedAt ?? Date.now()) - startedAt);
   return [
-    `${direction === 'up' ? '↑' : '↓'} ${step}`,
+    `${direction === 'up' ? '↑' : '↓'} ${calledBy === undefined ? '' : `${calledBy} → `}${step}`,
     agent,
     ...(direction === 'up' ? [kind === 'pivot' ? 'PIVOT' : (kind ?? '-')] : []),
-    stateWords(entry),
+    (planned && callStateWords(state, planned)) ?? stateWords(entry),
     attempts === 0 ? '-' : String(attempts),
     time === '' ? '-' : time,
     key ?? '-',

@@ -1,4 +1,4 @@
-/** Places the steps of a plan: each step is to the right of the steps that it needs. */
+/** Places the steps of a plan: each step is to the right of its caller and of the steps that it needs. */
 import { graphlib, layout } from '@dagrejs/dagre';
 import { type Step, stepNeeds } from '../../../core/task/plan';
 
@@ -15,7 +15,12 @@ export interface PlanLayout {
   readonly nodeHeight: number;
   readonly steps: readonly PlacedStep[];
   /** Lines between steps as SVG paths. Empty for a large plan, in which they would hide everything. */
-  readonly edges: readonly { readonly from: string; readonly to: string; readonly path: string }[];
+  readonly edges: readonly {
+    readonly from: string;
+    readonly to: string;
+    readonly path: string;
+    readonly isCall: boolean;
+  }[];
 }
 
 /** Above these numbers, the exact layout takes seconds, and its lines are too many to follow. */
@@ -27,7 +32,36 @@ const MARGIN = 12;
 export function layoutPlan(steps: readonly Step[]): PlanLayout {
   const needs = steps.reduce((sum, step) => sum + stepNeeds(step).length, 0);
   if (steps.length > STEPS_MAXIMUM || needs > NEEDS_MAXIMUM) return inColumns(steps, 132, 28);
-  return needs === 0 ? inColumns(steps, 208, 58) : asGraph(steps);
+  if (needs > 0) return asGraph(steps);
+  return steps.some(({ call }) => call !== undefined) ? asTree(steps) : inColumns(steps, 208, 58);
+}
+
+/** Returns the caller of a step, or the steps that it needs. */
+export function predecessors(step: Step): string[] {
+  return step.call === undefined ? stepNeeds(step) : [step.call.by];
+}
+
+/** Puts the calls of a step below each other in their order, the first one next to the caller. */
+function asTree(steps: readonly Step[]): PlanLayout {
+  const [nodeWidth, nodeHeight, columnGap, rowGap] = [240, 52, 40, 10];
+  const placed: PlacedStep[] = [];
+  const edges: PlanLayout['edges'][number][] = [];
+  const callsBy = (caller?: string): Step[] => steps.filter(({ call }) => call?.by === caller);
+  let top = MARGIN;
+  const place = (step: Step, left: number): void => {
+    placed.push({ step, left, top });
+    const start = `M${left + nodeWidth},${top + nodeHeight / 2} h${columnGap / 2}`;
+    const calls = callsBy(step.id);
+    if (calls.length === 0) top += nodeHeight + rowGap;
+    for (const call of calls) {
+      const path = `${start} V${top + nodeHeight / 2} h${columnGap / 2}`;
+      edges.push({ from: step.id, to: call.id, path, isCall: true });
+      place(call, left + nodeWidth + columnGap);
+    }
+  };
+  for (const step of callsBy()) place(step, MARGIN);
+  const width = Math.max(...placed.map(({ left }) => left)) + nodeWidth + MARGIN;
+  return { width, height: top - rowGap + MARGIN, nodeWidth, nodeHeight, steps: placed, edges };
 }
 
 function asGraph(steps: readonly Step[]): PlanLayout {
@@ -35,7 +69,7 @@ function asGraph(steps: readonly Step[]): PlanLayout {
   const graph = new graphlib.Graph();
   graph.setGraph({ rankdir: 'LR', nodesep: 16, ranksep: 48, marginx: MARGIN, marginy: MARGIN });
   for (const { id } of steps) graph.setNode(id, { width: nodeWidth, height: nodeHeight });
-  for (const step of steps) for (const need of stepNeeds(step)) graph.setEdge(need, step.id, {});
+  for (const step of steps) for (const need of predecessors(step)) graph.setEdge(need, step.id, {});
   layout(graph);
   const { width = 0, height = 0 } = graph.graph() as { width?: number; height?: number };
   return {
@@ -57,7 +91,7 @@ function asGraph(steps: readonly Step[]): PlanLayout {
         ...(between.length > 1 ? between : []),
         { x: end.x - nodeWidth / 2, y: end.y },
       ]);
-      return { from, to, path };
+      return { from, to, path, isCall: steps.some(({ id, call }) => id === to && call !== undefined) };
     }),
   };
 }
@@ -91,7 +125,7 @@ function inColumns(steps: readonly Step[], nodeWidth: number, nodeHeight: number
     const known = depths.get(id);
     if (known !== undefined) return known;
     const step = byId.get(id);
-    const depth = step === undefined ? -1 : 1 + Math.max(-1, ...stepNeeds(step).map(depthOf));
+    const depth = step === undefined ? -1 : 1 + Math.max(-1, ...predecessors(step).map(depthOf));
     depths.set(id, depth);
     return depth;
   };

@@ -3,6 +3,7 @@ import { canonicalJson } from '../../../core/json';
 import type { Stored } from '../../../core/stored';
 import { type TaskState, actorOf, planStep } from '../../../core/task/state';
 import { phaseLook, stepLook } from '../parts/tone';
+import { inputOfCall } from '../../../core/delegation/call-results';
 
 export interface StateDifference {
   /** The step and its field, or a fact about the whole task. */
@@ -39,11 +40,12 @@ function factsOf(state: TaskState, id: string): Readonly<Record<string, Shown>> 
   const step = planStep(state, id);
   if (step === undefined) return {};
   const now = state.steps[id];
+  const input = inputOfCall(step);
   return {
     '': { text: stepLook(state, id).text },
     ' · agent': { text: actorOf(state, step) },
     ' · instruction': { text: step.instruction },
-    ...(step.input === undefined ? {} : { ' · input': { output: { value: step.input } } }),
+    ...(input === undefined ? {} : { ' · input': { output: input } }),
     ...(now?.kind === 'completed' ? { ' · output': { output: now.output } } : {}),
   };
 }

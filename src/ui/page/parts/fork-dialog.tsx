@@ -8,6 +8,7 @@ import { usePolled } from '../data/use-polled';
 import { Action } from './action';
 import { Dialog } from './dialog';
 import { ForkSummary } from './fork-summary';
+import { jsonProblem } from '../data/json-problem';
 
 /** A running task may start or undo steps while the dialog is open. In ms. */
 const PREVIEW_INTERVAL = 3000;
@@ -30,7 +31,9 @@ export function ForkDialog({ id, selected, onClose, ...moment }: ForkDialogProps
     id,
     PREVIEW_INTERVAL,
   );
-  const open = (state.plan?.steps ?? []).filter((one) => preview?.runs.includes(one.id));
+  const steps = state.plan?.steps ?? [];
+  const editable = steps.filter((one) => one.call === undefined && one.run === undefined);
+  const open = editable.filter((one) => preview?.runs.includes(one.id));
   const [chosen, setChosen] = useState(selected);
   const step = open.find((one) => one.id === chosen);
   const [goal, setGoal] = useState(state.goal);
@@ -59,23 +62,31 @@ export function ForkDialog({ id, selected, onClose, ...moment }: ForkDialogProps
       {state.generatedGoal === true && goal !== state.goal && (
         <p class="warning">Models see a goal that you change. Remove private data from it.</p>
       )}
-      <label>
-        Change a step
-        <select
-          value={step?.id ?? ''}
-          onChange={({ currentTarget }) => {
-            setChosen(currentTarget.value);
-            setChanges({});
-          }}
-        >
-          <option value="">no change</option>
-          {open.map((one) => (
-            <option key={one.id} value={one.id}>
-              {one.id}
-            </option>
-          ))}
-        </select>
-      </label>
+      {editable.length < steps.length && (
+        <p class="faint">
+          Code decides the calls and their inputs, so you cannot change them here. The fork may make other
+          calls.
+        </p>
+      )}
+      {editable.length > 0 && (
+        <label>
+          Change a step
+          <select
+            value={step?.id ?? ''}
+            onChange={({ currentTarget }) => {
+              setChosen(currentTarget.value);
+              setChanges({});
+            }}
+          >
+            <option value="">no change</option>
+            {open.map((one) => (
+              <option key={one.id} value={one.id}>
+                {one.id}
+              </option>
+            ))}
+          </select>
+        </label>
+      )}
       {step !== undefined && <StepFields key={step.id} step={step} onChange={setChanges} />}
       <div class="actions">
         <Action kind="primary" disabled={!ready || changes === undefined} run={fork}>
@@ -128,13 +139,4 @@ function StepFields({ step, onChange }: StepFieldsProps): JSX.Element {
       </label>
     </>
   );
-}
-
-function jsonProblem(text: string): string | undefined {
-  try {
-    JSON.parse(text);
-    return undefined;
-  } catch (error) {
-    return error instanceof Error ? error.message : String(error);
-  }
 }

@@ -3,7 +3,7 @@ import type { JSX, RefObject } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { LoggedTaskEvent } from '../../../core/task/projection';
 import { duration } from '../../../words/units';
-import { whoOf } from '../../../words/event-words';
+import { addsCall, whoOf } from '../../../words/event-words';
 
 const ROW_HEIGHT = 30;
 /** Rows above and below the visible ones, so that fast scrolling shows no gaps. */
@@ -30,7 +30,7 @@ export function LogList({ events, words, at, step, onChange }: LogListProps): JS
     const numbers: number[] = [];
     for (const [index, event] of events.entries()) {
       const who = whoOf(event);
-      if (step !== undefined && who !== step) continue;
+      if (step !== undefined && who !== step && !addsCall(event, step)) continue;
       if (wanted === '' || `${who} ${words[index]}`.toLowerCase().includes(wanted)) numbers.push(index);
     }
     return numbers;

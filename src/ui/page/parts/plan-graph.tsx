@@ -3,9 +3,8 @@ import { memo } from 'preact/compat';
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { PendingStep } from '../../../client/task-description';
-import { stepNeeds } from '../../../core/task/plan';
 import { type TaskState, actorOf } from '../../../core/task/state';
-import { type PlacedStep, type PlanLayout, layoutPlan } from '../data/plan-layout';
+import { type PlacedStep, type PlanLayout, layoutPlan, predecessors } from '../data/plan-layout';
 import { Sign, type Tone, stepLook } from './tone';
 
 interface PlanGraphProps {
@@ -23,10 +22,11 @@ export function PlanGraph({ state, pending, selected, onSelect }: PlanGraphProps
   const layout = useMemo(() => layoutPlan(steps ?? []), [steps]);
   const frame = useRef<HTMLDivElement>(null);
   const [scale, setScale] = useState(1);
-  useEffect(() => setScale(fitting(layout, frame.current)), [layout]);
+  // Each call changes the layout, but only a new width resets the zoom.
+  useEffect(() => setScale(fitting(layout, frame.current)), [layout.width]);
   if (steps === undefined || steps.length === 0) return null;
   const attempts = new Map(pending.map((one) => [one.step, one.attempt]));
-  const near = new Set(steps.flatMap((step) => (step.id === selected ? stepNeeds(step) : [])));
+  const near = new Set(steps.flatMap((step) => (step.id === selected ? predecessors(step) : [])));
   const move = (event: KeyboardEvent): void => {
     const next = neighbour(layout.steps, selected, event.key);
     if (next === undefined) return;
@@ -55,7 +55,7 @@ export function PlanGraph({ state, pending, selected, onSelect }: PlanGraphProps
                   placed={placed}
                   width={layout.nodeWidth}
                   height={layout.nodeHeight}
-                  actor={actorOf(state, placed.step)}
+                  actor={placed.step.wait ? '' : actorOf(state, placed.step)}
                   tone={tone}
                   text={attempt > 1 ? `${text}, attempt ${attempt}` : text}
                   mark={id === selected ? 'selected' : near.has(id) ? 'near' : ''}
@@ -93,16 +93,14 @@ const StepNode = memo(function StepNode(props: StepNodeProps): JSX.Element {
       class={`step ${tone} ${mark}`}
       data-step={step.id}
       style={{ left: `${left}px`, top: `${top}px`, width: `${width}px`, height: `${height}px` }}
-      title={step.instruction}
+      title={step.wait || step.run ? text : step.instruction}
       aria-pressed={mark === 'selected'}
       tabIndex={inTabOrder ? 0 : -1}
       onClick={() => onSelect(step.id)}
     >
       <Sign tone={tone} />
       <span class="name">{step.id}</span>
-      <span class="about">
-        {actor} · {text}
-      </span>
+      <span class="about">{actor === '' ? text : `${actor} · ${text}`}</span>
     </button>
   );
 });
@@ -116,8 +114,13 @@ const Edges = memo(function Edges({
 }): JSX.Element {
   return (
     <svg width={layout.width} height={layout.height} aria-hidden="true">
-      {layout.edges.map(({ from, to, path }) => (
-        <path key={`${from} ${to}`} d={path} class={from === selected || to === selected ? 'near' : ''} />
+      {layout.edges.map(({ from, to, path, isCall }) => (
+        <path
+          key={`${from} ${to}`}
+          d={path}
+          stroke-dasharray={isCall ? '5 3' : undefined}
+          class={from === selected || to === selected ? 'near' : ''}
+        />
       ))}
     </svg>
   );

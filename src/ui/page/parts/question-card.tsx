@@ -1,7 +1,7 @@
 /** A question or decision for a person, with everything that the answer depends on. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { type Question, shortHash } from '../../../core/task/details';
+import { type Question, isCodeChanged, shortHash } from '../../../core/task/details';
 import { ANSWERS } from '../../../core/task/approval';
 import type { Resolution } from '../../../core/task/compensation-stack';
 import { fixFor } from '../../../core/failures';
@@ -142,9 +142,10 @@ function Decision({ task: id, question, onAnswer }: DecisionProps): JSX.Element 
     onAnswer?.();
   };
   const fix = fixFor(failure.type, { task: id, step });
+  const problem = isCodeChanged(failure) ? 'waits for a rollback of its code' : 'has run out of attempts';
   return (
     <>
-      <h2>{undoing ? `${step} cannot be undone` : `${step} has run out of attempts`}</h2>
+      <h2>{undoing ? `${step} cannot be undone` : `${step} ${problem}`}</h2>
       <Failure failure={{ ...failure, fix }} />
       <label>
         Note, for the log
@@ -155,7 +156,7 @@ function Decision({ task: id, question, onAnswer }: DecisionProps): JSX.Element 
           const [label, meaning] = MEANINGS[how];
           return (
             <Action key={how} run={() => decide(how)} disabled={how !== 'retry' && note.trim() === ''}>
-              {label} <small>{meaning}</small>
+              {label} <small>{how === 'fail' && isCodeChanged(failure) ? 'undo its calls' : meaning}</small>
             </Action>
           );
         })}

@@ -19,6 +19,9 @@ import { Failure } from './failure';
 import { StoredValue } from './stored-value';
 import { Badge, stepLook } from './tone';
 import { Value } from './value';
+import { inputOfCall } from '../../../core/delegation/call-results';
+import { callersOf, callsOf } from '../../../core/delegation/call-tree';
+import { StepLinks } from './step-links';
 
 interface StepPanelProps {
   readonly model: TaskModel;
@@ -26,11 +29,13 @@ interface StepPanelProps {
   readonly step: string;
   /** True while the page follows the task. Text and attempts of earlier moments are not known. */
   readonly live: boolean;
+  readonly onSelect: (step: string) => void;
   readonly onClose: () => void;
 }
 
-export function StepPanel({ model, state, step, live, onClose }: StepPanelProps): JSX.Element {
+export function StepPanel({ model, state, step, live, onSelect, onClose }: StepPanelProps): JSX.Element {
   const planned = planStep(state, step);
+  const input = planned?.wait ? undefined : planned && inputOfCall(planned);
   const now = stepState(state, step);
   const said = live ? model.said.get(step) : undefined;
   const pending = live ? model.pending.find((one) => one.step === step) : undefined;
@@ -65,14 +70,27 @@ export function StepPanel({ model, state, step, live, onClose }: StepPanelProps)
           <StoredValue value={now.output} />
         </>
       )}
-      {planned?.input !== undefined && (
+      {input !== undefined && (
         <details>
           <summary>Input</summary>
-          <Value value={planned.input} />
+          <StoredValue value={input} />
         </details>
       )}
+      {planned?.conversation !== undefined && (
+        <details>
+          <summary>Conversation before the handoff</summary>
+          <StoredValue value={planned.conversation} />
+        </details>
+      )}
+      <StepLinks
+        title="Called by"
+        state={state}
+        steps={callersOf(state, step).slice(0, 1)}
+        onSelect={onSelect}
+      />
+      <StepLinks title="Called steps" state={state} steps={callsOf(state, step)} onSelect={onSelect} />
       {decisions !== undefined && <Decisions decisions={decisions} />}
-      {live && planned?.vote === undefined && (
+      {live && (planned?.vote ?? planned?.wait ?? planned?.run) === undefined && (
         <Calls id={model.id} step={step} round={`${now.kind} ${pending?.attempt ?? 0}`} />
       )}
     </section>

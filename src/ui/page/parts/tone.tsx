@@ -1,7 +1,10 @@
 /** The look of a state: a colour and a sign, so that nobody needs to tell colours apart. */
 import type { JSX } from 'preact';
 import type { TaskSummary } from '../../../client/list-tasks';
-import type { StepState, TaskPhase, TaskState } from '../../../core/task/state';
+import { type StepState, type TaskPhase, type TaskState, planStep } from '../../../core/task/state';
+import { callStateWords, idleWords } from '../../../core/delegation/call-words';
+import { callStep } from '../../../core/delegation/call-tree';
+import { localTime } from '../data/local-time';
 
 export type Tone = 'idle' | 'busy' | 'asks' | 'done' | 'bad' | 'undone' | 'stopped';
 
@@ -54,6 +57,12 @@ export function phaseLook({ kind }: TaskPhase): { tone: Tone; text: string } {
   return { tone, text };
 }
 
+/** Returns the look of a task: its waits if no agent has work, otherwise its phase. */
+export function taskLook(state: TaskState): { tone: Tone; text: string } {
+  const text = idleWords(state, localTime);
+  return text === undefined ? phaseLook(state.phase) : { tone: 'idle', text };
+}
+
 const STATUSES = {
   running: ['busy', 'running'],
   completed: ['done', 'completed'],
@@ -77,7 +86,7 @@ const STEPS = {
   awaitingApproval: ['asks', 'needs approval'],
   asking: ['asks', 'asks you'],
   refused: ['busy', 'breaker is open'],
-  suspended: ['busy', 'suspended'],
+  suspended: ['idle', 'waiting'],
   scheduled: ['busy', 'running'],
   voting: ['busy', 'voting'],
   arbitrating: ['busy', 'the leader decides'],
@@ -96,5 +105,6 @@ export function stepLook(state: TaskState, step: string): { tone: Tone; text: st
   const now = state.steps[step] ?? { kind: 'waiting' };
   if (now.kind === 'completed' && now.skipped !== undefined) return { tone: 'stopped', text: 'skipped' };
   const [tone, text] = STEPS[now.kind];
-  return { tone, text };
+  const planned = callStep(state, step) ?? (now.kind === 'suspended' ? planStep(state, step) : undefined);
+  return { tone, text: (planned && callStateWords(state, planned, localTime)) ?? text };
 }

@@ -66,9 +66,10 @@ function Column({ title, entries, empty, onSelect }: ColumnProps): JSX.Element {
   );
 }
 
-function aboutWords({ agent, kind, attempts, startedAt, endedAt, outcome }: TimelineEntry): string {
+function aboutWords({ agent, calledBy, kind, attempts, startedAt, endedAt, outcome }: TimelineEntry): string {
   return [
     agent,
+    ...(calledBy === undefined ? [] : [`called by ${calledBy}`]),
     ...(kind === undefined ? [] : [kind]),
     ...(attempts > 1 ? [countOf(attempts, 'attempt')] : []),
     ...(startedAt === undefined || endedAt === undefined ? [] : [duration(endedAt - startedAt)]),

@@ -28,8 +28,10 @@ import { QuestionCard } from '../parts/question-card';
 import { ResumeDialog } from '../parts/resume-dialog';
 import { StepPanel } from '../parts/step-panel';
 import { TimeBar } from '../parts/time-bar';
-import { Badge, phaseLook } from '../parts/tone';
+import { Badge, taskLook } from '../parts/tone';
 import { UndoList } from '../parts/undo-list';
+import { openWaits } from '../../../core/delegation/call-words';
+import { MessageCard } from '../parts/message-card';
 
 const TABS = { log: 'Log', undo: 'Undo', compare: 'Compare' } as const;
 type Tab = keyof typeof TABS;
@@ -53,6 +55,7 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
   }
   const relatives = idsOf(facts.family).filter((one) => one !== id);
   const questions = live && isOpen(state.phase) ? openQuestions(state) : [];
+  const waits = live && facts.row === undefined ? openWaits(state) : [];
   return (
     <main class="task">
       <Head id={id} model={model} state={state} facts={facts} at={shown} selected={selected} live={live} />
@@ -60,6 +63,10 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
       {questions.map((question) => (
         <QuestionCard key={`${question.step} ${question.kind}`} task={id} question={question} />
       ))}
+      {waits.map(
+        ({ message, until }) =>
+          message !== undefined && <MessageCard key={message} model={model} name={message} until={until} />,
+      )}
       <div class="columns">
         <div class="main">
           {state.plan === undefined ? (
@@ -109,6 +116,7 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
               state={state}
               step={selected}
               live={live}
+              onSelect={setSelected}
               onClose={() => setSelected(undefined)}
             />
           ))}
@@ -158,7 +166,7 @@ function Head({ id, model, state, facts, at, selected, live }: HeadProps): JSX.E
         {live && facts.row && isOpen(state.phase) ? (
           <Badge tone="idle" text="not ended" />
         ) : (
-          <Badge {...phaseLook(phase)} />
+          <Badge {...taskLook(state)} />
         )}
         <span class="faint">
           {duration(Math.max(0, until - began))}

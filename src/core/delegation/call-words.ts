@@ -1,0 +1,68 @@
+/** Describes calls and waits for the command line, the page and Temporal's Web UI. */
+import { utc } from '../details-text';
+import type { Step } from '../task/plan';
+import { type TaskState, isOpen, stepState } from '../task/state';
+import { hasEnded, isClosed, openCalls, subtreeOf } from './call-tree';
+import type { Wait } from './types';
+import { isWaiting } from './waits';
+
+const NAMES_SHOWN = 4;
+
+/** Formats a time in ms since 1970. */
+type FormatTime = (time: number) => string;
+
+/** Returns the first names of a list, and the number of the others. */
+export function someOf(names: readonly string[]): string {
+  const more = names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : '';
+  return `${names.slice(0, NAMES_SHOWN).join(', ')}${more}`;
+}
+
+/** Returns the subject and the end of a wait. */
+export function waitWords({ message, until }: Wait, format: FormatTime = utc): string {
+  const what = message === undefined ? 'sleeps' : `waits for the message "${message}"`;
+  return until === undefined ? what : `${what} until ${format(until)}`;
+}
+
+/** Describes a suspended step, or a call that a fork has not repeated. Returns undefined for any other step. */
+export function callStateWords(state: TaskState, step: Step, format?: FormatTime): string | undefined {
+  const { kind } = stepState(state, step.id);
+  if (step.call?.spare) return `${kind === 'completed' ? 'completed, ' : ''}not called again`;
+  if (kind !== 'suspended') return undefined;
+  if (!isOpen(state.phase)) return 'was waiting';
+  if (step.wait !== undefined) return waitWords(step.wait, format);
+  const open = openCalls(state, step.id).filter(({ id }) => !hasEnded(state, id));
+  return open.length === 0 ? 'ready to continue' : `waits for ${someOf(open.map(({ id }) => id))}`;
+}
+
+/** Returns the open waits of a task, the latest first. Only the latest wait for each message is included. */
+export function openWaits(state: TaskState): Wait[] {
+  const { calls, phase, plan } = state;
+  if (calls === undefined || !isOpen(phase) || phase.kind === 'cancelling' || phase.kind === 'compensating')
+    return [];
+  const waits = new Map<string | Wait, Wait>();
+  for (const { id, wait } of (plan?.steps ?? []).toReversed()) {
+    if (wait === undefined || !isWaiting(state, id) || isClosed(state, id)) continue;
+    if (!waits.has(wait.message ?? wait)) waits.set(wait.message ?? wait, wait);
+  }
+  return [...waits.values()];
+}
+
+/** Describes the waits of a task in which no agent has work. Returns undefined for any other task. */
+export function idleWords(state: TaskState, format?: FormatTime): string | undefined {
+  if (state.phase.kind !== 'running') return undefined;
+  const waits = openWaits(state);
+  const isIdle = Object.values(state.steps).every(({ kind }) => IDLE.includes(kind));
+  return isIdle && waits.length > 0 ? someOf(waits.map((wait) => waitWords(wait, format))) : undefined;
+}
+
+const IDLE: readonly string[] = ['suspended', 'completed', 'failed', 'cancelled'];
+
+/** Returns the steps of a task, each followed by its calls. */
+export function inCallOrder(state: TaskState): Step[] {
+  return (state.plan?.steps ?? []).flatMap((step) => (step.call ? [] : [step, ...subtreeOf(state, step.id)]));
+}
+
+/** Returns the command that sends a message to the task `id`. */
+export function sendCommand(id: string, message: string): string {
+  return `npx --no-install cadre send ${id} ${message} DATA`;
+}
