@@ -11,7 +11,11 @@ import type { StepQuestion } from '../client/step-question';
 import type { TaskHandle } from '../client/task-handle';
 import type { DailyBudget } from '../core/budget/budget';
 import type { TaskInput } from '../core/task/input';
-import { isOpen, stepState } from '../core/task/state';
+import { awaitedMessages } from '../core/delegation/call-results';
+import { openCalls } from '../core/delegation/call-tree';
+import { RUN_STEP } from '../core/delegation/types';
+import { isWaiting } from '../core/delegation/waits';
+import { type TaskState, isOpen, stepState } from '../core/task/state';
 import { FileArtifactStore } from '../storage/artifact-store';
 import { cacheFolder } from '../storage/folders';
 import { MemoryLedger } from '../storage/memory-ledger';
@@ -100,17 +104,30 @@ export class TestCadre {
   }
 
   /**
-   * Waits until `step` asks a person, and returns the question. Does not skip waiting times, so the question
-   * cannot expire in the meantime. Rejects with NotAsked if the task ends without a question.
+   * Waits until `step` asks a person, and returns the question. Skips only a `sleep` of an otherwise idle task, so the
+   * question cannot expire in the meantime. Rejects with NotAsked if the task ends without a question.
    */
-  async asked(task: TaskHandle, step: string): Promise<StepQuestion> {
+  async asked<Result>(task: TaskHandle<Result>, step: string): Promise<StepQuestion> {
     for (;;) {
       const { state } = await task.describe();
       const { kind } = stepState(state, step);
       if (kind === 'asking' || kind === 'awaitingApproval' || !isOpen(state.phase))
         return task.question(step);
+      await this.skipSleep(state);
       await delay(POLL_INTERVAL);
     }
+  }
+
+  private async skipSleep(state: TaskState): Promise<void> {
+    const { environment } = this;
+    const open = openCalls(state, RUN_STEP);
+    const isIdle = open.every(({ id, wait }) => wait !== undefined && isWaiting(state, id));
+    const sleeps = open.some(({ wait }) => wait?.message === undefined);
+    if (!environment.supportsTimeSkipping || !isIdle || !sleeps || awaitedMessages(state, open).length > 0)
+      return;
+    const left =
+      Math.min(...open.map(({ wait }) => wait?.until ?? Infinity)) - (await environment.currentTimeMs());
+    if (left > 0) await environment.sleep(left);
   }
 
   async close(): Promise<void> {

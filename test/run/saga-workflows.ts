@@ -1,0 +1,10 @@
+import { Saga } from '../../src/workflows';
+
+export * from '../../src/workflows';
+
+export async function trips(): Promise<unknown> {
+  const saga = new Saga();
+  return Promise.all(
+    ['rome', 'oslo'].map((city) => saga.step(city, { agent: 'lead', input: city }).catch(() => 'failed')),
+  );
+}
