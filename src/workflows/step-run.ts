@@ -190,12 +190,13 @@ export class StepRun {
   /** Asks for approval, unless the step needs none or has one that is still valid. */
   private async isApproved(): Promise<boolean> {
     const { id, approval } = this.step;
-    // A caller has started with an approval, and only continues.
-    if (approval === undefined || this.now().kind === 'suspended') return true;
+    if (approval === undefined) return true;
     this.addToPlan();
     const hash = inputHash(approvalSubject(this.task.state, this.step));
     if (this.approved?.hash === hash && Date.now() < this.approved.until) return true;
-    if (!(await this.humanInput.approval(id, hash, approval.answerWithin))) return false;
+    // A suspended caller has started with an approval, and only continues.
+    const continues = this.now().kind === 'suspended';
+    if (!continues && !(await this.humanInput.approval(id, hash, approval.answerWithin))) return false;
     this.approved = { hash, until: Date.now() + (approval.validFor ?? APPROVAL_VALID_FOR) };
     return true;
   }

@@ -36,6 +36,7 @@ import { omitUndefined } from '../core/omit-undefined';
 import { CANCELLED } from '../core/engine/step-failure';
 import { inlineMaximumOf } from '../core/engine/requests';
 import { isClosed } from '../core/delegation/call-tree';
+import { withDeferredCancellation } from './run/deferred-cancellation';
 import { Passes } from './run/passes';
 import { runWait } from './run/timers';
 import { isDraining } from './draining';
@@ -111,6 +112,7 @@ export class StepScheduler {
    * cancellation.
    */
   async runSteps(plan: Plan): Promise<void> {
+    if (plan.steps[0]?.run) return withDeferredCancellation(this.task, () => this.runActions(plan));
     try {
       await this.runActions(plan);
     } catch (error) {

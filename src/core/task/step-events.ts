@@ -10,7 +10,8 @@ import type { TaskEvent } from './event';
 import { type TaskState, mustComplete, pivotPassed, planStep, policyOf } from './state';
 import { usageField } from '../usage';
 import { omitUndefined } from '../omit-undefined';
-import { callersOf, callsOf } from '../delegation/call-tree';
+import { PERSON } from '../names';
+import { callStep, callersOf, callsOf } from '../delegation/call-tree';
 import { callsProblem } from '../delegation/call-limits';
 
 /** Returns the events of an attempt that returned: its step completes, or waits for its calls. */
@@ -68,6 +69,9 @@ function mustPark(state: TaskState, step: string, failure: FailureInfo): boolean
   // The row returns to its batch, which can continue it with a larger budget.
   if (state.row !== undefined && failure.short !== undefined && state.cancellation === undefined)
     return false;
+  // An unanswered `ask` has no effect, so its caller can handle it after the pivot too.
+  if (failure.type === ('QuestionExpired' satisfies FailureType) && isPlainQuestion(state, step))
+    return false;
   if (isApprovalFailure(failure)) return mustComplete(state);
   const kind = pivotPassed(state) ? 'retryable' : planStep(state, step)?.kind;
   const callers = callersOf(state, step);
@@ -79,6 +83,11 @@ function mustPark(state: TaskState, step: string, failure: FailureInfo): boolean
   // Cadre's own final failures, such as an output that does not match its schema, occur after the agent has
   // acted.
   return failure.final !== true || isFailureType(failure.type);
+}
+
+function isPlainQuestion(state: TaskState, id: string): boolean {
+  const step = callStep(state, id);
+  return step?.agent === PERSON && step.kind === undefined;
 }
 
 /**
