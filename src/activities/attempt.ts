@@ -275,8 +275,9 @@ export class Attempt {
     const { envelope, heartbeat, start } = this;
     const signal = (): AbortSignal => this.signal;
     const { delegation, caller, conversation } = start;
-    const tracked = <Result>(work: Promise<Result>): Promise<Result> => delegation?.track(work) ?? work;
-    const calls: RecordedCalls = { run: (call) => tracked(this.calls.run(call)) };
+    const tracked = <Result>(work: () => Promise<Result>): Promise<Result> =>
+      delegation?.uninterrupted(work) ?? work();
+    const calls: RecordedCalls = { run: (call) => tracked(() => this.calls.run(call)) };
     const { step, term } = envelope;
     const { instruction, resolutions = 0, artifacts } = start;
     const { knowledge } = start.learning ?? startLearning({ refusal: NOTHING_KEPT });
@@ -299,7 +300,7 @@ export class Attempt {
       checkpoint: (value) => heartbeat.checkpoint(value),
       heartbeat: () => heartbeat.send(),
       stream: (text) => heartbeat.stream(text),
-      once: (name, run, options) => tracked((this.madeOnce ??= this.makeOnce())(name, run, options)),
+      once: (name, run, options) => tracked(() => (this.madeOnce ??= this.makeOnce())(name, run, options)),
       calls,
       call: delegation?.call ?? refuseCall,
       ask: this.makeAsk(),

@@ -4,6 +4,7 @@ import { defineAgent } from '../../src/activities/define-agent';
 import { modelAgent } from '../../src/models/model-agent';
 import type { ScriptedToolCall } from '../../src/testing/scripted-model';
 import { modelOfFile } from '../models/scripted';
+import { agent } from '../support/agents';
 import { book, broken, echo, safe, stepIs, useStage, world } from './stage';
 
 const model = modelOfFile();
@@ -34,7 +35,17 @@ const clerk = modelAgent(common('clerk'));
 const boss = modelAgent({ ...common('boss'), agents: [book, broken, cents, clerk, echo, safe] });
 const patient = modelAgent({ ...common('patient'), agents: [{ agent: broken, onFailure: 'return' }] });
 const triage = modelAgent({ ...common('triage'), output: z.object({ own: z.string() }), handoffs: [clerk] });
-const { start, end, run } = useStage({ agents: [boss, patient, triage] });
+const archive = agent('archive', (input, context) => broken.act(input, context), {
+  trusted: true,
+  skills: ['search'],
+});
+const web = agent('web', () => 'a web page', { skills: ['search'] });
+const desk = agent('desk', (input, { call }) => call(broken, input), { trusted: true });
+const buyer = modelAgent({
+  ...common('buyer'),
+  agents: [archive, { agent: desk, onFailure: 'return' }, { agent: clerk, trusted: undefined as never }],
+});
+const { start, end, run } = useStage({ agents: [buyer, web, boss, patient, triage] });
 
 const use = (name: string, input?: unknown): ScriptedToolCall => ({
   name,
@@ -104,3 +115,16 @@ test.each([
     expect(world.log).toEqual(log);
   },
 );
+
+test.each([
+  ['an untrusted agent replaced a trusted one', [[use('archive', 1)], [use('pay')]], 'buyer'],
+  ['a trusted agent passed on an untrusted failure', [[use('desk', 1)], [use('pay')]], 'buyer'],
+  ['`trusted` of the delegate is undefined', [[use('read')], [use('clerk', 'go')]], 'buyer.clerk'],
+])('a write tool asks for approval if %s', async (_title, turns, step) => {
+  script({ buyer: turns, clerk: [[use('pay')]] });
+  const task = await start(({ call }) => call(buyer, 'lamp'));
+  await Promise.race([stepIs(task, step, 'asking'), task.result()]);
+  expect(world.log).toEqual([]);
+  await task.answer(step, 'no', { hash: (await task.question(step)).hash });
+  await end(task);
+});

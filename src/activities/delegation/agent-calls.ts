@@ -4,7 +4,9 @@
  * 1. A call without a result never resolves, so `catch` and `finally` do not see the suspension.
  * 2. The attempt is suspended when its running effects and recorded calls have ended.
  * 3. An agent that does not repeat its earlier calls starts no new ones, and does not complete.
+ * 4. Calls fail in the same order in each attempt. A failure that nothing awaits fails the agent.
  */
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { callError } from '../../core/delegation/call-results';
 import type { CallRecord } from '../../core/delegation/types';
 import { CadreError } from '../../core/failures';
@@ -12,6 +14,7 @@ import type { Suspension } from '../../core/task/activity-payloads';
 import { load } from '../../storage/stored-values';
 import type { CallAgent } from './call';
 import { CallMatcher } from './call-matcher';
+import { CallPromise } from './call-promise';
 import { codeChanged } from './code-changed';
 import { type CallDependencies, prepareCalls } from './prepare-calls';
 
@@ -21,7 +24,13 @@ const INLINE_BYTES = 384;
 /** The result of {@link AgentCalls.untilSuspended} if the agent waits for a call. */
 export const SUSPENDED = Symbol('suspended');
 
+/** The attempt whose effect or recorded call runs the current code. */
+const INSIDE = new AsyncLocalStorage<AgentCalls>();
+
 export class AgentCalls {
+  /** Failures that wait for their turn. */
+  private readonly failing: { readonly position: number; readonly fail: () => void }[] = [];
+  private readonly errors = new Map<CallPromise, unknown>();
   private madeMatcher: CallMatcher | undefined;
   private waits = false;
   private busy = 0;
@@ -43,14 +52,24 @@ export class AgentCalls {
   }
 
   readonly call = ((...call: Parameters<CallMatcher['call']>): Promise<unknown> => {
-    const result = this.resultOf(...call);
+    let record: CallRecord | undefined;
+    const result = new CallPromise((resolve) => {
+      record = this.match(...call);
+      resolve(this.resultOf(record));
+    });
+    result.isTrusted = record?.trusted === true;
     // The agent may await another call first.
-    result.catch(() => undefined);
+    result.watch((error) => this.errors.set(result, error));
     return result;
   }) as CallAgent;
 
+  /** Runs an effect or a recorded call. The attempt is not suspended before its end, so it cannot call agents. */
+  uninterrupted<Result>(work: () => Promise<Result>): Promise<Result> {
+    return this.track(INSIDE.run(this, work));
+  }
+
   /** Delays the suspension until `work` has ended. */
-  track<Result>(work: Promise<Result>): Promise<Result> {
+  private track<Result>(work: Promise<Result>): Promise<Result> {
     this.busy += 1;
     const ended = (): void => {
       this.busy -= 1;
@@ -67,6 +86,8 @@ export class AgentCalls {
       acting.then((value) => (this.waits ? undefined : resolve(value)), reject);
     });
     const missing = this.recorded.length === 0 ? undefined : this.matcher.missing();
+    if (missing === undefined && output !== SUSPENDED && this.madeMatcher !== undefined)
+      await this.throwUnawaited();
     if (missing === undefined || (output === SUSPENDED && this.matcher.added.length === 0)) return output;
     throw await codeChanged(`Step "${this.step}"`, missing, this.matcher.added, this.dependencies.artifacts);
   }
@@ -82,20 +103,48 @@ export class AgentCalls {
     };
   }
 
-  private async resultOf(...[who, input, options]: Parameters<CallMatcher['call']>): Promise<unknown> {
+  private async throwUnawaited(): Promise<void> {
+    do await new Promise((resolve) => setImmediate(resolve));
+    while (this.failing.length > 0);
+    for (const [{ isAwaited }, error] of this.errors) if (!isAwaited) throw error;
+  }
+
+  private match(...[who, input, options]: Parameters<CallMatcher['call']>): CallRecord | undefined {
+    const { matcher } = this;
+    if (INSIDE.getStore() === this)
+      throw new CadreError(
+        'CallInvalid',
+        'An agent cannot be called inside `once` or `calls.run`: call it outside, because the task already records the call',
+      );
     if (options !== undefined && 'kind' in options && options.kind === 'pivot')
       throw new CadreError(
         'CallInvalid',
         'A delegate cannot be a pivot: call it from the function `run` of a task',
       );
-    const { record } = this.matcher.call(who, input, options);
+    return matcher.call(who, input, options).record;
+  }
+
+  private async resultOf(record: CallRecord | undefined): Promise<unknown> {
     if (record?.result === undefined) {
       this.waits = true;
       this.suspendIfIdle();
       return new Promise(() => undefined);
     }
-    if ('failure' in record.result) throw callError(record, record.result.failure);
-    return this.track(load(this.dependencies.artifacts, record.result.output));
+    if ('output' in record.result) return this.track(load(this.dependencies.artifacts, record.result.output));
+    await this.track(this.turnToFail(record));
+    throw callError(record, record.result.failure);
+  }
+
+  /** Lets earlier failures go first, so that `Promise.all` rejects with the same one as in the last attempt. */
+  private turnToFail(record: CallRecord): Promise<void> {
+    const { position = this.recorded.length + this.recorded.indexOf(record) } = record;
+    setImmediate(() =>
+      this.failing
+        .sort((a, b) => a.position - b.position)
+        .shift()
+        ?.fail(),
+    );
+    return new Promise((fail) => this.failing.push({ position, fail }));
   }
 
   private suspendIfIdle(): void {

@@ -99,7 +99,7 @@ export class Deliveries {
   private receiverOf({ name }: TaskMessage): OpenCall | undefined {
     let receiver: OpenCall | undefined;
     for (const call of this.running.open.values()) {
-      if (call.message !== name || call.turn <= (receiver?.turn ?? -1)) continue;
+      if (call.message !== name || call.turn <= (receiver?.turn ?? -1) || call.hasLost()) continue;
       if (!this.request.ended.some((record) => record.id === call.id && hasOutput(record))) receiver = call;
     }
     return this.running.matcher.added.some(({ id }) => id === receiver?.id) ? undefined : receiver;

@@ -31,7 +31,9 @@ export function passActivity({
     const { from } = request;
     try {
       const running =
-        typeof from === 'string' ? functions.take(from) : await replay(from, tasks.get(from.task), artifacts);
+        typeof from === 'string'
+          ? functions.take(from)
+          : await replay(from, tasks.get(from.task), artifacts, request.now);
       if (running === undefined) return { missed: true };
       const deliveries = new Deliveries(running, request, artifacts);
       const problem = await deliveries.execute();
@@ -58,7 +60,9 @@ async function outcomeOf(
   const added = matcher.added.splice(0);
   const first = matcher.count - added.length + 1;
   const prepared = await prepareCalls(added, dependencies, (index) => inlineBytesAt(first + index));
-  if (end === undefined) return { suspension: { ...prepared, since, delivered } };
+  const lost = running.lostMessages();
+  if (end === undefined)
+    return { suspension: { ...prepared, since, delivered, ...(lost.length === 0 ? {} : { lost }) } };
   // The log shows the calls that the function did not await as cancelled.
   const unawaited = added.length === 0 ? {} : { suspension: { ...prepared, since, delivered: [] } };
   return { ...unawaited, output: await storedResult(running.task, end.value, dependencies) };

@@ -13,12 +13,13 @@ export async function replay(
   past: Replay,
   task: Task | undefined,
   artifacts: ArtifactStore,
+  now: number = past.since,
 ): Promise<TaskFunction> {
   const who = `The task "${past.task}"`;
   const run = task?.run;
   if (task === undefined || run === undefined)
     throw new CadreError('CodeChanged', `${who} has no function \`run\` on this worker`);
-  const running = new TaskFunction(past.task, past.seed, past.since, past.calls);
+  const running = new TaskFunction(past.task, past.seed, past.since, past.calls, now);
   const changed = (missing: CallRecord): Promise<CadreError> => {
     const end = running.end();
     const instead =

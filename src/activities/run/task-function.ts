@@ -24,6 +24,8 @@ export interface OpenCall {
   /** Name and schema of the awaited message. */
   readonly message?: string;
   readonly schema?: StandardSchemaV1;
+  /** Returns true if only races that are decided wait for the call. */
+  readonly hasLost: () => boolean;
   readonly settle: (result: Settled) => void;
 }
 
@@ -47,6 +49,8 @@ export class TaskFunction {
     private readonly seed: string,
     readonly since: number,
     recorded: readonly CallRecord[],
+    /** The time of this execution's start, in ms since 1970. */
+    private readonly replayedAt: number,
   ) {
     this.matcher = new CallMatcher(RUN_STEP, '', recorded);
     this.clock = since;
@@ -62,6 +66,14 @@ export class TaskFunction {
     if (misuse !== undefined) return misuse;
     if (returned === undefined) return this.open.size > 0 ? undefined : { error: this.foreignAwait() };
     return 'error' in returned ? returned : (this.turns.unhandled() ?? returned);
+  }
+
+  /** Returns the names of messages for which only losers of a race wait. */
+  lostMessages(): string[] {
+    const lost = new Map<string, boolean>();
+    for (const { message, hasLost } of this.open.values())
+      if (message !== undefined && lost.get(message) !== false) lost.set(message, hasLost());
+    return [...lost.keys()].filter((name) => lost.get(name));
   }
 
   start(run: (context: RunContext) => unknown): Promise<void> {
@@ -108,18 +120,25 @@ export class TaskFunction {
     match: () => MatchedCall,
     awaited?: Pick<OpenCall, 'message' | 'schema'>,
   ): Promise<unknown> {
-    return new Promise((resolve, reject) => {
+    const promise: Promise<unknown> = new Promise((resolve, reject) => {
       if (this.misuse !== undefined) return;
       try {
         if (!this.turns.isActive) throw this.foreignAwait();
         const { id } = match();
         const settle = (result: Settled): void =>
           'error' in result ? reject(result.error) : resolve(result.value);
-        this.open.set(id, { id, turn: this.turn, ...awaited, settle });
+        this.open.set(id, {
+          id,
+          turn: this.turn,
+          ...awaited,
+          settle,
+          hasLost: () => this.turns.hasLost(promise),
+        });
       } catch (error) {
         this.misuse = { error };
       }
     });
+    return promise;
   }
 
   private sleep(duration: Duration): MatchedCall {
@@ -143,7 +162,9 @@ export class TaskFunction {
       throw invalidCall('receive', '`schema`', 'a Standard Schema', schema);
     if (Object.keys(unknown).length > 0)
       throw invalidCall('receive', 'the options', '`schema` and `within`', Object.keys(unknown));
-    const until = within === undefined ? undefined : this.clock + waitMs('receive', '`within`', within);
+    // In a fork the clock is that of the original task, but the time limit starts again.
+    const since = Math.max(this.clock, this.replayedAt);
+    const until = within === undefined ? undefined : since + waitMs('receive', '`within`', within);
     return this.matcher.wait('receive', { message }, `the message "${message}"`, {
       message,
       ...omitUndefined({ until }),

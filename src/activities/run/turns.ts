@@ -6,10 +6,16 @@ import { nextTick } from 'node:process';
 import { setImmediate } from 'node:timers';
 import { promiseHooks } from 'node:v8';
 
+const RACES = ['race', 'any'] as const;
+type Race = (contestants: readonly unknown[]) => Promise<unknown>;
+
 export class Turns {
   /** True during a turn. Code that runs at other times has awaited something else. */
   isActive = false;
-  private readonly awaited = new WeakSet<Promise<unknown>>();
+  /** The promises that `then` and `await` derived from each promise. */
+  private readonly derived = new WeakMap<Promise<unknown>, Promise<unknown>[]>();
+  /** Derived promises that only report to a race that is decided. */
+  private readonly decided = new WeakSet<Promise<unknown>>();
   private readonly rejected = new Map<Promise<unknown>, unknown>();
 
   /** Runs `start`, which must not throw, and everything that follows from it. */
@@ -22,6 +28,7 @@ export class Turns {
         void Promise.resolve().then(() =>
           nextTick(() => {
             stopHook();
+            stopWatching();
             this.isActive = false;
             // An unhandled rejection would end the worker, although the function may await the promise later.
             for (const promise of made) promise.catch((error: unknown) => this.rejected.set(promise, error));
@@ -30,17 +37,51 @@ export class Turns {
         );
         const stopHook = promiseHooks.onInit((promise, parent) => {
           made.push(promise);
-          if (parent !== undefined) this.awaited.add(parent);
+          if (parent === undefined) return;
+          const siblings = this.derived.get(parent);
+          if (siblings === undefined) this.derived.set(parent, [promise]);
+          else siblings.push(promise);
         }) as () => void;
+        const stopWatching = this.watchRaces(made);
         this.isActive = true;
         start();
       });
     });
   }
 
+  /** Returns true if only races that are decided wait for `promise`, directly or through `then`. */
+  hasLost(promise: Promise<unknown>): boolean {
+    return (
+      this.decided.has(promise) || (this.derived.get(promise)?.every((next) => this.hasLost(next)) ?? false)
+    );
+  }
+
+  /**
+   * Wraps `Promise.race` and `Promise.any` until the returned function is called. Promise hooks cannot tell them
+   * from `Promise.all`. No other code runs during a turn.
+   */
+  private watchRaces(made: readonly Promise<unknown>[]): () => void {
+    const { decided } = this;
+    const originals = RACES.map((name) => [name, Reflect.get(Promise, name) as Race] as const);
+    for (const [name, original] of originals) {
+      Reflect.set(Promise, name, function (this: unknown, given: Iterable<unknown>) {
+        const contestants = [...given];
+        const before = made.length;
+        const race = original.call(this, contestants);
+        const reporters = made.slice(before).filter((promise) => promise !== race);
+        return race.finally(() => {
+          for (const promise of reporters) decided.add(promise);
+        });
+      });
+    }
+    return () => {
+      for (const [name, original] of originals) Reflect.set(Promise, name, original);
+    };
+  }
+
   /** Returns the first rejection that the function has neither awaited nor caught. */
   unhandled(): { readonly error: unknown } | undefined {
-    for (const [promise, error] of this.rejected) if (!this.awaited.has(promise)) return { error };
+    for (const [promise, error] of this.rejected) if (!this.derived.has(promise)) return { error };
     return undefined;
   }
 }

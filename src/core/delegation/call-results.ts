@@ -6,8 +6,8 @@ import { omitUndefined } from '../omit-undefined';
 import type { Stored } from '../stored';
 import type { Step } from '../task/plan';
 import { type TaskState, actorOf, policyOf, stepState } from '../task/state';
-import { callStep, openCalls } from './call-tree';
-import type { CallRecord, TaskMessage } from './types';
+import { callStep, callerState, callsOf, openCalls } from './call-tree';
+import { type CallRecord, RUN_STEP, type TaskMessage } from './types';
 
 /** Returns the result of a call, or undefined while it is open. A reached budget is no result: it stops the task. */
 export function callResult(state: TaskState, step: Step, reassigns: boolean): CallRecord['result'] {
@@ -22,7 +22,7 @@ export function callRecord(state: TaskState, step: Step, reassigns: boolean): Ca
   const { id, wait, call } = step;
   const agent = actorOf(state, step);
   const result = call?.spare ? undefined : callResult(state, step, reassigns);
-  const isTrusted = wait ? wait.message === undefined : agent === PERSON || policyOf(state, agent)?.trusted;
+  const hasFailed = result !== undefined && 'failure' in result;
   return {
     id,
     key: call?.key ?? '',
@@ -34,8 +34,27 @@ export function callRecord(state: TaskState, step: Step, reassigns: boolean): Ca
       correctable: call?.correctable,
       result,
     }),
-    ...(isTrusted ? { trusted: true } : {}),
+    ...(isTrusted(state, step, hasFailed) ? { trusted: true } : {}),
   };
+}
+
+function isTrusted(state: TaskState, step: Step, hasFailed: boolean): boolean {
+  if (step.wait) return hasFailed || step.wait.message === undefined;
+  // The failure of a caller may quote any of its delegates.
+  if (hasFailed && callsOf(state, step.id).length > 0) return false;
+  const agent = actorOf(state, step);
+  return agent === PERSON || policyOf(state, agent)?.trusted === true;
+}
+
+/** Returns the calls of an agent for its next attempt. */
+export function agentCallRecords(state: TaskState, caller: string, reassigns: boolean): CallRecord[] {
+  const positions = new Map(
+    callerState(state, caller)?.delivered.map(({ step }, position) => [step, position]),
+  );
+  return callsOf(state, caller).map((step) => ({
+    ...callRecord(state, step, reassigns),
+    ...omitUndefined({ position: positions.get(step.id) }),
+  }));
 }
 
 /** Returns the input of a call or of a task's function, or undefined if it has none. */
@@ -56,10 +75,12 @@ export function canContinue(state: TaskState, caller: Step, reassigns: boolean):
 }
 
 /** Returns the unread messages that one of the `open` calls waits for. */
-export function awaitedMessages({ mailbox }: TaskState, open: readonly Step[]): TaskMessage[] {
+export function awaitedMessages(state: TaskState, open: readonly Step[]): TaskMessage[] {
+  const { mailbox } = state;
   if (mailbox === undefined) return [];
+  const lost = new Set(callerState(state, RUN_STEP)?.lost);
   const names = new Set(open.map(({ wait }) => wait?.message));
-  return mailbox.unread.filter(({ name }) => names.has(name));
+  return mailbox.unread.filter(({ name }) => names.has(name) && !lost.has(name));
 }
 
 /**

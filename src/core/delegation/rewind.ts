@@ -1,6 +1,7 @@
 /** Takes the callers of a task back to an earlier point, for a fork or the retry of a row. */
 import type { Step } from '../task/plan';
 import { type StepState, type TaskState, stepState } from '../task/state';
+import { uncaughtCall } from './call-results';
 import { callerState, callsOf, subtreeOf } from './call-tree';
 import type { CallerState } from './types';
 
@@ -47,9 +48,16 @@ export function rewindCalls(state: TaskState, { undone, keeps }: Rewind): TaskSt
     const valid = firstOf((id) => isCompleted(id) && undone.has(id));
     // An agent does not depend on the order of its results, and may decide differently.
     const repeats = caller.run !== undefined && keeps !== 'nothing';
+    // A failure that the function threw again, such as after a `finally`, was not caught.
+    const now = stepState(state, caller.id);
+    const thrown = now.kind === 'failed' ? uncaughtCall(state, caller, now.failure) : undefined;
+    const handled = Math.min(
+      valid,
+      firstOf((id) => id === thrown?.id),
+    );
     const prefix = delivered.slice(
       0,
-      !repeats ? 0 : keeps === 'failures' ? valid : firstOf((id) => !stands(id)),
+      !repeats ? 0 : keeps === 'failures' ? handled : firstOf((id) => !stands(id)),
     );
     const fixed = new Set(prefix.map(({ step }) => step));
     callers.set(caller.id, { since, delivered: prefix });

@@ -55,6 +55,8 @@ export interface CallerState {
   /** The caller's clock at its start, in ms since 1970. */
   readonly since: number;
   readonly delivered: readonly Delivery[];
+  /** The names of messages for which only losers of a race wait. Such messages stay unread. */
+  readonly lost?: readonly string[];
 }
 
 /** The calls of a task. */
@@ -79,6 +81,8 @@ export interface CallRecord {
   readonly result?: { readonly output: Stored } | { readonly failure: FailureInfo };
   /** Present if the result contains no untrusted text. */
   readonly trusted?: true;
+  /** Position among the results that an agent received in earlier attempts. */
+  readonly position?: number;
 }
 
 /** A message from `task.send`. */

@@ -20,8 +20,7 @@ import {
   undoStep,
 } from '../task/state';
 import { stepInputs } from '../task/step-inputs';
-import { callsOf } from '../delegation/call-tree';
-import { callRecord } from '../delegation/call-results';
+import { agentCallRecords } from '../delegation/call-results';
 import { inlineBytesAt } from '../delegation/call-limits';
 
 export function envelopeOf(state: TaskState, step: string, kind: Envelope['kind']): Envelope {
@@ -40,7 +39,7 @@ export function actRequest(
 ): ActRequest {
   const { id } = step;
   const answers = answersTo(state, id);
-  const called = callsOf(state, id).map((call) => callRecord(state, call, reassigns));
+  const called = agentCallRecords(state, id, reassigns);
   return {
     ...stepInputs(state, step),
     inlineMaximum: inlineMaximumOf(state, step, inlineMaximum),

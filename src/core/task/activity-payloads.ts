@@ -68,6 +68,8 @@ export interface Suspension {
   readonly policies: Readonly<Record<string, ResolvedPolicy>>;
   /** Results that the caller has received, in order. Those that are already recorded may be left out. */
   readonly delivered: readonly Delivery[];
+  /** The names of messages for which only losers of a race wait. */
+  readonly lost?: readonly string[];
   /** The caller's clock at its start, in ms since 1970. */
   readonly since: number;
   readonly handedBack?: HandedBack;

@@ -6,6 +6,8 @@ import type { ModelMessage, ToolSet } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
 import type { AnyAgent } from '../../activities/define-agent';
 import type { HandoffOptions } from '../../activities/delegation/call';
+import { CallPromise } from '../../activities/delegation/call-promise';
+import { omitUndefined } from '../../core/omit-undefined';
 import { isCadreError } from '../../core/failures';
 import { store } from '../../storage/stored-values';
 import { RESULT_BYTES, truncateBytes } from '../cut-bytes';
@@ -63,16 +65,19 @@ export class Delegation {
   }
 
   private async call({ agent, onFailure, ...options }: Delegate, input: unknown): Promise<string> {
+    let isTrusted = false;
     try {
       this.run.throwIfEnded();
       const output = await new Promise((resolve, reject) => {
         this.waiting.push(reject);
-        this.context.call(agent, input, { ...this.trust(), ...options }).then(resolve, reject);
+        const result = this.context.call(agent, input, { ...this.trust(), ...omitUndefined(options) });
+        isTrusted = result instanceof CallPromise && result.isTrusted;
+        result.then(resolve, reject);
       });
-      return this.shown(agent, typeof output === 'string' ? output : JSON.stringify(output));
+      return this.shown(agent, isTrusted, typeof output === 'string' ? output : JSON.stringify(output));
     } catch (error) {
       if (onFailure === 'return' && isCadreError(error) && error.type !== 'CallInvalid')
-        throw new Error(this.shown(agent, error.message), { cause: error });
+        throw new Error(this.shown(agent, isTrusted, error.message), { cause: error });
       this.run.end(error);
       for (const reject of this.waiting) reject(error);
       throw error;
@@ -83,9 +88,9 @@ export class Delegation {
     return this.run.hasReadUntrusted ? { trusted: false } : {};
   }
 
-  private shown({ name, trusted }: AnyAgent, text: string): string {
+  private shown({ name }: AnyAgent, isTrusted: boolean, text: string): string {
     const short = truncateBytes(text, RESULT_BYTES);
-    if (trusted === true) return short;
+    if (isTrusted) return short;
     this.run.readsAgent();
     return untrusted(`agent ${name}`, short);
   }

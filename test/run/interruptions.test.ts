@@ -1,0 +1,237 @@
+// Calls next to pivots, cancellations, time limits, terminations and forks.
+import { ApplicationFailure } from '@temporalio/common';
+import type { TaskHandle } from '../../src/client/task-handle';
+import type { CadreError } from '../../src/core/failures';
+import { agent } from '../support/agents';
+import { until } from '../support/cli';
+import { longTest } from '../support/long';
+import { book, broken, echo, hang, lead, mail, stepIs, useStage, world } from './stage';
+
+const refuse = () => Promise.reject(ApplicationFailure.nonRetryable('no', 'Refused'));
+const first = agent('first', refuse, { skills: ['drive'] });
+const second = agent('second', (input) => input, { skills: ['drive'] });
+const quick = agent('quick', (input, context) => world.lead(input, context), {
+  policy: { local: true, startToClose: 5000 },
+});
+const refund = agent('refund', (input) => world.log.push(JSON.stringify(input)));
+const { start, end, run, client } = useStage({ cache: '0', agents: [first, second, quick, refund] });
+
+const PIVOT = { kind: 'pivot' } as const;
+const typeOf = (error: CadreError) => error.type;
+const temporal = ({ id }: TaskHandle<unknown>) => client().temporal.workflow.getHandle(id);
+const fork = async ({ id }: TaskHandle<unknown>) => client().task((await client().fork(id)).id);
+
+async function answer(task: TaskHandle<unknown>, step: string, kind: string, text = 'yes') {
+  await stepIs(task, step, kind);
+  const question = await task.question(step);
+  await task.answer(step, text, { hash: question.hash });
+  return question;
+}
+
+describe('a pivot', () => {
+  test('a cancellation after it does not stop messages while a question is open', async () => {
+    const task = await start(async ({ call, ask, receive }) => {
+      await call(mail, 'pay', PIVOT);
+      return Promise.race([ask('Shipped?'), receive('shipped')]);
+    });
+    await stepIs(task, 'ask', 'asking');
+    await temporal(task).cancel();
+    await task.send('shipped', 'today');
+    expect(await end(task)).toBe('today');
+  });
+
+  test('a cancellation during it takes effect if it fails', async () => {
+    world.lead = (_input, { call }) => call(echo, 1, { approval: true }).then(refuse);
+    const task = await start(async ({ call, sleep }) => {
+      await call(book, 'room');
+      await call(lead, 'pay', PIVOT).catch(() => sleep('2 days'));
+    });
+    await stepIs(task, 'lead.echo', 'awaitingApproval');
+    await temporal(task).cancel();
+    await answer(task, 'lead.echo', 'awaitingApproval');
+    expect(await end(task)).toMatchObject({ type: 'Cancelled' });
+    expect(world.log).toEqual(['room', 'undo room']);
+  });
+
+  longTest('a time limit during it takes effect if it fails', async () => {
+    world.lead = async (_input, { call, task }) => {
+      await until(async () => (await client().task(task).describe()).state.cancellation !== undefined);
+      return call(echo, 1).then(refuse);
+    };
+    world.run = ({ call, sleep }) => Promise.allSettled([call(lead, 'pay', PIVOT), sleep('2 days')]);
+    const task = await client().start({ goal: 'pay', task: 'job', input: {}, timeLimit: 3000 });
+    expect(await end(task)).toMatchObject({ type: 'TimeLimitReached' });
+  });
+
+  test('an expired question after it can be caught', async () => {
+    const result = await run(async ({ call, ask }) => {
+      await call(mail, 'pay', PIVOT);
+      return ask({ question: 'Happy?', answerWithin: 1000 }).catch(typeOf);
+    });
+    expect(result).toBe('QuestionExpired');
+  });
+
+  test('a task that is terminated after it continues', async () => {
+    const task = await start(async ({ call, receive }) => {
+      await call(broken, 'car').catch(() => call(book, 'train'));
+      await call(mail, 'pay', PIVOT);
+      return call(mail, await receive('address'));
+    });
+    await stepIs(task, 'receive', 'suspended');
+    await temporal(task).terminate();
+    const resumed = await client().resumeSaga(task.id);
+    await resumed.send('address', 'Rome');
+    expect(await end(resumed)).toBe('Rome done');
+    expect(world.log).toEqual(['train', 'pay', 'Rome', 'undo car']);
+  });
+});
+
+test('a terminated caller is undone after its delegates', async () => {
+  world.lead = async (_input, { call }) => [
+    await call(book, 'room'),
+    await call(mail, 'hi', { approval: true }),
+  ];
+  const task = await start(({ call }) => call(lead, 'trip'));
+  await stepIs(task, 'lead.mail', 'awaitingApproval');
+  await temporal(task).terminate();
+  expect(await end(await client().resumeSaga(task.id))).toMatchObject({ type: 'TerminatedBefore' });
+  expect(world.log).toEqual(['room', 'undo room', 'undo trip']);
+});
+
+describe('a fork', () => {
+  test('repeats the undone delegates after a caught failure', async () => {
+    world.lead = async (_input, { call }) => [await call(mail, 'hi'), await call(book, 'room')];
+    const task = await start(async ({ call }) => [
+      await call(broken, 'bus').catch(typeOf),
+      await call(lead, 'trip'),
+      await call(broken, 'car'),
+    ]);
+    await end(task);
+    Object.assign(world, { log: [], isBroken: false });
+    expect(await end(await fork(task))).toEqual(['StepFailed', ['hi done', 'room done'], 'fixed']);
+    expect(world.log).toEqual(['room']);
+  });
+
+  test('repeats a failed call whose error was thrown again after a clean-up', async () => {
+    const task = await start(async ({ call }) => {
+      try {
+        return await call(broken, 'car');
+      } finally {
+        await call(echo, 'clean up');
+      }
+    });
+    await end(task);
+    world.isBroken = false;
+    expect(await end(await fork(task))).toBe('fixed');
+  });
+
+  test('waits again for a message that came too late', async () => {
+    const task = await start(({ receive }) => receive('signed', { within: 100 }));
+    await end(task);
+    const before = Date.now();
+    const forked = await fork(task);
+    await end(forked);
+    expect((await forked.describe()).state.plan?.steps[1]?.wait?.until).toBeGreaterThan(before);
+  });
+});
+
+test('a call is reassigned with its large input', async () => {
+  const large = 'x'.repeat(50_000);
+  world.lead = (input, { call }) => call(first, input);
+  expect(await run(({ call }) => Promise.all([call(first, 1), call(lead, large)]))).toEqual([1, large]);
+});
+
+test('a failed vote can be caught', async () => {
+  expect(await run(({ call }) => call([broken, first], 1).catch(typeOf))).toBe('StepFailed');
+});
+
+longTest('a vote and an approval can lose a race', async () => {
+  const result = await run(({ call }) =>
+    Promise.race([call([hang, broken], 1), call(book, 'room', { approval: true }), call(echo, 'won')]),
+  );
+  expect([result, world.log]).toEqual(['won', []]);
+});
+
+test('an approval shows a stored input, and a refusal can be caught', async () => {
+  world.lead = (_input, { call }) => call(book, 'suite '.repeat(100), { approval: true }).catch(typeOf);
+  const task = await start(({ call }) => call(lead, 'trip'));
+  expect(JSON.stringify(await answer(task, 'lead.book', 'awaitingApproval', 'no'))).toContain('suite suite');
+  expect([await end(task), world.log]).toEqual(['StepFailed', []]);
+});
+
+test('a caller that asks a question is approved once', async () => {
+  world.lead = async (_input, { call, ask }) => [
+    await call(echo, 1),
+    (await ask({ name: 'sure', question: 'Sure?' })).answer,
+  ];
+  const task = await start(({ call }) => call(lead, 'trip', { approval: true }));
+  await answer(task, 'lead', 'awaitingApproval');
+  await answer(task, 'lead', 'asking');
+  expect(await end(task)).toEqual([1, 'yes']);
+});
+
+test('another agent undoes the calls of a delegate', async () => {
+  const large = 'x'.repeat(1000);
+  world.lead = async (_input, { call }) => {
+    await call(echo, large, { compensate: { agent: refund } });
+    await call(echo, 7, { compensate: { agent: refund, input: (output) => ({ output }) } });
+    return refuse();
+  };
+  await run(({ call }) => call(lead, 'trip'));
+  expect(world.log).toEqual(['{"output":7}', expect.stringContaining(`"input":"${large}"`), 'undo trip']);
+});
+
+test('local agents call, are called and fail', async () => {
+  world.lead = (input, { call }) =>
+    input === 0 ? refuse() : call(quick, Number(input) - 1).catch(() => call(book, 'room'));
+  expect(await run(({ call }) => Promise.all([call(quick, 2), call(quick, 0).catch(typeOf)]))).toEqual([
+    'room done',
+    'StepFailed',
+  ]);
+});
+
+test('a local agent can lose a race', async () => {
+  world.lead = (input, context) => (input === 0 ? 'won' : hang.act(input, context));
+  expect(await run(({ call }) => Promise.race([call(quick, 1), call(quick, 0)]))).toBe('won');
+});
+
+test.each(['a new', 'the same'])('a message after a lost race waits for %s `receive`', async (which) => {
+  const task = await start(async ({ receive, sleep, ask }) => {
+    const signed = receive('signed').then(String);
+    await Promise.race([signed, sleep(1)]);
+    await ask('Reminded?');
+    return which === 'a new' ? receive('signed', { within: 1000 }) : signed;
+  });
+  await stepIs(task, 'ask', 'asking');
+  await task.send('signed', 'Ada');
+  await answer(task, 'ask', 'asking');
+  expect(await end(task)).toBe('Ada');
+});
+
+describe('`context.call`', () => {
+  test('fails inside `once`', async () => {
+    world.lead = (_input, { call, once }) =>
+      once('booking', async () => call(book, await Promise.resolve('room')));
+    expect(await run(({ call }) => call(lead, 'trip'))).toMatchObject({
+      message: expect.stringContaining('inside `once`'),
+    });
+  });
+
+  test('fails its caller if nothing awaits its failure', async () => {
+    world.lead = (_input, { call }) => void call(broken, 'car');
+    expect(await run(({ call }) => call(lead, 'trip'))).toMatchObject({
+      details: { failed: { step: 'lead.broken' } },
+    });
+  });
+
+  test('rejects in the same order in each attempt', async () => {
+    world.lead = (_input, { call }) =>
+      Promise.all([call(book, 'room', { approval: true }), call(broken, 'car')]).catch((error: Error) =>
+        call(echo, error.message),
+      );
+    const task = await start(({ call }) => call(lead, 'trip'));
+    await stepIs(task, 'lead.echo', 'completed');
+    await answer(task, 'lead.book', 'awaitingApproval', 'no');
+    expect(await end(task)).toContain('sold out');
+  });
+});
