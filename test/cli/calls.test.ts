@@ -15,7 +15,7 @@ const { defineAgent, defineConfig, defineTask } = require(${JSON.stringify(join(
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const policy = { retry: { maximumAttempts: 1 } };
 const make = (name, act) => defineAgent({ name, description: name, input: anything, output: anything, act, policy });
-const flights = make('flights', () => 'booked');
+const flights = make('flights', (to) => (to === 'nowhere' ? new Map() : 'booked'));
 const cars = make('cars', () => { throw new Error('sold out'); });
 const lead = make('lead', async (to, { call, calls }) => {
   await calls.run({ kind: 'model', name: 'p/m', request: {}, run: async () => 'fly', usageOf: () => (${JSON.stringify(ONE_CALL)}) });
@@ -26,10 +26,11 @@ const trip = defineTask({
   name: 'trip',
   description: 'books a trip',
   input: anything,
-  async run({ within = '7 days' } = {}, { call, receive, sleep }) {
+  async run({ fails } = {}, { call, receive, sleep }) {
     const to = require('node:fs').existsSync(__dirname + '/changed') ? 'Oslo' : 'Rome';
     await Promise.allSettled([call(lead, to), call(cars, to)]);
-    return Promise.race([receive('signed', { within }), sleep('9 days')]);
+    if (fails) await call(lead, 'nowhere');
+    return Promise.race([receive('signed', { within: '7 days' }), sleep('9 days')]);
   },
 });
 module.exports = defineConfig({ embedded: false, agents: [flights, cars, lead], tasks: [trip] });
@@ -135,9 +136,9 @@ test('changed code is a difference in a call, and its parked function offers no 
 });
 
 test('the advice for a failed task is about the failure that it did not catch', async () => {
-  const task = await (await cli.client()).start('trip', { within: 1 });
+  const task = await (await cli.client()).start('trip', { fails: true });
   await task.result().catch(() => undefined);
-  expect(await printed('show', task.id)).toContain(fixFor('MessageTimedOut'));
+  expect(await printed('show', task.id)).toContain(fixFor('AgentOutputInvalid'));
 });
 
 test('`send` refuses invalid data, and tasks that would never read the message', async () => {
