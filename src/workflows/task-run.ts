@@ -76,6 +76,8 @@ export class TaskRun {
   private readonly forward = new CancellationScope();
   /** Present if the task continues a row of a batch. */
   private row: RowTask | undefined;
+  /** True if the time limit was reached while the pivot of a function kept the task from stopping. */
+  private isOverdue = false;
   private scheduler: StepScheduler | undefined;
 
   /** `led`: true if a leader plans and makes the result; false if the input has all steps. */
@@ -97,7 +99,7 @@ export class TaskRun {
       await this.forward.run(() => this.goForward(start, given));
     } catch (error) {
       if (this.row?.returnsToBatch(error)) throw endOf(this.task, await this.row.returnToBatch());
-      const isOverdue = this.state.cancellation === 'timeLimit' && isCancellation(error);
+      const isOverdue = (this.isOverdue || this.state.cancellation === 'timeLimit') && isCancellation(error);
       const reason = isOverdue ? timeLimitReached(this.state) : error;
       await unwind(this.task, this.humanInput, failureInfo(reason));
       if (this.state.locked) await giveLockBack(this.task);
@@ -184,7 +186,9 @@ export class TaskRun {
   }
 
   private timeIsOver(): void {
-    if (this.state.cancellation === 'timeLimit') this.forward.cancel();
+    // A function may continue after its pivot has failed. Its scheduler keeps the cancellation until then.
+    this.isOverdue = this.state.plan?.steps[0]?.run !== undefined && mustComplete(this.state);
+    if (this.isOverdue || this.state.cancellation === 'timeLimit') this.forward.cancel();
   }
 
   private async makePlan({ plan, task, input }: GivenPlan): Promise<void> {

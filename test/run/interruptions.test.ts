@@ -63,6 +63,23 @@ describe('a pivot', () => {
     expect(await end(task)).toMatchObject({ type: 'TimeLimitReached' });
   });
 
+  longTest.each([
+    ['fails', refuse, { type: 'TimeLimitReached' }],
+    ['completes', () => 'paid', ['paid']],
+  ])(
+    'a time limit while it waits for a delegate counts only after a failure: it %s',
+    async (_title, outcome, expected) => {
+      world.lead = (_input, { call }) => call(echo, 1, { approval: true }).then<unknown>(outcome);
+      world.run = async ({ call, sleep }) => [await call(lead, 'pay', PIVOT).catch(() => sleep('2 days'))];
+      const task = await client().start({ goal: 'pay', task: 'job', input: {}, timeLimit: 6000 });
+      await until(async () =>
+        ((await temporal(task).fetchHistory()).events ?? []).some((event) => event.timerFiredEventAttributes),
+      );
+      await answer(task, 'lead.echo', 'awaitingApproval');
+      expect(await end(task)).toMatchObject(expected);
+    },
+  );
+
   test('an expired question after it can be caught', async () => {
     const result = await run(async ({ call, ask }) => {
       await call(mail, 'pay', PIVOT);
