@@ -14,6 +14,7 @@ import type { Step } from '../core/task/plan';
 import { type ResolvedPolicy, policyOfStep } from '../core/policy';
 import { type ActOutcome, type ActRequest, stepSummary } from '../core/task/activity-payloads';
 import { type TaskState, policyOf } from '../core/task/state';
+import { inOrder, ordersResults } from './local-order';
 import { retryPolicy } from './retry-policy';
 import { omitUndefined } from '../core/omit-undefined';
 
@@ -49,7 +50,8 @@ export function callAgent(state: TaskState, step: Step, call: AgentCall): Promis
   const agents = local
     ? proxyLocalActivities<AgentActivities>({ ...localOptions(policy, attemptsUsed), summary })
     : proxyActivities<AgentActivities>({ ...activityOptions(policy, attemptsUsed), activityId, summary });
-  return (agents[agent] as AgentActivities[string])(envelope, request);
+  const outcome = (agents[agent] as AgentActivities[string])(envelope, request);
+  return local && (state.calls !== undefined || ordersResults()) ? inOrder(outcome) : outcome;
 }
 
 function activityOptions(policy: ResolvedPolicy, attemptsUsed: number): ActivityOptions {

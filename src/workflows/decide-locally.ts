@@ -1,6 +1,7 @@
 import { CancellationScope, patched, proxyLocalActivities } from '@temporalio/workflow';
 import { DECIDE_ACTIVITY } from '../core/names';
 import type { LocalDecision, LocalDecisionRequest } from '../core/task/local-decisions';
+import { inOrder } from './local-order';
 
 /** Returns false for histories in which a task from `defineTask` sent all decisions to the leader's queue. */
 export function decidesLocally(): boolean {
@@ -15,5 +16,5 @@ export function decideLocally<Outcome>(
   const { [DECIDE_ACTIVITY]: decide } = proxyLocalActivities<{
     [DECIDE_ACTIVITY](request: LocalDecisionRequest): Promise<LocalDecision<Outcome> | null>;
   }>({ startToCloseTimeout: '10 seconds', retry: { maximumAttempts: 1 }, summary });
-  return CancellationScope.nonCancellable(() => decide(request)).catch(() => null);
+  return CancellationScope.nonCancellable(() => inOrder(decide(request))).catch(() => null);
 }

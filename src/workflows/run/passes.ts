@@ -10,6 +10,7 @@ import {
 import { failureInfo } from '../../core/failure-info';
 import { PASS_ACTIVITY } from '../../core/names';
 import type { AgentStep } from '../../core/task/plan';
+import { inOrder } from '../local-order';
 import type { TaskRecord } from '../task-record';
 
 type Activities = { [PASS_ACTIVITY](request: PassRequest): Promise<PassOutcome> };
@@ -32,7 +33,7 @@ export class Passes {
     });
     const request = passRequest(task.state, step, { now: Date.now(), token, reassigns });
     try {
-      const outcome = await CancellationScope.nonCancellable(() => pass(request));
+      const outcome = await CancellationScope.nonCancellable(() => inOrder(pass(request)));
       this.token = outcome.token;
       for (const event of passEvents(task.state, outcome)) task.record(event);
     } catch (error) {
