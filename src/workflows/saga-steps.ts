@@ -2,6 +2,7 @@
 import { CancelledFailure } from '@temporalio/common';
 import { CancellationScope, log, patched } from '@temporalio/workflow';
 import { deepCopy } from '../core/deep-copy';
+import { rootCause } from '../core/engine/ending';
 import { toApplicationFailure } from '../core/failure-info';
 import { CadreError, type FailureInfo } from '../core/failures';
 import { jsonBytes } from '../core/json';
@@ -232,9 +233,11 @@ function serialisable(compensate: false | SagaCompensation | undefined): Pick<Ag
   return { compensate: { agent, ...omitUndefined({ input }) } };
 }
 
-function stepFailed({ id, agent }: AgentStep, failure: FailureInfo, { budget }: TaskState): unknown {
+function stepFailed(own: AgentStep, ownFailure: FailureInfo, state: TaskState): unknown {
+  const { step, failure } = rootCause(state, { kind: 'failed', step: own, failure: ownFailure });
+  const { id, agent = 'vote' } = step;
   // Code that runs without a task budget expects StepFailed, also if a daily budget is reached.
-  const short = budget === undefined ? undefined : failure.short;
+  const short = state.budget === undefined ? undefined : failure.short;
   return toApplicationFailure(
     new CadreError(
       short === undefined ? 'StepFailed' : 'BudgetReached',

@@ -8,7 +8,7 @@ describe.each([
   ['with the cache', {}],
   ['without the cache, in short runs', { cache: '0', runEvents: 25 }],
 ])('a task with `run`, %s', (_title, options) => {
-  const { start, end, run } = useStage(options);
+  const { start, end, run, client } = useStage(options);
 
   test('loops, branches, votes and runs calls in parallel', async () => {
     const result = await run(async ({ call, now, random }) => {
@@ -148,6 +148,19 @@ describe.each([
       return [before, await call(origin, 2), await call(origin, 3, { trusted: true }), await call(lead, 4)];
     });
     expect(result).toEqual([[], ['echo'], [], ['echo']]);
+  });
+
+  test("a person's retry of a pivot runs its failed delegate again", async () => {
+    world.lead = (input, { call }) =>
+      input === 'trip' ? call(book, 'flight').then(() => call(lead, 'car')) : call(broken, input);
+    const task = await start(({ call }) => call(lead, 'trip', { kind: 'pivot' }));
+    await stepIs(task, 'lead', 'parked');
+    world.isBroken = false;
+    // A query waits until the workflow has handled the failure.
+    await client().temporal.workflow.getHandle(task.id).query('state');
+    await task.resolve('lead', 'retry');
+    expect(await end(task)).toBe('fixed');
+    expect(world.log).toEqual(['flight']);
   });
 
   test('the running loser of a race is cancelled and undone', async () => {

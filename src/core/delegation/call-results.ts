@@ -106,7 +106,11 @@ export function callError({ id, agent, wait }: CallRecord, failure: FailureInfo)
 }
 
 /** Returns the call whose {@link callError} the caller did not catch. Undefined for any other failure. */
-export function uncaughtCall(state: TaskState, caller: Step, { message }: FailureInfo): Step | undefined {
+export function uncaughtCall(
+  state: TaskState,
+  caller: Pick<Step, 'id'>,
+  { message }: FailureInfo,
+): Step | undefined {
   const step = callStep(state, /^Step "([^"]+)" \(/.exec(message)?.[1] ?? '');
   return step?.call?.by === caller.id ? step : undefined;
 }

@@ -56,7 +56,7 @@ export function stopOf(state: TaskState, driver: Driver): Stop | undefined {
 }
 
 /** Follows a failure that callers did not catch down to the step at which it began. */
-function rootCause(state: TaskState, failed: FailedStep): FailedStep {
+export function rootCause(state: TaskState, failed: FailedStep): FailedStep {
   const step = uncaughtCall(state, failed.step, failed.failure);
   const failure = step && finalFailure(state, step, false);
   return step && failure ? rootCause(state, { kind: 'failed', step, failure }) : failed;

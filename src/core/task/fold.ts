@@ -17,6 +17,7 @@ import { STEP_CHANGES } from './fold/steps';
 import { VOTE_CHANGES } from './fold/votes';
 import { INITIAL_TASK_STATE, type TaskState, mayBeCancelled, planStep, stepState } from './state';
 import { usageReport } from './usage';
+import type { FailureType } from '../failures';
 import { assertNever } from '../json';
 import { omitUndefined } from '../omit-undefined';
 import { CALL_CHANGES, settleCalls, withoutSuspended } from './fold/calls';
@@ -88,7 +89,8 @@ const CHANGES: Changes<TaskEventType> = {
   assignFailed: withLeaderFailure,
   taskCompleted: (state) => ({ ...state, phase: { kind: 'completed' } }),
   taskFailed: (state, { failure }, put) => ({
-    ...withoutSuspended(state, put),
+    // A row that returns to its batch continues later.
+    ...(failure.type === ('BatchStopped' satisfies FailureType) ? state : withoutSuspended(state, put)),
     phase: { kind: state.compensations === undefined ? 'failed' : 'compensated', failure },
   }),
   taskCancelled: (state, _event, put) => ({ ...withoutSuspended(state, put), phase: { kind: 'cancelled' } }),

@@ -26,7 +26,8 @@ import {
   withTerm,
 } from './changes';
 import { withFailure, withoutFailure } from './failures';
-import { isDiscarded } from '../../delegation/call-tree';
+import { uncaughtCall } from '../../delegation/call-results';
+import { callersOf, isDiscarded, openCalls } from '../../delegation/call-tree';
 
 export const STEP_CHANGES: Changes<
   | 'stepAdded'
@@ -89,7 +90,10 @@ export const STEP_CHANGES: Changes<
 
 function onStack(state: TaskState, { step, agent }: StackEntry): TaskState {
   if (!isUndoable(state, { step, agent })) return state;
-  const inFlight = (other: string): boolean => stepState(state, other).kind === 'scheduled';
+  // A caller may run while its call starts, but is undone after it.
+  const callers = callersOf(state, step);
+  const inFlight = (other: string): boolean =>
+    stepState(state, other).kind === 'scheduled' && !callers.some(({ id }) => id === other);
   return withStack(state, pushEntry(state.stack ?? [], { step, agent }, inFlight));
 }
 
@@ -169,7 +173,23 @@ function resolved(state: TaskState, event: TaskEvent & { type: 'stepResolved' },
     const end = { kind: 'completed' as const, output: { value: null }, skipped: note };
     return withPhaseOfQuestions(completed(state, step, end, put));
   }
+  return withPhaseOfQuestions(retried(state, step, put));
+}
+
+/** Lets a step run again. So do the call whose failure it did not catch, and the calls that were cancelled with it. */
+function retried(state: TaskState, step: string, put: Put): TaskState {
+  const now = stepState(state, step);
+  const failure = 'failure' in now ? now.failure : undefined;
+  const cause = failure && uncaughtCall(state, { id: step }, failure);
+  const calls = openCalls(state, step).filter(
+    ({ id }) => id === cause?.id || stepState(state, id).kind === 'cancelled',
+  );
+  // The person has decided only about the failure. An unknown effect of a cancelled call is not repeated.
+  const counted = failure === undefined ? state : resolvedOnceMore(state, step, put);
   // Remove expired questions, so that the step can ask them again.
-  const again = withAnswers(resolvedOnceMore(state, step, put), step, ({ kind }) => kind === 'answered');
-  return withPhaseOfQuestions(withStep(again, step, { kind: 'waiting' }, put));
+  const again = withAnswers(counted, step, ({ kind }) => kind === 'answered');
+  return calls.reduce(
+    (next, { id }) => retried(withoutFailure(next, id), id, put),
+    withStep(again, step, { kind: calls.length === 0 ? 'waiting' : 'suspended' }, put),
+  );
 }
