@@ -1,6 +1,7 @@
 // Runs each guarantee on each path. `-t 'batch row'` selects a column, and `-t '^Undo,'` a row.
 import { LONG } from '../support/long';
 import { PATHS, PATH_IDS, type PathId } from './paths';
+import type { Path } from './paths/path';
 import { GUARANTEES } from './rows';
 import type { Guarantee } from './rows/guarantee';
 import { PATIENCE } from './stage/service';
@@ -12,8 +13,10 @@ beforeAll(async () => {
 }, PATIENCE);
 afterAll(() => stage.close());
 
-function testOf({ long, broken }: Guarantee, path: PathId): jest.It {
-  if ((long && !LONG) || (PATHS[path].host === 'lambda' && !HAS_CONTROLLER)) return test.concurrent.skip;
+function testOf({ name, long, broken }: Guarantee, path: PathId): jest.It {
+  const { host, shortRows }: Path = PATHS[path];
+  const isLong = long ?? shortRows?.includes(name) === false;
+  if ((isLong && !LONG) || (host === 'lambda' && !HAS_CONTROLLER)) return test.concurrent.skip;
   return broken?.[path] === undefined ? test.concurrent : test.concurrent.failing;
 }
 

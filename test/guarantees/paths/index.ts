@@ -1,10 +1,15 @@
 import { batchRow } from './batches';
 import { inProcess } from './in-process';
 import type { Path } from './path';
-import { namedTask, sagaFile } from './tasks';
+import { delegation, namedTask, sagaFile } from './tasks';
+
+/** Calls are ordinary steps, so `npm test` runs only the rows in which the caller plays a part. */
+const shortRows = ['Result', 'Reassignment', 'Failed delegate', 'Cancel', 'Pivot', 'Budget of steps'];
 
 /** The columns of the table. */
 export const PATHS = {
+  run: { title: 'run', host: 'worker', shortRows, open: (context) => namedTask('called', context) },
+  delegation: { title: 'delegation', host: 'worker', shortRows, open: delegation },
   planned: { title: 'planned task', host: 'worker', open: (context) => namedTask('planned', context) },
   saga: { title: 'saga file', host: 'worker', open: sagaFile },
   code: { title: 'workflow code', host: 'worker', open: (context) => namedTask('coded', context) },

@@ -10,6 +10,8 @@ import type { JobStep } from '../team/job';
 export interface Path {
   readonly title: string;
   readonly host: HostKind;
+  /** Names of the rows that `npm test` runs on this path. Default: all rows without `long`. */
+  readonly shortRows?: readonly string[];
   /** Prepares the path for one cell. */
   readonly open: (context: PathContext) => Start;
 }
@@ -21,6 +23,8 @@ export interface PathContext {
   readonly folder: TemporaryFolder;
   /** Changes to the team's configuration. The host already has them. */
   readonly config: CadreConfig | undefined;
+  /** Start of the ids that the task gives to the steps of the scenario. Default: none. */
+  readonly prefix?: string;
   /** Aborts when the cell has ended. */
   readonly signal: AbortSignal;
 }

@@ -23,15 +23,20 @@ export class Person {
   }
 
   async answer(step: string, answer: string): Promise<void> {
-    const { hash } = await this.task.question(step);
-    await this.task.answer(step, answer, { hash });
+    const { hash } = await this.task.question(this.idOf(step));
+    await this.task.answer(this.idOf(step), answer, { hash });
   }
 
   /** Resolves when `step` has an open question of one of the `kinds`. */
   async asked(step: string, ...kinds: Question['kind'][]): Promise<void> {
-    const matches = (one: Question): boolean => one.step === step && kinds.includes(one.kind);
+    const matches = (one: Question): boolean => one.step === this.idOf(step) && kinds.includes(one.kind);
     while (!((await this.questions()).some(matches) && (await this.isWaiting())))
       await delay(POLL_INTERVAL, undefined, { signal: this.context.signal });
+  }
+
+  /** Returns the id that a step of the scenario has in the task. */
+  idOf(step: string): string {
+    return `${this.context.prefix ?? ''}${step}`;
   }
 
   /** The log shows a failure before the workflow has handled it. Until then, `resolve` throws NotParked. */

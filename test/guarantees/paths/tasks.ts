@@ -7,10 +7,22 @@ import type { Outcome, PathContext, Run, RunOptions, Start } from './path';
 import { Person } from './person';
 
 /** Starts a task of the configuration by its name. */
-export function namedTask(name: 'planned' | 'coded', context: PathContext): Start {
+export function namedTask(name: 'planned' | 'coded' | 'called' | 'delegated', context: PathContext): Start {
   const { client, cell } = context;
   return async (steps, { answers, ...options } = {}) =>
     follow(await client.start(name, { cell, steps }, options), context, answers);
+}
+
+/** Lets the agent `lead` call the steps. It counts as one more step in a budget. */
+export function delegation(context: PathContext): Start {
+  const start = namedTask('delegated', { ...context, prefix: 'lead.' });
+  return (steps, options = {}) => {
+    const { budget } = options;
+    return start(
+      steps,
+      budget?.steps === undefined ? options : { ...options, budget: { ...budget, steps: budget.steps + 1 } },
+    );
+  };
 }
 
 /** Writes the steps to a YAML file, and starts it. */
@@ -40,7 +52,7 @@ async function follow<Result>(
     cost: async () => (await task.cost()).total,
     cancel: () => task.cancel(),
     parked: (step) => person.asked(step, 'parked'),
-    resolve: (step, how) => task.resolve(step, how, 'checked'),
+    resolve: (step, how) => task.resolve(person.idOf(step), how, 'checked'),
     resume: async (budget) => follow(await task.resume({ budget }), context, {}, outputOf),
   };
 }

@@ -1,4 +1,4 @@
-import { type Guarantee, step } from './guarantee';
+import { type Guarantee, NO_PIVOT, step } from './guarantee';
 
 const except = { call: '`callTask` runs in the process of its caller, so no worker can take over.' };
 
@@ -92,7 +92,7 @@ export const CRASHES: readonly Guarantee[] = [
     name: 'Pivot after a crash',
     claim:
       "An interrupted effect of the pivot waits for a person. The person's `fail` undoes the earlier steps.",
-    except,
+    except: { ...except, ...NO_PIVOT },
     long: true,
     async scenario({ start, service, crash }) {
       service.reply('b charge', 'hang');

@@ -1,4 +1,4 @@
-import { type Guarantee, step } from './guarantee';
+import { type Guarantee, NO_PIVOT, step } from './guarantee';
 
 const WITH_APPROVAL = [step('a', 'booker'), step('b'), step('c', 'booker', { approval: {} })];
 
@@ -36,11 +36,11 @@ export const PEOPLE: readonly Guarantee[] = [
     claim: "A person's `retry` runs only the failed step again.",
     except: { call: '`callTask` rejects if a person must decide, so there is no task left to resolve.' },
     long: true,
-    async scenario({ start, service }) {
+    async scenario({ start, service, path }) {
       service.reply('c act', 'refuse');
       const run = await start([
         step('a', 'booker'),
-        step('b', 'plain', { kind: 'pivot' }),
+        step('b', 'plain', path in NO_PIVOT ? {} : { kind: 'pivot' }),
         step('c', 'plain', { kind: 'retryable' }),
       ]);
       await run.parked('c');

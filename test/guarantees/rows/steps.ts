@@ -70,7 +70,8 @@ export const STEPS: readonly Guarantee[] = [
     name: 'Private input',
     claim: "A prompt contains the input of its step, but not the rest of the task's input.",
     async scenario({ start, service }) {
-      const run = await start([step('card-4242'), step('a', 'payer'), step('b', 'writer')]);
+      // The prompt of a call names the first step with an untrusted result.
+      const run = await start([step('first'), step('card-4242'), step('a', 'payer'), step('b', 'writer')]);
       expect(await run.outcome()).toEqual({ result: 'written' });
       const { prompt } = await service.received('b call 1');
       expect(prompt).toContain('paid');

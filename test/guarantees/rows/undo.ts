@@ -1,4 +1,4 @@
-import { type Guarantee, step } from './guarantee';
+import { type Guarantee, NO_PIVOT, step } from './guarantee';
 
 export const UNDO: readonly Guarantee[] = [
   {
@@ -9,6 +9,21 @@ export const UNDO: readonly Guarantee[] = [
       const run = await start(['a', 'b', 'c', 'd'].map((id) => step(id, 'booker')));
       expect(await run.outcome()).toEqual({ failed: 'Refused' });
       expect(service.log).toEqual(['a act', 'b act', 'c act', 'c undo', 'b undo', 'a undo']);
+    },
+  },
+  {
+    name: 'Failed delegate',
+    claim:
+      'If a delegate of a model agent fails, it and its siblings are undone. No model call is paid twice.',
+    async scenario({ start, service }) {
+      service.reply('car act', 'refuse');
+      const run = await start([step('a', 'booker'), step('b', 'supervisor'), step('c')]);
+      expect(await run.outcome()).toEqual({ failed: 'Refused' });
+      // The flight and the hotel run in parallel.
+      expect(service.log.join(', ').replaceAll(/hotel (\w+), flight \1/g, 'flight $1, hotel $1')).toBe(
+        'a act, b call 1, flight act, hotel act, b call 2, car act, car undo, flight undo, hotel undo, a undo',
+      );
+      expect(await run.cost()).toMatchObject(service.billed);
     },
   },
   {
@@ -39,6 +54,7 @@ export const UNDO: readonly Guarantee[] = [
   {
     name: 'Pivot',
     claim: 'A failure after the pivot undoes nothing. A person must decide.',
+    except: NO_PIVOT,
     async scenario({ start, service }) {
       service.reply('c act', 'refuse');
       const run = await start([
@@ -53,6 +69,7 @@ export const UNDO: readonly Guarantee[] = [
   {
     name: 'Uncertain pivot',
     claim: 'If the effect of the pivot is unknown, nothing is repeated or undone. A person must decide.',
+    except: NO_PIVOT,
     long: true,
     async scenario({ start, service }) {
       service.reply('b charge', 'fail');

@@ -7,6 +7,8 @@ import { Service, type ServiceRequest } from './service';
 /** Price of the scripted model in US dollars per million tokens. */
 export const PRICE = { input: 1, output: 2 } as const;
 const INPUT_TOKENS = 100;
+/** The bookings that the supervisor delegates, by turn. */
+const BOOKINGS = [['flight', 'hotel'], ['car']];
 
 /** The HTTP server and the model provider. Both pass each request to the {@link Service} of its cell. */
 export class Services {
@@ -59,8 +61,13 @@ export class Services {
     }
   }
 
-  /** Calls the tool in the first turn and answers in the second. Each turn uses all output tokens that it may. */
-  private answer({ messages, turn, maxOutputTokens: outputTokens = 0 }: ScriptedRequest): ScriptedReply {
+  /** Calls the tool or delegates the bookings, and then answers. Each turn uses all output tokens that it may. */
+  private answer({
+    messages,
+    tools,
+    turn,
+    maxOutputTokens: outputTokens = 0,
+  }: ScriptedRequest): ScriptedReply {
     const prompt = messages[0]?.text ?? '';
     const [, cell = '', id = ''] = /"cell":"([^"]+)","id":"([^"]+)"/.exec(prompt) ?? [];
     const service = this.of(cell);
@@ -70,8 +77,13 @@ export class Services {
     service.billed.calls += 1;
     service.billed.tokens += INPUT_TOKENS + outputTokens;
     service.billed.microUsd += INPUT_TOKENS * PRICE.input + outputTokens * PRICE.output;
-    const content =
-      turn === 1 ? { toolCalls: [{ name: 'lookup', input: { cell, id } }] } : { text: 'written' };
+    const turns = tools.some(({ name }) => name === 'booker')
+      ? BOOKINGS.map((ids) =>
+          ids.map((one) => ({ name: 'booker', input: { cell, id: one, previous: null } })),
+        )
+      : [[{ name: 'lookup', input: { cell, id } }]];
+    const toolCalls = turns[turn - 1];
+    const content = toolCalls === undefined ? { text: 'written' } : { toolCalls };
     return { kind: 'answer', usage: { inputTokens: INPUT_TOKENS, outputTokens }, ...content };
   }
 }

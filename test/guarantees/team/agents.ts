@@ -9,7 +9,7 @@ import {
   modelAgent,
 } from 'cadre';
 import { z } from 'zod';
-import type { StepInput } from './job';
+import type { Job, StepInput } from './job';
 
 const input = z.object({ cell: z.string(), id: z.string(), previous: z.unknown() });
 const retry = { maximumAttempts: 3, initialInterval: 10 };
@@ -52,7 +52,10 @@ const undoable: Partial<Definition> = {
 };
 
 /** Makes a model agent. The scripted model calls its tool and then answers, so a step makes two calls. */
-function writer(name: string, more: { readonly budget?: DailyBudget } = {}): AnyAgent {
+function writer(
+  name: string,
+  more: { readonly budget?: DailyBudget; readonly agents?: readonly AnyAgent[] } = {},
+): AnyAgent {
   return modelAgent({
     name,
     description: name,
@@ -83,9 +86,26 @@ function agentsOfPath(path: string): AnyAgent[] {
   ];
 }
 
+/** Calls the steps of a job one after another. Returns the last output. */
+export async function callSteps(
+  { cell, steps }: Job,
+  { call }: Pick<AgentContext, 'call'>,
+): Promise<unknown> {
+  let previous: unknown = null;
+  for (const { agent: name, ...options } of steps)
+    previous = await call(agentNamed(name), { cell, id: options.id, previous }, options);
+  return previous;
+}
+
+export function agentNamed(name: string): AnyAgent {
+  return agents.find((one) => one.name === name) as AnyAgent;
+}
+
+const booker = agent('booker', undoable);
+
 export const agents: readonly AnyAgent[] = [
   agent('plain'),
-  agent('booker', undoable),
+  booker,
   agent('specialist', { skills: ['repair'] }),
   agent('substitute', {
     skills: ['repair'],
@@ -124,5 +144,13 @@ export const agents: readonly AnyAgent[] = [
     },
   }),
   writer('writer'),
+  writer('supervisor', { agents: [booker] }),
+  defineAgent({
+    name: 'lead',
+    description: 'Delegates each step',
+    input: z.custom<Job>(),
+    output: z.unknown(),
+    act: callSteps,
+  }),
   ...(process.env['TEAM_PATHS']?.split(',') ?? []).flatMap(agentsOfPath),
 ];
