@@ -5,6 +5,7 @@ import { rangeActivity } from '../../src/activities/batch/range-activity';
 import { Budgets } from '../../src/activities/budget/budgets';
 import { Memory } from '../../src/activities/knowledge/memory';
 import { type LocalTeamOptions, localTeam } from '../../src/activities/local-run/local-team';
+import { FunctionCache } from '../../src/activities/run/function-cache';
 import type { Replicas } from '../../src/core/agent/replicas';
 import type { RangeOutcome, RangeRequest } from '../../src/core/batch';
 import type { RowTasks } from '../../src/core/batch/row-tasks';
@@ -16,7 +17,8 @@ import { MemoryLedger } from '../../src/storage/memory-ledger';
 import { memoryAccounts } from '../../src/testing/local-task/memory-accounts';
 import type { Random } from '../support/random';
 import { FaultPoints } from './faults/fault-points';
-import { scriptedAgents, scriptedTask } from './scripted-team';
+import type { Scenario } from './scenario';
+import { SCRIPTED_TASKS, scriptedAgents } from './scripted-team';
 import { SimulatedTask } from './simulated-task';
 import { sleep } from './virtual-clock';
 import type { World } from './world';
@@ -47,13 +49,13 @@ export class Cluster {
   private stop: 'cancelled' | 'budgetReached' | undefined;
   private cancelActivity: () => void = ignore;
 
-  /** `faults` and `cancelAt` refer to fault points by their position in {@link passed}. */
+  /** `faults` and `scenario.cancel` refer to fault points by their position in {@link passed}. */
   constructor(
     private readonly world: World,
     private readonly artifacts: ArtifactStore,
     private readonly random: Random,
     private readonly faults: ReadonlyMap<number, Fault>,
-    private readonly cancelAt: number | undefined,
+    private readonly scenario: Scenario,
   ) {}
 
   async runRange(request: RangeRequest): Promise<RangeEnd> {
@@ -122,10 +124,10 @@ export class Cluster {
     const { world } = this;
     const number = this.passed.push(point) - 1;
     const fault = this.faults.get(number);
-    world.trace(`  ${number} ${point} ${fault ?? ''}${number === this.cancelAt ? ' cancel' : ''}`);
+    world.trace(`  ${number} ${point} ${fault ?? ''}${number === this.scenario.cancel?.at ? ' cancel' : ''}`);
     world.hasLostWork ||= fault !== undefined && fault !== 'shutdown';
     world.hasZombie ||= fault === 'stall';
-    if (number === this.cancelAt) {
+    if (number === this.scenario.cancel?.at) {
       this.stop = 'cancelled';
       this.cancelActivity();
     }
@@ -135,7 +137,8 @@ export class Cluster {
   private teamOptions(points: FaultPoints): LocalTeamOptions {
     return {
       cadre: 'simulation',
-      tasks: new Map([[scriptedTask.name, scriptedTask]]),
+      tasks: new Map(SCRIPTED_TASKS.map((task) => [task.name, task])),
+      functions: new FunctionCache(this.scenario.caches ? Infinity : 0),
       agents: new Map(scriptedAgents(() => this.world, points).map((agent) => [agent.name, agent])),
       artifacts: points.artifacts(this.artifacts),
       ledger: points.ledger(this.ledger),

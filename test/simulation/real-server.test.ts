@@ -6,8 +6,8 @@ import { rounds } from '../support/long';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
 import { FaultPoints } from './faults/fault-points';
 import { runSimulation } from './run-simulation';
-import { type RowScript, type StepScript, randomScenario } from './scenario';
-import { scriptedAgents, scriptedTask } from './scripted-team';
+import { type RowScript, type StepScript, randomScenario, scriptOf } from './scenario';
+import { SCRIPTED_TASKS, scriptedAgents } from './scripted-team';
 import { sleep } from './virtual-clock';
 import { World } from './world';
 
@@ -21,7 +21,7 @@ let simulated: string[][];
 beforeAll(async () => {
   simulated = JSON.parse(await runSimulation('--endings', `${SCENARIOS}`)) as string[][];
   const agents = scriptedAgents((task) => worlds.get(task) as World, new FaultPoints(async () => undefined));
-  cadre = await startServerCadre(agents, { tasks: [scriptedTask] });
+  cadre = await startServerCadre(agents, { tasks: SCRIPTED_TASKS });
 });
 
 afterAll(() => cadre.close());
@@ -29,22 +29,22 @@ afterAll(() => cadre.close());
 test.each(Array.from({ length: SCENARIOS }, (_, seed) => seed))(
   'the rows of scenario %i end alike as tasks',
   async (seed) => {
-    const endings = randomScenario(seed).rows.map((row, index) =>
-      runAsTask(`scenario-${seed}-${index}`, row),
-    );
+    const { task, rows } = randomScenario(seed);
+    const endings = rows.map((row, index) => runAsTask(task, `scenario-${seed}-${index}`, row));
     expect(await Promise.all(endings)).toEqual(simulated[seed]);
   },
 );
 
-async function runAsTask(id: string, steps: RowScript): Promise<string> {
+async function runAsTask(name: string, id: string, steps: RowScript): Promise<string> {
   const world = new World();
   worlds.set(id, world);
-  const task = await cadre.client.start<typeof scriptedTask>('scripted', { steps }, { id });
+  const task = await cadre.client.start(name, { steps }, { id });
   for (;;) {
     await sleep(POLL_INTERVAL);
     const { state } = await task.describe();
     if (isOpen(state.phase)) {
-      for (const step of steps) await answer(task, state, step, world).catch(unlessWithdrawn);
+      for (const step of Object.keys(state.steps))
+        await answer(task, state, step, scriptOf(steps, step), world).catch(unlessWithdrawn);
       continue;
     }
     if (state.phase.kind === 'completed') world.checkAll(steps, await task.result());
@@ -58,15 +58,16 @@ async function runAsTask(id: string, steps: RowScript): Promise<string> {
 async function answer(
   task: TaskHandle<unknown>,
   state: TaskState,
-  { id, approval }: StepScript,
+  id: string,
+  script: StepScript | undefined,
   world: World,
 ): Promise<void> {
   const now = stepState(state, id);
   if (isParked(state, id)) await task.resolve(id, 'retry');
   else if (now.kind === 'asking') await task.answer(id, 'yes', { hash: now.hash });
-  else if (now.kind === 'awaitingApproval') {
-    if (approval === 'yes') world.approved.add(id);
-    await task.answer(id, approval, { hash: now.hash });
+  else if (now.kind === 'awaitingApproval' && script !== undefined) {
+    if (script.approval === 'yes') world.approved.add(script.id);
+    await task.answer(id, script.approval, { hash: now.hash });
   }
 }
 

@@ -1,4 +1,4 @@
-/** Random plans, and the things that a user does to their batch. */
+/** Random tasks, and the things that a user does to their batch. */
 import { Random } from '../support/random';
 
 export interface StepScript {
@@ -21,12 +21,20 @@ export interface StepScript {
   readonly learns: boolean;
   /** True if another agent can take the step after a failure. */
   readonly hasBackup: boolean;
+  /** True if the caller catches the failure of the step, and continues without it. */
+  readonly isCaught: boolean;
+  /** Steps that the agent calls after its own effect. */
+  readonly delegates: RowScript;
 }
 
 export type RowScript = readonly StepScript[];
 
 export interface Scenario {
   readonly rows: readonly RowScript[];
+  /** `planned`: the steps are a plan. `called`: the function `run` calls them. */
+  readonly task: 'planned' | 'called';
+  /** False if each pass replays the function from its start. */
+  readonly caches: boolean;
   readonly atOnce: number;
   /** The budget allows one call or step at first, and one more after each stop. */
   readonly budget: 'none' | 'calls' | 'steps';
@@ -35,11 +43,19 @@ export interface Scenario {
   readonly retriesFailed: boolean;
 }
 
+/** Each level of delegation adds a letter to the id, so this allows two levels. */
+const ID_LENGTH = 4;
+
 export function randomScenario(seed: number): Scenario {
   const random = new Random(seed);
   const cancel = { at: Math.floor(random.between(0, 24)), undo: chance(random, 0.6) };
+  const task = random.oneOf(['planned', 'called'] as const);
   return {
-    rows: Array.from({ length: random.oneOf([1, 1, 1, 1, 2]) }, (_, row) => randomRow(random, row + 1)),
+    task,
+    caches: chance(random, 0.5),
+    rows: Array.from({ length: random.oneOf([1, 1, 1, 1, 2]) }, (_, row) =>
+      randomRow(random, row + 1, task === 'called'),
+    ),
     atOnce: random.oneOf([1, 2]),
     budget: random.oneOf(['none', 'none', 'none', 'calls', 'steps'] as const),
     cancel: chance(random, 0.3) ? cancel : undefined,
@@ -47,13 +63,39 @@ export function randomScenario(seed: number): Scenario {
   };
 }
 
-function randomRow(random: Random, row: number): RowScript {
+function randomRow(random: Random, row: number, isCalled: boolean): RowScript {
   const ids = ['a', 'b', 'c', 'd'].slice(0, random.oneOf([1, 2, 2, 3, 3, 4])).map((name) => name + row);
   const pivot = chance(random, 0.4) ? ids.indexOf(random.oneOf(ids)) : Infinity;
   return ids.map((id, index) => ({
-    id,
+    ...randomStep(
+      random,
+      id,
+      index < pivot ? 'compensable' : index === pivot ? 'pivot' : 'retryable',
+      isCalled,
+    ),
     needs: ids.slice(0, index).filter((_, need) => index === pivot || need === pivot || chance(random, 0.5)),
-    kind: index < pivot ? 'compensable' : index === pivot ? 'pivot' : 'retryable',
+  }));
+}
+
+function randomDelegates(random: Random, caller: string, kind: StepScript['kind']): RowScript {
+  if (caller.length >= ID_LENGTH || !chance(random, 0.15)) return [];
+  const ids = ['x', 'y', 'z'].slice(0, random.oneOf([1, 2, 2, 3])).map((name) => caller + name);
+  return ids.map((id, index) => ({
+    ...randomStep(random, id, kind === 'pivot' ? 'compensable' : kind, true),
+    needs: ids.slice(0, index).filter(() => chance(random, 0.5)),
+  }));
+}
+
+function randomStep(
+  random: Random,
+  id: string,
+  kind: StepScript['kind'],
+  isCalled: boolean,
+): Omit<StepScript, 'needs'> {
+  const delegates = randomDelegates(random, id, kind);
+  return {
+    id,
+    kind,
     effect: random.oneOf(['keyed', 'once', 'reconciled'] as const),
     failure: chance(random, 0.35)
       ? random.oneOf(['refused', 'lostReply', 'beforeEffect', 'afterEffect', 'final'] as const)
@@ -61,12 +103,41 @@ function randomRow(random: Random, row: number): RowScript {
     undoFailures: random.oneOf([0, 0, 0, 0, 1, 2]),
     attempts: random.oneOf([1, 2, 3]),
     duration: random.oneOf([0, 3, 20]),
-    approval: chance(random, 0.1) ? (index <= pivot && chance(random, 0.3) ? 'no' : 'yes') : 'none',
+    approval: chance(random, 0.1) ? (kind !== 'retryable' && chance(random, 0.3) ? 'no' : 'yes') : 'none',
     asks: chance(random, 0.08),
     calls: chance(random, 0.35),
     learns: chance(random, 0.2),
-    hasBackup: index < pivot && chance(random, 0.2),
+    hasBackup: kind === 'compensable' && chance(random, 0.2),
+    isCaught: isCalled && kind === 'compensable' && chance(random, 0.4),
+    delegates: kind === 'pivot' ? withoutRefusals(delegates) : delegates,
+  };
+}
+
+/** A pivot that has begun must complete, so a person who keeps refusing would be asked without end. */
+function withoutRefusals(steps: RowScript): RowScript {
+  return steps.map((step) => ({
+    ...step,
+    approval: step.approval === 'no' ? 'yes' : step.approval,
+    delegates: withoutRefusals(step.delegates),
   }));
+}
+
+/** Returns the steps with their direct and indirect delegates. */
+export function allSteps(steps: RowScript): RowScript {
+  return steps.flatMap((step) => [step, ...allSteps(step.delegates)]);
+}
+
+/** Returns true if the script gives one of the steps a reason to fail. */
+export function mayFail(steps: RowScript): boolean {
+  return steps.some(
+    ({ failure, approval, delegates }) =>
+      failure !== 'none' || approval === 'no' || mayFail(delegates.filter(({ isCaught }) => !isCaught)),
+  );
+}
+
+/** Returns the script of a step of the task, such as `a1.a1x` or `b1-2`. */
+export function scriptOf(steps: RowScript, step: string): StepScript | undefined {
+  return allSteps(steps).find(({ id }) => id === step.replaceAll(/^.*\.|-\d+$/g, ''));
 }
 
 export function chance(random: Random, probability: number): boolean {

@@ -1,15 +1,15 @@
-/** Agents that follow the script of a step, and the task that turns the script of a row into a plan. */
+/** Agents that follow the script of a step, and the tasks that plan or call the steps of a row. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { ApplicationFailure } from '@temporalio/common';
 import type { AgentContext } from '../../src/activities/agent-context';
 import { type AnyAgent, type Undo, defineAgent } from '../../src/activities/define-agent';
 import { defineTask } from '../../src/activities/tasks/define-task';
-import { type PlannedStep, step } from '../../src/activities/tasks/step';
+import { type PlannedStep, type StepOptions, step } from '../../src/activities/tasks/step';
 import { failureInfo } from '../../src/core/failure-info';
 import type { FaultPoints } from './faults/fault-points';
 import type { RowScript, StepScript } from './scenario';
 import { sleep } from './virtual-clock';
-import type { World } from './world';
+import type { Outputs, World } from './world';
 
 interface Input {
   readonly script: StepScript;
@@ -24,24 +24,53 @@ const SOLO = declareAgent('solo', []);
 const PRIMARY = declareAgent('primary', ['booking']);
 const BACKUP = declareAgent('backup', ['booking']);
 
-export const scriptedTask = defineTask({
-  name: 'scripted',
-  description: 'Runs the steps of a script.',
-  input: unchecked<{ steps: RowScript }>(),
-  plan({ steps }) {
-    const planned: PlannedStep[] = [];
-    for (const script of steps) {
-      const { id, kind, attempts, approval, hasBackup } = script;
-      const needs = planned.filter((one) => script.needs.includes(one.id)).map(({ output }) => output);
-      const options = { id, kind, policy: { retry: { maximumAttempts: attempts } } };
-      const agent = hasBackup ? PRIMARY : SOLO;
-      planned.push(
-        step(agent, { script, needs }, approval === 'none' ? options : { ...options, approval: true }),
-      );
+export const SCRIPTED_TASKS = [
+  defineTask({
+    name: 'planned',
+    description: 'Plans the steps of a script.',
+    input: unchecked<{ steps: RowScript }>(),
+    plan({ steps }) {
+      const planned: PlannedStep[] = [];
+      for (const script of steps) {
+        const needs = planned.filter((one) => script.needs.includes(one.id)).map(({ output }) => output);
+        planned.push(step(agentOf(script), { script, needs }, optionsOf(script)));
+      }
+      return planned.at(-1) as PlannedStep;
+    },
+  }),
+  defineTask({
+    name: 'called',
+    description: 'Calls the steps of a script.',
+    input: unchecked<{ steps: RowScript }>(),
+    run: ({ steps }, { call }) => callSteps(steps, call, []),
+  }),
+];
+
+/** Calls each step as soon as its needs have ended. `base`: the effects that all steps build on. */
+function callSteps(steps: RowScript, call: AgentContext['call'], base: readonly string[]): Promise<Outputs> {
+  const outputs = new Map<string, Promise<unknown>>();
+  const callStep = async (script: StepScript): Promise<unknown> => {
+    const before = await Promise.all(script.needs.flatMap((id) => outputs.get(id) ?? []));
+    const needs = [...base, ...before.filter((output) => output !== null)];
+    try {
+      return await call(agentOf(script), { script, needs }, optionsOf(script));
+    } catch (error) {
+      if (script.isCaught) return null;
+      throw error;
     }
-    return planned.at(-1) as PlannedStep;
-  },
-});
+  };
+  for (const script of steps) outputs.set(script.id, callStep(script));
+  return Promise.all(outputs.values());
+}
+
+function agentOf({ hasBackup }: StepScript): AnyAgent {
+  return hasBackup ? PRIMARY : SOLO;
+}
+
+function optionsOf({ id, kind, attempts, approval }: StepScript): Omit<StepOptions, 'needs'> {
+  const options = { id, kind, policy: { retry: { maximumAttempts: attempts } } };
+  return approval === 'none' ? options : { ...options, approval: true };
+}
 
 /** Returns the agents of one worker. They reach the world of a task only while that worker lives. */
 export function scriptedAgents(worldOf: (task: string) => World, points: FaultPoints): AnyAgent[] {
@@ -92,8 +121,9 @@ class ScriptedAttempt {
     if (failure === 'final') throw ApplicationFailure.nonRetryable('Declined', 'Declined');
     if (failure === 'beforeEffect') throw new Error('Failed before the effect');
     const output = await this.effect(input, context.attempt === 1 ? failure : 'none');
+    const delegated = await callSteps(script.delegates, context.call, [id]);
     if (failure === 'afterEffect') throw new Error('Failed after the effect');
-    world.succeeded.add(id);
+    world.succeeded.set(id, delegated);
     return output;
   }
 

@@ -14,8 +14,7 @@ import { load } from '../../src/storage/stored-values';
 import { Random } from '../support/random';
 import { BATCH_ID, Cluster, type Fault } from './cluster';
 import { MemoryArtifacts } from './faults/memory-artifacts';
-import type { RowScript, Scenario } from './scenario';
-import { scriptedTask } from './scripted-team';
+import { type RowScript, type Scenario, type StepScript, allSteps, mayFail, scriptOf } from './scenario';
 import { World } from './world';
 
 /** A batch that stops or waits more often than this counts as endless. */
@@ -35,7 +34,7 @@ export class SimulatedBatch {
     trace?: (line: string) => void,
   ) {
     this.world = new World((id) => this.isRecorded(id), trace);
-    this.cluster = new Cluster(this.world, this.artifacts, new Random(seed), faults, scenario.cancel?.at);
+    this.cluster = new Cluster(this.world, this.artifacts, new Random(seed), faults, scenario);
     if (scenario.budget !== 'none') this.world.limits[scenario.budget] = 1;
   }
 
@@ -51,13 +50,13 @@ export class SimulatedBatch {
   }
 
   private async upload(): Promise<BatchInput> {
-    const { rows: scripts, atOnce } = this.scenario;
+    const { rows: scripts, task, atOnce } = this.scenario;
     const count = scripts.length;
     const rows = await this.artifacts.put(
       Buffer.from(scripts.map((steps) => JSON.stringify({ steps })).join('\n')),
     );
     const ranges = await this.artifacts.put(Buffer.from(JSON.stringify([{ rows, first: 1, count }])));
-    return { version: 2, task: scriptedTask.name, ranges, rangeCount: 1, rowCount: count, atOnce };
+    return { version: 2, task, ranges, rangeCount: 1, rowCount: count, atOnce };
   }
 
   private async runToEnd(batch: BatchInput): Promise<readonly RowRecord[]> {
@@ -97,12 +96,9 @@ export class SimulatedBatch {
 
   private approves(step: string): boolean {
     const { world, scenario } = this;
-    if (
-      world.isRepaired ||
-      scenario.rows.flat().some(({ id, approval }) => id === step && approval === 'yes')
-    )
-      world.approved.add(step);
-    return world.approved.has(step);
+    const { id, approval } = scriptOf(scenario.rows.flat(), step) as StepScript;
+    if (world.isRepaired || approval === 'yes') world.approved.add(id);
+    return world.approved.has(id);
   }
 
   /** Checks that each row has all of its effects, has none, or waits for a person. */
@@ -116,9 +112,11 @@ export class SimulatedBatch {
     }
   }
 
-  private async checkRow(row: RowScript, end: RowRecord | null | undefined): Promise<void> {
-    if (end?.kind === 'completed') this.world.checkAll(row, await load(this.artifacts, end.output));
-    else this.world.checkNothing(row);
+  /** Returns the steps whose effects must stand. */
+  private async checkRow(row: RowScript, end: RowRecord | null | undefined): Promise<RowScript> {
+    if (end?.kind === 'completed') return this.world.checkAll(row, await load(this.artifacts, end.output));
+    this.world.checkNothing(row);
+    return [];
   }
 
   private async checkResults(stored: StoredRange, totals: RangeOutcome): Promise<readonly RowRecord[]> {
@@ -133,12 +131,14 @@ export class SimulatedBatch {
       const result = results[index];
       const isCompleted = result?.kind === 'completed';
       world.trace(`result ${JSON.stringify(result)}`);
-      await this.checkRow(row, result);
-      const hasCause =
-        !world.isRepaired && row.some((step) => step.failure !== 'none' || step.approval === 'no');
+      const kept = await this.checkRow(row, result);
+      const hasCause = !world.isRepaired && mayFail(row.filter(({ isCaught }) => !isCaught));
       world.check(isCompleted || hasCause || world.hasLostWork, `Failure without a cause: row ${index + 1}`);
-      for (const { id, learns } of row)
-        world.check(this.counter(id) === (learns && isCompleted ? 1 : 0), `Wrong knowledge: ${id}`);
+      for (const step of allSteps(row))
+        world.check(
+          this.counter(step.id) === (step.learns && kept.includes(step) ? 1 : 0),
+          `Wrong knowledge: ${step.id}`,
+        );
     }
     const { calls } = totalOf(results.flatMap(({ usage = [] }) => usage));
     const recorded = [...new Set(world.payments)].filter((id) => this.isRecorded(id)).length;

@@ -1,4 +1,5 @@
 /** Replaces the clock and the timers of this process, so that schedules are deterministic and never wait. */
+import callbackTimers from 'node:timers';
 import timers from 'node:timers/promises';
 import zlib from 'node:zlib';
 
@@ -29,6 +30,7 @@ export class VirtualClock {
       clearInterval: clear,
     });
     Object.assign(timers, { setTimeout: sleep, setImmediate: () => sleep(0) });
+    Object.assign(callbackTimers, { setImmediate });
     Date.now = () => this.now;
     performance.now = () => this.now - START;
     // Compression runs in the thread pool, whose timing differs between runs.

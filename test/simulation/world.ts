@@ -1,6 +1,9 @@
 /** The outside ledger: the effects, payments and attempts that really happened. It never reads a task's state. */
 import type { AgentContext } from '../../src/activities/agent-context';
-import type { RowScript, StepScript } from './scenario';
+import { type RowScript, type StepScript, allSteps, mayFail } from './scenario';
+
+/** The outputs that a caller got, in the order of its steps. Null stands for a caught failure. */
+export type Outputs = readonly unknown[];
 
 export interface Effect {
   /** The idempotency key and the agent. It is also the output of the step. */
@@ -19,8 +22,8 @@ export interface SeenAttempt {
 
 export class World {
   readonly violations: string[] = [];
-  /** Ids of the effects whose agents have returned an output. */
-  readonly succeeded = new Set<string>();
+  /** Ids of the effects whose agents have returned an output, with the outputs of their delegates. */
+  readonly succeeded = new Map<string, Outputs>();
   readonly approved = new Set<string>();
   readonly payments: string[] = [];
   readonly limits = { calls: Infinity, steps: Infinity };
@@ -114,21 +117,36 @@ export class World {
     return [...this.effects.values()].filter(({ step }) => steps.some(({ id }) => id === step.id));
   }
 
-  checkAll(row: RowScript, output: unknown): void {
-    for (const step of row) {
-      const done = this.effectsOf([step]).filter(({ id }) => this.succeeded.has(id));
-      this.check(done.length > 0, `Success reported without a step: ${step.id}`);
-      this.check(step !== row.at(-1) || done.some(({ id }) => id === output), `Wrong result: ${step.id}`);
-    }
+  /** Checks the effects and the result of a completed row. Returns the steps that were not given up. */
+  checkAll(row: RowScript, result: unknown): RowScript {
+    if (Array.isArray(result)) return this.checkOutputs(row, result);
+    // A plan returns only its last output.
+    const outputOf = (step: StepScript): unknown =>
+      this.effectsOf([step]).findLast(({ id }) => this.succeeded.has(id))?.id;
+    return this.checkOutputs(row, [...row.slice(0, -1).map(outputOf), result]);
+  }
+
+  private checkOutputs(steps: RowScript, outputs: Outputs): RowScript {
+    return steps.flatMap((step, index) => {
+      if (step.isCaught && outputs[index] === null) {
+        this.checkNothing([step]);
+        this.check(this.hasLostWork || mayFail([step]), `Failure without a cause: ${step.id}`);
+        return [];
+      }
+      const effect = this.effectsOf([step]).find(({ id }) => id === outputs[index]);
+      const delegated = effect && this.succeeded.get(effect.id);
+      this.check(delegated !== undefined, `Success reported without a step: ${step.id}`);
+      return [step, ...this.checkOutputs(step.delegates, delegated ?? [])];
+    });
   }
 
   checkNothing(row: RowScript): void {
-    for (const { id } of this.effectsOf(row)) this.check(false, `Effect not undone: ${id}`);
+    for (const { id } of this.effectsOf(allSteps(row))) this.check(false, `Effect not undone: ${id}`);
   }
 
   /** Describes the end of a row without its keys, for comparison with another run. */
   endingOf(row: RowScript, kind: string): string {
-    const effects = this.effectsOf(row).map(({ id, step }) => `${step.id} by ${id.split(' ')[1]}`);
+    const effects = this.effectsOf(allSteps(row)).map(({ id, step }) => `${step.id} by ${id.split(' ')[1]}`);
     return [kind, ...effects.sort()].join(', ');
   }
 }
