@@ -126,6 +126,19 @@ describe.each(SDKS)('the built function with Temporal SDK %s', (sdk) => {
     expect(emulator.invocations.length).toBeGreaterThan(before);
   });
 
+  test('continues `run` after a sleep in a later invocation, and lets a model delegate', async () => {
+    const { emulator } = team;
+    await emulator.settled();
+    const [invocations, calls] = [emulator.invocations.length, model.calls.length];
+    expect(await run('journey')).toMatchObject({
+      status: 'completed',
+      outputs: { results: [containing('seat 7')] },
+    });
+    expect(service.effects).toEqual(['booked flight', 'reserved']);
+    expect(model.calls).toHaveLength(calls + 2);
+    expect(emulator.invocations.length).toBeGreaterThan(invocations + 1);
+  });
+
   test('undoes a failed saga in reverse order', async () => {
     team.project.folder.write('trip.yaml', SAGA);
     await expect(cadre('saga', 'run', 'trip.yaml', '--no-worker')).rejects.toThrow(

@@ -77,11 +77,38 @@ const decliner = defineAgent({
   act: () => Promise.reject(new Error('The card is declined')),
 });
 
-export const agents = [...providerAgents, mcp, cashier, booker, decliner];
+const reserver = defineAgent({
+  name: 'reserver',
+  description: 'Reserves a seat',
+  input: nothing,
+  output: z.string(),
+  act: (_input, { once }) => once('reserve', () => post('reserved')).then(() => 'seat 7'),
+});
+
+const supervisor = modelAgent({
+  name: 'supervisor',
+  description: 'Delegates the reservation',
+  instructions,
+  input: nothing,
+  output,
+  agents: [reserver],
+});
+
+export const agents = [...providerAgents, mcp, cashier, booker, decliner, supervisor];
 
 export const tasks = [
   ...[...providerAgents, mcp].map((agent) =>
     defineTask({ name: agent.name, description: agent.name, input: nothing, plan: () => step(agent, {}) }),
   ),
   defineTask({ name: 'refund', description: 'Refunds', input: nothing, plan: () => step(cashier, {}) }),
+  defineTask({
+    name: 'journey',
+    description: 'Books a flight, sleeps, and lets a model delegate',
+    input: nothing,
+    async run(_input, { call, sleep }) {
+      await call(booker, 'flight');
+      await sleep('20 seconds');
+      return call(supervisor, {});
+    },
+  }),
 ];
