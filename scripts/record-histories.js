@@ -138,6 +138,10 @@ async function main() {
       await called(context);
       throw ApplicationFailure.nonRetryable('for good', 'Broken');
     }),
+    agent('delegator', async (last, { call }) => {
+      await Promise.all([call({ name: 'undoable' }, 1), call({ name: 'caller' }, 2)]);
+      return call({ name: last }, 3);
+    }),
     agent('releaser', () => null),
     agent('asker', (_input, { ask }) => ask({ name: 'go', question: 'Shall I?', options: ['yes', 'no'] })),
     agent('hasty', (_input, { ask }) =>
@@ -177,6 +181,34 @@ async function main() {
         undefined,
       ),
   });
+  const RUNS = {
+    'run-calls': async ({ call, now, random }) => {
+      const first = await call(echo, [now(), random()]);
+      await Promise.all([
+        call(echo, first),
+        call({ name: 'big' }, 1),
+        call([{ name: 'yes' }, { name: 'yes' }], 1),
+      ]);
+      return call({ name: 'delegator' }, 'echo');
+    },
+    'run-caught': ({ call }) => call({ name: 'delegator' }, 'broken').catch(() => call(echo, 'instead')),
+    'run-sleep': async ({ call, sleep }) => {
+      await sleep(100);
+      await Promise.race([call({ name: 'slow' }, 1), sleep(1000)]);
+    },
+    'run-message': async ({ receive }) => [
+      await receive('signed', { schema: z.string(), within: '1h' }),
+      await receive('paid', { within: 100 }).catch(({ type }) => type),
+    ],
+    // The timer is open during the continue-as-new.
+    'run-continued': async ({ call, sleep }) => {
+      const deadline = sleep('1h');
+      for (let round = 0; round < 14; round += 1) await Promise.race([call(echo, round), deadline]);
+    },
+  };
+  const runs = Object.entries(RUNS).map(([name, run]) =>
+    defineTask({ name, description: name, input: z.unknown(), run: (_input, context) => run(context) }),
+  );
   const step = (id, name, more = {}) => ({ id, agent: name, instruction: `do ${id}`, ...more });
   const vote = (id, voters, more = {}) => ({
     id,
@@ -192,6 +224,8 @@ async function main() {
       input: { names: ['caller', 'undoable', 'broken', 'echo'] },
       budget: { calls: 5 },
     },
+    ...Object.fromEntries(runs.map(({ name }) => [name, { goal: name, task: name, input: {} }])),
+    'delegate-failed': { goal: 'delegate', plan: { steps: [step('a', 'delegator', { input: 'broken' })] } },
     retried: { goal: 'retry', plan: { steps: [step('a', 'flaky'), step('b', 'echo', { needs: ['a'] })] } },
     'handed-back': { goal: 'hand back', plan: { steps: [step('a', 'handed')] } },
     failed: {
@@ -333,7 +367,12 @@ async function main() {
   try {
     const artifacts = new FileArtifactStore(folder);
     const client = new CadreClient(temporal, { artifacts });
-    const worker = await CadreWorker.create({ connection, agents, tasks: [chain, count, twice], artifacts });
+    const worker = await CadreWorker.create({
+      connection,
+      agents,
+      tasks: [chain, count, twice, ...runs],
+      artifacts,
+    });
     mkdirSync(FOLDER, { recursive: true });
     await worker.runUntil(async () => {
       for (const [shape, input] of Object.entries(SHAPES)) await record(client, temporal, shape, input);
@@ -394,6 +433,12 @@ async function record(client, temporal, shape, input) {
       await new Promise((resolve) => setTimeout(resolve, 50));
     }
     await task.answer('a', 'yes', { hash: (await task.question('a')).hash, by: 'somebody', note: 'a note' });
+  }
+  if (shape === 'run-message') {
+    while ((await task.describe()).state.steps.receive === undefined)
+      await new Promise((resolve) => setTimeout(resolve, 50));
+    await task.send('signed', 7, { id: 'invalid' });
+    await task.send('signed', 'yes', { id: 'valid' });
   }
   if (shape === 'compensated') {
     while ((await task.describe()).state.phase.kind !== 'needsAttention')

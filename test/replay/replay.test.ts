@@ -62,6 +62,7 @@ test('there is a recording for every kind of workflow', () => {
       'cancelled',
       'compensated',
       'continued-as-new',
+      'delegate-failed',
       'election',
       'election-resumed',
       'failed',
@@ -85,6 +86,11 @@ test('there is a recording for every kind of workflow', () => {
       'row-looping',
       'row-not-undone',
       'row-rejected',
+      'run-calls',
+      'run-caught',
+      'run-continued',
+      'run-message',
+      'run-sleep',
       'saga-approved',
       'saga-resumed',
       'saga-time-limit',
@@ -96,7 +102,12 @@ test('there is a recording for every kind of workflow', () => {
     ].sort(),
   );
   expect(files).toEqual(
-    expect.arrayContaining(['asked-2.json', 'continued-as-new-2.json', 'own-saga-2.json']),
+    expect.arrayContaining([
+      'asked-2.json',
+      'continued-as-new-2.json',
+      'own-saga-2.json',
+      'run-continued-2.json',
+    ]),
   );
 });
 
