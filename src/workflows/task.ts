@@ -18,8 +18,11 @@ export function task(start: TaskInput | Resume<TaskState>): Promise<TaskResult> 
 /** Runs a task (`led` is true) or a saga. */
 export function runTask(start: unknown, led: boolean): Promise<TaskResult> {
   const run = new TaskRun(led);
+  // An update can arrive with the start of a run, and runs as soon as its handler is set. `execute` must
+  // restore the state before that.
+  const result = run.execute(start);
   handleMessages(() => run.state, run.humanInput);
-  return run.execute(start);
+  return result;
 }
 
 /** Handles the query `state` and the updates with which people answer. */

@@ -1,4 +1,5 @@
 // Calls next to pivots, cancellations, time limits, terminations and forks.
+import { WithStartWorkflowOperation } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import type { TaskHandle } from '../../src/client/task-handle';
 import type { CadreError } from '../../src/core/failures';
@@ -27,6 +28,26 @@ async function answer(task: TaskHandle<unknown>, step: string, kind: string, tex
   await task.answer(step, text, { hash: question.hash });
   return question;
 }
+
+test('an answer that arrives with the start of the next run is accepted', async () => {
+  const asking = await start(async ({ ask }) => (await ask('Ready?')).answer);
+  const snapshot = await stepIs(asking, 'ask', 'asking');
+  const { hash } = await asking.question('ask');
+  const { runId, taskQueue } = await temporal(asking).describe();
+  await temporal(asking).terminate();
+  const next = client().task(`${asking.id}-next`);
+  const origin = { kind: 'continuedAsNew', workflowId: asking.id, runId };
+  await client().temporal.workflow.executeUpdateWithStart('answer', {
+    args: [{ step: 'ask', answer: 'yes', hash, note: '' }],
+    startWorkflowOperation: new WithStartWorkflowOperation('task', {
+      workflowId: next.id,
+      taskQueue,
+      args: [{ snapshot, origin, overrides: {} }],
+      workflowIdConflictPolicy: 'FAIL',
+    }),
+  });
+  expect(await end(next)).toBe('yes');
+});
 
 describe('a pivot', () => {
   test('a cancellation after it does not stop messages while a question is open', async () => {
