@@ -72,5 +72,8 @@ export type { Ballot, CastBallot, Quorum, Vote, VoteOutcome } from './core/task/
 export type { OpenBreaker, Roster, RosterEntry } from './core/policy';
 /** Temporal's own: `throw ApplicationFailure.nonRetryable('no such city', 'CityUnknown')`. */
 export { ApplicationFailure } from '@temporalio/common';
+export { type FileOptions, file } from './activities/files/file';
+export type { StoredFile } from './core/files/stored-file';
+export { storeFile } from './storage/files/store-file';
 export type { ArtifactStore } from './storage/artifact-store';
 export type { ArtifactReference, Stored } from './core/stored';

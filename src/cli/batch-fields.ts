@@ -1,9 +1,11 @@
 import { basename } from 'node:path';
 import { TaskFields } from '../activities/batch/cells/task-fields';
 import type { Task } from '../activities/tasks/define-task';
-import { rowsOfFile } from '../client/batch-rows';
+import { sourceOf } from '../client/batch/given-rows';
 import { CadreError } from '../core/failures';
 import { isRecord } from '../core/json';
+import { rowFileField } from '../activities/files/row-file-field';
+import { NO_STORE } from '../storage/files/store-file';
 
 /** Rows that are checked. One wrong row must not stop the others. */
 const ROWS_CHECKED = 20;
@@ -17,7 +19,7 @@ export async function checkFields(file: string, task: Task): Promise<readonly st
   if (fields.all.length === 0 || fields.isPreprocessed) return [];
   const needed = fields.all.filter(({ isRequired }) => isRequired).map(({ name }) => name);
   const source = file === '-' ? 'standard input' : basename(file);
-  const { rows, fromTable } = await rowsOfFile(file);
+  const { rows, fromTable } = await sourceOf({ rows: file, fileField: rowFileField(task) }, NO_STORE);
   const found = new Set<string>();
   let missing = needed;
   let checked = 0;

@@ -7,6 +7,7 @@ import { CadreError, inputInvalid } from '../core/failures';
 import { isRecord } from '../core/json';
 import { correctNumber } from '../core/typed-number';
 import { parseJson, readJsonFile } from '../storage/text-file';
+import { fileFieldOf } from '../core/files/file-field';
 
 /** Options of `cadre run`. A field with one of these names must be passed in `--input`. */
 export const RUN_OPTIONS: readonly string[] = [
@@ -42,7 +43,9 @@ export function fieldsUsage(task: Task): string {
   const inInput: string[] = [];
   let inputRequired = false;
   for (const [name, property] of fields) {
-    const type = (shortChoices(property) ?? typesOf(property)).join('|') || 'json';
+    const type = fileFieldOf(property)
+      ? 'file'
+      : (shortChoices(property) ?? typesOf(property)).join('|') || 'json';
     const optional = !required.includes(name) || 'default' in property;
     if (RUN_OPTIONS.includes(name)) {
       inInput.push(`"${name}": <${type}>`);
@@ -80,7 +83,7 @@ export function readFields(args: readonly string[], json: string | undefined, ta
     const isSwitch = types.includes('boolean') && !/^(true|false)$/.test(left[0] ?? '');
     const text = inline ?? (isSwitch ? 'true' : left.shift());
     if (text === undefined) throw new CadreError('InputInvalid', `Expected a value after ${argument}`);
-    const value = valueOf(name, text, types);
+    const value = fileFieldOf(property) ? text : valueOf(name, text, types);
     // A list can be passed item by item, or as a whole.
     fields[name] =
       types.includes('array') && !Array.isArray(value) ? [...listOf(fields[name]), value] : value;
@@ -151,7 +154,7 @@ export function choiceLines(task: Task): string[] {
 
 function choicesAt(path: string, schema: unknown): string[] {
   if (!isRecord(schema) || schema['type'] === 'null') return [];
-  const choices = choicesOf(schema);
+  const choices = fileFieldOf(schema)?.accept ?? choicesOf(schema);
   if (choices !== undefined) return [`${path}: ${choices.join(' | ')}`];
   return [
     ...choicesAt(`${path}[]`, schema['items']),

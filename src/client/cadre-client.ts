@@ -18,6 +18,7 @@ import { type SagaInput, parseSagaInput } from '../core/task/saga-input';
 import { type TaskInput, goalOf, parseTaskInput } from '../core/task/input';
 import type { InputOfTask, ResultOfTask, TypedTask } from '../core/typed-task';
 import type { ArtifactStore } from '../storage/artifact-store';
+import { storeFiles } from '../storage/files/store-file';
 import { openArtifacts } from '../storage/open-artifacts';
 import { startFindable } from './attention-attribute';
 import { type BatchHandle, type BatchOptions, openBatch, startBatch } from './batch';
@@ -166,8 +167,9 @@ export class CadreClient extends DeprecatedMethods {
     options?: StartOptions,
   ): Promise<TaskHandle<Result>> {
     const named = typeof task === 'string';
+    const stored = await storeFiles(this.artifacts, named ? given : task);
     const input = parseTaskInput(
-      named ? { goal: goalOf(task, given), generatedGoal: true, task, input: given } : task,
+      named ? { goal: goalOf(task, stored), generatedGoal: true, task, input: stored } : stored,
     );
     if (input.task !== undefined || input.plan !== undefined)
       warnOfIgnored(
@@ -186,7 +188,7 @@ export class CadreClient extends DeprecatedMethods {
    * InputTooLarge, PlanInvalid, TaskExists.
    */
   async startSaga(input: SagaInput, options: StartOptions = {}): Promise<TaskHandle> {
-    const checked = parseSagaInput(input);
+    const checked = parseSagaInput(await storeFiles(this.artifacts, input));
     return this.begin(
       SAGA_WORKFLOW,
       checked.name,
@@ -202,9 +204,10 @@ export class CadreClient extends DeprecatedMethods {
    */
   async startWorkflow<Task extends TypedTask>(
     workflow: string,
-    input: InputOfTask<Task>,
+    given: InputOfTask<Task>,
     { parse = true, ...options }: StartWorkflowOptions = {},
   ): Promise<TaskHandle<ResultOfTask<Task>>> {
+    const input = await storeFiles(this.artifacts, given);
     const limits = limitsOf(options);
     const args = BUILT_IN_WORKFLOWS.includes(workflow)
       ? [isRecord(input) ? { ...input, ...limits } : input]

@@ -12,6 +12,8 @@ const INSTEAD: Readonly<Record<string, string>> = {
   Promise: '`await` for its value',
   RegExp: 'its source',
   ArrayBuffer: 'a text',
+  Blob: '`storeFile`',
+  File: '`storeFile`',
 };
 
 /**

@@ -22,6 +22,7 @@ import type { Plan } from '../core/task/plan';
 import { startEvents } from '../core/task/start-events';
 import type { InputOfTask, ResultOfTask, TypedTask } from '../core/typed-task';
 import { Replica } from '../knowledge/replica';
+import { storeFiles } from '../storage/files/store-file';
 import { load } from '../storage/stored-values';
 import { warnOfUnknown } from '../storage/warn-of-options';
 import { importConfig, resolveConfig } from '../workers/config';
@@ -68,7 +69,7 @@ const REPLAYED_CALLS = 100;
  */
 export async function callTask<Task extends TypedTask>(
   task: Task['name'],
-  input: InputOfTask<Task>,
+  given: InputOfTask<Task>,
   options: CallTaskOptions = {},
 ): Promise<ResultOrAny<Task>> {
   warnOfUnknown('callTask', options, {
@@ -95,6 +96,7 @@ export async function callTask<Task extends TypedTask>(
   const tasks = tasksByName(config.tasks ?? []);
   const defined = taskNamed(tasks, task);
   const stores = storesOf(options);
+  const input = await storeFiles(stores.artifacts, given);
   const plan = await (defined.run ? functionPlan(defined, input, stores.artifacts) : planOf(defined, input));
   const policies = defined.run ? {} : checkedPolicies(plan, agents);
   checkSteps(plan, approvals, false);

@@ -24,6 +24,7 @@ import type { ScheduleStatus } from '../core/schedule';
 import type { Stored } from '../core/stored';
 import type { LoggedTaskEvent } from '../core/task/projection';
 import type { Resolution } from '../core/task/compensation-stack';
+import type { StoredFile } from '../core/files/stored-file';
 
 /** Each function is a POST to `/api/NAME` with its request as JSON. */
 export interface PageApi {
@@ -45,6 +46,12 @@ export interface PageApi {
   question(request: StepRequest): Promise<StepQuestion>;
   /** Reads a value from the artifact store. */
   stored(request: { readonly value: Stored }): Promise<StoredValue>;
+  /** Stores a file for the input of a task. */
+  upload(request: {
+    readonly name: string;
+    readonly type: string;
+    readonly base64: string;
+  }): Promise<StoredFile>;
   start(request: StartRequest): Promise<TaskRequest>;
   answer(request: AnswerRequest): Promise<void>;
   send(request: TaskRequest & { readonly name: string; readonly data: unknown }): Promise<SentMessage>;

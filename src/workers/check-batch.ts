@@ -9,6 +9,8 @@ import { lineOf } from '../client/batch/stored-rows';
 import { failureInfo } from '../core/failure-info';
 import { CadreError, isCadreError } from '../core/failures';
 import type { ArtifactStore } from '../storage/artifact-store';
+import { rowFileField } from '../activities/files/row-file-field';
+import { NO_STORE } from '../storage/files/store-file';
 
 export interface BatchCheck {
   readonly rows: number;
@@ -36,10 +38,11 @@ export async function checkBatch(
   rows: BatchOptions['rows'],
 ): Promise<BatchCheck & { readonly warnings: readonly string[] }> {
   refuseWorkflow(task);
-  const source = await sourceOf(rows);
+  const open = (): Promise<RowSource> => sourceOf({ rows, fileField: rowFileField(task) }, NO_STORE);
+  const source = await open();
   // A later row can decide the decimal separator of an earlier one, so a table is read twice.
   if (source.fromTable) for await (const _ of source.rows);
-  const again = source.fromTable ? await sourceOf(rows) : source;
+  const again = source.fromTable ? await open() : source;
   const check = await checkRows(task, asStored(again.rows), formatOf(source), (row) => source.place?.(row));
   if (check.rows === 0) throw new CadreError('InputInvalid', 'The batch has no rows');
   return { ...check, warnings: source.warnings?.() ?? [] };

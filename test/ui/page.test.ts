@@ -1,8 +1,11 @@
 // Tasks that people do on the page, with a real server, worker and browser.
 import { randomUUID } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { z } from 'zod';
 import type { AgentContext } from '../../src/activities/agent-context';
+import { file } from '../../src/activities/files/file';
 import { defineTask } from '../../src/activities/tasks/define-task';
 import { step as planned } from '../../src/activities/tasks/step';
 import type { StartOptions } from '../../src/client/cadre-client';
@@ -12,12 +15,14 @@ import type { Step } from '../../src/core/task/plan';
 import { Replica } from '../../src/knowledge';
 import { TeamApi } from '../../src/ui/server/team-api';
 import { type PageServer, servePage } from '../../src/ui/server/serve-page';
+import { png } from '../files/samples';
 import { checkAccessible } from '../support/accessible';
 import { agent, step } from '../support/agents';
 import { browserTest, useBrowser } from '../support/browser';
 import { until } from '../support/cli';
 import { Gates } from '../support/gates';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
+import { TemporaryFolder } from '../support/temporary-folder';
 import { ONE_CALL } from '../support/usage';
 
 const gates = new Gates();
@@ -102,6 +107,12 @@ const article = defineTask({
   }),
   plan: (input) => planned(echo, input, { id: 'write', instruction: `Write about ${input.topic}` }),
 });
+const invoice = defineTask({
+  name: 'invoice',
+  description: 'reads a scan',
+  input: z.object({ scan: file() }),
+  run: ({ scan }, { call }) => call(echo, scan),
+});
 const tickets = defineTask({
   name: 'tickets',
   description: 'answers a ticket',
@@ -130,7 +141,7 @@ const open = useBrowser();
 
 beforeAll(async () => {
   const agents = [echo, clerk, learner, waiting, writer, booker, editor, caller, guarded];
-  const tasks = [article, tickets, trips, contract];
+  const tasks = [article, invoice, tickets, trips, contract];
   cadre = await startServerCadre(agents, { tasks });
   const info = { version: '1.2.3', user: 'ada' };
   server = await servePage(
@@ -212,6 +223,27 @@ browserTest('a task starts from the form of its schema, and an error names the f
   expect(await page.getByRole('region', { name: 'Overview' }).innerText()).toMatch(
     /topic\s+the moon\s+words\s+150\s+tone\s+playful/,
   );
+});
+
+browserTest('a task starts with a file of the form, and a file above the limit is refused', async () => {
+  const page = await open(server.link());
+  await page.getByRole('link', { name: 'New task' }).click();
+  await page.getByLabel('Task').selectOption('invoice');
+  const folder = new TemporaryFolder();
+  const choose = (content: Buffer) => {
+    writeFileSync(join(folder.path, 'march.png'), content);
+    return page.locator('[type=file]').setInputFiles(join(folder.path, 'march.png'));
+  };
+  await choose(png(21 * 1024 * 1024));
+  await page.getByText('the limit is 20 MiB').waitFor();
+  expect(await page.getByRole('button', { name: 'Start' }).isDisabled()).toBe(true);
+  await page.locator('[type=file]').setInputFiles([]);
+  await choose(png(3 * 1024 * 1024));
+  await checkAccessible(page);
+  await press(page, 'Start');
+  await taskIs(page, 'completed');
+  await page.getByText('march.png (image/png, 3.0 MiB)').first().waitFor();
+  folder.remove();
 });
 
 browserTest('a task starts with the budget of the form', async () => {

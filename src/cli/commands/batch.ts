@@ -1,10 +1,11 @@
 import { basename, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Command } from 'commander';
+import { rowFileField } from '../../activities/files/row-file-field';
 import type { Task } from '../../activities/tasks/define-task';
 import { taskNamed, tasksByName } from '../../activities/tasks/tasks-by-name';
 import type { BatchHandle, BatchOptions } from '../../client/batch';
-import { acceptsChanges, checkedOptions } from '../../client/batch/batch-options';
+import { acceptsChanges, checkedOptions, isFolder } from '../../client/batch/batch-options';
 import { type FoundBatch, findBatch } from '../../client/batch/find-batch';
 import { type StartContext, startFound, stopForUpdate } from '../../client/batch/start-batch';
 import { failureInfo } from '../../core/failure-info';
@@ -125,6 +126,7 @@ async function runBatch(file: string, flags: BatchFlags, output: StartOutput): P
   const options = checkedOptions({
     task: flags.task,
     rows: file,
+    fileField: task && isFolder(file) ? rowFileField(task) : undefined,
     ...omitUndefined({ id, atOnce, budget, retryFailed, update, rerunChanged, limit }),
   });
   if (flags.worker && acceptsChanges(options)) {

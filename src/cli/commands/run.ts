@@ -10,6 +10,8 @@ import { shownJson } from '../../core/json';
 import { type TaskInput, goalOf, parseTaskInput } from '../../core/task/input';
 import { validatePlan } from '../../core/task/plan';
 import { readJsonFile } from '../../storage/text-file';
+import { openArtifacts } from '../../storage/open-artifacts';
+import { withStoredFiles } from '../file-fields';
 import { BUDGET_FLAG, BUDGET_HELP } from '../budget-flag';
 import { type CommonFlags, withCommonOptions } from '../connection-options';
 import type { Execute } from '../execute';
@@ -139,7 +141,7 @@ async function goalStart(
 /** Prepares a task of the configuration. Checks its input and plan before anything starts. */
 async function namedStart(task: Task, fields: readonly string[], flags: RunFlags): Promise<TaskStart> {
   const { name, workflow } = task;
-  const given = readFields(fields, flags.input, task);
+  const given = await withStoredFiles(task, readFields(fields, flags.input, task), openArtifacts);
   const goal = goalOf(name, given);
   const checked = await checkedTaskInput(task, given).catch((error) => {
     throw withUsage(error, task, given);

@@ -3,17 +3,32 @@ import { join } from 'node:path';
 import { documentText } from './document-text';
 import { cannotRead, fileSource } from './file-source';
 import type { PlacedRow, Source } from './source';
+import { type FileStore, storePath } from '../../storage/files/store-file';
 
 /** Hidden files, lock files of Office, and files that operating systems add. */
 const IGNORED =
   /^(?:\.|~\$)|^(?:(?:eh)?thumbs\.db|desktop\.ini|__MACOSX|\$RECYCLE\.BIN|@eaDir|Icon\r)$|:Zone\.Identifier$/i;
 
-/** Reads each document in a folder and its subfolders as `{ id, text }`, sorted by path. */
-export async function* folderRows(folder: string, warn: Source['warn']): AsyncGenerator<PlacedRow> {
+/** Makes the rows of a folder contain its files instead of their text. */
+export interface FolderFiles {
+  readonly field: string;
+  readonly artifacts: FileStore;
+}
+
+/** Reads each file in a folder and its subfolders as `{ id, text }` or `{ id, [field]: file }`, sorted by path. */
+export async function* folderRows(
+  folder: string,
+  warn: Source['warn'],
+  files?: FolderFiles,
+): AsyncGenerator<PlacedRow> {
   const ids: string[] = [];
   for await (const id of filesIn(folder, '', warn)) ids.push(id);
-  for (const id of ids.sort())
-    yield [{ id, text: await documentText(fileSource(join(folder, id), warn)) }, id];
+  for (const id of ids.sort()) {
+    const path = join(folder, id);
+    yield files === undefined
+      ? [{ id, text: await documentText(fileSource(path, warn)) }, id]
+      : [{ id, [files.field]: await storePath(files.artifacts, path) }, id];
+  }
 }
 
 async function* filesIn(root: string, folder: string, warn: Source['warn']): AsyncGenerator<string> {

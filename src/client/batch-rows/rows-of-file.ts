@@ -5,7 +5,7 @@ import { inputInvalid } from '../../core/failures';
 import type { DateOrders } from '../../core/typed-date';
 import { csvRecords } from './csv-records';
 import { cannotRead, fileSource, standardInput } from './file-source';
-import { folderRows } from './folder-rows';
+import { type FolderFiles, folderRows } from './folder-rows';
 import { jsonRows, startOf } from './json-rows';
 import type { PlacedRow, Source } from './source';
 import { Table } from './table';
@@ -42,13 +42,13 @@ const FORMATS: Readonly<Record<string, Format>> = {
  * Opens a file, a folder, or standard input for `-`. Throws InputInvalid if it cannot be read. Iterating
  * throws InputInvalid or InputTooLarge with the line that is wrong.
  */
-export async function rowsOfFile(path: string): Promise<RowsOfFile> {
+export async function rowsOfFile(path: string, files?: FolderFiles): Promise<RowsOfFile> {
   const warnings = new Set<string>();
   const warn = (message: string): void => void warnings.add(message);
   const source = path === '-' ? await standardInput(warn) : fileSource(path, warn);
   const format = path === '-' ? await formatOfContent(source) : await formatOfPath(path);
   const common = { fromTable: false, warnings: () => [...warnings] };
-  if (format === 'folder') return { ...common, ...withPlaces(folderRows(path, warn)) };
+  if (format === 'folder') return { ...common, ...withPlaces(folderRows(path, warn, files)) };
   if (format === 'json') return { ...common, ...withPlaces(jsonRows(source)) };
   const table = new Table(source);
   const records =

@@ -1,3 +1,4 @@
+import { existsSync, statSync } from 'node:fs';
 import { type Budget, readBudget } from '../../core/budget/budget';
 import { inputInvalid } from '../../core/failures';
 import { validName, validTaskId } from '../../core/names';
@@ -8,6 +9,8 @@ export interface BatchOptions {
   readonly task: string;
   /** The inputs of the task, or a file with them: a table, JSON Lines, JSON, or a folder of documents. */
   readonly rows: Iterable<unknown> | AsyncIterable<unknown> | string;
+  /** If `rows` is a folder: the `file()` field of the task that gets each file. Default: rows get its `text`. */
+  readonly fileField?: string | undefined;
   /** Default: made of the task and the rows, so that the same batch continues if it is started again. */
   readonly id?: string;
   /** Largest number of rows that run at the same time. Default 50; 1 to 1,000. */
@@ -27,6 +30,7 @@ export interface BatchOptions {
 const OPTIONS = {
   task: true,
   rows: true,
+  fileField: true,
   id: true,
   atOnce: true,
   budget: true,
@@ -43,6 +47,8 @@ export function checkedOptions(options: BatchOptions): BatchOptions {
   const { task, id, atOnce = 1, limit = 1, budget } = options;
   if (id !== undefined) validTaskId(id);
   validName('task', task);
+  if (options.fileField !== undefined && (typeof options.fileField !== 'string' || !isFolder(options.rows)))
+    throw inputInvalid('`fileField`', 'the name of a field, with a folder in `rows`', options.fileField);
   if (!Number.isInteger(atOnce) || atOnce < 1 || atOnce > AT_ONCE_MAXIMUM)
     throw inputInvalid('`atOnce`', `a whole number from 1 to ${AT_ONCE_MAXIMUM}`, atOnce);
   if (!Number.isInteger(limit) || limit < 1) throw inputInvalid('`limit`', 'a whole number from 1', limit);
@@ -51,6 +57,10 @@ export function checkedOptions(options: BatchOptions): BatchOptions {
       throw inputInvalid(`\`${name}\``, 'true or false', options[name]);
   }
   return budget === undefined ? options : { ...options, budget: readBudget(budget) };
+}
+
+export function isFolder(rows: BatchOptions['rows']): boolean {
+  return typeof rows === 'string' && existsSync(rows) && statSync(rows).isDirectory();
 }
 
 /** Returns true if changed rows continue the earlier batch. */

@@ -31,13 +31,13 @@ export async function findBatch(
   options: BatchOptions,
   verify?: () => Promise<readonly string[]>,
 ): Promise<FoundBatch> {
-  const { task, rows } = options;
+  const { task } = options;
   const index = new BatchIndex(client);
   const asksForUpdate = options.update === true || options.rerunChanged === true;
   let given: GivenRows;
   try {
     const warnings = (await verify?.()) ?? [];
-    given = await storeGiven(client.artifacts, await sourceOf(rows));
+    given = await storeGiven(client.artifacts, await sourceOf(options, client.artifacts));
     given = { ...given, warnings: [...given.warnings, ...warnings] };
   } catch (error) {
     const { type, message } = failureInfo(error);
@@ -116,7 +116,7 @@ function checkUpdate({ id, input, state }: KnownBatch, { rows }: GivenRows): voi
 /** Finds a batch whose rows are those that f890a82 read from the file. */
 async function findLegacy(client: BatchClient, options: BatchOptions): Promise<FoundBatch | undefined> {
   const { task, rows } = options;
-  if (typeof rows !== 'string') return undefined;
+  if (typeof rows !== 'string' || options.fileField !== undefined) return undefined;
   const given = await legacyRowsOfFile(rows)
     .then((source) => source && storeGiven(client.artifacts, source))
     .catch((error: unknown) => {

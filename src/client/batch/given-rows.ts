@@ -5,6 +5,7 @@ import type { ArtifactStore } from '../../storage/artifact-store';
 import { type RowsOfFile, rowsOfFile } from '../batch-rows';
 import type { BatchOptions } from './batch-options';
 import { StoredRows, storeJson, storeRows } from './stored-rows';
+import { type FileStore, storeFiles } from '../../storage/files/store-file';
 
 export type RowSource = Omit<RowsOfFile, 'rows'> & {
   readonly rows: Iterable<unknown> | AsyncIterable<unknown>;
@@ -24,8 +25,17 @@ export interface GivenRows {
   readonly warnings: readonly string[];
 }
 
-export async function sourceOf(rows: BatchOptions['rows']): Promise<RowSource> {
-  return typeof rows === 'string' ? rowsOfFile(rows) : { rows, fromTable: false };
+/** Opens the rows. Their files go to `artifacts` while they are read. */
+export async function sourceOf(
+  { rows, fileField: field }: Pick<BatchOptions, 'rows' | 'fileField'>,
+  artifacts: FileStore,
+): Promise<RowSource> {
+  if (typeof rows === 'string')
+    return rowsOfFile(rows, field === undefined ? undefined : { field, artifacts });
+  async function* withFiles(): AsyncGenerator {
+    for await (const row of rows) yield storeFiles(artifacts, row);
+  }
+  return { rows: withFiles(), fromTable: false };
 }
 
 /** The format is complete only after all rows were read. */

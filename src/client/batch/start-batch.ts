@@ -26,7 +26,7 @@ import { updateRows } from './update-rows';
 
 /** The caller's part in the start of a batch. */
 export interface StartContext {
-  ignored(option: Exclude<keyof BatchOptions, 'task' | 'rows' | 'id'>, reason: string): void;
+  ignored(option: Exclude<keyof BatchOptions, 'task' | 'rows' | 'id' | 'fileField'>, reason: string): void;
   /** Called before any row starts. */
   starts(start: BatchStart): void;
   /** Called if the start must wait for the end of the current run. */

@@ -1,5 +1,6 @@
 import { type Budget, type ParentTask, readBudget, readParent } from '../budget/budget';
 import { CadreError, inputInvalid } from '../failures';
+import { isStoredFile } from '../files/stored-file';
 import { fieldMessage, isRecord, jsonBytes, shownJson, utf8Bytes } from '../json';
 import { validName } from '../names';
 import { oneLine } from '../one-line';
@@ -108,10 +109,14 @@ function readGeneratedGoal({ generatedGoal }: Record<string, unknown>): Pick<Tas
 /** Returns the title of a task that is started by name, such as `article: topic lighthouses`. */
 export function goalOf(task: string, input: unknown): string {
   const fields = isRecord(input) ? Object.entries(input) : [];
-  const shown = fields.map(
-    ([field, value]) => `${field} ${typeof value === 'string' ? value : shownJson(value)}`,
-  );
+  const shown = fields.map(([field, value]) => `${field} ${titleOf(value)}`);
   return oneLine(shown.length === 0 ? task : `${task}: ${shown.join(', ')}`, GOAL_SHOWN_LENGTH);
+}
+
+function titleOf(value: unknown): string {
+  if (Array.isArray(value) && value.some(isStoredFile)) return value.map(titleOf).join(' ');
+  if (isStoredFile(value)) return value.name;
+  return typeof value === 'string' ? value : shownJson(value);
 }
 
 /** Returns the length of `candidate` as JSON, in bytes. Throws InputInvalid if it is not JSON. */

@@ -6,6 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { codeOf } from '../../core/error-code';
 import { CadreError, inputInvalid, isCadreError } from '../../core/failures';
+import { FILE_MAXIMUM_BYTES } from '../../core/files/stored-file';
 import { isRecord } from '../../core/json';
 import type { FeedItem, PageApi, PageFailure } from '../api';
 import { Guard, SECURITY_HEADERS } from './guard';
@@ -34,6 +35,8 @@ const HOST = '127.0.0.1';
 const ASSETS = join(__dirname, '..', '..', '..', 'dist', 'ui', 'assets');
 /** Larger requests are refused. The input of a task may have 1 MiB. */
 const BODY_MAXIMUM_BYTES = 2 * 1024 * 1024;
+/** Base64 makes a file a third larger. */
+const UPLOAD_MAXIMUM_BYTES = Math.ceil((FILE_MAXIMUM_BYTES * 4) / 3) + BODY_MAXIMUM_BYTES;
 /** An empty line at this interval, in ms, finds out whether the browser is still there. */
 const ALIVE_INTERVAL = 10_000;
 
@@ -137,7 +140,8 @@ class Requests {
       if (request.method !== 'POST') throw inputInvalid('the method', 'POST', request.method);
       const method: unknown = CALLS.has(name) ? Reflect.get(this.api, name) : undefined;
       if (typeof method !== 'function') throw inputInvalid('the function', 'one of the page', name);
-      const answer: unknown = Reflect.apply(method, this.api, [await readBody(request), gone.signal]);
+      const body = await readBody(request, name === 'upload' ? UPLOAD_MAXIMUM_BYTES : BODY_MAXIMUM_BYTES);
+      const answer: unknown = Reflect.apply(method, this.api, [body, gone.signal]);
       if (isStream(answer)) await this.stream(answer, response);
       else send(response, 200, (await answer) ?? null);
     } catch (error) {
@@ -198,6 +202,7 @@ const CALLS: ReadonlySet<string> = new Set<keyof PageApi>([
   'task',
   'tasks',
   'team',
+  'upload',
   'waiting',
 ]);
 
@@ -217,19 +222,19 @@ function drained(response: ServerResponse): Promise<void> {
   });
 }
 
-async function readBody(request: IncomingMessage): Promise<Record<string, unknown>> {
+async function readBody(request: IncomingMessage, maximum: number): Promise<Record<string, unknown>> {
   const parts: Buffer[] = [];
   let bytes = 0;
   // A browser reads the answer only after it has sent everything, so the rest of a request that is too large is skipped.
   const body: AsyncIterable<Buffer> = request.iterator({ destroyOnReturn: false });
   for await (const part of body) {
     bytes += part.length;
-    if (bytes > BODY_MAXIMUM_BYTES) break;
+    if (bytes > maximum) break;
     parts.push(part);
   }
-  if (bytes > BODY_MAXIMUM_BYTES) {
+  if (bytes > maximum) {
     request.resume();
-    throw new CadreError('InputTooLarge', `The request has more than ${BODY_MAXIMUM_BYTES} bytes`);
+    throw new CadreError('InputTooLarge', `The request has more than ${maximum} bytes`);
   }
   const text = Buffer.concat(parts).toString('utf8') || '{}';
   try {

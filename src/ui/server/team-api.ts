@@ -14,6 +14,7 @@ import { CadreError, inputInvalid } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';
 import { isArtifactReference } from '../../core/stored';
 import type { TaskInput } from '../../core/task/input';
+import { storeFile } from '../../storage/files/store-file';
 import { load } from '../../storage/stored-values';
 import type {
   AnswerRequest,
@@ -157,6 +158,9 @@ export class TeamApi implements PageApi {
     const text = Buffer.from(content.subarray(0, BEGINNING_BYTES)).toString('utf8');
     return { value: text.slice(0, BEGINNING_LENGTH), bytes };
   }
+
+  upload: PageApi['upload'] = ({ name, type, base64 }) =>
+    storeFile(this.client.artifacts, new File([Buffer.from(base64, 'base64')], name, { type }));
 
   async start({ task: name, goal = '', docs, input, budget }: StartRequest): Promise<TaskRequest> {
     const options = omitUndefined({ budget });

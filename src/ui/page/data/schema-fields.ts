@@ -1,4 +1,5 @@
 /** Turns the JSON schema of a task's input into the fields of a form, and the texts of these fields into the input. */
+import { type FileField, fileFieldOf } from '../../../core/files/file-field';
 import { assertNever, isRecord } from '../../../core/json';
 
 export interface SchemaField {
@@ -8,6 +9,8 @@ export interface SchemaField {
   /** `json`: any other value, which the person writes as JSON. */
   readonly kind: 'text' | 'date' | 'number' | 'yesNo' | 'choice' | 'lines' | 'json';
   readonly choices: readonly string[];
+  /** Present if the field takes files. Its text is then the JSON of the stored files. */
+  readonly file?: FileField | undefined;
   /** Text that the field has at first. */
   readonly initial: string;
 }
@@ -26,6 +29,7 @@ export function schemaFields(schema: unknown): SchemaField[] | undefined {
       // A field with a default is optional in the input, even if the schema of the checked input requires it.
       required: required.includes(name) && initial === undefined,
       kind,
+      file: fileFieldOf(rules),
       choices: kind === 'choice' ? (rules['enum'] as unknown[]).map(String) : [],
       initial: initial === undefined ? '' : initialText(kind, initial),
     };

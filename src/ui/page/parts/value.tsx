@@ -1,7 +1,9 @@
 /** Shows any JSON value as a tree, with its texts as Markdown or exactly as they are. */
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
+import { isStoredFile } from '../../../core/files/stored-file';
 import { isDeeperThan } from '../../../core/json';
+import { size } from '../../../words/units';
 import { exactText, visibleText } from '../data/visible-text';
 import { Markdown } from './markdown';
 
@@ -60,6 +62,10 @@ interface TreeProps {
 function Tree({ value, depth, exact }: TreeProps): JSX.Element {
   if (typeof value === 'string') return exact ? <ExactText text={value} /> : <Markdown text={value} />;
   if (typeof value !== 'object' || value === null) return <span class="literal">{String(value)}</span>;
+  if (!exact && isStoredFile(value))
+    return (
+      <span class="literal">{visibleText(`${value.name} (${value.mediaType}, ${size(value.bytes)})`)}</span>
+    );
   if (depth > DEPTH_MAXIMUM) return <ExactText text={JSON.stringify(value)} />;
   const entries = Object.entries(value);
   const isList = Array.isArray(value);

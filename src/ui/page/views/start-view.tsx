@@ -8,6 +8,7 @@ import { type SchemaField, inputOf, jsonOrText, schemaFields } from '../data/sch
 import { usePolled } from '../data/use-polled';
 import { Action } from '../parts/action';
 import { Failure } from '../parts/failure';
+import { FileInput } from '../parts/file-input';
 import { BudgetFields } from '../parts/budget-fields';
 import type { Budget } from '../../../core/budget/budget';
 import { omitUndefined } from '../../../core/omit-undefined';
@@ -88,6 +89,7 @@ function InputForm({ form }: { readonly form: TaskForm }): JSX.Element {
   const fields = schemaFields(form.input);
   const [texts, setTexts] = useState<Readonly<Record<string, string>>>({});
   const [json, setJson] = useState('');
+  const [pending, setPending] = useState<Readonly<Record<string, boolean>>>({});
   const [problems, setProblems] = useState<PageError['fields']>([]);
   const [budget, setBudget] = useState<Budget>();
   const start = async (): Promise<void> => {
@@ -120,13 +122,18 @@ function InputForm({ form }: { readonly form: TaskForm }): JSX.Element {
             field={field}
             text={texts[field.name] ?? field.initial}
             problem={problems.find((one) => one.field.split('.')[0] === field.name)?.message}
-            onChange={(text) => setTexts({ ...texts, [field.name]: text })}
+            onChange={(text) => setTexts((all) => ({ ...all, [field.name]: text }))}
+            onPending={(isPending) => setPending((all) => ({ ...all, [field.name]: isPending }))}
           />
         ))
       )}
       <BudgetFields budget={budget} onChange={setBudget} />
       <div class="actions">
-        <Action kind="primary" disabled={missing === true} run={start}>
+        <Action
+          kind="primary"
+          disabled={missing === true || Object.values(pending).includes(true)}
+          run={start}
+        >
           Start
         </Action>
       </div>
@@ -139,9 +146,10 @@ interface FieldProps {
   readonly text: string;
   readonly problem: string | undefined;
   readonly onChange: (text: string) => void;
+  readonly onPending: (isPending: boolean) => void;
 }
 
-function Field({ field, text, problem, onChange }: FieldProps): JSX.Element {
+function Field({ field, text, problem, onChange, onPending }: FieldProps): JSX.Element {
   const { name, description, required, kind } = field;
   return (
     <label>
@@ -149,7 +157,9 @@ function Field({ field, text, problem, onChange }: FieldProps): JSX.Element {
       {!required && <span class="faint"> optional</span>}
       {description !== undefined && <span class="hint">{description}</span>}
       {problem !== undefined && <span class="problem">{problem}</span>}
-      {kind === 'choice' || kind === 'yesNo' ? (
+      {field.file !== undefined ? (
+        <FileInput field={field.file} onChange={onChange} onPending={onPending} />
+      ) : kind === 'choice' || kind === 'yesNo' ? (
         <select value={text} onChange={({ currentTarget }) => onChange(currentTarget.value)}>
           <option value="">choose</option>
           {(kind === 'yesNo' ? ['true', 'false'] : field.choices).map((one) => (

@@ -1,0 +1,38 @@
+import { extname } from 'node:path';
+
+/** The first bytes of the formats that models read, as Latin-1 text. */
+const SIGNATURES: readonly (readonly [string, RegExp])[] = [
+  ['image/png', /^\x89PNG\r\n/],
+  ['image/jpeg', /^\xff\xd8\xff/],
+  ['image/gif', /^GIF8[79]a/],
+  ['image/webp', /^RIFF.{4}WEBP/s],
+  // Some programs write a byte order mark or empty lines first.
+  ['application/pdf', /^(?:\xef\xbb\xbf)?\s*%PDF-/],
+];
+const SIGNATURE_BYTES = 64;
+
+const BY_EXTENSION: Readonly<Record<string, string>> = {
+  '.txt': 'text/plain',
+  '.md': 'text/markdown',
+  '.csv': 'text/csv',
+  '.html': 'text/html',
+  '.json': 'application/json',
+  '.heic': 'image/heic',
+  '.tif': 'image/tiff',
+  '.tiff': 'image/tiff',
+  '.svg': 'image/svg+xml',
+  '.mp3': 'audio/mpeg',
+  '.wav': 'audio/wav',
+  '.mp4': 'video/mp4',
+  '.docx': 'application/vnd.openxmlformats-officedocument.wordprocessingml.document',
+  '.xlsx': 'application/vnd.openxmlformats-officedocument.spreadsheetml.sheet',
+};
+
+/** Returns the media type of a file. Only its content makes it an image or a PDF that models read. */
+export function mediaTypeOf(content: Buffer, name: string, declared: string): string {
+  const start = content.toString('latin1', 0, SIGNATURE_BYTES);
+  const [found] = SIGNATURES.find(([, signature]) => signature.test(start)) ?? [];
+  if (found !== undefined) return found;
+  const type = BY_EXTENSION[extname(name).toLowerCase()] ?? declared.replace(/\s*;.*/s, '');
+  return type === '' || SIGNATURES.some(([known]) => known === type) ? 'application/octet-stream' : type;
+}
