@@ -11,6 +11,7 @@ import type {
 import { isRecord } from '../core/json';
 import { type Ask, withAnswerTool } from './answer-tool';
 import { finished } from './finish-reason';
+import { withPromptCaching } from './prompt-caching';
 import { restoreDetails, withDetails } from './reasoning-details';
 import { refusalIn, refusalAnswer } from './refusal';
 import { isNotStreamed, refusesToStream, streamed } from './streamed';
@@ -24,7 +25,9 @@ import { withWholeSchemas } from './tool-schema';
 export function createAsk(model: LanguageModelV3, name: string, onText?: (text: string) => void): Ask {
   const ask = onText === undefined ? wholeAnswers(model) : streaming(model, name, onText);
   const complete: Ask = async (params) =>
-    withDetails(finished(await ask(withReasoning(withWholeSchemas(params)))));
+    withDetails(
+      finished(await ask(withPromptCaching(withReasoning(withWholeSchemas(params)), model.provider, name))),
+    );
   return withAnswerTool(model.provider, withFormats(name, complete));
 }
 

@@ -10,6 +10,7 @@ import type {
 } from '@ai-sdk/provider';
 import { CadreError, isCadreError } from '../core/failures';
 import { isRecord } from '../core/json';
+import { splitFiles } from './file-tokens/split-files';
 
 /**
  * Maximum length of a tool result in characters, for results that the model has not seen yet (`latest`) and
@@ -131,5 +132,5 @@ function shorter(text: string, room: number): string {
 
 /** Length of the prompt as JSON, without files. */
 function textLength(prompt: LanguageModelV3Prompt): number {
-  return JSON.stringify(prompt, (key, value: unknown) => (key === 'data' ? undefined : value)).length;
+  return JSON.stringify(splitFiles(prompt).text).length;
 }

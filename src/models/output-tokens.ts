@@ -1,4 +1,5 @@
 /** Default limits for the output tokens of one answer. */
+import { baseModel } from './base-model';
 
 /**
  * Limit for models that reason. Reasoning counts as output, and providers recommend at least 25,000 tokens
@@ -16,7 +17,16 @@ const DOES_NOT = /\/(?:gpt-[34]|chatgpt|claude-(?:3|instant|2)|gemini-(?:1|2\.0|
 
 /** Returns the default limit for `model` (`provider/model`). */
 export function outputTokensFor(model: string): number {
-  return isReasoningModel(model) ? REASONING : OTHERS;
+  return isReasoningModel(model) || isReasoningModel(baseModel(model).name) ? REASONING : OTHERS;
+}
+
+/**
+ * Returns the value that stands for the default `limit` in the key of a record. Models on Bedrock, Vertex and
+ * Azure used to start at 4,096 tokens, and running steps must find the records with that limit.
+ */
+export function limitInKey(model: string, limit: number): number {
+  const wasRaised = !isReasoningModel(model) && outputTokensFor(model) === REASONING;
+  return wasRaised ? (limit * OTHERS) / REASONING : limit;
 }
 
 /** Returns true if the model reasons before it answers. */

@@ -9,6 +9,8 @@ export interface Rates {
   readonly cachedInput?: number;
   /** Price of input that is written to the provider's cache. Default: as `input`. */
   readonly cacheWrite?: number;
+  /** Price of input that is cached for one hour. Default: twice `input`, as at Anthropic. */
+  readonly cacheWrite1h?: number;
   readonly output: number;
 }
 
@@ -76,7 +78,7 @@ function parsePrices(value: unknown, file: string): Prices {
 type Check = (holds: boolean, field: string, expected: string, got: unknown) => void;
 
 const MODEL = /^[a-z][a-z0-9-]*\/\S+$/;
-const RATES = ['input', 'cachedInput', 'cacheWrite', 'output'] as const;
+const RATES = ['input', 'cachedInput', 'cacheWrite', 'cacheWrite1h', 'output'] as const;
 const MAXIMUM_RATE = 1_000_000;
 
 function checkPrice(price: unknown, field: string, check: Check): void {
@@ -95,7 +97,7 @@ function checkRates(rates: Record<string, unknown>, field: string, check: Check)
   check(unknown.length === 0, field, `prices of ${RATES.join(', ')}`, unknown[0]);
   for (const name of RATES) {
     const rate = rates[name];
-    const mayBeLeftOut = name === 'cachedInput' || name === 'cacheWrite';
+    const mayBeLeftOut = name !== 'input' && name !== 'output';
     if (rate === undefined && mayBeLeftOut) continue;
     const holds = typeof rate === 'number' && rate >= 0 && rate <= MAXIMUM_RATE;
     check(holds, `\`${name}\` in ${field}`, 'US dollars per million tokens, from 0 to 1,000,000', rate);

@@ -4,6 +4,7 @@
  */
 import { resolve } from 'node:path';
 import type { Amount, ModelUsage } from '../core/usage';
+import { baseModel } from './base-model';
 import { type Price, type Prices, type Rates, readPrices } from './price-file';
 import builtIn from './prices.json';
 
@@ -15,6 +16,8 @@ export interface Tokens {
   readonly cachedTokens?: number;
   /** Input tokens that were written to the provider's cache. Default 0. */
   readonly cacheWriteTokens?: number;
+  /** The part of `cacheWriteTokens` that is cached for one hour. Default 0. */
+  readonly cacheWrite1hTokens?: number;
   /** All output tokens, including reasoning. */
   readonly outputTokens: number;
 }
@@ -34,9 +37,25 @@ export function loadPrices(environment: Environment = process.env): Prices {
 
 /**
  * Returns the price of `model` (`provider/model`). Looks for the exact name, then for the name without a date
- * at the end, then for `provider/*`. Returns undefined if there is none. Throws ConfigInvalid.
+ * at the end, then for `provider/*`, then for the same model at its maker. Returns undefined if there is
+ * none. Throws ConfigInvalid.
  */
 export function priceOf(model: string, { models }: Prices = loadPrices()): Price | undefined {
+  const { name, markup } = baseModel(model);
+  return listedPrice(model, models) ?? withMarkup(listedPrice(name, models), markup);
+}
+
+function withMarkup(price: Price | undefined, markup: number): Price | undefined {
+  if (price === undefined || markup === 1) return price;
+  const raised = (rates: Rates): Rates =>
+    Object.fromEntries(
+      Object.entries(rates).map(([name, rate]) => [name, Number((rate * markup).toFixed(6))]),
+    ) as unknown as Rates;
+  const { long, ...rates } = price;
+  return { ...raised(rates), ...(long === undefined ? {} : { long: { ...raised(long), over: long.over } }) };
+}
+
+function listedPrice(model: string, models: Prices['models']): Price | undefined {
   const provider = model.slice(0, model.indexOf('/'));
   const names = [model, model.replace(SNAPSHOT, ''), `${provider}/*`];
   const name = names.find((one) => Object.hasOwn(models, one));
@@ -66,13 +85,18 @@ export function usageOf(model: string, tokens: Tokens, price: Price | undefined)
 
 /**
  * Returns the maximum cost of a call with up to this number of tokens, whether or not its input is cached.
+ * `forAnHour`: true if the call may write to the one-hour cache.
  */
 export function reserveFor(
-  { inputTokens, outputTokens }: Pick<Tokens, 'inputTokens' | 'outputTokens'>,
+  {
+    inputTokens,
+    outputTokens,
+    forAnHour = false,
+  }: Pick<Tokens, 'inputTokens' | 'outputTokens'> & { readonly forAnHour?: boolean },
   price: Price | undefined,
 ): Amount {
   const costs = price === undefined ? [] : [price, ...(price.long === undefined ? [] : [price.long])];
-  const most = costs.map((rates) => dearest(rates) * inputTokens + rates.output * outputTokens);
+  const most = costs.map((rates) => dearest(rates, forAnHour) * inputTokens + rates.output * outputTokens);
   return { tokens: inputTokens + outputTokens, microUsd: wholeMicroUsd(Math.max(0, ...most)), calls: 1 };
 }
 
@@ -81,20 +105,29 @@ export function dearestOutput(price: Price | undefined): number {
   return Math.max(price?.output ?? 0, price?.long?.output ?? 0);
 }
 
+/** Default price of a write to the one-hour cache, as a multiple of the input price. */
+const HOUR_FACTOR = 2;
+
 function microUsdOf(tokens: Tokens, price: Price): number {
-  const { inputTokens, cachedTokens = 0, cacheWriteTokens = 0, outputTokens } = tokens;
+  const {
+    inputTokens,
+    cachedTokens = 0,
+    cacheWriteTokens = 0,
+    cacheWrite1hTokens = 0,
+    outputTokens,
+  } = tokens;
   const { long } = price;
   const {
     input,
     cachedInput = input,
     cacheWrite = input,
+    cacheWrite1h = HOUR_FACTOR * input,
     output,
   } = long !== undefined && inputTokens > long.over ? long : price;
   const fresh = Math.max(0, inputTokens - cachedTokens - cacheWriteTokens);
+  const writes = (cacheWriteTokens - cacheWrite1hTokens) * cacheWrite + cacheWrite1hTokens * cacheWrite1h;
   // US dollars per million tokens equal micro-dollars per token, so no conversion is needed.
-  return wholeMicroUsd(
-    fresh * input + cachedTokens * cachedInput + cacheWriteTokens * cacheWrite + outputTokens * output,
-  );
+  return wholeMicroUsd(fresh * input + cachedTokens * cachedInput + writes + outputTokens * output);
 }
 
 /** Rounds up to whole micro-dollars, after removing floating-point errors. */
@@ -102,6 +135,7 @@ function wholeMicroUsd(microUsd: number): number {
   return Math.ceil(Number(microUsd.toFixed(6)));
 }
 
-function dearest({ input, cachedInput = input, cacheWrite = input }: Rates): number {
-  return Math.max(input, cachedInput, cacheWrite);
+function dearest(rates: Rates, forAnHour: boolean): number {
+  const { input, cachedInput = input, cacheWrite = input, cacheWrite1h = HOUR_FACTOR * input } = rates;
+  return Math.max(input, cachedInput, cacheWrite, forAnHour ? cacheWrite1h : 0);
 }

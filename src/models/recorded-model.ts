@@ -7,7 +7,6 @@ import type {
   LanguageModelV3,
   LanguageModelV3CallOptions,
   LanguageModelV3GenerateResult,
-  LanguageModelV3Usage,
 } from '@ai-sdk/provider';
 import type { AgentContext } from '../activities/agent-context';
 import type { MaximumCost, Shortfall } from '../core/budget/account';
@@ -15,9 +14,13 @@ import { isRecord } from '../core/json';
 import { MICRO, type ModelUsage } from '../core/usage';
 import { aiSdk } from './ai-sdk';
 import { createAsk } from './ask-model';
-import { billedUsage } from './billed-usage';
+import { type BilledUsage, billedUsage } from './billed-usage';
 import { PromptShortener } from './context-overflow';
+import { fileTokens } from './file-tokens/file-tokens';
+import { splitFiles } from './file-tokens/split-files';
 import { modelFailure } from './model-failure';
+import { limitInKey } from './output-tokens';
+import { cachesForAnHour } from './prompt-caching';
 import type { Price } from './price-file';
 import { type Tokens, dearestOutput, priceOf, reserveFor, usageOf } from './prices';
 import { omitUndefined } from '../core/omit-undefined';
@@ -28,7 +31,7 @@ export interface ModelWatch {
   readonly stream: boolean;
   /** Returns the maximum number of output tokens for calls that do not set one. */
   readonly maxOutputTokens: () => number;
-  /** Runs before each call. `prompt` has all messages as JSON. An error ends the conversation. */
+  /** Runs before each call. `prompt` has all messages as JSON, without files. An error ends the conversation. */
   readonly onCall: (prompt: string) => void;
   /** Runs before a call is sent, but not if its answer was recorded. */
   readonly onMake: () => void;
@@ -49,13 +52,15 @@ export async function recordedModel(
   const price = priceOf(name);
   const ask = createAsk(model, name, stream ? (text) => context.stream(text) : undefined);
   const room = new PromptShortener(onShorten);
-  const answerTo = async (params: LanguageModelV3CallOptions): Promise<LanguageModelV3GenerateResult> => {
-    onCall(JSON.stringify(params.prompt, bytesAsText));
-    const most = maximumOf(params, maxOutputTokens());
+  const answerTo = async (options: LanguageModelV3CallOptions): Promise<LanguageModelV3GenerateResult> => {
+    const limit = options.maxOutputTokens ?? maxOutputTokens();
+    const params = { ...options, maxOutputTokens: limit };
+    onCall(JSON.stringify(splitFiles(params.prompt).text));
+    const most = maximumOf(params, name, limit);
     const answer = await context.calls.run({
       kind: 'model',
       name,
-      request: requestOf(params),
+      request: { ...requestOf(params), maxOutputTokens: options.maxOutputTokens ?? limitInKey(name, limit) },
       reserves: { ...reserveFor(most, price), ...(price === undefined ? { unpriced: true } : {}) },
       reservesLess: (asked, short) => smallerReservation(asked, short, most, price),
       run: (reserved) => {
@@ -72,7 +77,6 @@ export async function recordedModel(
     model,
     middleware: {
       specificationVersion: 'v3',
-      transformParams: async ({ params }) => ({ maxOutputTokens: maxOutputTokens(), ...defined(params) }),
       wrapGenerate: async ({ params }) => {
         for (;;) {
           const fitting = { ...params, prompt: room.fit(params.prompt) };
@@ -85,12 +89,6 @@ export async function recordedModel(
       },
     },
   });
-}
-
-/** Removes an undefined `maxOutputTokens`, which would override the default. */
-function defined(params: LanguageModelV3CallOptions): LanguageModelV3CallOptions {
-  const { maxOutputTokens, ...rest } = params;
-  return maxOutputTokens === undefined ? rest : { ...rest, maxOutputTokens };
 }
 
 /** Returns the part of a request that identifies it. Headers are left out, since they contain secrets. */
@@ -106,14 +104,17 @@ interface Maximum {
   readonly outputTokens: number;
   /** Thinking tokens, which are output but do not count towards the output limit of the request. */
   readonly thought: number;
+  /** True if the call may write to the one-hour cache. */
+  readonly forAnHour: boolean;
 }
 
 /** Returns the maximum number of tokens of a call. A token is at least one byte long. */
-function maximumOf(params: LanguageModelV3CallOptions, limit: number): Maximum {
-  const bytes = Buffer.byteLength(JSON.stringify(requestOf(params), bytesAsText));
-  const said = params.maxOutputTokens ?? limit;
+function maximumOf(params: LanguageModelV3CallOptions, name: string, limit: number): Maximum {
+  const { text, files } = splitFiles(params.prompt);
+  const bytes = Buffer.byteLength(JSON.stringify(requestOf({ ...params, prompt: text })));
+  const inputTokens = files.reduce((sum, file) => sum + fileTokens(name, file), bytes + TEMPLATE_TOKENS);
   const thought = thinkingTokens(params);
-  return { inputTokens: bytes + TEMPLATE_TOKENS, outputTokens: said + thought, thought };
+  return { inputTokens, outputTokens: limit + thought, thought, forAnHour: cachesForAnHour(params) };
 }
 
 /** Minimum output limit. An answer below it is not worth the cost of the input. */
@@ -147,8 +148,7 @@ function smallerReservation(
   const alone = Math.min(OUTPUT_ENOUGH, now - over(0));
   const output = fits >= OUTPUT_ENOUGH || (now <= alone && !short.later) ? fits : alone;
   if (output >= now || output < least) return undefined;
-  const { thought, inputTokens } = most;
-  return { ...asked, ...reserveFor({ inputTokens, outputTokens: output + thought }, price) };
+  return { ...asked, ...reserveFor({ ...most, outputTokens: output + most.thought }, price) };
 }
 
 /** Returns `params` with the output limit of the reservation, if that is lower. */
@@ -166,14 +166,11 @@ function withReservedLimit(
  * of the AI SDK is 1,024.
  */
 function thinkingTokens({ providerOptions }: LanguageModelV3CallOptions): number {
-  const { thinking } = providerOptions?.['anthropic'] ?? {};
+  const thinking =
+    providerOptions?.['bedrock']?.['reasoningConfig'] ?? providerOptions?.['anthropic']?.['thinking'];
   return isRecord(thinking) && thinking['type'] === 'enabled'
     ? (validCount(thinking['budgetTokens']) ?? 1024)
     : 0;
-}
-
-function bytesAsText(_key: string, value: unknown): unknown {
-  return value instanceof Uint8Array ? Buffer.from(value).toString('base64') : value;
 }
 
 /** Requests an answer and returns it without headers and bodies. */
@@ -227,13 +224,17 @@ function usageOfAnswer(
 
 /** Returns the tokens that the provider reports, or `most` if it reports none. */
 export function tokensOf(
-  { inputTokens, outputTokens }: LanguageModelV3Usage,
-  most: Pick<Maximum, 'inputTokens' | 'outputTokens'>,
+  { inputTokens, outputTokens, cacheWrite1h }: BilledUsage,
+  most: Pick<Maximum, 'inputTokens' | 'outputTokens'> & Partial<Pick<Maximum, 'forAnHour'>>,
 ): Tokens {
+  const cacheWriteTokens = validCount(inputTokens.cacheWrite) ?? 0;
+  // OpenRouter does not report for how long tokens are cached.
+  const forAnHour = Math.min(cacheWriteTokens, cacheWrite1h ?? (most.forAnHour ? cacheWriteTokens : 0));
   return {
     inputTokens: validCount(inputTokens.total) ?? most.inputTokens,
     cachedTokens: validCount(inputTokens.cacheRead) ?? 0,
-    cacheWriteTokens: validCount(inputTokens.cacheWrite) ?? 0,
+    cacheWriteTokens,
+    ...(forAnHour === 0 ? {} : { cacheWrite1hTokens: forAnHour }),
     outputTokens: validCount(outputTokens.total) ?? most.outputTokens,
   };
 }

@@ -12,6 +12,7 @@ export {
   type Script,
   type ScriptedAnswer,
   type ScriptedCall,
+  type ScriptedFile,
   type ScriptedMessage,
   ScriptedModel,
   type ScriptedModelOptions,

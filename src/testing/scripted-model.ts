@@ -12,6 +12,7 @@ import { assertNever, isRecord } from '../core/json';
 import { addressOf, listen, writePiece } from './loopback';
 import { anthropicBody, anthropicError, anthropicEvents, parseAnthropic } from './scripted-model/anthropic';
 import { openaiBody, openaiError, openaiEvents, parseOpenai } from './scripted-model/openai';
+import { PromptCache } from './scripted-model/prompt-cache';
 import { parseResponses, responsesBody, responsesEvents } from './scripted-model/responses';
 import {
   type Cut,
@@ -36,6 +37,7 @@ export type {
   ScriptedUsage,
 } from './scripted-model/reply';
 export type {
+  ScriptedFile,
   ScriptedMessage,
   ScriptedRequest,
   ScriptedToolCall,
@@ -117,6 +119,7 @@ interface Refusal {
 export class ScriptedModel {
   /** Calls in order of arrival. Requests that were refused before the script ran are not included. */
   readonly calls: ScriptedCall[] = [];
+  private readonly cache = new PromptCache();
 
   private constructor(
     private readonly server: Server,
@@ -171,7 +174,7 @@ export class ScriptedModel {
     const call = this.remember(request, headers, response);
     const reply = await this.ask(call);
     call.reply = reply;
-    await send(response, reply, request, wire);
+    await send(response, reply, request, wire, this.cache);
   }
 
   private read(
@@ -245,11 +248,13 @@ async function send(
   reply: ScriptedReply,
   request: ScriptedRequest,
   wire: Wire,
+  cache: PromptCache,
 ): Promise<void> {
-  if (typeof reply === 'string') return sendAnswer(response, { kind: 'answer', text: reply }, request, wire);
+  if (typeof reply === 'string')
+    return sendAnswer(response, { kind: 'answer', text: reply }, request, wire, cache);
   switch (reply.kind) {
     case 'answer':
-      return sendAnswer(response, reply, request, wire);
+      return sendAnswer(response, reply, request, wire, cache);
     case 'error': {
       const { status, message = `The script says ${status}`, retryAfter } = reply;
       if (retryAfter !== undefined) response.setHeader('retry-after', String(retryAfter));
@@ -275,10 +280,11 @@ async function sendAnswer(
   answer: ScriptedAnswer,
   request: ScriptedRequest,
   wire: Wire,
+  cache: PromptCache,
 ): Promise<void> {
   const { latency = 0, pace = 0, cut } = answer;
   if (latency > 0) await wait(latency);
-  const whole = wholeAnswer(answer, request);
+  const whole = wholeAnswer(answer, request, cache);
   const pieces = request.stream ? wire.events(whole, request.body) : [wire.body(whole)];
   response.writeHead(200, { 'content-type': request.stream ? 'text/event-stream' : 'application/json' });
   let left = cut?.after ?? Number.POSITIVE_INFINITY;

@@ -561,3 +561,32 @@ test('a recording with a generated goal in its prompt replays for the prompt wit
   expect((await callAgent(agent, 'tides', { goal, generatedGoal: true })).output).toBe('Twice a day.');
   await replay.close();
 });
+
+test('a cassette that was recorded without prompt caching still matches', async () => {
+  const converse = async (): Promise<string | undefined> => {
+    const read = { description: 'Reads', input: z.object({}), run: () => 'text' };
+    const agent = modelAgent({
+      name: 'reader',
+      description: 'Reads',
+      model: 'anthropic/claude-sonnet-4-5',
+      instructions: 'Read.',
+      tools: { read },
+    });
+    return (await callAgent(agent, {})).output;
+  };
+  const record = await recording(({ turn }) =>
+    turn === 1 ? { kind: 'answer', toolCalls: [{ name: 'read', input: {} }] } : 'done',
+  );
+  await converse();
+  await record.close();
+  const text = readFileSync(path, 'utf8');
+  expect(text).toContain('cache_control');
+  writeFileSync(
+    path,
+    JSON.stringify(JSON.parse(text), (key, value: unknown) => (key === 'cache_control' ? undefined : value)),
+  );
+  const replay = await Cassette.open(path, { mode: 'replay' });
+  use(replay);
+  expect(await converse()).toBe('done');
+  await replay.close();
+});

@@ -110,12 +110,12 @@ export class Tape {
     const whole = this.whole();
     const same = this.same(request).at(-1);
     if (same !== undefined) return { number: whole.indexOf(same) + 1 };
-    const asked = unlimited(this.compared(request));
-    const scores = whole.map((one) => likeness(unlimited(one.request), asked));
+    const asked = essentialOf(this.compared(request));
+    const scores = whole.map((one) => likeness(essentialOf(one.request), asked));
     const best = scores.indexOf(Math.max(...scores));
     const recorded = whole[best]?.request;
     if (recorded === undefined) return undefined;
-    const difference = differenceOf(unlimited(recorded), asked);
+    const difference = differenceOf(essentialOf(recorded), asked);
     return { number: best + 1, ...omitUndefined({ difference }) };
   }
 
@@ -138,9 +138,9 @@ export class Tape {
   }
 
   private same(request: RecordedRequest): Whole[] {
-    const key = canonicalJson(unlimited(this.compared(request)));
+    const key = canonicalJson(essentialOf(this.compared(request)));
     return this.whole().filter((one) => {
-      const recorded = canonicalJson(unlimited(one.request));
+      const recorded = canonicalJson(essentialOf(one.request));
       return recorded === key || recorded.replace(GENERATED_GOAL, '"') === key;
     });
   }
@@ -164,13 +164,17 @@ function exchangesOf(text: string, path: string): Exchange[] {
   }
 }
 
-/** Removes the output limit from `request`, since it depends on budgets and on the version of Cadre. */
-function unlimited(request: RecordedRequest): RecordedRequest {
-  const body = LIMITS.reduce((of: unknown, field) => without(of, [field]), request.body);
+/** Removes the output limit and the cache breakpoints, since they depend on budgets and on Cadre's version. */
+function essentialOf(request: RecordedRequest): RecordedRequest {
+  const body = [...LIMITS, ...BREAKPOINTS].reduce(
+    (of: unknown, field) => without(of, field.split('.')),
+    request.body,
+  );
   return { ...request, body };
 }
 
 const LIMITS = ['max_tokens', 'max_completion_tokens', 'max_output_tokens'] as const;
+const BREAKPOINTS = ['cache_control', 'system.cache_control', 'messages.content.cache_control'] as const;
 
 /** Removes the field at `path`. Applies to every item if a list is on the path. */
 function without(value: unknown, path: readonly string[]): unknown {

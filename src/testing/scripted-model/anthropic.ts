@@ -1,5 +1,7 @@
 /** Converts between scripts and Anthropic's Messages API. */
 import { isRecord } from '../../core/json';
+import { filesIn } from './files';
+import { checkBreakpoints } from './prompt-cache';
 import { type WholeAnswer, piecesOf } from './reply';
 import {
   BadRequest,
@@ -38,6 +40,7 @@ export function parseAnthropic(body: Readonly<Record<string, unknown>>): ParsedR
   if (sent.length === 0) throw new BadRequest('messages: at least one message is required');
   const messages = sent.flatMap(messagesOf);
   checkToolResults(messages);
+  checkBreakpoints(body);
   const tools = listOf(body['tools']).filter(isRecord).map(toolOf);
   return {
     model: textOf(model),
@@ -133,6 +136,7 @@ function messagesOf(message: Record<string, unknown>): ScriptedMessage[] {
   const results = of('tool_result').map(({ tool_use_id: answers, content }) => ({
     role: 'tool' as const,
     text: joined(blocksOf(content)),
+    ...filesIn(content),
     toolCalls: [],
     answers: textOf(answers),
   }));
@@ -142,7 +146,7 @@ function messagesOf(message: Record<string, unknown>): ScriptedMessage[] {
     name: textOf(name),
     input,
   }));
-  return [...results, { role, text: joined(of('text')), toolCalls }];
+  return [...results, { role, text: joined(of('text')), ...filesIn(blocks), toolCalls }];
 }
 
 /** Returns the blocks of a message. A string is a single text block. */
@@ -203,10 +207,12 @@ function halves(text: string): readonly string[] {
 }
 
 /** Returns the usage. Anthropic does not include cached tokens in `input_tokens`. */
-function usageOf({ usage: { inputTokens, cachedTokens, outputTokens } }: WholeAnswer): Block {
+function usageOf({ usage: { inputTokens, cachedTokens, outputTokens }, cacheWrites }: WholeAnswer): Block {
+  const { '5m': minutes, '1h': hour } = cacheWrites;
   return {
-    input_tokens: inputTokens - cachedTokens,
-    cache_creation_input_tokens: 0,
+    input_tokens: inputTokens - cachedTokens - minutes - hour,
+    cache_creation_input_tokens: minutes + hour,
+    cache_creation: { ephemeral_5m_input_tokens: minutes, ephemeral_1h_input_tokens: hour },
     cache_read_input_tokens: cachedTokens,
     output_tokens: outputTokens,
   };

@@ -1,5 +1,6 @@
 /** Converts between scripts and OpenAI's Chat Completions API. */
 import { isRecord } from '../../core/json';
+import { filesIn } from './files';
 import { type WholeAnswer, piecesOf } from './reply';
 import {
   BadRequest,
@@ -121,6 +122,7 @@ function messageOf(message: Record<string, unknown>): ScriptedMessage {
   return {
     role,
     text: contentText(content),
+    ...filesIn(content),
     toolCalls: listOf(toolCalls).filter(isRecord).map(toolCallOf),
     ...(role === 'tool' ? { answers: textOf(answers) } : {}),
   };

@@ -1,11 +1,19 @@
 /** Replies of a script, and their default values. */
+import { inputTokensOf } from './files';
+import { type CacheUsage, NO_CACHE, type PromptCache } from './prompt-cache';
 import type { ScriptedRequest, ScriptedToolCall } from './request';
 
 /** Token usage that a reply reports. */
 export interface ScriptedUsage {
-  /** All input tokens, including cached ones. Default: a quarter of the request's bytes. */
+  /**
+   * All input tokens, including cached ones. Default: a quarter of the request's bytes without files, and up
+   * to 1,000 per file.
+   */
   readonly inputTokens?: number;
-  /** Input tokens that were read from a cache. Default 0. */
+  /**
+   * Input tokens that were read from a cache. Default 0. If neither this nor `inputTokens` is set, requests in
+   * Anthropic's format are cached at their breakpoints.
+   */
   readonly cachedTokens?: number;
   /** Output tokens. Default: a quarter of the reply's characters. */
   readonly outputTokens?: number;
@@ -78,11 +86,19 @@ export interface WholeAnswer {
   readonly toolCalls: readonly Required<ScriptedToolCall>[];
   readonly finish: NonNullable<ScriptedAnswer['finish']>;
   readonly usage: Required<ScriptedUsage>;
+  readonly cacheWrites: CacheUsage['written'];
 }
 
 const CHARACTERS_A_TOKEN = 4;
 
-export function wholeAnswer(answer: ScriptedAnswer, request: ScriptedRequest): WholeAnswer {
+export function wholeAnswer(
+  answer: ScriptedAnswer,
+  request: ScriptedRequest,
+  cache: PromptCache,
+): WholeAnswer {
+  const isScripted = (answer.usage?.inputTokens ?? answer.usage?.cachedTokens) !== undefined;
+  const { read, written } =
+    request.format === 'anthropic' && !isScripted ? cache.use(request.body) : NO_CACHE;
   const { text, toolCalls } = said(answer, request);
   const called = toolCalls.map((one, index) => ({ id: `call_${request.call}_${index + 1}`, ...one }));
   const { reasoning = '', refusal = '' } = answer;
@@ -100,11 +116,15 @@ export function wholeAnswer(answer: ScriptedAnswer, request: ScriptedRequest): W
     toolCalls: called,
     finish: answer.finish ?? (called.length === 0 ? 'stop' : 'tool-calls'),
     usage: {
-      inputTokens: Math.ceil(request.bytes / CHARACTERS_A_TOKEN),
-      cachedTokens: 0,
+      inputTokens: inputTokensOf(
+        request.bytes,
+        request.messages.flatMap(({ files = [] }) => files),
+      ),
+      cachedTokens: read,
       outputTokens: Math.ceil(length / CHARACTERS_A_TOKEN),
       ...answer.usage,
     },
+    cacheWrites: written,
   };
 }
 

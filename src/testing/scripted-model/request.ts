@@ -10,10 +10,23 @@ export interface ScriptedToolCall {
   readonly input: unknown;
 }
 
+/** An image or a document in a message. */
+export interface ScriptedFile {
+  /** `image/*` for an image that is given by URL. */
+  readonly mediaType: string;
+  /** Content of the file. Absent if it is given by URL. */
+  readonly data?: Uint8Array;
+  readonly url?: string;
+  /** File name or title. Providers get none for images. */
+  readonly name?: string;
+}
+
 export interface ScriptedMessage {
   readonly role: 'user' | 'assistant' | 'tool';
   /** Text of the message. For a tool result, the content as it was sent. */
   readonly text: string;
+  /** Images and documents, in order. Absent if there are none. */
+  readonly files?: readonly ScriptedFile[];
   /** Tool calls of an assistant message, in order. */
   readonly toolCalls: readonly ScriptedToolCall[];
   /** Id of the tool call that a tool result belongs to. */

@@ -1,5 +1,6 @@
 /** Converts between scripts and OpenAI's Responses API. Refuses invalid requests like the real API. */
 import { isRecord } from '../../core/json';
+import { filesIn } from './files';
 import { type WholeAnswer, piecesOf } from './reply';
 import {
   BadRequest,
@@ -127,11 +128,17 @@ function messagesOf(items: readonly Fields[]): ScriptedMessage[] {
   const messages: ScriptedMessage[] = [];
   for (const { type, role, content, call_id: call, name, arguments: input, output } of items) {
     if (type === 'function_call_output') {
-      messages.push({ role: 'tool', text: contentText(output), toolCalls: [], answers: textOf(call) });
+      messages.push({
+        role: 'tool',
+        text: contentText(output),
+        ...filesIn(output),
+        toolCalls: [],
+        answers: textOf(call),
+      });
       continue;
     }
     if (role === 'user') {
-      messages.push({ role, text: contentText(content), toolCalls: [] });
+      messages.push({ role, text: contentText(content), ...filesIn(content), toolCalls: [] });
       continue;
     }
     if (role !== 'assistant' && type !== 'function_call' && type !== 'reasoning') {
