@@ -8,13 +8,15 @@
  * 4. Errors never contain secrets.
  */
 import { createHash } from 'node:crypto';
+import type { AuthProvider } from '@modelcontextprotocol/client';
 import { optionalPackage } from '../../activities/optional-package';
 import { orAborted } from '../../core/or-aborted';
-import { CadreError } from '../../core/failures';
-import { canonicalJson } from '../../core/json';
+import { CadreError, isCadreError } from '../../core/failures';
+import { canonicalJson, valueAt } from '../../core/json';
 import { failureInfo } from '../../core/failure-info';
 import { oneLine } from '../../core/one-line';
 import { Secrets } from '../../core/secrets';
+import { HIDDEN, OAuthWatch } from './mcp-oauth';
 import type { McpAddress, McpProgram, McpServer } from './mcp-server';
 import { omitUndefined } from '../../core/omit-undefined';
 
@@ -25,8 +27,6 @@ const OPENING_MILLISECONDS = 60_000;
 const RESPONSE_MAXIMUM_BYTES = 16 * 1024 * 1024;
 const SAID_MAXIMUM_LENGTH = 2000;
 const MESSAGE_MAXIMUM_LENGTH = 500;
-/** Replacement text for secrets. */
-const HIDDEN = '[hidden]';
 const PACKAGE = '@modelcontextprotocol/client';
 
 const load = () => import('@modelcontextprotocol/client');
@@ -36,6 +36,8 @@ interface Connection {
   readonly key: string;
   readonly opening: Promise<Client>;
   readonly secrets: Secrets;
+  /** Present if the server has an `authProvider`. */
+  readonly oauth: OAuthWatch | undefined;
   users: number;
   failed: boolean;
   timer?: NodeJS.Timeout;
@@ -60,8 +62,8 @@ export class McpConnections {
 
   /**
    * Runs `work` with a connection to `server` and returns its result. Throws ToolsUnavailable if the server
-   * cannot be reached, ConfigInvalid if the MCP client is not installed, the reason of `signal` if it aborts,
-   * and otherwise an Error with the message of the failure.
+   * cannot be reached, ConfigInvalid if the MCP client is not installed or the server needs a login, the
+   * reason of `signal` if it aborts, and otherwise an Error with the message of the failure.
    */
   async use<Result>(
     name: string,
@@ -78,7 +80,7 @@ export class McpConnections {
       return await work({ client, secrets: connection.secrets }).catch((error: unknown) => {
         signal.throwIfAborted();
         if (!isAnswer(error)) this.retire(connection);
-        throw new Error(explained(error, name, connection.secrets));
+        throw connection.oauth?.failure(error, name) ?? new Error(explained(error, name, connection.secrets));
       });
     } finally {
       connection.users -= 1;
@@ -98,14 +100,16 @@ export class McpConnections {
     if (standing !== undefined) return standing;
     const secrets = secretsOf(server);
     const said = { text: '' };
-    const opening = this.connect(server, secrets, said, () => this.retire(connection));
+    const oauth = 'url' in server && server.authProvider !== undefined ? new OAuthWatch(secrets) : undefined;
+    const opening = this.connect(server, { secrets, oauth }, said, () => this.retire(connection));
     const connection: Connection = {
       key,
       opening: opening.catch((error: unknown) => {
         this.retire(connection);
-        throw unavailable(error, name, secrets, said.text);
+        throw oauth?.failure(error, name) ?? unavailable(error, name, secrets, said.text);
       }),
       secrets,
+      oauth,
       users: 0,
       failed: false,
     };
@@ -116,7 +120,7 @@ export class McpConnections {
 
   private async connect(
     server: McpServer,
-    secrets: Secrets,
+    { secrets, oauth }: Pick<Connection, 'secrets' | 'oauth'>,
     said: { text: string },
     onClose: () => void,
   ): Promise<Client> {
@@ -133,7 +137,10 @@ export class McpConnections {
     const client = new Client({ name: 'cadre', version: '1' }, { versionNegotiation: era });
     const transport =
       'url' in server
-        ? new StreamableHTTPClientTransport(new URL(server.url), { fetch: fetchWith(server, secrets) })
+        ? new StreamableHTTPClientTransport(new URL(server.url), {
+            fetch: fetchWith(server, secrets, oauth),
+            ...omitUndefined({ authProvider: server.authProvider as AuthProvider | undefined }),
+          })
         : await this.program(server, secrets, said);
     // oxlint-disable-next-line unicorn/prefer-add-event-listener -- the client has no such method.
     client.onclose = onClose;
@@ -223,26 +230,26 @@ export function closeMcpServers(): Promise<void> {
 }
 
 /**
- * Numbers of the `headers` functions, which identify them in the key of a connection. Two servers with the
- * same URL share a connection only if they also share this function.
+ * Numbers of the `headers` functions and auth providers, which identify them in the key of a connection. Two
+ * servers with the same URL share a connection only if they also share both of these.
  */
-const FUNCTIONS = new WeakMap<object, number>();
-let functions = 0;
+const NUMBERS = new WeakMap<object, number>();
+let lastNumber = 0;
 
 function keyOf(server: McpServer): string {
-  if ('url' in server) return `${server.url} ${numberOf(server.headers)}`;
+  if ('url' in server) return `${server.url} ${numberOf(server.headers)} ${numberOf(server.authProvider)}`;
   const { command, args = [], env = {}, cwd = '' } = server;
   return createHash('sha256')
     .update(canonicalJson([command, args, env, cwd]))
     .digest('hex');
 }
 
-function numberOf(headers: McpAddress['headers']): number {
-  if (headers === undefined) return 0;
-  const known = FUNCTIONS.get(headers);
+function numberOf(option: object | undefined): number {
+  if (option === undefined) return 0;
+  const known = NUMBERS.get(option);
   if (known !== undefined) return known;
-  FUNCTIONS.set(headers, (functions += 1));
-  return functions;
+  NUMBERS.set(option, (lastNumber += 1));
+  return lastNumber;
 }
 
 function secretsOf(server: McpServer): Secrets {
@@ -268,14 +275,32 @@ function withoutInherited(inherited: readonly string[]): Record<string, string> 
   return Object.fromEntries(left) as Record<string, string>;
 }
 
-function fetchWith({ headers: own }: McpAddress, secrets: Secrets): typeof fetch {
+function fetchWith(
+  { url: address, headers: own }: McpAddress,
+  secrets: Secrets,
+  oauth: OAuthWatch | undefined,
+): typeof fetch {
   return async (url, init) => {
     const headers = new Headers(init?.headers);
+    const send = async (): Promise<Response> => bounded(await fetch(url, { ...init, headers }));
+    oauth?.readHeaders(headers);
+    if (oauth !== undefined) {
+      // The authorization server does not get the headers of the MCP server.
+      const target = new URL(url instanceof Request ? url.url : url);
+      if (init?.body instanceof URLSearchParams) return oauth.requestToken(target.href, init.body, send);
+      if (target.origin !== new URL(address).origin) return send();
+    }
     for (const [name, value] of Object.entries((await own?.()) ?? {})) {
+      if (oauth !== undefined && name.toLowerCase() === 'authorization') {
+        throw new CadreError(
+          'ConfigInvalid',
+          'Expected `headers` of an MCP server with `authProvider` to have no Authorization header. Remove one of the two',
+        );
+      }
       secrets.addParts(value, HIDDEN);
       headers.set(name, value);
     }
-    return bounded(await fetch(url, { ...init, headers }));
+    return send();
   };
 }
 
@@ -310,7 +335,9 @@ function explained(error: unknown, name: string, secrets: Secrets): string {
 
 /** Creates the ToolsUnavailable error. Omits `cause`, which may contain the request with its secrets. */
 function unavailable(error: unknown, name: string, secrets: Secrets, said: string): CadreError {
-  if (error instanceof CadreError) return error;
+  // The MCP client wraps errors that `fetch` throws during the handshake.
+  const own = [error, valueAt(error, ['cause']), valueAt(error, ['data', 'cause'])].find(isCadreError);
+  if (own !== undefined) return own;
   const problem = failureInfo(error).message;
   const all = secrets.hide(said === '' ? problem : `${problem}; its output: ${said}`);
   const words = oneLine(all, MESSAGE_MAXIMUM_LENGTH);

@@ -1,4 +1,5 @@
 /** Defines the configuration of an agent's MCP servers, and validates it. */
+import type { AuthProvider, OAuthClientProvider } from '@modelcontextprotocol/client';
 import type { Duration } from '@temporalio/common';
 import { invalid } from '../../activities/agent-fields';
 import { durationMs, refuseUnknown } from '../../activities/policy-fields';
@@ -44,6 +45,9 @@ export interface McpProgram extends CommonFields {
   readonly cwd?: string;
 }
 
+/** The class of `dpop` has private fields, so its types for ES modules and for CommonJS are incompatible. */
+type PortableOAuthProvider = Omit<OAuthClientProvider, 'dpop'> & { dpop?(): unknown };
+
 /** A server that speaks MCP over HTTP (Streamable HTTP). */
 export interface McpAddress extends CommonFields {
   /** An http or https URL. */
@@ -52,6 +56,11 @@ export interface McpAddress extends CommonFields {
    * Returns headers for a request. Called for each request. The values are treated as secrets. Default: none.
    */
   readonly headers?: () => Readonly<Record<string, string>> | Promise<Readonly<Record<string, string>>>;
+  /**
+   * Supplies and renews the tokens of a server that needs OAuth. Tokens are treated as secrets. If the server
+   * needs an interactive login, the step fails with ConfigInvalid. Default: none.
+   */
+  readonly authProvider?: AuthProvider | PortableOAuthProvider;
 }
 
 export type McpServer = McpProgram | McpAddress;
@@ -61,7 +70,7 @@ export type McpServers = Readonly<Record<string, McpServer>>;
 
 const COMMON = ['tools', 'pinned', 'timeout', 'maxResultBytes'] satisfies (keyof CommonFields)[];
 const PROGRAM = [...COMMON, 'command', 'args', 'env', 'cwd'] satisfies (keyof McpProgram)[];
-const ADDRESS = [...COMMON, 'url', 'headers'] satisfies (keyof McpAddress)[];
+const ADDRESS = [...COMMON, 'url', 'headers', 'authProvider'] satisfies (keyof McpAddress)[];
 const RIGHTS = ['effect', 'allowWritesAfterUntrusted'] satisfies (keyof McpToolRights)[];
 
 const NAME = /^[A-Za-z0-9_-]{1,32}$/;
@@ -113,7 +122,7 @@ function checkProgram(agent: string, of: string, server: McpProgram): void {
 
 function checkAddress(agent: string, of: string, server: McpAddress): void {
   refuseUnknown(agent, of, server, ADDRESS);
-  const { url, headers } = server;
+  const { url, headers, authProvider } = server;
   // Leave the URL out of the message, since it may contain a secret.
   if (typeof url !== 'string' || !/^https?:\/\//i.test(url) || !URL.canParse(url)) {
     throw invalid(agent, `${of}.url`, 'an http or https URL', typeof url);
@@ -121,6 +130,15 @@ function checkAddress(agent: string, of: string, server: McpAddress): void {
   if (headers !== undefined && typeof headers !== 'function') {
     throw invalid(agent, `${of}.headers`, 'a function that returns headers', typeof headers);
   }
+  if (authProvider !== undefined && !isAuthProvider(authProvider)) {
+    const expected = 'an object with the method `token`, or an OAuthClientProvider of the MCP client';
+    throw invalid(agent, `${of}.authProvider`, expected, typeof authProvider);
+  }
+}
+
+function isAuthProvider(value: unknown): boolean {
+  const has = (method: string): boolean => isRecord(value) && typeof value[method] === 'function';
+  return has('token') || (has('tokens') && has('clientInformation'));
 }
 
 function checkCommon(agent: string, of: string, server: McpServer): void {

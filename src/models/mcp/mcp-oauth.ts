@@ -1,0 +1,111 @@
+/** Watches the OAuth traffic of one MCP connection. The MCP client runs the protocol itself. */
+import { Buffer } from 'node:buffer';
+import { CadreError } from '../../core/failures';
+import { failureInfo } from '../../core/failure-info';
+import { isRecord } from '../../core/json';
+import { oneLine } from '../../core/one-line';
+import type { Secrets } from '../../core/secrets';
+
+/** Replacement text for secrets. */
+export const HIDDEN = '[hidden]';
+
+/** Secret fields in requests to a token endpoint and in its responses. */
+const SECRET_FIELDS = [
+  'access_token',
+  'refresh_token',
+  'id_token',
+  'client_secret',
+  'client_assertion',
+  'assertion',
+] as const;
+/** Errors of the MCP client for missing or refused credentials, by name or code. */
+const REFUSALS: readonly unknown[] = [
+  'UnauthorizedError',
+  'InsufficientScopeError',
+  'CLIENT_HTTP_AUTHENTICATION',
+  'invalid_client',
+  'invalid_grant',
+  'invalid_scope',
+  'unauthorized_client',
+  'access_denied',
+];
+const REASON_MAXIMUM_LENGTH = 200;
+
+export class OAuthWatch {
+  /** True if the last token request failed for a temporary reason. */
+  private outage = false;
+  /** Token requests in progress, by their URL and form. */
+  private readonly pending = new Map<string, Promise<Response>>();
+
+  constructor(private readonly secrets: Secrets) {}
+
+  /** Adds the credentials in `headers` to the secrets. */
+  readHeaders(headers: Headers): void {
+    const [, scheme, value = ''] = /^(\S+) (.+)$/.exec(headers.get('authorization') ?? '') ?? [];
+    this.secrets.add(value, HIDDEN);
+    if (scheme === 'Basic')
+      this.secrets.add(
+        Buffer.from(value, 'base64')
+          .toString()
+          .replace(/^[^:]*:/, ''),
+        HIDDEN,
+      );
+  }
+
+  /**
+   * Sends a request to the token endpoint. Concurrent equal requests are sent once, since a server may accept
+   * each refresh token only once.
+   */
+  async requestToken(url: string, form: URLSearchParams, send: () => Promise<Response>): Promise<Response> {
+    this.readFields(Object.fromEntries(form));
+    const key = `${url} ${form.toString()}`;
+    const response = this.pending.get(key) ?? this.exchange(send).finally(() => this.pending.delete(key));
+    this.pending.set(key, response);
+    return (await response).clone();
+  }
+
+  /** Returns the failure of the step if `error` means that the server refuses the credentials. */
+  failure(error: unknown, server: string): CadreError | undefined {
+    if (!isRefusal(error)) return undefined;
+    // The MCP client also starts a login if it only failed to reach the token endpoint.
+    if (this.outage) {
+      return new CadreError(
+        'ToolsUnavailable',
+        `The authorization server of the MCP server "${server}" is unavailable, so its token cannot be renewed`,
+      );
+    }
+    const reason = oneLine(this.secrets.hide(failureInfo(error).message), REASON_MAXIMUM_LENGTH);
+    return new CadreError(
+      'ConfigInvalid',
+      `The MCP server "${server}" needs a new login (${reason}). A worker cannot log in interactively. Give \`mcp.${server}.authProvider\` valid tokens or client credentials, and resume the task`,
+    );
+  }
+
+  private async exchange(send: () => Promise<Response>): Promise<Response> {
+    const { response, text } = await send()
+      .then(async (sent) => ({ response: sent, text: await sent.text() }))
+      .catch((error: unknown) => {
+        this.outage = true;
+        throw error;
+      });
+    this.outage = response.status >= 500 || response.status === 429;
+    try {
+      this.readFields(JSON.parse(text));
+    } catch {
+      // The MCP client reports a response that is not JSON.
+    }
+    // The MCP client prints errors of the token endpoint, which may quote the request.
+    return new Response((response.ok ? text : this.secrets.hide(text)) || null, response);
+  }
+
+  private readFields(fields: unknown): void {
+    for (const name of SECRET_FIELDS) {
+      const value = isRecord(fields) ? fields[name] : undefined;
+      if (typeof value === 'string') this.secrets.add(value, HIDDEN);
+    }
+  }
+}
+
+function isRefusal(error: unknown): boolean {
+  return isRecord(error) && (REFUSALS.includes(error['name']) || REFUSALS.includes(error['code']));
+}

@@ -1,0 +1,149 @@
+// Uses the real MCP client against an MCP server and an authorization server on loopback.
+import { join } from 'node:path';
+import { inspect } from 'node:util';
+import {
+  ClientCredentialsProvider,
+  type OAuthClientProvider,
+  type OAuthTokens,
+} from '@modelcontextprotocol/client';
+import { closeMcpServers } from '../../../src/models/mcp/mcp-connections';
+import type { McpAddress } from '../../../src/models/mcp/mcp-server';
+import { modelAgent } from '../../../src/models/model-agent';
+import { FileArtifactStore } from '../../../src/storage/artifact-store';
+import { TemporaryFolder } from '../../support/temporary-folder';
+import { callScripted, modelOfFile } from '../scripted';
+import { CLIENT, OAuthServer } from './oauth-server';
+import { recordsIn } from './records-in';
+
+const model = modelOfFile();
+const folder = TemporaryFolder.ofEachTest();
+const LOGIN = {
+  type: 'ConfigInvalid',
+  nonRetryable: true,
+  message: expect.stringContaining('"search" needs a new login'),
+};
+
+let server: OAuthServer;
+let warnings: jest.SpyInstance;
+let runs = 0;
+
+beforeEach(async () => {
+  server = await new OAuthServer().start();
+  warnings = jest.spyOn(console, 'warn').mockImplementation(() => undefined);
+});
+afterEach(async () => {
+  warnings.mockRestore();
+  await closeMcpServers();
+  await server.close();
+});
+
+/** Returns the provider of a user who has logged in earlier. Its access token has expired. */
+function loggedIn(): OAuthClientProvider {
+  let tokens: OAuthTokens | undefined = {
+    token_type: 'Bearer',
+    access_token: 'canary-expired',
+    refresh_token: 'canary-refresh-0',
+  };
+  return {
+    redirectUrl: 'http://127.0.0.1/callback',
+    clientMetadata: { redirect_uris: ['http://127.0.0.1/callback'] },
+    clientInformation: () => CLIENT,
+    tokens: () => tokens,
+    saveTokens: (saved) => void (tokens = saved),
+    invalidateCredentials: () => (tokens = undefined),
+    redirectToAuthorization: () => undefined,
+    saveCodeVerifier: () => undefined,
+    codeVerifier: () => '',
+  };
+}
+
+const machine = (clientSecret: string = CLIENT.client_secret): OAuthClientProvider =>
+  new ClientCredentialsProvider({ clientId: CLIENT.client_id, clientSecret });
+
+/**
+ * Runs an agent whose model calls `beforeTools` and then two tools at once. Returns its result or its error,
+ * after checking that no secret is in records, prompts, warnings or the outcome.
+ */
+async function run(
+  options: Partial<McpAddress>,
+  beforeTools: () => void = () => undefined,
+): Promise<unknown> {
+  const artifacts = new FileArtifactStore(join(folder.path, `store-${(runs += 1)}`));
+  const kept = recordsIn(artifacts);
+  const agent = modelAgent({
+    name: 'finder',
+    description: 'Finds',
+    model: 'openai/gpt-5-mini',
+    instructions: 'Find it.',
+    mcp: { search: { url: server.url, tools: { find: { effect: 'read' } }, ...options } },
+  });
+  const toolCalls = ['rain', 'snow'].map((words) => ({ name: 'search_find', input: { words } }));
+  const outcome: unknown = await callScripted(
+    model,
+    agent,
+    {},
+    ({ turn, messages }) => {
+      if (turn > 1) return messages.flatMap(({ text }) => text.match(/found .*/) ?? []).join(', ');
+      beforeTools();
+      return { kind: 'answer', toolCalls };
+    },
+    { artifacts },
+  ).catch((error: unknown) => error);
+  expect(inspect([outcome, kept, model.calls, warnings.mock.calls], { depth: 20 })).not.toContain('canary');
+  return outcome;
+}
+
+const FOUND = { output: 'found rain for Bearer [hidden], found snow for Bearer [hidden]' };
+
+test('client credentials get a token after a 401, and the authorization server gets no own headers', async () => {
+  expect(await run({ authProvider: machine(), headers: () => ({ 'x-team': 'support' }) })).toMatchObject(
+    FOUND,
+  );
+  expect(server.grants).toEqual(['client_credentials']);
+  expect(server.headers).not.toContain('x-team');
+});
+
+test('a token that expires during a step is refreshed for parallel calls', async () => {
+  expect(await run({ authProvider: loggedIn() }, () => (server.accessToken = 'other'))).toMatchObject(FOUND);
+  expect(server.grants).toEqual(['refresh_token', 'refresh_token']);
+});
+
+test('a revoked login fails without a retry, before the model is called', async () => {
+  server.refreshToken = undefined;
+  expect(await run({ authProvider: loggedIn() })).toMatchObject(LOGIN);
+  expect(model.calls).toHaveLength(0);
+});
+
+test('a login that is revoked during a step ends the step', async () => {
+  const revoke = (): void => void Object.assign(server, { accessToken: 'other', refreshToken: 'other' });
+  expect(await run({ authProvider: loggedIn() }, revoke)).toMatchObject(LOGIN);
+  expect(model.calls).toHaveLength(1);
+});
+
+test('wrong client credentials fail without a retry', async () => {
+  expect(await run({ authProvider: machine('canary-wrong-secret') })).toMatchObject(LOGIN);
+});
+
+test('an outage of the authorization server is retried', async () => {
+  const authProvider = loggedIn();
+  server.isDown = true;
+  expect(await run({ authProvider })).toMatchObject({ type: 'ToolsUnavailable', nonRetryable: false });
+  server.isDown = false;
+  expect(await run({ authProvider })).toMatchObject(FOUND);
+});
+
+test("an agent does not use the connection of another agent's provider", async () => {
+  server.accessToken = 'canary-of-the-first';
+  expect(await run({ authProvider: { token: async () => 'canary-of-the-first' } })).toMatchObject(FOUND);
+  expect(await run({ authProvider: { token: async () => 'canary-of-the-second' } })).toMatchObject(LOGIN);
+});
+
+test('an invalid provider and a second Authorization header are refused', async () => {
+  await expect(run({ authProvider: 'token' as never })).rejects.toThrow('mcp.search.authProvider');
+  expect(
+    await run({ authProvider: machine(), headers: () => ({ Authorization: 'Bearer canary-own' }) }),
+  ).toMatchObject({
+    type: 'ConfigInvalid',
+    message: expect.stringContaining('no Authorization header'),
+  });
+});
