@@ -21,7 +21,7 @@ export function outputTokensFor(model: string): number {
 }
 
 /**
- * Returns the value that stands for the default `limit` in the key of a record. Models on Bedrock, Vertex and
+ * Returns the value that replaces the default `limit` in the key of a record. Models on Bedrock, Vertex and
  * Azure used to start at 4,096 tokens, and running steps must find the records with that limit.
  */
 export function limitInKey(model: string, limit: number): number {

@@ -3,7 +3,6 @@
  * changed only when it is sent, so caching is not part of a record's key.
  */
 import type {
-  JSONObject,
   LanguageModelV3CallOptions,
   LanguageModelV3Prompt,
   SharedV3ProviderOptions,
@@ -35,7 +34,7 @@ export function withPromptCaching(request: Request, provider: string, name: stri
       : request;
   }
   // The other packages do not read Anthropic's option, so it is translated.
-  const control = isRecord(own) ? (own as JSONObject) : { type: 'ephemeral' };
+  const control = isRecord(own) ? own : { type: 'ephemeral' };
   if (provider === 'amazon-bedrock') {
     return withBreakpoints(plain, { bedrock: { cachePoint: { ...control, type: 'default' } } });
   }

@@ -54,9 +54,9 @@ async function send(
 test.each([
   ['image/gif', '47494638396141017b00'],
   ['image/jpeg', 'ffd8ffe1000bffc000110800010001ffc2001108007b0141'],
-  ['image/webp', '52494646000000005745425056503858' + '0a00000000000000' + '4001007a0000'],
-  ['image/webp', '52494646000000005745425056503820' + '000000000000009d012a' + '41017b00'],
-  ['image/webp', '5249464600000000574542505650384c' + '000000002f' + '40811e00'],
+  ['image/webp', '524946460000000057454250565038580a000000000000004001007a0000'],
+  ['image/webp', '52494646000000005745425056503820000000000000009d012a41017b00'],
+  ['image/webp', '5249464600000000574542505650384c000000002f40811e00'],
 ])('the size of an image of type %s is read from its header', (mediaType, hex) => {
   const bytes = Buffer.from(hex, 'hex');
   expect(imageHeader(bytes)).toEqual({ mediaType, width: 321, height: 123 });

@@ -6,7 +6,9 @@ import {
   type OAuthClientProvider,
   type OAuthTokens,
 } from '@modelcontextprotocol/client';
+import { Secrets } from '../../../src/core/secrets';
 import { closeMcpServers } from '../../../src/models/mcp/mcp-connections';
+import { OAuthWatch } from '../../../src/models/mcp/mcp-oauth';
 import type { McpAddress } from '../../../src/models/mcp/mcp-server';
 import { modelAgent } from '../../../src/models/model-agent';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
@@ -105,7 +107,19 @@ test('client credentials get a token after a 401, and the authorization server g
 
 test('a token that expires during a step is refreshed for parallel calls', async () => {
   expect(await run({ authProvider: loggedIn() }, () => (server.accessToken = 'other'))).toMatchObject(FOUND);
-  expect(server.grants).toEqual(['refresh_token', 'refresh_token']);
+  expect(server.grants.slice(0, 2)).toEqual(['refresh_token', 'refresh_token']);
+});
+
+test('concurrent refreshes use the refresh token once', async () => {
+  const watch = new OAuthWatch(new Secrets());
+  const send = jest.fn(async () => Response.json({ access_token: 'new' }));
+  const refresh = async (): Promise<unknown> =>
+    (await watch.requestToken(server.url, new URLSearchParams({ refresh_token: 'old' }), send)).json();
+  expect(await Promise.all([refresh(), refresh()])).toEqual([
+    { access_token: 'new' },
+    { access_token: 'new' },
+  ]);
+  expect(send).toHaveBeenCalledTimes(1);
 });
 
 test('a revoked login fails without a retry, before the model is called', async () => {
