@@ -10,9 +10,9 @@
 import { createHash, randomUUID } from 'node:crypto';
 import type { MaximumCost } from '../core/budget/account';
 import { CadreError } from '../core/failures';
-import { canonicalJson } from '../core/json';
 import { type ModelUsage, NOTHING, addUsage } from '../core/usage';
 import type { ArtifactStore } from './artifact-store';
+import { hashJson } from './hash-json';
 import { omitUndefined } from '../core/omit-undefined';
 
 /** A call that is about to be made. */
@@ -56,7 +56,7 @@ const PARALLEL_READS = 16;
  * call is the number of earlier calls with the same request.
  */
 export function callKey(index: number, asked: unknown): string {
-  return `${digits(index)}-${createHash('sha256').update(canonicalJson(asked)).digest('hex')}`;
+  return `${digits(index)}-${hashJson(asked)}`;
 }
 
 /** Returns the index in a {@link callKey}. */
