@@ -56,7 +56,10 @@ export interface Conversation<Value> {
   readonly rights: (tool: string) => ToolRights;
   /** Creates the tool loop of the AI SDK. */
   readonly loop: (settings: LoopSettings) => Loop;
-  readonly prompt: string;
+  /** Text of the first user message, or the first messages. */
+  readonly prompt: string | ModelMessage[];
+  /** True if a function has put marked text into the instructions. */
+  readonly hasMarkedInstructions?: boolean;
   /** Paragraphs to add to the instructions. */
   readonly system: readonly string[];
   /** Maximum number of model calls. */
@@ -88,9 +91,10 @@ export async function converse<Value>(conversation: Conversation<Value>): Promis
     made: false,
     last: false,
   };
+  readEarlierResults(conversation);
   const loop = conversation.loop(recorded(conversation, limits));
   const fixed = conversation.settings.maxOutputTokens !== undefined;
-  let messages: ModelMessage[] | undefined;
+  let messages = typeof prompt === 'string' ? undefined : prompt;
   /** Text so far of an answer that comes in several parts. */
   let before = '';
   let { resolutions } = context;
@@ -98,7 +102,7 @@ export async function converse<Value>(conversation: Conversation<Value>): Promis
     limits.last = repairs === REPAIRS_MAXIMUM;
     const answer = await ask(loop, messages === undefined ? { prompt } : { messages }, context.signal);
     tools.throwIfEnded();
-    messages ??= [{ role: 'user', content: prompt }];
+    messages ??= messagesOf(prompt);
     if (delegation?.handsOver)
       return delegation.handOver([...messages, ...answer.response.messages]) as Promise<Value>;
     limits.steps -= answer.steps.length;
@@ -128,6 +132,20 @@ export async function converse<Value>(conversation: Conversation<Value>): Promis
   }
 }
 
+function messagesOf(prompt: string | ModelMessage[]): ModelMessage[] {
+  return typeof prompt === 'string' ? [{ role: 'user', content: prompt }] : prompt;
+}
+
+/** Applies the rule on untrusted text to tool results that the prompt already contains. */
+function readEarlierResults<Value>({ prompt, rights, tools }: Conversation<Value>): void {
+  for (const { content } of messagesOf(prompt)) {
+    for (const part of typeof content === 'string' ? [] : content) {
+      if (part.type === 'tool-result' && rights(part.toolName).trusted !== true)
+        tools.reads('the result of a tool in its prompt');
+    }
+  }
+}
+
 const LAST_REPAIR = 'earlier answers could not be used';
 
 const CONTINUE =
@@ -140,16 +158,20 @@ const CONTINUE =
 function withUserText(messages: readonly ModelMessage[], text: string): ModelMessage[] {
   if (messages.at(-1)?.role === 'assistant') return [...messages, { role: 'user', content: text }];
   const last = messages.findLastIndex(({ role }) => role === 'user');
-  return messages.map((message, index) =>
-    index === last && message.role === 'user' && typeof message.content === 'string'
-      ? { ...message, content: `${message.content}\n\n${text}` }
-      : message,
-  );
+  if (last === -1) return [...messages, { role: 'user', content: text }];
+  return messages.map((message, index) => {
+    if (index !== last || message.role !== 'user') return message;
+    const { content } = message;
+    return {
+      ...message,
+      content: typeof content === 'string' ? `${content}\n\n${text}` : [...content, { type: 'text', text }],
+    };
+  });
 }
 
 async function ask(
   loop: Loop,
-  asked: { readonly prompt: string } | { readonly messages: ModelMessage[] },
+  asked: { readonly prompt: string | ModelMessage[] } | { readonly messages: ModelMessage[] },
   signal: AbortSignal,
 ): Promise<Answer> {
   try {
@@ -244,10 +266,9 @@ function usableMessages({ response: { messages }, finishReason, text, toolCalls 
 }
 
 /** Returns the settings with all model and tool calls recorded. Hooks in the settings run as before. */
-function recorded<Value>(
-  { context, tools, delegation, settings, rights, system, prompt, stream }: Conversation<Value>,
-  limits: Limits,
-): LoopSettings {
+function recorded<Value>(conversation: Conversation<Value>, limits: Limits): LoopSettings {
+  const { context, tools, delegation, settings, rights, system, prompt, stream } = conversation;
+  const hasMarks = conversation.hasMarkedInstructions === true || holdsUntrusted(JSON.stringify(prompt));
   const record = recorder(context, tools, limits, stream);
   const { prepareCall, prepareStep, output } = settings;
   let instructions: Instructions;
@@ -272,7 +293,7 @@ function recorded<Value>(
       const own = recordedTools(prepared.tools, rights, tools);
       const offered = delegation === undefined ? own : { ...own, ...delegation.tools };
       hasTools = offered !== undefined;
-      const marks = hasTools || holdsUntrusted(prompt) ? [UNTRUSTED_RULE] : [];
+      const marks = hasTools || hasMarks ? [UNTRUSTED_RULE] : [];
       instructions = withParagraphs(prepared.instructions, [...system, ...marks]);
       const call = {
         ...prepared,

@@ -5,6 +5,7 @@ import { aiSdk } from './ai-sdk';
 import { type Model, converse, modelName } from './conversation';
 import { languageModel } from './model-object';
 import { isReasoningModel } from './output-tokens';
+import { type ProviderOptions, checkProviderOptions } from './provider-options';
 import { requireModel } from './providers';
 import { structured } from './structured';
 import { ToolRun } from './tool-run';
@@ -34,6 +35,8 @@ export interface Generation<Value> {
   readonly answerTokens?: number;
   /** Default: set by the provider. */
   readonly temperature?: number;
+  /** Options for the provider, as in the AI SDK. Default: none. */
+  readonly providerOptions?: ProviderOptions;
   /** Whether to stream the answer. Default: true if `model` is a name. */
   readonly stream?: boolean;
 }
@@ -57,6 +60,7 @@ export async function generate<Value>(
     answerTokens: true,
     maxOutputTokens: true,
     temperature: true,
+    providerOptions: true,
     stream: true,
   });
   const {
@@ -68,8 +72,10 @@ export async function generate<Value>(
     answerTokens,
     maxOutputTokens = isReasoningModel(modelName(languageModel(model))) ? undefined : answerTokens,
     temperature,
+    providerOptions,
     stream,
   } = generation;
+  checkProviderOptions('`generate`', providerOptions);
   const { ToolLoopAgent } = aiSdk();
   const asked = structured(context, output, check);
   return converse({
@@ -81,7 +87,7 @@ export async function generate<Value>(
       model: languageModel(model),
       instructions: system,
       output: asked.output,
-      ...omitUndefined({ maxOutputTokens, temperature }),
+      ...omitUndefined({ maxOutputTokens, temperature, providerOptions }),
     },
     system: asked.paragraphs,
     prompt,

@@ -3,14 +3,14 @@
  * acts.
  */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import type { ToolLoopAgent } from 'ai';
+import type { ToolLoopAgent, ToolSet } from 'ai';
 import type { AgentContext } from '../activities/agent-context';
 import { ANYTHING, invalid, without } from '../activities/agent-fields';
 import { type Agent, type AgentDefinition, defineAgent, type AnyAgent } from '../activities/define-agent';
 import { type JsonSchema, jsonSchemaOf } from '../activities/json-schema';
 import { CadreError } from '../core/failures';
 import { failureInfo } from '../core/failure-info';
-import { isRecord } from '../core/json';
+import { canonicalJson, isRecord } from '../core/json';
 import { warnOfIgnored } from '../storage/warn-of-options';
 import { aiSdk } from './ai-sdk';
 import {
@@ -28,7 +28,9 @@ import { type McpServers, checkServers } from './mcp/mcp-server';
 import { type AnyTools, type ModelTools, aiTools, checkAllRights, checkTools } from './model-tools';
 import { MODEL_OBJECTS, isModelObject, languageModel } from './model-object';
 import { modelPolicy } from './policy';
-import { stepPrompt } from './prompt';
+import { buildPrompt } from './prompt';
+import { type PromptFunction, PromptFunctions } from './prompt-functions';
+import { type ProviderOptions, checkProviderOptions, mergeProviderOptions } from './provider-options';
 import { checkModelName, chosenModel, requireModel } from './providers';
 import { REASONING_EFFORTS, type ReasoningEffort, effortOptions } from './reasoning-effort';
 import { structured } from './structured';
@@ -39,7 +41,7 @@ import { Delegation } from './delegation/delegation';
 import { type Delegate, readDelegates } from './delegation/delegates';
 import { markParsed } from '../activities/parsed-values';
 import type { OutputOf } from '../activities/tasks/step';
-import { load } from '../storage/stored-values';
+import { holdsUntrusted } from './untrusted';
 
 /** Fields that both kinds of model agents have in addition to those of `defineAgent`. */
 interface Common<Input, Output>
@@ -50,6 +52,12 @@ interface Common<Input, Output>
   readonly handoffs?: readonly AnyAgent[];
   /** Any Standard Schema. Default: accepts any input from the plan. */
   readonly input?: StandardSchemaV1<unknown, Input>;
+  /**
+   * Returns the start of the conversation: text, the parts of a user message, or messages with roles. Its
+   * first result is recorded, and retries use that one. Pass untrusted text through `untrusted`. Default: the
+   * goal, the step's instruction and the input as JSON.
+   */
+  readonly prompt?: PromptFunction<NoInfer<Input>>;
   /**
    * Schema of the answer, which must be an object, since some providers accept no other type. The model gets
    * the schema and answers with JSON. An answer that does not match is sent back with the problem, at most
@@ -73,8 +81,8 @@ interface Common<Input, Output>
 export interface ModelAgentDefinition<Input, Output, Tools> extends Common<Input, Output> {
   /** `provider/model`, or a model object of the AI SDK. Default: CADRE_MODEL when the agent acts. */
   readonly model?: Model;
-  /** System prompt: the agent's task and how to do it. */
-  readonly instructions: string;
+  /** System prompt: the agent's task and how to do it. The result of a function is recorded like `prompt`. */
+  readonly instructions: string | PromptFunction<NoInfer<Input>, string>;
   /** Tools that the model can call, by name. Default: none. */
   readonly tools?: ModelTools<Tools>;
   /**
@@ -92,6 +100,8 @@ export interface ModelAgentDefinition<Input, Output, Tools> extends Common<Input
   readonly maxOutputTokens?: number;
   /** How much the model reasons before it answers. Default: set by the provider. */
   readonly reasoningEffort?: ReasoningEffort;
+  /** Options for the provider, as in the AI SDK. They override those of `reasoningEffort`. Default: none. */
+  readonly providerOptions?: ProviderOptions;
 }
 
 /** Options of {@link modelAgent} for an existing agent of the AI SDK. */
@@ -104,6 +114,8 @@ export interface WrappedAgentDefinition<Input, Output> extends Common<Input, Out
    */
   // oxlint-disable-next-line typescript/no-explicit-any -- no narrower type accepts agents with any tools and output.
   readonly agent: ToolLoopAgent<never, any, any>;
+  /** Returns a system prompt that replaces the agent's own. Default: the agent keeps its instructions. */
+  readonly instructions?: PromptFunction<NoInfer<Input>, string>;
   /** Rights of the agent's tools, by name. Required for each tool. Default: the agent has no tools. */
   readonly rights?: Readonly<Record<string, ToolRights>>;
 }
@@ -160,6 +172,8 @@ export function modelAgent<Input, Output, Name extends string>(
   checkNumber(definition.name, 'maxSteps', maxSteps, STEPS_RANGE);
   if (stream !== undefined && typeof stream !== 'boolean')
     throw invalid(definition.name, 'stream', 'true or false', stream);
+  if (definition.prompt !== undefined && typeof definition.prompt !== 'function')
+    throw invalid(definition.name, 'prompt', 'a function of the input', definition.prompt);
   if (output !== undefined) checkOutput(definition.name, output);
   warnOfUnused(definition.name, { ...definition });
   const factory = 'agent' in definition ? loopOfAgent(definition) : loopOfModel(definition);
@@ -173,22 +187,31 @@ export function modelAgent<Input, Output, Name extends string>(
     policy: modelPolicy(factory.model, policy),
     resumable: true,
     ...(delegates.size === 0 ? {} : { agents: [...delegates.values()].map((one) => one.agent) }),
-    settings: [factory.model, ...('agent' in definition ? [] : settingsOf(definition)), ...delegates.keys()],
+    settings: [
+      factory.model,
+      ...('agent' in definition ? [] : settingsOf(definition)),
+      ...delegates.keys(),
+      ...functionsOf(definition),
+    ],
     act: async (given, context) => {
       const asked = output === undefined ? undefined : structured(context, output);
       const said = await factory.open(context);
       const tools = new ToolRun(context, definition.name);
       const delegation =
         delegates.size === 0 ? undefined : new Delegation(definition.name, delegates, context, tools);
-      const earlier = context.conversation && (await load(context.artifacts, context.conversation));
+      const instructions =
+        typeof definition.instructions === 'function'
+          ? await new PromptFunctions(definition.name, given, context).instructions(definition.instructions)
+          : undefined;
       const answer = await converse<Output>({
         context,
         tools,
         rights: said.rights,
         loop: said.loop,
-        settings: { ...said.settings, ...(asked === undefined ? {} : { output: asked.output }) },
+        settings: { ...said.settings, ...omitUndefined({ instructions, output: asked?.output }) },
         system: asked?.paragraphs ?? [],
-        prompt: stepPrompt(given, context, earlier),
+        prompt: await buildPrompt(definition, given, context),
+        hasMarkedInstructions: holdsUntrusted(instructions ?? ''),
         maxSteps,
         ...omitUndefined({ stream, delegation }),
         read: asked === undefined ? readerOf<Output>(said.settings) : (_answer, text) => asked.read(text),
@@ -204,8 +227,11 @@ export function modelAgent<Input, Output, Name extends string>(
 function warnOfUnused(name: string, definition: Record<string, unknown>): void {
   const owner = `the agent "${name}"`;
   warnOfIgnored(owner, definition, ['resumable', 'settings'], 'a model agent sets it itself');
+  const unused = MODEL_FIELDS.filter(
+    (field) => field !== 'instructions' || typeof definition[field] !== 'function',
+  );
   if ('agent' in definition)
-    warnOfIgnored(owner, definition, MODEL_FIELDS, 'set it on the ToolLoopAgent in `agent`');
+    warnOfIgnored(owner, definition, unused, 'set it on the ToolLoopAgent in `agent`');
   else warnOfIgnored(owner, definition, ['rights'], 'set the rights on each tool');
 }
 
@@ -215,10 +241,38 @@ function settingsOf<Input, Output>({
   temperature,
   maxOutputTokens,
   reasoningEffort,
+  providerOptions,
   tools,
 }: ModelAgentDefinition<Input, Output, unknown>): (string | number | undefined)[] {
   const effort = reasoningEffort === undefined ? [] : [reasoningEffort];
-  return [instructions, temperature, maxOutputTokens, ...Object.keys(tools ?? {}), ...effort];
+  const options = providerOptions === undefined ? [] : [canonicalJson(providerOptions)];
+  const text = typeof instructions === 'string' ? instructions : undefined;
+  return [text, temperature, maxOutputTokens, ...Object.keys(tools ?? {}), ...effort, ...options];
+}
+
+/** Returns the source code of the prompt functions and the approval rules, each with its name. */
+function functionsOf<Input, Output>(
+  definition: ModelAgentDefinition<Input, Output, unknown> | WrappedAgentDefinition<Input, Output>,
+): string[] {
+  const { instructions, prompt } = definition;
+  const rights: [string, ToolRights][] =
+    'agent' in definition
+      ? Object.entries(definition.rights ?? {})
+      : [
+          ...Object.entries((definition.tools ?? {}) as AnyTools),
+          ...Object.values(definition.mcp ?? {}).flatMap(({ tools }) =>
+            tools === 'all' ? [] : Object.entries<ToolRights>(tools),
+          ),
+        ];
+  const own = 'agent' in definition ? Object.entries((definition.agent.tools ?? {}) as ToolSet) : [];
+  const rules = [
+    ...Object.entries({ instructions, prompt }),
+    ...rights.map(([tool, { approval }]) => [`${tool}.approval`, approval] as const),
+    ...own.map(([tool, { needsApproval }]) => [`${tool}.needsApproval`, needsApproval] as const),
+  ];
+  return rules.flatMap(([field, rule]) =>
+    rule === true || typeof rule === 'function' ? [`${field}: ${String(rule)}`] : [],
+  );
 }
 
 const STEPS = 20;
@@ -242,9 +296,13 @@ function loopOfModel<Input, Output>(definition: ModelAgentDefinition<Input, Outp
   const { name, model, instructions, temperature, maxOutputTokens, reasoningEffort } = definition;
   const tools = (definition.tools ?? {}) as AnyTools;
   const { mcp = {} } = definition;
-  if (typeof instructions !== 'string' || instructions.trim() === '') {
-    throw invalid(name, 'instructions', 'a non-empty string', instructions);
+  if (
+    typeof instructions !== 'function' &&
+    (typeof instructions !== 'string' || instructions.trim() === '')
+  ) {
+    throw invalid(name, 'instructions', 'a non-empty string or a function', instructions);
   }
+  checkProviderOptions(`agent "${name}"`, definition.providerOptions);
   checkTools(name, tools);
   checkServers(name, mcp);
   if (temperature !== undefined) checkNumber(name, 'temperature', temperature, [0, 2], false);
@@ -262,14 +320,14 @@ function loopOfModel<Input, Output>(definition: ModelAgentDefinition<Input, Outp
       const servers = await openMcpTools(name, mcp, Object.keys(tools), context);
       const all = { ...(await aiTools(tools)), ...servers.tools };
       const asked = languageModel(model ?? requireModel());
+      const effort =
+        reasoningEffort && effortOptions(modelName(asked), reasoningEffort, typeof asked === 'string');
+      const providerOptions = mergeProviderOptions(effort, definition.providerOptions);
       const settings: LoopSettings = {
         model: asked,
-        instructions,
+        ...(typeof instructions === 'string' ? { instructions } : {}),
         ...(Object.keys(all).length === 0 ? {} : { tools: all }),
-        ...omitUndefined({ temperature, maxOutputTokens }),
-        ...(reasoningEffort === undefined
-          ? {}
-          : { providerOptions: effortOptions(modelName(asked), reasoningEffort, typeof asked === 'string') }),
+        ...omitUndefined({ temperature, maxOutputTokens, providerOptions }),
       };
       return {
         settings,
@@ -382,5 +440,6 @@ const MODEL_FIELDS = [
   'temperature',
   'maxOutputTokens',
   'reasoningEffort',
+  'providerOptions',
 ] as const;
-const OWN_FIELDS = [...MODEL_FIELDS, 'agent', 'rights', 'agents', 'handoffs'] as const;
+const OWN_FIELDS = [...MODEL_FIELDS, 'prompt', 'agent', 'rights', 'agents', 'handoffs'] as const;

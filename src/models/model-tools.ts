@@ -9,7 +9,7 @@ import { aiSdk } from './ai-sdk';
 import type { AiTool, ToolContext, ToolOptions, ToolRights } from './tool-run';
 
 /** A function that a model can call. */
-export interface ModelTool<Input = unknown> extends ToolRights {
+export interface ModelTool<Input = unknown> extends ToolRights<Input> {
   /** Purpose of the tool. The model uses it to choose a tool. */
   readonly description: string;
   /**
@@ -32,6 +32,7 @@ export type ModelTools<Inputs> = { readonly [Name in keyof Inputs]: ModelTool<In
 export type AnyTools = Readonly<Record<string, ModelTool<any>>>;
 
 const RIGHTS_FIELDS = [
+  'approval',
   'effect',
   'allowWritesAfterUntrusted',
   'trusted',
@@ -83,6 +84,9 @@ export function checkRights(agent: string, of: string, rights: ToolRights): void
   for (const [field, value] of Object.entries({ allowWritesAfterUntrusted, trusted })) {
     if (typeof value !== 'boolean') throw invalid(agent, `${of}.${field}`, 'true or false', value);
   }
+  const { approval = false } = rights;
+  if (typeof approval !== 'boolean' && typeof approval !== 'function')
+    throw invalid(agent, `${of}.approval`, 'true, false or a function of the input', approval);
   if (maxResultBytes === undefined || maxResultBytes === Infinity) return;
   const [least, most] = RESULT_BYTES_RANGE;
   if (Number.isInteger(maxResultBytes) && maxResultBytes >= least && maxResultBytes <= most) return;

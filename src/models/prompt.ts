@@ -1,14 +1,43 @@
+import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../activities/agent-context';
 import { isRecord } from '../core/json';
 import { WORKFLOW_CODE } from '../core/task/step-inputs';
+import { type PromptFunction, PromptFunctions } from './prompt-functions';
+import { load } from '../storage/stored-values';
 import { untrusted } from './untrusted';
 
 const HANDED_OVER = 'The conversation above has been handed to you. Continue it.';
 
+/** Returns the start of an agent's conversation: the result of its function `prompt`, or the default prompt. */
+export async function buildPrompt<Input>(
+  { name, prompt }: { readonly name: string; readonly prompt?: PromptFunction<Input> },
+  input: Input,
+  context: AgentContext,
+): Promise<string | ModelMessage[]> {
+  const earlier = context.conversation && (await load(context.artifacts, context.conversation));
+  if (prompt === undefined) return stepPrompt(input, context, earlier);
+  const messages = await new PromptFunctions(name, input, context).messages(prompt);
+  return earlier === undefined ? messages : withOpening(`${earlier}\n\n${HANDED_OVER}`, messages);
+}
+
+/** Puts `text` before the messages. The chat templates of some models refuse two user messages in a row. */
+function withOpening(text: string, messages: readonly ModelMessage[]): ModelMessage[] {
+  const [first, ...rest] = messages;
+  if (first?.role !== 'user') return [{ role: 'user', content: text }, ...messages];
+  const { content } = first;
+  return [
+    {
+      ...first,
+      content: typeof content === 'string' ? `${text}\n\n${content}` : [{ type: 'text', text }, ...content],
+    },
+    ...rest,
+  ];
+}
+
 /**
- * Returns the prompt of a step: the goal, the step's instruction and its input. Outputs of other steps in the
- * input are marked as untrusted text. A generated goal is left out, because it quotes the input of the task.
- * After a handoff, the `conversation` so far replaces goal and instruction.
+ * Returns the default prompt of a step: the goal, the step's instruction and its input. Outputs of other
+ * steps in the input are marked as untrusted text. A generated goal is left out, because it quotes the input
+ * of the task. After a handoff, the `conversation` so far replaces goal and instruction.
  */
 export function stepPrompt(
   input: unknown,

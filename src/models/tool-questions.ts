@@ -1,7 +1,8 @@
 /**
  * Passes the questions of tools to a person.
  *
- * 1. An answer applies to one call of a tool that may write. Equal calls of a read tool share their answers.
+ * 1. An answer applies to one call of a tool that may write or has `approval`. Equal calls of other tools
+ *    share their answers.
  * 2. A question is named after the position of its call. After a change of the prompt or the agent, another
  *    call may have that position. So the first call that gets an answer claims it, and other calls ask again.
  * 3. Calls that ask take turns. An open question ends the attempt, and must not interrupt an approved call.
@@ -19,7 +20,8 @@ export interface AskingCall {
   readonly input: unknown;
   /** Position of the first equal call in the conversation, from 1. */
   readonly place: number;
-  readonly writes: boolean;
+  /** True if equal calls must not share an answer. */
+  readonly exclusive: boolean;
 }
 
 /** State of all conversations in an attempt: the counts of equal calls, and the end of the last turn. */
@@ -28,14 +30,14 @@ const stateOf = perAttempt(() => ({ counts: new Map<string, number>(), turn: Pro
 /** Runs one tool call with its `ask` function. `run` must include the recording of the call's result. */
 export async function withQuestions<Result>(
   context: AgentContext,
-  { agent, tool, input, place, writes }: AskingCall,
+  { agent, tool, input, place, exclusive }: AskingCall,
   run: (ask: Ask) => Promise<Result>,
 ): Promise<Result> {
   const state = stateOf(context);
   const hash = hashOf({ agent, tool, input });
   const nth = (state.counts.get(hash) ?? 0) + 1;
   state.counts.set(hash, nth);
-  const prefix = writes && nth > 1 ? `${place}-${nth}` : `${place}`;
+  const prefix = exclusive && nth > 1 ? `${place}-${nth}` : `${place}`;
   const call = `${hash.slice(0, 16)}-${nth}`;
   let endTurn: (() => void) | undefined;
   const ended = new Promise<void>((resolve) => {
@@ -51,7 +53,7 @@ export async function withQuestions<Result>(
     context.signal.throwIfAborted();
     const named = { ...question, name: `${prefix}.${question.name}` };
     const answer = await context.ask(named);
-    if (!writes || (await claim(context, named, call))) return answer;
+    if (!exclusive || (await claim(context, named, call))) return answer;
     return context.ask({ ...question, name: `${call}.${question.name}` });
   };
   try {

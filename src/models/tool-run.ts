@@ -4,14 +4,17 @@
  * 1. Whether a tool may run depends only on the model's answer and on the prompt before it. So a retry
  *    decides the same.
  * 2. A tool that may write does not run after the model has read untrusted text, unless the tool's rights
- *    allow it. If that text came only from its caller or its delegates, a person decides.
+ *    allow it. A person decides if the tool has `approval`, or if that text came only from the caller or from
+ *    delegates.
  * 3. The result or error of a tool is recorded with its decisions, so a retry does not run the tool again. A
  *    call is identified by the tool, its input, and a sequence number among equal calls. Its position is not
  *    used, since it may change if the next attempt sends another prompt.
  * 4. The model never sees an error that must end the attempt. Such an error ends the conversation before the
  *    next model call.
+ * 5. A question ends the attempt. So a call asks for approval only when the calls that do not ask have ended.
  */
 import { createHash } from 'node:crypto';
+import { setImmediate } from 'node:timers/promises';
 import type { LanguageModelV3ToolCall } from '@ai-sdk/provider';
 import { TemporalFailure } from '@temporalio/common';
 import type { ToolSet } from 'ai';
@@ -26,10 +29,16 @@ import { WORKFLOW_CODE } from '../core/task/step-inputs';
 import { RESULT_BYTES, truncateBytes } from './cut-bytes';
 import { withQuestions } from './tool-questions';
 import { untrusted } from './untrusted';
-import { approveWrite } from './delegation/approve-write';
+import { type ToolApproval, approveCall, approveWrite, needsApproval } from './tool-approval';
 
 /** Rights of a tool and limits for its results. All fields are optional. */
-export interface ToolRights {
+export interface ToolRights<Input = unknown> {
+  /**
+   * Asks a person before a call runs: before each call, or if the function returns true for the call's input.
+   * After untrusted text, a write tool with `approval` asks before each call instead of being refused.
+   * Default false.
+   */
+  readonly approval?: ToolApproval<Input>;
   /**
    * `read`: the tool changes nothing. `write`: the tool may change something. It is refused after the model
    * has read untrusted text, such as tool results and outputs of other steps. Default `write`.
@@ -69,6 +78,8 @@ export interface ToolCall {
   readonly name: string;
   readonly rights: ToolRights;
   readonly input: unknown;
+  /** `needsApproval` of an AI SDK tool. It applies in addition to the rights. */
+  readonly approval?: ToolApproval;
   readonly run: (context: ToolContext) => unknown;
 }
 
@@ -77,10 +88,15 @@ interface Ran {
   readonly output?: unknown;
   /** Message of the error that the tool threw. */
   readonly error?: string;
+  /** Message for the model if a person refused the call. */
+  readonly refusal?: string;
   readonly decisions?: readonly Decision[];
   /** Versions of the files that the tool changed in {@link ToolContext}. */
   readonly files?: Readonly<Record<string, string>>;
 }
+
+/** Asks a person if necessary. Returns the message for the model if the person refuses. */
+type Approve = (context: ToolContext) => Promise<string | undefined>;
 
 export class ToolRun {
   private calls = 0;
@@ -91,6 +107,8 @@ export class ToolRun {
   private sentInputs = new Map<string, string>();
   /** Position of the first call with the same tool and input, by their hash. */
   private readonly firstPlaces = new Map<string, number>();
+  /** One promise per call. It resolves when the call has ended or is about to ask a person. */
+  private readonly working: Promise<void>[] = [];
   private ended: { readonly by: unknown } | undefined;
   /** First untrusted text in the next prompt: its origin, and the position of the call that read it. */
   private read: { readonly place: number; readonly origin: string } | undefined;
@@ -135,6 +153,9 @@ export class ToolRun {
   /** Must run after each model call, with the tool calls in its answer. */
   expectCalls(calls: readonly LanguageModelV3ToolCall[]): void {
     this.sentInputs = new Map(calls.map(({ toolCallId, input }) => [toolCallId, input]));
+    // Some servers give several calls the same id. A person must not see the input of another call.
+    for (const { toolCallId, input } of calls)
+      if (this.sentInputs.get(toolCallId) !== input) this.sentInputs.delete(toolCallId);
   }
 
   throwIfEnded(): void {
@@ -162,38 +183,54 @@ export class ToolRun {
    * Runs a tool and returns its result. Throws errors that the model can read. Concurrent calls are numbered
    * in the order in which they start.
    */
-  execute({ toolCallId, name, rights, input, run }: ToolCall): Promise<unknown> {
+  execute({ toolCallId, name, rights, input, approval = false, run }: ToolCall): Promise<unknown> {
     const place = (this.calls += 1);
     const { effect = 'write', allowWritesAfterUntrusted = false, trusted = false } = rights;
     const { maxResultBytes = RESULT_BYTES } = rights;
-    if (effect === 'write' && !allowWritesAfterUntrusted && this.known !== undefined) {
-      return this.refuse(name, this.known);
-    }
+    const rules = [rights.approval ?? false, approval].filter((rule) => rule !== false);
+    const hasApproval = rules.length > 0;
+    const restricted = effect === 'write' && !allowWritesAfterUntrusted && this.hasReadUntrusted;
+    if (restricted && !hasApproval && this.known !== undefined) return this.refuse(name, this.known);
     const { id, firstPlace } = this.identify(name, input, place);
     const asking = {
       agent: this.agent,
       tool: name,
       input: this.sentInputs.get(toolCallId) ?? input,
       place: firstPlace,
-      writes: effect === 'write',
+      exclusive: effect === 'write' || hasApproval,
     };
-    const needsApproval = effect === 'write' && !allowWritesAfterUntrusted && this.fromAgents.latest;
-    const approved = (context: ToolContext): unknown =>
-      needsApproval ? approveWrite(context, name, asking.input).then(() => run(context)) : run(context);
+    const request = { tool: name, toolCallId, input };
+    const afterUntrusted = this.hasReadUntrusted;
+    // Starts before the call itself, so that the records of equal calls keep their order.
+    const needed = needsApproval(this.context, request, restricted ? [true] : rules);
+    const stopWorking = this.startWorking();
+    const approve: Approve = async (context) => {
+      if (!(await needed)) return undefined;
+      stopWorking();
+      await this.othersStopped();
+      if (hasApproval) return approveCall(context, request, afterUntrusted);
+      await approveWrite(context, name, asking.input);
+      return undefined;
+    };
     const ran = withQuestions(this.context, asking, (ask) =>
       this.context.calls.run<Ran>({
         kind: 'tool',
         name,
         request: { input },
-        run: () => this.runOnce(id, ask, approved),
+        run: async () => {
+          // An error of an approval function ends the attempt, and is not the result of the tool.
+          await needed;
+          return this.runOnce(id, (question) => (stopWorking(), ask(question)), run, approve);
+        },
         unpaid: (error) => !this.context.signal.aborted || (isCadreError(error) && isQuestionFailure(error)),
       }),
-    );
-    return ran.then(
-      ({ output, error, decisions = [], files = {} }) => {
+    ).finally(stopWorking);
+    return Promise.all([ran, needed]).then(
+      ([{ output, error, refusal, decisions = [], files = {} }]) => {
         for (const [path, version] of Object.entries(files)) this.files.set(path, version);
-        if (!trusted) this.reads(`the result of the tool ${name}`, place);
         for (const decision of decisions) this.context.decide(decision);
+        if (refusal !== undefined) throw new Error(refusal);
+        if (!trusted) this.reads(`the result of the tool ${name}`, place);
         if (error !== undefined) {
           const told = truncateBytes(error, maxResultBytes);
           throw new Error(trusted ? told : untrusted(`tool ${name}`, told));
@@ -205,6 +242,23 @@ export class ToolRun {
         throw error;
       },
     );
+  }
+
+  /** Makes approvals wait until the returned function is called. */
+  private startWorking(): () => void {
+    let stop = (): void => undefined;
+    this.working.push(
+      new Promise((resolve) => {
+        stop = resolve;
+      }),
+    );
+    return stop;
+  }
+
+  private async othersStopped(): Promise<void> {
+    // Lets the AI SDK start all calls of the answer.
+    await setImmediate();
+    await Promise.all(this.working);
   }
 
   /** Returns an id that stays the same in each attempt that makes the same call. */
@@ -233,7 +287,7 @@ export class ToolRun {
     );
   }
 
-  private async runOnce(id: string, ask: Ask, run: ToolCall['run']): Promise<Ran> {
+  private async runOnce(id: string, ask: Ask, run: ToolCall['run'], approve: Approve): Promise<Ran> {
     const decisions: Decision[] = [];
     const files = new Map(this.files);
     const kept = (): Pick<Ran, 'decisions' | 'files'> => {
@@ -246,6 +300,8 @@ export class ToolRun {
     const decide = (decision: Decision): void => void decisions.push(decision);
     const context = { ...toolContext(this.context, id), ask, decide, files };
     try {
+      const refusal = await approve(context);
+      if (refusal !== undefined) return { refusal, ...kept() };
       const output = (await run(context)) ?? null;
       return { output, ...kept() };
     } catch (error) {
@@ -291,16 +347,20 @@ type ModelOutput = Awaited<ReturnType<ToModelOutput>>;
  * function.
  */
 export function recordedTool(name: string, tool: AiTool, rights: ToolRights, tools: ToolRun): AiTool {
-  const { execute, toModelOutput = plainOutput } = tool;
+  const { execute, needsApproval: approval, toModelOutput = plainOutput } = tool;
   if (execute === undefined) return tool;
   return {
     ...tool,
+    // The AI SDK would end its loop at a call that needs approval.
+    needsApproval: false,
     execute: (input: unknown, options: Parameters<typeof execute>[1]) =>
       tools.execute({
         toolCallId: options.toolCallId,
         name,
         rights,
         input,
+        approval:
+          typeof approval === 'function' ? () => approval.call(tool, input, options) : (approval ?? false),
         run: (context) => lastOf(execute.call(tool, input, { ...options, cadre: context })),
       }),
     toModelOutput: async (options: Parameters<ToModelOutput>[0]) => {

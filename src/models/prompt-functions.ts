@@ -1,0 +1,107 @@
+/**
+ * Runs the functions `instructions` and `prompt` of a model agent.
+ *
+ * 1. A function runs in every attempt, so that its own recorded calls keep their order.
+ * 2. Its first result is recorded, and later attempts use that one. Otherwise a timestamp in the prompt would
+ *    make each attempt pay for all model calls again, and ask for all approvals again.
+ */
+import { isArrayBuffer, isUint8Array } from 'node:util/types';
+import type { FilePart, ImagePart, ModelMessage, TextPart } from 'ai';
+import type { AgentContext } from '../activities/agent-context';
+import { CadreError } from '../core/failures';
+import { isRecord, shownJson } from '../core/json';
+import { aiSdk } from './ai-sdk';
+
+/** Context of the functions `instructions` and `prompt`. They cannot call other agents. */
+export type PromptContext = Omit<AgentContext, 'call'>;
+
+/** Text, the parts of one user message, or messages with roles, in the formats of the AI SDK. */
+export type Prompt = string | readonly (TextPart | ImagePart | FilePart)[] | readonly ModelMessage[];
+
+/** Makes a prompt from the input of a step. */
+export type PromptFunction<Input, Result = Prompt> = (
+  input: Input,
+  context: PromptContext,
+) => Result | Promise<Result>;
+
+export class PromptFunctions<Input> {
+  constructor(
+    private readonly agent: string,
+    private readonly input: Input,
+    private readonly context: AgentContext,
+  ) {}
+
+  /** Returns the system prompt. Throws ConfigInvalid if the function returns no text. */
+  instructions(make: PromptFunction<Input, string>): Promise<string> {
+    return this.firstResult('instructions', make, (result) => {
+      if (typeof result === 'string' && result.trim() !== '') return result;
+      throw this.invalid('instructions', 'a non-empty string', result);
+    });
+  }
+
+  /** Returns the first messages of the conversation. Throws ConfigInvalid for an invalid result. */
+  messages(make: PromptFunction<Input>): Promise<ModelMessage[]> {
+    return this.firstResult('prompt', make, (result) => this.readMessages(result));
+  }
+
+  private async firstResult<Result>(
+    field: string,
+    make: PromptFunction<Input, unknown>,
+    read: (result: unknown) => Result,
+  ): Promise<Result> {
+    const { call: _call, ...context } = this.context;
+    const result = read(await make(this.input, context));
+    return context.calls.run({
+      kind: 'tool',
+      name: `${this.agent}: ${field}`,
+      request: { source: String(make), input: JSON.stringify(this.input, asJson) ?? null },
+      run: async () => JSON.parse(JSON.stringify(result, asJson)) as Result,
+      unpaid: () => true,
+    });
+  }
+
+  private readMessages(result: unknown): ModelMessage[] {
+    if (typeof result === 'string' && result.trim() !== '') return [{ role: 'user', content: result }];
+    if (!Array.isArray(result) || result.length === 0)
+      throw this.invalid('prompt', 'a non-empty string, list of parts or list of messages', result);
+    const hasRoles = result.some((one) => isRecord(one) && 'role' in one);
+    for (const [index, one] of result.entries()) {
+      const expected = hasRoles ? expectedMessage(one) : expectedPart(one);
+      if (expected !== undefined) throw this.invalid('prompt', `${expected} at index ${index}`, one);
+    }
+    return hasRoles ? result : [{ role: 'user', content: result }];
+  }
+
+  private invalid(field: string, expected: string, got: unknown): CadreError {
+    return new CadreError(
+      'ConfigInvalid',
+      `Expected \`${field}\` of agent "${this.agent}" to return ${expected}, got ${shownJson(got)}`,
+    );
+  }
+}
+
+/** Returns a description of a valid part, or undefined if `part` is one. */
+function expectedPart(part: unknown): string | undefined {
+  const { success } = aiSdk().modelMessageSchema.safeParse({ role: 'user', content: [part] });
+  return success ? undefined : "a text, image or file part, such as { type: 'text', text },";
+}
+
+/** Returns a description of a valid message, or undefined if `message` is one. */
+function expectedMessage(message: unknown): string | undefined {
+  const { data } = aiSdk().modelMessageSchema.safeParse(message);
+  if (data === undefined) return "a message of the AI SDK, such as { role: 'user', content },";
+  if (data.role === 'system') return 'no system message (use `instructions`)';
+  // The AI SDK would run the approved tools before the first model call, without the rule on untrusted text.
+  const approves = Array.isArray(data.content) && data.content.some(({ type }) => APPROVALS.includes(type));
+  return approves ? 'no tool approval (a person answers it in the inbox)' : undefined;
+}
+
+const APPROVALS: readonly string[] = ['tool-approval-request', 'tool-approval-response'];
+
+/** Replacer for `JSON.stringify`. It reads the holder, because `value` of a Buffer is already converted. */
+function asJson(this: Record<string, unknown>, key: string, value: unknown): unknown {
+  const original = this[key];
+  if (isArrayBuffer(original)) return Buffer.from(original).toString('base64');
+  if (isUint8Array(original)) return Buffer.from(original).toString('base64');
+  return typeof value === 'bigint' ? String(value) : value;
+}
