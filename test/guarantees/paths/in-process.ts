@@ -22,9 +22,11 @@ export function inProcess({ cell, service, folder, config: changes = {} }: PathC
     const approvals: Record<string, 'yes' | 'no'> = {};
     const answers = {};
     for (const [id, answer] of Object.entries(given)) {
-      if (steps.some((step) => step.id === id && step.approval)) approvals[id] = answer as 'yes' | 'no';
+      const step = steps.find((one) => one.id === id);
+      const question = step?.agent === 'cautious' ? '1.approval' : id;
+      if (step?.approval) approvals[id] = answer as 'yes' | 'no';
       // A prepared answer has no event, so it is logged when the agent reads it.
-      else Object.defineProperty(answers, id, { get: () => (answered(id), answer) });
+      else Object.defineProperty(answers, question, { get: () => (answered(id), answer) });
     }
     const events: TaskEvent[] = [];
     const onEvent = (event: TaskEvent): void => {
