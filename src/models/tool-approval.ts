@@ -3,7 +3,7 @@ import type { AgentContext } from '../activities/agent-context';
 import { CadreError } from '../core/failures';
 import { shownJson } from '../core/json';
 
-/** Whether calls of a tool need a person's approval: always, never, or depending on the input. */
+/** Rule for the calls of a tool that need approval: all, none, or those for which a function returns true. */
 export type ToolApproval<Input = unknown> =
   | boolean
   // The type of a method keeps a tool with a specific input assignable to `ModelTool`.
