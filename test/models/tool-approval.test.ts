@@ -1,5 +1,4 @@
 // Each call of `attempt` is a new attempt of one step. Only the stores and the answers remain, as after a restart.
-import { setImmediate } from 'node:timers/promises';
 import { ToolLoopAgent, tool } from 'ai';
 import { z } from 'zod';
 import type { AnyAgent } from '../../src/activities/define-agent';
@@ -11,6 +10,7 @@ import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { type CallOptions, callAgent } from '../../src/testing/call-agent';
 import type { ScriptedToolCall } from '../../src/testing/scripted-model';
 import { teamHash } from '../../src/workers/team-hash';
+import { Gates } from '../support/gates';
 import { TemporaryFolder } from '../support/temporary-folder';
 import { modelOfFile } from './scripted';
 
@@ -113,14 +113,19 @@ describe.each(['write', 'read'] as const)('equal calls of a %s tool each need an
 });
 
 test('a question does not interrupt a parallel call that needs no approval', async () => {
+  const gates = new Gates();
+  const approval = async ({ usd }: Payment): Promise<boolean> => {
+    if (usd > 10) await gates.pass('paying');
+    return usd > 10;
+  };
   const run: ModelTool<Payment>['run'] = async ({ usd }, { signal, artifacts }) => {
     paid.push(usd);
+    gates.open('paying');
     // Gives the other call many turns of I/O to ask its question.
     for (let turn = 0; turn < 30; turn += 1) await artifacts.record(`turn-${turn}`, Buffer.from('x'));
-    await setImmediate();
     signal.throwIfAborted();
   };
-  await complete(payer({ approval: async ({ usd }) => usd > 10, run }), [[pay(40), pay(5)]], ['yes']);
+  await complete(payer({ approval, run }), [[pay(40), pay(5)]], ['yes']);
   expect(paid).toEqual([5, 40]);
 });
 
