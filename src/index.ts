@@ -40,6 +40,8 @@ export { type CadreConfig, defineConfig } from './activities/define-config';
 export { type ModelAgentDefinition, type WrappedAgentDefinition, modelAgent } from './models/model-agent';
 export type { Delegate } from './models/delegation/delegates';
 export type { ReasoningEffort } from './models/reasoning-effort';
+export type { Prompt, PromptContext } from './models/prompt-functions';
+export type { ToolApprovalRequest } from './models/tool-approval';
 export type { ModelTool } from './models/model-tools';
 export type { McpAddress, McpProgram, McpServer, McpServers, McpToolRights } from './models/mcp/mcp-server';
 export { closeMcpServers } from './models/mcp/mcp-connections';

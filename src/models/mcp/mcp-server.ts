@@ -12,7 +12,7 @@ import type { ToolRights } from '../tool-run';
  * Rights of an MCP tool. Claims of the server about its tools are ignored, and results are always untrusted
  * text.
  */
-export type McpToolRights = Pick<ToolRights, 'effect' | 'allowWritesAfterUntrusted'>;
+export type McpToolRights = Pick<ToolRights, 'effect' | 'allowWritesAfterUntrusted' | 'approval'>;
 
 interface CommonFields {
   /**
@@ -71,7 +71,7 @@ export type McpServers = Readonly<Record<string, McpServer>>;
 const COMMON = ['tools', 'pinned', 'timeout', 'maxResultBytes'] satisfies (keyof CommonFields)[];
 const PROGRAM = [...COMMON, 'command', 'args', 'env', 'cwd'] satisfies (keyof McpProgram)[];
 const ADDRESS = [...COMMON, 'url', 'headers', 'authProvider'] satisfies (keyof McpAddress)[];
-const RIGHTS = ['effect', 'allowWritesAfterUntrusted'] satisfies (keyof McpToolRights)[];
+const RIGHTS = ['effect', 'allowWritesAfterUntrusted', 'approval'] satisfies (keyof McpToolRights)[];
 
 const NAME = /^[A-Za-z0-9_-]{1,32}$/;
 const TIMEOUT_MILLISECONDS = 60_000;

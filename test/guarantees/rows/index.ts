@@ -3,7 +3,15 @@ import { CRASHES } from './crashes';
 import type { Guarantee } from './guarantee';
 import { PEOPLE } from './people';
 import { STEPS } from './steps';
+import { TOOL_APPROVAL } from './tool-approval';
 import { UNDO } from './undo';
 
 /** The rows of the table. Crashes come last, because each one waits for the other running cells. */
-export const GUARANTEES: readonly Guarantee[] = [...STEPS, ...UNDO, ...PEOPLE, ...BUDGETS, ...CRASHES];
+export const GUARANTEES: readonly Guarantee[] = [
+  ...STEPS,
+  ...UNDO,
+  ...PEOPLE,
+  ...TOOL_APPROVAL,
+  ...BUDGETS,
+  ...CRASHES,
+];

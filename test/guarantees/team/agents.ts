@@ -55,6 +55,7 @@ const undoable: Partial<Definition> = {
 function writer(
   name: string,
   more: { readonly budget?: DailyBudget; readonly agents?: readonly AnyAgent[] } = {},
+  approval = false,
 ): AnyAgent {
   return modelAgent({
     name,
@@ -70,6 +71,7 @@ function writer(
         description: 'Looks it up',
         input: input.omit({ previous: true }),
         effect: 'read',
+        approval,
         run: (step, context) => send(step, 'tool', context),
       },
     },
@@ -144,6 +146,7 @@ export const agents: readonly AnyAgent[] = [
     },
   }),
   writer('writer'),
+  writer('cautious', {}, true),
   writer('supervisor', { agents: [booker] }),
   defineAgent({
     name: 'lead',
