@@ -9,14 +9,19 @@ import { isArrayBuffer, isUint8Array } from 'node:util/types';
 import type { FilePart, ImagePart, ModelMessage, TextPart } from 'ai';
 import type { AgentContext } from '../activities/agent-context';
 import { CadreError } from '../core/failures';
+import type { StoredFile } from '../core/files/stored-file';
 import { isRecord, shownJson } from '../core/json';
 import { aiSdk } from './ai-sdk';
+import { type MessageWithFiles, withEmptyFiles } from './files/file-parts';
 
 /** Context of the functions `instructions` and `prompt`. They cannot call other agents. */
 export type PromptContext = Omit<AgentContext, 'call'>;
 
-/** Text, the parts of one user message, or messages with roles, in the formats of the AI SDK. */
-export type Prompt = string | readonly (TextPart | ImagePart | FilePart)[] | readonly ModelMessage[];
+/** Text, the parts of one user message, or messages with roles, in the formats of the AI SDK. A `file()` is a part. */
+export type Prompt =
+  | string
+  | readonly (TextPart | ImagePart | FilePart | StoredFile)[]
+  | readonly (ModelMessage | MessageWithFiles)[];
 
 /** Makes a prompt from the input of a step. */
 export type PromptFunction<Input, Result = Prompt> = (
@@ -82,13 +87,13 @@ export class PromptFunctions<Input> {
 
 /** Returns a description of a valid part, or undefined if `part` is one. */
 function expectedPart(part: unknown): string | undefined {
-  const { success } = aiSdk().modelMessageSchema.safeParse({ role: 'user', content: [part] });
+  const { success } = aiSdk().modelMessageSchema.safeParse(withEmptyFiles({ role: 'user', content: [part] }));
   return success ? undefined : "a text, image or file part, such as { type: 'text', text },";
 }
 
 /** Returns a description of a valid message, or undefined if `message` is one. */
 function expectedMessage(message: unknown): string | undefined {
-  const { data } = aiSdk().modelMessageSchema.safeParse(message);
+  const { data } = aiSdk().modelMessageSchema.safeParse(withEmptyFiles(message));
   if (data === undefined) return "a message of the AI SDK, such as { role: 'user', content },";
   if (data.role === 'system') return 'no system message (use `instructions`)';
   // The AI SDK would run the approved tools before the first model call, without the rule on untrusted text.

@@ -1,7 +1,9 @@
 import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../activities/agent-context';
+import { filesIn } from '../core/files/stored-file';
 import { isRecord } from '../core/json';
 import { WORKFLOW_CODE } from '../core/task/step-inputs';
+import { withFileContents } from './files/file-parts';
 import { type PromptFunction, PromptFunctions } from './prompt-functions';
 import { load } from '../storage/stored-values';
 import { untrusted } from './untrusted';
@@ -15,8 +17,17 @@ export async function buildPrompt<Input>(
   context: AgentContext,
 ): Promise<string | ModelMessage[]> {
   const earlier = context.conversation && (await load(context.artifacts, context.conversation));
-  if (prompt === undefined) return stepPrompt(input, context, earlier);
-  const messages = await new PromptFunctions(name, input, context).messages(prompt);
+  if (prompt === undefined) {
+    const text = stepPrompt(input, context, earlier);
+    const files = filesIn(input);
+    if (files.length === 0) return text;
+    return withFileContents(
+      [{ role: 'user', content: [{ type: 'text', text }, ...files] }],
+      context.artifacts,
+    );
+  }
+  const given = await new PromptFunctions(name, input, context).messages(prompt);
+  const messages = await withFileContents(given, context.artifacts);
   return earlier === undefined ? messages : withOpening(`${earlier}\n\n${HANDED_OVER}`, messages);
 }
 

@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Script, ScriptedModel } from '../../src/testing';
+import { PDF } from '../files/samples';
 import { ROOT } from '../support/cli';
 import { type DeployedTeam, deployTeam, withLog } from './deployed-team';
 import { OutsideService } from './outside-service';
@@ -102,6 +103,12 @@ describe.each(SDKS)('the built function with Temporal SDK %s', (sdk) => {
       format,
       body: { [field]: expect.any(Array) as unknown },
     });
+  });
+
+  test('sends a file of the command line to the model, through the bucket', async () => {
+    team.project.folder.write('march.pdf', PDF.toString());
+    expect(await run('read', '--scan', 'march.pdf')).toMatchObject({ status: 'completed' });
+    expect(model.calls.at(-1)?.request.messages[0]?.files).toMatchObject([{ mediaType: 'application/pdf' }]);
   });
 
   test('calls MCP servers over standard input and over HTTP', async () => {

@@ -1,5 +1,5 @@
 /** Agents and tasks that the test copies into the project of `cadre init --model`. */
-import { defineAgent, defineTask, modelAgent, step } from 'cadre';
+import { defineAgent, defineTask, file, modelAgent, step } from 'cadre';
 import { z } from 'zod';
 
 const nothing = z.object({});
@@ -94,12 +94,21 @@ const supervisor = modelAgent({
   agents: [reserver],
 });
 
-export const agents = [...providerAgents, mcp, cashier, booker, decliner, supervisor];
+const scan = z.object({ scan: file() });
+const reader = modelAgent({ name: 'reader', description: 'Reads a scan', instructions, input: scan });
+
+export const agents = [...providerAgents, reader, mcp, cashier, booker, decliner, supervisor];
 
 export const tasks = [
   ...[...providerAgents, mcp].map((agent) =>
     defineTask({ name: agent.name, description: agent.name, input: nothing, plan: () => step(agent, {}) }),
   ),
+  defineTask({
+    name: 'read',
+    description: 'Reads',
+    input: scan,
+    run: (input, { call }) => call(reader, input),
+  }),
   defineTask({ name: 'refund', description: 'Refunds', input: nothing, plan: () => step(cashier, {}) }),
   defineTask({
     name: 'journey',
