@@ -30,6 +30,11 @@ export interface CallEntry {
   readonly by: string;
   /** Agent whose accounts are charged, if another agent did its work. */
   readonly payer?: string;
+  /**
+   * Present for a call of a model that is not identified by its number. `nested`: a recorded call made it, so a
+   * later attempt may not make it again.
+   */
+  readonly unordered?: 'direct' | 'nested';
   readonly reserves?: MaximumCost;
 }
 

@@ -3,6 +3,7 @@ import type { AgentContext } from '../../src/activities/agent-context';
 import { startLearning } from '../../src/activities/knowledge/learning';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import type { Decision } from '../../src/core/decision';
+import { NO_MODELS } from '../../src/activities/model-access/attempt-models';
 import { refuseCall } from '../../src/activities/delegation/agent-calls';
 
 /** {@link AgentContext} that stores the agent's decisions. */
@@ -19,6 +20,7 @@ export function fakeAgentContext(overrides: Partial<AgentContext> = {}): FakeAge
     instruction: 'an instruction',
     inputFrom: [],
     call: refuseCall,
+    ...NO_MODELS,
     step: 'step',
     task: 'task',
     parent: { task: 'task', lines: [] },

@@ -3,6 +3,8 @@ import { randomUUID } from 'node:crypto';
 import type { BreakerView } from '../../core/breaker/breaker';
 import { BREAKER_WORDS, reasonWords } from '../../core/breaker/details';
 import type { BreakerReply, BreakerReport } from '../../core/breaker/report';
+import { BREAKER_DEFAULTS, type BreakerSettings } from '../../core/breaker/settings';
+import type { Envelope } from '../../core/envelope';
 import { CadreError } from '../../core/failures';
 import { canonicalJson } from '../../core/json';
 import { type OpenBreaker, fallbackOf } from '../../core/policy';
@@ -37,26 +39,51 @@ const DEFAULT_DEPENDENCIES: Omit<BreakerDependencies, 'id'> = {
 export class Breakers {
   private readonly byKey = new Map<string, LocalBreaker>();
   private stopped = false;
+  /** Resolves when the state of the latest model's breaker has been checked. */
+  private prepared: Promise<void> | undefined;
 
   constructor(
     agents: readonly AnyAgent[],
     private readonly shared: SharedBreakers,
     /** Gets a sentence for the log when this worker learns that a breaker has changed its state. */
-    onChange: (message: string) => void = () => undefined,
+    private readonly onChange: (message: string) => void = () => undefined,
     private readonly dependencies: BreakerDependencies = { ...DEFAULT_DEPENDENCIES, id: randomUUID() },
   ) {
     checkBreakers(agents);
     for (const { breakerSettings, resolvedPolicy } of agents) {
       const { key } = resolvedPolicy.breaker ?? {};
       if (key === undefined || breakerSettings === undefined || this.byKey.has(key)) continue;
-      const tell = (report: BreakerReport): Promise<BreakerReply> => shared.report(key, report);
-      const changed = ({ kind, retryAfter, why }: BreakerView): void => {
-        const because = why === undefined ? '' : `: ${reasonWords(why)}`;
-        const again = kind === 'open' ? `; next probe in ${Math.ceil(retryAfter / 1000)} s` : '';
-        onChange(`The breaker "${key}" is ${BREAKER_WORDS[kind]}${because}${again}`);
-      };
-      this.byKey.set(key, new LocalBreaker(breakerSettings, tell, dependencies, changed));
+      this.add(key, breakerSettings);
     }
+  }
+
+  private add(key: string, settings: BreakerSettings): LocalBreaker {
+    const tell = (report: BreakerReport): Promise<BreakerReply> => this.shared.report(key, report);
+    const changed = ({ kind, retryAfter, why }: BreakerView): void => {
+      const because = why === undefined ? '' : `: ${reasonWords(why)}`;
+      const again = kind === 'open' ? `; next probe in ${Math.ceil(retryAfter / 1000)} s` : '';
+      this.onChange(`The breaker "${key}" is ${BREAKER_WORDS[kind]}${because}${again}`);
+    };
+    const breaker = new LocalBreaker(settings, tell, this.dependencies, changed);
+    this.byKey.set(key, breaker);
+    return breaker;
+  }
+
+  /**
+   * Returns the breaker for one call of `model` by `agent`. It has the default settings, unless an agent of the
+   * team uses the same key. Undefined if the agent's whole attempt already runs behind this breaker, or undoes a step.
+   */
+  async guardOfModel(model: string, agent: AnyAgent, kind: Envelope['kind']): Promise<Guard | undefined> {
+    const { key, onOpen } = agent.resolvedPolicy.breaker ?? {};
+    if (key === model || kind !== 'act') return undefined;
+    let breaker = this.byKey.get(model);
+    if (breaker === undefined) {
+      breaker = this.add(model, BREAKER_DEFAULTS);
+      this.prepared = this.prepare();
+      if (this.byKey.size === 1) this.watch();
+    }
+    await this.prepared;
+    return { key: model, breaker, fails: onOpen === 'fail', classify: undefined };
   }
 
   /** Returns the breaker of `agent` and its settings. Undefined if the agent has no breaker. */

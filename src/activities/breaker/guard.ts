@@ -2,11 +2,11 @@
 import type { Context } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import { reasonWords } from '../../core/breaker/details';
-import { REFUSAL_WORDS, type Refusal } from '../../core/breaker/refusal';
+import { REFUSAL_WORDS, type Refusal, isRefusal } from '../../core/breaker/refusal';
 import { failureInfo } from '../../core/failure-info';
-import { CadreError } from '../../core/failures';
+import { CadreError, isCadreError } from '../../core/failures';
+import type { HandedBack } from '../../core/handed-back';
 import { type KnownOutcome, type Outcome, outcomeOf } from '../../core/outcome';
-import type { Attempt } from '../attempt';
 import type { Admission, LocalBreaker } from './local-breaker';
 
 /** Breaker of one agent on one worker, with the agent's settings for it. */
@@ -20,7 +20,10 @@ export interface Guard {
 }
 
 /** Attempt that makes the call. */
-type GuardedAttempt = Pick<Attempt, 'kept' | 'abort'>;
+interface GuardedAttempt {
+  kept(): HandedBack;
+  abort(reason: Error): void;
+}
 
 /**
  * Runs `work` if the breaker admits the call. Aborts a probe that takes too long. Throws:
@@ -143,6 +146,8 @@ const TIMER_MAXIMUM = 2 ** 31 - 1;
 
 /** Classifies an error. If the agent's `classify` throws, the default table applies. */
 function classifyError(error: unknown, classify: Guard['classify']): KnownOutcome {
+  // A refusal by a budget or by the breaker of a model says nothing about this breaker's provider.
+  if (isCadreError(error) && isRefusal(error)) return 'ignored';
   try {
     return classify?.(error) ?? outcomeOf(error, Date.now());
   } catch {

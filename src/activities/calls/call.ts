@@ -12,6 +12,11 @@ export interface Call<Result> {
    */
   readonly request: unknown;
   /**
+   * Identifies a call of a model like a call of a tool: by its request and its position among identical calls.
+   * Set it if calls may come in another order in the next attempt. Default: absent.
+   */
+  readonly unordered?: true;
+  /**
    * Maximum cost of the call, which is reserved in the budgets first. The call fails with BudgetReached if it
    * does not fit. Default: nothing is reserved, so the call is never refused, and its actual cost is charged
    * afterwards. Amounts are rounded up; negative amounts throw AgentOutputInvalid.

@@ -96,6 +96,11 @@ export class ConcurrentCalls {
     }
   }
 
+  /** True inside the `run` of a call. */
+  get isInsideCall(): boolean {
+    return INSIDE.getStore()?.of === this;
+  }
+
   /** Returns the level of a call that is made now. */
   private siblings(): Siblings {
     let siblings = INSIDE.getStore();

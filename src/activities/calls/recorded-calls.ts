@@ -70,6 +70,8 @@ export class AttemptCalls implements RecordedCalls {
   private readonly records = new Map<string, CallRecord>();
   /** Usage of all calls in {@link records}. */
   private usage: readonly ModelUsage[] = [];
+  /** True if this attempt has found no record for an unordered call that is not nested. */
+  private madeUnordered = false;
   private readonly by = randomUUID().slice(0, ATTEMPT_LENGTH);
 
   constructor(private readonly scope: CallScope) {
@@ -111,13 +113,16 @@ export class AttemptCalls implements RecordedCalls {
     if (await this.mayBePaid(key, tries)) this.warn(key, call);
     const { kind, name } = call;
     const reserves = reservesOf(call);
+    const unordered: CallEntry['unordered'] =
+      call.unordered && (this.concurrent.isInsideCall ? 'nested' : 'direct');
+    this.madeUnordered ||= unordered === 'direct';
     return this.pay(call, {
       call: key,
       kind,
       name,
       try: tries + 1,
       by: this.by,
-      ...omitUndefined({ payer, reserves }),
+      ...omitUndefined({ payer, reserves, unordered }),
     });
   }
 
@@ -160,8 +165,10 @@ export class AttemptCalls implements RecordedCalls {
   /** Returns a decision about paid calls of models that this attempt repeated with a different request. */
   private async changedDecisions(): Promise<Decision[]> {
     const left = this.journal.begun.filter(({ call }) => !this.keys.has(call));
-    const reached = left.filter(
-      ({ kind, call }) => kind === 'model' && callIndex(call) < this.keys.modelCalls,
+    const reached = left.filter(({ kind, call, unordered }) =>
+      unordered === undefined
+        ? kind === 'model' && callIndex(call) < this.keys.modelCalls
+        : unordered === 'direct' && this.madeUnordered,
     );
     const forgiven = await Promise.all(reached.map((entry) => this.journal.isMarkedUnpaid(entry)));
     const changed = reached.filter((_, index) => forgiven[index] === false);

@@ -33,16 +33,18 @@ export function repeatedDecisions(unseen: readonly CallEntry[], journal: CallJou
   const calls = new Map<string, CallEntry[]>();
   for (const entry of unseen) calls.set(entry.call, [...(calls.get(entry.call) ?? []), entry]);
   return [...calls].flatMap(([key, lost]) => {
-    const [{ name, kind } = { name: '', kind: 'model' }] = lost;
+    const [{ name, kind, unordered } = { name: '', kind: 'model', unordered: undefined }] = lost;
+    const isNumbered = kind === 'model' && unordered === undefined;
+    const unnumbered = `A call of ${kind === 'tool' ? 'the tool ' : ''}${name}`;
     const tries = journal.triesOf(key);
     if (tries < 2) return [];
     const times = lost.length === 1 ? 'once' : `${lost.length} times`;
     return [
       {
         type: CALL_REPEATED,
-        rationale: `${kind === 'model' ? `Call ${callIndex(key) + 1} (${name})` : `A call of the tool ${name}`} was started ${times} without a recorded result; it was made again, and may have been paid twice`,
+        rationale: `${isNumbered ? `Call ${callIndex(key) + 1} (${name})` : unnumbered} was started ${times} without a recorded result; it was made again, and may have been paid twice`,
         evidence: {
-          ...(kind === 'model' ? { call: callIndex(key) } : {}),
+          ...(isNumbered ? { call: callIndex(key) } : {}),
           kind,
           name,
           tries,

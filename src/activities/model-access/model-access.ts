@@ -1,0 +1,39 @@
+/** Types of the context's functions for agents of other frameworks. `src/models/frameworks` implements them. */
+import type { EmbeddingModelV3, LanguageModelV3 } from '@ai-sdk/provider';
+
+/** The fields that models of AI SDK 7 have in common. That package is not a dependency. */
+interface ModelV4 {
+  readonly specificationVersion: 'v4';
+  readonly provider: string;
+  readonly modelId: string;
+}
+
+/** `provider/model`, or a language model of AI SDK 6 or 7. */
+export type LanguageModelOption =
+  | string
+  | LanguageModelV3
+  | (ModelV4 & { readonly doGenerate: unknown; readonly doStream: unknown });
+
+/** `provider/model`, or an embedding model of AI SDK 6 or 7. */
+export type EmbeddingModelOption = string | EmbeddingModelV3 | (ModelV4 & { readonly doEmbed: unknown });
+
+/** Recorded models and tools for code that runs its own loop, such as another agent framework. */
+export interface ModelAccess<ToolContext> {
+  /**
+   * Returns a language model of the AI SDK whose calls are recorded, count towards cost and budgets, and go
+   * through the model's circuit breaker. A call that fails ends the attempt, even if its error is caught.
+   * Default: CADRE_MODEL. Throws ModelUnknown.
+   */
+  readonly model: (model?: LanguageModelOption) => LanguageModelV3;
+  /** Returns an embedding model for `embed` and `embedMany` of the AI SDK. Its calls work like those of `model`. */
+  readonly embeddingModel: (model: EmbeddingModelOption) => EmbeddingModelV3;
+  /**
+   * Returns a function that calls `run` and records its result or error, so that a retry does not call it again.
+   * A call is identified by `name` and its input. Input and result must be JSON. `ApplicationFailure`, Cadre
+   * failures and open questions end the attempt, even if they are caught. Throws ConfigInvalid.
+   */
+  readonly tool: <Input, Output>(
+    name: string,
+    run: (input: Input, context: ToolContext) => Output,
+  ) => (input: Input) => Promise<Awaited<Output>>;
+}

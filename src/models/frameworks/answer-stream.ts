@@ -1,0 +1,35 @@
+import type { LanguageModelV3GenerateResult, LanguageModelV3StreamPart } from '@ai-sdk/provider';
+import { omitUndefined } from '../../core/omit-undefined';
+
+/** Returns a complete answer as a stream, with one delta per text. */
+export function answerStream(
+  answer: LanguageModelV3GenerateResult,
+): ReadableStream<LanguageModelV3StreamPart> {
+  const { content, warnings, response, finishReason, usage, providerMetadata } = answer;
+  const parts: LanguageModelV3StreamPart[] = [
+    { type: 'stream-start', warnings },
+    { type: 'response-metadata', ...response },
+    ...content.flatMap(partsOf),
+    { type: 'finish', finishReason, usage, ...omitUndefined({ providerMetadata }) },
+  ];
+  return new ReadableStream({
+    start(controller) {
+      for (const part of parts) controller.enqueue(part);
+      controller.close();
+    },
+  });
+}
+
+function partsOf(
+  part: LanguageModelV3GenerateResult['content'][number],
+  index: number,
+): LanguageModelV3StreamPart[] {
+  if (part.type !== 'text' && part.type !== 'reasoning') return [part];
+  const { type, text, providerMetadata } = part;
+  const common = { id: String(index), ...omitUndefined({ providerMetadata }) };
+  return [
+    { type: `${type}-start`, ...common },
+    { type: `${type}-delta`, id: common.id, delta: text },
+    { type: `${type}-end`, ...common },
+  ];
+}

@@ -1,0 +1,81 @@
+import type {
+  LanguageModelV3,
+  LanguageModelV3CallOptions,
+  LanguageModelV3GenerateResult,
+} from '@ai-sdk/provider';
+import type { RecordedCalls } from '../../activities/calls/call';
+import type { ModelScope } from '../../activities/model-access/attempt-models';
+import type { LanguageModelOption } from '../../activities/model-access/model-access';
+import { CadreError } from '../../core/failures';
+import { modelName } from '../conversation';
+import { MODEL_OBJECTS, isModelObject, openModelObject } from '../model-object';
+import { outputTokensFor } from '../output-tokens';
+import { checkModelName, openModel, requireModel } from '../providers';
+import { recordedModel } from '../recorded-model';
+import { answerStream } from './answer-stream';
+import { guardedCalls, requestSignal } from './guarded-calls';
+import type { OpenCalls } from './open-calls';
+import { stableRequest } from './stable-request';
+
+/**
+ * Implements `context.model`. The text of a streamed call goes to the task's followers at once. The framework gets
+ * the answer after it is recorded, so it never runs a tool for an answer that a retry could lose.
+ */
+export function frameworkModel(
+  option: LanguageModelOption | undefined,
+  scope: ModelScope,
+  calls: OpenCalls,
+): LanguageModelV3 {
+  const { context } = scope;
+  const model = checked(option ?? requireModel());
+  const name = modelName(model);
+  const opened = typeof model === 'string' ? openModel(model) : Promise.resolve(model);
+  const request = async (
+    options: LanguageModelV3CallOptions,
+    stream: boolean,
+  ): Promise<LanguageModelV3GenerateResult> => {
+    const signal = requestSignal(scope, options.abortSignal);
+    const guarded = guardedCalls(scope, signal);
+    const stable: RecordedCalls = {
+      run: (call) => guarded.run({ ...call, request: stableRequest(call.request) }),
+    };
+    // Each call gets its own wrapper, because a framework may use one model for several conversations.
+    const recorded = await recordedModel(
+      await opened,
+      name,
+      { ...context, calls: stable, signal },
+      {
+        stream,
+        maxOutputTokens: () => outputTokensFor(name),
+        onCall: () => signal.throwIfAborted(),
+        onMake: () => undefined,
+        onAnswer: () => undefined,
+        onShorten: (rationale) => context.decide({ type: 'promptShortened', rationale }),
+      },
+    );
+    return recorded.doGenerate({ ...options, abortSignal: signal });
+  };
+  const answer: typeof request = (options, stream) =>
+    calls.run(
+      () => request(options, stream),
+      () => options.abortSignal?.aborted === true,
+    );
+  return {
+    specificationVersion: 'v3',
+    provider: typeof model === 'string' ? name.slice(0, name.indexOf('/')) : model.provider,
+    modelId: name.slice(name.indexOf('/') + 1),
+    // If the model cannot be opened, its first call reports the reason.
+    supportedUrls: opened.then(({ supportedUrls }) => supportedUrls).catch(() => ({})),
+    doGenerate: (options) => answer(options, false),
+    doStream: async (options) => ({ stream: answerStream(await answer(options, true)) }),
+  };
+}
+
+function checked(model: LanguageModelOption): string | LanguageModelV3 {
+  if (typeof model === 'string') return checkModelName(model);
+  if (isModelObject(model) && typeof model.doGenerate === 'function') return openModelObject(model);
+  throw new CadreError(
+    'ModelUnknown',
+    `Expected the argument of context.model to be provider/model, or ${MODEL_OBJECTS}`,
+  );
+}

@@ -1,0 +1,17 @@
+import type { ContextModels, ModelScope } from '../../activities/model-access/attempt-models';
+import { ToolRun } from '../tool-run';
+import { frameworkEmbeddingModel } from './framework-embedding-model';
+import { frameworkModel } from './framework-model';
+import { frameworkTool } from './framework-tool';
+import { OpenCalls } from './open-calls';
+
+/** Returns `context.model`, `context.embeddingModel` and `context.tool` for one attempt. */
+export function openModelAccess(scope: ModelScope): ContextModels {
+  const calls = new OpenCalls(scope);
+  const tools = new ToolRun(scope.context);
+  return {
+    model: (model) => frameworkModel(model, scope, calls),
+    embeddingModel: (model) => frameworkEmbeddingModel(model, scope, calls),
+    tool: (name, run) => frameworkTool(name, run, tools, calls),
+  };
+}
