@@ -1,4 +1,5 @@
 /** The agents of all scenarios. Each effect is a request to the test's service, which decides the reply. */
+import { generateText, stepCountIs } from 'ai';
 import {
   type AgentContext,
   type AgentDefinition,
@@ -143,6 +144,21 @@ export const agents: readonly AnyAgent[] = [
       const known = await knowledge.counter(cell).value();
       knowledge.counter(cell).increment(1);
       return known;
+    },
+  }),
+  agent('foreigner', {
+    // Runs its own tool loop and catches every error, as other frameworks do.
+    async act({ cell, id }, { model, tool }) {
+      const execute = tool('lookup', (step: Pick<StepInput, 'cell' | 'id'>, context) =>
+        send(step, 'tool', context),
+      );
+      const answer = await generateText({
+        model: model('openai/scripted'),
+        prompt: JSON.stringify({ cell, id }),
+        tools: { lookup: { inputSchema: input.omit({ previous: true }), execute } },
+        stopWhen: stepCountIs(2),
+      }).catch(() => ({ text: 'gave up' }));
+      return answer.text;
     },
   }),
   writer('writer'),
