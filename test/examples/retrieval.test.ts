@@ -40,7 +40,7 @@ beforeAll(async () => {
     });
   });
 });
-afterAll(() => void server.close().closeAllConnections());
+afterAll(() => server.close().closeAllConnections());
 beforeEach(() => {
   requests = 0;
   chat.calls.length = 0;

@@ -85,7 +85,7 @@ describe('context.model', () => {
         { role: 'assistant', content: calls.map((call) => ({ type: 'tool-call', input: {}, ...call })) },
         {
           role: 'tool',
-          content: (run === 1 ? calls : [...calls].reverse()).map((call) => ({
+          content: (run === 1 ? calls : calls.toReversed()).map((call) => ({
             type: 'tool-result',
             output: { type: 'text', value: call.toolName },
             ...call,
@@ -204,9 +204,7 @@ describe('context.tool', () => {
     expect(await failureOf(attempt(act))).toMatchObject({ type: 'ModelUnavailable' });
     expect((await attempt(act)).output).toEqual(['inner', 'outer']);
     const longer = await attempt(async (context) => [...(await act(context)), await say(context, 'new')]);
-    expect(longer.decisions).not.toContainEqual(
-      expect.objectContaining({ evidence: expect.objectContaining({ changed: 1 }) }),
-    );
+    expect(longer.decisions).toEqual([]);
     expect(provider.calls).toHaveLength(4);
   });
 

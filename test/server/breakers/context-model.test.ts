@@ -50,7 +50,11 @@ test('a step waits for an isolated model without using up an attempt or paying f
   provider.becomes(() => 'Hi');
   await client.breakers.operate(model, 'isolate');
   const greeting = await client.start('greet', { model, maximumAttempts: 1 });
-  await until(async () => (await client.breakers.read(model)).refused > 0);
+  for await (const event of greeting.events()) {
+    if (event.type !== 'stepRefused') continue;
+    expect(event).toMatchObject({ breaker: model, why: 'isolated', began: true });
+    break;
+  }
   expect(provider.calls).toEqual([]);
   await client.breakers.operate(model, 'release');
   expect(await greeting.result()).toBe('Hi');
