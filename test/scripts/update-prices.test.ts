@@ -45,9 +45,14 @@ test('a dated name is listed only if that day has another price', () => {
 
 test.each([
   ['of other providers', 'gpt-x', { ...listed, litellm_provider: 'bedrock' }],
-  ['of other modes', 'gpt-x', { ...listed, mode: 'embedding' }],
+  ['of other modes', 'gpt-x', { ...listed, mode: 'moderation' }],
   ['for sound', 'gpt-x-audio', listed],
   ['without a price', 'gpt-x', { ...listed, output_cost_per_token: 0 }],
 ])('models %s are left out', (_which, name, entry) => {
   expect(pricesOf({ [name]: entry })).toEqual({});
+});
+
+test('embedding models have no price for output', () => {
+  const embedding = { ...listed, mode: 'embedding', output_cost_per_token: 0 };
+  expect(pricesOf({ 'text-x': embedding })).toEqual({ 'openai/text-x': { input: 2, output: 0 } });
 });
