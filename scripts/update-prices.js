@@ -27,7 +27,11 @@ function pricesOf(list) {
   for (const [name, listed] of Object.entries(list)) {
     const provider = PROVIDERS[/** @type {keyof typeof PROVIDERS} */ (listed.litellm_provider)];
     const model = name.slice(name.lastIndexOf('/') + 1);
-    if (provider === undefined || OTHERS.test(model) || !['chat', 'responses'].includes(listed.mode ?? ''))
+    if (
+      provider === undefined ||
+      OTHERS.test(model) ||
+      !['chat', 'responses', 'embedding'].includes(listed.mode ?? '')
+    )
       continue;
     const price = priceOf(listed);
     if (price !== undefined) prices[`${provider}/${model}`] = price;
@@ -65,7 +69,7 @@ function ratesOf(listed, tier) {
     return typeof cost === 'number' && cost > 0 ? Number((cost * 1e6).toFixed(6)) : undefined;
   };
   const input = rate('input_cost_per_token');
-  const output = rate('output_cost_per_token');
+  const output = listed.mode === 'embedding' ? 0 : rate('output_cost_per_token');
   const cachedInput = rate('cache_read_input_token_cost');
   const cacheWrite = rate('cache_creation_input_token_cost');
   if (input === undefined || output === undefined) return undefined;

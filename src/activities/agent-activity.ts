@@ -1,7 +1,4 @@
 import { Context } from '@temporalio/activity';
-import { ApplicationFailure } from '@temporalio/common';
-import { isQuestionFailure } from '../core/task/questions';
-import { isRefusal } from '../core/breaker/refusal';
 import { failureInfo } from '../core/failure-info';
 import { type Envelope, idempotencyKey } from '../core/envelope';
 import { orAborted } from '../core/or-aborted';
@@ -19,6 +16,8 @@ import { usageField } from '../core/usage';
 import { ballotOf } from '../core/task/vote';
 import type { ArtifactStore } from '../storage/artifact-store';
 import { Attempt, type AttemptStart, type FollowerStatus } from './attempt';
+import { asAgentError } from './agent-error';
+import type { OpenModelAccess } from './model-access/attempt-models';
 import type { Breakers } from './breaker/breakers';
 import type { Budgets } from './budget/budgets';
 import { runGuarded } from './breaker/guard';
@@ -52,6 +51,8 @@ export interface AgentDependencies extends AgentStores {
   readonly agents?: ReadonlyMap<string, AnyAgent>;
   /** Absent: agents run without circuit breakers. */
   readonly breakers?: Breakers | undefined;
+  /** Absent: `context.model`, `context.embeddingModel` and `context.tool` throw. */
+  readonly models?: OpenModelAccess | undefined;
   /** Absent: no budget applies. */
   readonly budgets?: Budgets | undefined;
   /** Absent: agents have no knowledge and store none. */
@@ -159,30 +160,13 @@ async function actOn(
   return validate(agent.output, output, 'AgentOutputInvalid', `The output of agent "${agent.name}"`);
 }
 
-/**
- * Replaces an agent's error that looks like a refusal by a breaker or a question to a person. The workflow
- * does not count attempts that end with one of these, and an agent must not decide that.
- */
-function asAgentError(error: unknown): unknown {
-  const failure = failureInfo(error);
-  if (!isRefusal(failure) && !isQuestionFailure(failure)) return error;
-  const { type, message, final } = failure;
-  const cause = error instanceof Error ? { cause: error } : {};
-  return ApplicationFailure.create({
-    type: 'Error',
-    message: `${type}: ${message}`,
-    nonRetryable: final === true,
-    ...cause,
-  });
-}
-
 /** Temporal activity that undoes the work of an agent. */
 export type CompensateActivity = (envelope: Envelope, request: CompensateRequest) => Promise<UndoOutcome>;
 
 /** Makes the activity that undoes the work of `agent`. */
 export function compensateActivity(
   agent: AnyAgent,
-  { artifacts, ledger, budgets, memory, followers, lifetime }: Omit<AgentDependencies, 'breakers'>,
+  { artifacts, ledger, budgets, memory, followers, lifetime, models }: Omit<AgentDependencies, 'breakers'>,
 ): CompensateActivity {
   return (envelope, request) => {
     const learning = learningOf(agent, envelope, {}, memory);
@@ -190,7 +174,7 @@ export function compensateActivity(
       agent,
       envelope,
       { ...request, learning },
-      { artifacts, ledger, budgets, followers, lifetime },
+      { artifacts, ledger, budgets, followers, lifetime, models },
       async (attempt) => {
         const input = await recordedInput(agent, await inputOf(request, artifacts));
         await agent.compensate?.(await undoOf(envelope, input, request, artifacts), attempt.context);
@@ -214,7 +198,7 @@ async function runNewAttempt<Result>(
   agent: AnyAgent,
   envelope: Envelope,
   start: Omit<AttemptStart, 'artifacts'> & Pick<ActRequest, 'undoable'>,
-  { artifacts, ledger, breakers, budgets, followers, lifetime }: AgentDependencies,
+  { artifacts, ledger, breakers, budgets, followers, lifetime, models }: AgentDependencies,
   work: (attempt: Attempt) => Promise<Result>,
 ): Promise<Result> {
   // If two agents tried the step, the compensating agent runs once for each. Its effects are recorded
@@ -230,6 +214,7 @@ async function runNewAttempt<Result>(
     lifetime,
     artifacts,
     effects,
+    models: { open: models, guardOf: async (model) => breakers?.guardOfModel(model, agent, envelope.kind) },
   });
   try {
     await charge?.begin();

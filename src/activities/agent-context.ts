@@ -5,6 +5,7 @@ import type { ArtifactStore } from '../storage/artifact-store';
 import type { AgentLog } from './agent-log';
 import type { Ask } from './ask';
 import type { RecordedCalls } from './calls/call';
+import type { ModelAccess } from './model-access/model-access';
 import type { Once } from './once';
 import type { CallAgent } from './delegation/call';
 import type { Stored } from '../core/stored';
@@ -85,6 +86,14 @@ export interface AgentContext {
   readonly once: Once;
   /** Makes and records calls of models and tools. A retry reuses the recorded results. */
   readonly calls: RecordedCalls;
+  /** Returns a recorded language model of the AI SDK, for other frameworks. See {@link ModelAccess.model}. */
+  readonly model: ModelAccess<never>['model'];
+  /** Returns a recorded embedding model of the AI SDK. See {@link ModelAccess.embeddingModel}. */
+  readonly embeddingModel: ModelAccess<never>['embeddingModel'];
+  /** Returns a function whose results are recorded, for tools of other frameworks. See {@link ModelAccess.tool}. */
+  readonly tool: ModelAccess<
+    Omit<AgentContext, 'call' | 'calls' | 'knowledge' | 'checkpoint' | 'lastCheckpoint'>
+  >['tool'];
   /**
    * Asks a person and resolves to the answer. If there is no answer yet, the attempt ends and the step waits
    * without occupying a worker. When the answer arrives, the step runs again from its start. Only agents that

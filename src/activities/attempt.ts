@@ -32,6 +32,7 @@ import { type TaskGoal, goalFields } from '../core/task/goal';
 import { omitUndefined } from '../core/omit-undefined';
 import { type AgentCalls, refuseCall } from './delegation/agent-calls';
 import type { RecordedCalls } from './calls/call';
+import { type AttemptModelsOptions, attemptModels } from './model-access/attempt-models';
 
 /** Options of an {@link Attempt}. */
 export interface AttemptStart extends TaskGoal {
@@ -64,6 +65,8 @@ export interface AttemptStart extends TaskGoal {
   readonly artifacts: ArtifactStore;
   /** Absent: the agent cannot have effects. */
   readonly effects?: AttemptEffects;
+  /** Absent: the agent cannot use `context.model` and `context.tool`. */
+  readonly models?: AttemptModelsOptions;
 }
 
 /** Tells whether a client follows the streamed text of a task. */
@@ -102,7 +105,7 @@ export class Attempt {
   private readonly attempt: number;
   /** True if this attempt has recorded a call or an effect. */
   private hasRecorded = false;
-  private endedBy: CadreError | undefined;
+  private endedBy: unknown;
 
   /** Starts to send heartbeats for `activity`, until {@link stop}. */
   constructor(
@@ -158,8 +161,8 @@ export class Attempt {
     return { ...this.heartbeat.kept, attemptsUsed: this.attempt - 1, ...omitUndefined({ held }) };
   }
 
-  /** Returns the failure that makes the step wait for a person or a budget. Undefined if it does not wait. */
-  asked(): CadreError | undefined {
+  /** Returns the failure that has ended the attempt, such as a question to a person. Undefined if there is none. */
+  asked(): unknown {
     return this.endedBy;
   }
 
@@ -230,7 +233,7 @@ export class Attempt {
   }
 
   /** Ends the attempt with `error`, even if the agent catches it. */
-  private end(error: CadreError): void {
+  end(error: unknown): void {
     this.endedBy ??= error;
     this.controller.abort(error);
   }
@@ -302,6 +305,7 @@ export class Attempt {
       stream: (text) => heartbeat.stream(text),
       once: (name, run, options) => tracked(() => (this.madeOnce ??= this.makeOnce())(name, run, options)),
       calls,
+      ...attemptModels(start.models ?? {}, this, this.activity, start.handedBack?.waited === true),
       call: delegation?.call ?? refuseCall,
       ask: this.makeAsk(),
       decide: (decision) => void this.decisions.push(decisionOf(decision)),

@@ -10,6 +10,7 @@ import { requireModel } from './providers';
 import { structured } from './structured';
 import { ToolRun } from './tool-run';
 import { omitUndefined } from '../core/omit-undefined';
+import { NO_MODELS } from '../activities/model-access/attempt-models';
 import { refuseCall } from '../activities/delegation/agent-calls';
 
 /** Options of {@link generate}. */
@@ -47,10 +48,10 @@ export interface Generation<Value> {
  * ModelUnavailable, ModelUnknown, ModelKeyMissing, BudgetReached.
  */
 export async function generate<Value>(
-  given: Omit<AgentContext, 'call'>,
+  given: Omit<AgentContext, 'call' | keyof typeof NO_MODELS>,
   generation: Generation<Value>,
 ): Promise<Value> {
-  const context = { call: refuseCall, ...given };
+  const context = { call: refuseCall, ...NO_MODELS, ...given };
   warnOfUnknown('generate', generation, {
     model: true,
     system: true,

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { MockActivityEnvironment } from '@temporalio/testing';
@@ -12,6 +13,8 @@ import type { AgentContext } from '../activities/agent-context';
 import { type Answer, readQuestion } from '../activities/ask';
 import type { Agent, AnyAgent, Undo } from '../activities/define-agent';
 import { Memory } from '../activities/knowledge/memory';
+import { rebindModels } from '../activities/model-access/attempt-models';
+import { openModelAccess } from '../models/frameworks/open-model-access';
 import type { Decision } from '../core/decision';
 import type { Envelope } from '../core/envelope';
 import { CadreError, type FailureInfo, inputInvalid } from '../core/failures';
@@ -106,19 +109,22 @@ export async function callAgent<Input, Output>(
   const watched: AnyAgent = {
     ...agent,
     act: (checked: Input, context) =>
-      agent.act(checked, {
-        ...context,
-        inputFrom: options.inputFrom ?? [],
-        checkpoint: keep(context, checkpoints),
-        ask: answering(context, options.answers),
-      }),
+      agent.act(
+        checked,
+        rebindModels({
+          ...context,
+          inputFrom: options.inputFrom ?? [],
+          checkpoint: keep(context, checkpoints),
+          ask: answering(context, options.answers),
+        }),
+      ),
   };
   // Keeps the whole output inline, where the test can read it.
   const request: ActRequest = { ...inputsOf(input, options), inlineMaximum: Infinity };
   const known = Replica.create('agent');
   if (options.knowledge !== undefined) known.merge(options.knowledge.delta());
   const outcome: ActOutcome = await attempt(
-    agentActivity(watched, { ...storesOf(options), memory: memoryOf(known) }),
+    agentActivity(watched, { ...storesOf(options), memory: memoryOf(known), models: openModelAccess }),
     'act',
     request,
     options,
@@ -162,7 +168,12 @@ export async function compensateAgent<Input, Output>(
     reason,
   };
   const memory = options.knowledge && memoryOf(options.knowledge);
-  await attempt(compensateActivity(agent, { ...storesOf(options), memory }), 'undo', request, options);
+  await attempt(
+    compensateActivity(agent, { ...storesOf(options), memory, models: openModelAccess }),
+    'undo',
+    request,
+    options,
+  );
 }
 
 function inlineOf<Value>(stored: Stored<Value> | undefined): Value | undefined {
@@ -223,7 +234,8 @@ async function attempt<Request, Result>(
 ): Promise<Result> {
   const details = lastCheckpoint === undefined ? undefined : { checkpoint: lastCheckpoint };
   const environment = new MockActivityEnvironment(
-    { attempt: number, heartbeatDetails: details, heartbeatTimeoutMs: 5000 },
+    // With a shared id, a retry would get the late result of an unrelated call.
+    { attempt: number, activityId: randomUUID(), heartbeatDetails: details, heartbeatTimeoutMs: 5000 },
     // Failures are expected in tests, so only errors are logged.
     { logger: new DefaultLogger('ERROR') },
   );

@@ -8,6 +8,8 @@ import type { CadreConfig } from '../activities/define-config';
 import { loadLearned } from '../activities/knowledge/remember';
 import { LocalRun } from '../activities/local-run/local-run';
 import { localTeam } from '../activities/local-run/local-team';
+import { rebindModels } from '../activities/model-access/attempt-models';
+import { openModelAccess } from '../models/frameworks/open-model-access';
 import { checkedPolicies } from '../activities/pin';
 import { planOf } from '../activities/tasks/define-task';
 import { taskNamed, tasksByName } from '../activities/tasks/tasks-by-name';
@@ -113,6 +115,7 @@ export async function callTask<Task extends TypedTask>(
   }
   const team = localTeam({
     ...stores,
+    models: openModelAccess,
     tasks,
     functions: new FunctionCache(undefined, REPLAYED_CALLS),
     agents,
@@ -152,7 +155,8 @@ function testedAgent(
     ...rest,
     act: (input, context) => {
       const ask = answering(context, answers);
-      if (agent.name !== PERSON || context.caller === undefined) return agent.act(input, { ...context, ask });
+      if (agent.name !== PERSON || context.caller === undefined)
+        return agent.act(input, rebindModels({ ...context, ask }));
       return agent.act(input, {
         ...context,
         // The questions of `run` are steps, so their answers are found by the step's id.

@@ -19,6 +19,7 @@ import { TemporalRowTasks } from '../client/batch/temporal-row-tasks';
 import type { AnyAgent } from '../activities/define-agent';
 import type { Leadership } from '../activities/define-config';
 import type { Task } from '../activities/tasks/define-task';
+import { openModelAccess } from '../models/frameworks/open-model-access';
 import { Breakers } from '../activities/breaker/breakers';
 import { Budgets } from '../activities/budget/budgets';
 import { Memory } from '../activities/knowledge/memory';
@@ -453,6 +454,7 @@ function serverOptions(options: Settled & Bundled & { readonly roles: readonly R
     budgets,
     replicas,
     followers,
+    models: openModelAccess,
     lifetime: options.lifetime,
   });
   const own = ownActivities(options.activities, activities);
@@ -474,6 +476,7 @@ function serverOptions(options: Settled & Bundled & { readonly roles: readonly R
       breakers,
       budgets,
       replicas,
+      models: openModelAccess,
       lifetime: options.lifetime,
       stopping: options.stopping,
       isCancelled: (batch) => isCancelRequested(options.client, batch),
@@ -490,7 +493,8 @@ function serverOptions(options: Settled & Bundled & { readonly roles: readonly R
       ...(workflows ? workflowOptions(code, options) : {}),
     });
   }
-  if (workflows && agents.some(({ breakerSettings }) => breakerSettings !== undefined)) {
+  // Any agent can get a breaker by calling `context.model`.
+  if (workflows) {
     servers.push({
       ...commonOptions(options, breakersQueue(cadre)),
       ...workflowOptions(code, options),

@@ -27,7 +27,7 @@ describe('the built-in list', () => {
     expect(loadPrices(withPrices(builtIn))).toEqual(builtIn);
   });
 
-  it.each(Object.keys(builtIn.models).filter((name) => !name.endsWith('/*')))(
+  it.each(Object.keys(builtIn.models).filter((name) => !name.endsWith('/*') && !name.includes('embedding')))(
     'has a lower price for cached input than for other input, and a higher one for output: %s',
     (model) => {
       const { input, cachedInput = input, output, long } = builtIn.models[model] as Price;

@@ -1,5 +1,6 @@
 import { BUDGETS } from './budgets';
 import { CRASHES } from './crashes';
+import { FRAMEWORKS } from './frameworks';
 import type { Guarantee } from './guarantee';
 import { PEOPLE } from './people';
 import { STEPS } from './steps';
@@ -13,5 +14,6 @@ export const GUARANTEES: readonly Guarantee[] = [
   ...PEOPLE,
   ...TOOL_APPROVAL,
   ...BUDGETS,
+  ...FRAMEWORKS,
   ...CRASHES,
 ];
