@@ -14,6 +14,8 @@ export {
   type CommandContext,
   commandAgent,
 } from './activities/command-agent';
+export type { TaskContext } from './core/context/task-scope';
+export type { TenantBudget } from './activities/budget/tenant-budget';
 export type { Budget, DailyBudget, ParentTask } from './core/budget/budget';
 export type { BreakerPolicy, OnOpenPolicy } from './activities/breaker/policy';
 export {

@@ -9,9 +9,10 @@ import type { ModelAccess } from './model-access/model-access';
 import type { Once } from './once';
 import type { CallAgent } from './delegation/call';
 import type { Stored } from '../core/stored';
+import type { ScopeFields } from '../core/context/task-scope';
 
 /** Context of one attempt: the second argument of an agent's `act` and `compensate`. */
-export interface AgentContext {
+export interface AgentContext extends ScopeFields {
   /** Goal of the task. */
   readonly goal: string;
   /**
@@ -37,7 +38,8 @@ export interface AgentContext {
   readonly task: string;
   /**
    * Reference to this task, for tasks that the agent starts:
-   * `client.start({ goal, parent: context.parent }, { id })`. The new task also uses this task's budget. Pass
+   * `client.start({ goal, parent: context.parent }, { id })`. The new task inherits this task's budget,
+   * context and tenant. Pass
    * an id that is the same in each attempt. Otherwise a retry starts a second task and pays for it.
    * TaskExists means that an earlier attempt has started the task.
    */

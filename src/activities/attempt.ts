@@ -33,6 +33,7 @@ import { omitUndefined } from '../core/omit-undefined';
 import { type AgentCalls, refuseCall } from './delegation/agent-calls';
 import type { RecordedCalls } from './calls/call';
 import { type AttemptModelsOptions, attemptModels } from './model-access/attempt-models';
+import { readScope, scopeFields } from '../core/context/task-scope';
 
 /** Options of an {@link Attempt}. */
 export interface AttemptStart extends TaskGoal {
@@ -291,7 +292,8 @@ export class Attempt {
       step,
       ...(caller === undefined || delegation === undefined ? {} : omitUndefined({ caller, conversation })),
       task,
-      parent: { task, ...spendingOf(envelope.budget ?? { lines: [] }) },
+      ...scopeFields(envelope),
+      parent: { task, ...spendingOf(envelope.budget ?? { lines: [] }), ...readScope(envelope) },
       get signal() {
         return signal();
       },

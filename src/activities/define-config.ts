@@ -2,6 +2,7 @@ import type { Duration } from '@temporalio/common';
 import type { DailyBudget } from '../core/budget/budget';
 import type { AnyAgent } from './define-agent';
 import type { Task } from './tasks/define-task';
+import type { TenantBudget } from './budget/tenant-budget';
 
 /** See {@link CadreConfig.leadership}. */
 export type Leadership = 'elected' | 'server';
@@ -21,6 +22,8 @@ export interface CadreConfig {
   embedded?: boolean;
   /** Daily budget (UTC) of all agents together. Default: no limit. */
   budget?: DailyBudget;
+  /** Daily budget (UTC) of each tenant, or a function of the tenant that returns it. Default: no limit. */
+  tenantBudget?: TenantBudget;
   /**
    * Leader of the team, which plans, reassigns steps, decides votes and makes results:
    * - `elected` (default): one worker, which the workers elect.

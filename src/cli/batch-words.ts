@@ -32,6 +32,7 @@ export async function showBatch(
       'rows',
       `${endedRows(status).toLocaleString('en-US')} of ${status.rows.toLocaleString('en-US')} have ended`,
     ],
+    ...(batch.tenant === undefined ? [] : [['tenant', batch.tenant]]),
     ['failed', String(status.failed)],
     ...(status.lastFailure === undefined
       ? []

@@ -49,6 +49,7 @@ import { isRecord } from '../core/json';
 import { withSettings } from '../core/task/workflow-settings';
 import { warnOfIgnored, warnOfUnknown } from '../storage/warn-of-options';
 import { omitUndefined } from '../core/omit-undefined';
+import { type TaskScope, fairnessOf, readScope, scopeOf } from '../core/context/task-scope';
 
 export interface CadreClientOptions extends ConnectionFlags {
   /** Name of the cadre. Default `cadre`. */
@@ -63,7 +64,7 @@ export interface CadreClientOptions extends ConnectionFlags {
 }
 
 /** Options for starting a task. */
-export interface StartOptions {
+export interface StartOptions extends TaskScope {
   /** Id of the task. Default: derived from the goal. */
   readonly id?: string;
   /**
@@ -73,7 +74,7 @@ export interface StartOptions {
   readonly upgrade?: boolean;
   /** Budget of the task and its children. Its limits replace the same limits in the input. Default: no limit. */
   readonly budget?: Budget;
-  /** The task that starts this one: an agent's `context.parent`. This task also uses the parent's budget. */
+  /** The task that starts this one: an agent's `context.parent`. This task inherits its budget, context and tenant. */
   readonly parent?: ParentTask;
 }
 
@@ -179,7 +180,8 @@ export class CadreClient extends DeprecatedMethods {
         'only a planner reads it, so pass the folder in the input of a step',
       );
     const start = (named ? options : (given as StartOptions | undefined)) ?? {};
-    return this.begin(TASK_WORKFLOW, input.goal, [{ ...input, ...limitsOf(start, input.budget) }], start);
+    const first = { ...input, ...settingsOf(start, input.budget) };
+    return this.begin(TASK_WORKFLOW, input.goal, [first], start, first);
   }
 
   /**
@@ -189,12 +191,8 @@ export class CadreClient extends DeprecatedMethods {
    */
   async startSaga(input: SagaInput, options: StartOptions = {}): Promise<TaskHandle> {
     const checked = parseSagaInput(await storeFiles(this.artifacts, input));
-    return this.begin(
-      SAGA_WORKFLOW,
-      checked.name,
-      [{ ...checked, ...limitsOf(options, checked.budget) }],
-      options,
-    );
+    const first = { ...checked, ...settingsOf(options, checked.budget) };
+    return this.begin(SAGA_WORKFLOW, checked.name, [first], options, first);
   }
 
   /**
@@ -208,11 +206,11 @@ export class CadreClient extends DeprecatedMethods {
     { parse = true, ...options }: StartWorkflowOptions = {},
   ): Promise<TaskHandle<ResultOfTask<Task>>> {
     const input = await storeFiles(this.artifacts, given);
-    const limits = limitsOf(options);
+    const settings = settingsOf(options);
     const args = BUILT_IN_WORKFLOWS.includes(workflow)
-      ? [isRecord(input) ? { ...input, ...limits } : input]
-      : withSettings([input], { ...limits, ...(parse ? { unparsed: true } : {}) });
-    return this.begin(workflow, goalOf(workflow, input), args, options);
+      ? [isRecord(input) ? { ...input, ...settings } : input]
+      : withSettings([input], { ...settings, ...(parse ? { unparsed: true } : {}) });
+    return this.begin(workflow, goalOf(workflow, input), args, options, settings);
   }
 
   private async begin<Result>(
@@ -220,8 +218,16 @@ export class CadreClient extends DeprecatedMethods {
     title: string,
     args: unknown[],
     options: StartOptions,
+    settings: StartSettings,
   ): Promise<TaskHandle<Result>> {
-    warnOfUnknown("a task's start", options, { id: true, upgrade: true, budget: true, parent: true });
+    warnOfUnknown("a task's start", options, {
+      id: true,
+      upgrade: true,
+      budget: true,
+      parent: true,
+      context: true,
+      tenant: true,
+    });
     const { id: given, upgrade = false } = options;
     const id = validTaskId(given ?? newTaskId(title, randomBytes(4).toString('hex'), this.ids));
     const goal = oneLine(title, MEMO_GOAL_MAXIMUM_LENGTH);
@@ -232,6 +238,7 @@ export class CadreClient extends DeprecatedMethods {
         args,
         memo: { goal },
         staticSummary: goal,
+        ...fairnessOf(scopeOf(settings, settings.parent)),
         ...(upgrade ? { versioningOverride: 'AUTO_UPGRADE' } : {}),
       });
       return new TaskHandle(this.temporal, this.artifacts, id, handle.firstExecutionRunId);
@@ -318,7 +325,7 @@ export class CadreClient extends DeprecatedMethods {
   }
 
   /**
-   * Returns the cost of model calls by agent, model, task or day (see `by`). Includes running tasks and those
+   * Returns the cost of model calls by agent, model, task, day or tenant (see `by`). Includes running tasks and those
    * that ended after `since`. For one task use `client.task(id).cost()`. Needs no worker. About a second
    * behind.
    */
@@ -377,9 +384,13 @@ export class CadreClient extends DeprecatedMethods {
 
 reportLostServer(CadreClient);
 
-/** Checks the limits of `options`, and adds those of `base`. Throws InputInvalid, BudgetReached. */
-function limitsOf({ budget, parent }: StartOptions, base?: Budget): Pick<StartOptions, 'budget' | 'parent'> {
+/** The options that become part of a task's input. */
+type StartSettings = Omit<StartOptions, 'id' | 'upgrade'>;
+
+/** Checks the options, and adds the limits of `base`. Throws InputInvalid, InputTooLarge, BudgetReached. */
+function settingsOf({ budget, parent, ...scope }: StartOptions, base?: Budget): StartSettings {
   return {
+    ...readScope(scope),
     ...(budget === undefined ? {} : { budget: { ...base, ...readBudget(budget) } }),
     ...(parent === undefined ? {} : { parent: readParent(parent) }),
   };

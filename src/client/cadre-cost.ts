@@ -24,6 +24,7 @@ import {
   BATCH_MEMO,
   HAND_OVER_MEMO,
   SERVICE_WORKFLOWS,
+  TENANT_MEMO,
   USAGE_MEMO,
   resumeId,
   taskQueue,
@@ -34,9 +35,10 @@ import { isNotFound } from './grpc-status';
 import { PRESENT_RUN, readFacts } from './history/history-reader';
 import { mapConcurrently } from './map-concurrently';
 import { omitUndefined } from '../core/omit-undefined';
+import { isTenant } from '../core/context/task-scope';
 
 /** Programs that were written for version 0.1.0 know only these values of `by`. */
-type ReleasedKey = Exclude<CostKey, 'task'>;
+type ReleasedKey = Exclude<CostKey, 'task' | 'tenant'>;
 
 /** Cost of a cadre's model calls. */
 export interface CadreCost<By extends CostKey = ReleasedKey> {
@@ -58,7 +60,7 @@ export interface CadreCost<By extends CostKey = ReleasedKey> {
 export interface CostOptions<By extends CostKey = CostKey> {
   /**
    * Grouping of the costs. Default `agent`. The day is the date in UTC on which a task ended, or today for
-   * running tasks.
+   * running tasks. Tasks without a tenant have the key `(none)`.
    */
   readonly by?: By;
   /** Start of the period in ms since 1970. Default: all tasks. */
@@ -162,7 +164,10 @@ function isCutOff(execution: WorkflowExecutionInfo): boolean {
 }
 
 async function ofMemo(client: Client, execution: WorkflowExecutionInfo): Promise<TaskUsage> {
-  return newUsage(client, execution, memoOf(execution) ?? new Map());
+  const { memo = {} } = execution;
+  const tenant = (memo[BATCH_MEMO] as BatchInput | undefined)?.tenant ?? memo[TENANT_MEMO];
+  const usage = await newUsage(client, execution, memoOf(execution) ?? new Map());
+  return isTenant(tenant) ? { ...usage, tenant } : usage;
 }
 
 /** Reads the last run, which starts with the usage of all earlier runs. */
@@ -176,7 +181,8 @@ async function ofHistory(client: Client, execution: WorkflowExecutionInfo): Prom
     // The execution has passed its retention since it was listed.
     if (!isNotFound(error)) throw error;
   }
-  return newUsage(client, execution, usageByAgent(projection.state));
+  const { state } = projection;
+  return { ...(await newUsage(client, execution, usageByAgent(state))), tenant: state.tenant };
 }
 
 async function newUsage(

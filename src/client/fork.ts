@@ -19,6 +19,7 @@ import type { TaskLog } from './history/task-log';
 import { latestState, undoneSince } from './undone';
 import { omitUndefined } from '../core/omit-undefined';
 import { callStep, isClosed } from '../core/delegation/call-tree';
+import { type TaskScope, fairnessOf } from '../core/context/task-scope';
 
 export interface ForkOptions {
   /**
@@ -103,7 +104,7 @@ export async function forkTask(
   }
   const goal = oneLine(fork.snapshot.goal || state.goal, GOAL_MAXIMUM_LENGTH);
   const memo = { goal, [FORK_MEMO]: { id, runId, number } };
-  const forked = await startFork(client, cadre, { id, type, number, memo, startOf });
+  const forked = await startFork(client, cadre, { id, type, number, memo, startOf, scope: state });
   const { shared, sharedEffects, begunBefore, undone, added } = fork;
   return { id: forked, of: id, number, shared, sharedEffects, begunBefore, undone, added };
 }
@@ -140,10 +141,11 @@ async function startFork(
     readonly type: string;
     readonly number: number;
     readonly memo: { readonly goal: string };
+    readonly scope: TaskScope;
     readonly startOf: (root: string) => unknown;
   },
 ): Promise<string> {
-  const { id, type, number, memo, startOf } = fork;
+  const { id, type, number, memo, scope, startOf } = fork;
   for (let index = 1; index <= FORKS_MAXIMUM; index += 1) {
     const forked = forkId(id, index);
     try {
@@ -152,6 +154,7 @@ async function startFork(
         taskQueue: taskQueue(cadre),
         args: [startOf(`${forked}/${randomBytes(8).toString('hex')}`)],
         memo,
+        ...fairnessOf(scope),
         staticSummary: oneLine(`fork of ${id} at ${number}: ${memo.goal}`, GOAL_MAXIMUM_LENGTH),
       });
       return forked;

@@ -30,6 +30,7 @@ export type { BreakerSettings } from '../core/breaker/settings';
 export type { Schedule, ScheduleChange, ScheduleStatus } from '../core/schedule';
 export type { AccountStatus, AccountTask } from './budgets';
 export type { AccountRow } from '../core/budget/words';
+export type { TaskContext } from '../core/context/task-scope';
 export type { Budget, ParentTask } from '../core/budget/budget';
 export type { CadreCost, CostOptions } from './cadre-cost';
 export type { CostChain, StepCost, TaskCost } from './task-cost';

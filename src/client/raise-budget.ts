@@ -28,6 +28,7 @@ import { RESUMES } from './resume';
 import { withoutUndoneByOriginal } from './undone';
 import { omitUndefined } from '../core/omit-undefined';
 import { resumeArguments } from './resume-arguments';
+import { fairnessOf } from '../core/context/task-scope';
 
 const GOAL_MAXIMUM_LENGTH = 200;
 /** Time in ms for a refusal to reach the task. If the task does not fail by then, its code has handled it. */
@@ -258,6 +259,7 @@ async function start(
       args,
       memo: { goal, [RESUMES]: runId },
       staticSummary: goal,
+      ...fairnessOf(snapshot),
     });
     return true;
   } catch (error) {

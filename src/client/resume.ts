@@ -39,6 +39,7 @@ import { readFacts } from './history/history-reader';
 import { listed } from './listed';
 import { staleLocks } from './locks';
 import { withoutUndoneByOriginal } from './undone';
+import { fairnessOf } from '../core/context/task-scope';
 
 /** Result of a sweep for one execution that was terminated or timed out. */
 export type SweptExecution = { readonly id: string; readonly runId: string } & (
@@ -200,6 +201,7 @@ async function start(client: Client, cadre: string, cut: CutOffExecution): Promi
       args: [resume],
       memo: { goal, [RESUMES]: runId },
       staticSummary: goal,
+      ...fairnessOf(resume.snapshot),
     });
     return { id, of: workflowId, started: true };
   } catch (error) {

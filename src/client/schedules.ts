@@ -23,6 +23,7 @@ import { hasAttentionAttribute } from './attention-attribute';
 import { GRPC_STATUS, hasStatus } from './grpc-status';
 import { reportLostServer } from './lost-server';
 import { mapConcurrently } from './map-concurrently';
+import { fairnessOf } from '../core/context/task-scope';
 
 type Settings = DeclaredSchedule['settings'];
 
@@ -144,7 +145,7 @@ export class Schedules {
 
   private async optionsOf(
     task: string,
-    { cron, timeZone, input, budget }: Settings,
+    { cron, timeZone, input, budget, ...scope }: Settings,
   ): Promise<ScheduleOptions> {
     const goal = goalOf(task, input);
     const hasAttribute = await hasAttentionAttribute(this.client);
@@ -158,7 +159,8 @@ export class Schedules {
         // The server appends the time. Teams of one namespace may have tasks with the same name.
         workflowId: `${this.cadre}_${task}`,
         taskQueue: taskQueue(this.cadre),
-        args: [parseTaskInput({ goal, generatedGoal: true, task, input, budget })],
+        args: [parseTaskInput({ goal, generatedGoal: true, task, input, budget, ...scope })],
+        ...fairnessOf(scope),
         memo: { goal, [CRON_MEMO]: cron, ...(hasAttribute ? { [HAS_ATTRIBUTE]: true } : {}) },
         staticSummary: goal,
         ...(hasAttribute ? { typedSearchAttributes: [{ key: NEEDS_ATTENTION_ATTRIBUTE, value: 'no' }] } : {}),
@@ -170,7 +172,7 @@ export class Schedules {
 reportLostServer(Schedules);
 
 function statusOf(task: string, { action, spec, state, info }: ScheduleDescription): ScheduleStatus {
-  const { input, budget } = (action.args?.[0] ?? {}) as Partial<TaskInput>;
+  const { input, budget, context, tenant } = (action.args?.[0] ?? {}) as Partial<TaskInput>;
   const cron = action.memo?.[CRON_MEMO];
   return {
     task,
@@ -180,6 +182,8 @@ function statusOf(task: string, { action, spec, state, info }: ScheduleDescripti
     input,
     ...omitUndefined({
       budget,
+      context,
+      tenant,
       nextAt: state.paused ? undefined : info.nextActionTimes[0]?.getTime(),
       lastTask: info.recentActions.at(-1)?.action.workflow.workflowId,
     }),
@@ -191,8 +195,9 @@ function compare(task: string, applied?: ScheduleStatus, declared?: Settings): S
   if (applied === undefined)
     return declared && { task, state: 'notApplied', ...declared, skipped: 0, pending: 'create' };
   if (declared === undefined) return { ...applied, pending: 'delete' };
-  const { cron, timeZone, input, budget } = applied;
-  const isSame = canonicalJson({ cron, timeZone, input, budget }) === canonicalJson(declared);
+  const { cron, timeZone, input, budget, context, tenant } = applied;
+  const isSame =
+    canonicalJson({ cron, timeZone, input, budget, context, tenant }) === canonicalJson(declared);
   return isSame ? applied : { ...applied, pending: 'update' };
 }
 

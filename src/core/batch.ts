@@ -4,15 +4,16 @@ import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils';
 import type { Budget, Spending } from './budget/budget';
 import { subtractUsage } from './cost';
 import type { FailureInfo } from './failures';
-import { isRecord } from './json';
+import { canonicalJson, isRecord } from './json';
 import type { ArtifactReference, Stored } from './stored';
 import type { TaskEvent } from './task/event';
 import type { DateOrders } from './typed-date';
 import type { DecimalSeparator } from './typed-number';
 import { type ModelUsage, addUsage } from './usage';
+import { type TaskScope, scopeOf } from './context/task-scope';
 
 /** The input of the workflow. */
-export interface BatchInput {
+export interface BatchInput extends TaskScope {
   /** Batches of version 1 keep the row's input in their prompts, so that no recorded call is paid again. */
   readonly version: 1 | 2;
   /** Name of the task that runs for each row. */
@@ -239,16 +240,22 @@ export function countRow(
  * Returns the id of a batch's work. It is the same if the same batch is started again. Recorded steps and
  * results are then found, and idempotency keys stay the same.
  */
-export function batchRoot(
-  id: string,
-  { task, ranges, updated }: Pick<BatchInput, 'task' | 'ranges' | 'updated'>,
-): string {
-  return `${id}/${digest(`${task}\n${(updated?.origin ?? ranges).artifact}`).slice(0, 16)}`;
+export function batchRoot(id: string, batch: BatchWork & Pick<BatchInput, 'ranges' | 'updated'>): string {
+  return `${id}/${digest(`${workKey(batch)}\n${(batch.updated?.origin ?? batch.ranges).artifact}`).slice(0, 16)}`;
 }
 
-/** Returns the default id of a batch. It is the same for the same task and rows. */
-export function batchId({ task, ranges }: Pick<BatchInput, 'task' | 'ranges'>): string {
-  return `${task}-${digest(`${task}\n${ranges.artifact}`).slice(0, 12)}`;
+/** Returns the default id of a batch. It is the same for the same task, context, tenant and rows. */
+export function batchId(batch: BatchWork & Pick<BatchInput, 'ranges'>): string {
+  return `${batch.task}-${digest(`${workKey(batch)}\n${batch.ranges.artifact}`).slice(0, 12)}`;
+}
+
+/** The fields that determine the result of a row, apart from its input. */
+export type BatchWork = Pick<BatchInput, 'task' | 'context' | 'tenant'>;
+
+/** Batches share results only if this key is the same. Without a context and a tenant, it is the task's name. */
+export function workKey(work: BatchWork): string {
+  const scope = scopeOf(work);
+  return Object.keys(scope).length === 0 ? work.task : `${work.task}#${digest(canonicalJson(scope))}`;
 }
 
 /** Returns the root of a row's envelopes. */

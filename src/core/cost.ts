@@ -1,4 +1,4 @@
-/** Costs of model calls by agent, model, task or day, and the memo that stores them when a task ends. */
+/** Costs of model calls by agent, model, task, day or tenant, and the memo that stores them when a task ends. */
 import { isRecord } from './json';
 import { type UsageRow, usageRows } from './task/usage';
 import type { TaskState } from './task/state';
@@ -8,8 +8,11 @@ import { type ModelUsage, addUsage, readUsage } from './usage';
 export type UsageByAgent = ReadonlyMap<string, readonly ModelUsage[]>;
 
 /** Fields by which costs can be grouped. */
-export const COST_KEYS = ['agent', 'model', 'task', 'day'] as const;
+export const COST_KEYS = ['agent', 'model', 'task', 'day', 'tenant'] as const;
 export type CostKey = (typeof COST_KEYS)[number];
+
+/** The key of tasks without a tenant. It is not a valid name of a tenant. */
+export const NO_TENANT = '(none)';
 
 /** The cost of a group of calls. `key` names the group, such as an agent. */
 export interface Cost extends Omit<ModelUsage, 'model'> {
@@ -22,6 +25,7 @@ export interface TaskUsage {
   readonly task: string;
   /** The day in UTC, such as `2026-11-22`. */
   readonly day: string;
+  readonly tenant?: string | undefined;
   readonly usage: UsageByAgent;
 }
 
@@ -71,9 +75,9 @@ export function subtractUsage(usage: UsageByAgent, before: UsageByAgent): UsageB
 
 /** Returns the costs grouped by `key`, sorted by group. */
 export function addCosts(tasks: readonly TaskUsage[], key: CostKey): Cost[] {
-  const rows = tasks.flatMap(({ task, day, usage }) =>
+  const rows = tasks.flatMap(({ task, day, tenant = NO_TENANT, usage }) =>
     [...usage].flatMap(([agent, models]) =>
-      models.map((row) => ({ ...row, model: { agent, task, day, model: row.model }[key] })),
+      models.map((row) => ({ ...row, model: { agent, task, day, tenant, model: row.model }[key] })),
     ),
   );
   return costsOf(rows);

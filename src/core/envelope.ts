@@ -1,5 +1,6 @@
 import type { Spending } from './budget/budget';
 import { LEADER_WORK, type LeaderWork } from './names';
+import type { TaskScope } from './context/task-scope';
 
 /**
  * The purpose of an activity: an agent's action, its compensation, the leader's work, the leadership itself,
@@ -13,7 +14,7 @@ const KINDS: readonly EnvelopeKind[] = ['act', 'undo', 'lead', 'lock', ...LEADER
  * The first argument of every activity. The log is derived from it, and histories store it permanently. Only
  * add fields, and never change their meaning.
  */
-export interface Envelope {
+export interface Envelope extends TaskScope {
   /** Identifies the first execution of the work. See {@link idempotencyKey}. */
   readonly root: string;
   /** The step's id in the plan, or `<id>/<number>` for a ballot. For other work, its name, such as `plan`. */

@@ -85,3 +85,14 @@ export function fieldMessage(of: unknown, [path, expected]: FieldProblem, prefix
   const got = shownJson(valueAt(of, path));
   return `Expected ${prefix}${path.join('.')} to be ${expected}, got ${got}`;
 }
+
+/** Returns true if JSON keeps `value` unchanged, except for undefined fields. */
+export function isJson(value: unknown): boolean {
+  if (typeof value === 'number') return Number.isFinite(value);
+  if (typeof value !== 'object') return typeof value === 'string' || typeof value === 'boolean';
+  if (value === null) return true;
+  if (Array.isArray(value)) return value.every(isJson);
+  const prototype: unknown = Object.getPrototypeOf(value);
+  const isPlain = prototype === null || Object.getPrototypeOf(prototype) === null;
+  return isPlain && Object.values(value).every((field) => field === undefined || isJson(field));
+}

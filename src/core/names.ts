@@ -155,6 +155,9 @@ export const RESOLVE_UPDATE = 'resolve';
 /** Memo with the model usage of an ended task, by agent. */
 export const USAGE_MEMO = 'usage';
 
+/** Memo with the tenant of an ended task that called models. */
+export const TENANT_MEMO = 'tenant';
+
 /** Memo with the step for which a task waits for a person. */
 export const NEEDS_ATTENTION = 'needsAttention';
 

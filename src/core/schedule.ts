@@ -1,7 +1,8 @@
 import type { Budget } from './budget/budget';
+import type { TaskScope } from './context/task-scope';
 
 /** Times at which Temporal starts a task. */
-export interface Schedule<Input = unknown> {
+export interface Schedule<Input = unknown> extends TaskScope {
   /** Cron expression, such as `0 9 * * MON-FRI`, `@daily` or `@every 15m`. */
   readonly cron: string;
   /** IANA time zone of `cron`, such as `Europe/Paris`. Default: UTC. */

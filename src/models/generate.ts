@@ -12,6 +12,7 @@ import { ToolRun } from './tool-run';
 import { omitUndefined } from '../core/omit-undefined';
 import { NO_MODELS } from '../activities/model-access/attempt-models';
 import { refuseCall } from '../activities/delegation/agent-calls';
+import { scopeFields } from '../core/context/task-scope';
 
 /** Options of {@link generate}. */
 export interface Generation<Value> {
@@ -48,10 +49,10 @@ export interface Generation<Value> {
  * ModelUnavailable, ModelUnknown, ModelKeyMissing, BudgetReached.
  */
 export async function generate<Value>(
-  given: Omit<AgentContext, 'call' | keyof typeof NO_MODELS>,
+  given: Omit<AgentContext, 'call' | 'context' | keyof typeof NO_MODELS>,
   generation: Generation<Value>,
 ): Promise<Value> {
-  const context = { call: refuseCall, ...NO_MODELS, ...given };
+  const context = { call: refuseCall, ...NO_MODELS, ...scopeFields({}), ...given };
   warnOfUnknown('generate', generation, {
     model: true,
     system: true,

@@ -27,12 +27,13 @@ import { Replica } from '../knowledge/replica';
 import { warnOfIgnored, warnOfUnknown } from '../storage/warn-of-options';
 import { MemoryLedger } from '../storage/memory-ledger';
 import { omitUndefined } from '../core/omit-undefined';
+import { type TaskScope, readScope } from '../core/context/task-scope';
 
 /** Root of the idempotency keys in tests. */
 export const TEST_ROOT = 'test/run';
 
 /** Context of the agent in {@link callAgent} and {@link compensateAgent}. All fields are optional. */
-export interface CallOptions {
+export interface CallOptions extends TaskScope {
   readonly goal?: string;
   /** Keeps `goal` out of prompts, as in a task that is started by its name. */
   readonly generatedGoal?: true;
@@ -70,6 +71,8 @@ export interface CallOptions {
 
 const CALL_OPTIONS = {
   goal: true,
+  context: true,
+  tenant: true,
   generatedGoal: true,
   instruction: true,
   inputFrom: true,
@@ -230,7 +233,7 @@ async function attempt<Request, Result>(
   activity: (envelope: Envelope, request: Request) => Promise<Result>,
   kind: 'act' | 'undo',
   request: Request,
-  { attempt: number = 1, lastCheckpoint, term = 1, signal }: CallOptions,
+  { attempt: number = 1, lastCheckpoint, term = 1, signal, ...scope }: CallOptions,
 ): Promise<Result> {
   const details = lastCheckpoint === undefined ? undefined : { checkpoint: lastCheckpoint };
   const environment = new MockActivityEnvironment(
@@ -242,7 +245,7 @@ async function attempt<Request, Result>(
   const cancel = (): void => environment.cancel('CANCELLED');
   if (signal?.aborted) cancel();
   signal?.addEventListener('abort', cancel, { once: true });
-  const envelope: Envelope = { root: TEST_ROOT, step: 'step', kind, term, version: 1 };
+  const envelope: Envelope = { root: TEST_ROOT, step: 'step', kind, term, version: 1, ...readScope(scope) };
   return environment.run(activity, envelope, request);
 }
 

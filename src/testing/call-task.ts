@@ -36,9 +36,11 @@ import { functionPlan } from '../activities/run/function-plan';
 import { FunctionCache } from '../activities/run/function-cache';
 import { TIMER_MAXIMUM } from '../activities/local-run/work';
 import { PERSON } from '../core/names';
+import { readScope } from '../core/context/task-scope';
 
 /** Options of {@link callTask}. All fields are optional. */
-export interface CallTaskOptions extends Pick<CallOptions, 'answers' | 'artifacts' | 'ledger' | 'signal'> {
+export interface CallTaskOptions
+  extends Pick<CallOptions, 'answers' | 'artifacts' | 'ledger' | 'signal' | 'context' | 'tenant'> {
   /** The configuration, or the path of its file. Default: the file in the working directory. */
   readonly config?: string | CadreConfig;
   /**
@@ -78,6 +80,8 @@ export async function callTask<Task extends TypedTask>(
     config: true,
     full: true,
     budget: true,
+    context: true,
+    tenant: true,
     approvals: true,
     answers: true,
     messages: true,
@@ -104,7 +108,7 @@ export async function callTask<Task extends TypedTask>(
   checkSteps(plan, approvals, false);
   const log = new MemoryRecord(options.onEvent);
   const started = startEvents(
-    { goal: goalOf(task, input), generatedGoal: true, budget },
+    { goal: goalOf(task, input), generatedGoal: true, budget, ...readScope(options) },
     TEST_ROOT,
     Date.now(),
   );
@@ -122,7 +126,10 @@ export async function callTask<Task extends TypedTask>(
     cadre: 'test',
     queueStatus: () => Promise.resolve({}),
     memory: memoryOf(knowledge),
-    budgets: full || budget ? new Budgets(memoryAccounts(), config.budget) : undefined,
+    budgets:
+      full || budget
+        ? new Budgets(memoryAccounts(), config.budget, undefined, config.tenantBudget)
+        : undefined,
   });
   // Failures are expected in tests, so only errors are logged.
   const { context: host } = new MockActivityEnvironment({}, { logger: new DefaultLogger('ERROR') });

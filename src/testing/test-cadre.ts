@@ -24,6 +24,7 @@ import { installRuntime } from '../workers/runtime';
 import { fetchTestServerBinary } from '../workers/server';
 import { omitUndefined } from '../core/omit-undefined';
 import { warnOfUnknown } from '../storage/warn-of-options';
+import type { TenantBudget } from '../activities/budget/tenant-budget';
 
 export interface TestCadreOptions {
   /** Agents of the team under test. */
@@ -36,6 +37,8 @@ export interface TestCadreOptions {
   readonly environment?: TestWorkflowEnvironment;
   /** Budget of all agents together per day (UTC). Default: no limit. */
   readonly budget?: DailyBudget;
+  /** Daily budget (UTC) of each tenant, or a function of the tenant that returns it. Default: no limit. */
+  readonly tenantBudget?: TenantBudget;
   /** Module with your own workflows; see CadreWorkerOptions. */
   readonly workflowsPath?: string;
   /** Your own activities by name; see CadreWorkerOptions. */
@@ -66,6 +69,7 @@ export class TestCadre {
       tasks: true,
       environment: true,
       budget: true,
+      tenantBudget: true,
       workflowsPath: true,
       activities: true,
     });
@@ -73,7 +77,7 @@ export class TestCadre {
     const folder = await mkdtemp(join(tmpdir(), 'cadre-test-'));
     const artifacts = new FileArtifactStore(folder);
     const cadre = `test-${randomBytes(4).toString('hex')}`;
-    const { agents, tasks = [], budget, workflowsPath, activities } = options;
+    const { agents, tasks = [], budget, tenantBudget, workflowsPath, activities } = options;
     const worker = await CadreWorker.create({
       connection: environment.nativeConnection,
       namespace: environment.namespace ?? 'default',
@@ -86,7 +90,7 @@ export class TestCadre {
       // A fixed term replaces the election. Leading is an activity, and the server skips no waiting time
       // while an activity runs.
       term: 1,
-      ...omitUndefined({ budget, workflowsPath, activities }),
+      ...omitUndefined({ budget, tenantBudget, workflowsPath, activities }),
     });
     const running = worker.run();
     return new TestCadre(environment, new CadreClient(environment.client, { cadre, artifacts }), async () => {

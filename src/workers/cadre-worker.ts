@@ -76,6 +76,7 @@ import { resolveTaskActivity } from '../activities/tasks/resolve-task';
 import { warnOfIgnored, warnOfUnknown } from '../storage/warn-of-options';
 import { passActivity } from '../activities/run/pass-activity';
 import { wholeTeam } from '../activities/delegation/whole-team';
+import type { TenantBudget } from '../activities/budget/tenant-budget';
 
 export interface CadreWorkerOptions {
   readonly connection: NativeConnection;
@@ -96,6 +97,8 @@ export interface CadreWorkerOptions {
   readonly artifacts: ArtifactStore;
   /** Budget per day (UTC) for all agents of the cadre together. Default: no limit. */
   readonly budget?: DailyBudget;
+  /** Daily budget (UTC) of each tenant, or a function of the tenant that returns it. Default: no limit. */
+  readonly tenantBudget?: TenantBudget;
   /**
    * Records the effects of agents and the compensated steps. All workers of a cadre must use the same ledger.
    * Default: the result of {@link openLedger}. Workers on several machines share it only if it is in a
@@ -223,7 +226,12 @@ export class CadreWorker {
       Runtime.instance().logger.warn(message, { cadre }),
     );
     const accounts = new TemporalBudgets(client, cadre);
-    const budgets = new Budgets((account, message) => accounts.exchange(account, message), options.budget);
+    const budgets = new Budgets(
+      (account, message) => accounts.exchange(account, message),
+      options.budget,
+      undefined,
+      options.tenantBudget,
+    );
     const replicas = new TemporalReplicas(client, cadre, membersOf(options.agents));
     const followers = new Followers(client, cadre, cloud);
     const ledger = options.ledger ?? openLedger();
@@ -591,6 +599,7 @@ function warnOfOptions(
     tasks: true,
     artifacts: true,
     budget: true,
+    tenantBudget: true,
     ledger: true,
     localLedger: true,
     deployment: true,

@@ -23,6 +23,7 @@ import { importModule, requireModule } from './load-module';
 import { omitUndefined } from '../core/omit-undefined';
 import { loadEnvFile, withEnvFileHint } from '../storage/env-file';
 import { wholeTeam } from '../activities/delegation/whole-team';
+import type { TenantBudget } from '../activities/budget/tenant-budget';
 
 export interface LoadedConfig {
   readonly cadre: string;
@@ -42,6 +43,7 @@ export interface LoadedConfig {
   readonly activities?: object;
   /** Budget per day for all agents together. */
   readonly budget?: DailyBudget;
+  readonly tenantBudget?: TenantBudget;
   /** The configuration file. Absent if there is none. */
   readonly file?: string;
   readonly leadership?: Leadership;
@@ -152,6 +154,7 @@ export function resolveConfig(loaded: unknown, folder: string, file?: string): L
     workflows,
     activities,
     budget,
+    tenantBudget,
     leadership,
     lease,
     ...rest
@@ -159,7 +162,7 @@ export function resolveConfig(loaded: unknown, folder: string, file?: string): L
   const unknown = Object.keys(rest);
   if (unknown.length > 0)
     throw invalid(
-      `only cadre, agents, tasks, embedded, budget, leadership, lease, workflows and activities, not ${unknown.join(', ')}`,
+      `only cadre, agents, tasks, embedded, budget, tenantBudget, leadership, lease, workflows and activities, not ${unknown.join(', ')}`,
     );
   if (!Array.isArray(agents)) throw invalid('`agents` as a list');
   if (typeof embedded !== 'boolean') throw invalid('`embedded` as true or false');
@@ -168,8 +171,11 @@ export function resolveConfig(loaded: unknown, folder: string, file?: string): L
   const leaseMs = lease === undefined ? undefined : leaseOf(lease);
   if (Number.isNaN(leaseMs))
     throw invalid(`\`lease\` as a duration from '1.5 s' to '10 minutes', not ${JSON.stringify(lease)}`);
-  const [problem] = budget === undefined ? [] : budgetProblems(budget, true);
-  if (problem !== undefined) throw invalid(`\`${['budget', ...problem[0]].join('.')}\` as ${problem[1]}`);
+  const fixed = { budget, tenantBudget: typeof tenantBudget === 'function' ? undefined : tenantBudget };
+  for (const [field, daily] of Object.entries(fixed)) {
+    const [problem] = daily === undefined ? [] : budgetProblems(daily, true);
+    if (problem !== undefined) throw invalid(`\`${[field, ...problem[0]].join('.')}\` as ${problem[1]}`);
+  }
   const workflowsPath = workflows === undefined ? undefined : findModule(workflows, folder);
   if (workflows !== undefined && workflowsPath === undefined)
     throw invalid(`\`workflows\` as the path of a module, not ${JSON.stringify(workflows)}`);
@@ -196,7 +202,7 @@ export function resolveConfig(loaded: unknown, folder: string, file?: string): L
     },
     embedded,
     ...(tasksByName(tasks).size === 0 ? {} : { tasks }),
-    ...omitUndefined({ workflowsPath, activities, budget, leadership, lease: leaseMs, file }),
+    ...omitUndefined({ workflowsPath, activities, budget, tenantBudget, leadership, lease: leaseMs, file }),
   };
 }
 
@@ -205,13 +211,21 @@ export function workerOptions(
   config: LoadedConfig,
 ): Pick<
   CadreWorkerOptions,
-  'cadre' | 'agents' | 'tasks' | 'workflowsPath' | 'activities' | 'budget' | 'leadership' | 'lease'
+  | 'cadre'
+  | 'agents'
+  | 'tasks'
+  | 'workflowsPath'
+  | 'activities'
+  | 'budget'
+  | 'tenantBudget'
+  | 'leadership'
+  | 'lease'
 > {
-  const { cadre, agents, tasks, workflowsPath, activities, budget, leadership, lease } = config;
+  const { cadre, agents, tasks, workflowsPath, activities, budget, tenantBudget, leadership, lease } = config;
   return {
     cadre,
     agents,
-    ...omitUndefined({ tasks, workflowsPath, activities, budget, leadership, lease }),
+    ...omitUndefined({ tasks, workflowsPath, activities, budget, tenantBudget, leadership, lease }),
   };
 }
 

@@ -1,4 +1,4 @@
-/** Applies the settings of a task in workflow code, and passes its budget to later runs and child workflows. */
+/** Applies the settings of a task in workflow code, and passes its budget and scope to later runs and child workflows. */
 import {
   type WorkflowInboundCallsInterceptor,
   type WorkflowOutboundCallsInterceptor,
@@ -8,7 +8,7 @@ import {
   sleep,
   workflowInfo,
 } from '@temporalio/workflow';
-import { type ParentTask, type TaskBudget, readParent, spendingOf } from '../core/budget/budget';
+import { type ParentTask, readParent, spendingOf } from '../core/budget/budget';
 import { toApplicationFailure } from '../core/failure-info';
 import { isRecord } from '../core/json';
 import { BUILT_IN_WORKFLOWS, SAGA_WORKFLOW, TASK_WORKFLOW } from '../core/names';
@@ -21,6 +21,7 @@ import { guard } from './saga-guard';
 import { delayUpdates, restoreSignals } from './early-messages';
 import { resolveTask } from './resolve-task';
 import { thisRun } from './this-run';
+import { scopeOf } from '../core/context/task-scope';
 
 export const applySettings: WorkflowInboundCallsInterceptor = {
   execute(input, next) {
@@ -52,13 +53,14 @@ export const passSettings: WorkflowOutboundCallsInterceptor = {
     return next({ ...input, args: withSettings(input.args, { ...kept, firstRun }) });
   },
   startChildWorkflowExecution(input, next) {
-    const budget = guard.settings && startState(guard.settings).budget;
-    if (budget === undefined) return next(input);
+    const state = guard.settings && startState(guard.settings);
+    if (state === undefined || (state.budget ?? state.context ?? state.tenant) === undefined)
+      return next(input);
     const { workflowType, options } = input;
-    const args = childArguments(workflowType, options, parentOf(budget));
+    const args = childArguments(workflowType, options, parentOf(state));
     if (args !== undefined) return next({ ...input, options: { ...options, args } });
     log.warn(
-      `The task's budget has no effect on the child workflow ${workflowType}: it covers only tasks, sagas and your workflows on the same task queue`,
+      `The task's ${state.budget === undefined ? 'context' : 'budget'} has no effect on the child workflow ${workflowType}: it covers only tasks, sagas and your workflows on the same task queue`,
     );
     return next(input);
   },
@@ -70,9 +72,13 @@ function startState(settings: WorkflowSettings): TaskState {
 }
 
 /** Throws BudgetReached if the task may not start another level of children. */
-function parentOf(budget: TaskBudget): ParentTask {
+function parentOf(state: TaskState): ParentTask {
   try {
-    return readParent({ task: workflowInfo().workflowId, ...spendingOf(budget) });
+    return readParent({
+      task: workflowInfo().workflowId,
+      ...spendingOf(state.budget ?? { lines: [] }),
+      ...scopeOf(state),
+    });
   } catch (error) {
     throw toApplicationFailure(error);
   }

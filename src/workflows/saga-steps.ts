@@ -237,7 +237,7 @@ function stepFailed(own: AgentStep, ownFailure: FailureInfo, state: TaskState): 
   const { step, failure } = rootCause(state, { kind: 'failed', step: own, failure: ownFailure });
   const { id, agent = 'vote' } = step;
   // Code that runs without a task budget expects StepFailed, also if a daily budget is reached.
-  const short = state.budget === undefined ? undefined : failure.short;
+  const short = (state.budget ?? state.tenant) === undefined ? undefined : failure.short;
   return toApplicationFailure(
     new CadreError(
       short === undefined ? 'StepFailed' : 'BudgetReached',

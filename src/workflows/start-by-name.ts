@@ -54,13 +54,13 @@ async function nextRun(
   task: string,
   start: unknown,
 ): Promise<{ workflow: string; args: unknown[] } | undefined> {
-  const { goal, generatedGoal, input, docs, budget, parent, lock, timeLimit, unwinding } =
+  const { goal, generatedGoal, input, docs, budget, parent, context, tenant, lock, timeLimit, unwinding } =
     parseTaskInput(start);
   const resolved = await resolveTask({ task, input });
   if (resolved === null) return undefined;
   const args = withSettings([resolved.input], {
     ...(generatedGoal ? {} : { goal }),
-    ...omitUndefined({ docs, budget, parent, lock, timeLimit, unwinding }),
+    ...omitUndefined({ docs, budget, parent, context, tenant, lock, timeLimit, unwinding }),
     firstRun: thisRun(),
     signals: takeSignals(),
   });

@@ -2,12 +2,13 @@ import { upsertMemo, workflowInfo } from '@temporalio/workflow';
 import { usageMemo } from '../core/cost';
 import { envelopeOf } from '../core/engine/requests';
 import type { Envelope } from '../core/envelope';
-import { USAGE_MEMO } from '../core/names';
+import { TENANT_MEMO, USAGE_MEMO } from '../core/names';
 import { taskDetails } from '../core/task/details';
 import type { TaskEvent } from '../core/task/event';
 import { TaskFold, restoreStep } from '../core/task/fold';
 import { type TaskState, isOpen, stepState } from '../core/task/state';
 import { showDetails } from './show-details';
+import { omitUndefined } from '../core/omit-undefined';
 
 /** The state of a task in one run, computed from the events that the run records. */
 export class TaskRecord {
@@ -56,6 +57,9 @@ export class TaskRecord {
    * histories.
    */
   private publishUsage(): void {
-    upsertMemo({ [USAGE_MEMO]: usageMemo(this.state) });
+    upsertMemo({
+      [USAGE_MEMO]: usageMemo(this.state),
+      ...omitUndefined({ [TENANT_MEMO]: this.state.tenant }),
+    });
   }
 }

@@ -5,6 +5,7 @@ import { FileArtifactStore } from '../../src/storage/artifact-store';
 import type { Decision } from '../../src/core/decision';
 import { NO_MODELS } from '../../src/activities/model-access/attempt-models';
 import { refuseCall } from '../../src/activities/delegation/agent-calls';
+import { scopeFields } from '../../src/core/context/task-scope';
 
 /** {@link AgentContext} that stores the agent's decisions. */
 export interface FakeAgentContext extends AgentContext {
@@ -17,6 +18,7 @@ export function fakeAgentContext(overrides: Partial<AgentContext> = {}): FakeAge
   const ignore = (): void => undefined;
   return {
     goal: 'a goal',
+    ...scopeFields({}),
     instruction: 'an instruction',
     inputFrom: [],
     call: refuseCall,

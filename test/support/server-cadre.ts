@@ -26,11 +26,12 @@ export async function startServerCadre(
     roles,
     serve,
     budget,
+    tenantBudget,
     tasks,
     workflowsPath,
     ...options
   }: Parameters<typeof startDevServer>[0] &
-    Pick<CadreWorkerOptions, 'roles' | 'serve' | 'budget' | 'tasks' | 'workflowsPath'> = {},
+    Pick<CadreWorkerOptions, 'roles' | 'serve' | 'budget' | 'tenantBudget' | 'tasks' | 'workflowsPath'> = {},
 ): Promise<ServerCadre> {
   installRuntime('ERROR');
   const server = await startDevServer(options);
@@ -46,6 +47,7 @@ export async function startServerCadre(
     ...(roles === undefined ? {} : { roles }),
     ...(serve === undefined ? {} : { serve }),
     ...(budget === undefined ? {} : { budget }),
+    ...(tenantBudget === undefined ? {} : { tenantBudget }),
     ...(tasks === undefined ? {} : { tasks }),
     ...(workflowsPath === undefined ? {} : { workflowsPath }),
   });

@@ -11,6 +11,7 @@ import { taskNamed } from '../tasks/tasks-by-name';
 import { typedRow } from './typed-row';
 import { functionPlan } from '../run/function-plan';
 import type { ArtifactStore } from '../../storage/artifact-store';
+import { scopeOf } from '../../core/context/task-scope';
 
 /** Makes the plans of a batch's rows. */
 export class RowPlanner {
@@ -34,7 +35,7 @@ export class RowPlanner {
     const policies = task.run ? {} : this.policiesOf(plan);
     const goal = { goal: goalOf(name, typed), ...(version === 1 ? {} : { generatedGoal: true as const }) };
     return [
-      { type: 'taskStarted', root: rowRoot(this.root, row), ...goal },
+      { type: 'taskStarted', root: rowRoot(this.root, row), ...goal, ...scopeOf(this.batch) },
       { type: 'planned', plan, policies, by: 'caller', term: 0 },
     ];
   }

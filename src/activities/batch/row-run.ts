@@ -36,6 +36,7 @@ import type { HostActivity } from '../local-run/work';
 import type { RangeStop } from './range-stop';
 import type { RowJournal } from './row-journal';
 import type { RowPlanner } from './row-planner';
+import { scopeOf } from '../../core/context/task-scope';
 
 /** The data and services that the rows of a range share. */
 export interface RowDependencies {
@@ -111,7 +112,7 @@ export class RowRun {
     const { root, goal, generatedGoal, plan, policies } = log.state;
     if (plan === undefined) return;
     const planned = foldTask([
-      { type: 'taskStarted', root, goal, ...omitUndefined({ generatedGoal }) },
+      { type: 'taskStarted', root, goal, ...omitUndefined({ generatedGoal }), ...scopeOf(log.state) },
       {
         type: 'planned',
         plan: { ...plan, steps: plan.steps.filter(({ call }) => call === undefined) },

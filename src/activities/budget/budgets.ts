@@ -22,6 +22,7 @@ import type { Charge } from '../calls/charge';
 import type { AnyAgent } from '../define-agent';
 import { orAborted } from '../../core/or-aborted';
 import { type AccountDependencies, LocalAccount, type SendToAccount } from './local-account';
+import { type TenantBudget, tenantLine } from './tenant-budget';
 
 /** Time in ms after which an attempt fails with NoWorker because an account does not answer. */
 const ANSWER_TIME_LIMIT = 30_000;
@@ -59,12 +60,14 @@ export class Budgets {
     /** Daily budget of the whole team. */
     private readonly cadre: DailyBudget | undefined,
     private readonly dependencies: AccountDependencies = newDependencies(),
+    private readonly tenants?: TenantBudget,
   ) {}
 
   /**
    * Returns the accounts that pay for an attempt of `agent`, in the order in which they are asked: those of
-   * the task, its parent tasks, the agent and the team. Undefined if no budget applies. The task does not pay
-   * for compensations, because a used-up budget must not prevent them. `signal` aborts when the attempt ends.
+   * the task, its parent tasks, the tenant, the agent and the team. Undefined if no budget applies. Tasks and
+   * tenants do not pay for compensations, because a used-up budget must not prevent them.
+   * `signal` aborts when the attempt ends.
    */
   chargeOf(
     agent: Pick<AnyAgent, 'name' | 'budget'>,
@@ -72,7 +75,12 @@ export class Budgets {
     signal: AbortSignal,
   ): StepCharge | undefined {
     const { lines = [] } = envelope.kind === 'undo' ? {} : (envelope.budget ?? {});
-    const daily = [dailyLine(agentAccount(agent.name), agent.budget), dailyLine(CADRE_ACCOUNT, this.cadre)];
+    const tenant = envelope.kind === 'undo' ? undefined : tenantLine(this.tenants, envelope.tenant);
+    const daily = [
+      tenant,
+      dailyLine(agentAccount(agent.name), agent.budget),
+      dailyLine(CADRE_ACCOUNT, this.cadre),
+    ];
     const all = [...lines, ...daily.filter((line) => line !== undefined)];
     if (all.length === 0) return undefined;
     const step = hash(idempotencyKey(envelope));

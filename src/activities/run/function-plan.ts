@@ -4,6 +4,7 @@ import type { Plan } from '../../core/task/plan';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { inputFields } from '../delegation/prepare-calls';
 import { type Task, checkedTaskInput } from '../tasks/define-task';
+import { isJson } from '../../core/json';
 
 /**
  * Returns the first plan of a task with `run`: one step, which adds the others. Throws InputInvalid. The step has
@@ -14,14 +15,4 @@ export async function functionPlan(task: Task, input: unknown, artifacts: Artifa
   const run = isJson(parsed) ? {} : { parses: true as const };
   const fields = await inputFields(artifacts, run.parses ? input : parsed, inlineBytesAt(0));
   return { steps: [{ id: RUN_STEP, agent: task.name, instruction: '', run, ...fields }], result: RUN_STEP };
-}
-
-function isJson(value: unknown): boolean {
-  if (typeof value === 'number') return Number.isFinite(value);
-  if (typeof value !== 'object') return typeof value === 'string' || typeof value === 'boolean';
-  if (value === null) return true;
-  if (Array.isArray(value)) return value.every(isJson);
-  const prototype: unknown = Object.getPrototypeOf(value);
-  const isPlain = prototype === null || Object.getPrototypeOf(prototype) === null;
-  return isPlain && Object.values(value).every((field) => field === undefined || isJson(field));
 }

@@ -7,6 +7,7 @@ import { codeChanged } from '../delegation/code-changed';
 import { type Task, checkedTaskInput } from '../tasks/define-task';
 import { loadFor, settledOf } from './deliveries';
 import { TaskFunction } from './task-function';
+import { scopeFields } from '../../core/context/task-scope';
 
 /** Runs a task's function from its start, with the recorded results. Throws CodeChanged if it takes another path. */
 export async function replay(
@@ -28,7 +29,7 @@ export async function replay(
   };
   const given = past.input && (await loadFor(running, past.input, artifacts));
   const input = past.parses ? await parsedAgain(task, given) : given;
-  await running.start((context) => run(input, context));
+  await running.start((context) => run(input, { ...context, ...scopeFields(past) }));
   const open = new Map(past.calls.filter(({ spare }) => !spare).map((record) => [record.id, record]));
   for (const { step, at } of past.delivered) {
     const record = open.get(step) as CallRecord;

@@ -2,12 +2,13 @@ import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { Duration } from '@temporalio/common';
 import type { Answer, Question } from '../ask';
 import type { CallAgent } from '../delegation/call';
+import type { ScopeFields } from '../../core/context/task-scope';
 
 /**
  * The second argument of a task's `run`. The function may await only these promises. It may run again from its
  * start at any time, and must then make the same calls.
  */
-export interface RunContext {
+export interface RunContext extends ScopeFields {
   readonly call: CallAgent;
   /** Waits for milliseconds or a duration such as `'2 days'`. No worker is busy meanwhile. */
   readonly sleep: (duration: Duration) => Promise<void>;

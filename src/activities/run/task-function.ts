@@ -13,8 +13,11 @@ import { durationMs } from '../policy-fields';
 import type { AgentLike } from '../tasks/step';
 import type { ReceiveOptions, RunContext } from './run-context';
 import { Turns } from './turns';
+import type { ScopeFields } from '../../core/context/task-scope';
 
 export type Settled = { readonly value: unknown } | { readonly error: unknown };
+
+type RunOperations = Omit<RunContext, keyof ScopeFields>;
 
 /** A call whose promise is pending. */
 export interface OpenCall {
@@ -76,7 +79,7 @@ export class TaskFunction {
     return [...lost.keys()].filter((name) => lost.get(name));
   }
 
-  start(run: (context: RunContext) => unknown): Promise<void> {
+  start(run: (context: RunOperations) => unknown): Promise<void> {
     const ended = (settled: Settled): void => {
       this.returned = this.turns.isActive ? settled : { error: this.foreignAwait() };
     };
@@ -114,7 +117,7 @@ export class TaskFunction {
         .digest()
         .readUIntBE(0, 6) /
       2 ** 48,
-  } as RunContext;
+  } as RunOperations;
 
   private pending(
     match: () => MatchedCall,

@@ -4,8 +4,16 @@ import { CadreError } from '../../core/failures';
 import { type FieldProblem, isRecord, shownJson, valueAt } from '../../core/json';
 import type { DeclaredSchedule, Schedule } from '../../core/schedule';
 import { validate } from '../validate';
+import { type TaskScope, readScope } from '../../core/context/task-scope';
 
-const FIELDS: readonly string[] = ['cron', 'timeZone', 'input', 'budget'] satisfies (keyof Schedule)[];
+const FIELDS: readonly string[] = [
+  'cron',
+  'timeZone',
+  'input',
+  'budget',
+  'context',
+  'tenant',
+] satisfies (keyof Schedule)[];
 
 /** Checks the `schedule` of a task. Only the server parses the cron expression. Throws ConfigInvalid. */
 export function declareSchedule(task: string, schema: StandardSchemaV1, given: Schedule): DeclaredSchedule {
@@ -20,13 +28,28 @@ export function declareSchedule(task: string, schema: StandardSchemaV1, given: S
   const { cron, timeZone = 'UTC', input, budget } = given;
   // Check and compare the settings as JSON, because the server stores them in that form.
   const settings = JSON.parse(
-    JSON.stringify({ cron, timeZone, input, budget: budget && readBudget(budget) }),
+    JSON.stringify({
+      cron,
+      timeZone,
+      input,
+      budget: budget && readBudget(budget),
+      ...scheduleScope(task, given),
+    }),
   ) as DeclaredSchedule['settings'];
   return {
     settings,
     checkInput: () =>
       validate(schema, settings.input, 'ConfigInvalid', `\`schedule.input\` of the task "${task}"`),
   };
+}
+
+function scheduleScope(task: string, given: Schedule): TaskScope {
+  try {
+    return readScope(given);
+  } catch (cause) {
+    const message = `The \`schedule\` of the task "${task}" is invalid. ${(cause as Error).message}`;
+    throw new CadreError('ConfigInvalid', message, { cause });
+  }
 }
 
 function* problemsOf(given: unknown): Generator<FieldProblem> {

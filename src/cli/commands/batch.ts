@@ -32,8 +32,9 @@ import { ResultsFile, checkResultsPath, checkWritable } from '../results-file';
 import { configOf, openSessionWithServer } from '../session';
 import { wholeNumber } from '../whole-number';
 import { hasWorker } from '../with-worker';
+import { CONTEXT_OPTION, type ScopeFlags, TENANT_OPTION, scopeOfFlags } from '../scope-flags';
 
-interface BatchFlags extends CommonFlags {
+interface BatchFlags extends CommonFlags, ScopeFlags {
   readonly task: string;
   readonly out?: string;
   readonly atOnce?: number;
@@ -56,6 +57,8 @@ const FLAGS = {
   update: '--update',
   rerunChanged: '--rerun-changed',
   limit: '--limit',
+  context: '--context',
+  tenant: '--tenant',
   id: '--id',
   out: '--out',
 } as const;
@@ -81,7 +84,9 @@ export function batchCommand(program: Command, execute: Execute): void {
       )
       .option('--at-once <rows>', 'rows that run at the same time (default: 50)', wholeNumber(1, 1000))
       .option(BUDGET_FLAG, `limits for all rows together, ${BUDGET_HELP}`)
-      .option('--id <id>', "the batch's id (default: made of the task and the rows)")
+      .option(...CONTEXT_OPTION)
+      .option(...TENANT_OPTION)
+      .option('--id <id>', "the batch's id (default: made of the task, context, tenant and rows)")
       .option('--check', 'only validate the rows')
       .option(
         '--limit <rows>',
@@ -127,6 +132,7 @@ async function runBatch(file: string, flags: BatchFlags, output: StartOutput): P
     task: flags.task,
     rows: file,
     fileField: task && isFolder(file) ? rowFileField(task) : undefined,
+    ...scopeOfFlags(flags),
     ...omitUndefined({ id, atOnce, budget, retryFailed, update, rerunChanged, limit }),
   });
   if (flags.worker && acceptsChanges(options)) {

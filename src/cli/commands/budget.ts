@@ -18,7 +18,7 @@ export function budgetCommand(program: Command, execute: Execute): void {
       .description('show budget limits and usage')
       .argument(
         '[account]',
-        'cadre, agent.NAME, task.HASH, or the id of a task (default: all that are in use)',
+        'cadre, agent.NAME, tenant.NAME, task.HASH, or the id of a task (default: all that are in use)',
       ),
   ).action((account: string | undefined, flags: CommonFlags) =>
     execute(flags, (output) => (account === undefined ? list(flags, output) : show(account, flags, output))),

@@ -1,6 +1,6 @@
 import { type Stats, statSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
-import type { Command } from 'commander';
+import { type Command, Help, Option } from 'commander';
 import type * as readers from '../../research/documents/readers';
 import { type Task, checkedTaskInput, planOf } from '../../activities/tasks/define-task';
 import type { CadreClient, StartOptions } from '../../client/cadre-client';
@@ -26,6 +26,7 @@ import type { LoadedConfig } from '../../workers/config';
 import { omitUndefined } from '../../core/omit-undefined';
 import { type StartFlags, startOptions } from '../start-options';
 import { warnOfFlag } from '../ignored-flags';
+import { CONTEXT_OPTION, TENANT_OPTION, scopeOfFlags, takeScopeFlags } from '../scope-flags';
 
 interface RunFlags extends CommonFlags, StartFlags {
   readonly docs?: string;
@@ -75,20 +76,26 @@ export function runCommand(program: Command, execute: Execute): void {
       .option('--ui', 'serve a page that shows the task, and print its link (see cadre ui)')
       .option('--detach', 'start the task, print its id, and do not wait')
       .option('--no-worker', 'start no worker here, and use those that run elsewhere')
-      .option('--reports <folder>', 'folder for the report', 'reports'),
+      .option('--reports <folder>', 'folder for the report', 'reports')
+      // Commander must not parse these two, because a task may have fields with their names.
+      .configureHelp({
+        visibleOptions: (command) => [
+          ...new Help().visibleOptions(command),
+          new Option(...CONTEXT_OPTION),
+          new Option(...TENANT_OPTION),
+        ],
+      }),
   ).action((goal: string | undefined, fields: readonly string[], flags: RunFlags) =>
-    execute(flags, (output) => run(goal, fields, flags, output)),
+    execute(flags, (output) => run(goal === undefined ? [] : [goal, ...fields], flags, output)),
   );
 }
 
-async function run(
-  goal: string | undefined,
-  fields: readonly string[],
-  flags: RunFlags,
-  output: Output,
-): Promise<number> {
-  const options = startOptions(flags);
+async function run(args: readonly string[], flags: RunFlags, output: Output): Promise<number> {
+  const given = startOptions(flags);
   const config = await configOf(flags);
+  const scope = takeScopeFlags(args, config.tasks ?? []);
+  const options = { ...given, ...scopeOfFlags(scope.flags) };
+  const [goal, ...fields] = scope.rest;
   const task = config.tasks?.find(({ name }) => name === goal);
   const start =
     task === undefined ? await goalStart(goal, fields, flags, config) : await namedStart(task, fields, flags);

@@ -148,6 +148,7 @@ async function showTask(session: Session, task: TaskHandle, output: Output): Pro
   const facts = [
     ['goal', state.goal],
     ...(state.docs === undefined ? [] : [['docs', state.docs]]),
+    ...(state.tenant === undefined ? [] : [['tenant', state.tenant]]),
     ['started', `${stamp(startedAt)} UTC`],
     [isOpen(state.phase) ? 'running' : 'took', duration((endedAt ?? Date.now()) - startedAt)],
     [

@@ -90,6 +90,10 @@ export class BatchHandle implements AsyncIterable<RowResult> {
     return this.input.rowCount;
   }
 
+  get tenant(): string | undefined {
+    return this.input.tenant;
+  }
+
   /** The limits with which the batch runs. */
   get budget(): Budget | undefined {
     return this.input.budget?.given;

@@ -3,15 +3,16 @@ import { type Budget, readBudget } from '../../core/budget/budget';
 import { inputInvalid } from '../../core/failures';
 import { validName, validTaskId } from '../../core/names';
 import { warnOfUnknown } from '../../storage/warn-of-options';
+import { type TaskScope, readScope } from '../../core/context/task-scope';
 
-export interface BatchOptions {
+export interface BatchOptions extends TaskScope {
   /** Name of a task of the configuration. Its plan runs for each row. */
   readonly task: string;
   /** The inputs of the task, or a file with them: a table, JSON Lines, JSON, or a folder of documents. */
   readonly rows: Iterable<unknown> | AsyncIterable<unknown> | string;
   /** If `rows` is a folder: the `file()` field of the task that gets each file. Default: rows get its `text`. */
   readonly fileField?: string | undefined;
-  /** Default: made of the task and the rows, so that the same batch continues if it is started again. */
+  /** Default: made of the task, context, tenant and rows, so that the same batch continues if it is started again. */
   readonly id?: string;
   /** Largest number of rows that run at the same time. Default 50; 1 to 1,000. */
   readonly atOnce?: number;
@@ -34,6 +35,8 @@ const OPTIONS = {
   id: true,
   atOnce: true,
   budget: true,
+  context: true,
+  tenant: true,
   retryFailed: true,
   update: true,
   rerunChanged: true,
@@ -56,7 +59,11 @@ export function checkedOptions(options: BatchOptions): BatchOptions {
     if (typeof (options[name] ?? false) !== 'boolean')
       throw inputInvalid(`\`${name}\``, 'true or false', options[name]);
   }
-  return budget === undefined ? options : { ...options, budget: readBudget(budget) };
+  return {
+    ...options,
+    ...readScope(options),
+    ...(budget === undefined ? {} : { budget: readBudget(budget) }),
+  };
 }
 
 export function isFolder(rows: BatchOptions['rows']): boolean {

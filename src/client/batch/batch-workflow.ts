@@ -10,6 +10,7 @@ import type { BatchInput, BatchProgress } from '../../core/batch';
 import { failureInfo } from '../../core/failure-info';
 import { BATCH_MEMO, BATCH_WORKFLOW } from '../../core/names';
 import { unlessNotFound } from '../grpc-status';
+import { fairnessOf } from '../../core/context/task-scope';
 
 type RunOptions = Pick<WorkflowOptions, 'workflowId' | 'taskQueue' | 'workflowIdReusePolicy'>;
 
@@ -27,6 +28,7 @@ export async function startRun(
       args,
       memo: { goal, [BATCH_MEMO]: input },
       staticSummary: goal,
+      ...fairnessOf(input),
     });
     return true;
   } catch (error) {

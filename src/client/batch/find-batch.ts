@@ -1,6 +1,6 @@
 /** Stores the given rows, and finds the batch that they belong to. Starts nothing. */
 import { realpath } from 'node:fs/promises';
-import { type BatchInput, batchId, batchRoot } from '../../core/batch';
+import { type BatchInput, batchId, batchRoot, workKey } from '../../core/batch';
 import { failureInfo } from '../../core/failure-info';
 import { CadreError, inputInvalid } from '../../core/failures';
 import { legacyRowsOfFile } from '../batch-rows';
@@ -45,15 +45,17 @@ export async function findBatch(
     if (legacy === undefined || legacy.known?.state === 'completed') throw error;
     return { ...legacy, warnings: [...legacy.warnings, message] };
   }
-  const id = options.id ?? batchId({ task, ranges: given.rows.ranges });
+  const id = options.id ?? batchId({ ...options, ranges: given.rows.ranges });
   const file = await nameOfFile(options);
   const found = { ...given, id, names: file };
+  const hasSameWork = (one?: KnownBatch): boolean =>
+    one !== undefined && workKey(one.input) === workKey(options);
   const hasSameRows = (one?: KnownBatch): boolean =>
-    one?.input.task === task && givenRanges(one.input) === givenRanges(given.rows);
+    one !== undefined && hasSameWork(one) && givenRanges(one.input) === givenRanges(given.rows);
   const own = await index.byId(id);
   const ofFile = file[0] === undefined ? undefined : await index.byName(file[0]);
   const continued =
-    options.id === undefined && acceptsChanges(options) && ofFile?.input.task === task ? ofFile : undefined;
+    options.id === undefined && acceptsChanges(options) && hasSameWork(ofFile) ? ofFile : undefined;
   // An updated batch is also listed under the default id of its new rows.
   const same = [own, options.id === undefined ? await index.byName(id) : undefined, continued].find(
     hasSameRows,
@@ -65,7 +67,7 @@ export async function findBatch(
   const legacy = await findLegacy(client, options);
   if (legacy !== undefined && !asksForUpdate) return legacy;
   const known = continued ?? own ?? legacy?.known;
-  if (known?.input.task === task && acceptsChanges(options)) {
+  if (known !== undefined && hasSameWork(known) && acceptsChanges(options)) {
     checkUpdate(known, given);
     return {
       ...found,
@@ -77,12 +79,11 @@ export async function findBatch(
   }
   if (
     own !== undefined &&
-    (own.state !== 'expired' || batchRoot(id, own.input) === batchRoot(id, { task, ...given.rows }))
+    (own.state !== 'expired' || batchRoot(id, own.input) === batchRoot(id, { ...options, ...given.rows }))
   ) {
-    const problem =
-      own.input.task === task
-        ? 'other rows: continue it with --update (`update` in code), or'
-        : 'another task:';
+    const problem = hasSameWork(own)
+      ? 'other rows: continue it with --update (`update` in code), or'
+      : `another ${own.input.task === task ? 'context or tenant: pass the same ones, or' : 'task:'}`;
     throw new CadreError('TaskExists', `The batch "${id}" exists with ${problem} choose another id`);
   }
   if (asksForUpdate && options.id === undefined) {
@@ -115,7 +116,7 @@ function checkUpdate({ id, input, state }: KnownBatch, { rows }: GivenRows): voi
 
 /** Finds a batch whose rows are those that f890a82 read from the file. */
 async function findLegacy(client: BatchClient, options: BatchOptions): Promise<FoundBatch | undefined> {
-  const { task, rows } = options;
+  const { rows } = options;
   if (typeof rows !== 'string' || options.fileField !== undefined) return undefined;
   const given = await legacyRowsOfFile(rows)
     .then((source) => source && storeGiven(client.artifacts, source))
@@ -124,11 +125,11 @@ async function findLegacy(client: BatchClient, options: BatchOptions): Promise<F
       throw error;
     });
   if (given === undefined) return undefined;
-  const id = options.id ?? batchId({ task, ranges: given.rows.ranges });
+  const id = options.id ?? batchId({ ...options, ranges: given.rows.ranges });
   const known = await new BatchIndex(client).byId(id);
   if (
     known?.input.version !== 1 ||
-    known.input.task !== task ||
+    workKey(known.input) !== workKey(options) ||
     givenRanges(known.input) !== givenRanges(given.rows)
   )
     return undefined;
@@ -137,9 +138,9 @@ async function findLegacy(client: BatchClient, options: BatchOptions): Promise<F
   return { ...given, id, known, names: await nameOfFile(options), warnings: [warning] };
 }
 
-async function nameOfFile({ task, rows }: BatchOptions): Promise<[string] | []> {
+async function nameOfFile({ rows, ...work }: BatchOptions): Promise<[string] | []> {
   // A pipe has no real path.
   const path =
     typeof rows === 'string' && rows !== '-' ? await realpath(rows).catch(() => undefined) : undefined;
-  return path === undefined ? [] : [`${task} ${path}`];
+  return path === undefined ? [] : [`${workKey(work)} ${path}`];
 }

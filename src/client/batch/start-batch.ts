@@ -1,7 +1,7 @@
 /** Stores the rows of a batch, and starts or continues it. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Client } from '@temporalio/client';
-import { type BatchInput, addByAgent, batchRoot } from '../../core/batch';
+import { type BatchInput, type BatchWork, addByAgent, batchRoot, workKey } from '../../core/batch';
 import { type Budget, taskBudget } from '../../core/budget/budget';
 import { failureInfo } from '../../core/failure-info';
 import { CadreError } from '../../core/failures';
@@ -23,10 +23,14 @@ import { type FoundBatch, findBatch, givenRanges } from './find-batch';
 import type { TaskView } from './row-meanings';
 import { RowOrder } from './row-order';
 import { updateRows } from './update-rows';
+import { scopeOf } from '../../core/context/task-scope';
 
 /** The caller's part in the start of a batch. */
 export interface StartContext {
-  ignored(option: Exclude<keyof BatchOptions, 'task' | 'rows' | 'id' | 'fileField'>, reason: string): void;
+  ignored(
+    option: Exclude<keyof BatchOptions, keyof BatchWork | 'rows' | 'id' | 'fileField'>,
+    reason: string,
+  ): void;
   /** Called before any row starts. */
   starts(start: BatchStart): void;
   /** Called if the start must wait for the end of the current run. */
@@ -69,7 +73,7 @@ export async function startFound(
       ? {
           kind: 'new',
           isNeeded: true,
-          input: { version: 2, task: options.task, atOnce: AT_ONCE, ...found.rows },
+          input: { version: 2, task: options.task, atOnce: AT_ONCE, ...scopeOf(options), ...found.rows },
         }
       : await nextRun(client, found, known, options, context);
   const wanted = next.isNeeded ? await withOptions(client, id, next.input, options, team) : next.input;
@@ -88,8 +92,15 @@ export async function startFound(
     known === undefined || ((await inputOfRun(temporal, id)) ?? known.input).retries === known.input.retries;
   const isStarted = next.isNeeded && isCurrent && (await startRun(temporal, run, wanted));
   const input = isStarted ? wanted : await inputOfRun(temporal, id);
-  if (input?.task !== wanted.task || givenRanges(input) !== givenRanges(wanted)) {
-    throw new CadreError('TaskExists', `"${id}" exists, with another task or other rows: choose another id`);
+  if (
+    input === undefined ||
+    workKey(input) !== workKey(wanted) ||
+    givenRanges(input) !== givenRanges(wanted)
+  ) {
+    throw new CadreError(
+      'TaskExists',
+      `"${id}" exists, with another task, context or tenant, or other rows: choose another id`,
+    );
   }
   await new BatchIndex(client).add(id, input, found.names);
   warnOfOptions(id, { ...next, input, isNeeded: isStarted }, options, context);

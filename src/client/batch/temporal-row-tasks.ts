@@ -27,6 +27,7 @@ import { unlessNotFound } from '../grpc-status';
 import { PRESENT_RUN, readFacts } from '../history/history-reader';
 import { resumeExecution } from '../resume';
 import { knownUsage } from '../task-cost';
+import { fairnessOf } from '../../core/context/task-scope';
 
 const MEMO_GOAL_MAXIMUM_LENGTH = 200;
 
@@ -51,6 +52,7 @@ export class TemporalRowTasks implements RowTasks {
           args: [resume],
           memo: { goal, [HAND_OVER_MEMO]: handOver },
           staticSummary: goal,
+          ...fairnessOf(state),
         }),
       );
     } catch (error) {

@@ -176,7 +176,7 @@ export function newAccount(account: string): AccountState {
   };
 }
 
-/** Returns true for the accounts of agents and cadres. */
+/** Returns true for the accounts of agents, tenants and cadres. */
 export function isDaily(account: string): boolean {
   return !account.startsWith('task.');
 }

@@ -12,6 +12,7 @@ import { MICRO } from '../usage';
 import type { Limits, Shortfall } from './account';
 import { shortfallMessage } from './words';
 import { omitUndefined } from '../omit-undefined';
+import { type TaskScope, isTenant, readScope } from '../context/task-scope';
 
 /** Limits for a task and its children. A missing field sets no limit. 0 allows nothing. */
 export interface Budget {
@@ -32,7 +33,7 @@ export interface Budget {
   readonly wallTime?: Duration;
 }
 
-/** Daily limits (UTC) for an agent or the whole cadre. A missing field sets no limit. 0 allows nothing. */
+/** Daily limits (UTC) for an agent, a tenant or the whole cadre. A missing field sets no limit. 0 allows nothing. */
 export type DailyBudget = Pick<Budget, 'tokens' | 'money' | 'calls'>;
 
 /** An account that must allow a call or step before it starts, and the account's limits. */
@@ -54,7 +55,7 @@ export interface Spending {
 }
 
 /** A task that starts other tasks. Its agents get this value as `context.parent`. */
-export interface ParentTask extends Spending {
+export interface ParentTask extends Spending, TaskScope {
   /** The parent's task id. */
   readonly task: string;
 }
@@ -141,6 +142,7 @@ export function readParent(candidate: unknown): ParentTask {
     throw inputInvalid('`parent`', "the value of an agent's `context.parent`", candidate);
   }
   const parent = candidate as ParentTask;
+  readScope(parent);
   if (parent.depth !== 0) return parent;
   throw budgetReached({
     account: `task ${task}`,
@@ -166,13 +168,19 @@ export function agentAccount(name: string): string {
   return `agent.${name}`;
 }
 
+export function tenantAccount(tenant: string): string {
+  return `tenant.${tenant}`;
+}
+
 /** Returns the account of a task. The workflows that resume the task use the same account. */
 export function taskAccount(root: string): string {
   return `task.${bytesToHex(sha256(utf8ToBytes(root))).slice(0, 16)}`;
 }
 
 export function isAccount(value: unknown): value is string {
-  return typeof value === 'string' && /^(cadre|agent\.[a-z][a-z0-9-]{0,62}|task\.[0-9a-f]{16})$/.test(value);
+  if (typeof value !== 'string') return false;
+  if (value.startsWith('tenant.')) return isTenant(value.slice('tenant.'.length));
+  return /^(cadre|agent\.[a-z][a-z0-9-]{0,62}|task\.[0-9a-f]{16})$/.test(value);
 }
 
 /** Returns the limits that an account can enforce. */

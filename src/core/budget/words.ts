@@ -36,10 +36,10 @@ function grouped(amount: number): string {
 /** Returns a description of an account. */
 export function accountWords(account: string): string {
   if (account === 'cadre') return 'The budget of the cadre for the day (UTC)';
-  if (account.startsWith('agent.')) {
-    return `The budget of the agent "${account.slice('agent.'.length)}" for the day (UTC)`;
-  }
-  return `The budget ${account}`;
+  const [, kind, name] = /^(agent|tenant)\.(.+)$/.exec(account) ?? [];
+  return kind === undefined
+    ? `The budget ${account}`
+    : `The budget of the ${kind} "${name}" for the day (UTC)`;
 }
 
 /** Returns a message that explains why a call or step exceeds a budget. */
@@ -71,7 +71,8 @@ export function shortfallFix(short: Shortfall, undone = false): string {
     return `${start} with at least this limit: \`${again} ID --budget ${limit}=${neededFor(short)}\`. See the usage with \`cadre budget\`.`;
   }
   const whose = account === 'cadre' ? '`defineConfig`' : `the agent "${account.slice('agent.'.length)}"`;
-  return `Wait until the day ends, at 00:00 UTC, or raise ${limit} in the \`budget\` of ${whose} and restart the workers. Then run \`${again} ID\`.`;
+  const setting = account.startsWith('tenant.') ? '`tenantBudget`' : `the \`budget\` of ${whose}`;
+  return `Wait until the day ends, at 00:00 UTC, or raise ${limit} in ${setting} and restart the workers. Then run \`${again} ID\`.`;
 }
 
 /**

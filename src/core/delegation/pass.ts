@@ -13,6 +13,7 @@ import { omitUndefined } from '../omit-undefined';
 import { awaitedMessages, callRecord, inputOfCall } from './call-results';
 import { callerState, callsOf, openCalls } from './call-tree';
 import { type CallRecord, type CallerState, RUN_STEP, type TaskMessage } from './types';
+import { type TaskScope, scopeOf } from '../context/task-scope';
 
 export interface PassRequest {
   /** In ms since 1970. */
@@ -25,7 +26,7 @@ export interface PassRequest {
 }
 
 /** The data with which a function runs from its start to the point at which it was suspended. */
-export interface Replay extends CallerState {
+export interface Replay extends CallerState, TaskScope {
   readonly task: string;
   readonly input?: Stored;
   readonly parses?: true;
@@ -69,6 +70,7 @@ export function passRequest(
     : {
         task: step.agent,
         ...omitUndefined({ input: inputOfCall(step), parses: step.run?.parses }),
+        ...scopeOf(state),
         seed: state.calls?.seed ?? state.root,
         ...(callerState(state, step.id) ?? { since: now, delivered: [] }),
         calls: callsOf(state, step.id).map((call) => callRecord(state, call, reassigns)),

@@ -22,11 +22,12 @@ import {
 import { stepInputs } from '../task/step-inputs';
 import { agentCallRecords } from '../delegation/call-results';
 import { inlineBytesAt } from '../delegation/call-limits';
+import { scopeOf } from '../context/task-scope';
 
 export function envelopeOf(state: TaskState, step: string, kind: Envelope['kind']): Envelope {
   const { term, budget } = state;
   const spending = budget === undefined ? {} : { budget: spendingOf(budget) };
-  return { root: rootOfStep(state, step), step, kind, term, version: 1, ...spending };
+  return { root: rootOfStep(state, step), step, kind, term, version: 1, ...spending, ...scopeOf(state) };
 }
 
 /** Returns the request for the next attempt of `step`. */

@@ -16,6 +16,7 @@ import { withoutUndone } from './undone';
 import { omitUndefined } from '../omit-undefined';
 import { rewindCalls } from '../delegation/rewind';
 import { isClosed } from '../delegation/call-tree';
+import { scopeOf } from '../context/task-scope';
 
 /**
  * Values that a fork changes, by path: `goal`, or a field of a step that is not completed, such as
@@ -93,6 +94,7 @@ export function forkOf(
     ...omitUndefined({ generatedGoal, docs, options }),
     ...(options?.timeLimit === undefined ? {} : { deadline: now + options.timeLimit }),
     ...omitUndefined({ budget: state.budget }),
+    ...scopeOf(state),
     phase: { kind: 'running' },
     term: 0,
     ...omitUndefined({ plan, plannedBy, defined }),

@@ -25,6 +25,7 @@ import type { TaskState } from './state';
 import type { ModelUsage } from '../usage';
 import type { CastBallot, Undecided, VoteOutcome } from './vote';
 import type { TaskMessage } from '../delegation/types';
+import type { TaskContext } from '../context/task-scope';
 
 /** Model usage of all attempts. For failed work, the failure contains it. Absent if there were no calls. */
 type Usage = readonly ModelUsage[];
@@ -42,6 +43,8 @@ export type TaskEvent =
       readonly options?: SagaOptions;
       readonly deadline?: number;
       readonly budget?: TaskBudget;
+      readonly context?: TaskContext;
+      readonly tenant?: string;
     }
   /** First event of a run that continues an earlier one. */
   | { readonly type: 'taskResumed'; readonly origin: ResumeOrigin; readonly snapshot: TaskState }

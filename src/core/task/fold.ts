@@ -47,11 +47,14 @@ const CHANGES: Changes<TaskEventType> = {
   ...VOTE_CHANGES,
   ...QUESTION_CHANGES,
   ...COMPENSATION_CHANGES,
-  taskStarted: (_before, { root, goal, generatedGoal, docs, options, deadline, budget }) => ({
+  taskStarted: (
+    _before,
+    { root, goal, generatedGoal, docs, options, deadline, budget, context, tenant },
+  ) => ({
     ...INITIAL_TASK_STATE,
     root,
     goal,
-    ...omitUndefined({ generatedGoal, docs, options, deadline, budget }),
+    ...omitUndefined({ generatedGoal, docs, options, deadline, budget, context, tenant }),
   }),
   taskResumed: (_before, { origin, snapshot }) => {
     if (origin.kind === 'terminated') return afterTerminate(snapshot);

@@ -7,9 +7,10 @@ import { oneLine } from '../one-line';
 import { type Plan, validatePlan } from './plan';
 import { type GivenSagaOptions, sagaOptionProblems } from './compensation-stack';
 import { omitUndefined } from '../omit-undefined';
+import { type TaskScope, readScope } from '../context/task-scope';
 
 /** The input that starts a task. Only `goal` is required. */
-export interface TaskInput extends GivenSagaOptions {
+export interface TaskInput extends GivenSagaOptions, TaskScope {
   /** What the team has to find out or do. 1 byte to 8 KiB. Pass documents by path. */
   readonly goal: string;
   /** Marks the goal as a title that no model may see. Set for a task that is started by its name. */
@@ -26,7 +27,7 @@ export interface TaskInput extends GivenSagaOptions {
   readonly input?: unknown;
   /** Budget of the task and its children. Default: no limit. */
   readonly budget?: Budget;
-  /** The task that starts this one: an agent's `context.parent`. This task also uses the parent's budget. */
+  /** The task that starts this one: an agent's `context.parent`. This task inherits its budget, context and tenant. */
   readonly parent?: ParentTask;
 }
 
@@ -45,6 +46,8 @@ const FIELDS = [
   'input',
   'budget',
   'parent',
+  'context',
+  'tenant',
   'unwinding',
   'timeLimit',
   'lock',
@@ -97,6 +100,7 @@ export function parseTaskInput(candidate: unknown): TaskInput {
     ...omitUndefined({ input }),
     ...(budget === undefined ? {} : { budget: readBudget(budget) }),
     ...(parent === undefined ? {} : { parent: readParent(parent) }),
+    ...readScope(candidate),
   };
 }
 

@@ -11,6 +11,7 @@ import {
 import { type GivenSagaOptions, sagaOptionProblems } from './compensation-stack';
 import { INPUT_MAXIMUM_BYTES, type TaskInput, inputBytes } from './input';
 import { readBudget, readParent } from '../budget/budget';
+import { readScope } from '../context/task-scope';
 
 /** The input of the workflow `saga`: steps that either all complete or are undone. */
 export interface SagaInput extends GivenSagaOptions {
@@ -23,8 +24,8 @@ export interface SagaInput extends GivenSagaOptions {
   readonly steps: readonly SagaStep[];
 }
 
-/** A saga with the limits of one execution, which are not part of a saga's file. */
-export type SagaStart = SagaInput & Pick<TaskInput, 'budget' | 'parent'>;
+/** A saga with the limits and the scope of one execution, which are not part of a saga's file. */
+export type SagaStart = SagaInput & Pick<TaskInput, 'budget' | 'parent' | 'context' | 'tenant'>;
 
 /** A step of a {@link SagaInput}. Its `instruction` is optional. */
 export type SagaStep = Omit<AgentStep, 'instruction'> & { readonly instruction?: string };
@@ -83,7 +84,8 @@ export function parseSagaInput(candidate: unknown): SagaStart {
     );
   }
   if (!isRecord(candidate)) throw inputInvalid('the input', 'an object such as { "name": "..." }', candidate);
-  const { budget, parent, ...saga } = candidate;
+  const { budget, parent, context, tenant, ...saga } = candidate;
+  readScope({ context, tenant });
   if (budget !== undefined) readBudget(budget);
   if (parent !== undefined) readParent(parent);
   const problems = sagaProblems(saga);

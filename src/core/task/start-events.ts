@@ -8,11 +8,12 @@ import type { HistoryFact } from '../history-facts';
 import { isRecord } from '../json';
 import { omitUndefined } from '../omit-undefined';
 import type { WorkflowSettings } from './workflow-settings';
+import { type TaskScope, readScope, scopeOf } from '../context/task-scope';
 
 /**
  * Returns a run's first events. The workflow and the log share this function. If the input is invalid, the
  * events have the fields that can be read. `runStart`: start of the run, in ms since 1970. `own`: the settings
- * of a user's workflow, in whose input `budget` and `parent` have no special meaning.
+ * of a user's workflow, in whose input `budget`, `parent`, `context` and `tenant` have no special meaning.
  */
 export function startEvents(
   input: unknown,
@@ -41,8 +42,9 @@ export function startEvents(
     ...(given['generatedGoal'] === true ? { generatedGoal: true } : {}),
     ...(typeof docs === 'string' ? { docs } : {}),
     ...omitUndefined({ options, deadline, budget }),
+    ...startScope(own ?? given),
   };
-  const { budget: _budget, parent: _parent, ...saga } = fields;
+  const { budget: _budget, parent: _parent, context: _context, tenant: _tenant, ...saga } = fields;
   if (!Array.isArray(given['steps']) || sagaProblems(own === undefined ? saga : fields).length > 0)
     return [begun];
   const plan = sagaPlan(given as unknown as SagaInput);
@@ -62,6 +64,14 @@ function budgetOf(
     });
   } catch {
     return undefined;
+  }
+}
+
+function startScope(start: Pick<WorkflowSettings, 'context' | 'tenant' | 'parent'>): TaskScope {
+  try {
+    return readScope(scopeOf(start, start.parent));
+  } catch {
+    return {};
   }
 }
 

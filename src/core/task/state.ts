@@ -15,6 +15,7 @@ import type { HandedBack } from '../handed-back';
 import type { ModelUsage } from '../usage';
 import type { CastBallot, Undecided } from './vote';
 import type { CallsState, Mailbox } from '../delegation/types';
+import type { TaskScope } from '../context/task-scope';
 
 /** The phase of a task. */
 export type TaskPhase =
@@ -81,7 +82,7 @@ export type StepState =
   | { readonly kind: 'cancelled' };
 
 /** The state of a task after an event. The plan's limits keep it under 1 MiB of JSON. */
-export interface TaskState {
+export interface TaskState extends TaskScope {
   readonly version: 1;
   /** Present if workflow code adds the steps one by one. */
   readonly own?: true;

@@ -9,7 +9,10 @@ import type { TaskState } from './state';
 
 export interface WorkflowSettings
   extends Partial<
-    Pick<TaskInput, 'goal' | 'docs' | 'budget' | 'parent' | 'lock' | 'timeLimit' | 'unwinding'>
+    Pick<
+      TaskInput,
+      'goal' | 'docs' | 'budget' | 'parent' | 'context' | 'tenant' | 'lock' | 'timeLimit' | 'unwinding'
+    >
   > {
   /** Present if the schema of the workflow's task has not parsed the input yet. */
   readonly unparsed?: true;

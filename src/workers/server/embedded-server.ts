@@ -14,11 +14,13 @@ import { killGroup } from './run-command';
 import {
   type ControllerOptions,
   EMBEDDED_NAMESPACE,
+  FAIRNESS_SERVER,
   RETENTION_DAYS,
   type ServerArguments,
   controllerEnvironment,
   serverArguments,
 } from './settings';
+import { isOlder, serverVersionOf } from './temporal-binary';
 
 const START_TIMEOUT = 60_000;
 const GRACE = 10_000;
@@ -32,7 +34,7 @@ const LOG_LINES = 10;
 const GUARDED = '{ trap "" TERM; read -r line; kill -KILL 0; } <&3 >/dev/null 2>&1 & exec "$0" "$@" 3<&-';
 const KEYWORD = temporal.api.enums.v1.IndexedValueType.INDEXED_VALUE_TYPE_KEYWORD;
 
-export interface EmbeddedServerOptions extends ServerArguments {
+export interface EmbeddedServerOptions extends Omit<ServerArguments, 'fairness'> {
   /** Path of Temporal's CLI. */
   readonly binary: string;
   /** File for the server's log. The log of the previous start is kept as `<logFile>.1`. */
@@ -101,9 +103,10 @@ async function launch({
   options.signal?.throwIfAborted();
   await mkdir(dirname(logFile), { recursive: true });
   await rename(logFile, `${logFile}.1`).catch(() => undefined);
+  const fairness = !isOlder(serverVersionOf(binary) ?? '0', FAIRNESS_SERVER);
   const log = openSync(logFile, 'a');
   try {
-    const child = spawn('/bin/sh', ['-c', GUARDED, binary, ...serverArguments(options)], {
+    const child = spawn('/bin/sh', ['-c', GUARDED, binary, ...serverArguments({ ...options, fairness })], {
       detached: true,
       stdio: ['ignore', log, log, 'pipe'],
       env: serverEnvironment(environment, options.controller),

@@ -99,6 +99,16 @@ const CONTROLLER_SETTINGS: readonly ServerSetting[] = [
   },
 ];
 
+/** Shares a backlog between tenants. */
+const FAIRNESS_SETTING: ServerSetting = {
+  key: 'matching.enableFairness',
+  value: true,
+  why: 'Off by default. Without it, the server ignores fairness keys and a tenant waits for the whole backlog.',
+};
+
+/** Oldest server version that is known to keep the backlog of an existing database when fairness is turned on. */
+export const FAIRNESS_SERVER = '1.31';
+
 /** Oldest server version with the worker controller. */
 export const CONTROLLER_SERVER = '1.31';
 
@@ -145,13 +155,16 @@ export interface ServerArguments {
   readonly databaseFile?: string;
   /** Dynamic configuration that overrides {@link EMBEDDED_SERVER_SETTINGS}. */
   readonly settings?: readonly Pick<ServerSetting, 'key' | 'value'>[];
+  /** Turns on fairness between tenants. Default: off. */
+  readonly fairness?: boolean;
   /** Turns on the worker controller. Default: off. */
   readonly controller?: ControllerOptions;
 }
 
 /** Returns the arguments of the command `temporal` for the embedded server. */
 export function serverArguments(options: ServerArguments): string[] {
-  const { port, uiPort, databaseFile, settings = [], controller } = options;
+  const { port, uiPort, databaseFile, settings = [], controller, fairness } = options;
+  const forFairness = fairness ? [FAIRNESS_SETTING] : [];
   const forController = controller === undefined ? [] : CONTROLLER_SETTINGS;
   return [
     'server',
@@ -162,7 +175,9 @@ export function serverArguments(options: ServerArguments): string[] {
     uiPort === undefined ? '--headless' : `--ui-port=${uiPort}`,
     ...(databaseFile === undefined ? [] : [`--db-filename=${databaseFile}`]),
     ...(databaseFile === undefined ? [] : FILE_PRAGMAS.flatMap((pragma) => ['--sqlite-pragma', pragma])),
-    ...[...EMBEDDED_SERVER_SETTINGS, ...forController, ...settings].flatMap(dynamicConfigValue),
+    ...[...EMBEDDED_SERVER_SETTINGS, ...forFairness, ...forController, ...settings].flatMap(
+      dynamicConfigValue,
+    ),
   ];
 }
 

@@ -155,7 +155,15 @@ async function verified(
   const version = /\bserver (\d+\.\d+[\d.]*)/i.exec(output)?.[1];
   if (version === undefined) throw new Error(`${path} is not Temporal's CLI`);
   requireServer(version, minServer);
+  serverVersions.set(path, version);
   return path;
+}
+
+const serverVersions = new Map<string, string>();
+
+/** Returns the server version of a program that {@link fetchServerBinary} has returned. */
+export function serverVersionOf(binary: string): string | undefined {
+  return serverVersions.get(binary);
 }
 
 function requireServer(version: string, minServer: string | undefined): void {

@@ -5,6 +5,7 @@ import type { TemporaryFolder } from '../../support/temporary-folder';
 import type { HostKind } from '../stage/hosts';
 import type { Service } from '../stage/service';
 import type { JobStep } from '../team/job';
+import type { TaskScope } from '../../../src/core/context/task-scope';
 
 /** A column of the table: one way to run steps. */
 export interface Path {
@@ -32,7 +33,7 @@ export interface PathContext {
 /** Starts steps that run one after another. Give it two or more: `row-task` becomes a task at the second. */
 export type Start = (steps: readonly JobStep[], options?: RunOptions) => Promise<Run>;
 
-export interface RunOptions {
+export interface RunOptions extends TaskScope {
   readonly budget?: Budget;
   /** A person's answers to approvals and questions, by step. The service logs each as `STEP answered`. */
   readonly answers?: Readonly<Record<string, string>>;

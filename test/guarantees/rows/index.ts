@@ -1,4 +1,5 @@
 import { BUDGETS } from './budgets';
+import { CONTEXT } from './context';
 import { CRASHES } from './crashes';
 import { FRAMEWORKS } from './frameworks';
 import type { Guarantee } from './guarantee';
@@ -15,5 +16,6 @@ export const GUARANTEES: readonly Guarantee[] = [
   ...TOOL_APPROVAL,
   ...BUDGETS,
   ...FRAMEWORKS,
+  ...CONTEXT,
   ...CRASHES,
 ];

@@ -1,5 +1,6 @@
 import type { ParentTask } from '../../../src';
 import { until } from '../../support/cli';
+import type { TaskScope } from '../../../src/core/context/task-scope';
 
 /** Time limit of a cell in ms. It only ends cells that hang. */
 export const PATIENCE = 90_000;
@@ -7,7 +8,7 @@ export const PATIENCE = 90_000;
 /** `fail`: an error that is retried. `refuse`: an error that is not. `hang`: no reply. */
 export type Reply = 'ok' | 'fail' | 'refuse' | 'hang';
 
-export interface ServiceRequest {
+export interface ServiceRequest extends TaskScope {
   /** The step's id and an action, such as `hotel act`, `hotel undo` or `draft call 1`. */
   readonly name: string;
   readonly idempotencyKey?: string;

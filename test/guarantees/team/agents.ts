@@ -6,6 +6,7 @@ import {
   type AnyAgent,
   ApplicationFailure,
   type DailyBudget,
+  type ToolContext,
   defineAgent,
   modelAgent,
 } from 'cadre';
@@ -19,9 +20,9 @@ const retry = { maximumAttempts: 3, initialInterval: 10 };
 async function send(
   { cell, id }: Pick<StepInput, 'cell' | 'id'>,
   action: string,
-  { signal, idempotencyKey, parent }: Pick<AgentContext, 'signal' | 'idempotencyKey' | 'parent'>,
+  { signal, idempotencyKey, parent, context, tenant }: AgentContext | ToolContext,
 ): Promise<null> {
-  const body = JSON.stringify({ cell, name: `${id} ${action}`, idempotencyKey, parent });
+  const body = JSON.stringify({ cell, name: `${id} ${action}`, idempotencyKey, parent, context, tenant });
   const response = await fetch(process.env['SERVICE_URL'] ?? '', { method: 'POST', body, signal });
   const reply = await response.text();
   if (reply === 'refuse') throw ApplicationFailure.nonRetryable(`${id} was refused`, 'Refused');

@@ -16,6 +16,7 @@ import type { Session } from '../../session';
 import { undoneWords } from '../../undone';
 import { BUDGET_FLAG, BUDGET_HELP } from '../../budget-flag';
 import { type StartFlags, startOptions } from '../../start-options';
+import { CONTEXT_OPTION, TENANT_OPTION } from '../../scope-flags';
 
 interface RunFlags extends CommonFlags, StartFlags {
   readonly follow?: boolean;
@@ -35,6 +36,8 @@ export function sagaRunCommand(saga: Command, execute: Execute): void {
         'with worker versions: move to each new current version instead of staying on the first one',
       )
       .option(BUDGET_FLAG, `limits of the saga, ${BUDGET_HELP}`)
+      .option(...CONTEXT_OPTION)
+      .option(...TENANT_OPTION)
       .option('--follow', 'print every event and the text of models as they happen')
       .option('--detach', 'start the saga, print its id, and do not wait')
       .option('--no-worker', 'start no worker here, and use those that run elsewhere'),

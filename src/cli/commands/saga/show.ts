@@ -89,12 +89,13 @@ function writeTimeline(
 }
 
 /** Returns the name of the saga and its options as pairs of label and text. */
-function factsOf({ goal, options = {}, locked, deadline, phase }: TaskState): [string, string][] {
+function factsOf({ goal, tenant, options = {}, locked, deadline, phase }: TaskState): [string, string][] {
   const { lock, timeLimit } = options;
   const held = locked && isOpen(phase) ? ', held' : '';
   const until = deadline === undefined ? '' : `, until ${stamp(deadline)} UTC`;
   return [
     ...(goal === '' ? [] : [['name', goal] satisfies [string, string]]),
+    ...(tenant === undefined ? [] : [['tenant', tenant] satisfies [string, string]]),
     ...(lock === undefined ? [] : [['lock', `${lock}${held}`] satisfies [string, string]]),
     ...(timeLimit === undefined
       ? []

@@ -7,6 +7,7 @@ import { call } from '../data/call';
 import { usePolled } from '../data/use-polled';
 import { Failure } from '../parts/failure';
 import { Section } from './section';
+import { NO_TENANT } from '../../../core/cost';
 
 const INTERVAL = 10_000;
 const TASKS_SHOWN = 20;
@@ -55,10 +56,11 @@ export function Budgets(): JSX.Element {
   );
 }
 
-export function Costs(): JSX.Element {
-  const { value: cost, error } = usePolled(() => call('cost', { by: 'model' }), 'cost', INTERVAL);
+export function Costs({ by }: { readonly by: 'model' | 'tenant' }): JSX.Element | null {
+  const { value: cost, error } = usePolled(() => call('cost', { by }), `cost by ${by}`, INTERVAL);
+  if (by === 'tenant' && !cost?.costs.some(({ key }) => key !== NO_TENANT)) return null;
   return (
-    <Section title="Cost by model">
+    <Section title={`Cost by ${by}`}>
       {error !== undefined && <Failure failure={error} />}
       {cost?.costs.length === 0 && <p class="faint">No model was called.</p>}
       <table>

@@ -171,6 +171,7 @@ function Head({ id, model, state, facts, at, selected, live }: HeadProps): JSX.E
         <span class="faint">
           {duration(Math.max(0, until - began))}
           {usage.length > 0 && ` · ${usageWords(usage)}`}
+          {state.tenant !== undefined && ` · tenant ${state.tenant}`}
         </span>
         {facts.webUi !== undefined && (
           <a href={facts.webUi} target="_blank" rel="noreferrer">

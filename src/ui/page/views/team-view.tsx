@@ -17,7 +17,8 @@ export function TeamView(): JSX.Element {
         <Schedules />
         <Breakers />
         <Budgets />
-        <Costs />
+        <Costs by="model" />
+        <Costs by="tenant" />
         <Agents />
         <Knowledge />
       </div>
