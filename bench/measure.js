@@ -16,6 +16,12 @@ async function time(work, { count, warmups }) {
   return milliseconds;
 }
 
+/** Returns the list with its first `by` items moved to the end. */
+function rotated(list, by) {
+  const at = by % list.length;
+  return [...list.slice(at), ...list.slice(0, at)];
+}
+
 /** Tables printed since the last call of `takeTables`. */
 const printed = [];
 
@@ -42,4 +48,4 @@ function printTable(rows) {
   }
 }
 
-module.exports = { markdownTable, printTable, summary, takeTables, time };
+module.exports = { markdownTable, printTable, rotated, summary, takeTables, time };

@@ -10,7 +10,7 @@ const { FileArtifactStore } = require('../dist/client');
 const { taskQueue } = require('../dist/core/names');
 const { FileLedger } = require('../dist/storage/file-ledger');
 const { CadreWorker } = require('../dist/workers');
-const { printTable, summary, time } = require('./measure');
+const { printTable, rotated, summary, time } = require('./measure');
 const { withServer } = require('./stack');
 const { measureUndoing } = require('./undoing');
 
@@ -156,11 +156,6 @@ async function historiesOf(start) {
 
 function lists() {
   return Object.fromEntries(TYPES.map((type) => [type, []]));
-}
-
-function rotated(list, by) {
-  const at = by % list.length;
-  return [...list.slice(at), ...list.slice(0, at)];
 }
 
 module.exports = { run };

@@ -17,6 +17,7 @@ const BENCHMARKS = {
   batch: ['two minutes', 'half a minute'],
   'batch-growth': ['ten minutes', 'one minute'],
   saga: ['two minutes', 'half a minute'],
+  run: ['five minutes', 'half a minute'],
   knowledge: ['ten minutes', 'half a minute'],
   election: ['15 minutes', 'two minutes'],
   log: ['two minutes', 'half a minute'],
