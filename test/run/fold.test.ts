@@ -1,3 +1,4 @@
+import { taskDetails } from '../../src/core/task/details';
 import type { TaskEvent } from '../../src/core/task/event';
 import { foldTask } from '../../src/core/task/fold';
 
@@ -26,4 +27,10 @@ test('a caller keeps its checkpoint when its row returns to the batch', () => {
     { type: 'taskFailed', failure: { type: 'BatchStopped', message: '' } },
   ]);
   expect(steps['lead']).toEqual({ kind: 'suspended', handedBack });
+});
+
+test("the details in Temporal's Web UI name the caller of each call", () => {
+  expect(taskDetails(foldTask([...SUSPENDED, scheduled('lead.hotel')]))).toContain(
+    '| lead → lead.hotel | book |',
+  );
 });
