@@ -78,6 +78,31 @@ export const calls = defineTask({
   },
 });
 
+export const dates = defineTask({
+  ...common,
+  input: z.null(),
+  async run(_input, { call }) {
+    const id = z.string().brand<'Id'>();
+    const calendar = modelAgent({
+      ...prompted,
+      output: z.object({
+        id,
+        days: z.array(z.coerce.date()),
+        end: z.coerce.date().optional(),
+        more: z.unknown(),
+      }),
+    });
+    const found = await call(calendar, '');
+    typeOf(found.days).is<string[]>(true);
+    typeOf(found.end).is<string | undefined>(true);
+    typeOf(found.id).is<z.output<typeof id>>(true);
+    typeOf(found.more).is<unknown>(true);
+    // An output of the type `any` stays `any`.
+    Math.abs(await call(modelAgent({ ...prompted, output: z.any() }), ''));
+    typeOf(await call(modelAgent({ ...prompted, output: z.json() }), '')).is<z.core.util.JSONType>(true);
+  },
+});
+
 export const scheduled = defineTask({
   ...common,
   input: z.object({ topic: z.string() }),

@@ -34,6 +34,23 @@ type InputOfAll<Agents> = (Agents extends AgentLike ? (input: InputOf<Agents>) =
   ? Input
   : never;
 
+/** A value after its trip through JSON, which turns a Date into a string. */
+type AsJson<Value> = unknown extends Value
+  ? Value
+  : Value extends string | number | boolean
+    ? Value
+    : Value extends { toJSON(): infer Json }
+      ? Json
+      : Value extends (infer Item)[]
+        ? Item[] extends Value
+          ? AsJson<Item>[]
+          : FieldsAsJson<Value>
+        : Value extends FieldsAsJson<Value>
+          ? Value
+          : FieldsAsJson<Value>;
+
+type FieldsAsJson<Value> = { [Key in keyof Value]: AsJson<Value[Key]> };
+
 /**
  * Runs an agent as a step of the current task, and resolves to its output. A list of agents votes on the input.
  * Rejects with StepFailed if the step fails; `details.failed.failure` is the agent's failure.
@@ -42,4 +59,4 @@ export type CallAgent = <const Who extends AgentLike | readonly AgentLike[]>(
   who: Who,
   input: InputOfAll<AgentOf<Who>>,
   options?: Who extends AgentLike ? AgentCallOptions<OutputOf<Who>> : VoteCallOptions,
-) => Promise<StepOutputOf<Who>>;
+) => Promise<AsJson<StepOutputOf<Who>>>;
