@@ -99,14 +99,14 @@ async function measureLatency(client, { rounds, count, warmups }) {
     const handle = await start();
     await handle.result();
     const history = await historyOf(client, handle.workflowId ?? handle.id);
-    results.push({ name, count: times.length, ...summary(times), ...history });
+    results.push({ name, runs: times.length, ...summary(times), ...history });
   }
   const [byHand, saga] = results;
   printTable([
     ['three steps of 1 KiB', 'runs', 'p50 ms', 'p99 ms', '/ by hand', '/ Saga', 'events', 'history KiB'],
-    ...results.map(({ name, count, p50, p99, events, bytes }) => [
+    ...results.map(({ name, runs, p50, p99, events, bytes }) => [
       name,
-      count,
+      runs,
       p50.toFixed(1),
       p99.toFixed(1),
       (p50 / byHand.p50).toFixed(2),
