@@ -70,13 +70,17 @@ const TASK_OPTIONS = {
 
 /**
  * Returns the timeout of a workflow task. If a worker is killed, another worker gets its task after this
- * time, so the timeout is short. Long histories need more than 3 s to replay.
+ * time, so the timeout is short. Long histories need more than 3 s to replay, and a replay that times out
+ * starts again. The length is unknown for a task that is started by its name or has a function `run`.
  */
 function workflowTaskTimeout([input]: readonly unknown[] = []): '3s' | typeof LONG_WORKFLOW_TASK_TIMEOUT {
   const state = isRecord(input) ? (input['snapshot'] ?? input) : undefined;
   const plan = isRecord(state) ? (state['plan'] ?? state) : undefined;
   const steps = isRecord(plan) ? plan['steps'] : undefined;
-  return Array.isArray(steps) && steps.length > FEW_STEPS ? LONG_WORKFLOW_TASK_TIMEOUT : '3s';
+  const mayBeLong = Array.isArray(steps)
+    ? steps.length > FEW_STEPS || steps.some((step) => isRecord(step) && step['run'] !== undefined)
+    : isRecord(input) && input['task'] !== undefined;
+  return mayBeLong ? LONG_WORKFLOW_TASK_TIMEOUT : '3s';
 }
 
 const FEW_STEPS = 100;
