@@ -39,7 +39,10 @@ async function plainText(source: Source): Promise<string> {
 }
 
 async function pdfText(bytes: Buffer, { name, warn }: Source): Promise<string> {
-  const { getDocumentProxy } = await import('unpdf').catch(notInstalled('unpdf', name));
+  // Webpack cannot bundle this package, so a bundle loads it from node_modules.
+  const { getDocumentProxy } = await import(/* webpackIgnore: true */ 'unpdf').catch(
+    notInstalled('unpdf', name),
+  );
   const pdf = await getDocumentProxy(new Uint8Array(bytes), { verbosity: 0 });
   try {
     let text = '';
