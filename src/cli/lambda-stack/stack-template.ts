@@ -143,6 +143,8 @@ function lambdaFunction({ variables, secrets }: StackSettings, { path, arch, bui
       LoggingConfig: { LogGroup: { Ref: 'LogGroup' } },
       Environment: {
         Variables: {
+          // With more arenas, the resident memory of a warm function keeps growing.
+          MALLOC_ARENA_MAX: '1',
           ...variables,
           ...Object.fromEntries(secrets.map((name) => [name, secretReference(name)])),
           TEMPORAL_ADDRESS: { Ref: 'TemporalAddress' },
