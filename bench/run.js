@@ -47,39 +47,48 @@ const many = defineTask({
 
 function run({ quick }) {
   const options = quick ? QUICK : FULL;
-  return withWorker(async (client) => ({
-    latency: await measureLatency(client, options),
-    growth: await measureGrowth(client, options),
-  }));
+  return withServer({}, (server) =>
+    withWorker(server, { cadre: 'plain' }, (client) =>
+      withWorker(
+        server,
+        { cadre: 'own', workflowsPath: require.resolve('./saga-workflows') },
+        async (own) => ({
+          latency: await measureLatency(client, own, options),
+          growth: await measureGrowth(client, options),
+        }),
+      ),
+    ),
+  );
 }
 
-/** Runs `work(client)` with a server and a worker. */
-function withWorker(work) {
-  return withServer({}, async ({ address, temporal, folder }) => {
-    const connection = await NativeConnection.connect({ address });
-    try {
-      const artifacts = new FileArtifactStore(join(folder, 'artifacts'));
-      const worker = await CadreWorker.create({
-        connection,
-        agents: [booking],
-        tasks: [three, many],
-        artifacts,
-        ledger: new FileLedger(join(folder, 'ledger.db')),
-        workflowsPath: require.resolve('./saga-workflows'),
-      });
-      return await worker.runUntil(() => work(new CadreClient(temporal, { artifacts })));
-    } finally {
-      await connection.close();
-    }
-  });
+/** Runs `work(client)` with a worker of the team `options.cadre`. */
+async function withWorker({ address, temporal, folder }, options, work) {
+  const connection = await NativeConnection.connect({ address });
+  try {
+    const artifacts = new FileArtifactStore(join(folder, 'artifacts'));
+    const worker = await CadreWorker.create({
+      ...options,
+      connection,
+      agents: [booking],
+      tasks: [three, many],
+      artifacts,
+      ledger: new FileLedger(join(folder, `${options.cadre}.db`)),
+    });
+    return await worker.runUntil(() => work(new CadreClient(temporal, { cadre: options.cadre, artifacts })));
+  } finally {
+    await connection.close();
+  }
 }
 
-/** The contenders take turns, because the speed of the machine changes. */
-async function measureLatency(client, { rounds, count, warmups }) {
+/**
+ * The contenders take turns, because the speed of the machine changes. `own` is the client of a team with workflow
+ * code. There, a start by name first looks up whether the task is a workflow.
+ */
+async function measureLatency(client, own, { rounds, count, warmups }) {
   const startWorkflow = (type) =>
     client.temporal.workflow.start(type, {
       workflowId: randomUUID(),
-      taskQueue: taskQueue('cadre'),
+      taskQueue: taskQueue(own.cadre),
       args: [KIBIBYTE],
       workflowTaskTimeout: '3s',
     });
@@ -87,6 +96,7 @@ async function measureLatency(client, { rounds, count, warmups }) {
     { name: 'by hand', start: () => startWorkflow('bareOfThree'), times: [] },
     { name: 'Saga', start: () => startWorkflow('sagaOfThree'), times: [] },
     { name: 'run', start: () => client.start('three', KIBIBYTE), times: [] },
+    { name: 'run, in a team with workflow code', start: () => own.start('three', KIBIBYTE), times: [] },
   ];
   const execute = (start) => async () => (await start()).result();
   for (const { start } of contenders) await time(execute(start), { count: 0, warmups });
