@@ -1,11 +1,10 @@
 /** Parses the options `--context` and `--tenant`. */
-import { existsSync } from 'node:fs';
 import { inputSchemaOf } from '../activities/tasks/input-schema';
 import type { Task } from '../activities/tasks/define-task';
 import { type TaskScope, readScope } from '../core/context/task-scope';
 import { CadreError } from '../core/failures';
 import { isRecord } from '../core/json';
-import { parseJson, readJsonFile } from '../storage/text-file';
+import { parseJsonOption } from './json-option';
 
 export interface ScopeFlags {
   readonly context?: string;
@@ -23,19 +22,10 @@ export const TENANT_OPTION = [
 
 /** Throws InputInvalid or InputTooLarge. */
 export function scopeOfFlags({ context, tenant }: ScopeFlags): TaskScope {
-  return readScope({ context: context === undefined ? undefined : parseContext(context), tenant });
-}
-
-function parseContext(text: string): unknown {
-  const isFile = existsSync(text);
-  try {
-    return isFile ? readJsonFile(text) : parseJson(text);
-  } catch (cause) {
-    const what = isFile
-      ? `The file ${text} of --context is not JSON`
-      : '--context is neither a file nor JSON';
-    throw new CadreError('InputInvalid', `${what}: ${(cause as Error).message}`, { cause });
-  }
+  return readScope({
+    context: context === undefined ? undefined : parseJsonOption('--context', context),
+    tenant,
+  });
 }
 
 /**

@@ -1,13 +1,12 @@
 /** Parses the input of a task from options such as `--field value`, according to the task's schema. */
-import { existsSync } from 'node:fs';
 import type { JsonSchema } from '../activities/json-schema';
 import { inputSchemaOf } from '../activities/tasks/input-schema';
 import type { Task } from '../activities/tasks/define-task';
 import { CadreError, inputInvalid } from '../core/failures';
 import { isRecord } from '../core/json';
 import { correctNumber } from '../core/typed-number';
-import { parseJson, readJsonFile } from '../storage/text-file';
 import { fileFieldOf } from '../core/files/file-field';
+import { parseJsonOption } from './json-option';
 
 /** Options of `cadre run`. A field with one of these names must be passed in `--input`. */
 export const RUN_OPTIONS: readonly string[] = [
@@ -67,7 +66,7 @@ export function fieldsUsage(task: Task): string {
  * invalid JSON.
  */
 export function readFields(args: readonly string[], json: string | undefined, task: Task): unknown {
-  const given = json === undefined ? {} : parseInput(json);
+  const given = json === undefined ? {} : parseJsonOption('--input', json);
   if (args.length === 0) return given;
   const properties = propertiesOf(inputSchemaOf(task));
   const fields: Record<string, unknown> = {};
@@ -86,21 +85,11 @@ export function readFields(args: readonly string[], json: string | undefined, ta
     const value = fileFieldOf(property) ? text : valueOf(name, text, types);
     // A list can be passed item by item, or as a whole.
     fields[name] =
-      types.includes('array') && !Array.isArray(value) ? [...listOf(fields[name]), value] : value;
+      (fileFieldOf(property)?.isList ?? types.includes('array')) && !Array.isArray(value)
+        ? [...listOf(fields[name]), value]
+        : value;
   }
   return { ...(isRecord(given) ? given : {}), ...fields };
-}
-
-/** Parses JSON, or a file with JSON. Files help in shells that remove quotation marks. */
-function parseInput(text: string): unknown {
-  const isFile = existsSync(text);
-  try {
-    return isFile ? readJsonFile(text) : parseJson(text);
-  } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
-    const what = isFile ? `The file ${text} of --input` : '--input';
-    throw new CadreError('InputInvalid', `${what} is not JSON: ${reason}`, { cause });
-  }
 }
 
 function listOf(value: unknown): readonly unknown[] {
