@@ -12,6 +12,7 @@ import { phaseWords } from '../core/task/details';
 import { TaskProjection } from '../core/task/projection';
 import { type TaskState, isOpen, planStep } from '../core/task/state';
 import type { ArtifactStore } from '../storage/artifact-store';
+import { storeFiles } from '../storage/files/store-file';
 import { store } from '../storage/stored-values';
 import { type BatchSource, readRow } from './batch/read-row';
 import { isNotFound } from './grpc-status';
@@ -41,7 +42,8 @@ export async function makeMessage(
     throw inputInvalid('`name`', 'up to 63 letters, digits, ".", ":", "_" or "-"', name);
   if (typeof id !== 'string' || !MESSAGE_ID.test(id))
     throw inputInvalid('`id`', '1 to 100 printable ASCII characters', id);
-  return { id, name, data: await storeData(artifacts, data ?? null), sentAt: Date.now() };
+  const value = await storeFiles(artifacts, data ?? null);
+  return { id, name, data: await storeData(artifacts, value), sentAt: Date.now() };
 }
 
 async function storeData(artifacts: ArtifactStore, data: unknown): Promise<Stored> {

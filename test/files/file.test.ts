@@ -7,6 +7,7 @@ import { fieldsUsage, readFields } from '../../src/cli/task-fields';
 import { NO_STORE, storeFile, storeFiles, storePath } from '../../src/storage/files/store-file';
 import { callTask } from '../../src/testing';
 import { checkBatch } from '../../src/workers/check-batch';
+import { until } from '../support/cli';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
 import { TemporaryFolder } from '../support/temporary-folder';
 import { PDF, png } from './samples';
@@ -35,6 +36,13 @@ const read = defineTask({
     if (fail) throw ApplicationFailure.nonRetryable('no', 'Refused');
     return lines;
   },
+});
+const inbox = defineTask({
+  name: 'inbox',
+  description: 'Reads the file of a message after an approval',
+  input: z.object({}),
+  run: async (_input, { call, receive }) =>
+    call(reader, await receive('scanned', { schema: z.object({ scan: file() }) }), { approval: true }),
 });
 const config = { agents: [reader], tasks: [read], embedded: false };
 
@@ -106,10 +114,34 @@ test('the command line takes paths', async () => {
   );
 });
 
+test('the command line takes paths at any depth, and only in file fields', async () => {
+  const path = saved('deep.pdf', PDF);
+  const page = z.object({ scan: file().describe('The page').optional(), title: z.string() });
+  const input = z.object({ pages: z.array(page).nullable(), extra: z.array(file()).nullable() });
+  const book = defineTask({ name: 'book', description: 'Reads', input, run: () => null });
+  const args = ['--pages', JSON.stringify([{ scan: path, title: path }]), '--extra', path];
+  expect(await withStoredFiles(book, readFields(args, undefined, book), () => NO_STORE)).toMatchObject({
+    pages: [{ scan: { name: 'deep.pdf' }, title: path }],
+    extra: [{ name: 'deep.pdf' }],
+  });
+});
+
+test('the files of a folder go to a required field before an optional one', async () => {
+  saved('letters/a.pdf', PDF);
+  const input = z.object({ logo: file().optional(), scan: file() });
+  const letter = defineTask({ name: 'letter', description: 'Reads', input, run: () => null });
+  expect(await checkBatch(letter, join(folder.path, 'letters'))).toMatchObject({ rows: 1, problems: [] });
+});
+
+test('a path in a table is refused with the way to pass files', async () => {
+  const check = await checkBatch(read, saved('paths.csv', 'scan\na.pdf\n'));
+  expect(JSON.stringify(check.problems)).toContain('run the batch over their folder');
+});
+
 describe('on a server', () => {
   let cadre: ServerCadre;
   beforeAll(async () => {
-    cadre = await startServerCadre([reader], { tasks: [read] });
+    cadre = await startServerCadre([reader], { tasks: [read, inbox] });
   });
   afterAll(() => cadre.close());
 
@@ -127,6 +159,22 @@ describe('on a server', () => {
     const failing = await cadre.client.start<typeof read>('read', { scan, fail: true });
     await expect(failing.result()).rejects.toThrow('no');
     expect(undone).toEqual([content.length]);
+  });
+
+  test('the file of a message reaches an approval, the agent and a fork', async () => {
+    const task = await cadre.client.start('inbox', {});
+    await task.send('scanned', { scan: new File([PDF], 'late.pdf') });
+    const approve = async (one: typeof task): Promise<unknown> => {
+      await until(() => one.question('reader').then(Boolean, () => false));
+      const question = await one.question('reader');
+      expect(JSON.stringify(question)).toContain('late.pdf');
+      await one.answer('reader', 'yes', { hash: question.hash });
+      return one.result();
+    };
+    await until(() => task.question('reader').then(Boolean, () => false));
+    const fork = cadre.client.task((await cadre.client.fork(task.id)).id);
+    const line = `late.pdf application/pdf ${PDF.length}`;
+    expect(await Promise.all([task, fork].map(approve))).toEqual([line, line]);
   });
 
   test('a batch gets the files of a folder, and a file of another type fails alone', async () => {

@@ -3,9 +3,10 @@ import { isRecord } from '../../core/json';
 import type { Task } from '../tasks/define-task';
 import { inputSchemaOf } from '../tasks/input-schema';
 
-/** Returns the field that gets the file in a batch over a folder: the task's first field for one file. */
+/** Returns the field that gets the file in a batch over a folder: the first field for one file, required fields first. */
 export function rowFileField(task: Task): string | undefined {
-  const { properties } = inputSchemaOf(task);
+  const { properties, required } = inputSchemaOf(task);
   if (!isRecord(properties)) return undefined;
-  return Object.keys(properties).find((name) => fileFieldOf(properties[name])?.isList === false);
+  const names = Object.keys(properties).filter((name) => fileFieldOf(properties[name])?.isList === false);
+  return names.find((name) => Array.isArray(required) && required.includes(name)) ?? names[0];
 }

@@ -56,6 +56,7 @@ export function cellValue(cell: string, column: Column): unknown {
   }
   if (marks.includes('preprocess') || marks.includes('catch')) return text;
   if (isNumeric(field) && /[%‰\p{Sc}]/u.test(text)) reason = ': write it without currency and percent signs';
+  if (field.isFile) reason = ': a table cannot name files, so run the batch over their folder';
   const message = `Expected ${expectedOf(field)} in the field "${column.name}", got "${oneLine(text, SHOWN_LENGTH)}"${reason}`;
   throw new CadreError('InputInvalid', message);
 }
@@ -68,6 +69,7 @@ function emptyValue(cell: string, { types, hasDefault, isRequired }: Field): unk
 
 function expectedOf(field: Field): string {
   const kinds = [
+    field.isFile && 'a stored file',
     isNumeric(field) && 'a number',
     field.types.includes('boolean') && 'true or false',
     isDate(field) && 'a date such as 2026-11-22',

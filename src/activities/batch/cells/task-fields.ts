@@ -1,4 +1,5 @@
 import { CadreError } from '../../../core/failures';
+import { fileFieldOf } from '../../../core/files/file-field';
 import { folded } from '../../../core/folded';
 import { isRecord } from '../../../core/json';
 import type { JsonSchema } from '../../json-schema';
@@ -16,6 +17,8 @@ export interface Field {
   readonly marks: readonly unknown[];
   /** True if the field accepts texts without a format or a list of choices. */
   readonly isText: boolean;
+  /** True if the field takes one file or a list of files. */
+  readonly isFile: boolean;
   readonly isRequired: boolean;
   readonly hasDefault: boolean;
 }
@@ -91,6 +94,7 @@ function fieldOf(name: string, schemas: readonly JsonSchema[], isRequired: boole
       (one) =>
         [one['type']].flat().includes('string') && !('format' in one || 'enum' in one || 'const' in one),
     ),
+    isFile: schemas.some((one) => fileFieldOf(one) !== undefined),
     isRequired: isRequired && !hasDefault,
     hasDefault,
   };
