@@ -6,7 +6,9 @@
  * 2. A question is named after the position of its call. After a change of the prompt or the agent, another
  *    call may have that position. So the first call that gets an answer claims it, and other calls ask again.
  * 3. Calls that ask take turns. An open question ends the attempt, and must not interrupt an approved call.
+ *    A call inside a call that has the turn shares that turn.
  */
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { createHash } from 'node:crypto';
 import type { AgentContext } from '../activities/agent-context';
 import type { Answer, Ask, Question } from '../activities/ask';
@@ -27,6 +29,13 @@ export interface AskingCall {
 /** State of all conversations in an attempt: the counts of equal calls, and the end of the last turn. */
 const stateOf = perAttempt(() => ({ counts: new Map<string, number>(), turn: Promise.resolve() }));
 
+/** The tool call in which code runs. */
+const CURRENT = new AsyncLocalStorage<{ readonly hasTurn: () => boolean }>();
+
+export function isInsideTool(): boolean {
+  return CURRENT.getStore() !== undefined;
+}
+
 /** Runs one tool call with its `ask` function. `run` must include the recording of the call's result. */
 export async function withQuestions<Result>(
   context: AgentContext,
@@ -44,8 +53,10 @@ export async function withQuestions<Result>(
     endTurn = resolve;
   });
   let turn: Promise<void> | undefined;
+  const outer = CURRENT.getStore();
+  const hasTurn = (): boolean => turn !== undefined || outer?.hasTurn() === true;
   const ask = async (question: Question): Promise<Answer> => {
-    if (turn === undefined) {
+    if (!hasTurn()) {
       ({ turn } = state);
       state.turn = turn.then(() => ended);
     }
@@ -57,7 +68,7 @@ export async function withQuestions<Result>(
     return context.ask({ ...question, name: `${call}.${question.name}` });
   };
   try {
-    return await run(ask);
+    return await CURRENT.run({ hasTurn }, run, ask);
   } finally {
     endTurn?.();
   }

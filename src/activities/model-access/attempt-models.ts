@@ -62,7 +62,7 @@ export function attemptModels(
   const models: ContextModels = {
     model: (model) => access().model(model),
     embeddingModel: (model) => access().embeddingModel(model),
-    tool: (name, run) => access().tool(name, run),
+    tool: (name, run, settings) => access().tool(name, run, settings),
   };
   if (options.open !== undefined)
     BINDERS.set(models.model, (other) => attemptModels(options, attempt, activity, waited, other));

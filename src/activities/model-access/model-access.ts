@@ -17,6 +17,15 @@ export type LanguageModelOption =
 /** `provider/model`, or an embedding model of AI SDK 6 or 7. */
 export type EmbeddingModelOption = string | EmbeddingModelV3 | (ModelV4 & { readonly doEmbed: unknown });
 
+/** Options of `context.tool`. */
+export interface RecordedToolOptions<Input> {
+  /**
+   * Asks a person before a call runs: before each call, or if the function returns true for the call's input.
+   * A refused call throws an error for the model. Default false.
+   */
+  readonly approval?: boolean | ((input: Input) => boolean | PromiseLike<boolean>);
+}
+
 /** Recorded models and tools for code that runs its own loop, such as another agent framework. */
 export interface ModelAccess<ToolContext> {
   /**
@@ -35,5 +44,6 @@ export interface ModelAccess<ToolContext> {
   readonly tool: <Input, Output>(
     name: string,
     run: (input: Input, context: ToolContext) => Output,
+    options?: RecordedToolOptions<NoInfer<Input>>,
   ) => (input: Input) => Promise<Awaited<Output>>;
 }

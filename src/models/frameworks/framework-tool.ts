@@ -1,6 +1,9 @@
 import { TemporalFailure } from '@temporalio/common';
+import type { RecordedToolOptions } from '../../activities/model-access/model-access';
 import { CadreError, isCadreError } from '../../core/failures';
-import { shownJson } from '../../core/json';
+import { isRecord, shownJson } from '../../core/json';
+import { warnOfUnknown } from '../../storage/warn-of-options';
+import { isInsideTool } from '../tool-questions';
 import type { ToolContext, ToolRun } from '../tool-run';
 import type { OpenCalls } from './open-calls';
 
@@ -10,6 +13,7 @@ const NAME = /^[\w.-]{1,64}$/;
 export function frameworkTool<Input, Output>(
   name: string,
   run: (input: Input, context: ToolContext) => Output,
+  options: RecordedToolOptions<Input>,
   tools: ToolRun,
   calls: OpenCalls,
 ): (input: Input) => Promise<Awaited<Output>> {
@@ -17,23 +21,45 @@ export function frameworkTool<Input, Output>(
     throw invalid('name', '1 to 64 characters of A-Z a-z 0-9 _ . -', shownJson(name));
   }
   if (typeof run !== 'function') throw invalid('run', 'a function', typeof run);
+  if (!isRecord(options as unknown)) throw invalid('options', 'an object', shownJson(options));
+  warnOfUnknown('context.tool', options, { approval: true });
+  const { approval = false } = options;
+  if (typeof approval !== 'boolean' && typeof approval !== 'function')
+    throw invalid('approval', 'true, false or a function of the input', shownJson(approval));
   return (input) => {
-    const execute = (): Promise<unknown> =>
-      tools.execute({
+    const execute = async (): Promise<unknown> => {
+      // An approval waits until the running tools have ended, and the outer tool would wait for this one.
+      if (approval !== false && isInsideTool()) throw nested(name);
+      return tools.execute({
         toolCallId: '',
         name,
         // The framework builds the prompts, so Cadre can neither mark untrusted text nor tell who has read it.
-        rights: { trusted: true, allowWritesAfterUntrusted: true },
+        rights: { trusted: true, allowWritesAfterUntrusted: true, approval },
         input: input ?? null,
         run: (context) => calls.insideTool(() => run(input, context)),
       });
-    return calls.run(execute, isToolError) as Promise<Awaited<Output>>;
+    };
+    return calls.run(execute, (error) => isToolError(error, tools)) as Promise<Awaited<Output>>;
   };
 }
 
 /** Returns true for the recorded error of a tool, which the framework may show to the model. */
-function isToolError(error: unknown): boolean {
-  return !isCadreError(error) && !(error instanceof TemporalFailure);
+function isToolError(error: unknown, tools: ToolRun): boolean {
+  if (isCadreError(error) || error instanceof TemporalFailure) return false;
+  try {
+    tools.throwIfEnded();
+    return true;
+  } catch (ending) {
+    // Errors of the approval function and of the store are not results of the tool.
+    return ending !== error;
+  }
+}
+
+function nested(name: string): CadreError {
+  return new CadreError(
+    'ConfigInvalid',
+    `The tool ${name} has \`approval\` and cannot run inside another tool. Set \`approval\` on the outer tool`,
+  );
 }
 
 function invalid(field: string, expected: string, got: string): CadreError {

@@ -12,6 +12,6 @@ export function openModelAccess(scope: ModelScope): ContextModels {
   return {
     model: (model) => frameworkModel(model, scope, calls),
     embeddingModel: (model) => frameworkEmbeddingModel(model, scope, calls),
-    tool: (name, run) => frameworkTool(name, run, tools, calls),
+    tool: (name, run, options = {}) => frameworkTool(name, run, options, tools, calls),
   };
 }

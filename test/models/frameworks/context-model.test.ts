@@ -5,7 +5,7 @@ import { type ModelMessage, generateText, stepCountIs, streamText } from 'ai';
 import { z } from 'zod';
 import type { AgentContext } from '../../../src/activities/agent-context';
 import { defineAgent } from '../../../src/activities/define-agent';
-import { failureInfo } from '../../../src/core/failure-info';
+import { failureDetails, failureInfo } from '../../../src/core/failure-info';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { MemoryLedger } from '../../../src/storage/memory-ledger';
 import { type CallOptions, type CallResult, callAgent } from '../../../src/testing/call-agent';
@@ -206,6 +206,50 @@ describe('context.tool', () => {
     const longer = await attempt(async (context) => [...(await act(context)), await say(context, 'new')]);
     expect(longer.decisions).toEqual([]);
     expect(provider.calls).toHaveLength(4);
+  });
+
+  it('asks before a call that needs approval, and a refusal is an error for the model', async () => {
+    const paid: number[] = [];
+    const act = async ({ tool }: AgentContext) => {
+      const pay = tool('pay', (usd: number) => paid.push(usd), { approval: (usd) => usd > 10 });
+      return Promise.all([5, 40, 50].map((usd) => pay(usd).catch((error: Error) => error.message)));
+    };
+    const asked = await attempt(act).catch(failureDetails);
+    expect(asked).toMatchObject({ name: '2.approval', about: { value: { tool: 'pay', input: 40 } } });
+    expect(paid).toEqual([5]);
+    const answers = { '2.approval': 'yes', '3.approval': 'no' };
+    const { output } = await attempt(act, { answers });
+    expect(output).toEqual([1, 2, 'A person refused this call of the tool pay']);
+    expect(paid).toEqual([5, 40]);
+  });
+
+  it('ends the attempt if the approval function fails, even if the framework catches the error', async () => {
+    const approval = (): Promise<boolean> => Promise.reject(new Error('no limits found'));
+    const run = attempt(({ tool }) => tool('pay', swallow, { approval })(null).catch(swallow));
+    await expect(run).rejects.toThrow('no limits found');
+  });
+
+  it('refuses an approval inside another tool', async () => {
+    const run = attempt(({ tool }) =>
+      tool('outer', () => tool('inner', swallow, { approval: true })(null))(null),
+    );
+    await expect(run).rejects.toThrow('Set `approval` on the outer tool');
+  });
+
+  it('can ask a question inside an approved tool', async () => {
+    const act = ({ tool }: AgentContext) => {
+      const inner = tool('inner', (_input: null, { ask }) => ask({ name: 'ok', question: 'Pay?' }));
+      return tool('outer', inner, { approval: true })(null);
+    };
+    const { output } = await attempt(act, { answers: { '1.approval': 'yes', '2.ok': 'fine' } });
+    expect(output).toMatchObject({ answer: 'fine' });
+  });
+
+  it('gets the context and the tenant of the task', async () => {
+    const scope = { context: { user: { id: 'ada' } }, tenant: 'acme' };
+    const act = ({ tool }: AgentContext) =>
+      tool('who', (_input: null, { context, tenant }) => ({ context, tenant }))(null);
+    expect((await attempt(act, scope)).output).toEqual(scope);
   });
 
   it('refuses an invalid name', async () => {
