@@ -1,5 +1,6 @@
 // Each call of `attempt` is a new attempt of one step. Only the stores and the answers remain, as after a restart.
 import { ToolLoopAgent, tool } from 'ai';
+import { MockLanguageModelV3 } from 'ai/test';
 import { z } from 'zod';
 import type { AnyAgent } from '../../src/activities/define-agent';
 import { failureDetails, failureInfo } from '../../src/core/failure-info';
@@ -109,6 +110,48 @@ describe.each(['write', 'read'] as const)('equal calls of a %s tool each need an
   ])('%s', async (_how, turns) => {
     await complete(payer({ approval: true, effect }), turns, ['yes', 'no', 'no']);
     expect(paid).toEqual([40]);
+  });
+});
+
+describe('two calls with the same id each show their own input', () => {
+  // The scripted model refuses a conversation with equal ids.
+  const twice = ['{"usd":40}', '{"usd":50}'].map(
+    (sent) => ({ type: 'tool-call', toolCallId: 'call_0', toolName: 'pay', input: sent }) as const,
+  );
+  const lenient = new MockLanguageModelV3({
+    doGenerate: async ({ prompt }) => ({
+      content: prompt.at(-1)?.role === 'tool' ? [{ type: 'text', text: 'done' }] : twice,
+      finishReason: { unified: 'stop', raw: 'stop' },
+      usage: {
+        inputTokens: { total: 1, noCache: 1, cacheRead: 0, cacheWrite: 0 },
+        outputTokens: { total: 1, text: 1, reasoning: 0 },
+      },
+      warnings: [],
+    }),
+  });
+
+  test.each([
+    ['with `approval`', true, (usd: number) => ({ input: { usd } })],
+    ['after untrusted text from a caller', false, (usd: number) => ({ usd })],
+  ])('%s', async (_when, approval, about) => {
+    const run = ({ usd }: Payment): number => paid.push(usd);
+    const tools = { pay: { description: 'Pays', input, approval, run } };
+    const inner = modelAgent({ ...COMMON, model: lenient, instructions: 'Pay.', tools });
+    const who: AnyAgent = {
+      ...inner,
+      act: (given, context) => inner.act(given, { ...context, caller: 'run' }),
+    };
+    const next = (): Promise<unknown> => attempt(who, [], { inputFrom: ['letter'] });
+    for (const [usd, reply] of [
+      [40, 'no'],
+      [50, 'yes'],
+    ] as const) {
+      const question = (await next().catch(failureDetails)) as QuestionFailure;
+      expect(question).toMatchObject({ about: { value: about(usd) } });
+      answers[question.name] = reply;
+    }
+    expect(await next()).toMatchObject({ output: 'done' });
+    expect(paid).toEqual([50]);
   });
 });
 
