@@ -1,4 +1,5 @@
 // Context and tenant on the paths that test/guarantees does not have.
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { activityInfo } from '@temporalio/activity';
 import { temporal as proto } from '@temporalio/proto';
@@ -6,6 +7,8 @@ import { z } from 'zod';
 import { type Agent, defineAgent, defineTask, modelAgent, step } from '../../src';
 import type { BatchOptions } from '../../src/client/batch';
 import { parseRowId } from '../../src/core/batch';
+import type { FileArtifactStore } from '../../src/storage/artifact-store';
+import { TestCadre } from '../../src/testing';
 import { relay } from '../context/workflows';
 import { modelOfFile } from '../models/scripted';
 import { HostedCli } from '../support/hosted-cli';
@@ -52,18 +55,39 @@ const write = defineTask({
     return { run: { context, tenant }, agent: await call(mirror, {}) };
   },
 });
+const undone: unknown[] = [];
+const holder = defineAgent({
+  ...common,
+  name: 'holder',
+  output: z.null(),
+  act: () => null,
+  compensate: (_step, { context, tenant }) => void undone.push({ context, tenant }),
+});
+const hold = defineTask({
+  ...common,
+  name: 'hold',
+  run: (_input, { call, receive }) => call(holder, {}).then(() => receive('never')),
+});
+const greeter = modelAgent({
+  ...common,
+  name: 'greeter',
+  model: 'openai/gpt-5-mini',
+  instructions: (_input, { tenant }) => `You work for ${tenant}.`,
+  prompt: (_input, { context }) => `Greet ${context.user.id}.`,
+});
 const relayed = defineTask({ ...common, name: 'relayed', workflow: relay });
 
 let cadre: ServerCadre;
 const folder = new TemporaryFolder();
 let cli: HostedCli;
 beforeAll(async () => {
-  cadre = await startServerCadre([mirror, writer, voter('one'), voter('two')], {
-    tasks: [look, write, relayed],
+  cadre = await startServerCadre([mirror, writer, holder, voter('one'), voter('two')], {
+    tasks: [look, write, hold, relayed],
     workflowsPath: join(__dirname, '..', 'context', 'workflows.ts'),
     tenantBudget: { calls: 100 },
   });
-  cli = new HostedCli(folder, { TEMPORAL_ADDRESS: cadre.server.address });
+  const CADRE_ARTIFACTS = (cadre.client.artifacts as FileArtifactStore).folder;
+  cli = new HostedCli(folder, { TEMPORAL_ADDRESS: cadre.server.address, CADRE_ARTIFACTS });
   model.becomes(() => 'written');
 }, 120_000);
 afterAll(async () => {
@@ -97,6 +121,38 @@ test('a resumed task and a fork keep both values and the fairness key', async ()
   const fork = await client.fork(task.id, { budget: { steps: 5 } });
   for (const next of [client.task(fork.id), await task.resume({ budget: { steps: 5 } })])
     expect(await next.result()).toEqual({ run: SCOPE, agent: SEEN });
+});
+
+test('the compensations of a terminated task get both values', async () => {
+  const { client } = cadre;
+  const task = await client.start('hold', {}, SCOPE);
+  await until(async () => 'holder' in (await task.outputs()));
+  await client.temporal.workflow.getHandle(task.id).terminate();
+  const resumed = await client.resumeSaga(task.id);
+  await Promise.allSettled([resumed.result()]);
+  expect(undone).toEqual([SCOPE]);
+  const { raw } = await client.temporal.workflow.getHandle(resumed.id).describe();
+  expect(raw.workflowExecutionInfo?.priority?.fairnessKey).toBe('acme');
+});
+
+test('TestCadre passes both values to prompt functions, and applies tenantBudget', async () => {
+  const greet = defineTask({ ...common, name: 'greet', plan: () => step(greeter, {}) });
+  const team = await TestCadre.create({ agents: [greeter], tasks: [greet], tenantBudget: { calls: 1 } });
+  try {
+    const run = async (): Promise<unknown> => (await team.client.start('greet', {}, SCOPE)).result();
+    expect(await run()).toBe('written');
+    expect(JSON.stringify(model.calls.at(-1)?.request.body)).toMatch(/You work for acme\.[^]*Greet ada\./);
+    await expect(run()).rejects.toMatchObject({ type: 'BudgetReached' });
+  } finally {
+    await team.close();
+  }
+});
+
+test('cadre batch passes --context and --tenant', async () => {
+  const args = ['batch', folder.write('flags.jsonl', '{"id":"flags"}\n'), '--task', 'look', '--no-worker'];
+  const flags = ['--context', JSON.stringify(SCOPE.context), '--tenant', 'acme', '--out', 'flags.out.jsonl'];
+  expect(await cli.run([...args, ...flags])).toMatchObject({ code: 0 });
+  expect(readFileSync(join(folder.path, 'flags.out.jsonl'), 'utf8')).toContain(JSON.stringify(SEEN));
 });
 
 test('a batch with another context or tenant reuses no results', async () => {
