@@ -1,4 +1,6 @@
 import { join } from 'node:path';
+// Once a concurrent test has ended, Jest refuses to load modules until the next one starts. So load them here.
+import '@ai-sdk/openai';
 // The team imports the built package, and `callTask` must come from the same copy.
 import { Replica } from 'cadre/knowledge';
 import { callTask } from 'cadre/testing';
@@ -7,15 +9,14 @@ import { foldTask } from '../../../src/core/task/fold';
 import { usageOf } from '../../../src/core/task/usage';
 import { totalOf } from '../../../src/core/usage';
 import { CONFIG } from '../stage/hosts';
+import team from '../team/cadre.config';
 import type { PathContext, Start } from './path';
 import { outcomeOfError } from './tasks';
 
 /** Runs the steps with `callTask`. */
-export function inProcess({ cell, service, folder, config: changes = {} }: PathContext): Start {
+export function inProcess({ cell, service, config: changes = {} }: PathContext): Start {
   const workflows = join(CONFIG, '..', 'workflows');
-  // Jest loads a JavaScript configuration itself, so the agents see the `process.env` of the test.
-  const source = `module.exports = { ...require(${JSON.stringify(CONFIG)}).default, ...${JSON.stringify({ ...changes, workflows })} };`;
-  const config = folder.write(`${cell}.config.js`, source);
+  const config = { ...team, ...changes, workflows };
   const knowledge = Replica.create('test');
   return async (steps, { answers: given = {}, ...limits } = {}) => {
     const answered = (step: string): void => void service.receive({ name: `${step} answered` });
