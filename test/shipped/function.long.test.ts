@@ -111,6 +111,11 @@ describe.each(SDKS)('the built function with Temporal SDK %s', (sdk) => {
     expect(model.calls.at(-1)?.request.messages[0]?.files).toMatchObject([{ mediaType: 'application/pdf' }]);
   });
 
+  test('runs `context.model` and `context.tool` with a tenant', async () => {
+    expect(await run('foreigner', '--tenant', 'acme')).toMatchObject({ status: 'completed' });
+    expect(model.calls.at(-1)?.request.messages.at(-1)?.text).toContain('tenant acme');
+  });
+
   test('calls MCP servers over standard input and over HTTP', async () => {
     expect(await run('mcp')).toMatchObject({
       status: 'completed',

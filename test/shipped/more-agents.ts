@@ -1,4 +1,5 @@
 /** Agents and tasks that the test copies into the project of `cadre init --model`. */
+import { generateText, stepCountIs } from 'ai';
 import { defineAgent, defineTask, file, modelAgent, step } from 'cadre';
 import { z } from 'zod';
 
@@ -94,13 +95,26 @@ const supervisor = modelAgent({
   agents: [reserver],
 });
 
+const foreigner = defineAgent({
+  name: 'foreigner',
+  description: 'Runs its own tool loop',
+  input: nothing,
+  output: z.string(),
+  async act(_input, { model, tool }) {
+    const execute = tool('whoAmI', (_nothing: object, { tenant }) => `tenant ${tenant}`);
+    const tools = { whoAmI: { inputSchema: nothing, execute } };
+    return (await generateText({ model: model(), prompt: instructions, tools, stopWhen: stepCountIs(2) }))
+      .text;
+  },
+});
+
 const scan = z.object({ scan: file() });
 const reader = modelAgent({ name: 'reader', description: 'Reads a scan', instructions, input: scan });
 
-export const agents = [...providerAgents, reader, mcp, cashier, booker, decliner, supervisor];
+export const agents = [...providerAgents, reader, mcp, foreigner, cashier, booker, decliner, supervisor];
 
 export const tasks = [
-  ...[...providerAgents, mcp].map((agent) =>
+  ...[...providerAgents, mcp, foreigner].map((agent) =>
     defineTask({ name: agent.name, description: agent.name, input: nothing, plan: () => step(agent, {}) }),
   ),
   defineTask({
