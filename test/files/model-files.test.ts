@@ -67,3 +67,38 @@ test.each([
   expect(model.calls.map(({ request }) => request.turn)).toEqual([1, 2, 2]);
   expect(sentFiles()).toMatchObject([[{ data: png() }], [{ data: png() }], [{ data: png() }]]);
 });
+
+describe('another agent', () => {
+  const common = { description: 'd', instructions: 'Read.' };
+  const isFile = [{ mediaType: 'image/png', data: png() }];
+  /** Returns the reference to the file, as a model copies it from its prompt. */
+  const copied = (prompt = ''): unknown => JSON.parse(/\{"scan":.*?\}\}/.exec(prompt)?.[0] ?? '{}');
+
+  test.each([
+    ['without an input', {}],
+    ['with a prompt function', { prompt: () => 'Total?' }],
+    ['with a file field, once', { input }],
+  ])('gets the file after a handoff %s', async (_title, fields) => {
+    const last = modelAgent({ ...common, name: 'last' });
+    const next = modelAgent({ ...common, name: 'next', handoffs: [last], ...(fields as object) });
+    model.becomes(({ tools: [tool], messages }) => {
+      const given = tool?.name === 'transfer_to_next' && 'input' in fields ? copied(messages[0]?.text) : {};
+      return tool === undefined
+        ? 'forty'
+        : { kind: 'answer', toolCalls: [{ name: tool.name, input: given }] };
+    });
+    expect(await read(modelAgent({ ...common, name: 'reader', input, handoffs: [next] }))).toBe('forty');
+    expect(sentFiles()).toMatchObject([isFile, isFile, isFile]);
+  });
+
+  test('gets the file as a delegate with a file field', async () => {
+    const expert = modelAgent({ ...common, name: 'expert', input });
+    model.becomes(({ tools, turn, messages }) =>
+      tools.length === 0 || turn > 1
+        ? 'forty'
+        : { kind: 'answer', toolCalls: [{ name: 'expert', input: copied(messages[0]?.text) }] },
+    );
+    expect(await read(modelAgent({ ...common, name: 'reader', input, agents: [expert] }))).toBe('forty');
+    expect(sentFiles()).toMatchObject([isFile, isFile, isFile]);
+  });
+});

@@ -11,6 +11,15 @@ export interface MessageWithFiles {
 }
 type UserPart = Extract<ModelMessage, { role: 'user' }>['content'][number];
 
+/** The stored file from which a part was made. */
+const ORIGINS = new WeakMap<object, StoredFile>();
+
+/** Returns the stored files whose contents are in `messages`. */
+export function storedFilesOf(messages: readonly ModelMessage[]): StoredFile[] {
+  const parts = messages.flatMap(({ content }): object[] => (typeof content === 'string' ? [] : content));
+  return parts.flatMap((part) => ORIGINS.get(part) ?? []);
+}
+
 /** Replaces each stored file in `messages` by its content. Throws ArtifactMissing. */
 export function withFileContents(
   messages: readonly (ModelMessage | MessageWithFiles)[],
@@ -34,6 +43,8 @@ export function withEmptyFiles(message: unknown): unknown {
   return { ...message, content };
 }
 
-function filePart({ name, mediaType }: StoredFile, data: string): FilePart {
-  return { type: 'file', filename: name, mediaType, data };
+function filePart(file: StoredFile, data: string): FilePart {
+  const part: FilePart = { type: 'file', filename: file.name, mediaType: file.mediaType, data };
+  ORIGINS.set(part, file);
+  return part;
 }
