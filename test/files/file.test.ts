@@ -117,8 +117,8 @@ test('the command line takes paths', async () => {
 test('the command line takes paths at any depth, and only in file fields', async () => {
   const path = saved('deep.pdf', PDF);
   const page = z.object({ scan: file().describe('The page').optional(), title: z.string() });
-  const input = z.object({ pages: z.array(page).nullable(), extra: z.array(file()).nullable() });
-  const book = defineTask({ name: 'book', description: 'Reads', input, run: () => null });
+  const schema = z.object({ pages: z.array(page).nullable(), extra: z.array(file()).nullable() });
+  const book = defineTask({ name: 'book', description: 'Reads', input: schema, run: () => null });
   const args = ['--pages', JSON.stringify([{ scan: path, title: path }]), '--extra', path];
   expect(await withStoredFiles(book, readFields(args, undefined, book), () => NO_STORE)).toMatchObject({
     pages: [{ scan: { name: 'deep.pdf' }, title: path }],
@@ -128,8 +128,8 @@ test('the command line takes paths at any depth, and only in file fields', async
 
 test('the files of a folder go to a required field before an optional one', async () => {
   saved('letters/a.pdf', PDF);
-  const input = z.object({ logo: file().optional(), scan: file() });
-  const letter = defineTask({ name: 'letter', description: 'Reads', input, run: () => null });
+  const schema = z.object({ logo: file().optional(), scan: file() });
+  const letter = defineTask({ name: 'letter', description: 'Reads', input: schema, run: () => null });
   expect(await checkBatch(letter, join(folder.path, 'letters'))).toMatchObject({ rows: 1, problems: [] });
 });
 

@@ -80,7 +80,7 @@ describe('another agent', () => {
     ['with a file field, once', { input }],
   ])('gets the file after a handoff %s', async (_title, fields) => {
     const last = modelAgent({ ...common, name: 'last' });
-    const next = modelAgent({ ...common, name: 'next', handoffs: [last], ...(fields as object) });
+    const next = modelAgent({ ...common, name: 'next', handoffs: [last], ...fields });
     model.becomes(({ tools: [tool], messages }) => {
       const given = tool?.name === 'transfer_to_next' && 'input' in fields ? copied(messages[0]?.text) : {};
       return tool === undefined

@@ -1,7 +1,7 @@
 import { TemporalFailure } from '@temporalio/common';
 import type { RecordedToolOptions } from '../../activities/model-access/model-access';
 import { CadreError, isCadreError } from '../../core/failures';
-import { isRecord, shownJson } from '../../core/json';
+import { shownJson } from '../../core/json';
 import { warnOfUnknown } from '../../storage/warn-of-options';
 import { isInsideTool } from '../tool-questions';
 import type { ToolContext, ToolRun } from '../tool-run';
@@ -21,7 +21,8 @@ export function frameworkTool<Input, Output>(
     throw invalid('name', '1 to 64 characters of A-Z a-z 0-9 _ . -', shownJson(name));
   }
   if (typeof run !== 'function') throw invalid('run', 'a function', typeof run);
-  if (!isRecord(options as unknown)) throw invalid('options', 'an object', shownJson(options));
+  if (typeof options !== 'object' || options === null)
+    throw invalid('options', 'an object', shownJson(options));
   warnOfUnknown('context.tool', options, { approval: true });
   const { approval = false } = options;
   if (typeof approval !== 'boolean' && typeof approval !== 'function')
