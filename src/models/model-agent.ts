@@ -23,6 +23,7 @@ import {
   converse,
   modelName,
 } from './conversation';
+import { withHandedFiles } from './files/handed-files';
 import { openMcpTools } from './mcp/mcp-tools';
 import { type McpServers, checkServers } from './mcp/mcp-server';
 import { type AnyTools, type ModelTools, aiTools, checkAllRights, checkTools } from './model-tools';
@@ -210,7 +211,7 @@ export function modelAgent<Input, Output, Name extends string>(
         loop: said.loop,
         settings: { ...said.settings, ...omitUndefined({ instructions, output: asked?.output }) },
         system: asked?.paragraphs ?? [],
-        prompt: await buildPrompt(definition, given, context),
+        prompt: await withHandedFiles(await buildPrompt(definition, given, context), context),
         hasMarkedInstructions: holdsUntrusted(instructions ?? ''),
         maxSteps,
         ...omitUndefined({ stream, delegation }),

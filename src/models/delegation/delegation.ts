@@ -11,6 +11,7 @@ import { omitUndefined } from '../../core/omit-undefined';
 import { isCadreError } from '../../core/failures';
 import { store } from '../../storage/stored-values';
 import { RESULT_BYTES, truncateBytes } from '../cut-bytes';
+import { withFilesOf } from '../files/handed-files';
 import type { ToolRun } from '../tool-run';
 import { untrusted } from '../untrusted';
 import type { Delegate, Delegates } from './delegates';
@@ -54,7 +55,7 @@ export class Delegation {
     // The conversation includes the results of the last tools.
     this.run.beforeCall();
     const conversation = await store(this.context.artifacts, transcript(this.name, messages), 0);
-    const options: HandoffOptions = { ...this.trust(), conversation };
+    const options: HandoffOptions = { ...this.trust(), conversation: withFilesOf(messages, conversation) };
     this.context.decide({ type: 'handedOff', rationale: `The conversation was handed to ${agent.name}` });
     return this.context.call(agent, input, options);
   }
