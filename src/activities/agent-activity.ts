@@ -15,7 +15,8 @@ import type {
 import { usageField } from '../core/usage';
 import { ballotOf } from '../core/task/vote';
 import type { ArtifactStore } from '../storage/artifact-store';
-import { Attempt, type AttemptStart, type FollowerStatus } from './attempt';
+import { Attempt, type AttemptStart } from './attempt';
+import type { PartWriters } from './streams/part-writers';
 import { asAgentError } from './agent-error';
 import type { OpenModelAccess } from './model-access/attempt-models';
 import type { Breakers } from './breaker/breakers';
@@ -57,8 +58,8 @@ export interface AgentDependencies extends AgentStores {
   readonly budgets?: Budgets | undefined;
   /** Absent: agents have no knowledge and store none. */
   readonly memory?: Memory | undefined;
-  /** Absent: streamed text is always sent at once. */
-  readonly followers?: FollowerStatus | undefined;
+  /** Absent: live output is not stored. */
+  readonly streams?: PartWriters | undefined;
   /** Maximum lifetime of the worker in ms. Absent: no limit. */
   readonly lifetime?: number | undefined;
 }
@@ -166,7 +167,7 @@ export type CompensateActivity = (envelope: Envelope, request: CompensateRequest
 /** Makes the activity that undoes the work of `agent`. */
 export function compensateActivity(
   agent: AnyAgent,
-  { artifacts, ledger, budgets, memory, followers, lifetime, models }: Omit<AgentDependencies, 'breakers'>,
+  { artifacts, ledger, budgets, memory, streams, lifetime, models }: Omit<AgentDependencies, 'breakers'>,
 ): CompensateActivity {
   return (envelope, request) => {
     const learning = learningOf(agent, envelope, {}, memory);
@@ -174,7 +175,7 @@ export function compensateActivity(
       agent,
       envelope,
       { ...request, learning },
-      { artifacts, ledger, budgets, followers, lifetime, models },
+      { artifacts, ledger, budgets, streams, lifetime, models },
       async (attempt) => {
         const input = await recordedInput(agent, await inputOf(request, artifacts));
         await agent.compensate?.(await undoOf(envelope, input, request, artifacts), attempt.context);
@@ -198,7 +199,7 @@ async function runNewAttempt<Result>(
   agent: AnyAgent,
   envelope: Envelope,
   start: Omit<AttemptStart, 'artifacts'> & Pick<ActRequest, 'undoable'>,
-  { artifacts, ledger, breakers, budgets, followers, lifetime, models }: AgentDependencies,
+  { artifacts, ledger, breakers, budgets, streams, lifetime, models }: AgentDependencies,
   work: (attempt: Attempt) => Promise<Result>,
 ): Promise<Result> {
   // If two agents tried the step, the compensating agent runs once for each. Its effects are recorded
@@ -210,7 +211,7 @@ async function runNewAttempt<Result>(
   const attempt = new Attempt(activity, envelope, {
     ...start,
     charge,
-    followers,
+    streams,
     lifetime,
     artifacts,
     effects,

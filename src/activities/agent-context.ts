@@ -67,9 +67,8 @@ export interface AgentContext extends ScopeFields {
   /** Reports that the attempt is alive. Cadre does this automatically while the event loop is not blocked. */
   readonly heartbeat: () => void;
   /**
-   * Shows `text`, such as output or progress, to clients that follow the task (`--follow`, `task.stream()`).
-   * It is appended to earlier text, sent within a second, and not stored. If text comes faster than it is
-   * sent, clients see only the last 1,024 characters. Answers of models are streamed automatically.
+   * Shows `text`, such as output or progress, to readers of the task (`--follow`, `task.parts()`). It is appended
+   * to earlier text of the attempt, and kept for a day. Answers of models are streamed automatically.
    */
   readonly stream: (text: string) => void;
   /**

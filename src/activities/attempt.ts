@@ -33,6 +33,10 @@ import { omitUndefined } from '../core/omit-undefined';
 import { type AgentCalls, refuseCall } from './delegation/agent-calls';
 import type { RecordedCalls } from './calls/call';
 import { type AttemptModelsOptions, attemptModels } from './model-access/attempt-models';
+import { parseRowId } from '../core/batch';
+import { streamName } from '../storage/streams/stream-name';
+import { PartWriter } from './streams/part-writer';
+import type { PartWriters } from './streams/part-writers';
 import { readScope, scopeFields } from '../core/context/task-scope';
 
 /** Options of an {@link Attempt}. */
@@ -59,8 +63,8 @@ export interface AttemptStart extends TaskGoal {
   readonly learning?: Learning | undefined;
   /** Accounts that pay for the attempt's calls. Absent: no budget applies. */
   readonly charge?: Charge | undefined;
-  /** Absent: streamed text is always sent at once. */
-  readonly followers?: FollowerStatus | undefined;
+  /** Absent: live output is not stored. */
+  readonly streams?: PartWriters | undefined;
   /** Maximum lifetime of the worker in ms. Absent: no limit. */
   readonly lifetime?: number | undefined;
   readonly artifacts: ArtifactStore;
@@ -68,14 +72,6 @@ export interface AttemptStart extends TaskGoal {
   readonly effects?: AttemptEffects;
   /** Absent: the agent cannot use `context.model` and `context.tool`. */
   readonly models?: AttemptModelsOptions;
-}
-
-/** Tells whether a client follows the streamed text of a task. */
-export interface FollowerStatus {
-  /** Returns the last known status at once. True if the server does not report it. */
-  isFollowed(task: string): boolean;
-  /** Returns the current status. False if the server does not report it. Never rejects. */
-  confirmFollowed(task: string): Promise<boolean>;
 }
 
 /** The agent whose effects are recorded, and the ledger that records them. */
@@ -102,6 +98,7 @@ export class Attempt {
   /** Stops following the signals that abort this attempt. */
   private readonly unfollow: (() => void)[] = [];
   private readonly heartbeat: Heartbeat;
+  private readonly parts: PartWriter | undefined;
   /** Number of the attempt, starting at 1. */
   private readonly attempt: number;
   /** True if this attempt has recorded a call or an effect. */
@@ -115,14 +112,11 @@ export class Attempt {
     private readonly start: AttemptStart,
   ) {
     const { info } = activity;
-    const { handedBack, followers } = start;
+    const { handedBack } = start;
     const task = info.workflowExecution?.workflowId ?? '';
     this.attempt = (handedBack?.attemptsUsed ?? 0) + info.attempt;
-    this.heartbeat = new Heartbeat(
-      activity,
-      info.heartbeatDetails ?? handedBack,
-      () => followers?.isFollowed(task) ?? true,
-    );
+    this.heartbeat = new Heartbeat(activity, info.heartbeatDetails ?? handedBack);
+    this.parts = this.makePartWriter(task);
     this.context = this.makeContext(task);
   }
 
@@ -180,11 +174,9 @@ export class Attempt {
     this.unfollow.push(() => source.removeEventListener('abort', abort));
   }
 
-  /** Delivers the end of the streamed text to clients that follow the task. */
+  /** Stores the rest of the live output. Never rejects. */
   async flushStream(): Promise<void> {
-    const { followers } = this.start;
-    if (followers === undefined) return;
-    await this.heartbeat.flushStream(() => followers.confirmFollowed(this.context.task));
+    await this.parts?.end();
   }
 
   /** Stops the heartbeats. */
@@ -304,7 +296,7 @@ export class Attempt {
       lastCheckpoint: heartbeat.lastCheckpoint,
       checkpoint: (value) => heartbeat.checkpoint(value),
       heartbeat: () => heartbeat.send(),
-      stream: (text) => heartbeat.stream(text),
+      stream: this.parts?.stream ?? (() => undefined),
       once: (name, run, options) => tracked(() => (this.madeOnce ??= this.makeOnce())(name, run, options)),
       calls,
       ...attemptModels(start.models ?? {}, this, this.activity, start.handedBack?.waited === true),
@@ -315,6 +307,20 @@ export class Attempt {
       artifacts,
       log: this.activity.log,
     };
+  }
+
+  private makePartWriter(task: string): PartWriter | undefined {
+    const { streams } = this.start;
+    if (streams === undefined || parseRowId(task) !== undefined) return undefined;
+    const { namespace, activityType, scheduledTimestampMs, attempt } = this.activity.info;
+    return new PartWriter(streams, () => streamName(namespace, task), {
+      step: this.envelope.step,
+      agent: activityType,
+      kind: this.envelope.kind,
+      scheduled: scheduledTimestampMs,
+      retry: attempt,
+      attempt: this.attempt,
+    });
   }
 
   private makeOnce(): Once {

@@ -2,23 +2,18 @@
  * Heartbeats of one attempt. Each one contains the latest checkpoint and the last recorded call, so a lost
  * heartbeat does no harm. The details tell the next attempt whether it has to read records of earlier calls.
  */
-import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Context } from '@temporalio/activity';
 import { CadreError } from '../core/failures';
 import { isRecord, jsonBytes } from '../core/json';
 import { omitUndefined } from '../core/omit-undefined';
-import { orAborted } from '../core/or-aborted';
 import type { ModelUsage } from '../core/usage';
-import { DELIVERY_TIME, TextStream } from './text-stream';
 
 const CHECKPOINT_MAXIMUM_BYTES = 4 * 1024;
 /** Two heartbeats fit into the timeout, in case one is lost. */
 const HEARTBEATS_PER_TIMEOUT = 2.5;
-/** An attempt with less time left, in ms, does not wait for clients, because its result must not be late. */
-const FLUSH_TIME_MINIMUM = DELIVERY_TIME + 3000;
 
-/** Details in every heartbeat, in addition to streamed text. */
+/** Details in every heartbeat. */
 interface HeartbeatDetails {
   readonly checkpoint?: unknown;
   /** Present if this attempt or an earlier one has made a recorded call. */
@@ -30,21 +25,17 @@ interface HeartbeatDetails {
 export class Heartbeat {
   /** Checkpoint of the previous attempt. */
   readonly lastCheckpoint: unknown;
-  private readonly beganAt = Date.now();
   private details: HeartbeatDetails;
-  private readonly streamed: TextStream;
   private readonly timer: NodeJS.Timeout | undefined;
 
   /** Sends heartbeats until {@link stop}. `last`: details of the previous attempt. */
   constructor(
-    private readonly activity: Pick<Context, 'info' | 'heartbeat' | 'cancellationSignal'>,
+    private readonly activity: Pick<Context, 'info' | 'heartbeat'>,
     last: unknown,
-    isFollowed: () => boolean,
   ) {
     const { isLocal, heartbeatTimeoutMs } = activity.info;
     this.details = detailsOf(last);
     this.lastCheckpoint = this.details.checkpoint;
-    this.streamed = new TextStream(() => this.send(), isFollowed);
     if (isLocal || heartbeatTimeoutMs === undefined) return;
     this.timer = setInterval(() => this.send(), heartbeatTimeoutMs / HEARTBEATS_PER_TIMEOUT);
   }
@@ -61,40 +52,8 @@ export class Heartbeat {
 
   send(): void {
     if (this.activity.info.isLocal) return;
-    const details = { ...this.details, ...omitUndefined({ stream: this.streamed.take() }) };
+    const { details } = this;
     this.activity.heartbeat(Object.keys(details).length === 0 ? undefined : details);
-  }
-
-  stream(text: string): void {
-    this.streamed.write(text);
-  }
-
-  /**
-   * Sends the end of the streamed text and gives clients time to read it, because the server discards
-   * heartbeats when an attempt ends. Waits only if a client follows. A cancellation ends the wait.
-   */
-  async flushStream(hasFollower: () => Promise<boolean>): Promise<void> {
-    if (this.streamed.deliveryTimeLeft === 0) return;
-    const { info, cancellationSignal: signal } = this.activity;
-    if (info.isLocal || this.timeLeft() < FLUSH_TIME_MINIMUM) return;
-    try {
-      if (!(await orAborted(hasFollower(), signal))) return;
-      this.send();
-      await delay(this.streamed.deliveryTimeLeft, undefined, { signal });
-    } catch (error) {
-      if (!signal.aborted) throw error;
-    }
-  }
-
-  /** Returns the time in ms until the attempt times out. */
-  private timeLeft(): number {
-    const { startToCloseTimeoutMs, scheduleToCloseTimeoutMs, scheduledTimestampMs } = this.activity.info;
-    const left = (from: number, limit: number): number =>
-      limit > 0 ? from + limit - Date.now() : Number.POSITIVE_INFINITY;
-    return Math.min(
-      left(this.beganAt, startToCloseTimeoutMs),
-      left(scheduledTimestampMs, scheduleToCloseTimeoutMs),
-    );
   }
 
   /** Throws CheckpointTooLarge. */
@@ -118,11 +77,10 @@ export class Heartbeat {
 
   stop(): void {
     clearInterval(this.timer);
-    this.streamed.stop();
   }
 }
 
-/** Returns the details of the previous attempt without its streamed text. */
+/** Returns the details of the previous attempt. */
 function detailsOf(last: unknown): HeartbeatDetails {
   const { checkpoint, called, lastCall } = isRecord(last) ? (last as HeartbeatDetails) : {};
   return omitUndefined({ checkpoint, called: called === true ? called : undefined, lastCall });

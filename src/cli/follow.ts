@@ -157,8 +157,6 @@ async function followEvents(
   const lines = new EventLines(output, every, task.id);
   const withoutModel = new WithoutModel();
   const streams = new StreamLines(output);
-  const ended = new AbortController();
-  if (every) void writeStream(task, streams, output, AbortSignal.any([signal, ended.signal]));
   // The history contains failed attempts only after the last one, so ask the server.
   const look = setInterval(() => {
     void task.pending().then(
@@ -171,35 +169,22 @@ async function followEvents(
     );
   }, LOOK_INTERVAL);
   try {
-    for await (const event of task.events({ follow: true, signal })) {
+    for await (const event of every ? task.eventsAndText(signal) : task.events({ follow: true, signal })) {
+      if (!('type' in event)) {
+        streams.write(event);
+        output.value({ type: 'streamed', ...event });
+        continue;
+      }
       streams.end(event);
       lines.write(event);
       withoutModel.add(event);
       if (every) output.value(event);
     }
-    withoutModel.write(output);
+    if (!signal.aborted) withoutModel.write(output);
   } catch (error) {
     if (!signal.aborted) throw error;
   } finally {
     clearInterval(look);
-    ended.abort();
-  }
-}
-
-/** Writes the streamed text of agents until `signal` aborts. Never rejects. */
-async function writeStream(
-  task: TaskHandle<unknown>,
-  lines: StreamLines,
-  output: Output,
-  signal: AbortSignal,
-): Promise<void> {
-  try {
-    for await (const streamed of task.stream({ signal })) {
-      if (signal.aborted) return;
-      if (lines.write(streamed)) output.value({ type: 'streamed', ...streamed });
-    }
-  } catch {
-    // The events report what happened to the task or the server.
   }
 }
 

@@ -12,27 +12,21 @@ const MARGIN = ' '.repeat(6);
 export class StreamLines {
   /** Unfinished line by step. */
   private readonly begun = new Map<string, { readonly attempt: number; readonly text: string }>();
-  /** Time of the last event by step, by the server's clock, in ms since 1970. */
-  private readonly told = new Map<string, number>();
 
   constructor(private readonly output: Output) {}
 
-  /** Returns false if the text is older than the last event of the step. It is then not written. */
-  write({ step, attempt, text, skipped, time }: StreamedText): boolean {
-    if (time <= (this.told.get(partOf(step)) ?? 0)) return false;
+  write({ step, attempt, text, skipped }: StreamedText): void {
     if (this.begun.get(step)?.attempt !== attempt) this.endLine(step);
     const before = this.begun.get(step)?.text ?? '';
     const lines = `${before}${skipped === undefined ? '' : '… '}${text}`.split('\n').flatMap(splitLine);
     this.begun.set(step, { attempt, text: lines.pop() ?? '' });
     for (const line of lines) this.line(step, line);
-    return true;
   }
 
   /** Writes the unfinished lines of the step in `event`, because no more text will follow. */
   end(event: LoggedTaskEvent): void {
     const step = aboutOf(event);
     if (step === undefined) return;
-    this.told.set(step, Math.max(event.time, this.told.get(step) ?? 0));
     for (const begun of this.begun.keys()) if (partOf(begun) === step) this.endLine(begun);
   }
 

@@ -1,6 +1,7 @@
 /** Reads the calls of models and tools that a step has made. */
 import { idempotencyKey } from '../core/envelope';
 import { omitUndefined } from '../core/omit-undefined';
+import { splitMark } from '../core/streams/entry';
 import { type TaskState, agentOf, planStep, rootOfStep } from '../core/task/state';
 import type { ModelUsage } from '../core/usage';
 import type { ArtifactStore } from '../storage/artifact-store';
@@ -23,6 +24,16 @@ const READ_AT_ONCE = 8;
 
 /** Returns the calls of `step` by its current agent, in the order of their starts. Empty if it made none. */
 export async function readStepCalls(
+  state: TaskState,
+  step: string,
+  artifacts: ArtifactStore,
+): Promise<StepCall[]> {
+  const calls = await readMarkedCalls(state, step, artifacts);
+  return calls.map((call) => ('result' in call ? { ...call, result: splitMark(call.result).result } : call));
+}
+
+/** Returns the same calls with the marks that link their results to the task's stream. */
+export async function readMarkedCalls(
   state: TaskState,
   step: string,
   artifacts: ArtifactStore,

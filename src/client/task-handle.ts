@@ -29,7 +29,10 @@ import { answeredByWorker } from './no-worker';
 import { raiseBudget } from './raise-budget';
 import { refusedUpdate } from './refused-update';
 import { type FollowOptions, TaskLog } from './history/task-log';
-import { type StreamedText, readStream } from './task-stream';
+import type { TaskPart } from '../core/streams/part';
+import type { OutputSource } from './streams/output-reader';
+import { type PartsOptions, readParts } from './streams/task-parts';
+import { type StreamedText, readEventsAndText } from './task-stream';
 import { omitUndefined } from '../core/omit-undefined';
 import { type StepCall, readStepCalls } from './step-calls';
 import { type StepQuestion, questionOf } from './step-question';
@@ -79,16 +82,34 @@ export class TaskHandle<Result = Record<string, unknown>> {
   }
 
   /**
-   * Yields the text that agents stream while they run: answers of models, and text from `context.stream`.
-   * Starts with the current text, and polls every 400 ms until the task ends or `signal` aborts. Parts of the
-   * text may be missing: the complete result of a step is its output. Throws TaskNotFound.
+   * Yields the live output of the task from its start, or after the cursor `from`: text, reasoning, tool calls,
+   * questions and the states of steps. Each part comes once, also after the task has ended. Ends when the task ends,
+   * its cancellation is requested, or `signal` aborts. Throws TaskNotFound, and InputInvalid for an invalid cursor.
+   */
+  async *parts(options: PartsOptions = {}): AsyncGenerator<TaskPart> {
+    warnOfUnknown('task.parts', options, { from: true, signal: true, waitForTask: true });
+    yield* readParts(this.outputSource(), options);
+  }
+
+  /**
+   * Yields the text that agents stream: answers of models, and text from `context.stream`. Starts at the start of
+   * the task, and ends when it ends or `signal` aborts. Includes the text of attempts that fail; {@link parts} tells
+   * which text to discard. Throws TaskNotFound.
    */
   async *stream({ signal }: Pick<FollowOptions, 'signal'> = {}): AsyncGenerator<StreamedText> {
-    try {
-      yield* readStream(this.client, this.id, signal);
-    } catch (error) {
-      throw this.translate(error);
-    }
+    for await (const item of readEventsAndText(this.outputSource(), { signal }))
+      if (!('type' in item)) yield item;
+  }
+
+  private outputSource(): OutputSource {
+    const { id, artifacts, client } = this;
+    const events: OutputSource['events'] = (signal) => this.events({ follow: true, signal });
+    return { namespace: client.options.namespace, id, artifacts, events };
+  }
+
+  /** @internal Yields the events and the streamed text in order, for `--follow`. */
+  async *eventsAndText(signal: AbortSignal): AsyncGenerator<LoggedTaskEvent | StreamedText> {
+    yield* readEventsAndText(this.outputSource(), { signal, tolerant: true });
   }
 
   /** Returns the log of the task, which also has its earlier states. */

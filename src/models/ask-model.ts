@@ -14,16 +14,16 @@ import { finished } from './finish-reason';
 import { withPromptCaching } from './prompt-caching';
 import { restoreDetails, withDetails } from './reasoning-details';
 import { refusalIn, refusalAnswer } from './refusal';
-import { isNotStreamed, refusesToStream, streamed } from './streamed';
+import { type OnPiece, isNotStreamed, refusesToStream, streamed } from './streamed';
 import { withWholeSchemas } from './tool-schema';
 
 /**
- * Returns a function that sends requests to `model`. `name` is its `provider/model`. With `onText`, answers
+ * Returns a function that sends requests to `model`. `name` is its `provider/model`. With `onPiece`, answers
  * are streamed if the model supports it. The function throws the provider's error, and an error with
  * `statusCode` 200 if the answer is incomplete.
  */
-export function createAsk(model: LanguageModelV3, name: string, onText?: (text: string) => void): Ask {
-  const ask = onText === undefined ? wholeAnswers(model) : streaming(model, name, onText);
+export function createAsk(model: LanguageModelV3, name: string, onPiece?: OnPiece): Ask {
+  const ask = onPiece === undefined ? wholeAnswers(model) : streaming(model, name, onPiece);
   const complete: Ask = async (params) =>
     withDetails(
       finished(await ask(withPromptCaching(withReasoning(withWholeSchemas(params)), model.provider, name))),
@@ -86,16 +86,12 @@ function parsed(text: string): unknown {
 const streams = new Map<string, boolean>();
 
 /** Streams the answers of `model`, unless an earlier request showed that it does not support streaming. */
-function streaming(model: LanguageModelV3, name: string, onText: (text: string) => void): Ask {
+function streaming(model: LanguageModelV3, name: string, onPiece: OnPiece): Ask {
   const whole = wholeAnswers(model);
   return async (params) => {
     if (streams.get(name) === false) return whole(params);
-    let last = '';
     try {
-      const answer = await streamed(model, params, (text) => {
-        onText(text);
-        last = text;
-      });
+      const answer = await streamed(model, params, onPiece);
       // Without a token count, the maximum is charged. Some models report tokens only without streaming, so
       // streaming is turned off for them. If a model has reported tokens before, this stream was cut off and
       // streaming stays on.
@@ -108,9 +104,6 @@ function streaming(model: LanguageModelV3, name: string, onText: (text: string) 
       const answer = await whole(params);
       streams.set(name, false);
       return answer;
-    } finally {
-      // Start the next answer on a new line.
-      if (last !== '' && !last.endsWith('\n')) onText('\n');
     }
   };
 }

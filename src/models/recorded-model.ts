@@ -18,6 +18,8 @@ import { type BilledUsage, billedUsage } from './billed-usage';
 import { PromptShortener } from './context-overflow';
 import { fileTokens } from './file-tokens/file-tokens';
 import { splitFiles } from './file-tokens/split-files';
+import { showAnswer, showPieces, showToolResults } from './live-answers';
+import type { OnPiece } from './streamed';
 import { modelFailure } from './model-failure';
 import { limitInKey } from './output-tokens';
 import { cachesForAnHour } from './prompt-caching';
@@ -27,7 +29,7 @@ import { omitUndefined } from '../core/omit-undefined';
 
 /** Options and hooks for the calls of a model. */
 export interface ModelWatch {
-  /** Whether to stream answers. The text goes to `context.stream`. */
+  /** Whether to stream answers. Only streamed answers become parts of the task. */
   readonly stream: boolean;
   /** Returns the maximum number of output tokens for calls that do not set one. */
   readonly maxOutputTokens: () => number;
@@ -50,14 +52,14 @@ export async function recordedModel(
 ): Promise<LanguageModelV3> {
   const { wrapLanguageModel } = aiSdk();
   const price = priceOf(name);
-  const ask = createAsk(model, name, stream ? (text) => context.stream(text) : undefined);
   const room = new PromptShortener(onShorten);
   const answerTo = async (options: LanguageModelV3CallOptions): Promise<LanguageModelV3GenerateResult> => {
     const limit = options.maxOutputTokens ?? maxOutputTokens();
     const params = { ...options, maxOutputTokens: limit };
     onCall(JSON.stringify(splitFiles(params.prompt).text));
     const most = maximumOf(params, name, limit);
-    const answer = await context.calls.run({
+    showToolResults(context, params.prompt);
+    const recorded = await context.calls.run<LanguageModelV3GenerateResult>({
       kind: 'model',
       name,
       request: { ...requestOf(params), maxOutputTokens: options.maxOutputTokens ?? limitInKey(name, limit) },
@@ -65,10 +67,14 @@ export async function recordedModel(
       reservesLess: (asked, short) => smallerReservation(asked, short, most, price),
       run: (reserved) => {
         onMake();
-        return answerOf(() => ask(withReservedLimit(params, most, reserved)), name, context.signal);
+        const limited = withReservedLimit(params, most, reserved);
+        const request = (onPiece?: OnPiece): Promise<LanguageModelV3GenerateResult> =>
+          answerOf(() => createAsk(model, name, onPiece)(limited), name, context.signal);
+        return stream ? showPieces(context, request) : request();
       },
       usageOf: (given) => usageOfAnswer(given, name, most, price),
     });
+    const answer = showAnswer(context, recorded);
     onAnswer(answer);
     room.checkRead(name, params.prompt, answer.usage);
     return withDate(answer);

@@ -11,18 +11,22 @@ import type {
   LanguageModelV3StreamPart,
 } from '@ai-sdk/provider';
 import { isRecord } from '../core/json';
+import type { TextKind } from '../core/streams/entry';
 import { answerToolOf } from './answer-tool';
 import { refusalIn, refusalAnswer } from './refusal';
 import { omitUndefined } from '../core/omit-undefined';
 
+/** Receives a piece of an answer's text or reasoning. */
+export type OnPiece = (text: string, kind: TextKind) => void;
+
 /**
- * Returns the answer of `model`, and calls `onText` with each part of its text. Throws the provider's error.
+ * Returns the answer of `model`, and calls `onPiece` with each piece. Throws the provider's error.
  * If the error comes in the middle of the answer, it has `statusCode` 200.
  */
 export async function streamed(
   model: LanguageModelV3,
   options: LanguageModelV3CallOptions,
-  onText: (text: string) => void,
+  onPiece: OnPiece,
 ): Promise<LanguageModelV3GenerateResult> {
   const asked = { ...withWholeInputs(model, options), includeRawChunks: true };
   const { stream, response } = await model.doStream(asked);
@@ -35,9 +39,10 @@ export async function streamed(
   let answerId: string | undefined;
   for await (const part of stream) {
     answer.add(part);
-    if (part.type === 'text-delta') onText(part.delta);
+    if (part.type === 'text-delta') onPiece(part.delta, 'text');
+    if (part.type === 'reasoning-delta') onPiece(part.delta, 'reasoning');
     if (part.type === 'tool-input-start' && part.toolName === answerTool) answerId = part.id;
-    if (part.type === 'tool-input-delta' && part.id === answerId) onText(part.delta);
+    if (part.type === 'tool-input-delta' && part.id === answerId) onPiece(part.delta, 'text');
   }
   return answer.whole();
 }

@@ -20,6 +20,9 @@ import { TemporalFailure } from '@temporalio/common';
 import type { ToolSet } from 'ai';
 import type { AgentContext } from '../activities/agent-context';
 import type { Ask } from '../activities/ask';
+import { partWriterOf } from '../activities/streams/part-writer';
+import type { StreamMark } from '../core/streams/entry';
+import { omitUndefined } from '../core/omit-undefined';
 import { isQuestionFailure } from '../core/task/questions';
 import type { Decision } from '../core/decision';
 import { isCadreError } from '../core/failures';
@@ -93,6 +96,7 @@ interface Ran {
   readonly decisions?: readonly Decision[];
   /** Versions of the files that the tool changed in {@link ToolContext}. */
   readonly files?: Readonly<Record<string, string>>;
+  readonly streamed?: StreamMark;
 }
 
 /** Asks a person if necessary. Returns the message for the model if the person refuses. */
@@ -191,6 +195,7 @@ export class ToolRun {
     const hasApproval = rules.length > 0;
     const restricted = effect === 'write' && !allowWritesAfterUntrusted && this.hasReadUntrusted;
     if (restricted && !hasApproval && this.known !== undefined) return this.refuse(name, this.known);
+    const parts = partWriterOf(this.context);
     const { id, firstPlace } = this.identify(name, input, place);
     const asking = {
       agent: this.agent,
@@ -220,7 +225,9 @@ export class ToolRun {
         run: async () => {
           // An error of an approval function ends the attempt, and is not the result of the tool.
           await needed;
-          return this.runOnce(id, (question) => (stopWorking(), ask(question)), run, approve);
+          const streamed = parts?.markOf(toolCallId);
+          const result = await this.runOnce(id, (question) => (stopWorking(), ask(question)), run, approve);
+          return { ...result, ...omitUndefined({ streamed }) };
         },
         unpaid: (error) => !this.context.signal.aborted || (isCadreError(error) && isQuestionFailure(error)),
       }),
@@ -229,6 +236,7 @@ export class ToolRun {
       ([{ output, error, refusal, decisions = [], files = {} }]) => {
         for (const [path, version] of Object.entries(files)) this.files.set(path, version);
         for (const decision of decisions) this.context.decide(decision);
+        parts?.toolResult(toolCallId, omitUndefined({ output, error: refusal ?? error }));
         if (refusal !== undefined) throw new Error(refusal);
         if (!trusted) this.reads(`the result of the tool ${name}`, place);
         if (error !== undefined) {

@@ -28,7 +28,7 @@ import { TemporalReplicas } from '../client/temporal-replicas';
 import { TemporalBreakers } from '../client/breakers';
 import { TemporalBudgets } from '../client/budgets';
 import { membersOf } from '../core/agent/members';
-import { Followers } from '../client/followers';
+import { PartWriters } from '../activities/streams/part-writers';
 import { TemporalLocks } from '../client/locks';
 import type { DailyBudget } from '../core/budget/budget';
 import { isLease } from '../core/election/election';
@@ -52,7 +52,7 @@ import { builtFunction } from '../storage/built-function';
 import { openLedger } from '../storage/open-ledger';
 import { warnOfBuckets } from '../storage/s3-check';
 import { ROLES, type Role } from '../core/roles';
-import { STREAM_INTERVAL } from '../core/text-stream';
+import { openStreams } from '../storage/streams/open-streams';
 import { PREBUILT_BUNDLE, workerIdentity } from './build-id';
 import { ownActivities } from './own-activities';
 import { ownWorkflowBundle } from './own-bundle';
@@ -200,6 +200,7 @@ export class CadreWorker {
     readonly leadership: Leadership,
     private readonly breakers: Breakers,
     private readonly budgets: Budgets,
+    private readonly streams: PartWriters,
   ) {}
 
   /**
@@ -233,7 +234,9 @@ export class CadreWorker {
       options.tenantBudget,
     );
     const replicas = new TemporalReplicas(client, cadre, membersOf(options.agents));
-    const followers = new Followers(client, cadre, cloud);
+    const streams = new PartWriters(openStreams(options.artifacts), (message, error) =>
+      Runtime.instance().logger.warn(message, { cadre, error }),
+    );
     const ledger = options.ledger ?? openLedger();
     const deployment = deploymentOf(options.deployment);
     const stopping = new AbortController();
@@ -248,7 +251,7 @@ export class CadreWorker {
       breakers,
       budgets,
       replicas,
-      followers,
+      streams,
       ledger,
       namespace,
       queueStatus: queueStatus(client, cloud),
@@ -290,6 +293,7 @@ export class CadreWorker {
       settled.leadership,
       breakers,
       budgets,
+      streams,
     );
   }
 
@@ -305,7 +309,7 @@ export class CadreWorker {
       // If one part fails, the others must not continue without it.
       this.shutdown();
       await Promise.allSettled(running);
-      await Promise.all([this.breakers.settled(), this.budgets.settled()]);
+      await Promise.all([this.breakers.settled(), this.budgets.settled(), this.streams.close()]);
     }
   }
 
@@ -353,7 +357,7 @@ type Settled = CadreWorkerOptions & {
   readonly breakers: Breakers;
   readonly budgets: Budgets;
   readonly replicas: TemporalReplicas;
-  readonly followers: Followers;
+  readonly streams: PartWriters;
   readonly ledger: EffectLedger;
   readonly namespace: string;
   readonly queueStatus: QueueStatus;
@@ -378,7 +382,7 @@ async function leaderMembers(options: Settled): Promise<WorkerPart[]> {
       breakers: options.breakers,
       budgets: options.budgets,
       memory: new Memory(options.replicas),
-      followers: options.followers,
+      streams: options.streams,
       concurrency: options.concurrency ?? CONCURRENCY,
       // An elected leader works for tasks of all versions.
       deployment: options.leadership === 'server' ? options.deployment : undefined,
@@ -449,7 +453,7 @@ export function servedPools(agents: readonly AnyAgent[], wanted?: readonly strin
  * queue, so that steps can start eagerly.
  */
 function serverOptions(options: Settled & Bundled & { readonly roles: readonly Role[] }): Server[] {
-  const { agents, artifacts, cadre, roles, breakers, budgets, replicas, followers, ledger } = options;
+  const { agents, artifacts, cadre, roles, breakers, budgets, replicas, streams, ledger } = options;
   const servers: Server[] = [];
   const serve = roles.includes('agents') ? servedPools(agents, options.serve) : [];
   const locks = serve.includes(MAIN) ? new TemporalLocks(options.client, cadre) : undefined;
@@ -461,7 +465,7 @@ function serverOptions(options: Settled & Bundled & { readonly roles: readonly R
     breakers,
     budgets,
     replicas,
-    followers,
+    streams,
     models: openModelAccess,
     lifetime: options.lifetime,
   });
@@ -531,12 +535,14 @@ function commonOptions(options: Settled, queue: string): Server {
     // Parallel steps up to this number start on the worker of their workflow, without passing through the
     // server's queue. The SDK's default is 3.
     maxEagerActivityReservationsPerWorkflowTask: EAGER_MAXIMUM,
-    // Heartbeats also carry cancellations to the agent and streamed output to clients. By default the SDK
+    // Heartbeats also carry cancellations to the agent. By default the SDK
     // sends them only after 0.8 of the heartbeat timeout.
-    maxHeartbeatThrottleInterval: STREAM_INTERVAL,
+    maxHeartbeatThrottleInterval: HEARTBEAT_INTERVAL,
     shutdownGraceTime: options.shutdownGrace ?? 10_000,
   };
 }
+
+const HEARTBEAT_INTERVAL = 500;
 
 const FUNCTION_POLLS = { type: 'simple-maximum', maximum: 10 } as const;
 

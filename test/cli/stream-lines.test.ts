@@ -13,8 +13,8 @@ beforeEach(() => {
 });
 
 let now = 0;
-function streams(text: string, more: Partial<StreamedText> = {}): boolean {
-  return lines.write({ step: 'write', agent: 'writer', attempt: 1, text, time: (now += 1), ...more });
+function streams(text: string, more: Partial<StreamedText> = {}): void {
+  lines.write({ step: 'write', agent: 'writer', attempt: 1, text, time: (now += 1), ...more });
 }
 
 function happens(event: object): void {
@@ -39,14 +39,6 @@ test('the rest of a line is written before the event that ends its step', () => 
   expect(texts()).toEqual(['Good']);
   happens({ type: 'taskCompleted' });
   expect(texts()).toEqual(['Good']);
-});
-
-test('text that arrives after the end of its step is not written', () => {
-  const before = (now += 1);
-  happens({ type: 'stepCompleted', step: 'write' });
-  expect(streams('too late\n', { time: before })).toBe(false);
-  expect(streams('again\n')).toBe(true);
-  expect(texts()).toEqual(['again']);
 });
 
 test('the text of a planner or a voter ends with its event', () => {

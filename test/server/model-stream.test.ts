@@ -1,15 +1,12 @@
 // Clients read the text that agents stream, on a real server.
-import { setTimeout as delay } from 'node:timers/promises';
 import { temporal } from '@temporalio/proto';
 import { z } from 'zod';
 import { defineAgent, modelAgent } from '../../src';
-import { Followers, followTask } from '../../src/client/followers';
 import type { StreamedText } from '../../src/client/task-stream';
 import type { TaskHandle } from '../../src/client/task-handle';
 import type { Script, ScriptedModel } from '../../src/testing/scripted-model';
 import { startModel } from '../models/scripted';
 import { step } from '../support/agents';
-import { until } from '../support/cli';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
 import { longTest } from '../support/long';
 
@@ -31,27 +28,10 @@ beforeAll(async () => {
       output: z.unknown(),
       policy: { retry: { initialInterval: '10ms' } },
       act: async (_input, { attempt, stream }) => {
-        await delay(1000);
         // The attempt ends right after its only text.
         stream(`attempt ${attempt}: ${CANARY}\n`);
         if (attempt === 1) throw new Error('once');
         return 'done';
-      },
-    }),
-    defineAgent({
-      name: 'freezes',
-      description: 'stands still in its first attempts',
-      input: z.number(),
-      output: z.unknown(),
-      policy: { heartbeatTimeout: '1s', retry: { initialInterval: '3s', maximumAttempts: 2 } },
-      act: async (attempts, { attempt, stream }) => {
-        if (attempt > attempts) return 'done';
-        stream(`attempt ${attempt}: ${CANARY}`);
-        await delay(800);
-        // Simulates a paused process: no heartbeat is sent.
-        for (const end = Date.now() + 2000; Date.now() < end; );
-        // The server has given up this attempt. A late result would be kept for the next one.
-        throw new Error('too late');
       },
     }),
   ]);
@@ -86,7 +66,7 @@ async function historyOf(task: TaskHandle | undefined): Promise<string> {
   return Buffer.from(temporal.api.history.v1.History.encode(history).finish()).toString('latin1');
 }
 
-test('text is shown while the model writes it, at most twice per second, and is not in the history', async () => {
+test('text is shown while the model writes it, and is not in the history', async () => {
   const words = Array.from({ length: 100 }, (_, index) => `word${index}`);
   const text = [...words.slice(0, 50), CANARY, ...words.slice(50)].join(' ');
   const task = await started(
@@ -99,14 +79,11 @@ test('text is shown while the model writes it, at most twice per second, and is 
   const seen = await collected(task);
   expect(await task.result()).toEqual({ write: 'It is done.' });
   expect(textOf(seen, 'write')).toContain(CANARY);
-  expect(textOf(seen, 'write')).toBe(`${text}\nIt is done.\n`);
+  expect(textOf(seen, 'write')).toBe(`${text}\nIt is done.`);
   expect(seen.every(({ skipped }) => skipped === undefined)).toBe(true);
   expect(seen[0]).toMatchObject({ step: 'write', agent: 'asker', attempt: 1 });
 
-  const times = seen.map(({ time }) => time);
-  expect(times.length).toBeGreaterThan(4);
-  const span = (times.at(-1) ?? 0) - (times[0] ?? 0);
-  expect(times.length - 1).toBeLessThanOrEqual(span / 450);
+  expect(seen.length).toBeGreaterThan(4);
 
   const history = await historyOf(task);
   expect(history).toContain('It is done.');
@@ -121,8 +98,8 @@ test('the texts of concurrent steps and of different attempts arrive separately 
     [step('one', 'asker'), step('two', 'other'), step('three', 'fails-once')],
   );
   const seen = await collected(task);
-  expect(textOf(seen, 'one')).toBe(`${text}\n`);
-  expect(textOf(seen, 'two')).toBe(`${text}\n`);
+  expect(textOf(seen, 'one')).toBe(text);
+  expect(textOf(seen, 'two')).toBe(text);
   const attempts = seen.flatMap(({ step: id, attempt, text: said }) =>
     id === 'three' ? [[attempt, said]] : [],
   );
@@ -151,31 +128,3 @@ longTest(
   },
   60_000,
 );
-
-longTest(
-  'the history contains streamed text only if the last attempt of a step times out',
-  async () => {
-    const [once, twice] = await Promise.all(
-      [1, 2].map((input) => started(() => '', [step('a', 'freezes', { input })])),
-    );
-    expect(await once?.result()).toEqual({ a: 'done' });
-    await expect(twice?.result()).rejects.toMatchObject({ type: 'StepFailed' });
-    expect(await historyOf(once)).not.toContain(CANARY);
-    expect(await historyOf(twice)).toContain(`attempt 2: ${CANARY}`);
-  },
-  60_000,
-);
-
-test('a worker knows which tasks are followed', async () => {
-  const { temporal: client } = cadre.client;
-  const followers = new Followers(client, 'cadre');
-  const over = new AbortController();
-  const following = followTask(client, 'cadre', 'task-a', over.signal);
-  expect(followers.isFollowed('task-a')).toBe(false);
-  await until(() => followers.isFollowed('task-a'));
-  expect(followers.isFollowed('task-b')).toBe(false);
-  expect(await new Followers(client, 'cadre').confirmFollowed('task-a')).toBe(true);
-  expect(await followers.confirmFollowed('task-b')).toBe(false);
-  over.abort();
-  await following;
-});

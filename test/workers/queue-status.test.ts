@@ -1,5 +1,4 @@
 import type { Client } from '@temporalio/client';
-import { Followers } from '../../src/client/followers';
 import { GRPC_STATUS } from '../../src/client/grpc-status';
 import { queueStatus } from '../../src/workers/queue-status';
 
@@ -47,17 +46,4 @@ test('on Temporal Cloud, the status is cached for 10 s and survives a rate limit
     expect(await status('one')).toEqual({ pollers: 0 });
   }
   expect(describe).toHaveBeenCalledTimes(2);
-});
-
-test.each([
-  ['resourceExhausted', false],
-  ['unimplemented', true],
-] as const)('after the status %s, unlisted tasks count as followed: %s', async (status, followed) => {
-  const describe = jest.fn().mockRejectedValue(refusal(GRPC_STATUS[status]));
-  const followers = new Followers(clientOf(describe), 'cadre', true);
-  now.mockReturnValue(0);
-  await followers.confirmFollowed('task');
-  now.mockReturnValue(5000);
-  expect(followers.isFollowed('task')).toBe(followed);
-  expect(describe).toHaveBeenCalledTimes(1);
 });

@@ -35,7 +35,7 @@ const HEARTBEAT_INTERVAL = 1000;
 
 export type RangeActivity = (request: RangeRequest) => Promise<RangeOutcome>;
 
-export interface RangeDependencies extends Omit<LocalTeamOptions, 'memory' | 'followers'> {
+export interface RangeDependencies extends Omit<LocalTeamOptions, 'memory' | 'streams'> {
   readonly tasks: ReadonlyMap<string, Task>;
   readonly rowTasks: RowTasks;
   readonly replicas: Replicas;

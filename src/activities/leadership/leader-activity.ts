@@ -14,7 +14,8 @@ import { usageField } from '../../core/usage';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { store } from '../../storage/stored-values';
 import { READ_ONLY, runAgent } from '../agent-activity';
-import { Attempt, type FollowerStatus } from '../attempt';
+import { Attempt } from '../attempt';
+import type { PartWriters } from '../streams/part-writers';
 import type { Budgets } from '../budget/budgets';
 import type { Charge } from '../calls/charge';
 import { runGuarded } from '../breaker/guard';
@@ -50,8 +51,8 @@ export interface LeaderDependencies extends RosterDependencies {
   readonly budgets?: Budgets | undefined;
   /** Absent: agents have no knowledge. */
   readonly memory?: Memory | undefined;
-  /** Absent: streamed text is always sent at once. */
-  readonly followers?: FollowerStatus | undefined;
+  /** Absent: live output is not stored. */
+  readonly streams?: PartWriters | undefined;
 }
 
 /** Activity of the leader. Its outcome contains the leader's term. */
@@ -93,7 +94,7 @@ export function leaderActivity<Asking extends WorkRequest, Body>(
   instruction: string,
   work: (request: Omit<Asking, 'generatedGoal'>, leaderAgents: LeaderAgents) => Promise<Body>,
 ): LeaderActivity<Asking, InTerm<Body>> {
-  const { agents, artifacts, budgets, followers } = dependencies;
+  const { agents, artifacts, budgets, streams } = dependencies;
   return async (envelope, request) => {
     const activity = Context.current();
     const lead = dependencies.term();
@@ -114,7 +115,7 @@ export function leaderActivity<Asking extends WorkRequest, Body>(
     const attempt = new Attempt(
       activity,
       { ...envelope, term },
-      { ...goalFields(request), instruction, signal: over, charge, handedBack, followers, artifacts },
+      { ...goalFields(request), instruction, signal: over, charge, handedBack, streams, artifacts },
     );
     try {
       const chargeOf = (agent: AnyAgent): Charge | undefined => budgets?.chargeOf(agent, envelope, signal);
@@ -140,6 +141,7 @@ export function leaderActivity<Asking extends WorkRequest, Body>(
     } catch (error) {
       throw over.aborted ? notLeading() : await attempt.failure(error);
     } finally {
+      await attempt.flushStream();
       attempt.stop();
     }
   };

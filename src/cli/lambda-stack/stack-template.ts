@@ -61,6 +61,9 @@ const BUCKET = {
       IgnorePublicAcls: true,
       RestrictPublicBuckets: true,
     },
+    LifecycleConfiguration: {
+      Rules: [{ Id: 'ExpireLiveOutput', Status: 'Enabled', Prefix: 'cadre/streams/', ExpirationInDays: 1 }],
+    },
   },
 };
 

@@ -18,7 +18,7 @@ import type { OpenCalls } from './open-calls';
 import { stableRequest } from './stable-request';
 
 /**
- * Implements `context.model`. The text of a streamed call goes to the task's followers at once. The framework gets
+ * Implements `context.model`. The text of a streamed call goes to the task's readers at once. The framework gets
  * the answer after it is recorded, so it never runs a tool for an answer that a retry could lose.
  */
 export function frameworkModel(

@@ -78,7 +78,8 @@ export class FileStreamStore implements StreamStore {
     for (const name of await readdir(this.folder)) {
       const path = join(this.folder, name);
       const found = await stat(path).catch(() => undefined);
-      if (found !== undefined && Date.now() - found.mtimeMs > STREAM_LIFETIME) await rm(path, { force: true });
+      if (found !== undefined && Date.now() - found.mtimeMs > STREAM_LIFETIME)
+        await rm(path, { force: true });
     }
   }
 }

@@ -29,7 +29,8 @@ export async function* taskFeed(
     () => end({ kind: 'ended' }),
     (error: unknown) => end({ kind: 'failed', failure: pageFailure(error) }),
   );
-  void retrying(() => readText(task, over, channel), over);
+  // The events report a lost server. The page then connects again, and gets the text from its start.
+  readText(task, over, channel).catch(() => undefined);
   void retrying(() => watchPending(task, over, channel), over);
   try {
     for await (const items of channel) yield* grouped(items);

@@ -30,6 +30,7 @@ export class TaskModel {
   /** True after the last event. */
   ended = false;
   error: PageError | undefined;
+  private readonly finished = new Set<string>();
   private readonly fold = new TaskFold();
   /** States after each {@link STATES_EVERY} events. */
   private readonly states: TaskState[] = [INITIAL_TASK_STATE];
@@ -76,11 +77,20 @@ export class TaskModel {
     this.words.push(this.wording.of(event) ?? event.type);
     this.fold.next(event);
     if (this.events.length % STATES_EVERY === 0) this.states.push(this.fold.state);
-    if (event.type === 'stepCompleted' || event.type === 'stepFailed') this.said.delete(whoOf(event));
-    if (event.type === 'planned') this.said.delete('plan');
+    if (event.type === 'stepCompleted' || event.type === 'stepFailed') this.finish(whoOf(event));
+    if (event.type === 'planned') this.finish('plan');
+    if (event.type === 'stepScheduled' || event.type === 'compensationScheduled')
+      this.finished.delete(event.step);
+  }
+
+  private finish(step: string): void {
+    this.said.delete(step);
+    this.finished.add(step);
   }
 
   private addText({ step, agent, attempt, text, skipped }: StreamedText): void {
+    // The text may arrive after the event that ends its step.
+    if (this.finished.has(step)) return;
     const before = this.said.get(step);
     const earlier = before?.attempt === attempt ? before.text : '';
     const all = `${earlier}${skipped === undefined ? '' : '…'}${text}`;
@@ -91,6 +101,8 @@ export class TaskModel {
 /** Follows a task until it ends or `signal` aborts. Calls `changed` after each change. */
 export async function follow(model: TaskModel, signal: AbortSignal, changed: () => void): Promise<void> {
   while (!signal.aborted && !model.ended) {
+    // Each feed sends the text from its start.
+    model.said.clear();
     try {
       for await (const item of feed({ id: model.id, after: model.events.length }, signal)) {
         model.add(item);

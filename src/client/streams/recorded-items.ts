@@ -1,0 +1,33 @@
+import { isRecord } from '../../core/json';
+import { omitUndefined } from '../../core/omit-undefined';
+import { type StreamItem, splitMark } from '../../core/streams/entry';
+import { type AnswerContent, answerItems, resultItem } from '../../core/streams/items';
+import type { StepCall } from '../step-calls';
+
+interface RecordedTool {
+  readonly output?: unknown;
+  readonly error?: string;
+  readonly refusal?: string;
+}
+
+/** Returns the items of the streamed calls of activities that were scheduled up to `time`. */
+export function recordedItems(calls: readonly StepCall[], time: number): StreamItem[] {
+  return calls.flatMap(({ result: recorded }): StreamItem[] => {
+    const { result, mark } = splitMark(recorded);
+    if (mark === undefined || mark.scheduled > time) return [];
+    if (mark.toolCallId === undefined) return answerItems(mark.id, contentOf(result));
+    const { output, refusal, error = refusal } = result as RecordedTool;
+    return [resultItem(mark.id, mark.toolCallId, omitUndefined({ output, error }))];
+  });
+}
+
+/** Returns the text of the last recorded answer of a model, or an empty string. */
+export function lastAnswerText(calls: readonly StepCall[]): string {
+  const last = calls.findLast(({ kind, result }) => kind === 'model' && result !== undefined);
+  return answerItems('', contentOf(last?.result))[0].text;
+}
+
+function contentOf(result: unknown): AnswerContent[] {
+  const content = isRecord(result) ? result['content'] : undefined;
+  return Array.isArray(content) ? (content.filter(isRecord) as unknown as AnswerContent[]) : [];
+}

@@ -1,0 +1,137 @@
+/**
+ * The text and tool calls of one step that a reader has received. Turns the items of attempts and records into
+ * the parts that are new to the reader.
+ */
+import { assertNever, canonicalJson } from '../../core/json';
+import type { AnswerItem, StreamEntry, StreamItem, TextKind, ToolResultItem } from '../../core/streams/entry';
+import type { TaskPart } from '../../core/streams/part';
+
+type Without<Part, Key extends string> = Part extends unknown ? Omit<Part, Key> : never;
+
+/** A part without its place. `skipped`: number of lost characters before it. `unstreamed`: see `stream: false`. */
+export type PartBody = Without<TaskPart, 'cursor' | 'step' | 'agent'> & {
+  readonly skipped?: number;
+  readonly unstreamed?: true;
+};
+
+interface Block {
+  /** Id of the answer, or of the text from `context.stream`. */
+  readonly id: string;
+  readonly kind: TextKind | 'output';
+  readonly name: string;
+  text: string;
+  /** Includes lost characters. */
+  length: number;
+}
+
+export class StepOutput {
+  private latest = { scheduled: 0, retry: 0 };
+  /** Activities that were scheduled before this time have ended. */
+  private endedAt = 0;
+  /** Blocks that a retry would discard, by kind and id. */
+  private readonly open = new Map<string, Block>();
+  /** Number of resets by kind and id. Text that comes again gets a new block. */
+  private readonly resets = new Map<string, number>();
+  private readonly answers = new Set<string>();
+  /** Tool calls without a result, by answer and id. */
+  private readonly calls = new Map<string, AnswerItem['calls'][number]>();
+
+  get hasAnswers(): boolean {
+    return this.answers.size > 0;
+  }
+
+  /** Ignores an attempt that has ended or has a successor. */
+  addEntry({ scheduled, retry, items }: StreamEntry): PartBody[] {
+    const order = scheduled - this.latest.scheduled || retry - this.latest.retry;
+    if (order < 0 || scheduled < this.endedAt) return [];
+    this.latest = { scheduled, retry };
+    return [...(order > 0 ? this.reset(() => true) : []), ...items.flatMap((item) => this.add(item))];
+  }
+
+  /** Ends the current activity. Adds the missing parts of its `recorded` calls, and discards half answers. */
+  end(time: number, recorded: readonly StreamItem[]): PartBody[] {
+    this.endedAt = time;
+    const known = new Set(recorded.map(({ id }) => id));
+    const discarded = this.reset(({ id, kind }) => kind !== 'output' && !known.has(id));
+    return [...discarded, ...recorded.flatMap((item) => this.add(item))];
+  }
+
+  /** Returns results without an output for the calls that have none, such as a handoff. */
+  closeCalls(): PartBody[] {
+    const calls = [...this.calls.values()];
+    this.calls.clear();
+    return calls.map(({ toolCallId, tool }) => ({ type: 'toolResult', toolCallId, tool }));
+  }
+
+  /** Returns the id of the first call with this input that has no result. */
+  callWith(input: unknown): string | undefined {
+    const wanted = canonicalJson(input);
+    return [...this.calls.values()].find((call) => canonicalJson(call.input) === wanted)?.toolCallId;
+  }
+
+  private add(item: StreamItem): PartBody[] {
+    switch (item.type) {
+      case 'text':
+      case 'reasoning':
+      case 'output':
+        return this.answers.has(item.id) ? [] : this.addPiece(item.type, item.id, item.at, item.text);
+      case 'answer':
+        return this.addAnswer(item);
+      case 'discard':
+        return this.reset(({ id }) => id === item.id);
+      case 'result':
+        return this.addResult(item);
+    }
+    return assertNever(item);
+  }
+
+  private addPiece(kind: Block['kind'], id: string, at: number, text: string): PartBody[] {
+    const key = `${id}-${kind}`;
+    const name = `${key}-${this.resets.get(key) ?? 0}`;
+    const block = this.open.get(key) ?? { id, kind, name, text: '', length: 0 };
+    const skipped = at - block.length;
+    // After a gap in an answer, the whole answer brings the rest.
+    if (text === '' || skipped < 0 || (skipped > 0 && kind !== 'output')) return [];
+    this.open.set(key, block);
+    block.length = at + text.length;
+    if (kind !== 'output') block.text += text;
+    return [
+      { type: kind === 'output' ? 'text' : kind, block: name, text, ...(skipped > 0 ? { skipped } : {}) },
+    ];
+  }
+
+  private addAnswer(answer: AnswerItem): PartBody[] {
+    const { id } = answer;
+    if (this.answers.has(id)) return [];
+    this.answers.add(id);
+    const parts = this.reset(
+      (block) => block.id === id && block.kind !== 'output' && !answer[block.kind].startsWith(block.text),
+    );
+    for (const kind of ['reasoning', 'text'] as const) {
+      const at = this.open.get(`${id}-${kind}`)?.length ?? 0;
+      parts.push(...this.addPiece(kind, id, at, answer[kind].slice(at)));
+      this.open.delete(`${id}-${kind}`);
+    }
+    for (const call of answer.calls) {
+      this.calls.set(`${id}-${call.toolCallId}`, call);
+      parts.push({ type: 'toolCall', ...call });
+    }
+    return parts;
+  }
+
+  private addResult({ type: _type, id, ...result }: ToolResultItem): PartBody[] {
+    const key = `${id}-${result.toolCallId}`;
+    const call = this.calls.get(key);
+    this.calls.delete(key);
+    return call === undefined ? [] : [{ type: 'toolResult', tool: call.tool, ...result }];
+  }
+
+  private reset(isDiscarded: (block: Block) => boolean): PartBody[] {
+    const discarded = [...this.open].filter(([, block]) => isDiscarded(block));
+    for (const [key] of discarded) {
+      this.open.delete(key);
+      this.resets.set(key, (this.resets.get(key) ?? 0) + 1);
+    }
+    return discarded.length === 0 ? [] : [{ type: 'reset', blocks: discarded.map(([, { name }]) => name) }];
+  }
+}

@@ -1,0 +1,168 @@
+/** Turns the events of a task and the entries of its stream into parts. The same input gives the same parts. */
+import { createHash } from 'node:crypto';
+import type { EnvelopeKind } from '../../core/envelope';
+import { isRecord } from '../../core/json';
+import { omitUndefined } from '../../core/omit-undefined';
+import type { Stored } from '../../core/stored';
+import type { StreamEntry } from '../../core/streams/entry';
+import type { StepPart } from '../../core/streams/part';
+import { TaskFold } from '../../core/task/fold';
+import type { LoggedTaskEvent } from '../../core/task/projection';
+import { agentOf, planStep } from '../../core/task/state';
+import type { ArtifactStore } from '../../storage/artifact-store';
+import { load } from '../../storage/stored-values';
+import { type StepCall, readMarkedCalls } from '../step-calls';
+import { lastAnswerText, recordedItems } from './recorded-items';
+import { type PartBody, StepOutput } from './step-output';
+
+/** A part before it gets its cursor. */
+export interface SourcedPart {
+  readonly step: string;
+  readonly agent: string;
+  readonly attempt: number;
+  readonly time: number;
+  readonly body: PartBody;
+}
+
+type Question = Extract<LoggedTaskEvent, { readonly type: 'questionAsked' }>;
+
+export class TaskOutput {
+  /** Times of the first and the latest event, in ms since 1970. */
+  startedAt = 0;
+  time = 0;
+  private readonly fold = new TaskFold();
+  private readonly outputs = new Map<string, StepOutput>();
+  private readonly attempts = new Map<string, number>();
+  private readonly running = new Set<string>();
+  private readonly started = new Set<string>();
+
+  constructor(private readonly artifacts: ArtifactStore) {}
+
+  addEntry(entry: StreamEntry): SourcedPart[] {
+    const { step, agent, kind, attempt, time } = entry;
+    // An earlier task had the same id.
+    if (entry.scheduled < this.startedAt) return [];
+    const start = kind === 'act' && !this.started.has(step) ? this.change(step, 'started') : [];
+    const bodies = this.outputOf(step, kind).addEntry(entry);
+    if (bodies.length > 0) this.attempts.set(step, attempt);
+    return [...start, ...bodies.map((body) => ({ step, agent, attempt, time, body }))];
+  }
+
+  /** Throws the errors of the artifact store. */
+  async addEvent(event: LoggedTaskEvent): Promise<SourcedPart[]> {
+    this.startedAt ||= event.time;
+    this.time = Math.max(this.time, event.time);
+    this.fold.next(event);
+    // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- most events produce no part.
+    switch (event.type) {
+      case 'stepScheduled':
+      case 'ballotRequested':
+        return this.change(event.step, 'started');
+      case 'stepStarted':
+        this.attempts.set(event.step, event.attempt);
+        return [];
+      case 'stepSuspended':
+        return this.endActivity(event.step, event.usage !== undefined);
+      case 'questionAsked':
+        return [
+          ...(await this.endActivity(event.step, event.usage !== undefined)),
+          ...(await this.ask(event)),
+        ];
+      case 'approvalRequested': {
+        const question = `May the step ${event.step} run?`;
+        return this.of(event.step, [
+          { type: 'question', question, options: ['yes', 'no'], hash: event.hash },
+        ]);
+      }
+      case 'stepCompleted':
+        return this.complete(event.step, event.output, event.usage !== undefined);
+      case 'voteDecided':
+        return this.change(event.step, 'completed');
+      case 'stepResolved':
+        return event.how === 'skip' ? this.change(event.step, 'completed') : [];
+      case 'stepFailed':
+      case 'stepParked':
+        return this.stop([event.step], 'failed');
+      case 'stepCancelled':
+        return this.stop([event.step], 'cancelled');
+      case 'compensated':
+        return this.change(event.step, 'undone');
+      // The half answer stays: a person who stops an answer still wants to see it.
+      case 'cancelRequested':
+        return [...this.running].flatMap((step) => this.change(step, 'cancelled'));
+      case 'taskFailed':
+      case 'taskTerminated':
+        return this.stop([...this.running], 'failed');
+    }
+    return [];
+  }
+
+  private async complete(step: string, output: Stored, hasCalls: boolean): Promise<SourcedPart[]> {
+    const start = this.started.has(step) ? [] : this.change(step, 'started');
+    const shown = this.outputOf(step);
+    const calls = await this.callsOf(step, hasCalls);
+    const bodies = [...shown.end(this.time, recordedItems(calls, this.time)), ...shown.closeCalls()];
+    // An answer that was not streamed may be shown now, but only if it is the output.
+    const text = shown.hasAnswers ? '' : lastAnswerText(calls);
+    if (text !== '' && text === (await load(this.artifacts, output))) {
+      const block = createHash('sha256').update(`${this.startedAt}/${step}`).digest('hex').slice(0, 16);
+      bodies.push({ type: 'text', block, text, unstreamed: true });
+    }
+    return [...start, ...this.of(step, bodies), ...this.change(step, 'completed')];
+  }
+
+  private async stop(steps: readonly string[], state: 'failed' | 'cancelled'): Promise<SourcedPart[]> {
+    const parts: SourcedPart[] = [];
+    for (const step of steps) {
+      if (this.running.has(step))
+        parts.push(...(await this.endActivity(step, true)), ...this.change(step, state));
+    }
+    return parts;
+  }
+
+  private async endActivity(step: string, hasCalls: boolean): Promise<SourcedPart[]> {
+    const recorded = recordedItems(await this.callsOf(step, hasCalls), this.time);
+    return this.of(step, this.outputOf(step).end(this.time, recorded));
+  }
+
+  private async callsOf(step: string, hasCalls: boolean): Promise<StepCall[]> {
+    return hasCalls ? readMarkedCalls(this.fold.passing, step, this.artifacts) : [];
+  }
+
+  private async ask({ step, name, question, options, hash, about }: Question): Promise<SourcedPart[]> {
+    const isApproval = name.endsWith('.approval') && about !== undefined;
+    const toolCallId = isApproval ? this.callOf(step, await load(this.artifacts, about)) : undefined;
+    return this.of(step, [{ type: 'question', question, hash, ...omitUndefined({ options, toolCallId }) }]);
+  }
+
+  /** The question of a write tool without `approval` has only the input of the call. */
+  private callOf(step: string, about: unknown): string | undefined {
+    const id = isRecord(about) ? about['toolCallId'] : undefined;
+    return this.outputOf(step).callWith(about) ?? (typeof id === 'string' ? id : undefined);
+  }
+
+  private change(step: string, state: StepPart['state']): SourcedPart[] {
+    const planned = planStep(this.fold.passing, step);
+    if (planned === undefined || planned.wait !== undefined) return [];
+    if (state === 'started' && this.running.has(step)) return [];
+    this.started.add(step);
+    if (state === 'started') this.running.add(step);
+    else this.running.delete(step);
+    const handoff = planned.conversation === undefined ? undefined : (true as const);
+    return this.of(step, [{ type: 'step', state, ...omitUndefined({ caller: planned.call?.by, handoff }) }]);
+  }
+
+  private of(step: string, bodies: readonly PartBody[]): SourcedPart[] {
+    const state = this.fold.passing;
+    const planned = planStep(state, step);
+    const agent = (planned && agentOf(state, planned)) ?? '';
+    const attempt = this.attempts.get(step) ?? 1;
+    return bodies.map((body) => ({ step, agent, attempt, time: this.time, body }));
+  }
+
+  private outputOf(step: string, kind: EnvelopeKind = 'act'): StepOutput {
+    const output = this.outputs.get(`${kind}/${step}`) ?? new StepOutput();
+    this.outputs.set(`${kind}/${step}`, output);
+    return output;
+  }
+}

@@ -1,0 +1,54 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { isCadreError } from '../../core/failures';
+import type { TaskPart } from '../../core/streams/part';
+import type { LoggedTaskEvent } from '../../core/task/projection';
+import { type OutputSource, readOutput } from './output-reader';
+
+/** Options of `task.parts`. */
+export interface PartsOptions {
+  /** Cursor of the last part that the caller has received. Default: the start of the task. */
+  readonly from?: string | undefined;
+  /** Ends the parts without an error. The task continues. */
+  readonly signal?: AbortSignal | undefined;
+  /** True: if the task does not exist yet, wait for it until `signal` aborts. Default: throw TaskNotFound. */
+  readonly waitForTask?: boolean;
+}
+
+/** Range of the interval in ms between checks for a task that does not exist yet. */
+const WAIT_MINIMUM = 10;
+const WAIT_MAXIMUM = 500;
+
+export async function* readParts(
+  source: OutputSource,
+  { from, signal, waitForTask = false }: PartsOptions,
+): AsyncGenerator<TaskPart> {
+  const events: OutputSource['events'] = waitForTask
+    ? (over) => eventsOnceStarted(source, over)
+    : source.events;
+  for await (const item of readOutput({ ...source, events }, { from, signal })) {
+    if (item.kind === 'part') {
+      const { step, agent } = item.part;
+      const { skipped: _skipped, unstreamed: _unstreamed, ...body } = item.part.body;
+      yield { ...body, step, agent, cursor: item.cursor };
+    } else if (item.event.type === 'cancelRequested') return;
+  }
+}
+
+async function* eventsOnceStarted(
+  source: OutputSource,
+  signal: AbortSignal,
+): AsyncGenerator<LoggedTaskEvent> {
+  let hasStarted = false;
+  for (let wait = WAIT_MINIMUM; ; wait = Math.min(1.2 * wait, WAIT_MAXIMUM)) {
+    try {
+      for await (const event of source.events(signal)) {
+        hasStarted = true;
+        yield event;
+      }
+      return;
+    } catch (error) {
+      if (hasStarted || !isCadreError(error) || error.type !== 'TaskNotFound') throw error;
+    }
+    await delay(wait, undefined, { signal });
+  }
+}
