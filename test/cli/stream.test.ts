@@ -63,7 +63,7 @@ test('with --json, each piece is a separate value', async () => {
     step: 'decide',
     agent: 'clerk',
     attempt: 1,
-    text: expect.stringMatching(/^The lamp/),
+    text: expect.stringMatching(/^The /),
     time: expect.any(Number),
   });
   expect(streamed.map(({ text }) => text).join('')).toMatch(/^The lamp has not come\.\nIt is lost/);

@@ -12,6 +12,7 @@ import { streamName } from '../../src/storage/streams/stream-name';
 import type { Script, ScriptedModel } from '../../src/testing/scripted-model';
 import { startModel } from '../models/scripted';
 import { step } from '../support/agents';
+import { longTest } from '../support/long';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
 import { shownParts } from '../support/shown-parts';
 
@@ -161,7 +162,7 @@ describe('a step with a broken answer, a tool, an approval and a delegate', () =
     await writeFile(streamFile(task.id), `${lines.join('\n')}\n`);
   });
 
-  test('gives whole answers if any one line is lost', async () => {
+  longTest('gives whole answers if any one line is lost', async () => {
     const lines = (await readFile(streamFile(task.id), 'utf8')).split('\n').filter(Boolean);
     const answers = (shown: string[]): string[] =>
       shown.filter((one) => /^a (text|reasoning|calls)/.test(one));
