@@ -10,12 +10,15 @@ import type { PartWriters } from './part-writers';
 const BUFFER_MAXIMUM = 4 * 1024 * 1024;
 const RETRY_INTERVAL = 500;
 
-/** Writers by the function `stream` of their context, which stays the same in copies of the context. */
-const writers = new WeakMap<AgentContext['stream'], PartWriter>();
+/**
+ * Key of the writer on the function `stream`, which stays the same in copies of a context. The symbol is global,
+ * because the agents and the worker may load different copies of Cadre.
+ */
+const WRITER = Symbol.for('cadre.partWriter');
 
 /** Returns the writer of an attempt. Undefined if its output is not stored, as in a batch. */
 export function partWriterOf({ stream }: Pick<AgentContext, 'stream'>): PartWriter | undefined {
-  return writers.get(stream);
+  return (stream as { readonly [WRITER]?: PartWriter })[WRITER];
 }
 
 export class PartWriter {
@@ -38,7 +41,7 @@ export class PartWriter {
     private readonly name: () => string,
     private readonly source: Omit<StreamEntry, 'time' | 'items'>,
   ) {
-    writers.set(this.stream, this);
+    Object.defineProperty(this.stream, WRITER, { value: this });
   }
 
   /** Returns the mark for a model call that is about to be sent. */

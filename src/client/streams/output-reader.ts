@@ -143,8 +143,12 @@ class OutputReader {
   private isLineNext(event: LoggedTaskEvent | undefined): boolean {
     const line = this.lines.next;
     if (line === undefined || this.used.events === 0) return false;
-    if (event !== undefined && STARTING.has(event.type) && event.time <= this.output.time) return false;
-    return (parseEntry(line)?.scheduled ?? 0) <= this.output.time;
+    const entry = parseEntry(line);
+    if (entry === undefined) return true;
+    if (entry.scheduled > this.output.time) return false;
+    if (event === undefined || event.time > this.output.time) return true;
+    // The events that plan and schedule a step may have the same time.
+    return !STARTING.has(event.type) && (entry.kind !== 'act' || this.output.hasStep(entry.step));
   }
 
   private useLine(): OutputItem[] {

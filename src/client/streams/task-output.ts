@@ -38,6 +38,10 @@ export class TaskOutput {
 
   constructor(private readonly artifacts: ArtifactStore) {}
 
+  hasStep(step: string): boolean {
+    return planStep(this.fold.passing, step) !== undefined;
+  }
+
   addEntry(entry: StreamEntry): SourcedPart[] {
     const { step, agent, kind, attempt, time } = entry;
     // An earlier task had the same id.
