@@ -37,7 +37,7 @@ async function showText(context: Context, request: (onPiece: OnPiece) => Promise
 /** Shows a recorded answer if it was streamed. Returns it without its mark. */
 export function showAnswer(context: Context, recorded: Answer): Answer {
   const { result, mark } = splitMark(recorded);
-  if (mark !== undefined) partWriterOf(context)?.answer(mark.id, result.content as { type: string }[]);
+  if (mark !== undefined) partWriterOf(context)?.answer(mark.id, result.content);
   return result;
 }
 

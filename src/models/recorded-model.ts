@@ -29,7 +29,7 @@ import { omitUndefined } from '../core/omit-undefined';
 
 /** Options and hooks for the calls of a model. */
 export interface ModelWatch {
-  /** Whether to stream answers. Only streamed answers become parts of the task. */
+  /** True: stream answers. Only streamed answers become parts of the task. */
   readonly stream: boolean;
   /** Returns the maximum number of output tokens for calls that do not set one. */
   readonly maxOutputTokens: () => number;

@@ -23,7 +23,7 @@ export function partWriterOf({ stream }: Pick<AgentContext, 'stream'>): PartWrit
 
 export class PartWriter {
   /** Implements `context.stream`. */
-  readonly stream = (text: string): void => this.piece('output', (this.outputId ??= newId()), String(text));
+  readonly stream = (text: unknown): void => this.piece('output', (this.outputId ??= newId()), String(text));
   private outputId: string | undefined;
   /** Characters so far, by type and id. */
   private readonly lengths = new Map<string, number>();
