@@ -108,6 +108,8 @@ export {
 export { type Reason, whyOf } from '../core/log/why';
 export { type FactSource, type FollowOptions, type LogDiff, TaskLog } from './history/task-log';
 export type { StreamedText } from './task-stream';
+export type { PartsOptions } from './streams/task-parts';
+export type { TaskPart } from '../core/streams/part';
 export { type ExportCheck, type ExportProblem, checkExport } from './history/export-check';
 export type { Exported } from './history/history-export';
 export { type HistoryFile, fileSource } from './history/history-file';

@@ -248,11 +248,6 @@ export function breakersQueue(cadre: string): string {
 /** Environment variable that is `1` if all functions run on one machine and share its data folder. */
 export const LOCAL_FUNCTIONS = 'CADRE_LOCAL_FUNCTIONS';
 
-/** Returns the task queue that clients poll while they follow an agent's stream. It never has a task. */
-export function followersQueue(cadre: string): string {
-  return `${cadre}.followers`;
-}
-
 /** Returns the workflow id of the cadre's election. */
 export function electionId(cadre: string): string {
   return `${cadre}.election`;

@@ -5,6 +5,7 @@ import { FRAMEWORKS } from './frameworks';
 import type { Guarantee } from './guarantee';
 import { PEOPLE } from './people';
 import { STEPS } from './steps';
+import { STREAMS } from './streams';
 import { TOOL_APPROVAL } from './tool-approval';
 import { UNDO } from './undo';
 
@@ -16,6 +17,7 @@ export const GUARANTEES: readonly Guarantee[] = [
   ...TOOL_APPROVAL,
   ...BUDGETS,
   ...FRAMEWORKS,
+  ...STREAMS,
   ...CONTEXT,
   ...CRASHES,
 ];
