@@ -22,12 +22,12 @@ function hasRedis() {
 }
 
 /** Starts a server that keeps nothing on disk. Installs Valkey from conda-forge if there is none. */
-async function startRedis({ port, password = '' } = {}) {
+async function startRedis({ port = 0, password = '' } = {}) {
   if (findRedis() === undefined) {
     const args = ['-p', INSTALLED, '--override-channels', '-c', 'conda-forge', 'valkey-server'];
     execFileSync('micromamba', ['create', '-y', '-q', ...args], { stdio: 'pipe' });
   }
-  port ??= await freePort();
+  port ||= await freePort();
   const args = ['--bind', '127.0.0.1', '--port', `${port}`, '--save', '', '--requirepass', password];
   const server = spawn(findRedis(), args, { stdio: 'ignore' });
   const ended = once(server, 'exit');

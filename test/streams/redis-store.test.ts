@@ -1,8 +1,13 @@
 import { createClient } from '@redis/client';
 import { hasRedis, startRedis } from '../../scripts/redis-server';
+import { checkStreams } from '../../src/cli/commands/doctor/storage';
+import { modelAgent } from '../../src/models/model-agent';
 import { RedisStreamStore } from '../../src/storage/streams/redis-stream-store';
 import { STREAM_LIFETIME } from '../../src/storage/streams/stream-store';
+import { startModel } from '../models/scripted';
+import { step } from '../support/agents';
 import { until } from '../support/cli';
+import { startServerCadre } from '../support/server-cadre';
 
 const START = { after: undefined };
 
@@ -74,5 +79,35 @@ const START = { after: undefined };
     redis = await startRedis({ port: redis.port, password: 'secret' });
     await writer.append('d1', ['new']);
     expect((await reader.read('d1', { after: position })).lines).toEqual(['new']);
+  });
+
+  test('with CADRE_STREAMS, a reader gets the exact text although Redis dies in the middle', async () => {
+    process.env['CADRE_STREAMS'] = redis.url;
+    await inspect((client) => client.flushAll());
+    const text = Array.from({ length: 100 }, (_, word) => `w${word} `).join('');
+    const model = await startModel();
+    model.becomes(() => ({ kind: 'answer', text, pace: 20 }));
+    const cadre = await startServerCadre([
+      modelAgent({ name: 'clerk', description: 'writes', instructions: 'Write.', model: 'anthropic/asked' }),
+    ]);
+    try {
+      expect(await checkStreams()).toMatchObject({ kind: 'ok', message: `127.0.0.1:${redis.port}` });
+      const task = await cadre.client.start({ goal: 'write', plan: { steps: [step('a', 'clerk')] } });
+      let shown = '';
+      for await (const part of task.parts()) {
+        if (part.type !== 'text') continue;
+        if (shown === '') {
+          expect(await inspect((client) => client.keys('cadre:stream:*'))).toHaveLength(1);
+          await redis.kill();
+        }
+        shown += part.text;
+      }
+      expect(shown).toBe(text);
+      expect(await task.result()).toEqual({ a: text });
+      expect(await checkStreams()).toMatchObject({ kind: 'failed' });
+    } finally {
+      await cadre.close();
+      await model.close();
+    }
   });
 });

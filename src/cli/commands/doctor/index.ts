@@ -10,7 +10,7 @@ import { checkBundle, checkNode, checkTemporalSdk } from './installation';
 import { checkAgentModels, checkModel, checkPrices } from './model';
 import { checkNativeConnection } from './native-connection';
 import { checkCadre, checkServer } from './server';
-import { checkArtifacts, checkLedger } from './storage';
+import { checkArtifacts, checkLedger, checkStreams } from './storage';
 
 export function doctorCommand(program: Command, execute: Execute): void {
   withCommonOptions(
@@ -35,6 +35,7 @@ async function doctor(flags: CommonFlags, output: Output): Promise<number> {
   add(checkBundle());
   await attempt('artifacts', add, async () => add(await checkArtifacts()));
   await attempt('ledger', add, async () => add(await checkLedger()));
+  if (process.env['CADRE_STREAMS']) await attempt('streams', add, async () => add(await checkStreams()));
   const config = await attempt('configuration', add, async () => {
     const loaded = await configOf(flags);
     const names = loaded.agents.map(({ name }) => name).join(', ');

@@ -1,13 +1,15 @@
-/** Checks of `cadre doctor` on the artifact store and the ledger of effects. */
+/** Checks of `cadre doctor` on the artifact store, the stream store and the ledger of effects. */
 import { randomUUID } from 'node:crypto';
 import { constants } from 'node:fs';
 import { access, mkdir } from 'node:fs/promises';
+import { failureInfo } from '../../../core/failure-info';
 import type { Effect, EffectLedger, EffectStanding } from '../../../storage/effect-ledger';
 import { artifactsFolder } from '../../../storage/folders';
 import { openArtifacts } from '../../../storage/open-artifacts';
 import { openLedger } from '../../../storage/open-ledger';
 import { S3ArtifactStore } from '../../../storage/s3-artifact-store';
 import { S3Ledger } from '../../../storage/s3-ledger';
+import { openStreams } from '../../../storage/streams/open-streams';
 import { type Finding, ok } from './finding';
 
 export async function checkArtifacts(): Promise<Finding> {
@@ -31,6 +33,20 @@ async function checkBucket(artifacts: S3ArtifactStore): Promise<Finding> {
   const message = `${artifacts.location} overwrites existing objects: a call that two workers make at once is recorded twice`;
   const fix = 'Use a server that honours `If-None-Match: *` when an object is put.';
   return { check: 'artifacts', kind: 'failed', message, fix };
+}
+
+/** Checks the server in `CADRE_STREAMS`. Tasks and readers would only get slower without it. */
+export async function checkStreams(): Promise<Finding> {
+  const streams = openStreams(openArtifacts());
+  try {
+    await streams.read('0', { after: undefined });
+    return ok('streams', new URL(String(process.env['CADRE_STREAMS'])).host);
+  } catch (error) {
+    const fix = 'Start the Redis server, or correct CADRE_STREAMS.';
+    return { check: 'streams', kind: 'failed', message: failureInfo(error).message, fix };
+  } finally {
+    await streams.close();
+  }
 }
 
 /** Opens the ledger as a worker does. Throws LedgerUnavailable. */
