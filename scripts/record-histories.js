@@ -404,12 +404,35 @@ async function main() {
       await recordOwn(ownClient, temporal);
       await recordCodeTask(ownClient, temporal);
     });
+    const hooks = { onQuestion() {}, onEnd() {} };
+    const hooked = await CadreWorker.create({ connection, cadre: 'hooked', agents, artifacts, ...hooks });
+    await hooked.runUntil(() =>
+      recordHooks(new CadreClient(temporal, { cadre: 'hooked', artifacts }), temporal),
+    );
   } finally {
     await connection.close();
     await temporal.connection.close();
     await server.stop();
     rmSync(folder, { recursive: true, force: true });
   }
+}
+
+/** Records a saga that starts both hooks, and the workflow of its last hook. */
+async function recordHooks(client, temporal) {
+  if (isRecorded('hooked')) return;
+  const task = await client.startSaga({ name: 'hooked', steps: [{ id: 'a', agent: 'echo', approval: {} }] });
+  while ((await task.describe()).state.steps.a?.kind !== 'awaitingApproval')
+    await new Promise((resolve) => setTimeout(resolve, 50));
+  await task.answer('a', 'yes', { hash: (await task.question('a')).hash });
+  await task.result();
+  const history = await temporal.workflow.getHandle(task.id).fetchHistory();
+  write('hooked', history);
+  const children = history.events.flatMap(
+    (event) => event.childWorkflowExecutionStartedEventAttributes ?? [],
+  );
+  const hook = temporal.workflow.getHandle(children.at(-1).workflowExecution.workflowId);
+  await hook.result();
+  write('hook', await hook.fetchHistory());
 }
 
 function isRecorded(shape) {

@@ -1,4 +1,5 @@
 /** `cadre`: define agents and configure a cadre. */
+export type { EndEvent, EndOutcome, HookQuestion, Hooks, QuestionEvent } from './activities/hooks/hooks';
 export {
   type Agent,
   type AgentDefinition,

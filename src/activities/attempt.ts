@@ -273,7 +273,10 @@ export class Attempt {
     const { delegation, caller, conversation } = start;
     const tracked = <Result>(work: () => Promise<Result>): Promise<Result> =>
       delegation?.uninterrupted(work) ?? work();
-    const calls: RecordedCalls = { run: (call) => tracked(() => this.calls.run(call)) };
+    const calls: RecordedCalls = {
+      run: (call) => tracked(() => this.calls.run(call)),
+      progress: () => this.calls.progress(),
+    };
     const { step, term } = envelope;
     const { instruction, resolutions = 0, artifacts } = start;
     const { knowledge } = start.learning ?? startLearning({ refusal: NOTHING_KEPT });

@@ -3,6 +3,7 @@ import type { DailyBudget } from '../core/budget/budget';
 import type { AnyAgent } from './define-agent';
 import type { Task } from './tasks/define-task';
 import type { TenantBudget } from './budget/tenant-budget';
+import type { Hooks } from './hooks/hooks';
 
 /** See {@link CadreConfig.leadership}. */
 export type Leadership = 'elected' | 'server';
@@ -36,6 +37,10 @@ export interface CadreConfig {
    * but delays the replacement. Default 1.5 s; up to 10 minutes.
    */
   lease?: Duration;
+  /** Called when a task starts to wait for a person. It is retried, and the task does not wait for it. */
+  onQuestion?: NonNullable<Hooks['onQuestion']>;
+  /** Called when a task or a batch has ended. It is retried, and the task does not wait for it. */
+  onEnd?: NonNullable<Hooks['onEnd']>;
   /**
    * Module that exports your own workflows, relative to the configuration file. They run in addition to
    * Cadre's.

@@ -9,6 +9,7 @@ import { type Output, count, duration, table } from './output';
 import type { Session } from './session';
 import { continueWords } from '../words/rows-words';
 import { dollars, usageWords } from '../words/usage-words';
+import { reportFailedHooks } from './failed-hooks';
 
 /** Failed rows that are grouped by message. */
 const FAILURES_READ = 1000;
@@ -17,7 +18,7 @@ const ROWS_SHOWN = 5;
 const MESSAGE_MAXIMUM_LENGTH = 200;
 
 export async function showBatch(
-  { at }: Pick<Session, 'at'>,
+  { at, client }: Pick<Session, 'at' | 'client'>,
   batch: BatchHandle,
   output: Output,
 ): Promise<void> {
@@ -50,7 +51,7 @@ export async function showBatch(
     writeStop(id, status, halfDone, output);
   }
   output.line(`  → npx --no-install cadre show ${id}.row-NUMBER shows a row`);
-  output.value({ batch: id, ...status, causes, halfDone });
+  output.value({ batch: id, ...status, causes, halfDone, ...(await reportFailedHooks(client, id, output)) });
 }
 
 /** Rows that failed with the same error. */

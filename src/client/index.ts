@@ -115,3 +115,4 @@ export type { Exported } from './history/history-export';
 export { type HistoryFile, fileSource } from './history/history-file';
 export type { ReadProblem } from './history/read-problems';
 export type { ExportHeader } from '../core/log/export-format';
+export type { SaidMessage, SayOptions } from './steering/say';

@@ -40,6 +40,7 @@ import { type PendingStep, type TaskDescription, describeTask, toPendingStep } f
 import { taskFailed } from './task-failed-error';
 import { warnOfUnknown } from '../storage/warn-of-options';
 import { type SendOptions, type SentMessage, makeMessage, sendMessage } from './send-message';
+import { type SaidMessage, type SayOptions, say } from './steering/say';
 
 /** Options of {@link TaskHandle.answer}. */
 export type AnswerOptions = Pick<HumanAnswer, 'hash' | 'by'> & Partial<Pick<HumanAnswer, 'note'>>;
@@ -214,6 +215,18 @@ export class TaskHandle<Result = Record<string, unknown>> {
     const message = await makeMessage(this.artifacts, name, data, options);
     try {
       return await sendMessage({ temporal: this.client, artifacts: this.artifacts }, this.id, message);
+    } catch (error) {
+      throw this.translate(error);
+    }
+  }
+
+  /**
+   * Gives a model agent `text` as a user message before its next model call. If the agent runs, waits until it has the
+   * text. Throws MessageRefused if no model will get it. Also throws InputInvalid, TaskNotFound.
+   */
+  async say(text: string, options: SayOptions = {}): Promise<SaidMessage> {
+    try {
+      return await say({ temporal: this.client, artifacts: this.artifacts }, this.id, text, options);
     } catch (error) {
       throw this.translate(error);
     }

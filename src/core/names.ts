@@ -2,6 +2,7 @@ import { sha256 } from '@noble/hashes/sha2';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils';
 import { defineSearchAttributeKey } from '@temporalio/common';
 import { CadreError } from './failures';
+import { HOOK_WORKFLOW } from './hooks/names';
 
 const NAME = /^[a-z][a-z0-9-]{0,62}$/;
 /** Temporal allows 1,000 characters. This leaves room for the suffixes of forks and resumes. */
@@ -61,6 +62,7 @@ export const SERVICE_WORKFLOWS: readonly string[] = [
   BREAKER_WORKFLOW,
   BUDGET_WORKFLOW,
   ELECTION_WORKFLOW,
+  HOOK_WORKFLOW,
   LOCK_WORKFLOW,
   SWEEP_WORKFLOW,
 ];

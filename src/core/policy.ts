@@ -81,6 +81,8 @@ export interface ResolvedPolicy extends Readonly<TimeLimits> {
   readonly skills?: readonly string[];
   /** Present if the agent's outputs never contain untrusted text. */
   readonly trusted?: true;
+  /** Present if the agent reads the texts of `task.say`. */
+  readonly steerable?: true;
 }
 
 /** The part of an agent's breaker that a task needs. The workers have the other settings. */

@@ -33,6 +33,7 @@ import { type ToolRights, type ToolRun, recordedTool } from './tool-run';
 import { UNTRUSTED_RULE, holdsUntrusted } from './untrusted';
 import { omitUndefined } from '../core/omit-undefined';
 import type { Delegation } from './delegation/delegation';
+import { Steering } from './steering/steering';
 
 /** A model object of the AI SDK, or `provider/model` with a provider that Cadre supports. */
 export type Model = string | ModelObject;
@@ -92,13 +93,20 @@ export async function converse<Value>(conversation: Conversation<Value>): Promis
     last: false,
   };
   readEarlierResults(conversation);
-  const loop = conversation.loop(recorded(conversation, limits));
+  const steering = new Steering(context);
+  const loop = conversation.loop(recorded(conversation, limits, steering));
   const fixed = conversation.settings.maxOutputTokens !== undefined;
   let messages = typeof prompt === 'string' ? undefined : prompt;
   /** Text so far of an answer that comes in several parts. */
   let before = '';
   let { resolutions } = context;
   for (let repairs = 0; ; repairs += 1) {
+    if (steering.isDue || (await steering.check())) {
+      messages = steering.insert(messages ?? messagesOf(prompt));
+      // The model may call tools once, and then answer.
+      limits.steps = Math.max(limits.steps, 2);
+      repairs = 0;
+    }
     limits.last = repairs === REPAIRS_MAXIMUM;
     const answer = await ask(loop, messages === undefined ? { prompt } : { messages }, context.signal);
     tools.throwIfEnded();
@@ -106,7 +114,14 @@ export async function converse<Value>(conversation: Conversation<Value>): Promis
     if (delegation?.handsOver)
       return delegation.handOver([...messages, ...answer.response.messages]) as Promise<Value>;
     limits.steps -= answer.steps.length;
-    const reading = await readAnswer(answer, { text: before + answer.text, fixed, limits, read });
+    const reading = steering.isDue
+      ? undefined
+      : await readAnswer(answer, { text: before + answer.text, fixed, limits, read });
+    if (reading === undefined || ('value' in reading && (await steering.check({ isEnd: true })))) {
+      messages = [...messages, ...answer.response.messages];
+      before = '';
+      continue;
+    }
     if ('value' in reading) return reading.value;
     const { problem } = reading;
     if (reading.final === true || repairs === REPAIRS_MAXIMUM || limits.steps <= 0) {
@@ -266,11 +281,19 @@ function usableMessages({ response: { messages }, finishReason, text, toolCalls 
 }
 
 /** Returns the settings with all model and tool calls recorded. Hooks in the settings run as before. */
-function recorded<Value>(conversation: Conversation<Value>, limits: Limits): LoopSettings {
+function recorded<Value>(
+  conversation: Conversation<Value>,
+  limits: Limits,
+  steering: Steering,
+): LoopSettings {
   const { context, tools, delegation, settings, rights, system, prompt, stream } = conversation;
   const hasMarks = conversation.hasMarkedInstructions === true || holdsUntrusted(JSON.stringify(prompt));
   const record = recorder(context, tools, limits, stream);
   const { prepareCall, prepareStep, output } = settings;
+  const stopsEarly = async (): Promise<boolean> => {
+    tools.throwIfEnded();
+    return delegation?.handsOver === true || steering.check();
+  };
   let instructions: Instructions;
   let hasTools = false;
   return {
@@ -301,7 +324,7 @@ function recorded<Value>(conversation: Conversation<Value>, limits: Limits): Loo
         model: await record(prepared.model),
         tools: offered,
         instructions,
-        stopWhen: [prepared.stopWhen ?? [], stopsAt(limits), () => delegation?.handsOver === true].flat(),
+        stopWhen: [prepared.stopWhen ?? [], stopsAt(limits), stopsEarly].flat(),
       };
       return call as Awaited<ReturnType<NonNullable<LoopSettings['prepareCall']>>>;
     },

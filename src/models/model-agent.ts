@@ -43,6 +43,7 @@ import { type Delegate, readDelegates } from './delegation/delegates';
 import { markParsed } from '../activities/parsed-values';
 import type { OutputOf } from '../activities/tasks/step';
 import { holdsUntrusted } from './untrusted';
+import { markSteerable } from '../activities/steerable';
 
 /** Fields that both kinds of model agents have in addition to those of `defineAgent`. */
 interface Common<Input, Output>
@@ -222,7 +223,7 @@ export function modelAgent<Input, Output, Name extends string>(
       return answer;
     },
   });
-  return withModel(agent, factory.option);
+  return withModel(markSteerable(agent), factory.option);
 }
 
 function warnOfUnused(name: string, definition: Record<string, unknown>): void {

@@ -26,7 +26,7 @@ import type { InputOfTask, ResultOfTask, TypedTask } from '../core/typed-task';
 import { Replica } from '../knowledge/replica';
 import { storeFiles } from '../storage/files/store-file';
 import { load } from '../storage/stored-values';
-import { warnOfUnknown } from '../storage/warn-of-options';
+import { warnOfIgnored, warnOfUnknown } from '../storage/warn-of-options';
 import { importConfig, resolveConfig } from '../workers/config';
 import { type CallOptions, TEST_ROOT, answering, memoryOf, storesOf } from './call-agent';
 import { memoryAccounts } from './local-task/memory-accounts';
@@ -96,6 +96,7 @@ export async function callTask<Task extends TypedTask>(
     typeof options.config === 'object'
       ? resolveConfig(options.config, process.cwd())
       : await importConfig(options.config);
+  warnOfIgnored('callTask', config, ['onQuestion', 'onEnd'], 'use TestCadre to test hooks');
   const budget = options.budget && readBudget(options.budget);
   const stop = (error: unknown): void => run.interrupt(error, true);
   const agents = agentsByName(config.agents.map((agent) => testedAgent(agent, options, stop)));

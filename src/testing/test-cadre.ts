@@ -25,8 +25,9 @@ import { fetchTestServerBinary } from '../workers/server';
 import { omitUndefined } from '../core/omit-undefined';
 import { warnOfUnknown } from '../storage/warn-of-options';
 import type { TenantBudget } from '../activities/budget/tenant-budget';
+import type { Hooks } from '../activities/hooks/hooks';
 
-export interface TestCadreOptions {
+export interface TestCadreOptions extends Hooks {
   /** Agents of the team under test. */
   readonly agents: readonly AnyAgent[];
   /** Tasks that `client.start` can start by name. Default: none. */
@@ -72,12 +73,23 @@ export class TestCadre {
       tenantBudget: true,
       workflowsPath: true,
       activities: true,
+      onQuestion: true,
+      onEnd: true,
     });
     const environment = options.environment ?? (await timeSkippingEnvironment());
     const folder = await mkdtemp(join(tmpdir(), 'cadre-test-'));
     const artifacts = new FileArtifactStore(folder);
     const cadre = `test-${randomBytes(4).toString('hex')}`;
-    const { agents, tasks = [], budget, tenantBudget, workflowsPath, activities } = options;
+    const {
+      agents,
+      tasks = [],
+      budget,
+      tenantBudget,
+      workflowsPath,
+      activities,
+      onQuestion,
+      onEnd,
+    } = options;
     const worker = await CadreWorker.create({
       connection: environment.nativeConnection,
       namespace: environment.namespace ?? 'default',
@@ -90,7 +102,7 @@ export class TestCadre {
       // A fixed term replaces the election. Leading is an activity, and the server skips no waiting time
       // while an activity runs.
       term: 1,
-      ...omitUndefined({ budget, tenantBudget, workflowsPath, activities }),
+      ...omitUndefined({ budget, tenantBudget, workflowsPath, activities, onQuestion, onEnd }),
     });
     const running = worker.run();
     return new TestCadre(environment, new CadreClient(environment.client, { cadre, artifacts }), async () => {

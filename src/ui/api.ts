@@ -25,6 +25,7 @@ import type { Stored } from '../core/stored';
 import type { LoggedTaskEvent } from '../core/task/projection';
 import type { Resolution } from '../core/task/compensation-stack';
 import type { StoredFile } from '../core/files/stored-file';
+import type { SaidMessage } from '../client/steering/say';
 
 /** Each function is a POST to `/api/NAME` with its request as JSON. */
 export interface PageApi {
@@ -55,6 +56,7 @@ export interface PageApi {
   start(request: StartRequest): Promise<TaskRequest>;
   answer(request: AnswerRequest): Promise<void>;
   send(request: TaskRequest & { readonly name: string; readonly data: unknown }): Promise<SentMessage>;
+  say(request: StepRequest & { readonly text: string }): Promise<SaidMessage>;
   resolve(request: StepRequest & { readonly how: Resolution; readonly note: string }): Promise<void>;
   /** `undo`: also undoes the half-done rows of a batch, and waits for that. */
   cancel(request: TaskRequest & { readonly undo?: boolean }): Promise<void>;

@@ -77,8 +77,10 @@ import { warnOfIgnored, warnOfUnknown } from '../storage/warn-of-options';
 import { passActivity } from '../activities/run/pass-activity';
 import { wholeTeam } from '../activities/delegation/whole-team';
 import type { TenantBudget } from '../activities/budget/tenant-budget';
+import { hookActivities } from '../activities/hooks/hook-activities';
+import type { Hooks } from '../activities/hooks/hooks';
 
-export interface CadreWorkerOptions {
+export interface CadreWorkerOptions extends Hooks {
   readonly connection: NativeConnection;
   /** Default: the namespace of `client`, then `TEMPORAL_NAMESPACE` or `temporal.toml`, then `default`. */
   readonly namespace?: string;
@@ -474,6 +476,7 @@ function serverOptions(options: Settled & Bundled & { readonly roles: readonly R
   const all = {
     ...own,
     ...activities,
+    ...hookActivities(options, artifacts),
     [SWEEP_WORKFLOW]: () => sweep(options.client, cadre),
     [RESOLVE_TASK_ACTIVITY]: resolveTaskActivity(options.tasks ?? []),
     [DECIDE_ACTIVITY]: decideLocallyActivity({ ...options, ...team, term: () => options.present.term }),
@@ -615,6 +618,8 @@ function warnOfOptions(
     serve: true,
     term: true,
     onTerm: true,
+    onQuestion: true,
+    onEnd: true,
     identity: true,
     workflowsPath: true,
     activities: true,

@@ -24,8 +24,9 @@ import { omitUndefined } from '../core/omit-undefined';
 import { loadEnvFile, withEnvFileHint } from '../storage/env-file';
 import { wholeTeam } from '../activities/delegation/whole-team';
 import type { TenantBudget } from '../activities/budget/tenant-budget';
+import type { Hooks } from '../activities/hooks/hooks';
 
-export interface LoadedConfig {
+export interface LoadedConfig extends Hooks {
   readonly cadre: string;
   /**
    * Loaded on first access. Without a configuration file, throws ModelUnknown if CADRE_MODEL is not a known
@@ -157,17 +158,22 @@ export function resolveConfig(loaded: unknown, folder: string, file?: string): L
     tenantBudget,
     leadership,
     lease,
+    onQuestion,
+    onEnd,
     ...rest
   } = config as CadreConfig;
   const unknown = Object.keys(rest);
   if (unknown.length > 0)
     throw invalid(
-      `only cadre, agents, tasks, embedded, budget, tenantBudget, leadership, lease, workflows and activities, not ${unknown.join(', ')}`,
+      `only cadre, agents, tasks, embedded, budget, tenantBudget, leadership, lease, onQuestion, onEnd, workflows and activities, not ${unknown.join(', ')}`,
     );
   if (!Array.isArray(agents)) throw invalid('`agents` as a list');
   if (typeof embedded !== 'boolean') throw invalid('`embedded` as true or false');
   if (leadership !== undefined && leadership !== 'elected' && leadership !== 'server')
     throw invalid(`\`leadership\` as 'elected' or 'server', not ${JSON.stringify(leadership)}`);
+  for (const [field, hook] of Object.entries({ onQuestion, onEnd })) {
+    if (hook !== undefined && typeof hook !== 'function') throw invalid(`\`${field}\` as a function`);
+  }
   const leaseMs = lease === undefined ? undefined : leaseOf(lease);
   if (Number.isNaN(leaseMs))
     throw invalid(`\`lease\` as a duration from '1.5 s' to '10 minutes', not ${JSON.stringify(lease)}`);
@@ -203,6 +209,7 @@ export function resolveConfig(loaded: unknown, folder: string, file?: string): L
     embedded,
     ...(tasksByName(tasks).size === 0 ? {} : { tasks }),
     ...omitUndefined({ workflowsPath, activities, budget, tenantBudget, leadership, lease: leaseMs, file }),
+    ...omitUndefined({ onQuestion, onEnd }),
   };
 }
 
@@ -220,12 +227,14 @@ export function workerOptions(
   | 'tenantBudget'
   | 'leadership'
   | 'lease'
+  | keyof Hooks
 > {
   const { cadre, agents, tasks, workflowsPath, activities, budget, tenantBudget, leadership, lease } = config;
   return {
     cadre,
     agents,
     ...omitUndefined({ tasks, workflowsPath, activities, budget, tenantBudget, leadership, lease }),
+    ...omitUndefined({ onQuestion: config.onQuestion, onEnd: config.onEnd }),
   };
 }
 

@@ -22,6 +22,7 @@ import { delayUpdates, restoreSignals } from './early-messages';
 import { resolveTask } from './resolve-task';
 import { thisRun } from './this-run';
 import { scopeOf } from '../core/context/task-scope';
+import { HOOK_WORKFLOW } from '../core/hooks/names';
 
 export const applySettings: WorkflowInboundCallsInterceptor = {
   execute(input, next) {
@@ -53,6 +54,7 @@ export const passSettings: WorkflowOutboundCallsInterceptor = {
     return next({ ...input, args: withSettings(input.args, { ...kept, firstRun }) });
   },
   startChildWorkflowExecution(input, next) {
+    if (input.workflowType === HOOK_WORKFLOW) return next(input);
     const state = guard.settings && startState(guard.settings);
     if (state === undefined || (state.budget ?? state.context ?? state.tenant) === undefined)
       return next(input);
@@ -66,7 +68,7 @@ export const passSettings: WorkflowOutboundCallsInterceptor = {
   },
 };
 
-function startState(settings: WorkflowSettings): TaskState {
+export function startState(settings: WorkflowSettings): TaskState {
   const { root, at } = thisRun();
   return foldTask(startEvents(guard.start, root, at, settings));
 }

@@ -2,6 +2,7 @@ import { setHandler } from '@temporalio/workflow';
 import type { BatchInput, BatchProgress, BatchTotals } from '../core/batch';
 import { BatchRun } from './batch/batch-run';
 import { retryFollowsSignal, rowChangedSignal } from './messages';
+import { withBatchEndHook } from './hooks/end-hook';
 
 /** Runs a task for each row of a list, and returns the counts. Fails as BudgetReached if the budget is used up. */
 export function cadreBatch(batch: BatchInput, progress?: BatchProgress): Promise<BatchTotals> {
@@ -12,5 +13,5 @@ export function cadreBatch(batch: BatchInput, progress?: BatchProgress): Promise
   setHandler(retryFollowsSignal, () => run.expectRetry(), {
     description: 'Lets the batch complete while rows wait for people, before its failed rows start again',
   });
-  return batch.undo ? run.undo() : run.execute();
+  return batch.undo ? run.undo() : withBatchEndHook(batch, run.execute());
 }

@@ -34,10 +34,12 @@ import {
   withdrawnEvent,
 } from '../core/task/human-input';
 import type { TaskRecord } from './task-record';
+import { QuestionHook } from './hooks/question-hook';
 
 export class HumanInput {
   /** Number of waits for a person, a timer or a message that have ended in this run. */
   waitsEnded = 0;
+  readonly hook: QuestionHook;
   /** Deadlines of the open questions, by step, in ms since 1970. */
   private readonly deadlines = new Map<string, number>();
 
@@ -48,7 +50,9 @@ export class HumanInput {
   constructor(
     private readonly task: TaskRecord,
     private readonly options: { readonly own?: boolean } = {},
-  ) {}
+  ) {
+    this.hook = new QuestionHook(task);
+  }
 
   /** Resolves when a person has resolved the parked step or compensation. */
   async resolution(step: string): Promise<void> {
@@ -168,8 +172,9 @@ export class HumanInput {
     for (const event of timerEvents(this.task.state, summary)) this.task.record(event);
   }
 
-  /** Updates the memo and the search attribute if the open questions have changed. */
+  /** Updates the memo and the search attribute, and starts `onQuestion`, if the open questions have changed. */
   private show(): void {
+    this.hook.update();
     const { phase } = this.task.state;
     const waits = isWaiting(phase) ? phase.step : null;
     const asked = askedMemo(this.task.state, this.options);

@@ -1,6 +1,7 @@
 /** The workflows that Cadre's workers register. In your own workflow module, export them next to yours. */
 export { agent, breaker, budget, election, lock, sweep as cadreSweep } from './versions';
 export { cadreBatch } from './batch';
+export { cadreHook } from './hooks/hook';
 export { saga } from './saga';
 export { task } from './task';
 export { Saga } from './saga-api';

@@ -10,8 +10,10 @@ import {
 import { maybeGetActivator } from '@temporalio/workflow/lib/global-attributes';
 import { BUILT_IN_WORKFLOWS, TASK_WORKFLOW } from '../core/names';
 import { guard, inHandler } from './saga-guard';
-import { applySettings, passSettings } from './apply-settings';
+import { applySettings, passSettings, startState } from './apply-settings';
 import { startByName } from './start-by-name';
+import type { StoredOutcome } from '../core/hooks/hook-request';
+import { outcomeOfError, outcomeOfValue, startEndHook } from './hooks/end-hook';
 
 export const interceptors: WorkflowInterceptorsFactory = () => {
   const { workflowType } = workflowInfo();
@@ -30,13 +32,18 @@ const sagaInterceptors = (): WorkflowInterceptors => ({
         try {
           const result = await forward.run(() => next(input));
           await guard.saga?.complete();
+          const starting = endHook(() => outcomeOfValue(result));
+          if (starting !== undefined) await starting;
           return result;
         } catch (error) {
           const failure = failureOf(error);
           // Any other error is a bug in the workflow code. Temporal retries the workflow task until the code
           // is fixed.
-          if (failure === undefined || guard.saga === undefined) throw error;
-          throw await guard.saga.fail(failure);
+          if (failure === undefined) throw error;
+          const thrown = guard.saga === undefined ? error : await guard.saga.fail(failure);
+          const starting = endHook(() => outcomeOfError(thrown, guard.whole?.consideredCancelled));
+          if (starting !== undefined) await starting;
+          throw thrown;
         }
       },
       async handleSignal(input, next) {
@@ -74,6 +81,14 @@ const sagaInterceptors = (): WorkflowInterceptors => ({
     passSettings,
   ],
 });
+
+/** Starts `onEnd` if the workflow is a task: it has a `Saga`, or was started with the settings of a task. */
+function endHook(outcome: () => StoredOutcome): Promise<void> | undefined {
+  // A child workflow also gets settings, to share the budget of its parent.
+  const settings = workflowInfo().parent === undefined ? guard.settings : undefined;
+  const state = guard.saga?.state ?? (settings && startState(settings));
+  return state && startEndHook(state, outcome);
+}
 
 /** Returns the failure with which `error` ends the workflow, or undefined if it does not end it. */
 function failureOf(error: unknown): unknown {

@@ -1,9 +1,11 @@
 /** The state that the worker's interceptor and the `Saga` of one workflow share. */
 import { AsyncLocalStorage, type CancellationScope } from '@temporalio/workflow';
 import type { WorkflowSettings } from '../core/task/workflow-settings';
+import type { TaskState } from '../core/task/state';
 
 /** The methods of a `Saga` that the interceptor calls. */
 interface GuardedSaga {
+  readonly state: TaskState;
   complete(): Promise<void>;
   fail(error: unknown): Promise<unknown>;
   failBy(error: unknown): void;

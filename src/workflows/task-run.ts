@@ -62,6 +62,8 @@ import { StepScheduler, errorOf, shieldPastPivot } from './step-scheduler';
 import { messageSignal } from './messages';
 import { messageEvent } from '../core/delegation/waits';
 import { isClosed } from '../core/delegation/call-tree';
+import { outcomeOfError, startEndHook } from './hooks/end-hook';
+import type { StoredOutcome } from '../core/hooks/hook-request';
 
 /** The fields of a task's input from which its plan is made. */
 type GivenPlan = Pick<TaskInput, 'plan' | 'task' | 'input'>;
@@ -104,7 +106,9 @@ export class TaskRun {
       await unwind(this.task, this.humanInput, failureInfo(reason));
       if (this.state.locked) await giveLockBack(this.task);
       await this.report();
-      throw endOf(this.task, reason);
+      const failure = endOf(this.task, reason);
+      await this.endHook(() => outcomeOfError(failure));
+      throw failure;
     } finally {
       stopTimer?.();
     }
@@ -116,7 +120,15 @@ export class TaskRun {
     if (reporting !== undefined) await reporting;
     for (const event of resultEvents(this.state)) this.task.record(event);
     this.task.record({ type: 'taskCompleted' });
-    return resultOf(this.state);
+    const result = resultOf(this.state);
+    const starting = this.endHook(() => ({ kind: 'completed', ...result }));
+    if (starting !== undefined) await starting;
+    return result;
+  }
+
+  /** Starts `onEnd`. A batch does that once for all its rows. */
+  private endHook(outcome: () => StoredOutcome): Promise<void> | undefined {
+    return this.row === undefined ? startEndHook(this.state, outcome) : undefined;
   }
 
   /** Sends the agents what they have learned. A row notifies its batch, which does that for all its rows. */
@@ -130,6 +142,7 @@ export class TaskRun {
     const { workflowId, firstExecutionRunId, continuedFromExecutionRunId } = workflowInfo();
     const root = taskRoot(workflowId, firstExecutionRunId, continuedFromExecutionRunId);
     for (const event of startEvents(start, root, startedAt())) this.task.record(event);
+    if (continuedFromExecutionRunId !== undefined) this.humanInput.hook.skipOpen();
     setHandler(messageSignal, (message) => this.receive(message), {
       description: 'Gives the task a message for `receive`',
     });
@@ -154,6 +167,9 @@ export class TaskRun {
     else if (this.state.plan === undefined) await this.makePlan(given);
     this.scheduler = new StepScheduler(this.task, this.humanInput, { reassigns: this.led, row: this.row });
     if (this.state.plan !== undefined) await this.scheduler.runSteps(this.state.plan);
+    // The next run takes the open questions as reported.
+    const { hook } = this.humanInput;
+    if (this.unfinished() && hook.isStarting()) await shieldPastPivot(this.state, () => hook.started());
     if (this.aggregates()) await shieldPastPivot(this.state, () => this.aggregate());
     const stop = this.finalStop();
     if (stop !== undefined && patched(ENDS_FAILED)) throw errorOf(this.state, stop);

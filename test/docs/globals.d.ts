@@ -31,6 +31,7 @@ declare global {
   function translate(options: { text: string; to: string; signal: AbortSignal }): Promise<string>;
 
   // people.md
+  function sendMail(text: string, options: { idempotencyKey: string }): Promise<void>;
   function payBack(order: string, amount: number): Promise<void>;
 
   // breakers.md

@@ -70,6 +70,8 @@ test('there is a recording for every kind of workflow', () => {
       'forked',
       'handed-back',
       'handed-over',
+      'hook',
+      'hooked',
       'large-output',
       'local',
       'lock',

@@ -9,6 +9,7 @@ import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { CadreWorker, type CadreWorkerOptions } from '../../src/workers/cadre-worker';
 import { installRuntime } from '../../src/workers/runtime';
 import { type DevServer, startDevServer } from './dev-server';
+import { omitUndefined } from '../../src/core/omit-undefined';
 
 /** A team on a real server, for tests in which the time-skipping test server behaves differently. */
 export interface ServerCadre {
@@ -29,9 +30,14 @@ export async function startServerCadre(
     tenantBudget,
     tasks,
     workflowsPath,
+    onQuestion,
+    onEnd,
     ...options
   }: Parameters<typeof startDevServer>[0] &
-    Pick<CadreWorkerOptions, 'roles' | 'serve' | 'budget' | 'tenantBudget' | 'tasks' | 'workflowsPath'> = {},
+    Pick<
+      CadreWorkerOptions,
+      'roles' | 'serve' | 'budget' | 'tenantBudget' | 'tasks' | 'workflowsPath' | 'onQuestion' | 'onEnd'
+    > = {},
 ): Promise<ServerCadre> {
   installRuntime('ERROR');
   const server = await startDevServer(options);
@@ -50,6 +56,7 @@ export async function startServerCadre(
     ...(tenantBudget === undefined ? {} : { tenantBudget }),
     ...(tasks === undefined ? {} : { tasks }),
     ...(workflowsPath === undefined ? {} : { workflowsPath }),
+    ...omitUndefined({ onQuestion, onEnd }),
   });
   const running = worker.run();
   return {

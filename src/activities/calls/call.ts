@@ -58,4 +58,13 @@ export interface RecordedCalls {
    * cannot be reached.
    */
   run<Result>(call: Call<Result>): Promise<Result>;
+  /** Used by Cadre's model agents. Absent if the calls cannot be steered. */
+  progress?(): Promise<CallProgress>;
+}
+
+export interface CallProgress {
+  /** Agent under whose name the calls are recorded. */
+  readonly agent: string;
+  /** True if an earlier attempt has recorded the next call of a model, or a later one. */
+  readonly isReplaying: boolean;
 }

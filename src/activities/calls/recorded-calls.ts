@@ -25,7 +25,7 @@ import {
   usageOfCalls,
 } from '../../storage/call-journal';
 import type { AgentLog } from '../agent-log';
-import type { Call, RecordedCalls } from './call';
+import type { Call, CallProgress, RecordedCalls } from './call';
 import { CallCharges } from './call-charges';
 import { CallKeys } from './call-keys';
 import type { Charge } from './charge';
@@ -87,6 +87,19 @@ export class AttemptCalls implements RecordedCalls {
 
   run<Result>(call: Call<Result>): Promise<Result> {
     return this.ask(call);
+  }
+
+  async progress(): Promise<CallProgress> {
+    await this.journal.open();
+    const later = this.journal.begun.filter(
+      ({ kind, call, unordered }) =>
+        kind === 'model' && !unordered && callIndex(call) >= this.keys.modelCalls,
+    );
+    for (const { call } of later) {
+      if ((await this.journal.recall(call)) !== undefined)
+        return { agent: this.scope.agent, isReplaying: true };
+    }
+    return { agent: this.scope.agent, isReplaying: false };
   }
 
   /**

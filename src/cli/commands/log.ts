@@ -10,6 +10,7 @@ import { openLog, writeProblems } from '../log-source';
 import { type LogFilter, filterOf, writeEvents } from '../log-words';
 import type { Output } from '../output';
 import { openSession } from '../session';
+import { reportFailedHooks } from '../failed-hooks';
 
 interface LogFlags extends CommonFlags, LogFilter {
   readonly follow?: boolean;
@@ -50,6 +51,7 @@ async function showLog(id: string, flags: LogFlags, output: Output): Promise<num
     } catch (error) {
       if (!interrupt?.signal.aborted) throw error;
     }
+    if (opened.session !== undefined) await reportFailedHooks(opened.session.client, id, output);
     writeProblems(opened.problems(), output);
     return EXIT.done;
   } finally {

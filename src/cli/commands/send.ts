@@ -7,23 +7,55 @@ import { EXIT } from '../exit';
 import type { Output } from '../output';
 import { openSession } from '../session';
 import { hasWorker, warnWithoutWorker } from '../with-worker';
+import { warnOfFlag } from '../ignored-flags';
 
 interface SendFlags extends CommonFlags {
   readonly id?: string;
+  readonly say?: string;
+  readonly step?: string;
 }
 
 export function sendCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('send')
-      .description('send a message to `receive` in the function of a task')
+      .description('send a message to `receive` in the function of a task, or a text to its model agent')
       .argument('<id>', 'id of the task')
-      .argument('<name>', 'name of the message')
+      .argument('[name]', 'name of the message')
       .argument('[data]', 'data of the message as JSON (default: null)')
+      .option('--say <text>', 'instead of a message: give a model agent this text before its next model call')
+      .option(
+        '--step <id>',
+        'with --say: the step that gets the text (default: the only running model agent)',
+      )
       .option('--id <id>', 'id of the message; messages with the same id count once (default: a new id)'),
-  ).action((task: string, name: string, data: string | undefined, flags: SendFlags) =>
-    execute(flags, (output) => send({ task, name, data: parseData(data) }, flags, output)),
+  ).action((task: string, name: string | undefined, data: string | undefined, flags: SendFlags) =>
+    execute(flags, (output) => {
+      if (flags.say !== undefined) {
+        if (name !== undefined)
+          throw inputInvalid('NAME', 'left out with --say; put the text in quotes', name);
+        return say(task, flags.say, flags, output);
+      }
+      if (name === undefined)
+        throw inputInvalid('NAME', 'the name of a message, unless you use --say TEXT', name);
+      if (flags.step !== undefined) warnOfFlag('--step', 'without --say');
+      return send({ task, name, data: parseData(data) }, flags, output);
+    }),
   );
+}
+
+async function say(task: string, text: string, flags: SendFlags, output: Output): Promise<number> {
+  const session = await openSession(flags);
+  try {
+    const said = await session.client.task(task).say(text, omitUndefined({ id: flags.id, step: flags.step }));
+    const words = said.status === 'delivered' ? 'has the text' : 'gets the text when it continues';
+    const repeated = said.repeated ? ` It was sent before with the id ${said.id}.` : '';
+    output.line(`${output.paint('green', '✓')} The step ${said.step} of ${task} ${words}.${repeated}`);
+    output.value({ task, ...said });
+    return EXIT.done;
+  } finally {
+    await session.close();
+  }
 }
 
 function parseData(text = 'null'): unknown {

@@ -26,6 +26,7 @@ import { usageWords } from '../../words/usage-words';
 import { FAILING_ATTEMPTS } from '../../client/stuck-workflow';
 import { stepTable, writeMessages } from '../call-lines';
 import { uncaughtCall } from '../../core/delegation/call-results';
+import { reportFailedHooks } from '../failed-hooks';
 
 const CELL_MAXIMUM_LENGTH = 60;
 /** Part of a result that is shown below the steps. */
@@ -136,12 +137,13 @@ function valueText(value: unknown): string {
 
 async function showEvents({ client }: Session, task: TaskHandle, output: Output): Promise<void> {
   await writeEvents((await rowLog(client, task.id)) ?? task.events(), () => true, output);
+  await reportFailedHooks(client, task.id, output);
 }
 
 async function showTask(session: Session, task: TaskHandle, output: Output): Promise<void> {
   const description = await task.describe();
-  output.value(description);
-  if (output.json) return;
+  if (output.json)
+    return output.value({ ...description, ...(await reportFailedHooks(session.client, task.id, output)) });
   const { state, startedAt, endedAt, history } = description;
   const link = webUiLink(session.at, task.id);
   output.line(`${output.paint('bold', task.id)}  ${statusWords(state)}`);
@@ -165,6 +167,7 @@ async function showTask(session: Session, task: TaskHandle, output: Output): Pro
   writeQuestions(task.id, state, output);
   writeMessages(task.id, state, output);
   writeResume(description, output);
+  await reportFailedHooks(session.client, task.id, output);
   const { phase } = state;
   if (phase.kind === 'completed') await writeResultHead(task, output);
   if (state.compensations !== undefined) {

@@ -194,6 +194,7 @@ const CALLS: ReadonlySet<string> = new Set<keyof PageApi>([
   'question',
   'resolve',
   'resume',
+  'say',
   'schedules',
   'send',
   'start',

@@ -184,6 +184,7 @@ export class TeamApi implements PageApi {
   }
 
   send: PageApi['send'] = ({ id, name, data }) => this.client.task(id).send(name, data);
+  say: PageApi['say'] = ({ id, step, text }) => this.client.task(id).say(text, { step });
   resolve: PageApi['resolve'] = ({ id, step, how, note }) => this.client.task(id).resolve(step, how, note);
 
   async cancel({ id, undo }: Parameters<PageApi['cancel']>[0]): Promise<void> {

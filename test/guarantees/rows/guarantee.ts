@@ -15,7 +15,7 @@ export interface Guarantee {
   /** True if only `npm run test:long` runs the row. */
   readonly long?: true;
   /** Changes to the team's configuration. Each cell then starts its own worker, so also set `long`. */
-  readonly config?: Pick<CadreConfig, 'budget' | 'tenantBudget'>;
+  readonly config?: Pick<CadreConfig, 'budget' | 'tenantBudget'> & { readonly hooks?: true };
   readonly scenario: (context: ScenarioContext) => Promise<void>;
 }
 

@@ -3,6 +3,7 @@ import { CONTEXT } from './context';
 import { CRASHES } from './crashes';
 import { FRAMEWORKS } from './frameworks';
 import type { Guarantee } from './guarantee';
+import { HOOKS } from './hooks';
 import { PEOPLE } from './people';
 import { STEPS } from './steps';
 import { STREAMS } from './streams';
@@ -15,6 +16,7 @@ export const GUARANTEES: readonly Guarantee[] = [
   ...UNDO,
   ...PEOPLE,
   ...TOOL_APPROVAL,
+  ...HOOKS,
   ...BUDGETS,
   ...FRAMEWORKS,
   ...STREAMS,

@@ -22,6 +22,8 @@ import { Value } from './value';
 import { inputOfCall } from '../../../core/delegation/call-results';
 import { callersOf, callsOf } from '../../../core/delegation/call-tree';
 import { StepLinks } from './step-links';
+import { stepRefusal, taskRefusal } from '../../../core/steering/listeners';
+import { SayForm } from './say-form';
 
 interface StepPanelProps {
   readonly model: TaskModel;
@@ -61,6 +63,9 @@ export function StepPanel({ model, state, step, live, onSelect, onClose }: StepP
       </p>
       {pending !== undefined && <Attempt pending={pending} />}
       {said !== undefined && <Saying text={said.text} agent={said.agent} />}
+      {live && (taskRefusal(state) ?? stepRefusal(state, step)) === undefined && (
+        <SayForm key={step} id={model.id} step={step} />
+      )}
       {'failure' in now && now.failure !== undefined && (
         <Failure failure={{ ...now.failure, fix: fixFor(now.failure.type, { task: model.id, step }) }} />
       )}

@@ -1,0 +1,24 @@
+import type { BatchSource } from '../client/batch/read-row';
+import { failedHooksOf } from '../client/hooks/failed-hooks';
+import type { FailedHook } from '../core/hooks/hook-request';
+import { oneLine } from '../core/one-line';
+import type { Output } from './output';
+
+const MESSAGE_MAXIMUM_LENGTH = 200;
+
+/** Warns of each failed hook of a task or batch, and returns the field for `--json`. */
+export async function reportFailedHooks(
+  client: BatchSource,
+  task: string,
+  output: Output,
+): Promise<{ failedHooks?: readonly FailedHook[] }> {
+  // The state of a task must stay readable without the artifact store.
+  const failedHooks = await failedHooksOf(client, task).catch(() => []);
+  for (const { hook, step, failure } of failedHooks) {
+    const name = step === undefined ? hook : `${hook} for the step ${step}`;
+    output.line(
+      `${output.paint('yellow', '!')} The hook ${name} has failed: ${oneLine(failure.message, MESSAGE_MAXIMUM_LENGTH)}`,
+    );
+  }
+  return failedHooks.length === 0 ? {} : { failedHooks };
+}

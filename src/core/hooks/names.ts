@@ -1,0 +1,9 @@
+/** Workflow that runs one call of a hook. */
+export const HOOK_WORKFLOW = 'cadreHook';
+
+/** Activities of the hooks. A worker registers only those that its configuration has. */
+export const HOOK_ACTIVITIES = { onQuestion: 'cadreOnQuestion', onEnd: 'cadreOnEnd' } as const;
+/** Activity that records a hook that has run out of attempts. */
+export const HOOK_FAILED_ACTIVITY = 'cadreHookFailed';
+
+export type HookName = keyof typeof HOOK_ACTIVITIES;

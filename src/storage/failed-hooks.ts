@@ -1,0 +1,20 @@
+/** Hooks that have run out of attempts. They are in the artifact store, because their task may have ended. */
+import type { FailedHook, FailedHookRequest } from '../core/hooks/hook-request';
+import type { ArtifactStore } from './artifact-store';
+import { hashJson } from './hash-json';
+import { RecordList } from './record-list';
+
+type Task = Omit<FailedHookRequest, 'failed'>;
+
+export async function recordFailedHook(artifacts: ArtifactStore, request: FailedHookRequest): Promise<void> {
+  const { failed } = request;
+  await listOf(artifacts, request).add(failed, (other) => other.idempotencyKey === failed.idempotencyKey);
+}
+
+export function readFailedHooks(artifacts: ArtifactStore, task: Task): Promise<readonly FailedHook[]> {
+  return listOf(artifacts, task).read();
+}
+
+function listOf(artifacts: ArtifactStore, { task, firstRunId }: Task): RecordList<FailedHook> {
+  return new RecordList(artifacts, `hooks/${hashJson([task, firstRunId])}`);
+}

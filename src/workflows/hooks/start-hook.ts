@@ -1,0 +1,45 @@
+import {
+  CancellationScope,
+  ParentClosePolicy,
+  log,
+  patched,
+  startChild,
+  uuid4,
+  workflowInfo,
+} from '@temporalio/workflow';
+import { maybeGetActivator } from '@temporalio/workflow/lib/global-attributes';
+import { type TaskScope, scopeOf } from '../../core/context/task-scope';
+import { failureInfo } from '../../core/failure-info';
+import type { EndCall, HookRequest, QuestionCall } from '../../core/hooks/hook-request';
+import { HOOK_ACTIVITIES, HOOK_WORKFLOW, type HookName } from '../../core/hooks/names';
+
+/**
+ * Returns true if the worker has the hook. A patch marker records a positive answer, so a replay does not depend on
+ * the configuration, and a team without hooks records nothing. Call it at most once per hook and run.
+ */
+export function hasHook(hook: HookName): boolean {
+  const activity = HOOK_ACTIVITIES[hook];
+  // SDK 1.24 has no public list of the worker's activities.
+  const mayHave =
+    workflowInfo().unsafe.isReplaying || maybeGetActivator()?.registeredActivityNames.has(activity);
+  return mayHave === true && patched(activity);
+}
+
+/** Starts the workflow of a hook. Resolves when the server has it, and never rejects. */
+export async function startHook(scope: TaskScope, call: QuestionCall | EndCall): Promise<void> {
+  const { workflowId: task, firstExecutionRunId: firstRunId } = workflowInfo();
+  const idempotencyKey = uuid4();
+  const request: HookRequest = { task, firstRunId, idempotencyKey, ...scopeOf(scope), ...call };
+  try {
+    await CancellationScope.nonCancellable(() =>
+      startChild(HOOK_WORKFLOW, {
+        workflowId: `${HOOK_WORKFLOW}.${idempotencyKey}`,
+        args: [request],
+        parentClosePolicy: ParentClosePolicy.ABANDON,
+        staticSummary: `${call.hook} of ${task}`,
+      }),
+    );
+  } catch (error) {
+    log.error(`The hook ${call.hook} could not be started`, { ...failureInfo(error) });
+  }
+}
