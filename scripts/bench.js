@@ -27,6 +27,7 @@ const BENCHMARKS = {
   documents: ['three minutes', 'half a minute'],
   model: ['ten minutes', 'one minute'],
   growth: ['40 minutes', 'four minutes'],
+  thread: ['five minutes', 'half a minute'],
   floor: ['ten minutes', 'two minutes'],
   peers: ['two hours', 'fifteen minutes'],
 };

@@ -383,6 +383,7 @@ async function main() {
       await recordBreaker(client, temporal);
       await recordBudget(client, temporal);
       await recordAgents(client, temporal);
+      await recordThread(client, temporal);
       await recordBatch(client, temporal);
       await recordBatchEnds(client, temporal);
       for (const [shape, row] of Object.entries(ROWS)) await recordRow(client, temporal, shape, row);
@@ -751,6 +752,23 @@ async function recordElection(client, temporal) {
   await resumed.cancel();
   await resumed.result().catch(() => undefined);
   write('election-resumed', await resumed.fetchHistory());
+}
+
+/** Records a thread with a cancelled turn, a withdrawn one, a repeated message and a completed turn. */
+async function recordThread(client, temporal) {
+  if (isRecorded('thread')) return;
+  const { threadKey, threadWorkflowId } = require('../dist/core/thread/turn');
+  const asking = await client.thread('recorded', { agent: 'asker' }).send('one');
+  const thread = client.thread('recorded', { agent: 'echo', tenant: 'acme', budget: { steps: 5 } });
+  await (await thread.send('two')).cancel();
+  await thread.send('three', { id: 'repeated' });
+  await thread.send('three', { id: 'repeated' });
+  await asking.describe();
+  await asking.cancel();
+  const key = threadKey(temporal.options.namespace, client.cadre, thread.id);
+  const workflow = temporal.workflow.getHandle(threadWorkflowId(client.cadre, key));
+  await workflow.result();
+  write('thread', await workflow.fetchHistory());
 }
 
 function write(name, history) {

@@ -4,7 +4,7 @@ import { type ResolvedPolicy, fallbackOf } from '../core/policy';
 import type { PinOutcome, PinRequest } from '../core/task/activity-payloads';
 import { type Plan, agentsOf, kindProblem, validatePlan } from '../core/task/plan';
 import type { AnyAgent } from './define-agent';
-import { isSteerable } from './steerable';
+import { isModelAgent } from './model-agent-mark';
 
 /** Local activity that returns the policies of a saga's agents. Fails with AgentUnknown. */
 export type PinActivity = (request: PinRequest) => Promise<PinOutcome>;
@@ -43,7 +43,7 @@ export function policiesOf(
     if (agent === undefined || Object.hasOwn(policies, name)) continue;
     const { resolvedPolicy, skills } = agent;
     // The history does not show whether a local agent runs, so a sender could not learn the fate of its text.
-    const steerable = isSteerable(agent) && !resolvedPolicy.local;
+    const steerable = isModelAgent(agent) && !resolvedPolicy.local;
     const policy = steerable ? { ...resolvedPolicy, steerable } : resolvedPolicy;
     policies[name] = skills.length === 0 ? policy : { ...policy, skills };
     const fallback = fallbackOf(policy);

@@ -35,6 +35,7 @@ import { type Exported, exportLines, serverSource } from './history/history-expo
 import { type FleetCut, readFleetAt } from './fleet';
 import { type CadreStatus, type StatusOptions, readStatus, watchStatus } from './status/cadre-status';
 import { TaskHandle } from './task-handle';
+import { Thread, type ThreadOptions } from './thread/thread';
 import type { TaskLog } from './history/task-log';
 import { DeprecatedMethods } from './deprecated-methods';
 import { type MethodGroup, methodGroup } from './method-group';
@@ -267,6 +268,14 @@ export class CadreClient extends DeprecatedMethods {
    */
   task(id: string): TaskHandle {
     return new TaskHandle(this.temporal, this.artifacts, id);
+  }
+
+  /**
+   * Returns the conversation `id`, which is any text of up to 1,000 characters. Makes no call. `Answer` is the
+   * output of the agent. Throws InputInvalid, InputTooLarge, NameInvalid.
+   */
+  thread<Answer = string>(id: string, options: ThreadOptions = {}): Thread<Answer> {
+    return new Thread(this, id, options);
   }
 
   /**

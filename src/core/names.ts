@@ -56,6 +56,16 @@ export const AGENT_WORKFLOW = 'agent';
 /** Workflow that searches for terminated tasks, and its activity. No agent can have this name. */
 export const SWEEP_WORKFLOW = 'cadreSweep';
 
+/** Workflow type of a thread, its memo, and its local activities. */
+export const THREAD_WORKFLOW = 'cadreThread';
+export const THREAD_MEMO = 'thread';
+export const BEGIN_TURN_ACTIVITY = 'cadreBeginTurn';
+export const END_TURN_ACTIVITY = 'cadreEndTurn';
+
+/** The update that adds a turn to a thread's queue, and the signal that removes a withdrawn one. */
+export const ENQUEUE_UPDATE = 'enqueue';
+export const DEQUEUE_SIGNAL = 'dequeue';
+
 /** Cadre's workflow types without steps. They have no task log, no costs and nothing to undo. */
 export const SERVICE_WORKFLOWS: readonly string[] = [
   AGENT_WORKFLOW,
@@ -65,6 +75,7 @@ export const SERVICE_WORKFLOWS: readonly string[] = [
   HOOK_WORKFLOW,
   LOCK_WORKFLOW,
   SWEEP_WORKFLOW,
+  THREAD_WORKFLOW,
 ];
 
 /** The workflow type of a batch, and the activity that runs a range of its rows. */

@@ -82,7 +82,7 @@ export class PromptShortener {
   }
 }
 
-function isOverflow(error: unknown): error is CadreError {
+export function isOverflow(error: unknown): error is CadreError {
   if (!isCadreError(error) || error.type !== 'ModelRefused') return false;
   const code = isRecord(error.cause) ? error.cause['code'] : undefined;
   return code === 'context_length_exceeded' || OVERFLOW.test(error.message);

@@ -59,6 +59,8 @@ export interface Conversation<Value> {
   readonly loop: (settings: LoopSettings) => Loop;
   /** Text of the first user message, or the first messages. */
   readonly prompt: string | ModelMessage[];
+  /** Present if the conversation is a turn of a thread. */
+  readonly turn?: TurnHooks;
   /** True if a function has put marked text into the instructions. */
   readonly hasMarkedInstructions?: boolean;
   /** Paragraphs to add to the instructions. */
@@ -74,6 +76,13 @@ export interface Conversation<Value> {
   readonly read: (answer: Answer, text: string) => Promise<Reading<Value>> | Reading<Value>;
 }
 
+export interface TurnHooks {
+  /** Number of messages in the prompt that come from earlier turns. */
+  readonly earlier: number;
+  /** Receives all messages, before the answer is returned or the conversation is handed over. */
+  readonly save: (messages: readonly ModelMessage[]) => Promise<void>;
+}
+
 const REFUSAL_MAXIMUM_LENGTH = 500;
 /** Maximum number of times that an answer is sent back. */
 const REPAIRS_MAXIMUM = 2;
@@ -84,7 +93,7 @@ const REPAIRS_MAXIMUM = 2;
  * tools that end the attempt.
  */
 export async function converse<Value>(conversation: Conversation<Value>): Promise<Value> {
-  const { context, tools, delegation, prompt, maxSteps, read } = conversation;
+  const { context, tools, delegation, prompt, maxSteps, read, turn } = conversation;
   const limits: Limits = {
     outputTokens:
       conversation.settings.maxOutputTokens ?? outputTokensFor(modelName(conversation.settings.model)),
@@ -111,18 +120,24 @@ export async function converse<Value>(conversation: Conversation<Value>): Promis
     const answer = await ask(loop, messages === undefined ? { prompt } : { messages }, context.signal);
     tools.throwIfEnded();
     messages ??= messagesOf(prompt);
-    if (delegation?.handsOver)
-      return delegation.handOver([...messages, ...answer.response.messages]) as Promise<Value>;
+    const all = [...messages, ...answer.response.messages];
+    if (delegation?.handsOver) {
+      await turn?.save(all);
+      return delegation.handOver(all, turn !== undefined) as Promise<Value>;
+    }
     limits.steps -= answer.steps.length;
     const reading = steering.isDue
       ? undefined
       : await readAnswer(answer, { text: before + answer.text, fixed, limits, read });
     if (reading === undefined || ('value' in reading && (await steering.check({ isEnd: true })))) {
-      messages = [...messages, ...answer.response.messages];
+      messages = all;
       before = '';
       continue;
     }
-    if ('value' in reading) return reading.value;
+    if ('value' in reading) {
+      await turn?.save(all);
+      return reading.value;
+    }
     const { problem } = reading;
     if (reading.final === true || repairs === REPAIRS_MAXIMUM || limits.steps <= 0) {
       if (limits.made || resolutions === 0) throw invalid(reading, repairs);
@@ -140,20 +155,20 @@ export async function converse<Value>(conversation: Conversation<Value>): Promis
       limits.outputTokens = moreOutputTokens(limits.outputTokens);
       messages = [...messages, ...usableMessages(answer)];
     } else if (continues) {
-      messages = withUserText([...messages, ...answer.response.messages], CONTINUE);
+      messages = withUserText(all, CONTINUE);
     } else {
       messages = withUserText([...messages, ...usableMessages(answer)], repairText(problem));
     }
   }
 }
 
-function messagesOf(prompt: string | ModelMessage[]): ModelMessage[] {
+export function messagesOf(prompt: string | ModelMessage[]): ModelMessage[] {
   return typeof prompt === 'string' ? [{ role: 'user', content: prompt }] : prompt;
 }
 
 /** Applies the rule on untrusted text to tool results that the prompt already contains. */
-function readEarlierResults<Value>({ prompt, rights, tools }: Conversation<Value>): void {
-  for (const { content } of messagesOf(prompt)) {
+function readEarlierResults<Value>({ prompt, rights, tools, turn }: Conversation<Value>): void {
+  for (const { content } of messagesOf(prompt).slice(turn?.earlier)) {
     for (const part of typeof content === 'string' ? [] : content) {
       if (part.type === 'tool-result' && rights(part.toolName).trusted !== true)
         tools.reads('the result of a tool in its prompt');

@@ -42,8 +42,9 @@ import { Delegation } from './delegation/delegation';
 import { type Delegate, readDelegates } from './delegation/delegates';
 import { markParsed } from '../activities/parsed-values';
 import type { OutputOf } from '../activities/tasks/step';
+import { markModelAgent } from '../activities/model-agent-mark';
+import { Turn } from './thread/turn';
 import { holdsUntrusted } from './untrusted';
-import { markSteerable } from '../activities/steerable';
 
 /** Fields that both kinds of model agents have in addition to those of `defineAgent`. */
 interface Common<Input, Output>
@@ -57,7 +58,7 @@ interface Common<Input, Output>
   /**
    * Returns the start of the conversation: text, the parts of a user message, or messages with roles. Its
    * first result is recorded, and retries use that one. Pass untrusted text through `untrusted`. Default: the
-   * goal, the step's instruction and the input as JSON.
+   * goal, the step's instruction and the input as JSON. In a thread, it returns only the new message.
    */
   readonly prompt?: PromptFunction<NoInfer<Input>>;
   /**
@@ -205,25 +206,30 @@ export function modelAgent<Input, Output, Name extends string>(
         typeof definition.instructions === 'function'
           ? await new PromptFunctions(definition.name, given, context).instructions(definition.instructions)
           : undefined;
-      const answer = await converse<Output>({
+      const conversation: Omit<Conversation<Output>, 'prompt'> = {
         context,
         tools,
         rights: said.rights,
         loop: said.loop,
         settings: { ...said.settings, ...omitUndefined({ instructions, output: asked?.output }) },
         system: asked?.paragraphs ?? [],
-        prompt: await withHandedFiles(await buildPrompt(definition, given, context), context),
         hasMarkedInstructions: holdsUntrusted(instructions ?? ''),
         maxSteps,
         ...omitUndefined({ stream, delegation }),
         read: asked === undefined ? readerOf<Output>(said.settings) : (_answer, text) => asked.read(text),
-      });
+      };
+      const turn = await Turn.of(definition, given, context);
+      const answer = await (turn?.converse(conversation) ??
+        converse({
+          ...conversation,
+          prompt: await withHandedFiles(await buildPrompt(definition, given, context), context),
+        }));
       // The schema of the other agent has checked its output.
       if (output !== undefined && delegation?.handsOver) markParsed(context, output, answer);
       return answer;
     },
   });
-  return withModel(markSteerable(agent), factory.option);
+  return withModel(markModelAgent(agent), factory.option);
 }
 
 function warnOfUnused(name: string, definition: Record<string, unknown>): void {

@@ -32,7 +32,7 @@ export async function buildPrompt<Input>(
 }
 
 /** Puts `text` before the messages. The chat templates of some models refuse two user messages in a row. */
-function withOpening(text: string, messages: readonly ModelMessage[]): ModelMessage[] {
+export function withOpening(text: string, messages: readonly ModelMessage[]): ModelMessage[] {
   const [first, ...rest] = messages;
   if (first?.role !== 'user') return [{ role: 'user', content: text }, ...messages];
   const { content } = first;

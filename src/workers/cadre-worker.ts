@@ -70,6 +70,7 @@ import { workerTarget } from './worker-target';
 import { queueStatus } from './queue-status';
 import { scheduleCheck } from './schedule-check';
 import { isBusy, stopWorker } from './stop-worker';
+import { turnActivities } from './thread/turn-activities';
 import { StartingSweep, sweep } from './sweep';
 import { omitUndefined } from '../core/omit-undefined';
 import { resolveTaskActivity } from '../activities/tasks/resolve-task';
@@ -477,6 +478,7 @@ function serverOptions(options: Settled & Bundled & { readonly roles: readonly R
     ...own,
     ...activities,
     ...hookActivities(options, artifacts),
+    ...turnActivities({ temporal: options.client, cadre, artifacts, agents: team.agents }),
     [SWEEP_WORKFLOW]: () => sweep(options.client, cadre),
     [RESOLVE_TASK_ACTIVITY]: resolveTaskActivity(options.tasks ?? []),
     [DECIDE_ACTIVITY]: decideLocallyActivity({ ...options, ...team, term: () => options.present.term }),

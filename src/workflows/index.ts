@@ -1,5 +1,13 @@
 /** The workflows that Cadre's workers register. In your own workflow module, export them next to yours. */
-export { agent, breaker, budget, election, lock, sweep as cadreSweep } from './versions';
+export {
+  agent,
+  breaker,
+  budget,
+  election,
+  lock,
+  sweep as cadreSweep,
+  thread as cadreThread,
+} from './versions';
 export { cadreBatch } from './batch';
 export { cadreHook } from './hooks/hook';
 export { saga } from './saga';

@@ -11,6 +11,7 @@ import { budget } from './budget';
 import { election } from './election';
 import { lock } from './lock';
 import { sweep } from './sweep';
+import { thread } from './thread/thread';
 
 /** The server refuses a versioning behavior from a worker that has only a build id and no deployment. */
 const moves = (): WorkflowDefinitionOptions =>
@@ -22,5 +23,6 @@ setWorkflowOptions(moves, budget);
 setWorkflowOptions(moves, election);
 setWorkflowOptions(moves, lock);
 setWorkflowOptions(moves, sweep);
+setWorkflowOptions(moves, thread);
 
-export { agent, breaker, budget, election, lock, sweep };
+export { agent, breaker, budget, election, lock, sweep, thread };

@@ -97,6 +97,7 @@ test('there is a recording for every kind of workflow', () => {
       'saga-resumed',
       'saga-time-limit',
       'saga-undone',
+      'thread',
       'typed-undone',
       'vote-quorum',
       'vote-tie',

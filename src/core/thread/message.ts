@@ -13,7 +13,7 @@ export interface ThreadMessage {
   readonly parts: readonly MessagePart[];
   /** The agent that gave the answer. */
   readonly agent?: string;
-  /** Present on the answer of a turn that failed or was cancelled. Its steps were undone. */
+  /** Present on the answer of a turn that failed or was cancelled. Steps with a compensation were undone. */
   readonly failure?: FailureInfo;
 }
 

@@ -49,12 +49,12 @@ export class Delegation {
     return this.handoff !== undefined;
   }
 
-  /** Gives the conversation to the chosen agent, and returns its output. */
-  async handOver(messages: readonly ModelMessage[]): Promise<unknown> {
+  /** Gives the conversation to the chosen agent, and returns its output. `namesUser`: see {@link transcript}. */
+  async handOver(messages: readonly ModelMessage[], namesUser: boolean): Promise<unknown> {
     const { agent, input } = this.handoff as NonNullable<typeof this.handoff>;
     // The conversation includes the results of the last tools.
     this.run.beforeCall();
-    const conversation = await store(this.context.artifacts, transcript(this.name, messages), 0);
+    const conversation = await store(this.context.artifacts, transcript(this.name, messages, namesUser), 0);
     const options: HandoffOptions = { ...this.trust(), conversation: withFilesOf(messages, conversation) };
     this.context.decide({ type: 'handedOff', rationale: `The conversation was handed to ${agent.name}` });
     return this.context.call(agent, input, options);

@@ -2,15 +2,17 @@ import type { ModelMessage } from 'ai';
 
 /**
  * Returns the conversation of `agent` as text. The next agent may use another provider, and providers refuse
- * foreign reasoning and calls of tools that the request does not define.
+ * foreign reasoning and calls of tools that the request does not define. `namesUser`: true if a person wrote
+ * the user messages, as in a thread.
  */
-export function transcript(agent: string, messages: readonly ModelMessage[]): string {
-  return messages.flatMap((message) => paragraphs(agent, message)).join('\n\n');
+export function transcript(agent: string, messages: readonly ModelMessage[], namesUser = false): string {
+  return messages.flatMap((message) => paragraphs(agent, message, namesUser)).join('\n\n');
 }
 
-function paragraphs(agent: string, { role, content }: ModelMessage): string[] {
+function paragraphs(agent: string, { role, content }: ModelMessage, namesUser: boolean): string[] {
+  const user = namesUser ? 'The user said:\n' : '';
   const said = (text: string): string[] =>
-    text === '' ? [] : [role === 'assistant' ? `${agent} said:\n${text}` : text];
+    text === '' ? [] : [role === 'assistant' ? `${agent} said:\n${text}` : `${user}${text}`];
   if (typeof content === 'string') return said(content);
   return content.flatMap((part) => {
     if (part.type === 'text') return said(part.text);

@@ -1,7 +1,7 @@
 import { batchRow } from './batches';
 import { inProcess } from './in-process';
 import type { Path } from './path';
-import { delegation, namedTask, sagaFile } from './tasks';
+import { delegation, namedTask, sagaFile, turn } from './tasks';
 
 /** Calls are ordinary steps, so `npm test` runs only the rows in which the caller plays a part. */
 const shortRows = ['Result', 'Reassignment', 'Failed delegate', 'Cancel', 'Pivot', 'Budget of steps'];
@@ -19,6 +19,7 @@ export const PATHS = {
     host: 'worker',
     open: (context) => batchRow(context, { asTask: true }),
   },
+  thread: { title: 'turn of a thread', host: 'worker', shortRows, open: turn },
   lambda: { title: 'Lambda function', host: 'lambda', open: (context) => namedTask('planned', context) },
   // The worker only runs the child tasks of this path.
   call: { title: 'callTask', host: 'worker', open: inProcess },

@@ -1,4 +1,5 @@
 /** The paths that return a `TaskHandle`. */
+import { randomUUID } from 'node:crypto';
 import { stringify } from 'yaml';
 import type { FailureInfo } from '../../../src';
 import { readSagaFile } from '../../../src/client/saga/saga-file';
@@ -15,7 +16,21 @@ export function namedTask(name: 'planned' | 'coded' | 'called' | 'delegated', co
 
 /** Lets the agent `lead` call the steps. It counts as one more step in a budget. */
 export function delegation(context: PathContext): Start {
-  const start = namedTask('delegated', { ...context, prefix: 'lead.' });
+  return withCaller(namedTask('delegated', { ...context, prefix: 'lead.' }));
+}
+
+/** Sends the steps to a thread as JSON. Its agent calls them. */
+export function turn(given: PathContext): Start {
+  const context = { ...given, prefix: 'answer.' };
+  const { client, cell } = context;
+  return withCaller(async (steps, { answers, ...options } = {}) => {
+    const thread = client.thread(randomUUID(), { agent: 'listener', ...options });
+    const run = await follow(await thread.send(JSON.stringify({ cell, steps })), context, answers);
+    return { ...run, cost: async () => (await thread.cost()).total };
+  });
+}
+
+function withCaller(start: Start): Start {
   return (steps, options = {}) => {
     const { budget } = options;
     return start(

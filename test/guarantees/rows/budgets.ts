@@ -141,7 +141,10 @@ export const BUDGETS: readonly Guarantee[] = [
   {
     name: 'Larger budget',
     claim: 'If nothing was undone, the work continues with a larger budget. No call is paid twice.',
-    except: { call: '`callTask` keeps no task that could be resumed.' },
+    except: {
+      call: '`callTask` keeps no task that could be resumed.',
+      thread: 'A turn cannot be resumed. Send a new message with a larger budget.',
+    },
     long: true,
     async scenario({ start, service }) {
       const run = await start(FOUR_CALLS, { budget: { calls: 3 } });

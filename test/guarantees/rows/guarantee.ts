@@ -27,8 +27,9 @@ export interface ScenarioContext extends Pick<PathContext, 'cell' | 'client' | '
   readonly crash: () => Promise<void>;
 }
 
+const DELEGATE = 'A delegate cannot be a pivot. Call the pivot from `run`.';
 /** The exception of the rows that need a pivot. */
-export const NO_PIVOT = { delegation: 'A delegate cannot be a pivot. Call the pivot from `run`.' };
+export const NO_PIVOT = { delegation: DELEGATE, thread: DELEGATE };
 
 /** Returns a step for an agent of `team/agents.ts`. */
 export function step(id: string, agent = 'plain', more: Partial<JobStep> = {}): JobStep {

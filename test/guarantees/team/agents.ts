@@ -172,5 +172,12 @@ export const agents: readonly AnyAgent[] = [
     output: z.unknown(),
     act: callSteps,
   }),
+  defineAgent({
+    name: 'listener',
+    description: 'Delegates each step in a message',
+    input: z.string(),
+    output: z.unknown(),
+    act: (text, context) => callSteps(JSON.parse(text) as Job, context),
+  }),
   ...(process.env['TEAM_PATHS']?.split(',') ?? []).flatMap(agentsOfPath),
 ];

@@ -1,0 +1,11 @@
+/** A registered symbol, because the command line and the project may use different copies of Cadre. */
+const MODEL_AGENT = Symbol.for('cadre.model-agent');
+
+export function markModelAgent<Agent extends object>(agent: Agent): Agent {
+  return { ...agent, [MODEL_AGENT]: true };
+}
+
+/** Returns true if `modelAgent` made `agent`. Such an agent reads the history of a thread and the texts of `task.say`. */
+export function isModelAgent(agent: object): boolean {
+  return MODEL_AGENT in agent;
+}

@@ -1,0 +1,100 @@
+/** The data of a thread in the artifact store. It outlives Temporal's retention, so only add fields. */
+import type { Spent } from '../budget/account';
+import type { Budget } from '../budget/budget';
+import type { FailureInfo } from '../failures';
+import type { StoredFile } from '../files/stored-file';
+import type { ArtifactReference, Stored } from '../stored';
+import type { TaskInput } from '../task/input';
+import type { ModelUsage } from '../usage';
+import type { ThreadMessage } from './message';
+
+/** A message from `thread.send`. */
+export interface SentText {
+  readonly id: string;
+  readonly text: string;
+  readonly files: readonly StoredFile[];
+}
+
+/** A message in the format of the AI SDK. A user's message may contain stored files. */
+export interface ChatMessage {
+  readonly role: string;
+  readonly content: string | readonly object[];
+}
+
+/** The messages that one agent has added to the conversation. */
+export interface Passage {
+  readonly agent: string;
+  readonly messages: readonly ChatMessage[];
+}
+
+/** One turn as models read it. It has several passages after a handoff. */
+export type Exchange = readonly Passage[];
+
+/** The earlier turns that a model gets. */
+export interface History {
+  /** Summary of the turns before the first block. */
+  readonly summary?: string;
+  /** Artifacts with a list of {@link Exchange} each, oldest first. */
+  readonly blocks: readonly ArtifactReference[];
+}
+
+/** The state of a thread between two turns. */
+export interface ThreadState {
+  /** Number of ended turns. */
+  readonly ended: number;
+  readonly history: History;
+  /** Present if a turn has read untrusted text. */
+  readonly untrusted?: true;
+  /** Present if the last turn exceeded the model's context window. */
+  readonly overflowed?: true;
+  readonly handoff?: Handoff;
+  /** The budget that a sender gave last. */
+  readonly budget?: Budget;
+  /** Usage that the thread's budget account has not seen, because it started later. */
+  readonly beforeAccount?: Spent;
+  /** Usage of all ended turns, by agent. */
+  readonly usage: Readonly<Record<string, readonly ModelUsage[]>>;
+  /** Number of started steps in all ended turns. */
+  readonly steps: number;
+}
+
+export const NEW_THREAD: ThreadState = { ended: 0, history: { blocks: [] }, usage: {}, steps: 0 };
+
+/** Sends the messages for the agent `from` to the agent `to`. */
+export interface Handoff {
+  readonly from: string;
+  readonly to: string;
+  /** The input that `to` got with the handoff. */
+  readonly input: Stored;
+}
+
+/** The worker and a client that cancels both write this record. The first one decides. */
+export type TurnStart = StartedTurn | { readonly kind: 'withdrawn' };
+
+export interface StartedTurn {
+  readonly kind: 'started';
+  readonly key: string;
+  /** The agent that the sender named. */
+  readonly agent: string;
+  readonly state: ThreadState;
+  readonly task: TaskInput;
+  /** Present if the step has the input of an earlier handoff instead of the text. */
+  readonly keepsInput?: true;
+}
+
+/** The part of a model agent in a turn. */
+export interface Reply {
+  readonly messages: readonly ChatMessage[];
+  readonly untrusted: boolean;
+}
+
+export type TurnOutcome = { readonly output: Stored } | { readonly failure: FailureInfo };
+
+/** An entry of the transcript. */
+export interface EndedTurn {
+  readonly turn: string;
+  readonly messages: readonly ThreadMessage[];
+  readonly outcome: TurnOutcome;
+  /** The state after the turn. */
+  readonly state: ThreadState;
+}
