@@ -18,6 +18,7 @@ const BENCHMARKS = {
   'batch-growth': ['ten minutes', 'one minute'],
   saga: ['two minutes', 'half a minute'],
   run: ['five minutes', 'half a minute'],
+  streams: ['four minutes', 'two minutes'],
   knowledge: ['ten minutes', 'half a minute'],
   election: ['15 minutes', 'two minutes'],
   log: ['two minutes', 'half a minute'],

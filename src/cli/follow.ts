@@ -34,13 +34,15 @@ const LOOK_INTERVAL = 2000;
 /**
  * Runs `work` with the workers that run already, or with one in this process unless `worker` is false. Ctrl-C
  * before the start prevents `work`. Later, Ctrl-C aborts its `signal`, and agents that run here may finish.
- * Returns the exit code.
+ * `keepsLinks`: in a terminal, a server of this command runs until Ctrl-C. Returns the exit code.
  */
 export async function withTeam(
   flags: CommonFlags & { readonly worker: boolean; readonly detach?: boolean; readonly ui?: boolean },
   output: Output,
   work: (session: TeamSession, signal: AbortSignal) => Promise<number>,
-  { leader }: Pick<WorkerNeeds, 'leader'> = { leader: true },
+  { leader, keepsLinks = true }: Pick<WorkerNeeds, 'leader'> & { readonly keepsLinks?: boolean } = {
+    leader: true,
+  },
 ): Promise<number> {
   let worker: CadreWorker | undefined;
   let server: TemporalServer | undefined;
@@ -77,7 +79,7 @@ export async function withTeam(
           if (ownServer) output.line(SERVER_STOPS);
           return code;
         }
-        const stays = (code === EXIT.done || page !== undefined) && process.stdout.isTTY;
+        const stays = keepsLinks && (code === EXIT.done || page !== undefined) && process.stdout.isTTY;
         await keepForLinks(output, { stays, ownServer }, interrupt.signal);
         return code;
       };

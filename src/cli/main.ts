@@ -16,6 +16,7 @@ import { warnOfIgnoredFlags } from './ignored-flags';
 const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   init: async () => (await import('./commands/init.js')).initCommand,
   run: async () => (await import('./commands/run.js')).runCommand,
+  chat: async () => (await import('./commands/chat.js')).chatCommand,
   batch: async () => (await import('./commands/batch.js')).batchCommand,
   tasks: async () => (await import('./commands/tasks.js')).tasksCommand,
   schedules: async () => (await import('./commands/schedules.js')).schedulesCommand,

@@ -23,6 +23,11 @@ export class Output {
     (this.json ? process.stderr : process.stdout).write(`${shown}\n`);
   }
 
+  /** Writes untrusted text without styles, and does not end the line. */
+  text(text: string): void {
+    (this.json ? process.stderr : process.stdout).write(text.replace(CONTROL, ''));
+  }
+
   /** Writes an empty line, then rows in aligned and indented columns. */
   table(rows: readonly (readonly string[])[]): void {
     this.line();

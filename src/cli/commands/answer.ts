@@ -87,7 +87,7 @@ function checkAs(question: StepQuestion, as: string | undefined): void {
   if (from?.includes(as ?? '') === false) throw inputInvalid('--as', from.join(' or '), as);
 }
 
-function writeQuestion(question: StepQuestion, output: Output): void {
+export function writeQuestion(question: StepQuestion, output: Output): void {
   if (question.kind === 'approval') writeApproval(question, output);
   else writeAgentQuestion(question, output);
   output.line(`  hash  ${question.hash}`);
