@@ -13,6 +13,7 @@ import { teamHash } from '../../src/workers/team-hash';
 import { agent } from '../support/agents';
 import { TemporaryFolder } from '../support/temporary-folder';
 import { callScripted, modelOfFile } from './scripted';
+import { png } from '../files/samples';
 
 const model = modelOfFile();
 const folder = TemporaryFolder.ofEachTest();
@@ -55,13 +56,15 @@ test('a wrapped agent gets messages with roles, and other instructions', async (
 });
 
 test.each([
-  ['a Buffer', Buffer.from('map')],
-  ['a Uint8Array', new Uint8Array(Buffer.from('map'))],
-  ['base64', 'bWFw'],
+  ['a Buffer', png()],
+  ['a Uint8Array', new Uint8Array(png())],
+  ['base64', png().toString('base64')],
 ])('an image part with %s reaches the provider', async (_what, image) => {
   const who = guide({ prompt: () => [{ type: 'image', image, mediaType: 'image/png' }] });
   await callScripted(model, who, ROME, () => 'A map');
-  expect(JSON.stringify(request().body)).toContain('"image_url":"data:image/png;base64,bWFw"');
+  expect(JSON.stringify(request().body)).toContain(
+    `"image_url":"data:image/png;base64,${png().toString('base64')}"`,
+  );
 });
 
 test('the repair of an empty answer is added to a message with parts', async () => {
