@@ -88,8 +88,8 @@ export class TaskHandle<Result = Record<string, unknown>> {
    * its cancellation is requested, or `signal` aborts. Throws TaskNotFound, and InputInvalid for an invalid cursor.
    */
   async *parts(options: PartsOptions = {}): AsyncGenerator<TaskPart> {
-    warnOfUnknown('task.parts', options, { from: true, signal: true, waitForTask: true });
-    yield* readParts(this.outputSource(), options);
+    warnOfUnknown('task.parts', options, { from: true, follow: true, signal: true, waitForTask: true });
+    yield* readParts(this.outputSource(options.follow), options);
   }
 
   /**
@@ -102,9 +102,9 @@ export class TaskHandle<Result = Record<string, unknown>> {
       if (!('type' in item)) yield item;
   }
 
-  private outputSource(): OutputSource {
+  private outputSource(follow = true): OutputSource {
     const { id, artifacts, client } = this;
-    const events: OutputSource['events'] = (signal) => this.events({ follow: true, signal });
+    const events: OutputSource['events'] = (signal) => this.events({ follow, signal });
     return { namespace: client.options.namespace, id, artifacts, events };
   }
 

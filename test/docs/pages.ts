@@ -2,9 +2,12 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../support/cli';
 
+/** Matches the files that appear when an example is installed or built. */
+export const INSTALLED = /(^|\/)(node_modules|\.next)\//;
+
 const markdownIn = (folder: string): string[] =>
   readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' })
-    .filter((name) => name.endsWith('.md'))
+    .filter((name) => name.endsWith('.md') && !INSTALLED.test(name))
     .map((name) => join(folder, name));
 
 /** Markdown pages for readers, relative to the repository. */

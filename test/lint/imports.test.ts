@@ -65,6 +65,9 @@ const FORBIDDEN: readonly Import[] = [
   ['ui/server', '../../cli/session'],
   ['ui/page', '../../workers/config'],
   ['testing', '../cli'],
+  ['http', '../workers/config'],
+  ['http', '../models/prices'],
+  ['http', '@temporalio/worker'],
 ];
 
 const ALLOWED: readonly Import[] = [
@@ -81,6 +84,7 @@ const ALLOWED: readonly Import[] = [
   ['words', '../client/breakers'],
   ['ui/server', '../../client/cadre-client'],
   ['workers', '../client'],
+  ['http', '../client/cadre-client'],
   ['workers/server', '../../client/connection'],
 ];
 

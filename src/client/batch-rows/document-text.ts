@@ -66,7 +66,7 @@ async function pdfText(bytes: Buffer, { name, warn }: Source): Promise<string> {
 async function docxText(buffer: Buffer, { name }: Source): Promise<string> {
   // Refuses an archive that would exhaust the memory.
   officeParts(buffer, name);
-  const mammoth = await import('mammoth').catch(notInstalled('mammoth', name));
+  const mammoth = await import(/* turbopackOptional: true */ 'mammoth').catch(notInstalled('mammoth', name));
   const { DomUtils, parseDocument } = await import('htmlparser2');
   const convertImage = mammoth.images.imgElement(() => Promise.resolve({ src: '' }));
   const { value } = await mammoth.convertToHtml({ buffer }, { convertImage });

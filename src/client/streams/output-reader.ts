@@ -32,6 +32,8 @@ export type OutputItem =
 export interface OutputOptions {
   readonly from?: string | undefined;
   readonly signal?: AbortSignal | undefined;
+  /** False: read the lines of the store only once. */
+  readonly follow?: boolean | undefined;
   /** True: continue without the recorded parts if the artifact store fails. */
   readonly tolerant?: boolean;
 }
@@ -92,7 +94,8 @@ class OutputReader {
   async *read(from: Cursor | undefined): AsyncGenerator<OutputItem> {
     void this.receiveEvents();
     if (from !== undefined) yield* await this.resume(from);
-    void this.lines.follow(() => this.wake());
+    if (this.options.follow === false) await this.catchUp();
+    else void this.lines.follow(() => this.wake());
     while (!this.signal.aborted) {
       const event = this.events[this.used.events];
       if (this.isLineNext(event)) yield* this.useLine();

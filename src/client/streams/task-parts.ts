@@ -8,6 +8,8 @@ import { type OutputSource, readOutput } from './output-reader';
 export interface PartsOptions {
   /** Cursor of the last part that the caller has received. Default: the start of the task. */
   readonly from?: string | undefined;
+  /** False: end after the parts that exist now. Default: wait for more until the task ends. */
+  readonly follow?: boolean;
   /** Ends the parts without an error. The task continues. */
   readonly signal?: AbortSignal | undefined;
   /** True: if the task does not exist yet, wait for it until `signal` aborts. Default: throw TaskNotFound. */
@@ -20,12 +22,12 @@ const WAIT_MAXIMUM = 500;
 
 export async function* readParts(
   source: OutputSource,
-  { from, signal, waitForTask = false }: PartsOptions,
+  { from, follow, signal, waitForTask = false }: PartsOptions,
 ): AsyncGenerator<TaskPart> {
   const events: OutputSource['events'] = waitForTask
     ? (over) => eventsOnceStarted(source, over)
     : source.events;
-  for await (const item of readOutput({ ...source, events }, { from, signal })) {
+  for await (const item of readOutput({ ...source, events }, { from, follow, signal })) {
     if (item.kind === 'part') {
       const { step, agent } = item.part;
       const { skipped: _skipped, unstreamed: _unstreamed, ...body } = item.part.body;

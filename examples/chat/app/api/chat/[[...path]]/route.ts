@@ -1,0 +1,3 @@
+import { chat } from '../../../../lib/chat';
+
+export { chat as DELETE, chat as GET, chat as POST };
