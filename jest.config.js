@@ -12,6 +12,7 @@ module.exports = {
   testMatch: ['<rootDir>/test/**/*.test.ts'],
   // Files that only `npm run test:long` runs.
   testPathIgnorePatterns: ['/node_modules/', ...(LONG ? [] : ['\\.long\\.test\\.ts$'])],
+  testSequencer: '<rootDir>/scripts/test-order.js',
   testTimeout: 60_000,
   // Tests mostly wait for servers and processes, so two cores take three files at once.
   maxWorkers: 3,

@@ -15,7 +15,19 @@ const { ROOT, exitOnFailure, prepare, say } = require('./prepare');
 const CONTROLLER_SERVER = '1.31';
 const JEST = path.join(ROOT, 'node_modules', 'jest', 'bin', 'jest.js');
 /** Folders of `test` whose tests start many processes, servers or a browser. */
-const SYSTEM = ['cli', 'released', 'server', 'ui'];
+const SYSTEM = [
+  'cli',
+  'examples',
+  'guarantees',
+  'hooks',
+  'http',
+  'released',
+  'run',
+  'server',
+  'steering',
+  'thread',
+  'ui',
+];
 const LEFT_OUT = [
   `Left out: ${SYSTEM.map((folder) => `test/${folder}`).join(', ')} (npm run test:system)`,
   'Left out: the installed package and its function (npm run test:shipped)',

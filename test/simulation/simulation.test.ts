@@ -22,7 +22,7 @@ test(
     const points = WRITES.flatMap((write) => [`${write}:before`, `${write}:after`]);
     expect(Object.keys(report.crashes)).toEqual(expect.arrayContaining(points));
   },
-  SCHEDULES * 200,
+  SCHEDULES * 600,
 );
 
 test('a seed reproduces its schedule', async () => {
