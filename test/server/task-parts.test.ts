@@ -40,11 +40,14 @@ let model: ScriptedModel;
 let cadre: ServerCadre;
 beforeAll(async () => {
   model = await startModel();
-  cadre = await startServerCadre([
-    modelAgent({ name: 'clerk', ...common, tools, agents: [counter] }),
-    modelAgent({ name: 'quiet', ...common, tools, stream: false }),
-    modelAgent({ name: 'desk', ...common, handoffs: [modelAgent({ name: 'expert', ...common })] }),
-  ]);
+  cadre = await startServerCadre(
+    [
+      modelAgent({ name: 'clerk', ...common, tools, agents: [counter] }),
+      modelAgent({ name: 'quiet', ...common, tools, stream: false }),
+      modelAgent({ name: 'desk', ...common, handoffs: [modelAgent({ name: 'expert', ...common })] }),
+    ],
+    { settings: [{ key: 'limit.historyCount.suggestContinueAsNew', value: 100 }] },
+  );
 });
 afterAll(async () => {
   await cadre.close();
@@ -234,6 +237,39 @@ test('a cancellation ends the parts while the model still writes', async () => {
   expect(last).toMatchObject({ type: 'step', state: 'cancelled' });
   await expect(task.result()).rejects.toMatchObject({ type: 'Cancelled' });
   expect(await partsOf(task, { from: last?.cursor })).toEqual([]);
+});
+
+test('a cancellation after the pivot does not end the parts', async () => {
+  model.becomes(() => 'Shipped.');
+  const task = await cadre.client.startSaga({
+    name: 'order',
+    steps: [
+      { id: 'pay', agent: 'counter', input: {}, kind: 'pivot' },
+      { id: 'ship', agent: 'clerk', approval: {} },
+    ],
+  });
+  const parts: TaskPart[] = [];
+  for await (const part of task.parts()) {
+    parts.push(part);
+    if (part.type !== 'question') continue;
+    await task.cancel();
+    await task.answer(part.step, 'yes', { hash: part.hash });
+  }
+  expect(shownParts(parts).slice(-2)).toEqual(['ship text Shipped.', 'ship completed']);
+});
+
+longTest('a reader continues after every cursor of a task that has continued as new', async () => {
+  const steps = Array.from({ length: 24 }, (_, index) => ({ id: `s${index}`, agent: 'counter', input: {} }));
+  const task = await cadre.client.startSaga({ name: 'long', steps });
+  const live = await partsOf(task);
+  const types: string[] = [];
+  for await (const { type } of task.events()) types.push(type);
+  expect(types).toContain('continuedAsNew');
+  const expected = steps.flatMap(({ id }) => [`${id} started`, `${id} text 1 2`, `${id} completed`]);
+  for (const [index, { cursor }] of live.entries())
+    expect(shownParts([...live.slice(0, index + 1), ...(await partsOf(task, { from: cursor }))])).toEqual(
+      expected,
+    );
 });
 
 test('a reader waits for a task only if it asks for that', async () => {

@@ -27,7 +27,7 @@ export interface OutputSource {
 /** A part, or an event after the parts that it has produced. */
 export type OutputItem =
   | { readonly kind: 'part'; readonly part: SourcedPart; readonly cursor: string }
-  | { readonly kind: 'event'; readonly event: LoggedTaskEvent };
+  | { readonly kind: 'event'; readonly event: LoggedTaskEvent; readonly canStop: boolean };
 
 export interface OutputOptions {
   readonly from?: string | undefined;
@@ -170,7 +170,7 @@ class OutputReader {
       if (this.options.tolerant === true) return [];
       throw error;
     });
-    return [...this.itemsOf(parts, 'event'), { kind: 'event', event }];
+    return [...this.itemsOf(parts, 'event'), { kind: 'event', event, canStop: this.output.canStop }];
   }
 
   private itemsOf(parts: SourcedPart[], source: Cursor['source']): OutputItem[] {

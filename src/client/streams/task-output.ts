@@ -8,7 +8,7 @@ import type { StreamEntry } from '../../core/streams/entry';
 import type { StepPart } from '../../core/streams/part';
 import { TaskFold } from '../../core/task/fold';
 import type { LoggedTaskEvent } from '../../core/task/projection';
-import { agentOf, planStep } from '../../core/task/state';
+import { agentOf, mustComplete, planStep } from '../../core/task/state';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { load } from '../../storage/stored-values';
 import { type StepCall, readMarkedCalls } from '../step-calls';
@@ -37,6 +37,11 @@ export class TaskOutput {
   private readonly started = new Set<string>();
 
   constructor(private readonly artifacts: ArtifactStore) {}
+
+  /** False once a pivot has started. The task may then complete despite a cancellation. */
+  get canStop(): boolean {
+    return !mustComplete(this.fold.passing);
+  }
 
   hasStep(step: string): boolean {
     return planStep(this.fold.passing, step) !== undefined;
@@ -93,7 +98,9 @@ export class TaskOutput {
         return this.change(event.step, 'undone');
       // The half answer stays: a person who stops an answer still wants to see it.
       case 'cancelRequested':
-        return [...this.running].flatMap((step) => this.change(step, 'cancelled'));
+        return this.canStop ? [...this.running].flatMap((step) => this.change(step, 'cancelled')) : [];
+      case 'taskCancelled':
+        return this.stop([...this.running], 'cancelled');
       case 'taskFailed':
       case 'taskTerminated':
         return this.stop([...this.running], 'failed');

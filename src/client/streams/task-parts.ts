@@ -32,7 +32,7 @@ export async function* readParts(
       const { step, agent } = item.part;
       const { skipped: _skipped, unstreamed: _unstreamed, ...body } = item.part.body;
       yield { ...body, step, agent, cursor: item.cursor };
-    } else if (item.event.type === 'cancelRequested') return;
+    } else if (item.event.type === 'cancelRequested' && item.canStop) return;
   }
 }
 
