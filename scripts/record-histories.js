@@ -384,6 +384,7 @@ async function main() {
       await recordBudget(client, temporal);
       await recordAgents(client, temporal);
       await recordThread(client, temporal);
+      await recordTurn(client, temporal);
       await recordBatch(client, temporal);
       await recordBatchEnds(client, temporal);
       for (const [shape, row] of Object.entries(ROWS)) await recordRow(client, temporal, shape, row);
@@ -769,6 +770,16 @@ async function recordThread(client, temporal) {
   const workflow = temporal.workflow.getHandle(threadWorkflowId(client.cadre, key));
   await workflow.result();
   write('thread', await workflow.fetchHistory());
+}
+
+/** Records the task of a turn. Its worker plans it without the leader's queue. */
+async function recordTurn(client, temporal) {
+  if (isRecorded('turn')) return;
+  const thread = client.thread('turns', { agent: 'echo' });
+  await (await thread.send('waits for the election')).result();
+  const turn = await thread.send('two');
+  await turn.result();
+  write('turn', await temporal.workflow.getHandle(turn.id).fetchHistory());
 }
 
 function write(name, history) {

@@ -5,7 +5,7 @@
  * 1. Every change of state is an event, recorded at the point where history records the same fact.
  * 2. After the pivot, neither a failure nor a cancellation stops the task.
  * 3. The leader plans, assigns steps, decides votes and makes the result (see `on-leader.ts`). A saga has no
- *    leader. A task from `defineTask` avoids the leader's queue if it can (see `decide-locally.ts`).
+ *    leader. A turn and a task from `defineTask` avoid the leader's queue if they can (see `decide-locally.ts`).
  */
 import {
   CancellationScope,
@@ -208,10 +208,12 @@ export class TaskRun {
   }
 
   private async makePlan({ plan, task, input }: GivenPlan): Promise<void> {
-    const { goal, docs } = this.state;
+    const { goal, docs, generatedGoal } = this.state;
+    // Only a turn has both a given plan and a generated goal. The id cannot decide, because a replay may change it.
+    const turn = plan?.result === undefined ? undefined : generatedGoal;
     const request: PlanRequest = {
       goal,
-      ...omitUndefined({ docs, plan, task, input }),
+      ...omitUndefined({ docs, plan, task, input, turn }),
     };
     await onLeader<PlanRequest, PlanOutcome>(this.task, {
       work: 'plan',
@@ -219,7 +221,7 @@ export class TaskRun {
       activityId: PLAN_STEP,
       summary: plan === undefined ? `${task ?? 'planner'}: ${goal}` : 'check the given plan',
       request,
-      local: task === undefined ? undefined : { kind: 'plan', request },
+      local: task === undefined && !turn ? undefined : { kind: 'plan', request },
       requested: (term) => ({ type: 'planRequested', term }),
       succeeded: planEvents,
       failed: (failure) => ({ type: 'planFailed', failure }),

@@ -98,6 +98,7 @@ test('there is a recording for every kind of workflow', () => {
       'saga-time-limit',
       'saga-undone',
       'thread',
+      'turn',
       'typed-undone',
       'vote-quorum',
       'vote-tie',

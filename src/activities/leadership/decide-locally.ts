@@ -1,5 +1,5 @@
 /**
- * The local activity that plans, assigns and arbitrates for a task from `defineTask` if no agent takes part.
+ * The local activity that plans, assigns and arbitrates for a turn or a task from `defineTask` if no agent takes part.
  *
  * 1. A decision that lets a step start has the current term. Only the holder of the lease knows this term.
  * 2. The result null passes the work to the leader's queue. So does a failure: the leader retries and reports it.
@@ -10,7 +10,7 @@ import { assertNever } from '../../core/json';
 import { plurality } from './arbitrate';
 import { assignBySkills, hasCandidate } from './assign';
 import type { LeaderDependencies } from './leader-activity';
-import { planOfTask } from './plan';
+import { definedPlan } from './plan';
 
 export function decideLocallyActivity(
   dependencies: LeaderDependencies,
@@ -37,10 +37,8 @@ async function decideInTerm(
 async function decide(work: LocalWork, dependencies: LeaderDependencies): Promise<object | undefined> {
   const { agents } = dependencies;
   switch (work.kind) {
-    case 'plan': {
-      const { task, input } = work.request;
-      return task === undefined ? undefined : planOfTask(task, input, dependencies);
-    }
+    case 'plan':
+      return definedPlan(work.request, dependencies);
     case 'assign':
       return agents.has('assigner') ? undefined : assignBySkills(work.request, dependencies);
     case 'arbitrate':

@@ -21,18 +21,20 @@ import { functionPlan } from '../run/function-plan';
  */
 export function planActivity(dependencies: LeaderDependencies): LeaderActivity<PlanRequest, PlanOutcome> {
   return leaderActivity(dependencies, 'make a plan', async (request: PlanRequest, leaderAgents) => {
-    if (request.task !== undefined) return planOfTask(request.task, request.input, dependencies);
+    const defined = await definedPlan(request, dependencies);
+    if (defined !== undefined) return defined;
     const { output, by } = await makePlan(request, leaderAgents, dependencies);
     return { ...checked(output, dependencies), by };
   });
 }
 
-/** Plans a task of the configuration. No agent takes part. */
-export async function planOfTask(
-  name: string,
-  input: unknown,
+/** Plans a turn or a task of the configuration. No agent takes part. Returns undefined for other tasks. */
+export async function definedPlan(
+  { task: name, input, plan, turn }: PlanRequest,
   dependencies: LeaderDependencies,
-): Promise<Omit<PlanOutcome, 'term'>> {
+): Promise<Omit<PlanOutcome, 'term'> | undefined> {
+  if (turn) return { ...checked(plan, dependencies), by: 'caller', defined: true };
+  if (name === undefined) return undefined;
   const task = taskNamed(dependencies.tasks, name);
   const planned =
     task.run === undefined

@@ -37,6 +37,8 @@ export interface PlanRequest extends LeaderRequest {
   /** Name of the task that makes the plan from `input`. */
   readonly task?: string;
   readonly input?: unknown;
+  /** Present if `plan` is the plan of a thread's turn. It names its result, like a plan from `defineTask`. */
+  readonly turn?: true;
 }
 
 /** Fields that the results of all leader activities share. */
@@ -54,7 +56,7 @@ export interface PlanOutcome extends LeaderOutcome {
   readonly policies: Readonly<Record<string, ResolvedPolicy>>;
   /** The agent or task that made the plan, or `caller`. */
   readonly by: string;
-  /** Present if the plan is from `defineTask`. */
+  /** Present if the plan is from `defineTask`, or is the plan of a turn. */
   readonly defined?: true;
 }
 
