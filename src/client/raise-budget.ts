@@ -18,6 +18,7 @@ import { BATCH_WORKFLOW, SERVICE_WORKFLOWS, resumeId } from '../core/names';
 import { oneLine } from '../core/one-line';
 import { TaskProjection } from '../core/task/projection';
 import { type TaskState, isOpen } from '../core/task/state';
+import { isTurn } from '../core/thread/turn-of-task';
 import { startFindable } from './attention-attribute';
 import { answerBy } from './awake';
 import { ACCOUNT_TIME_LIMIT, TemporalBudgets } from './budgets';
@@ -56,6 +57,12 @@ interface BudgetedTask {
  * TaskNotFound.
  */
 export async function raiseBudget(client: Client, id: string, more: Budget = {}): Promise<string> {
+  if (isTurn(id)) {
+    throw new CadreError(
+      'NothingToResume',
+      `${id} is a turn of a thread, and cannot be resumed: send a new message with a larger \`budget\``,
+    );
+  }
   const raise = readBudget(more);
   const task = await readTask(client, id);
   if (isOpen(task.state.phase)) return raiseRunning(client, task, raise);

@@ -33,6 +33,13 @@ test('turns share blocks and keep their order', async () => {
   expect(await readExchanges(open(), history)).toEqual(exchanges);
 });
 
+test('an attempt that has timed out does not replace the reply of its successor', async () => {
+  const records = new TurnRecords(open(), 'turn-2');
+  await records.addReply('action', 'agent', { messages: [], untrusted: true, scheduledAt: 2 });
+  await records.addReply('action', 'agent', { messages: [], untrusted: false, scheduledAt: 1 });
+  expect(await records.lastReply('action', 'agent')).toMatchObject({ untrusted: true });
+});
+
 test('the reply of a later attempt replaces an earlier one', async () => {
   const records = new TurnRecords(open(), 'turn-1');
   for (const untrusted of [false, false, true])

@@ -1,21 +1,26 @@
 import { ApplicationFailure } from '@temporalio/common';
 import { z } from 'zod';
-import { defineAgent, modelAgent } from '../../src';
+import { type EndEvent, type QuestionEvent, defineAgent, modelAgent } from '../../src';
 import { CadreClient } from '../../src/client/cadre-client';
 import { isNotFound } from '../../src/client/grpc-status';
 import type { TaskHandle } from '../../src/client/task-handle';
 import type { Thread, ThreadOptions } from '../../src/client/thread/thread';
 import { taskAccount } from '../../src/core/budget/budget';
+import { shortfallFix } from '../../src/core/budget/words';
 import { budgetId } from '../../src/core/names';
 import { threadKey, threadWorkflowId } from '../../src/core/thread/turn';
+import { FileArtifactStore } from '../../src/storage/artifact-store';
 import type { ScriptedReply, ScriptedRequest } from '../../src/testing/scripted-model';
 import { modelOfFile } from '../models/scripted';
 import { until } from '../support/cli';
 import { longTest } from '../support/long';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
+import { TemporaryFolder } from '../support/temporary-folder';
 
 jest.setTimeout(120_000);
 const model = modelOfFile();
+const folder = new TemporaryFolder();
+const hooked: (QuestionEvent | EndEvent)[] = [];
 const effects: string[] = [];
 const common = { description: 'For tests', model: 'openai/gpt-5-mini', instructions: 'Help.' };
 
@@ -77,6 +82,11 @@ const dated = modelAgent({
   name: 'dated',
   prompt: (text) => `${String(text)} at ${performance.now()}`,
 });
+const masked = modelAgent({
+  ...common,
+  name: 'masked',
+  input: z.string().transform((text) => text.replaceAll(/\d/g, '*')),
+});
 
 /** Calls the tools that the user names after "call", one per answer. Repeats any other message. */
 function script({ messages, system }: ScriptedRequest): ScriptedReply {
@@ -93,7 +103,16 @@ function script({ messages, system }: ScriptedRequest): ScriptedReply {
 
 let cadre: ServerCadre;
 beforeAll(async () => {
-  cadre = await startServerCadre([echo, support, dated]);
+  const hook = (event: QuestionEvent | EndEvent): number => hooked.push(event);
+  cadre = await startServerCadre([echo, support, dated, masked], {
+    onQuestion: hook,
+    onEnd: hook,
+    // The server normally delays the deletion of a workflow that has just ended by up to a minute.
+    settings: [
+      { key: 'history.transferProcessorEnsureCloseBeforeDelete', value: false },
+      { key: 'history.transferProcessorUpdateAckInterval', value: '1s' },
+    ],
+  });
 });
 afterAll(() => cadre.close());
 beforeEach(() => {
@@ -313,6 +332,158 @@ longTest('message ids, answers and the budget outlive the workflows', async () =
   await expect(say(open('support'), 'three')).rejects.toMatchObject({ type: 'BudgetReached' });
   expect(await say(open('support', { budget: { calls: 3 } }), 'four')).toBe('re: four');
   expect(model.calls).toHaveLength(3);
+});
+
+test('a text from `say` is in the transcript, with the answer before it', async () => {
+  const thread = open('support');
+  model.becomes(async (request) => {
+    if (model.calls.length === 1) await until(async () => (await texts(thread)).includes('shorter'));
+    return script(request);
+  });
+  const turn = await thread.send('hi');
+  await until(() => model.calls.length === 1);
+  expect(await turn.say('shorter', { id: 's1' })).toMatchObject({ status: 'delivered' });
+  expect(await turn.result()).toBe('re: shorter');
+  expect(await thread.messages()).toMatchObject([
+    { role: 'user', text: 'hi' },
+    { role: 'user', text: 'shorter', id: 's1', turn: turn.id },
+    { role: 'assistant', parts: [{ text: 're: hi' }, { text: 're: shorter' }] },
+  ]);
+  const blocks = new Map<string, string>();
+  for await (const part of turn.parts())
+    if (part.type === 'text') blocks.set(part.block, (blocks.get(part.block) ?? '') + part.text);
+  expect([...blocks.values()]).toEqual(['re: hi', 're: shorter']);
+  await say(thread, 'bye');
+  expect(lastPrompt().slice(1, 4)).toEqual(['assistant: re: hi', 'user: shorter', 'assistant: re: shorter']);
+});
+
+test('a cancelled turn keeps only the texts from `say` that the model has read', async () => {
+  const thread = open('support');
+  await say(thread, 'call search');
+  model.becomes(async (request) => {
+    if (model.calls.length === 3) await until(async () => (await texts(thread)).includes('call pay'));
+    return script(request);
+  });
+  const turn = await thread.send('hi');
+  await until(() => model.calls.length === 3);
+  await turn.say('call pay');
+  await asked(turn);
+  expect(await turn.say('unread')).toMatchObject({ status: 'queued' });
+  expect(await texts(thread, 3)).toEqual(['hi', 'call pay', 'unread']);
+  await turn.cancel();
+  await expect(turn.result()).rejects.toMatchObject({ type: 'Cancelled' });
+  expect(await texts(thread, 3)).toEqual(['hi', 'call pay', '']);
+  await say(thread, 'well');
+  expect(lastPrompt().at(-3)).toBe('user: hi\ncall pay');
+});
+
+test('later turns read a text from `say` that came before the first call after a handoff', async () => {
+  const thread = open('support');
+  const { artifacts } = cadre.client;
+  const recall = artifacts.recall.bind(artifacts);
+  let saying: Promise<unknown> | undefined;
+  const turn = thread.send('call transfer_to_refunds');
+  // The agent that takes over reads the start of the turn before its inbox.
+  const spy = jest.spyOn(artifacts, 'recall').mockImplementation(async (name) => {
+    if (name.endsWith('/start') && saying === undefined) {
+      const { state } = await cadre.client
+        .task(name.split('/')[1] ?? '')
+        .describe()
+        .catch(() => ({ state: undefined }));
+      const handoff = state?.plan?.steps.find(({ conversation }) => conversation !== undefined);
+      if (handoff !== undefined) {
+        saying = (await turn).say('in cash', { step: handoff.id });
+        await until(async () => (await texts(thread)).includes('in cash'));
+      }
+    }
+    return recall(name);
+  });
+  await until(() => model.calls.length === 2).finally(() => spy.mockRestore());
+  await saying;
+  expect(lastPrompt()).toEqual([expect.stringMatching(/in cash$/)]);
+  await say(thread, 'when');
+  expect(lastPrompt().slice(-3)).toEqual(['user: in cash', 'assistant: refunds here', 'user: when']);
+});
+
+test('hooks get the id of the thread, and a turn sends nothing to the queue of the leader', async () => {
+  const thread = open('echo');
+  await say(thread, 'the leader is elected');
+  const turn = await thread.send('wait');
+  await approve(turn);
+  await turn.result();
+  const events = (): object[] => hooked.filter(({ task }) => task === turn.id);
+  await until(() => events().length === 2);
+  expect(events()).toMatchObject([{ thread: thread.id }, { thread: thread.id }]);
+  expect(events()).toContainEqual(
+    expect.objectContaining({ outcome: { kind: 'completed', result: 'wait!' } }),
+  );
+  const history = await cadre.client.temporal.workflow.getHandle(turn.id).fetchHistory();
+  const queues = history.events?.flatMap(
+    (event) => event.activityTaskScheduledEventAttributes?.taskQueue?.name ?? [],
+  );
+  expect(queues).toEqual(['cadre', 'cadre']);
+});
+
+test('the model reads the text that the schema returns, and a fork may replace it', async () => {
+  const thread = open('masked');
+  const turn = await thread.send('pin1234');
+  expect(await turn.result()).toBe('re: pin****');
+  let at = 0;
+  for await (const { type } of turn.events()) if ((at += 1) && type === 'planned') break;
+  const fork = await cadre.client.fork(turn.id, {
+    at: { number: at },
+    overrides: { 'steps.answer.input': 'other' },
+  });
+  expect(await cadre.client.task(fork.id).result()).toBe('re: other');
+  expect(await texts(thread)).toEqual(['pin1234', 're: pin****']);
+});
+
+test('no handle resumes a turn, and the hint asks for a new message', async () => {
+  const turn = await open('support', { budget: { calls: 1 } }).send('call search');
+  await expect(turn.result()).rejects.toMatchObject({ type: 'BudgetReached' });
+  await expect(cadre.client.task(turn.id).resume({ budget: { calls: 9 } })).rejects.toMatchObject({
+    type: 'NothingToResume',
+  });
+  const { phase } = (await turn.describe()).state;
+  const short = 'failure' in phase ? phase.failure.short : undefined;
+  expect(short && shortfallFix(short, false, turn.id)).toMatch(/^Send a new message with a higher `calls`/);
+});
+
+test('a sender with another store learns why its turn has not run', async () => {
+  const client = new CadreClient(cadre.client.temporal, { artifacts: new FileArtifactStore(folder.path) });
+  const turn = await client.thread('elsewhere', { agent: 'echo' }).send('hi');
+  await expect(turn.result()).rejects.toThrow('same artifact store');
+  await expect(turn.parts().next()).rejects.toThrow('same artifact store');
+});
+
+longTest('a turn counts once if the worker fails after each write for the thread', async () => {
+  const thread = open('support');
+  const { artifacts } = cadre.client;
+  const record = artifacts.record.bind(artifacts);
+  const failed = new Set<string>();
+  const spy = jest.spyOn(artifacts, 'record').mockImplementation(async (name, content) => {
+    const first = await record(name, content);
+    const kind = /^threads\/.*|^turns\/.*\/(start|summarised|end|reply)/.exec(name)?.[0];
+    if (kind === undefined || failed.has(kind)) return first;
+    failed.add(kind);
+    throw new Error('lost');
+  });
+  try {
+    await say(thread, `long ${'x'.repeat(6000)}`);
+    model.becomes((request) =>
+      request.tools.length > 0 && request.messages.some(({ text }) => text.length > 6000)
+        ? { kind: 'error', status: 400, message: 'The input exceeds the context window' }
+        : script(request),
+    );
+    await say(thread, 'call pay');
+    await say(thread, 'bye');
+  } finally {
+    spy.mockRestore();
+  }
+  expect(failed.size).toBe(13);
+  expect(effects).toEqual(['paid']);
+  expect((await texts(thread)).slice(1)).toEqual(['re: long', 'call pay', 'done', 'bye', 're: bye']);
+  expect(await thread.cost()).toMatchObject({ turns: 3, total: { calls: 5 } });
 });
 
 test('invalid messages are refused before anything starts', async () => {

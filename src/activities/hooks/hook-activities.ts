@@ -6,10 +6,12 @@ import { HOOK_ACTIVITIES, HOOK_FAILED_ACTIVITY } from '../../core/hooks/names';
 import { omitUndefined } from '../../core/omit-undefined';
 import { ANSWERS } from '../../core/task/approval';
 import { actInput } from '../../core/task/step-inputs';
+import { isTurn } from '../../core/thread/turn-of-task';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { recordFailedHook } from '../../storage/failed-hooks';
 import { load, loadAll } from '../../storage/stored-values';
-import type { EndOutcome, HookQuestion, Hooks } from './hooks';
+import { TurnRecords } from '../../storage/thread/thread-store';
+import type { EndOutcome, HookEvent, HookQuestion, Hooks } from './hooks';
 
 type Activity = (request: never) => Promise<void>;
 
@@ -27,13 +29,14 @@ export function hookActivities(
   if (onQuestion !== undefined) {
     activities[HOOK_ACTIVITIES.onQuestion] = activityOf(async (request: HookRequest<QuestionCall>) => {
       const question = await questionOf(request, artifacts);
-      await onQuestion({ ...eventOf(request), step: request.question.step, agent: request.agent, question });
+      const event = await eventOf(request, artifacts);
+      await onQuestion({ ...event, step: request.question.step, agent: request.agent, question });
     });
   }
   if (onEnd !== undefined) {
     activities[HOOK_ACTIVITIES.onEnd] = activityOf(async (request: HookRequest<EndCall>) => {
       const outcome = await outcomeOf(request, artifacts);
-      await onEnd({ ...eventOf(request), batch: request.batch === true, outcome });
+      await onEnd({ ...(await eventOf(request, artifacts)), batch: request.batch === true, outcome });
     });
   }
   return activities;
@@ -43,10 +46,10 @@ function activityOf<Request>(run: (request: Request) => Promise<void>): (request
   return (request) => run(request).catch((error: unknown) => Promise.reject(toApplicationFailure(error)));
 }
 
-function eventOf(
-  request: HookRequest,
-): Pick<HookRequest, 'task' | 'idempotencyKey'> & ReturnType<typeof scopeFields> {
-  return { task: request.task, idempotencyKey: request.idempotencyKey, ...scopeFields(request) };
+async function eventOf(request: HookRequest, artifacts: ArtifactStore): Promise<HookEvent> {
+  const { task, idempotencyKey } = request;
+  const sent = isTurn(task) ? await new TurnRecords(artifacts, task).message.read() : undefined;
+  return { task, idempotencyKey, ...omitUndefined({ thread: sent?.thread }), ...scopeFields(request) };
 }
 
 async function questionOf(

@@ -10,9 +10,11 @@ export interface Hooks {
   readonly onEnd?: (event: EndEvent) => unknown;
 }
 
-interface HookEvent extends ScopeFields {
+export interface HookEvent extends ScopeFields {
   /** Id of the task or batch. */
   readonly task: string;
+  /** Id of the thread, if the task is a turn. */
+  readonly thread?: string;
   /** The same in each attempt of this call. Pass it to the service that you notify. */
   readonly idempotencyKey: string;
 }

@@ -44,7 +44,8 @@ export async function followTurn(
     lines.endLine();
     if (signal.aborted) return EXIT.interrupted;
     if (!(error instanceof TaskFailedError)) throw error;
-    if (error.type !== 'Cancelled') return reportError(error, output, { turn: turn.id, status: 'failed' });
+    if (error.type !== 'Cancelled')
+      return reportError(error, output, { turn: turn.id, task: turn.id, status: 'failed' });
     output.line('Stopped.\n');
     output.value({ turn: turn.id, status: 'cancelled' });
     return EXIT.done;

@@ -9,9 +9,11 @@ import { idempotencyKey } from '../../core/envelope';
 import { CadreError, inputInvalid } from '../../core/failures';
 import { defaultListeners, stepRefusal, taskRefusal } from '../../core/steering/listeners';
 import { type TaskState, rootOfStep, stepState } from '../../core/task/state';
+import { isTurn } from '../../core/thread/turn-of-task';
 import { hashJson } from '../../storage/hash-json';
 import { fromRecord, toRecord } from '../../storage/record-list';
 import { StepInbox } from '../../storage/step-inbox';
+import { SaidTexts } from '../../storage/thread/said-texts';
 import { warnOfUnknown } from '../../storage/warn-of-options';
 import { type BatchSource, readRow } from '../batch/read-row';
 import { isNotFound } from '../grpc-status';
@@ -60,8 +62,9 @@ export async function say(
   const state = await plannedState(source, task);
   const name = `steering/ids/${hashJson([state.root, id])}`;
   const earlier = await artifacts.recall(name);
-  const inboxOf = (step: string): StepInbox =>
-    new StepInbox(artifacts, idempotencyKey({ root: rootOfStep(state, step), step, kind: 'act' }));
+  const actionOf = (step: string): string =>
+    idempotencyKey({ root: rootOfStep(state, step), step, kind: 'act' });
+  const inboxOf = (step: string): StepInbox => new StepInbox(artifacts, actionOf(step));
   const claimId = async (): Promise<Uint8Array> => {
     const step = chooseStep(task, state, options.step);
     if ((await inboxOf(step).texts.read()).length >= TEXTS_MAXIMUM)
@@ -70,6 +73,8 @@ export async function say(
   };
   const first = fromRecord<{ step: string; text: string }>(earlier ?? (await claimId()));
   const { step } = first;
+  if (isTurn(task))
+    await new SaidTexts(artifacts, task).add({ id, text: first.text, action: actionOf(step) });
   const inbox = inboxOf(step);
   const index = await inbox.texts.add({ id, text: first.text }, (other) => other.id === id);
   const status = await awaitDelivery(source, task, step, inbox, index);

@@ -96,7 +96,7 @@ export class Thread<Answer = string> {
     checkMessage(text, files);
     const records = this.recordsOf(turn);
     if (await records.isOpen()) {
-      await records.message.write({ id, text, files: await this.store(files) });
+      await records.message.write({ id, text, files: await this.store(files), thread: this.id });
       await this.queue.add({ ...this.options, agent, turn });
     }
     return this.handleOf(turn);
@@ -104,7 +104,7 @@ export class Thread<Answer = string> {
 
   /**
    * Returns the last `limit` messages (default: all), oldest first. An unfinished turn has only the user's
-   * message. Needs no worker.
+   * messages. Needs no worker.
    */
   async messages(options: { readonly limit?: number } = {}): Promise<ThreadMessage[]> {
     warnOfUnknown('thread.messages', options, { limit: true });
@@ -122,8 +122,9 @@ export class Thread<Answer = string> {
     );
     const unanswered = open.filter((turn) => entries.every((entry) => entry?.turn !== turn));
     const waiting = await mapConcurrently(unanswered, READS_AT_ONCE, async (turn) => {
-      const sent = await this.recordsOf(turn).message.read();
-      return sent === undefined ? [] : [userMessage(turn, sent)];
+      const records = this.recordsOf(turn);
+      const [sent, said] = await Promise.all([records.message.read(), records.said.accepted()]);
+      return sent === undefined ? [] : [sent, ...said].map((one) => userMessage(turn, one));
     });
     return [...entries.flatMap((entry) => entry?.messages ?? []), ...waiting.flat()].slice(-limit);
   }

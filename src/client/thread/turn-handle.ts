@@ -75,12 +75,6 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
     await super.cancel();
   }
 
-  /** Always rejects, because the thread has continued without this turn. */
-  override resume(): Promise<never> {
-    const message = `${this.id} is a turn of a thread. Send a new message with a larger \`budget\``;
-    return Promise.reject(new CadreError('NothingToResume', message));
-  }
-
   async #status(): Promise<string | undefined> {
     return (await this.#temporal.workflow.getHandle(this.id).describe().catch(unlessNotFound))?.status.name;
   }
@@ -89,12 +83,17 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
     return (await this.#records.start.read())?.kind === 'withdrawn';
   }
 
-  /** Waits until the task exists, or the turn has left the queue. */
+  /** Waits until the task exists, or the turn has left the queue. Throws TaskNotFound if it was dropped. */
   async #waitForStart(signal?: AbortSignal): Promise<void> {
     await poll(signal, async () => {
       this.#hasStarted ||= (await this.#status()) !== undefined;
       return this.#hasStarted || !(await this.#isQueued());
     });
+    if (this.#hasStarted || signal?.aborted || (await this.#records.start.read()) !== undefined) return;
+    throw new CadreError(
+      'TaskNotFound',
+      `The thread dropped ${this.id} before its start. Check that clients and workers use the same artifact store and that the thread's workflow was not stopped. Then send the message again`,
+    );
   }
 
   async #waitForEntry(signal?: AbortSignal): Promise<void> {

@@ -1,6 +1,7 @@
 /** Texts about budgets for people. */
 import { WEB_UI_END, escaped, utc } from '../details-text';
 import { assertNever } from '../json';
+import { isTurn } from '../thread/turn-of-task';
 import { type AccountState, type Shortfall, type Spent, isDaily, neededFor, shownAmount } from './account';
 
 /** The budget field for each unit. */
@@ -56,8 +57,10 @@ export function shortfallMessage({ account, limit, allowed, used, reserved, aske
  * `undone`: true if the task has undone its steps. It then cannot be resumed, but a fork can run the steps
  * again.
  */
-export function shortfallFix(short: Shortfall, undone = false): string {
+export function shortfallFix(short: Shortfall, undone = false, task = ''): string {
   const { account, limit, allowed } = short;
+  if (isTurn(task) && !isDaily(account))
+    return `Send a new message with a higher \`${limit}\` in the budget of the thread.`;
   const again = undone ? 'cadre fork' : 'cadre resume';
   if (limit === 'depth') return 'Start the topmost of these tasks with a higher `depth` in its budget.';
   if (limit === 'wallTime') {
@@ -72,7 +75,8 @@ export function shortfallFix(short: Shortfall, undone = false): string {
   }
   const whose = account === 'cadre' ? '`defineConfig`' : `the agent "${account.slice('agent.'.length)}"`;
   const setting = account.startsWith('tenant.') ? '`tenantBudget`' : `the \`budget\` of ${whose}`;
-  return `Wait until the day ends, at 00:00 UTC, or raise ${limit} in ${setting} and restart the workers. Then run \`${again} ID\`.`;
+  const then = isTurn(task) ? 'send a new message' : `run \`${again} ID\``;
+  return `Wait until the day ends, at 00:00 UTC, or raise ${limit} in ${setting} and restart the workers. Then ${then}.`;
 }
 
 /**

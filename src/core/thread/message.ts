@@ -3,7 +3,7 @@ import type { FailureInfo } from '../failures';
 import type { StoredFile } from '../files/stored-file';
 
 export interface ThreadMessage {
-  /** The id from `send` for a user's message. The id of the turn for an answer. */
+  /** The id from `send` or `say` for a user's message. The id of the turn for an answer. */
   readonly id: string;
   readonly role: 'user' | 'assistant';
   /** Id of the task that runs the turn. */

@@ -13,6 +13,8 @@ export interface SentText {
   readonly id: string;
   readonly text: string;
   readonly files: readonly StoredFile[];
+  /** Id of the thread, for hooks. */
+  readonly thread?: string;
 }
 
 /** A message in the format of the AI SDK. A user's message may contain stored files. */
@@ -86,6 +88,8 @@ export interface StartedTurn {
 export interface Reply {
   readonly messages: readonly ChatMessage[];
   readonly untrusted: boolean;
+  /** Time at which the server scheduled the attempt, in ms since 1970. */
+  readonly scheduledAt?: number;
 }
 
 export type TurnOutcome = { readonly output: Stored } | { readonly failure: FailureInfo };

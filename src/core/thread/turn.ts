@@ -7,6 +7,7 @@ import { inputInvalid } from '../failures';
 import { isRecord } from '../json';
 import { validName } from '../names';
 import type { TaskInput } from '../task/input';
+import { isTurn } from './turn-of-task';
 
 /** Id of the step that answers in a turn. */
 export const ANSWER_STEP = 'answer';
@@ -60,11 +61,6 @@ export function turnId(key: string, messageId: string): string {
   return `turn-${hashOf([key, messageId])}`;
 }
 
-/** Returns the id of the turn that `task` runs, resumes or forks. Undefined for other tasks. */
-export function turnOfTask(task: string): string | undefined {
-  return /^(turn-[0-9a-f]{32})(\.resume|\.fork-\d+)*$/.exec(task)?.[1];
-}
-
 export function hashOf(parts: readonly string[]): string {
   return bytesToHex(sha256(utf8ToBytes(JSON.stringify(parts)))).slice(0, 32);
 }
@@ -73,8 +69,7 @@ export function hashOf(parts: readonly string[]): string {
 export function readQueuedTurn(candidate: unknown): QueuedTurn {
   const fields = isRecord(candidate) ? candidate : {};
   const { turn, agent, budget } = fields;
-  if (typeof turn !== 'string' || turnOfTask(turn) !== turn)
-    throw inputInvalid('`turn`', 'the id of a turn', turn);
+  if (typeof turn !== 'string' || !isTurn(turn)) throw inputInvalid('`turn`', 'the id of a turn', turn);
   return {
     turn,
     agent: validName('agent', agent),

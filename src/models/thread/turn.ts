@@ -5,11 +5,13 @@
  * 2. After untrusted text in this turn or an earlier one, write tools ask a person.
  * 3. The new messages are stored before the step completes. They enter the transcript only if the task does.
  */
+import { activityInfo } from '@temporalio/activity';
 import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
 import { CadreError } from '../../core/failures';
 import type { ChatMessage, StartedTurn } from '../../core/thread/records';
-import { ANSWER_STEP, turnOfTask } from '../../core/thread/turn';
+import { ANSWER_STEP } from '../../core/thread/turn';
+import { turnOfTask } from '../../core/thread/turn-of-task';
 import { userMessage } from '../../core/thread/user-message';
 import { readExchanges, writeBlock } from '../../storage/thread/history-blocks';
 import { TurnRecords } from '../../storage/thread/thread-store';
@@ -107,8 +109,9 @@ export class Turn<Input> {
       // Includes the results of the last tools.
       tools.beforeCall();
       const reply = {
-        messages: all.slice(earlier.length).map(withReferences),
+        messages: [...appendedTo(earlier, all), ...all.slice(earlier.length)].map(withReferences),
         untrusted: tools.hasReadUntrusted,
+        scheduledAt: activityInfo().currentAttemptScheduledTimestampMs,
       };
       return this.records.addReply(idempotencyKey, this.speaker.name, reply);
     };
@@ -126,8 +129,11 @@ export class Turn<Input> {
     if (sent === undefined) throw missingRecords(this.context.task);
     const fromUser = (content: readonly object[]): ModelMessage =>
       ({ role: 'user', content }) as ModelMessage;
-    if (prompt === undefined || this.start.keepsInput) return [fromUser(userMessage('', sent).parts)];
-    const made = await new PromptFunctions(name, this.input, this.context).messages(prompt);
+    const { input, start } = this;
+    // The agent's schema, or the overrides of a fork, may have changed the text.
+    const text = typeof input === 'string' && !start.keepsInput ? input : sent.text;
+    if (prompt === undefined || start.keepsInput) return [fromUser(userMessage('', { ...sent, text }).parts)];
+    const made = await new PromptFunctions(name, input, this.context).messages(prompt);
     if (sent.files.length === 0) return made;
     const last = made.at(-1);
     return last?.role === 'user'
@@ -160,6 +166,17 @@ export class Turn<Input> {
     });
     return { summary, exchanges };
   }
+}
+
+/** Returns the text that `turn.say` has appended to the last of the `earlier` messages, as a separate message. */
+function appendedTo(earlier: readonly ModelMessage[], all: readonly ModelMessage[]): ModelMessage[] {
+  const before = earlier.at(-1);
+  const after = all[earlier.length - 1];
+  if (before === undefined || after?.role !== 'user' || after === before) return [];
+  const { length } = before.content;
+  const content =
+    typeof after.content === 'string' ? after.content.slice(length).trim() : after.content.slice(length);
+  return [{ role: 'user', content }];
 }
 
 /** Makes a write tool ask for approval when it would otherwise be refused. */

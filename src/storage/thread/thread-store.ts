@@ -16,6 +16,7 @@ import {
 } from '../../core/thread/records';
 import { hashOf } from '../../core/thread/turn';
 import type { ArtifactStore } from '../artifact-store';
+import { SaidTexts } from './said-texts';
 
 /** A record that contains JSON. */
 class JsonRecord<Value> {
@@ -71,6 +72,7 @@ export class TurnRecords {
   /** The history after the turn has summarised it. */
   readonly summarised: JsonRecord<History>;
   readonly end: JsonRecord<TurnOutcome>;
+  readonly said: SaidTexts;
 
   constructor(
     private readonly artifacts: ArtifactStore,
@@ -80,6 +82,7 @@ export class TurnRecords {
     this.start = this.record('start');
     this.summarised = this.record('summarised');
     this.end = this.record('end');
+    this.said = new SaidTexts(artifacts, turn);
   }
 
   /** Returns false if the turn has ended or was withdrawn. */
@@ -95,12 +98,13 @@ export class TurnRecords {
       if (JSON.stringify(await this.reply(action, agent, version).write(reply)) === json) return;
   }
 
+  /** Returns the reply of the latest attempt. An attempt that has timed out may write after it. */
   async lastReply(action: string, agent: string): Promise<Reply | undefined> {
     let last: Reply | undefined;
     for (let version = 1; ; version += 1) {
       const next = await this.reply(action, agent, version).read();
       if (next === undefined) return last;
-      last = next;
+      if ((next.scheduledAt ?? 0) >= (last?.scheduledAt ?? 0)) last = next;
     }
   }
 

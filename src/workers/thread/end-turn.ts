@@ -25,9 +25,10 @@ export async function endTurn(turn: string, dependencies: TurnDependencies): Pro
   ]);
   if (start?.kind !== 'started' || sent === undefined)
     throw new CadreError('ArtifactMissing', `The records of ${turn} are not in this worker's artifact store`);
-  const report = await reportTurn({ turn, start, sent, task, records }, dependencies);
+  const said = await records.said.close();
+  const report = await reportTurn({ turn, start, sent, said, task, records }, dependencies);
   const transcript = new Transcript(artifacts, start.key);
-  const messages = [userMessage(turn, sent), report.answer];
+  const messages = [...[sent, ...said].map((one) => userMessage(turn, one)), report.answer];
   let before = start.state;
   let earlier = summarised ?? before.history;
   for (;;) {

@@ -21,9 +21,10 @@ import type {
 import { ANSWER_STEP } from '../../core/thread/turn';
 import { userMessage } from '../../core/thread/user-message';
 import { RESULT_BYTES, truncateBytes } from '../../models/cut-bytes';
-import { toolParts } from '../../models/thread/tool-parts';
+import { earlierParts } from '../../models/thread/earlier-parts';
 import { untrusted } from '../../models/untrusted';
 import { load } from '../../storage/stored-values';
+import type { SaidInTurn } from '../../storage/thread/said-texts';
 import type { TurnRecords } from '../../storage/thread/thread-store';
 import type { TurnDependencies } from './dependencies';
 
@@ -31,6 +32,8 @@ interface EndedTask {
   readonly turn: string;
   readonly start: StartedTurn;
   readonly sent: SentText;
+  /** The texts from `turn.say` that a model has read. */
+  readonly said: readonly SaidInTurn[];
   readonly task: TaskState;
   readonly records: TurnRecords;
 }
@@ -57,7 +60,7 @@ export function reportTurn(ended: EndedTask, dependencies: TurnDependencies): Pr
 }
 
 async function reportAnswer(
-  { turn, start, sent, task, records }: EndedTask,
+  { turn, start, sent, said, task, records }: EndedTask,
   output: Stored,
   { artifacts, agents }: TurnDependencies,
 ): Promise<TurnReport> {
@@ -82,7 +85,12 @@ async function reportAnswer(
     exchange.push({ agent, messages: [...asked, { role: 'assistant', content }] });
   }
   const parts: MessagePart[] = [
-    ...exchange.flatMap(({ messages }) => toolParts(messages)),
+    ...exchange.flatMap(({ messages }) =>
+      earlierParts(
+        messages,
+        said.map((one) => one.text),
+      ),
+    ),
     { type: 'text', text },
   ];
   const whole = parts.flatMap((part) => (part.type === 'text' ? [part.text] : [])).join('\n\n');
@@ -125,7 +133,7 @@ function keptHandoff({ agent, state: { handoff } }: StartedTurn): Handoff | unde
 }
 
 async function reportFailure(ended: EndedTask, dependencies: TurnDependencies): Promise<TurnReport> {
-  const { turn, start, sent, task } = ended;
+  const { turn, start, sent, said, task } = ended;
   const failure = failureOf(task);
   const agent = start.task.plan?.steps[0]?.agent ?? start.agent;
   const causes = Object.values(task.steps).flatMap((step) => (step.kind === 'failed' ? [step.failure] : []));
@@ -135,7 +143,9 @@ async function reportFailure(ended: EndedTask, dependencies: TurnDependencies): 
   const asked =
     refusals.length > 0
       ? '[A message that could not be processed]'
-      : [truncate(sent.text, FAILED_TEXT_MAXIMUM_LENGTH), ...names].join('\n');
+      : [...[sent, ...said].map(({ text }) => truncate(text, FAILED_TEXT_MAXIMUM_LENGTH)), ...names].join(
+          '\n',
+        );
   const messages = [
     { role: 'user', content: asked },
     { role: 'assistant', content: await failureNote(task, failure, dependencies) },

@@ -2,13 +2,18 @@ import type { ModelMessage, ToolResultPart } from 'ai';
 import type { MessagePart } from '../../core/thread/message';
 import type { ChatMessage } from '../../core/thread/records';
 
-/** Returns the tool calls in `chat` with their results, and the text that the model wrote next to them. */
-export function toolParts(chat: readonly ChatMessage[]): MessagePart[] {
+/**
+ * Returns the parts before the final answer: tool calls with their results and text, and answers that one of the
+ * texts `said` has followed. Answers that were sent back to the model are left out.
+ */
+export function earlierParts(chat: readonly ChatMessage[], said: readonly string[]): MessagePart[] {
   const messages = chat as readonly ModelMessage[];
   return messages.flatMap(({ role, content }, index) => {
     if (role !== 'assistant' || typeof content === 'string') return [];
-    if (!content.some(({ type }) => type === 'tool-call')) return [];
     const next = messages[index + 1];
+    const reply = next?.role === 'user' && typeof next.content === 'string' ? next.content : '';
+    const isSteered = said.some((text) => `${reply}\n\n`.startsWith(`${text}\n\n`));
+    if (!isSteered && !content.some(({ type }) => type === 'tool-call')) return [];
     const results = [...content, ...(next?.role === 'tool' ? next.content : [])].filter(
       (part) => part.type === 'tool-result',
     );
