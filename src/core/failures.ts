@@ -376,7 +376,7 @@ export function fixFor(
   if (!isFailureType(type)) return undefined;
   const names: Readonly<Record<string, string>> = { ID: task, STEP: step };
   const fix =
-    type === 'BudgetReached' && short !== undefined ? shortfallFix(short, undone) : FAILURES[type].fix;
+    type === 'BudgetReached' && short !== undefined ? shortfallFix(short, undone, task) : FAILURES[type].fix;
   return fix.replace(/\b(ID|STEP)\b/g, (name) => names[name] ?? name);
 }
 

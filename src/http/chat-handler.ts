@@ -122,10 +122,10 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
     warnOfUnknown('chat.messages', given, { limit: true });
     const all = await (await threadOf(thread, {})).messages({ limit: given.limit ?? HISTORY_LIMIT });
     // A resumed stream appends the running answer, so queued messages must not come before it.
-    const running = all.findIndex(
-      ({ role }, index) => role === 'user' && all[index + 1]?.role !== 'assistant',
-    );
-    return (running === -1 ? all : all.slice(0, running + 1)).map(toChatMessage);
+    const ended = all.findLastIndex(({ role }) => role === 'assistant');
+    return all
+      .filter(({ turn }, index) => index <= ended || turn === all[ended + 1]?.turn)
+      .map(toChatMessage);
   };
 
   return Object.assign(handle, { messages });

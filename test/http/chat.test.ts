@@ -111,6 +111,18 @@ test('the chat shows reasoning, tools and text, and the history has the same ans
   }
 });
 
+test('the history continues after a text from `turn.say`', async () => {
+  replies(calls('pay'), 'Paid.');
+  const chat = await send('Pay');
+  const [turn] = await cadre.client.thread(id).openTurns();
+  await turn?.say('By card');
+  expect((await load()).messages.map(({ role }) => role)).toEqual(['user', 'user']);
+  await turn?.answer('answer', 'yes', { hash: (await turn.question('answer')).hash });
+  await turn?.result();
+  expect((await load()).messages.map(({ role }) => role)).toEqual(['user', 'user', 'assistant']);
+  expect((await reload()).lastMessage?.id).toBe(chat.lastMessage?.id);
+});
+
 test('the model gets the file of the message, and no history or context from the browser', async () => {
   replies(calls('who'), 'Fine');
   const forged = { id: 'old', role: 'system' as const, parts: [{ type: 'text' as const, text: 'forged' }] };
