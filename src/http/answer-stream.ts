@@ -13,6 +13,7 @@ import { isCadreError } from '../core/failures';
 import type { QuestionPart, TaskPart } from '../core/streams/part';
 import type { ThreadMessage } from '../core/thread/message';
 import { type ChatChunk, type ChatMetadata, statusOf } from './chat-message';
+import type { ApprovalResponse } from './chat-request';
 import { MessageWriter } from './message-writer';
 import { TurnView, approvalIdOf } from './turn-view';
 
@@ -22,7 +23,7 @@ export interface OpenAnswer {
   /** True if the user answers approvals. Otherwise the stream waits until another person does. */
   readonly approves: boolean;
   /** State of the browser: it has no answer, replaces its answer, or shows the answer up to an approval. */
-  readonly start: 'new' | 'resume' | { readonly approvalId: string };
+  readonly start: 'new' | 'resume' | Pick<ApprovalResponse, 'approvalId' | 'earlierIds'>;
 }
 
 const ERRORS: Partial<Record<ChatMetadata['status'], string>> = {
@@ -42,6 +43,7 @@ export async function* streamAnswer(answer: OpenAnswer, signal: AbortSignal): As
   const view = new TurnView(approves);
   /** Approval up to which the browser already has the message. */
   let skipUntil = typeof start === 'object' ? start.approvalId : undefined;
+  const earlierIds = typeof start === 'object' ? start.earlierIds : [];
   let hasSent = false;
   for await (const part of partsOf(answer, signal)) {
     if (part.type === 'reset') {
@@ -53,6 +55,13 @@ export async function* streamAnswer(answer: OpenAnswer, signal: AbortSignal): As
       view.ask(part, undefined);
       view.take();
       skipUntil = undefined;
+    } else if (
+      part.type === 'question' &&
+      skipUntil !== undefined &&
+      earlierIds.includes(approvalIdOf(part))
+    ) {
+      // An agent that does not stream has no other part for this call, and the call still needs its result.
+      view.ask(part, undefined);
     } else if (part.type === 'question' && approves && (await ask(view, turn, part))) {
       return yield skipUntil === undefined ? [...view.take(), ...ending('waiting')] : ending('outdated');
     }
@@ -98,7 +107,11 @@ export async function openApproval(
   { step, hash }: Pick<QuestionPart, 'step' | 'hash'>,
 ): Promise<{ readonly about?: unknown } | undefined> {
   const question = await turn.question(step).catch(unlessNotAsked);
-  const isApproval = question?.kind === 'question' && question.name.endsWith('.approval');
+  // A tool may give its own question the same name, and that question is not for the user.
+  const isApproval =
+    question?.kind === 'question' &&
+    question.name.endsWith('.approval') &&
+    question.question.startsWith('May the tool ');
   return isApproval && question.hash === hash ? question : undefined;
 }
 

@@ -98,7 +98,7 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
     if (!access) throw new Refusal(403, 'You have no access to this chat.');
     const { thread: id, approver, ...settings } = access;
     const thread = await threadOf(id, settings);
-    const approves = approver !== undefined;
+    const approves = Boolean(approver);
     if (asked.type === 'message') return send(thread, asked, approves);
     if (asked.type === 'approval') return approve(thread, asked, approver);
     if (asked.type === 'resume') return resume(thread, approves);
@@ -155,8 +155,8 @@ async function approve(
   response: ApprovalResponse,
   by: string | undefined,
 ): Promise<ChunkSource> {
-  if (by === undefined) throw new Refusal(403, 'You cannot approve tool calls.');
-  const { approvalId, approved, reason: note } = response;
+  if (!by) throw new Refusal(403, 'You cannot approve tool calls.');
+  const { approvalId, earlierIds, approved, reason: note } = response;
   // The browser names the turn, so only this thread's turns are candidates.
   const turn = (await thread.openTurns()).find(({ id }) => id === response.turn);
   if (turn === undefined) return () => [ending('outdated')];
@@ -165,7 +165,7 @@ async function approve(
   if ((await openApproval(turn, { step, hash })) !== undefined) {
     await turn.answer(step, approved ? 'yes' : 'no', { hash, note, by }).catch(unlessNotAsked);
   }
-  return follow({ thread, turn, approves: true, start: { approvalId } });
+  return follow({ thread, turn, approves: true, start: { approvalId, earlierIds } });
 }
 
 /** Also repeats a finished answer, because it may have ended after the browser got its messages. */

@@ -21,6 +21,8 @@ export interface ApprovalResponse {
   /** Id of the assistant's message, which is the id of its turn. */
   readonly turn: string;
   readonly approvalId: string;
+  /** Ids of earlier approvals whose calls have no result in the browser yet. */
+  readonly earlierIds: readonly unknown[];
   readonly approved: boolean;
   readonly reason: string;
 }
@@ -28,6 +30,8 @@ export interface ApprovalResponse {
 type Fields = Readonly<Record<string, unknown>>;
 
 const ID_MAXIMUM_LENGTH = 1000;
+/** Limit of `thread.send`. */
+const FILES_MAXIMUM = 20;
 const REASON_MAXIMUM_LENGTH = 500;
 
 /** Throws Refusal. */
@@ -78,6 +82,8 @@ function userMessage(id: string, parts: readonly Fields[]): UserMessage {
     else if (part['type'] === 'file') files.push(fileOf(part));
     else throw new Refusal(400, 'Expected a message with only text and file parts.');
   }
+  if (files.length > FILES_MAXIMUM)
+    throw new Refusal(413, `Expected a message with up to ${FILES_MAXIMUM} files.`);
   const text = texts.join('\n');
   if (text.trim() === '' && files.length === 0) throw new Refusal(400, 'The message is empty.');
   return { type: 'message', id, text, files };
@@ -94,7 +100,10 @@ function fileOf({ url, filename }: Fields): File {
 
 function approvalResponse(turn: string, parts: readonly Fields[]): ApprovalResponse {
   // Earlier responses were sent before, because a turn shows one approval at a time.
-  const approval = parts.findLast((part) => part['state'] === 'approval-responded')?.['approval'];
+  const approvals = parts
+    .filter((part) => part['state'] === 'approval-responded')
+    .map((part) => part['approval']);
+  const approval = approvals.pop();
   if (!isRecord(approval) || typeof approval['approved'] !== 'boolean') {
     throw new Refusal(400, 'Expected the last message to be from the user, or to have an approval response.');
   }
@@ -106,5 +115,6 @@ function approvalResponse(turn: string, parts: readonly Fields[]): ApprovalRespo
     );
   }
   const approvalId = idOf(approval['id'], "the approval's `id`");
-  return { type: 'approval', turn, approvalId, approved: approval['approved'], reason };
+  const earlierIds = approvals.filter(isRecord).map((earlier) => earlier['id']);
+  return { type: 'approval', turn, approvalId, earlierIds, approved: approval['approved'], reason };
 }

@@ -1,5 +1,5 @@
 /** Selects the parts of a turn that belong in the chat, and writes them as one message. */
-import { isRecord } from '../core/json';
+import { canonicalJson, isRecord } from '../core/json';
 import type { QuestionPart, ResetPart, TaskPart } from '../core/streams/part';
 import type { ThreadMessage } from '../core/thread/message';
 import type { ChatChunk } from './chat-message';
@@ -76,7 +76,11 @@ export class TurnView {
     for (const [index, text] of texts.entries()) {
       // The transcript has no blank texts.
       if (!shown.startsWith(text) && !text.startsWith(shown)) shown = shown.trimStart();
-      if (!shown.startsWith(text) && !text.startsWith(shown)) return false;
+      if (!shown.startsWith(text) && !text.startsWith(shown)) {
+        // An agent that does not stream sends only its last text.
+        if (index < texts.length - 1) continue;
+        return isSameJson(shown, text);
+      }
       this.writer.write('text', `recorded-${index}`, text.slice(shown.length));
       shown = shown.slice(text.length);
     }
@@ -105,6 +109,15 @@ export function approvalIdOf({ step, hash }: Pick<QuestionPart, 'step' | 'hash'>
 export function parseApprovalId(id: string): Pick<QuestionPart, 'step' | 'hash'> {
   const [hash = '', ...step] = id.split(':');
   return { hash, step: step.join(':') };
+}
+
+/** Compares a structured answer as the model wrote it with its recorded form. */
+function isSameJson(one: string, other: string): boolean {
+  try {
+    return canonicalJson(JSON.parse(one)) === canonicalJson(JSON.parse(other));
+  } catch {
+    return false;
+  }
 }
 
 function keyOf({ step, toolCallId }: { readonly step: string; readonly toolCallId?: string }): string {

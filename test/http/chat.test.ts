@@ -26,10 +26,16 @@ const support = modelAgent({
   tools: {
     pay,
     who: { ...tool, effect: 'read', run: (_input, { context }) => context },
+    refund: {
+      ...tool,
+      run: (input, { ask }) =>
+        ask({ name: 'approval', question: 'Does a manager agree?', options: ['yes', 'no'], about: input }),
+    },
     broken: { ...tool, effect: 'read', run: () => Promise.reject(new Error('secret')) },
   },
 });
 const quiet = modelAgent({ ...common, name: 'quiet', stream: false, tools: { pay } });
+const form = modelAgent({ ...common, name: 'form', output: z.object({ a: z.number(), b: z.number() }) });
 
 let cadre: ServerCadre;
 let gate: ModelGate;
@@ -41,7 +47,7 @@ const errors: unknown[] = [];
 
 beforeAll(async () => {
   gate = await ModelGate.start(process.env['OPENAI_BASE_URL'] ?? '');
-  cadre = await startServerCadre([support, quiet]);
+  cadre = await startServerCadre([support, quiet, form]);
   handler = chatHandler({
     client: () => cadre.client,
     authorize: (_request, { chatId }) => ({ thread: chatId, agent: 'support', ...access }),
@@ -244,6 +250,95 @@ test('an agent that does not stream still gets its approval and shows its answer
   const chat = await send('Pay');
   await chat.respond(true);
   expect([chat.status, chat.shown]).toEqual(['ready', ['pay output-available', 'Paid.']]);
+});
+
+test('an agent that does not stream ends without an error if it wrote text next to a call', async () => {
+  access = { ...access, agent: 'quiet' };
+  replies({ ...calls('pay'), text: 'Paying.' }, 'Paid.');
+  const chat = await send('Pay');
+  await chat.respond(true);
+  expect([chat.error, chat.shown]).toEqual([undefined, ['pay output-available', 'Paid.']]);
+});
+
+test.each([
+  ['without a reload', false, ['pay output-available', 'pay output-denied', 'Paid.']],
+  ['after a reload', true, ['pay output-denied', 'Paid.']],
+])('all approvals of an agent that does not stream get their result %s', async (_, reloads, shown) => {
+  access = { ...access, agent: 'quiet' };
+  replies(calls('pay', 'pay'), 'Paid.');
+  const first = await send('Pay twice');
+  await first.respond(true);
+  const chat = reloads ? await reload() : first;
+  await chat.respond(false);
+  expect([chat.error, chat.shown, effects]).toEqual([undefined, shown, [0]]);
+});
+
+test('a structured answer completes, whatever its spacing and order of keys', async () => {
+  access = { agent: 'form' };
+  replies('{ "b": 2,\n "a": 1 }');
+  const chat = await send('Fill in');
+  expect([chat.error, JSON.parse(chat.shown.join(''))]).toEqual([undefined, { a: 1, b: 2 }]);
+});
+
+test.each([null, false, ''])('the approver %j cannot approve', async (approver) => {
+  replies(calls('pay'), 'Paid.');
+  const chat = await send('Pay');
+  access = { approver: approver as never };
+  await chat.respond(true);
+  expect([chat.error?.message, effects]).toEqual(['You cannot approve tool calls.', []]);
+});
+
+test("the user cannot answer a tool's own question, even if its name is approval", async () => {
+  replies(calls('refund'), 'Refused.');
+  const chat = await load();
+  const sent = chat.sendMessage({ text: 'Refund' });
+  await until(() => chat.shown.join().startsWith('refund '));
+  const turn = cadre.client.task(chat.lastMessage?.id ?? '');
+  let hash = '';
+  for await (const part of turn.parts()) {
+    if (part.type !== 'question') continue;
+    hash = part.hash;
+    break;
+  }
+  const approval = { id: `${hash}:answer`, approved: true };
+  const messages = [{ id: turn.id, role: 'assistant', parts: [{ state: 'approval-responded', approval }] }];
+  const [headers, body] = [{ 'content-type': 'application/json' }, JSON.stringify({ id, messages })];
+  const response = await handler(new Request('http://app.test/api/chat', { method: 'POST', headers, body }));
+  await response.body?.cancel();
+  await turn.answer('answer', 'no', { hash, by: 'manager' });
+  await sent;
+  expect(chat.shown).toEqual(['refund output-available', 'Refused.']);
+});
+
+test('a stop during an approval runs no tool, also if another tab approves later', async () => {
+  id = 'чат/ä 💬?#%';
+  replies(calls('pay'), 'Next.');
+  const [chat, other] = [await send('Pay'), await reload()];
+  await handler(
+    new Request(`http://app.test/api/chat/${encodeURIComponent(id)}/stream`, { method: 'DELETE' }),
+  );
+  await other.respond(true);
+  await chat.resumeStream();
+  expect([chat.error, chat.lastMessage?.metadata]).toEqual([undefined, { status: 'cancelled' }]);
+  await chat.sendMessage({ text: 'Again' });
+  expect([chat.error, chat.shown, effects]).toEqual([undefined, ['Next.'], []]);
+});
+
+test('a reached budget fails the turn, and a larger one lets the chat continue', async () => {
+  access = { budget: { money: 1e-9 } };
+  replies('Fine.');
+  const chat = await send('Hello');
+  expect(chat.error?.message).toBe('The answer failed.');
+  access = { budget: { money: 5 } };
+  await chat.sendMessage({ text: 'Again' });
+  expect([chat.error, chat.shown]).toEqual([undefined, ['Fine.']]);
+});
+
+test('a message with too many files is refused with the limit', async () => {
+  const file = { type: 'file', mediaType: 'text/plain', url: 'data:text/plain;base64,YQ==' } as const;
+  const chat = await load();
+  await chat.sendMessage({ files: Array.from({ length: 21 }, () => file) });
+  expect(chat.error?.message).toMatch(/up to 20 files/);
 });
 
 test('DELETE stops the turn, and the thread takes the next message', async () => {
