@@ -50,7 +50,8 @@ export function useBrowser(): OpenPage {
     });
     // A violation of the content security policy is an error in the console.
     page.on('console', (message) => {
-      if (message.type() === 'error' || message.type() === 'warning') add(message.text());
+      if (message.type() === 'error' || message.type() === 'warning')
+        add(`${message.text()} at ${message.location().url}`);
     });
     page.on('pageerror', (error) => add(String(error)));
     page.on('popup', (popup) => add(`A new page: ${popup.url()}`));

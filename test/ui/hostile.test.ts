@@ -159,6 +159,7 @@ function teamApi(): object {
       leader: { identity: at(textOf('bidirectional characters'), 100), since: 0 },
     }),
     breakers: async () => [],
+    schedules: async () => [],
     budgets: async () => each((text) => ({ account: text, rows: [], short: { message: text } })),
     cost: async () => ({ costs: each((key) => ({ key, calls: 1, tokens: 1, microUsd: 1 })) }),
     agents: async () =>
