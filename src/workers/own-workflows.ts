@@ -48,6 +48,8 @@ export async function bundleOwnWorkflows(workflowsPath: string): Promise<OwnBund
         alias: {
           ...(config.resolve?.alias as Record<string, string> | undefined),
           'cadre-own-workflows$': workflowsPath,
+          // `paths` in tsconfig.json could select a second copy, whose workflows would clash with these.
+          'cadre/workflow$': WORKFLOWS,
         },
       },
     }),

@@ -24,7 +24,9 @@ export class Serving {
       this.text += String(chunk);
       // Temporal's core may warn of a slow machine on standard output, too.
       const value = /^[[{"].*\n/m.exec(this.text);
-      if (value !== null) return JSON.parse(value[0]);
+      if (value === null) continue;
+      if (value[0].startsWith('{"error"')) throw new Error(`It failed: ${value[0]}`);
+      return JSON.parse(value[0]);
     }
     throw new Error('It ended without a value');
   }
