@@ -13,7 +13,8 @@ module.exports = {
   // Files that only `npm run test:long` runs.
   testPathIgnorePatterns: ['/node_modules/', ...(LONG ? [] : ['\\.long\\.test\\.ts$'])],
   testSequencer: '<rootDir>/scripts/test-order.js',
-  testTimeout: 60_000,
+  // Only ends tests that hang. No test may depend on the speed of the machine.
+  testTimeout: 120_000,
   // Tests mostly wait for servers and processes, so two cores take three files at once.
   maxWorkers: 3,
   // Jest keeps memory of earlier files, and collecting garbage then takes longer than a new worker.

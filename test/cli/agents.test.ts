@@ -19,7 +19,7 @@ beforeAll(async () => {
   cli = await CliStage.start();
   cli.folder.write('cadre.config.js', memorySource());
   client = await cli.client();
-}, 60_000);
+});
 
 afterAll(() => cli.close());
 
@@ -125,7 +125,7 @@ describe('after some tasks', () => {
     }
     await until(async () => (await client.agents()).flatMap((one) => one.replicas).length === 3);
     await until(async () => (await client.checkKnowledge()).agree);
-  }, 60_000);
+  });
 
   test('the list shows the knowledge and decisions of each agent, and replicas with missing updates', async () => {
     const [ended, value] = await Promise.all([run('agents'), cli.json(['agents'])]);

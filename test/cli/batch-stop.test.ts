@@ -45,7 +45,7 @@ beforeAll(async () => {
       task('ask', (row) => step(ask, step(call, row).output)),
     ] });`,
   );
-}, 60_000);
+});
 
 beforeEach(() => void cli.folder.write('effects', ''));
 afterAll(() => cli.close());
@@ -82,7 +82,7 @@ test('cancel names the half-done rows, and --undo undoes them without a running 
   expect(lines('effects')).toHaveLength(3);
   expect(await text('cancel', 'seats', '--undo')).toContain('2 rows undone: 1, 3');
   expect(lines('effects').slice(3).sort()).toEqual(['free A', 'free B']);
-}, 120_000);
+});
 
 longTest(
   '--undo reports a row whose compensation fails, and exits with 1',

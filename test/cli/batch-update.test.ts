@@ -24,7 +24,7 @@ beforeAll(async () => {
   cli = await CliStage.start();
   cli.folder.install('zod');
   cli.folder.write('cadre.config.ts', config('first'));
-}, 60_000);
+});
 
 afterAll(() => cli.close());
 
@@ -52,7 +52,7 @@ test('--check groups the invalid rows and runs nothing', async () => {
     problems: [{ rows: [2, 3], places: ['line 3', 'line 4'] }],
   });
   expect(stderr).toContain('--limit has no effect with --check');
-}, 30_000);
+});
 
 test('a corrected file continues its paused batch, and the first line says so', async () => {
   const first = await batch('rows.csv', 'a,1 b,-1 c,x', '--limit', '2');
@@ -66,7 +66,7 @@ test('a corrected file continues its paused batch, and the first line says so', 
   );
   expect(read('greeted')).toBe('c');
   expect(read('out.csv')).toMatch(/c,3,.*c3[^]*a,1,.*a1[^]*b,2,.*b2/);
-}, 120_000);
+});
 
 longTest(
   'a changed file names its earlier batch, and --update needs one',

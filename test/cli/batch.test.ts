@@ -36,7 +36,7 @@ beforeAll(async () => {
   // Each row is so large that another activity runs it.
   const text = 'x'.repeat(600_000);
   cli.folder.write('wait.jsonl', [1, 2].map((n) => JSON.stringify({ n, text })).join('\n'));
-}, 60_000);
+});
 
 afterAll(() => cli.close());
 
@@ -50,7 +50,7 @@ test('a wrong task and wrong columns are refused before the batch starts', async
     'The rows of wrong.csv have the fields article, price, note; the task "order" needs item, price (missing: item)',
   );
   expect((await cli.run(['list'])).stdout).toContain('No tasks');
-}, 30_000);
+});
 
 test('cadre show groups the failed rows of a batch, and shows the input and the failure of a row', async () => {
   const ended = await cli.run(['batch', 'orders.csv', '--task', 'order', '--id', 'orders']);
@@ -72,7 +72,7 @@ test('cadre show groups the failed rows of a batch, and shows the input and the 
   expect((await cli.run(['cancel', 'orders'])).stdout).toBe(
     'orders has ended already: completed, 1 completed, 3 failed.\n',
   );
-}, 30_000);
+});
 
 test('Ctrl-C says whether the batch continues elsewhere, and rows that end meanwhile are counted', async () => {
   const args = ['batch', 'wait.jsonl', '--task', 'wait', '--id', 'waiting', '--at-once', '1'];
@@ -96,4 +96,4 @@ test('Ctrl-C says whether the batch continues elsewhere, and rows that end meanw
   );
   worker.kill('SIGTERM');
   await worker.ended;
-}, 60_000);
+});

@@ -19,7 +19,7 @@ beforeAll(async () => {
   cli = await CliStage.start({ onDisk: true });
   cli.folder.write('cadre.config.js', source(cli.folder.path));
   client = await cli.client();
-}, 60_000);
+});
 
 afterAll(() => cli.close());
 
@@ -149,7 +149,7 @@ describe('while the agents fail', () => {
     await until(() => watchingJson.stdout.includes('\n'));
     following = cli.follow(['run', 'a goal', '--id', 'one', '--plan', plan('one', 'writer', 'critic')]);
     await until(async () => (await client.breaker('model')).kind === 'open');
-  }, 60_000);
+  });
 
   test('the breaker is open, and shown with the rate, the counts, the last error and the next probe', async () => {
     await until(async () => (await client.breakers()).length === 1);
@@ -189,7 +189,7 @@ describe('while the agents fail', () => {
     expect(shown).toMatchObject({ ...open, agents: ['writer', 'critic'] });
     const { since, nextProbeAt } = shown as unknown as Required<BreakerStatus>;
     expect(nextProbeAt - since).toBeGreaterThanOrEqual(COOLDOWN);
-  }, 30_000);
+  });
 
   test('a waiting step is shown with the remaining time, as it happens and in `cadre show`', async () => {
     await following.says(/writer +waits \d.* s for the breaker model: it is open/);
@@ -200,7 +200,7 @@ describe('while the agents fail', () => {
     expect(shown.stdout).toMatch(
       /critic +critic +waits \d.* for the breaker model: it is (open|being probed)/,
     );
-  }, 30_000);
+  });
 
   test('isolate blocks every call until release, and trip and reset are rejected meanwhile', async () => {
     const isolated = await run('breaker', 'model', 'isolate', '--note', 'its key has leaked');
@@ -225,7 +225,7 @@ describe('while the agents fail', () => {
     expect(trip.code).toBe(2);
     expect(trip.stdout).toMatch(/release, since the breaker is isolated/);
     expect(reset).toMatchObject({ error: { type: 'InputInvalid' } });
-  }, 60_000);
+  });
 
   test('release closes the breaker, and waiting steps continue without using up an attempt', async () => {
     cli.folder.write('up', '');
@@ -247,7 +247,7 @@ describe('while the agents fail', () => {
     sane(again);
     expect(again.code).toBe(2);
     expect(again.stdout).toMatch(/closed and not isolated/);
-  }, 60_000);
+  });
 });
 
 describe('while the agents work', () => {
@@ -284,7 +284,7 @@ describe('while the agents work', () => {
     expect(shown.stdout).toMatch(/^model {2}closed: no calls in its window$/m);
     expect(shown.stdout).toMatch(/→ npx --no-install cadre breaker model isolate/);
     expect((await run('run', 'a goal', '--id', 'after', '--plan', plan('after', 'writer'))).code).toBe(0);
-  }, 60_000);
+  });
 
   test('a breaker that was never needed starts with the settings of the configuration', async () => {
     const tripped = await cli.json(['breaker', "it's spare", 'trip']);
@@ -303,7 +303,7 @@ describe('while the agents work', () => {
       ["it's spare", 'open'],
       ['model', 'closed'],
     ]);
-  }, 60_000);
+  });
 });
 
 describe('a watch', () => {
@@ -342,7 +342,7 @@ describe('a watch', () => {
     }
     expect(seen).toEqual(['closed', 'isolated']);
     await client.operateBreaker('model', 'release');
-  }, 30_000);
+  });
 
   longTest(
     'continues after a restart of the server, until Ctrl-C',

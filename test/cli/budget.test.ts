@@ -45,7 +45,7 @@ beforeAll(async () => {
   cli.folder.write('cadre.config.js', SOURCE);
   cli.folder.write('plan.json', JSON.stringify({ steps: [step('ask', 'caller', { input: 3 })] }));
   await cli.worker();
-}, 60_000);
+});
 
 afterAll(() => cli.close());
 
@@ -124,7 +124,7 @@ test('a task that reaches its budget shows how to continue, and continues with a
   const again = await cli.run(['resume', 'short', '--budget', 'tokens=2000']);
   expect(again.code).toBe(1);
   expect(again.stdout).toContain('this task is completed');
-}, 60_000);
+});
 
 longTest(
   'a task that was undone at its budget shows how to run it again with a higher one',
@@ -159,7 +159,7 @@ test('the line of the step is short, and the end of the task shows limit and usa
   expect(ended.stdout).toMatch(/ ask +failed: it would exceed its budget \(2 calls, 200 tokens, /);
   expect(ended.stdout.match(/allows 200 tokens/g)).toHaveLength(1);
   expect(all.stdout).toMatch(/stepFailed failed: .* allows 200 tokens/);
-}, 60_000);
+});
 
 test('the costs of a task and its resume are shown together', async () => {
   const [first, second] = await Promise.all([cli.run(['cost', 'short']), cli.run(['cost', 'short.resume'])]);
@@ -175,7 +175,7 @@ test('the costs of a task and its resume are shown together', async () => {
   );
   expect(second.stdout).toMatch(/^short\.resume {2}3 calls, 300 tokens/);
   expect(second.stdout).toMatch(/\n {2}It resumes short, whose calls are included in its numbers\.\n$/);
-}, 60_000);
+});
 
 test('the budgets in use are listed with their usage', async () => {
   const { accounts } = json(await cli.run(['budget', '--json'])) as { accounts: { account: string }[] };
@@ -189,7 +189,7 @@ test('the budgets in use are listed with their usage', async () => {
   sane(shown);
   expect(shown.stdout).toMatch(/^The budget of the cadre for the day \(UTC\): \d{4}-\d{2}-\d{2}$/m);
   expect(value).toMatchObject({ account: 'cadre', running: true, refused: 0 });
-}, 60_000);
+});
 
 test('an unknown task is reported', async () => {
   const ended = await cli.run(['budget', 'nowhere']);

@@ -43,7 +43,7 @@ beforeAll(async () => {
   cli = await CliStage.start();
   cli.folder.write('cadre.config.js', SOURCE);
   await cli.worker();
-}, 60_000);
+});
 afterAll(() => cli.close());
 
 async function printed(...args: string[]): Promise<string> {

@@ -11,7 +11,7 @@ beforeAll(async () => {
   cli = await CliStage.start();
   cli.folder.write('cadre.config.js', SOURCE);
   await cli.worker();
-}, 60_000);
+});
 
 afterAll(() => cli.close());
 
@@ -69,7 +69,7 @@ describe('after calls of models', () => {
     );
     await run('own-model', step('ask', 'asks', asks('own/model', 41)));
     await until(async () => (await cli.json(['cost']))['tasks'] === 2);
-  }, 60_000);
+  });
 
   test('the cost of a task is shown by step, agent and model, and in total', async () => {
     const ended = await cli.run(['cost', 'two-models']);

@@ -16,7 +16,7 @@ beforeAll(async () => {
   cli = await CliStage.start();
   team = new CliTeam(cli.folder);
   await cli.worker();
-}, 60_000);
+});
 
 afterAll(() => cli.close());
 
@@ -78,7 +78,7 @@ describe('cadre doctor', () => {
       );
     });
     expect((await cli.run(['doctor'])).stdout).toMatch(/✓ attribute +CadreNeedsAttention is registered/);
-  }, 30_000);
+  });
 
   test('reports that the ledger cannot be used', async () => {
     const file = cli.folder.write('no-folder', '');
@@ -266,4 +266,4 @@ test('a missing namespace is reported, with a way to create it', async () => {
   ]);
   expect(ended.code).not.toBe(0);
   expect(json(ended)).toMatchObject({ error: { message: expect.stringContaining('nowhere') as string } });
-}, 30_000);
+});

@@ -22,7 +22,7 @@ beforeAll(async () => {
   exported = await cli.shell(`$CADRE export trip > ${file}`);
   head = /head ([0-9a-f]{64})/.exec(exported.stderr)?.[1] ?? '';
   text = readFileSync(file, 'utf8');
-}, 60_000);
+});
 
 afterAll(() => cli.close());
 

@@ -38,7 +38,7 @@ beforeAll(async () => {
   // task counts as busy.
   worker.kill('SIGTERM');
   await worker.ended;
-}, 60_000);
+});
 
 afterAll(() => cli.close());
 

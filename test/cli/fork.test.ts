@@ -21,7 +21,7 @@ beforeAll(async () => {
   await cli.worker();
   await cli.run(['run', 'try it', '--plan', 'plan.json', '--id', 'tried', '--detach', '--no-worker']);
   await until(() => team.has('began', 'second'));
-}, 60_000);
+});
 afterAll(() => cli.close());
 
 const began = (of: CliTeam, root: string): string[] =>

@@ -57,4 +57,4 @@ test('the workflow module is reported before it is bundled', async () => {
     throw new Error(`watch ${files.join()}`);
   });
   await expect(written).rejects.toThrow(`watch ${workflows}`);
-}, 30_000);
+});

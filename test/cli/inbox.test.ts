@@ -41,7 +41,7 @@ beforeAll(async () => {
   await cli.worker();
   cli.follow(['saga', 'run', 'all.yaml', '--id', 'all']);
   await until(async () => (await inbox('all')).length === ALL.length);
-}, 90_000);
+});
 
 afterAll(() => cli.close());
 

@@ -78,4 +78,4 @@ test('cadre init writes a self-contained project if Cadre is not installed', asy
   } finally {
     elsewhere.remove();
   }
-}, 120_000);
+});

@@ -13,7 +13,7 @@ let team: CliTeam;
 beforeAll(async () => {
   cli = await CliStage.start();
   team = new CliTeam(cli.folder);
-}, 60_000);
+});
 
 afterEach(() => cli.stop());
 afterAll(() => cli.close());

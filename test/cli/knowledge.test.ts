@@ -23,7 +23,7 @@ beforeAll(async () => {
   cli = await CliStage.start();
   cli.folder.write('cadre.config.js', memorySource());
   client = await cli.client();
-}, 60_000);
+});
 
 afterAll(() => cli.close());
 
@@ -98,7 +98,7 @@ describe('after a task with knowledge', () => {
     watchingJson = cli.follow(['knowledge', '--json', '--watch']);
     await watching.says(/no knowledge: there is no replica/);
     await until(() => watchingJson.stdout.includes('\n'));
-  }, 60_000);
+  });
 
   test('the run ends with a line that all replicas agree, even if the server lists them later', async () => {
     const ended = await runTask('first', [scouts(FACTS), judges('guilty')]);
@@ -108,7 +108,7 @@ describe('after a task with knowledge', () => {
     expect(line).toMatch(
       /^✓ 2 replicas agree: verdicts 1, verdict "guilty", status "judged", owners 1, facts 4, and 1 more$/,
     );
-  }, 30_000);
+  });
 
   test('--json includes this in the outcome', async () => {
     const ended = await runTask('second', [judges('guilty')], '--json');
@@ -119,7 +119,7 @@ describe('after a task with knowledge', () => {
     const { knowledge } = json(ended) as { knowledge: KnowledgeCheck };
     expect(knowledge.replicas.length).toBeGreaterThanOrEqual(2);
     expect(ended.stderr).toMatch(/✓ \d replicas agree: /);
-  }, 30_000);
+  });
 
   test('values are shown with author and time, and conflicts next to each other', async () => {
     const laptop = Replica.create('laptop');
@@ -150,7 +150,7 @@ describe('after a task with knowledge', () => {
     const { webUi, ...standing } = value as unknown as KnowledgeStatus & { webUi: string };
     expect(webUi).toMatch(/\/workflows\/cadre\.agent\.judge$/);
     expect(standing).toEqual(await client.knowledge('judge'));
-  }, 30_000);
+  });
 
   test('the newest three entries of a collection are shown, shortened, or all on request', async () => {
     const [ended, all] = await Promise.all([
@@ -207,7 +207,7 @@ describe('after a task with knowledge', () => {
     const counts = jsonLines<KnowledgeStatus>(watchingJson.stdout).map(({ crdts }) => crdts.length);
     expect(counts[0]).toBe(0);
     expect(counts).toContain(6);
-  }, 30_000);
+  });
 });
 
 describe('while a replica cannot be reached by the others', () => {
@@ -226,7 +226,7 @@ describe('while a replica cannot be reached by the others', () => {
     await until(async () =>
       (await client.checkKnowledge()).replicas.some(({ member }) => member === 'hermit'),
     );
-  }, 30_000);
+  });
 
   test('--check exits with 1, and shows how much each replica lacks', async () => {
     const [ended, asJson] = await Promise.all([
@@ -265,7 +265,7 @@ describe('while a replica cannot be reached by the others', () => {
     expect(ended.stderr).toMatch(
       /\n {2}The agents are still exchanging what they learnt \(see `cadre knowledge --check`\)\.\n$/,
     );
-  }, 30_000);
+  });
 });
 
 test('a watch follows one replica, and ends with 0 at Ctrl-C, even if there is none', async () => {
@@ -281,7 +281,7 @@ test('a watch follows one replica, and ends with 0 at Ctrl-C, even if there is n
   );
   expect(new Set(members).size).toBe(1);
   expect(members).not.toContain('hermit');
-}, 30_000);
+});
 
 test('reading works without a worker, but replicas with waiting messages do not agree', async () => {
   worker.kill('SIGKILL');
@@ -297,4 +297,4 @@ test('reading works without a worker, but replicas with waiting messages do not 
   expect(checked.stdout).toMatch(/judge .*unprocessed messages/);
   onward.kill('SIGINT');
   expect((await onward.ended).code).toBe(0);
-}, 60_000);
+});

@@ -15,7 +15,7 @@ beforeAll(async () => {
   cli = await CliStage.start();
   team = new CliTeam(cli.folder);
   client = await cli.client();
-}, 60_000);
+});
 
 afterAll(() => cli.close());
 
@@ -63,7 +63,7 @@ test('a task reports that it waits for a leader, and continues when there is one
   expect(jsonLines(leader.stdout)[0]).toMatchObject({ roles: ['leader'], queues: [] });
   expect((await run.ended).code).toBe(0);
   expect(await leads()).toBe(leader.pid);
-}, 60_000);
+});
 
 test('the leader and the candidates are shown in text, in JSON and by query', async () => {
   const other = await cli.worker('--role', 'leader');
@@ -86,7 +86,7 @@ test('the leader and the candidates are shown in text, in JSON and by query', as
   expect(now - report.leader.since).toBeLessThan(60_000);
   const state = await client.temporal.workflow.getHandle('cadre.election').query<ElectionState>('leader');
   expect(state).toMatchObject({ term, leader: { identity: expect.stringMatching(`^${holder}@`) as string } });
-}, 30_000);
+});
 
 test('resign hands over to another leader and names it, and watch shows the change', async () => {
   const before = { pid: await leads(), term: (await client.leader()).term };
@@ -105,7 +105,7 @@ test('resign hands over to another leader and names it, and watch shows the chan
   watching.kill('SIGINT');
   expect((await watching.ended).code).toBe(0);
   expect((await client.leader()).past[0]).toMatchObject({ term: before.term, how: 'resigned' });
-}, 30_000);
+});
 
 longTest(
   'a stopped leader steps down, and a killed one loses its heartbeat',

@@ -12,7 +12,7 @@ beforeAll(async () => {
   cli = await CliStage.start();
   team = new CliTeam(cli.folder);
   worker = await cli.worker();
-}, 60_000);
+});
 
 afterAll(() => cli.close());
 
@@ -34,13 +34,13 @@ describe('of a completed task', () => {
     );
     await cli.run(['run', 'a goal', '--id', 'done', '--plan', file]);
     await cli.run(['run', 'a goal', '--id', 'again', '--plan', file]);
-  }, 60_000);
+  });
 
   test('`log` and `show --events` are the same', async () => {
     const [log, shown] = await Promise.all([run('log', 'done'), run('show', 'done', '--events')]);
     expect(log.stdout).toBe(shown.stdout);
     expect(log.stdout).toMatch(new RegExp(`\\n +\\d+ .* echo +a +stepStarted attempt 1 on ${worker.pid}@`));
-  }, 30_000);
+  });
 
   test('`state` shows outputs from the artifact store, and the leader of the term', async () => {
     const state = await cli.json(['state', 'done']);
@@ -55,7 +55,7 @@ describe('of a completed task', () => {
     expect(before).toMatchObject({ number: 3, state: { steps: { a: { kind: 'waiting' } } }, outputs: {} });
     expect((await run('state', 'done')).stdout).toMatch(new RegExp(`after +event ${String(number)}, .*\\n`));
     expect((await run('state', 'done')).stdout).toMatch(new RegExp(`term +\\d+, led by .*${worker.pid}`));
-  }, 30_000);
+  });
 
   test("`state` names the leader of the task's own team", async () => {
     expect(await cli.json(['state', 'done', '--cadre', 'other'])).toMatchObject({
@@ -94,7 +94,7 @@ describe('of a completed task', () => {
     );
     expect(stdout).toMatch(/\n {2}plan\.steps\.b\.agent +"echo" +"gate"\n/);
     expect(stdout).toMatch(/\n {2}steps\.b\.output\.value +1 +"b"\n/);
-  }, 30_000);
+  });
 
   test('`why` leads back to the goal, with a large output from the artifact store', async () => {
     const { stdout } = await run('why', 'done', 'c');
@@ -120,7 +120,7 @@ test('log --follow shows events as they happen, until the task ends', async () =
   const { code, stdout } = await following.ended;
   expect(code).toBe(0);
   expect(jsonLines(stdout).at(-1)).toMatchObject({ type: 'taskCompleted' });
-}, 60_000);
+});
 
 test('log --follow ends with Ctrl-C, and the task continues', async () => {
   const file = team.plan('left', step('left', 'gate'));
@@ -133,7 +133,7 @@ test('log --follow ends with Ctrl-C, and the task continues', async () => {
   expect(ended.code).toBe(0);
   expect(await cli.json(['state', 'left'])).toMatchObject({ state: { phase: { kind: 'running' } } });
   team.open('left');
-}, 60_000);
+});
 
 test('`why` explains a failed step, and a step that waits for it', async () => {
   const file = team.plan('failed', step('a', 'broken'), step('b', 'echo', { needs: ['a'] }));
@@ -143,7 +143,7 @@ test('`why` explains a failed step, and a step that waits for it', async () => {
   expect(before).toBe('  #6 ← #4  a  stepFailed failed: no such city');
   expect((await run('why', 'failed', 'b')).stdout).toMatch(/^#3 ← #1 {2}\S+ {2}planned 2 steps/);
   expect((await run('why', 'failed')).stdout).toMatch(/^#\d+ ← #\d+ {2}task {2}taskFailed StepFailed: /);
-}, 30_000);
+});
 
 test.each([
   [['log', 'nowhere']],

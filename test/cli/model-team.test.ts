@@ -18,7 +18,7 @@ let model: ScriptedModel;
 beforeAll(async () => {
   model = await ScriptedModel.start(teamScript(), { key: KEY });
   cli = await CliStage.start();
-}, 60_000);
+});
 
 afterAll(async () => {
   await cli.close();
@@ -55,7 +55,7 @@ describe('cadre run', () => {
     expectByModel(await cli.run(['run', ...argumentsOf('with-model')], asking(KEY)), 'with-model');
     const shown = await cli.run(['show', 'with-model', '--cadre', 'with-model']);
     expect(shown.stdout).toMatch(/6 calls, [\d,]+ tokens/);
-  }, 60_000);
+  });
 
   longTest(
     'reports an API key that the provider rejects, and writes the report without the model',

@@ -28,7 +28,7 @@ beforeAll(async () => {
     const saga = await client.startSaga(SAGA, { id });
     await until(async () => (await saga.describe()).state.phase.kind === 'awaitingApproval');
   }
-}, 60_000);
+});
 
 afterAll(() => cli.close());
 
@@ -43,7 +43,7 @@ test('a slow worker is waited for', async () => {
   const answered = await answering.ended;
   sane(answered);
   expect([answered.code, answered.stdout]).toEqual([0, expect.stringContaining('✓ pay may run')]);
-}, 60_000);
+});
 
 test('a command reports that it may still take effect if it was sent before the last worker ended', async () => {
   worker.kill('SIGSTOP');
@@ -57,7 +57,7 @@ test('a command reports that it may still take effect if it was sent before the 
   expect(answered.stdout).toMatch(
     /✗ The last worker that runs the workflows of "cadre" has stopped; the request may still take effect once a worker starts\n/,
   );
-}, 60_000);
+});
 
 test('a command reports that no worker runs, and sends nothing', async () => {
   const [answered, resolved, value] = await Promise.all([
@@ -78,7 +78,7 @@ test('a command reports that no worker runs, and sends nothing', async () => {
   expect((await task.describe()).state.phase.kind).toBe('awaitingApproval');
   expect((await cli.run(['answer', 'unsent', 'pay', 'yes'])).code).toBe(0);
   await expect(task.result()).resolves.toEqual({ pay: 'paid' });
-}, 60_000);
+});
 
 test('a program gets the same error for a team that never had a worker', async () => {
   const client = await cli.client('nobody');
@@ -89,7 +89,7 @@ test('a program gets the same error for a team that never had a worker', async (
   });
   await client.temporal.workflow.getHandle('nobody').terminate();
   await expect(saga.resolve('pay', 'retry')).rejects.toMatchObject({ type: 'NotParked' });
-}, 60_000);
+});
 
 test('starting or cancelling a task without a worker reports that the task waits', async () => {
   const none = ['--cadre', 'empty'];
@@ -105,7 +105,7 @@ test('starting or cancelling a task without a worker reports that the task waits
   await expect((await cli.client('empty')).task('early').result()).rejects.toMatchObject({
     type: 'Cancelled',
   });
-}, 60_000);
+});
 
 /** Waits until a workflow task is scheduled for the update. The stopped worker has it or will get it. */
 async function updateIsSent(id: string): Promise<void> {

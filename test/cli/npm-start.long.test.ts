@@ -32,4 +32,4 @@ test('npm start with a model does what cadre run does', async () => {
     await cli.close();
     await model.close();
   }
-}, 120_000);
+});

@@ -33,7 +33,7 @@ test('each package resolves its own tsconfig paths, in the configuration and in 
     folder.write('app/workflows.ts', `${head} export const greet = async () => own + other;`),
   );
   expect(['app-word', 'shared-word'].filter((word) => !code.includes(word))).toEqual([]);
-}, 90_000);
+});
 
 test.each(['app', 'shared'])(
   'a tsconfig in %s that extends a missing package only causes a warning',

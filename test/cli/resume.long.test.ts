@@ -52,7 +52,7 @@ beforeAll(async () => {
   folder.write('trip.json', JSON.stringify(tripWith('held')));
   cli = Cli.at(server, folder);
   client = await CadreClient.connect({ address: server.address });
-}, 60_000);
+});
 
 afterAll(async () => {
   await cli.stop();
@@ -105,7 +105,7 @@ test('sweep lists the resumed sagas, and leaves the rest to a worker', async () 
     ]) as unknown,
     locks: [],
   });
-}, 90_000);
+});
 
 test('resume shows how long it waits for running attempts', async () => {
   const resumed = cli.start(['saga', 'resume', 'long', '--no-worker']);
@@ -115,7 +115,7 @@ test('resume shows how long it waits for running attempts', async () => {
   expect(ledger().filter((line) => line.startsWith('undo long'))).toEqual([]);
   resumed.kill('SIGKILL');
   await resumed.ended;
-}, 60_000);
+});
 
 test('resume starts its own worker, shows the undone steps, and can be repeated', async () => {
   await cutOff('trip');
@@ -153,7 +153,7 @@ test('resume starts its own worker, shows the undone steps, and can be repeated'
     ],
   });
   expect(ledger().filter((line) => line.startsWith('undo trip'))).toHaveLength(2);
-}, 90_000);
+});
 
 test('resume reports if there is nothing to resume, or no such task', async () => {
   const [nowhere, ended] = await runAll(
@@ -172,4 +172,4 @@ test('resume reports if there is nothing to resume, or no such task', async () =
       message: expect.stringMatching(/ended by itself \(failed\)/) as string,
     },
   });
-}, 60_000);
+});

@@ -14,7 +14,7 @@ beforeAll(async () => {
   cli = await CliStage.start();
   team = new CliTeam(cli.folder);
   worker = await cli.worker('--json');
-}, 60_000);
+});
 
 afterAll(() => cli.close());
 
@@ -47,7 +47,7 @@ describe('cadre run', () => {
     expect(ended.stdout).toMatch(/Web UI {2}http:\S+\/namespaces\/default\/workflows\/main-job/);
     expect(ended.stdout).toMatch(/✓ done in .*: out\/main-job\.md/);
     expect(ended.stdout).toContain(report.split('\n')[0]);
-  }, 30_000);
+  });
 
   test('writes one JSON value with the outputs, and everything else to stderr', async () => {
     const ended = await cli.run([

@@ -46,7 +46,7 @@ beforeAll(async () => {
   cli = await CliStage.start();
   cli.folder.write('cadre.config.js', SOURCE);
   await cli.worker();
-}, 60_000);
+});
 
 afterAll(() => cli.close());
 

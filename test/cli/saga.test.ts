@@ -36,7 +36,7 @@ beforeAll(async () => {
     step('flight', 'broken', { needs: ['hotel'] }),
   ];
   cli.folder.write('trip.json', JSON.stringify({ steps }));
-}, 60_000);
+});
 
 afterAll(() => cli.close());
 
@@ -96,4 +96,4 @@ test('a failed compensation waits, and can be found, shown and resolved', async 
   expect(show.stdout).toMatch(/^trip {2}failed and undone/);
   expect(show.stdout).toMatch(/Step "flight" \(broken\) failed: no flight/);
   expect(jsonLines((await cli.run(['list', '--needs-attention', '--json'])).stdout)).toEqual([]);
-}, 60_000);
+});

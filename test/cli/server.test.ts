@@ -85,7 +85,7 @@ test('without a port, the server starts at TEMPORAL_ADDRESS', async () => {
   const shown = await cli.run(['show', 'one'], { TEMPORAL_ADDRESS: `localhost:${port}` });
   expect(shown.stdout).toContain(`http://127.0.0.1:${uiPort}/`);
   await stop(server);
-}, 60_000);
+});
 
 longTest(
   '--port has priority over TEMPORAL_ADDRESS, and the output names the address for other commands',
@@ -115,7 +115,7 @@ test('the command exits with 1 when its Temporal server ends by itself, and show
   );
   expect(ended.stdout).not.toContain('Stopped.');
   await stop(await start(['--port', String(port)]));
-}, 60_000);
+});
 
 test('a closed terminal stops its Temporal server', async () => {
   const command = `'${process.execPath}' '${CLI}' server --port ${port} --ui-port ${uiPort}`;
@@ -129,7 +129,7 @@ test('a closed terminal stops its Temporal server', async () => {
   const record = join(folder.path, 'data', 'server.json');
   await until(() => !existsSync(record));
   expect(existsSync(record)).toBe(false);
-}, 60_000);
+});
 
 test('the Temporal server ends when the command is killed', async () => {
   const server = await start(['--port', String(port)]);
@@ -137,7 +137,7 @@ test('the Temporal server ends when the command is killed', async () => {
   expect(isAlive(pid)).toBe(true);
   server.kill('SIGKILL');
   await until(() => !isAlive(pid));
-}, 60_000);
+});
 
 test('contradictory flags exit with 2', async () => {
   const ended = await cli.run(['server', '--port', '7300', '--address', '127.0.0.1:7301']);

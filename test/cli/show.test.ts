@@ -12,7 +12,7 @@ beforeAll(async () => {
   cli = await CliStage.start();
   team = new CliTeam(cli.folder);
   worker = await cli.worker();
-}, 60_000);
+});
 
 afterAll(() => cli.close());
 
@@ -34,7 +34,7 @@ describe('cadre list, show and cancel', () => {
     sane(lines);
     expect(lines.stdout).toMatch(/^TASK +STATUS +STARTED \(UTC\) +TOOK +GOAL\nlist-2 .* the newer one\n$/);
     expect((await cli.run(['list', '--cadre', 'empty'])).stdout).toMatch(/No tasks in the cadre "empty"/);
-  }, 30_000);
+  });
 
   test('show explains what a running task waits for, and cancel stops it', async () => {
     const file = team.plan('g', step('gated', 'gate'), step('after', 'echo', { needs: ['gated'] }));
@@ -60,7 +60,7 @@ describe('cadre list, show and cancel', () => {
     const again = await cli.run(['cancel', 'shown']);
     sane(again);
     expect([0, 1]).toContain(again.code);
-  }, 30_000);
+  });
 
   test('show explains that a task waits for a worker', async () => {
     const file = team.plan('h', step('a', 'echo', { input: 1 }));
@@ -113,7 +113,7 @@ describe('cadre list, show and cancel', () => {
       id: 'why',
       state: { phase: { kind: 'failed' } },
     });
-  }, 30_000);
+  });
 
   test('show prints the beginning of the result of a completed task, and --result all of it', async () => {
     const rows = Array.from({ length: 20 }, (_, row) => row);
@@ -130,7 +130,7 @@ describe('cadre list, show and cancel', () => {
       task: 'resulting',
       result: { a: rows },
     });
-  }, 30_000);
+  });
 
   test('show warns if the workflow fails on its workers', async () => {
     const client = await cli.client();
@@ -143,7 +143,7 @@ describe('cadre list, show and cancel', () => {
     expect(ended?.stdout).toContain('temporal workflow show --workflow-id failing');
     expect(ended?.stdout).not.toContain('no worker has taken the task');
     await client.temporal.workflow.getHandle('failing').terminate();
-  }, 30_000);
+  });
 
   test.each([
     [['show', 'nowhere']],

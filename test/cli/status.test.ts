@@ -22,7 +22,7 @@ beforeAll(async () => {
   cli = await CliStage.start();
   cli.folder.write('cadre.config.js', source(cli.folder.path));
   client = await cli.client();
-}, 60_000);
+});
 
 afterAll(() => cli.close());
 
@@ -97,7 +97,7 @@ describe('of a busy team', () => {
     await until(async () => (await client.task('gated').pending()).some((one) => one.kind === 'started'));
     // The server's count of waiting work is about a second old.
     await until(async () => read((await client.status()).workers).waiting.length === 0);
-  }, 60_000);
+  });
 
   test('the leader, the workers and the progress of open tasks are shown', async () => {
     const { code, stdout } = await statusIn();
@@ -170,7 +170,7 @@ describe('of a busy team', () => {
     expect(read((json(await status('--json')) as unknown as CadreStatus).workers).workers).toMatchObject([
       { gone: true },
     ]);
-  }, 30_000);
+  });
 
   longTest(
     'tasks that wait for a leader are counted',

@@ -52,7 +52,7 @@ test("the model's text is written line by line while its step runs", async () =>
   expect(done).toBeGreaterThan(first);
   // A long line is shown before it is complete.
   expect(lines.slice(first, done).some((line) => /│ It is lost, and so it is sent/.test(line))).toBe(true);
-}, 60_000);
+});
 
 test('with --json, each piece is a separate value', async () => {
   const ended = await run('--follow', '--json');
@@ -67,7 +67,7 @@ test('with --json, each piece is a separate value', async () => {
     time: expect.any(Number),
   });
   expect(streamed.map(({ text }) => text).join('')).toMatch(/^The lamp has not come\.\nIt is lost/);
-}, 60_000);
+});
 
 longTest(
   'without --follow, no text is written',

@@ -20,7 +20,7 @@ beforeAll(async () => {
     });
     export default defineConfig({ cadre: 'notes', agents: [echo], tasks: [note], embedded: false });`,
   );
-}, 60_000);
+});
 
 afterAll(() => cli.close());
 
@@ -43,7 +43,7 @@ test('cadre run takes the fields of a task as options, and prints what the task 
     outputs: { topic: 'the tides', words: 5, tags: ['sea', 'moon'], draft: true },
   });
   expect(ended.stderr).toContain('goal    note: topic the tides');
-}, 30_000);
+});
 
 test('a goal goes to the only agent, and a team of several agents needs a plan, which is reported before anything starts', async () => {
   const agent = (name: string) =>
@@ -67,7 +67,7 @@ test('a goal goes to the only agent, and a team of several agents needs a plan, 
       /^✗ There is no plan and no planner .*\(agents: shout, writer\)\n {2}→ .*cadre tasks.*--plan.*planner.*CADRE_MODEL/,
     );
   }
-}, 30_000);
+});
 
 test.each([
   [['note'], /does not match its schema: topic: .*; got \{\}: cadre run note --topic <string>/],

@@ -17,4 +17,4 @@ test('two runs that start at the same time both complete', async () => {
   } finally {
     await cli.close();
   }
-}, 120_000);
+});

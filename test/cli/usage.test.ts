@@ -16,7 +16,7 @@ beforeAll(async () => {
   folder = new TemporaryFolder();
   team = new CliTeam(folder);
   cli = new HostedCli(folder, { TEMPORAL_ADDRESS: `127.0.0.1:${await pickPort([])}` });
-}, 60_000);
+});
 
 afterAll(async () => {
   await cli.stop();
@@ -81,7 +81,7 @@ test('a server that does not answer gives exit code 3, its address and a hint', 
     expect(text).toContain('→ Start a server with `cadre server`');
     expect(ended.code).toBe(3);
   }
-}, 30_000);
+});
 
 test('an invalid address is named', async () => {
   const addresses = ['nonsense', '127.0.0.1:99999', 'http://', ':7233'];
@@ -92,7 +92,7 @@ test('an invalid address is named', async () => {
     });
     expect([2, 3]).toContain(ended.code);
   }
-}, 30_000);
+});
 
 test('CADRE_DEBUG shows the stack trace', async () => {
   const ended = await cli.run(['run', ' '], { CADRE_DEBUG: '1' });

@@ -37,4 +37,4 @@ test('cadre dev watches imported files anywhere, and reloads .env', async () => 
   folder.write('app/.env', 'WORD=new');
   await watcher.says(/ new\n/);
   expect(watcher.stderr).toBe('');
-}, 60_000);
+});

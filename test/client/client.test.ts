@@ -35,7 +35,7 @@ beforeAll(async () => {
     }),
   ]);
   client = cadre.client;
-}, 60_000);
+});
 
 afterAll(() => cadre.close());
 

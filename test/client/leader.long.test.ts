@@ -35,7 +35,7 @@ beforeAll(async () => {
   server = await startDevServer();
   const { address, namespace } = server;
   temporal = await connect({ address, namespace, configured: true });
-}, 60_000);
+});
 
 afterEach(async () => {
   for (const stop of stops.splice(0).toReversed()) await stop();

@@ -34,4 +34,4 @@ test('calls fail as ServerUnreachable after about 10 s', async () => {
   }
   expect(Date.now() - begun).toBeLessThan(25_000);
   await client.close();
-}, 60_000);
+});

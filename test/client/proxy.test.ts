@@ -29,7 +29,7 @@ beforeAll(async () => {
     for (const end of [socket, temporal]) end.on('error', () => end.destroy());
   });
   await new Promise<void>((listening) => proxy.listen(0, '127.0.0.1', listening));
-}, 60_000);
+});
 
 beforeEach(() => {
   targets = [];
@@ -51,7 +51,7 @@ test('clients and workers connect through a proxy', async () => {
   const connection = await NativeConnection.connect(to);
   expect(targets).toEqual(['temporal.invalid:7233', 'temporal.invalid:7233']);
   await connection.close();
-}, 60_000);
+});
 
 test('the proxy is configured by the same variables as for gRPC in Node.js', () => {
   const at = { type: 'http-connect', targetHost: 'proxy.example:80' };

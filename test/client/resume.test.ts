@@ -170,4 +170,4 @@ test('a server that lists nothing, such as the time-skipping server, is not an e
     expect(await sweepExecutions(client, 'cadre')).toEqual({ executions: [], locks: [] });
   }
   await server.teardown();
-}, 60_000);
+});

@@ -19,7 +19,7 @@ beforeAll(async () => {
   proxy = await TcpProxy.listen(server.address);
   const { namespace } = server;
   client = new CadreClient(await connect({ address: proxy.address, namespace, configured: true }));
-}, 60_000);
+});
 
 afterEach(() => jest.restoreAllMocks());
 
@@ -102,4 +102,4 @@ test('a watch yields the first status and each change, and ends on request', asy
     if (seen.length === 3) controller.abort();
   }
   expect(seen).toEqual([false, true, false]);
-}, 30_000);
+});

@@ -16,4 +16,4 @@ test('the code of the documents compiles against the types of the package', () =
     (_, page: string, first: string, line: string) => `${page}:${Number(first) + Number(line) - 1}`,
   );
   expect(errors).toBe('');
-}, 60_000);
+});

@@ -13,7 +13,7 @@ let project: InstalledProject;
 beforeAll(async () => {
   server = await startDevServer();
   project = new InstalledProject({}, { TEMPORAL_ADDRESS: server.address });
-}, 60_000);
+});
 
 afterAll(async () => {
   project.remove();

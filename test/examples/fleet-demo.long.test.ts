@@ -42,5 +42,5 @@ describeWithS3('the demo', () => {
     expect((await demo.ended).code).toBe(130);
     expect(readdirSync(folder.path).filter((name) => name.startsWith('cadre-fleet-'))).toEqual([]);
     expect(namespaces()).toEqual(before);
-  }, 60_000);
+  });
 });

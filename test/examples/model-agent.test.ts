@@ -22,7 +22,7 @@ beforeAll(async () => {
     OPENAI_API_KEY: 'any',
   });
   cadre = await TestCadre.create({ agents: [clerk] });
-}, 60_000);
+});
 
 afterAll(async () => {
   await cadre?.close();

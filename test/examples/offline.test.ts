@@ -13,7 +13,7 @@ let server: DevServer;
 
 beforeAll(async () => {
   server = await startDevServer();
-}, 60_000);
+});
 
 afterAll(async () => {
   await server?.stop();
@@ -37,7 +37,7 @@ test('writes of a team and a disconnected laptop reach both when it reconnects',
   expect(known).toMatch(
     /^ {2}"the north gate is closed" \(laptop\)\n {2}"bring the spare key" \(notes\)\n {2}visits: 3, by (laptop and notes|notes and laptop)\n✓ no changes/,
   );
-}, 120_000);
+});
 
 test('the laptop works without a server, and keeps its changes in its file', async () => {
   await laptop('note', 'first');

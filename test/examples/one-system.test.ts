@@ -44,7 +44,7 @@ beforeAll(async () => {
     '--evidence',
     evidenceFile,
   ]).ended;
-}, 120_000);
+});
 
 afterAll(async () => {
   await server?.stop();

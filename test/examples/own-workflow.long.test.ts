@@ -12,7 +12,7 @@ beforeAll(async () => {
     activities,
     workflowsPath: join(__dirname, '../../examples/own-workflow/workflows.ts'),
   });
-}, 60_000);
+});
 
 afterAll(() => cadre?.close());
 

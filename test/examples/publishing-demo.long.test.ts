@@ -8,7 +8,7 @@ import { TemporaryFolder } from '../support/temporary-folder';
 let server: DevServer;
 beforeAll(async () => {
   server = await startDevServer();
-}, 60_000);
+});
 afterAll(() => server?.stop());
 
 test('the demo shows that everything was undone, then publishes, and leaves nothing behind', async () => {

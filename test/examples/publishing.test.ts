@@ -45,7 +45,7 @@ beforeAll(async () => {
   const environment = { TEMPORAL_ADDRESS: address, PUBLISHING_DESK: desk, PUBLISHING_URL: service.url };
   cli = new Cli(folder, environment);
   worker = await startWorker();
-}, 60_000);
+});
 
 afterAll(async () => {
   await cli?.stop();

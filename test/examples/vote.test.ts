@@ -11,7 +11,7 @@ let cadre: TestCadre;
 
 beforeAll(async () => {
   cadre = await TestCadre.create({ agents: config.agents ?? [] });
-}, 60_000);
+});
 
 afterAll(() => cadre?.close());
 

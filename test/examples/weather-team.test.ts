@@ -14,7 +14,7 @@ let cadre: TestCadre;
 beforeAll(async () => {
   service = await startWeatherService();
   cadre = await TestCadre.create({ agents: [weatherAgent(service.url)] });
-}, 60_000);
+});
 
 afterAll(async () => {
   await cadre?.close();

@@ -35,7 +35,7 @@ beforeAll(async () => {
     onQuestion: (event) => (questions.push(event), behave(event)),
     onEnd: (event) => (ends.push(event), behave(event)),
   });
-}, 60_000);
+});
 afterAll(() => (release(), cadre.close()));
 
 function start(steps: readonly object[], options: object = {}): Promise<TaskHandle> {
@@ -166,7 +166,7 @@ test('TestCadre calls onEnd, and starts nothing for the hook that it does not ha
   } finally {
     await team.close();
   }
-}, 60_000);
+});
 
 test('a hook that is not a function is refused', () => {
   expect(() => resolveConfig({ onEnd: 'mail' }, '.')).toThrow('`onEnd` as a function');

@@ -44,7 +44,7 @@ test('the installed command runs the example question', async () => {
   const output = await project.cadre('run', '--json', '--id', 'installed');
   expect(JSON.parse(output)).toMatchObject({ task: 'installed', status: 'completed' });
   expect(existsSync(join(project.folder.path, 'reports', 'installed.md'))).toBe(true);
-}, 60_000);
+});
 
 test('`cadre build` names the prebuilt bundle if it fits the SDK', async () => {
   const { sdk, workflows } = JSON.parse(await project.cadre('build', '--json')) as Record<string, string>;
@@ -70,7 +70,7 @@ test('ES modules and CommonJS can use the same agents, also in tests', async () 
     test('doubles', async () => assert.equal((await callAgent(agents.double, 21)).output, 42));`,
   );
   await expect(project.run(process.execPath, '--test', 'agents.test.mjs')).resolves.toMatch(/pass 1\b/);
-}, 60_000);
+});
 
 test('a missing package of the SDK is one line with the command that installs it', async () => {
   const client = join(project.folder.path, 'node_modules', '@temporalio', 'client');

@@ -33,7 +33,7 @@ beforeAll(async () => {
       errors.set(workflowId, error);
     }
   }
-}, 120_000);
+});
 
 test.each(files)('%s replays', (file) => {
   expect(errors.has(file)).toBe(true);

@@ -44,4 +44,4 @@ test('passes replay next to local agents and reassignments', async () => {
   ))
     if (error !== undefined) errors.push(`${workflowId}: ${error.message}`);
   expect(errors).toEqual([]);
-}, 120_000);
+});

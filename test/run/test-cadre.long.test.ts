@@ -17,7 +17,7 @@ beforeAll(async () => {
     tasks: [job],
     workflowsPath: join(__dirname, 'saga-workflows.ts'),
   });
-}, 120_000);
+});
 afterAll(() => cadre.close());
 
 test('a Saga undoes only the delegates of the step that it gave up', async () => {

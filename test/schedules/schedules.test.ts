@@ -32,7 +32,7 @@ const tasks = [
 let cadre: ServerCadre;
 beforeAll(async () => {
   cadre = await startServerCadre([writer], { tasks, workflowsPath: join(__dirname, 'workflows.ts') });
-}, 120_000);
+});
 afterAll(() => cadre.close());
 const folder = TemporaryFolder.ofEachTest();
 const schedulesOf = (team: string) => new CadreClient(cadre.client.temporal, { cadre: team }).schedules;

@@ -32,7 +32,7 @@ describe('when the server and the workers end while a step waits', () => {
     cli.folder.write('ledger.jsonl', '');
     cli.folder.write('cadre.config.js', source(join(cli.folder.path, 'ledger.jsonl')));
     client = await cli.client();
-  }, 60_000);
+  });
   afterAll(() => cli.close());
 
   test('the question stays, its answer reaches the step, and earlier effects are not repeated', async () => {
@@ -95,7 +95,7 @@ describe('when the task continues in a new run while a step waits', () => {
       ],
       { settings: [{ key: 'limit.historyCount.suggestContinueAsNew', value: 60 }] },
     );
-  }, 60_000);
+  });
   afterAll(() => cadre.close());
 
   const chain = (length: number): object[] =>
@@ -134,7 +134,7 @@ describe('when the task continues in a new run while a step waits', () => {
       { attempt: 1, checkpoint: { page: 3 } },
     ]);
     await until(async () => (await cadre.client.inbox()).length === 0);
-  }, 60_000);
+  });
 
   test('the time limit of the question stays the same', async () => {
     const task = await start('hasty');
@@ -147,7 +147,7 @@ describe('when the task continues in a new run while a step waits', () => {
     ) as [number, number];
     expect(expired - asked).toBeGreaterThanOrEqual(3900);
     expect(expired - asked).toBeLessThan(7000);
-  }, 60_000);
+  });
 });
 
 /** `clerk` has an effect, and then asks a person. */

@@ -18,7 +18,7 @@ beforeAll(async () => {
   cli.folder.write('cadre.config.js', source(cli.folder.path));
   cli.folder.write('runs.jsonl', '');
   cli.folder.write('effects.jsonl', '');
-}, 60_000);
+});
 
 afterAll(() => cli.close());
 

@@ -38,4 +38,4 @@ test('a row that kills its worker fails by name, and the rows next to it complet
     results.push(result.kind === 'failed' ? result.failure.type : result.output);
   expect(results).toEqual([1, 'WorkerLost', 3, 4]);
   expect(readFileSync(join(cli.folder.path, 'crashes.txt'), 'utf8')).toBe('1 2 ');
-}, 120_000);
+});

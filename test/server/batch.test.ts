@@ -76,7 +76,7 @@ const tickets = defineTask({
 let cadre: ServerCadre;
 beforeAll(async () => {
   cadre = await startServerCadre([read, classify, paid, limited], { tasks: [tickets, asking, calling] });
-}, 60_000);
+});
 afterAll(() => cadre.close());
 
 async function resultsOf(batch: BatchHandle): Promise<RowResult[]> {
@@ -134,7 +134,7 @@ test('a failed row does not affect others, and runs again without its completed 
   // The server lists the end of the last run after a moment.
   await until(async () => (await summaries())[0]?.rows !== undefined);
   expect(await summaries()).toMatchObject([{ kind: 'batch', rows: { completed: 3, failed: 1, tasks: 0 } }]);
-}, 60_000);
+});
 
 test('a row whose agent asks a person continues as a task, and its result comes last', async () => {
   const rows = [{ text: 'unclear' }, { text: 'invoice' }];
@@ -153,7 +153,7 @@ test('a row whose agent asks a person continues as a task, and its result comes 
     { row: 1, usage: [], kind: 'completed', output: 'complaint' },
   ]);
   expect(runs).toEqual([]);
-}, 60_000);
+});
 
 test('a batch is refused before it starts if its id, rows or number at once are wrong', async () => {
   const start = (options: object) => cadre.client.batch({ task: 'tickets', rows: ROWS, ...options });
@@ -162,7 +162,7 @@ test('a batch is refused before it starts if its id, rows or number at once are 
   await expect(start({ rows: [{ text: 'x'.repeat(2 ** 20) }] })).rejects.toThrow(/^Row 1 has \d+ bytes/);
   await start({ id: 'taken' });
   await expect(start({ id: 'taken', rows: [{ text: 'other' }] })).rejects.toThrow('"taken" exists');
-}, 60_000);
+});
 
 test('a batch stops at its budget, and continues with a larger one without paying again', async () => {
   const rows = Array.from({ length: 10 }, (_, n) => ({ n }));
@@ -176,7 +176,7 @@ test('a batch stops at its budget, and continues with a larger one without payin
   await until(async () => (await cadre.client.cost()).costs.length > 0);
   const { costs } = await cadre.client.cost();
   expect(costs).toMatchObject([{ key: 'paid', calls: 10, tokens: 120 }]);
-}, 60_000);
+});
 
 test('a batch slows down at a rate limit, and speeds up when the limit is lifted', async () => {
   provider.accepted = 2;
@@ -192,7 +192,7 @@ test('a batch slows down at a rate limit, and speeds up when the limit is lifted
   expect(new Set((await results).map(({ kind }) => kind))).toEqual(new Set(['completed']));
   // 38 calls at the start, and a few that tried whether the provider accepts more.
   expect(provider.rejected).toBeLessThan(50);
-}, 60_000);
+});
 
 test('a batch can be cancelled while its rows wait for a provider', async () => {
   provider.accepted = 0;
@@ -202,4 +202,4 @@ test('a batch can be cancelled while its rows wait for a provider', async () => 
   await batch.cancel();
   await until(async () => (await batch.status()).status !== 'running');
   expect(await batch.status()).toMatchObject({ status: 'cancelled', completed: 0, failed: 0 });
-}, 60_000);
+});

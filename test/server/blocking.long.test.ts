@@ -17,11 +17,11 @@ beforeAll(async () => {
     agent('planner', blocks('planner', plan)),
     agent('counter', blocks('counter', 'noon'), { policy: { heartbeatTimeout: '1s' } }),
   ]);
-}, 60_000);
+});
 afterAll(() => cadre.close());
 
 test('agents that block run once, and the task completes', async () => {
   const task = await cadre.client.start({ goal: 'when is high water?' });
   expect(await task.result()).toEqual({ tides: 'noon' });
   expect(runs).toEqual({ planner: 1, counter: 1 });
-}, 60_000);
+});

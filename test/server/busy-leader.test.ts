@@ -14,7 +14,7 @@ let cadre: ServerCadre;
 beforeAll(async () => {
   cadre = await startServerCadre([...embeddedAgents, agent('blocker', block)]);
   await until(async () => (await cadre.client.leader()).leader !== undefined);
-}, 60_000);
+});
 
 afterAll(async () => {
   await cadre.close();
@@ -51,7 +51,7 @@ test('a worker whose main thread is blocked loses its term, and the task still e
   // Either the server or the leader noticed it first.
   const how = expect.stringMatching(/^(lostHeartbeat|failed)$/);
   expect(past).toContainEqual(expect.objectContaining({ term, how }));
-}, 60_000);
+});
 
 function writeDocuments(): void {
   const paragraph = (at: number, index: number) =>

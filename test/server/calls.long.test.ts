@@ -40,7 +40,7 @@ beforeAll(async () => {
   const { port } = provider.address() as AddressInfo;
   config = cli.folder.write('cadre.config.js', teamOf(cli.folder.path, `http://127.0.0.1:${port}`));
   client = await cli.client();
-}, 60_000);
+});
 
 afterEach(() => cli.stop());
 afterAll(async () => {
@@ -169,4 +169,4 @@ test('`cadre show` shows the usage of the calls, and its JSON has it by agent', 
   expect(await cli.json(['show', 'shown'])).toMatchObject({
     state: { usage: { 'act caller shown': [{ model: 'test/model', calls: CALLS }] } },
   });
-}, 60_000);
+});

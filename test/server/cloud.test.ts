@@ -19,7 +19,7 @@ const input = { goal: 'a goal', plan: { steps: [step('a', 'echo')] } };
 let cadre: ServerCadre;
 beforeAll(async () => {
   cadre = await startServerCadre(agents);
-}, 60_000);
+});
 afterEach(() => jest.restoreAllMocks());
 afterAll(() => cadre.close());
 
@@ -53,7 +53,7 @@ test('a worker in your own process uses the configured namespace', async () => {
   const client = new CadreClient(temporal, { artifacts: cadre.client.artifacts });
   expect(await worker.runUntil(async () => (await client.start(input)).result())).toEqual({ a: 'done' });
   await temporal.connection.close();
-}, 60_000);
+});
 
 test.each<[string, Partial<CadreWorkerOptions>, string[]]>([
   ['a.b.tmprl.cloud:7233', {}, ['$540']],
@@ -101,7 +101,7 @@ test('the page and the list of budgets send no query and no update', async () =>
   await Promise.all([api.status(), api.leader(), api.agents(), api.knowledge(), api.inbox(), api.waiting()]);
   await Promise.all([api.cost({ by: 'model' }), api.tasks({ limit: 10 }), api.task({ id: 'newer' })]);
   for (const call of calls) expect(call).not.toHaveBeenCalled();
-}, 60_000);
+});
 
 // The long variant continues as new.
 test.each(['agent.echo', 'task.0123456789abcdef'])(

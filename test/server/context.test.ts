@@ -89,7 +89,7 @@ beforeAll(async () => {
   const CADRE_ARTIFACTS = (cadre.client.artifacts as FileArtifactStore).folder;
   cli = new HostedCli(folder, { TEMPORAL_ADDRESS: cadre.server.address, CADRE_ARTIFACTS });
   model.becomes(() => 'written');
-}, 120_000);
+});
 afterAll(async () => {
   await cli.stop();
   await cadre.close();

@@ -66,7 +66,7 @@ const agents = [
 
 beforeAll(async () => {
   cadre = await startServerCadre(agents);
-}, 60_000);
+});
 
 afterAll(() => cadre.close());
 
@@ -233,7 +233,7 @@ test('the cost of a terminated task counts once, and not again in its resume', a
   // The list is about a second old. It first shows the terminated task, and then its resume.
   await until(() => isListed('cut.resume', 'failed'));
   expect(await tokensOf('cut/big')).toBe(50);
-}, 90_000);
+});
 
 test('the cost before a terminated resume is not counted again', async () => {
   const plan = planOf([
@@ -258,7 +258,7 @@ test('the cost before a terminated resume is not counted again', async () => {
   });
   await until(() => isListed('links.resume.resume', 'failed'));
   expect(await tokensOf('links/big')).toBe(75);
-}, 90_000);
+});
 
 test('the cost of a task that reached its budget counts, and its continuation adds only new calls', async () => {
   const plan = planOf([
@@ -301,7 +301,7 @@ test('a task and its continuation show their total cost, with each recorded call
   expect((await last.cost()).total.tokens).toBe(60);
   await until(async () => (await tokensOf('chain/big')) >= 60);
   expect(await tokensOf('chain/big')).toBe(60);
-}, 60_000);
+});
 
 test('the total cost is the same by agent, model and day, and excludes calls before `since`', async () => {
   const by = (key: CostKey) => cadre.client.cost({ by: key });

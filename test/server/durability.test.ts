@@ -16,7 +16,7 @@ beforeAll(async () => {
   cli = await CliStage.start({ onDisk: true });
   team = new CliTeam(cli.folder);
   client = await cli.client();
-}, 60_000);
+});
 
 afterEach(() => cli.stop());
 afterAll(() => cli.close());
@@ -73,7 +73,7 @@ test('a step whose worker was killed runs again on another one with the same key
         .map(({ pid }) => pid),
     ),
   ).toEqual(new Set([worker.pid, next.pid]));
-}, 60_000);
+});
 
 longTest(
   'a task without any worker continues when one starts',
@@ -112,7 +112,7 @@ test('a step with one attempt is handed back, not lost, if its worker is stopped
   team.open('handed');
   await startWorker();
   expect(await task.result()).toEqual({ handed: 'handed' });
-}, 60_000);
+});
 
 test('a task continues after its server was killed and started again with the same file', async () => {
   await startWorker();
@@ -129,7 +129,7 @@ test('a task continues after its server was killed and started again with the sa
   const { first, last, ...gates } = counted('server');
   expect([first, last]).toEqual([RUN_ONCE, RUN_ONCE]);
   for (const gate of Object.values(gates)) expect(gate.keys).toBe(1);
-}, 60_000);
+});
 
 async function collect(task: TaskHandle): Promise<string[]> {
   const types: string[] = [];

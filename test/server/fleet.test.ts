@@ -39,7 +39,7 @@ beforeAll(async () => {
   });
   await Promise.all(['a', 'b', 'c'].map((name) => fleet.add(name)));
   client = await CadreClient.connect({ address: temporal.address, cadre: 'fleet' });
-}, 60_000);
+});
 
 afterAll(async () => {
   await client?.close();
@@ -79,4 +79,4 @@ test('with any faults of the workers, each effect happens once, failed sagas are
     'each effect happened once': { counted: expect.any(Number), problems: [] },
     'failed sagas are undone, in reverse order': { counted: 5, problems: [] },
   });
-}, 60_000);
+});

@@ -81,7 +81,7 @@ test('a task starts, waits for a person and completes without a running worker',
   await emulator.settled();
   // One for the deployment, one for the start, and one for the answer.
   expect(emulator.invocations.map(({ outcome }) => outcome)).toEqual(['succeeded', 'succeeded', 'succeeded']);
-}, 60_000);
+});
 
 longTest(
   'a step longer than the function continues in the next invocation from its checkpoint',

@@ -34,7 +34,7 @@ beforeAll(async () => {
     ],
     { settings: [{ key: 'limit.historyCount.suggestContinueAsNew', value: rounds(400, 1000) }] },
   );
-}, 60_000);
+});
 
 afterAll(() => cadre.close());
 

@@ -54,7 +54,7 @@ beforeAll(async () => {
       return instead[work]?.shift()?.(inItsTerm) ?? inItsTerm();
     },
   });
-}, 60_000);
+});
 
 afterAll(async () => {
   await stop();

@@ -51,7 +51,7 @@ beforeAll(async () => {
     worker.shutdown();
     await running;
   };
-}, 60_000);
+});
 
 afterAll(async () => {
   await stop();
@@ -130,7 +130,7 @@ test.concurrent('if 20 sagas claim one key at once, one gets it, and 19 get the 
   await holder?.signal(endSignal, 'complete');
   await Promise.all(ends);
   expect(refused).toHaveLength(19);
-}, 30_000);
+});
 
 test.concurrent('a long key has a short lock id, and a lock with the earlier long id is respected', async () => {
   const key = ' '.repeat(200);
@@ -149,7 +149,7 @@ test.concurrent('a long key has a short lock id, and a lock with the earlier lon
   await holder.signal(endSignal, 'complete');
   await holder.result();
   await locks.acquire(key, somebody());
-}, 30_000);
+});
 
 test.concurrent('if there are 20 claims of a stale key at once, one gets it', async () => {
   for (let round = 0; round < rounds(1, 5); round++) {
@@ -170,7 +170,7 @@ test.concurrent('if there are 20 claims of a stale key at once, one gets it', as
     await client.workflow.getHandle(holder?.holder.workflowId ?? '').signal(endSignal, 'complete');
     expect((await Promise.all(outcomes)).sort()).toEqual(['ended', ...Array<string>(19).fill('refused')]);
   }
-}, 60_000);
+});
 
 test.concurrent('a holder can claim its key again, also in a resumed run', async () => {
   const saga = await holds({ key: 'again' });
@@ -405,7 +405,7 @@ test.concurrent('a worker that is killed right after a claim does not lose the k
     ({ activityTaskStartedEventAttributes: started }) => started?.attempt ?? [],
   );
   expect(attempts).toEqual([2]);
-}, 60_000);
+});
 
 /** Returns a worker program that kills itself between a claim and its answer. */
 function killedWorker(): string {

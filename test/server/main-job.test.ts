@@ -13,7 +13,7 @@ let cadre: ServerCadre;
 
 beforeAll(async () => {
   cadre = await startServerCadre(embeddedAgents);
-}, 60_000);
+});
 
 afterAll(() => cadre.close());
 

@@ -40,7 +40,7 @@ beforeAll(async () => {
       },
     }),
   ]);
-}, 60_000);
+});
 afterAll(async () => {
   await cadre.close();
   await model.close();
@@ -83,13 +83,13 @@ test('a provider can ask for a pause, and no attempt is used up', async () => {
     }),
   );
   expect(events.filter(({ type }) => type === 'decisionsRecorded')).toEqual([]);
-}, 30_000);
+});
 
 test('a provider that is down opens the breaker of its model, and the fallback runs the step', async () => {
   const task = await start(() => ({ kind: 'error', status: 529 }), one('relying'));
   expect(await task.result()).toEqual({ one: 'without a model' });
   expect((await cadre.client.breaker('openai/overloaded')).kind).toBe('open');
-}, 30_000);
+});
 
 test('a rejected request ends the step at the first call', async () => {
   const task = await start(() => ({ kind: 'error', status: 404, message: 'no such model' }), one('asker'));
@@ -101,7 +101,7 @@ test('a rejected request ends the step at the first call', async () => {
       failure: expect.objectContaining({ type: 'ModelRefused', final: true }),
     }),
   );
-}, 30_000);
+});
 
 test('the output of another agent is untrusted, and restricts the tools', async () => {
   const obeys: Script = ({ turn, messages }) =>
@@ -124,7 +124,7 @@ test('the output of another agent is untrusted, and restricts the tools', async 
   const asked = await start(obeys, [{ id: 'send', agent: 'sender', instruction: 'CALL send' }]);
   await asked.result();
   expect(sent).toEqual(['send']);
-}, 30_000);
+});
 
 test('a budget limits the answer to the remaining amount, and refuses the call if that is too little', async () => {
   model.becomes(() => 'an answer');
@@ -141,4 +141,4 @@ test('a budget limits the answer to the remaining amount, and refuses the call i
   const priced = await cadre.client.start({ goal: 'ask', plan, budget: { money: 100 } });
   await expect(priced.result()).rejects.toThrow(/the price of openai\/asked is unknown \(agent "asker"\)/);
   expect(model.calls).toHaveLength(1);
-}, 30_000);
+});

@@ -37,7 +37,7 @@ beforeAll(async () => {
     maxSteps: 100,
   });
   cadre = await startServerCadre([looker]);
-}, 60_000);
+});
 
 afterAll(async () => {
   await cadre.close();
@@ -52,7 +52,7 @@ test('a history does not grow with the number or size of calls of models and too
   expect(many.events).toBe(few.events);
   expect(many.bytes - few.bytes).toBeLessThan(200);
   expect(many.bytes).toBeLessThan(20_000);
-}, 120_000);
+});
 
 async function historyOf(calls: number) {
   const input = `Make ${calls} calls.`;

@@ -26,7 +26,7 @@ beforeAll(async () => {
   cli.folder.write('cadre.config.js', teamOf(cli.folder.path));
   client = await cli.client();
   await cli.start(['worker', '--role', 'leader', '--role', 'workflows']).says(/worker ready/);
-}, 60_000);
+});
 afterAll(async () => {
   await cli.close();
   await model.close();

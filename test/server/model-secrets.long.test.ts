@@ -69,7 +69,7 @@ beforeAll(async () => {
   };
   worker = stage.start(['worker'], environment);
   await worker.says(/worker ready/);
-}, 60_000);
+});
 
 afterAll(async () => {
   for (const open of gates.values()) open();

@@ -35,7 +35,7 @@ beforeAll(async () => {
       },
     }),
   ]);
-}, 60_000);
+});
 afterAll(async () => {
   await cadre.close();
   await model.close();
@@ -89,7 +89,7 @@ test('text is shown while the model writes it, and is not in the history', async
   expect(history).toContain('It is done.');
   expect(history).not.toContain(CANARY);
   expect(history).not.toContain('word1');
-}, 60_000);
+});
 
 test('the texts of concurrent steps and of different attempts arrive separately and to their end', async () => {
   const text = Array.from({ length: 30 }, (_, index) => `word${index}`).join(' ');
@@ -108,7 +108,7 @@ test('the texts of concurrent steps and of different attempts arrive separately 
     [2, `attempt 2: ${CANARY}\n`],
   ]);
   expect(await historyOf(task)).not.toContain(CANARY);
-}, 60_000);
+});
 
 longTest(
   'a reader ends with its signal, and reports an unknown task',

@@ -29,7 +29,7 @@ beforeAll(async () => {
   model = await ScriptedModel.start(teamScript());
   process.env['CADRE_MODEL_URL'] = model.url;
   cadre = await startServerCadre(modelTeam(MODEL));
-}, 60_000);
+});
 
 afterAll(async () => {
   await cadre.close();

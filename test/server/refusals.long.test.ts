@@ -54,7 +54,7 @@ beforeAll(async () => {
       return plannerOutput(goal);
     }),
   ]);
-}, 60_000);
+});
 
 afterAll(() => cadre.close());
 
@@ -294,7 +294,7 @@ test('100 parallel steps can each have an output of 200 KiB', async () => {
   );
   const outputs = await run([step('source', 'large', { input: 200 * 1024 }), ...readers]);
   expect(Object.values(outputs)).toEqual(readers.map(() => 200 * 1024 + 2));
-}, 30_000);
+});
 
 describe.each(['large', 'large-local'])('the agent %s', (name) => {
   test.each(LONG ? [1_900_000, 2 * MEBIBYTE, 5_000_000] : [5_000_000])(
@@ -341,4 +341,4 @@ test('after a hundred broken tasks at once, the worker still works', async () =>
   const errors = await Promise.all(tasks.map((task) => outcome(task.result())));
   expect(new Set(errors.map(({ type }) => type))).toEqual(new Set(['AgentUnknown']));
   expect(await run([step('a', 'echo', { input: 1 })])).toEqual({ a: 1 });
-}, 60_000);
+});

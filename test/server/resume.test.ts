@@ -109,7 +109,7 @@ beforeAll(async () => {
   client = cadre.client;
   // The worker's first workflow takes longest, and one test has a time limit for the whole run.
   await (await begin('warm', [worker('a')])).result();
-}, 60_000);
+});
 
 afterAll(() => cadre.close());
 
@@ -186,7 +186,7 @@ test.concurrent('a saga that is terminated before or after any effect or compens
   expect(continued).toBeGreaterThan(0);
   const keys = ledger.map(({ key }) => key);
   expect(new Set(keys).size).toBe(keys.length);
-}, 120_000);
+});
 
 test.concurrent('a resume waits for the step that ran at the terminate, and undoes its late effect', async () => {
   const id = 'late';
@@ -203,7 +203,7 @@ test.concurrent('a resume waits for the step that ran at the terminate, and undo
   expect(effects(id, 'undo')).toEqual(['b', 'a']);
   const first = ledger.find((one) => one.task === id && one.kind === 'undo');
   expect((first?.at ?? 0) - at).toBeGreaterThanOrEqual(LONG_START_TO_CLOSE - 100);
-}, 60_000);
+});
 
 test.concurrent('a resume that is terminated while it waits is resumed, and waits as long', async () => {
   const id = 'resumed-early';
@@ -223,7 +223,7 @@ test.concurrent('a resume that is terminated while it waits is resumed, and wait
   expect(undo).toMatchObject({ outcome: 'unknown' });
   expect((undo?.at ?? 0) - at).toBeGreaterThanOrEqual(LONG_START_TO_CLOSE - 100);
   opened.add(`${id} after-act-b`);
-}, 60_000);
+});
 
 longConcurrent(
   'a resume that is terminated during its compensations is resumed from there',
@@ -272,7 +272,7 @@ test.concurrent('a saga that is terminated between two steps, while it asks for 
   expect(ledger.filter((one) => one.task === id && one.kind === 'undo')).toMatchObject([
     { step: 'a', outcome: 'completed' },
   ]);
-}, 60_000);
+});
 
 test.concurrent('a saga that is terminated after its pivot is completed, not undone', async () => {
   const id = 'forward';
@@ -287,7 +287,7 @@ test.concurrent('a saga that is terminated after its pivot is completed, not und
   expect(await (await client.resumeSaga(id)).result()).toEqual({ d: 'did d' });
   expect(effects(id, 'act')).toEqual(['a', 'b', 'c', 'd']);
   expect(effects(id, 'undo')).toEqual([]);
-}, 60_000);
+});
 
 longConcurrent(
   'a pivot that ran at the terminate waits for a person',
@@ -344,7 +344,7 @@ test.concurrent('a compensable step of a local agent does not run locally, and i
     { step: 'b', outcome: 'unknown' },
     { step: 'a', outcome: 'completed' },
   ]);
-}, 60_000);
+});
 
 longConcurrent(
   'a task is resumed as a task',
@@ -394,7 +394,7 @@ test.concurrent('the longest possible id in any script can be resumed', async ()
   await terminate(id);
   await undone(await client.resumeSaga(id));
   expect(effects(id, 'undo')).toEqual(['a']);
-}, 60_000);
+});
 
 test.concurrent('a lock stays held after a terminate, and is free when the resume has ended', async () => {
   const id = 'locked';
@@ -406,7 +406,7 @@ test.concurrent('a lock stays held after a terminate, and is free when the resum
   expect(await client.lockHolder('order-42')).toMatchObject({ holder: { workflowId: id } });
   await undone(resumed);
   await until(async () => (await client.lockHolder('order-42')) === undefined);
-}, 60_000);
+});
 
 describe('a resume is rejected', () => {
   const refused = async (id: string): Promise<string> => {
@@ -484,7 +484,7 @@ test.concurrent('a saga that continued as new is listed and described with the s
   await until(async () => (await startIn(open)) === started);
   opened.add(`${id} before-act-f`);
   await saga.result();
-}, 60_000);
+});
 
 async function listed(limit: number): Promise<{ id: string; startedAt: number }[]> {
   const tasks = [];

@@ -21,7 +21,7 @@ beforeAll(async () => {
   config = cli.folder.write('cadre.config.js', TEAM);
   const { temporal } = await cli.client();
   client = new CadreClient(temporal, { artifacts: openArtifacts(bucket.environment()) });
-}, 60_000);
+});
 
 afterAll(async () => {
   await cli.close();
@@ -85,4 +85,4 @@ test('an attempt on another machine reuses the recorded calls in the bucket, whi
   expect(JSON.stringify(await task.describe()) + shown.stdout + first.stderr).not.toContain(
     S3_CREDENTIALS.secretAccessKey,
   );
-}, 120_000);
+});

@@ -51,7 +51,7 @@ beforeAll(async () => {
   // Two supervisors halve the time for restarts.
   void supervise();
   void supervise();
-}, 60_000);
+});
 
 afterAll(() => {
   over = true;

@@ -42,7 +42,7 @@ beforeAll(async () => {
     ],
     { serve: ['main'] },
   );
-}, 60_000);
+});
 
 afterAll(() => cadre.close());
 beforeEach(() => void world.splice(0));
@@ -62,7 +62,7 @@ test('a cancelled task is undone, and the interrupted step has an unknown outcom
     { step: 'b', kind: 'undone' },
     { step: 'a', kind: 'undone' },
   ]);
-}, 30_000);
+});
 
 test('a second cancel does not stop compensations', async () => {
   const plan = {
@@ -87,14 +87,14 @@ test('a second cancel does not stop compensations', async () => {
     'undoing first',
     'undo first completed',
   ]);
-}, 30_000);
+});
 
 test('a step that no worker took is not undone, but earlier ones are', async () => {
   const plan = { steps: [step('a', 'worker'), step('b', 'away', { needs: ['a'] })] };
   const task = await cadre.client.start({ goal: 'a goal', plan });
   await expect(task.result()).rejects.toMatchObject({ type: 'StepFailed' });
   expect(world).toEqual(['do a', 'undoing a', 'undo a completed']);
-}, 30_000);
+});
 
 /** Returns true if the server gave the first workflow task of a saga to the process that started it. */
 async function isEager(client: CadreClient): Promise<boolean> {

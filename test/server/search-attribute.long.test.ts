@@ -45,7 +45,7 @@ beforeAll(async () => {
     { settings: [{ key: 'limit.historyCount.suggestContinueAsNew', value: 100 }] },
   );
   client = cadre.client;
-}, 60_000);
+});
 
 afterAll(() => cadre.close());
 
@@ -211,7 +211,7 @@ describe('in a namespace with the attribute', () => {
     for await (const { type } of saga.events()) log.push(type);
     expect(log).toContain('continuedAsNew');
     await sayYes('long');
-  }, 30_000);
+  });
 });
 
 describe('in a namespace without the attribute', () => {
@@ -254,7 +254,7 @@ describe('in a namespace without the attribute', () => {
     await add();
     await until(async () => (await found(`${name} = "awaitingApproval"`)).includes('held'));
     await sayYes('held');
-  }, 40_000);
+  });
 
   test('a history with the attribute replays', async () => {
     await newClient().startSaga(asks, { id: 'replays' });

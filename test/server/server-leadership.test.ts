@@ -32,7 +32,7 @@ beforeAll(async () => {
   server = await startDevServer();
   const { address, namespace } = server;
   client = await CadreClient.connect({ address, namespace, artifacts: new FileArtifactStore(folder.path) });
-}, 60_000);
+});
 
 afterAll(async () => {
   await client.close();
@@ -99,7 +99,7 @@ test('a task with two concurrent reassignments and an undecided vote needs no el
       /not found/,
     );
   });
-}, 60_000);
+});
 
 test('a task continues when `leadership` changes, and when it changes back', async () => {
   const asks = (id: string, needs: string[]) => ({ ...step(id, 'clumsy', { needs }), approval: {} });
@@ -124,4 +124,4 @@ test('a task continues when `leadership` changes, and when it changes back', asy
   expect([planned, first, second]).toEqual([planned, planned, planned]);
   expect(third).toBeGreaterThan(planned as number);
   expect([c, made]).toEqual([`mended in ${third}`, third]);
-}, 60_000);
+});

@@ -38,7 +38,7 @@ const AGENTS = [
 beforeAll(async () => {
   cadre = await startServerCadre(AGENTS, { roles: ['workflows', 'agents'] });
   client = cadre.client;
-}, 60_000);
+});
 
 afterAll(async () => {
   ended.abort();
@@ -139,7 +139,7 @@ test('ten concurrent sweeps resume each interrupted saga once, ignore all others
   expect(again.executions).toHaveLength(4);
   await many.temporal.workflow.getHandle('runs').terminate();
   await stop();
-}, 60_000);
+});
 
 test('an interrupted resume is found automatically', async () => {
   const links = clientOf('links');
@@ -157,7 +157,7 @@ test('an interrupted resume is found automatically', async () => {
     .catch(() => undefined);
   expect(undone('link')).toEqual(['undo link b', 'undo link a']);
   await stop();
-}, 30_000);
+});
 
 test('an error in one saga does not stop the others', async () => {
   const odd = clientOf('odd');
@@ -176,7 +176,7 @@ test('an error in one saga does not stop the others', async () => {
   expect(of(report, 'taken')).toMatchObject({ kind: 'failed', failure: { type: 'TaskExists' } });
   expect(of(report, 'other')).toMatchObject({ kind: 'resumed' });
   await stop();
-}, 30_000);
+});
 
 test('an interrupted saga is found even if its id was used again', async () => {
   const ids = clientOf('ids');
@@ -192,7 +192,7 @@ test('an interrupted saga is found even if its id was used again', async () => {
   expect(undone('again')).toEqual(['undo again b', 'undo again a']);
   await ids.temporal.workflow.getHandle('again').terminate();
   await stop();
-}, 30_000);
+});
 
 test('a run that a reset ended is ignored, because the next run continues it', async () => {
   const resets = clientOf('resets');
@@ -217,7 +217,7 @@ test('a run that a reset ended is ignored, because the next run continues it', a
   const { executions } = await resets.sweepSagas();
   expect(executions.find((one) => one.runId !== runId)).toMatchObject({ id: 'reset', kind: 'resumed' });
   await stop();
-}, 30_000);
+});
 
 test('the keys of ended holders are released', async () => {
   const locked = clientOf('locked');
@@ -235,7 +235,7 @@ test('the keys of ended holders are released', async () => {
   await until(async () => (await locked.sweepSagas()).locks.length === 1);
   expect(await locked.lockHolder('order-42')).toBeUndefined();
   await stop();
-}, 30_000);
+});
 
 test('a worker that starts resumes interrupted sagas, unless it only runs agents', async () => {
   const late = clientOf('late');
@@ -256,7 +256,7 @@ test('a worker that starts resumes interrupted sagas, unless it only runs agents
   expect(undone('unseen')).toEqual(['undo unseen b', 'undo unseen a']);
   await stopAgents();
   await stopWorkflows();
-}, 60_000);
+});
 
 test('the sweep of a starting worker never rejects, and stops at once on request', async () => {
   const clientThat = (next: () => Promise<never>): Client => {

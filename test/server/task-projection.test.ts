@@ -117,7 +117,7 @@ beforeAll(async () => {
     ],
     { settings: [{ key: 'limit.historyCount.suggestContinueAsNew', value: RUN_EVENTS }] },
   );
-}, 60_000);
+});
 
 afterAll(() => cadre.close());
 

@@ -26,7 +26,7 @@ beforeAll(async () => {
   server = await startDevServer();
   const { address, namespace } = server;
   client = await CadreClient.connect({ address, namespace, artifacts: new FileArtifactStore(folder.path) });
-}, 60_000);
+});
 
 afterAll(async () => {
   await client.close();
@@ -144,7 +144,7 @@ test('tasks complete on their version, new ones start on the current one, and a 
   );
   await stopSecond();
   await stopFirst();
-}, 90_000);
+});
 
 longTest(
   'a turn completes on its version, and the next turn of its thread starts on the current one',

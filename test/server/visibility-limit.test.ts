@@ -16,7 +16,7 @@ beforeAll(async () => {
   cadre = await startServerCadre([agent('quick', () => 'done')], {
     settings: [{ key: 'frontend.namespaceRPS.visibility', value: 10 }],
   });
-}, 60_000);
+});
 
 afterAll(() => cadre.close());
 
@@ -43,7 +43,7 @@ test('three clients that read the status twice per second get complete answers',
   for (const { open, attention, agents, breakers } of statuses) {
     expect([open.kind, attention.kind, agents.kind, breakers.kind]).toEqual(['read', 'read', 'read', 'read']);
   }
-}, 60_000);
+});
 
 longTest(
   'more tasks than the server lists at once are counted',

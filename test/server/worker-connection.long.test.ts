@@ -11,7 +11,7 @@ const LONG_BEFORE_THE_SERVER = 8000;
 let cadre: ServerCadre;
 beforeAll(async () => {
   cadre = await startServerCadre([agent('echo', (input) => input)]);
-}, 60_000);
+});
 afterAll(() => cadre.close());
 
 test("a client over a worker's connection stops following events when its signal aborts", async () => {
@@ -34,4 +34,4 @@ test("a client over a worker's connection stops following events when its signal
     delay(LONG_BEFORE_THE_SERVER, 'too late', { ref: false }),
   ]);
   expect(ended).toBe('Error: enough');
-}, 30_000);
+});

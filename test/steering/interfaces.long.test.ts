@@ -27,7 +27,7 @@ beforeAll(async () => {
   });
   const onEnd = (): Promise<never> => Promise.reject(ApplicationFailure.nonRetryable('no such mailbox'));
   cadre = await startServerCadre([guide], { onEnd });
-}, 60_000);
+});
 afterAll(async () => {
   await closePage?.();
   await cadre.close();

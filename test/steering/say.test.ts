@@ -30,7 +30,7 @@ beforeAll(async () => {
     modelAgent({ name: 'guide', model: 'openai/guide', ...common, tools, agents: [helper] }),
     modelAgent({ name: 'triage', model: 'openai/triage', ...common, handoffs: [helper] }),
   ]);
-}, 60_000);
+});
 afterAll(async () => {
   await cadre.close();
   await model.close();

@@ -187,4 +187,4 @@ test('many processes on one new file have each effect once, and none is blocked'
   for (const { seen } of reports) expect(seen).toEqual(expected);
   // The lease of a leader is 1.5 s.
   for (const { still } of reports) expect(still).toBeLessThan(1500);
-}, 60_000);
+});

@@ -50,7 +50,7 @@ describeReal('over a real server', () => {
     const settled = new S3Ledger(options).settle(EFFECT, { value: 1 });
     await server.restart();
     expect(await settled).toEqual({ outcome: { value: 1 }, undone: false });
-  }, 60_000);
+  });
 
   test('processes that write the same action at once start each effect once, even if one is killed', async () => {
     const effects = 40;
@@ -75,5 +75,5 @@ describeReal('over a real server', () => {
     // The killed process may have started an effect without reporting it.
     expect(new Set(begun).size).toBe(begun.length);
     expect(begun.length).toBeGreaterThanOrEqual(effects - 1);
-  }, 60_000);
+  });
 });

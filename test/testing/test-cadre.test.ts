@@ -115,7 +115,7 @@ describe('TestCadre', () => {
         agent('pooled', () => 'in the pool', { pool: 'gpu' }),
       ],
     });
-  }, 60_000);
+  });
   afterAll(() => cadre.close());
 
   test('runs a team with waits of days in seconds', async () => {

@@ -147,7 +147,7 @@ beforeAll(async () => {
   server = await servePage(
     new TeamApi(cadre.client, { info, tasks, checkGoal: async () => undefined, webUi: () => undefined }),
   );
-}, 60_000);
+});
 afterAll(async () => {
   gates.openAll();
   await server.close();

@@ -222,7 +222,7 @@ describe('the commands', () => {
   beforeAll(async () => {
     cli = await CliStage.start();
     team = new CliTeam(cli.folder);
-  }, 60_000);
+  });
   afterAll(() => cli.close());
 
   /** Calls a function of the server that a command printed. */

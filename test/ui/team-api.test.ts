@@ -17,7 +17,7 @@ beforeAll(async () => {
     }
   });
   cadre = await startServerCadre([speaker]);
-}, 60_000);
+});
 afterAll(() => cadre.close());
 
 test('a feed reports a failed request, and continues with running steps and their text', async () => {

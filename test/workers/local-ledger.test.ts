@@ -59,4 +59,4 @@ test('a worker that would have its own ledger does not start unless `localLedger
   await client.connection.close();
   await server.stop();
   folder.remove();
-}, 60_000);
+});

@@ -53,7 +53,7 @@ beforeAll(async () => {
       person,
     ],
   });
-}, 120_000);
+});
 afterAll(() => cadre.close());
 
 const start = (steps: readonly object[]): Promise<TaskHandle> =>

@@ -50,7 +50,7 @@ beforeAll(async () => {
       ),
     ],
   });
-}, 120_000);
+});
 afterAll(() => cadre.close());
 
 beforeEach(() => Object.assign(provider, { downFor: 0, paceFor: 0, calls: 0, attempts: [] }));
@@ -82,14 +82,14 @@ test('a step waits for cooldowns of hours, which grow with failed probes, and us
   const ended = await eventsOf(task, 'taskCompleted');
   const [began] = await eventsOf(task, 'taskStarted');
   expect(ended[0]?.time).toBeGreaterThan((began?.time ?? 0) + 16 * HOUR);
-}, 60_000);
+});
 
 test('a pause of hours that the provider asks for is respected', async () => {
   provider.paceFor = 7200;
   const { task } = await cadre.run(ask);
   expect(await eventsOf(task, 'stepRefused')).toMatchObject([{ why: 'paced', attemptsUsed: 0 }]);
   expect(provider.attempts).toEqual([1, 1]);
-}, 60_000);
+});
 
 test('the leader waits for the breaker of its planner, as often as necessary', async () => {
   provider.downFor = 4;
@@ -98,4 +98,4 @@ test('the leader waits for the breaker of its planner, as often as necessary', a
   const returned = await eventsOf(task, 'leaderWorkReturned');
   expect(returned.map(({ why }) => why)).toEqual(Array.from({ length: 4 }, () => 'refused'));
   expect(await eventsOf(task, 'planFailed')).toHaveLength(1);
-}, 60_000);
+});

@@ -54,7 +54,7 @@ beforeAll(async () => {
       }),
     ],
   });
-}, 60_000);
+});
 
 afterAll(() => cadre.close());
 
@@ -393,7 +393,7 @@ test('after its time limit, completed steps are undone', async () => {
   expect(world.at(-1)).toBe('undo a completed');
   expect((await stateOf(task)).phase.kind).toBe('compensated');
   await expectToldAsLogged(task);
-}, 20_000);
+});
 
 test('a second saga with the same key is refused with the holder, and can have the key later', async () => {
   const steps: SagaStep[] = [{ id: 'a', agent: 'worker', approval: {} }];

@@ -54,4 +54,4 @@ test('terms follow the clock, even if there is less than one per second', async 
     // the offer seconds later. If terms only increased by one, they would be 40 s behind.
     expect(term).toBeGreaterThanOrEqual(time - 10);
   }
-}, 60_000);
+});

@@ -33,7 +33,7 @@ describe('on the time-skipping server, a planner', () => {
         }),
       ],
     });
-  }, 60_000);
+  });
 
   afterAll(() => cadre.close());
 
@@ -144,7 +144,7 @@ describe('on a real server with any behaviour of its leaders, a task', () => {
   beforeAll(async () => {
     cadre = await startServerCadre(agents, { roles: ['workflows', 'agents'], serve: [MAIN] });
     stop = await scriptLeader(cadre, { agents: () => agents, answer: faulty });
-  }, 60_000);
+  });
 
   afterAll(async () => {
     await stop();

@@ -25,7 +25,7 @@ let client: Client;
 beforeAll(async () => {
   cadre = await TestCadre.create({ agents: [], workflowsPath: WORKFLOWS });
   client = new Client({ connection: cadre.environment.connection });
-}, 60_000);
+});
 
 afterAll(() => cadre.close());
 

@@ -48,7 +48,7 @@ describe('a task', () => {
       agents: [reader, plain, assigner, arbiter, broken, echo, ...voters],
       tasks: [order],
     });
-  }, 120_000);
+  });
   afterAll(() => cadre.close());
   beforeEach(() => {
     model.calls.length = 0;

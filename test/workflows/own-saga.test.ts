@@ -20,7 +20,7 @@ beforeAll(async () => {
     agents: [finder, worker, undoer, broken, slow, large],
     workflowsPath: join(__dirname, 'own-sagas.ts'),
   });
-}, 60_000);
+});
 
 afterAll(() => cadre.close());
 

@@ -83,7 +83,7 @@ beforeAll(async () => {
       }),
     ],
   });
-}, 60_000);
+});
 
 afterAll(() => cadre.close());
 beforeEach(() => void refusals.splice(0));

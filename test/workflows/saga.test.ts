@@ -57,7 +57,7 @@ beforeAll(async () => {
       agent('echo', (input) => input),
     ],
   });
-}, 60_000);
+});
 
 afterAll(() => cadre.close());
 

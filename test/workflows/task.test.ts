@@ -44,7 +44,7 @@ beforeAll(async () => {
       }),
     ],
   });
-}, 60_000);
+});
 
 afterAll(() => cadre.close());
 beforeEach(() => void calls.splice(0));

@@ -49,7 +49,7 @@ beforeAll(async () => {
     tasks: [article, long],
     workflowsPath: join(__dirname, 'task-workflows.ts'),
   });
-}, 60_000);
+});
 
 afterAll(() => cadre.close());
 

@@ -44,7 +44,7 @@ beforeAll(async () => {
       ),
     ],
   });
-}, 60_000);
+});
 
 afterAll(() => cadre.close());
 
@@ -100,7 +100,7 @@ test('after a cancel during the wait for interrupted steps, a person decides abo
   await resumed.resolve('pivot', 'retry');
   await expect(resumed.result()).resolves.toEqual({ pivot: 'did pivot' });
   expect(world).toEqual(['do pivot']);
-}, 30_000);
+});
 
 test('a cancel before a possibly completed step is approved again changes nothing', async () => {
   throws = [new Error('the answer was lost')];
@@ -118,7 +118,7 @@ test('a cancel before a possibly completed step is approved again changes nothin
   await task.resolve('pivot', 'skip');
   await expect(task.result()).resolves.toEqual({ pivot: null });
   expect(world).toEqual(['do a', 'do pivot']);
-}, 30_000);
+});
 
 test('a pivot that reports that it did not happen has earlier steps undone', async () => {
   throws = [ApplicationFailure.nonRetryable('no such account', 'Refused')];

@@ -90,12 +90,12 @@ beforeAll(async () => {
   cadre = await startServerCadre(agents, { roles: ['agents'], serve: [MAIN] });
   leader = await work({ roles: ['leader'], term: TERM });
   workers.delete(leader);
-}, 60_000);
+});
 
 afterAll(async () => {
   await leader.stop();
   await cadre.close();
-}, 30_000);
+});
 
 beforeEach(() => {
   leavers = 0;
@@ -113,7 +113,7 @@ afterEach(async () => {
       .catch(() => undefined);
   tasks.clear();
   await Promise.all([...workers].map((worker) => worker.stop()));
-}, 30_000);
+});
 
 /** Starts a worker, which stops at the end of the test at the latest. */
 async function work(options: Partial<CadreWorkerOptions>): Promise<Running> {
@@ -254,7 +254,7 @@ test('a ballot that is handed back while the vote is open is cast by another wor
   expect((await typesOf(task)).filter((type) => type === 'ballotRequested')).toHaveLength(3);
   const { steps } = await expectSameState(task);
   expect(steps['a']).toMatchObject({ kind: 'voting', spoiled: 0, withdrawn: 0 });
-}, 40_000);
+});
 
 longTest.each([
   ['before', { timeLimit: 6000 }, 'quorum'],
@@ -288,7 +288,7 @@ test('a step that needs a vote starts when that is decided, even if a voter stil
   stopped.open();
   expect(await statusOf(task)).toBe('COMPLETED');
   await expectSameState(task);
-}, 40_000);
+});
 
 longTest(
   'a vote that cannot be decided stops the other steps at once',
@@ -308,7 +308,7 @@ test('a task that is cancelled before its workflow starts has no steps', async (
   await runWorkflows();
   expect(await statusOf(task)).toBe('CANCELLED');
   expect((await expectSameState(task)).steps).toEqual({});
-}, 40_000);
+});
 
 test('a task that is cancelled while the leader looks for another agent is cancelled', async () => {
   await runWorkflows();
@@ -316,4 +316,4 @@ test('a task that is cancelled while the leader looks for another agent is cance
   await asked.wait();
   await task.cancel();
   expect(await statusOf(task)).toBe('CANCELLED');
-}, 40_000);
+});

@@ -289,4 +289,4 @@ test('a team on the test server votes, asks and puts out what it did', async () 
   } finally {
     await cadre.close();
   }
-}, 60_000);
+});

@@ -81,7 +81,7 @@ beforeAll(async () => {
   await worker.ready();
   Object.assign(process.env, { CADRE_DATA: file('data') });
   client = await CadreClient.connect({ address, cadre: 'shop' });
-}, 120_000);
+});
 
 afterAll(async () => {
   results.close();

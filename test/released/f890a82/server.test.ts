@@ -27,7 +27,7 @@ beforeAll(async () => {
   for (const [key, text] of objects) site.bucket.objects.set(key, Buffer.from(text, 'latin1'));
   cli = new Commands(folder.path, { ...cleanEnvironment(), ...site.variables }, ['--config', CONFIG]);
   await site.startWorkers();
-}, 120_000);
+});
 
 afterAll(async () => {
   results.close();

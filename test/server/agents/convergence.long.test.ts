@@ -40,7 +40,7 @@ beforeAll(async () => {
     settings: [{ key: 'limit.historyCount.suggestContinueAsNew', value: RUN_EVENTS }],
   });
   await cadre.worker(['agents']);
-}, 60_000);
+});
 afterAll(() => cadre.close());
 
 const ledger = new OperationLedger(SEED);

@@ -18,7 +18,7 @@ beforeAll(async () => {
     agents: [{ name: 'ada' }, { name: 'ben' }, { name: 'cyd' }, { name: 'gus', replicas: REPLICAS }],
   });
   await cadre.worker(['workflows', 'agents']);
-}, 60_000);
+});
 afterAll(() => cadre.close());
 
 const ledger = new OperationLedger(11);
@@ -212,7 +212,7 @@ describe('without a worker for agents', () => {
     await others.worker(['workflows']);
     for (const name of ['ada', 'ben', 'cyd']) await others.replicas.ensure(name);
     await others.converged(3);
-  }, 60_000);
+  });
   afterAll(() => others.close());
 
   longTest(

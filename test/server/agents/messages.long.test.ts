@@ -31,7 +31,7 @@ beforeAll(async () => {
   await cadre.worker(['workflows', 'agents']);
   for (const name of AGENTS) await cadre.replicas.ensure(name);
   await cadre.converged(AGENTS.length);
-}, 60_000);
+});
 afterAll(() => cadre.close());
 
 const nested = (levels: number): unknown => (levels === 0 ? 0 : [nested(levels - 1)]);
@@ -123,7 +123,7 @@ describe('an invalid message', () => {
       expect(why?.length ?? 0).toBeLessThanOrEqual(300);
     }
     expect(await cadre.failedWorkflowTasks('ada')).toEqual([]);
-  }, 60_000);
+  });
 
   test('does not prevent the next one', async () => {
     await cadre.signal('ada', 'remember', rememberOf('good', [fact]));
@@ -199,7 +199,7 @@ test('counters without a count do no harm', async () => {
   ]);
   expect(refused).toEqual([1, 0]);
   await cadre.converged(AGENTS.length);
-}, 60_000);
+});
 
 /** More large facts than a replica accepts from others when it is full for tasks. */
 const GROWTH = 14;
@@ -241,7 +241,7 @@ describe('a full replica', () => {
     await cadre.replicas.remember('dov', rememberOf('removal before', [await removal()]));
     await cadre.converged(AGENTS.length);
     for (const name of AGENTS) expect(await cadre.failedWorkflowTasks(name)).toEqual([]);
-  }, 60_000);
+  });
 
   test('accepts removals, and then as much again', async () => {
     const before = await cadre.report('dov');
@@ -263,7 +263,7 @@ describe('a full replica', () => {
     }
     expect((await cadre.report('dov')).remembered).toBe(before.remembered + MUCH);
     expect(await cadre.failedWorkflowTasks('dov')).toEqual([]);
-  }, 60_000);
+  });
 
   test('makes an attempt fail that would add to it, with the reason', async () => {
     const additions = [`one more ${'z'.repeat(500)}`];
@@ -304,7 +304,7 @@ describe('a full replica', () => {
     expect(after.entries).toBe(before.entries + 24 + grown);
     expect(await cadre.failedWorkflowTasks('dov')).toEqual([]);
     await cadre.converged(AGENTS.length);
-  }, 120_000);
+  });
 
   async function removal(index = 0): Promise<Operation> {
     const [one] = await removals(cadre, 'dov', index, 1);
@@ -336,7 +336,7 @@ describe('two replicas that are too large together', () => {
       }
     }
     worker.kill('SIGCONT');
-  }, 60_000);
+  });
   afterAll(() => others.close());
 
   test('report that, and stop asking each other', async () => {
@@ -345,14 +345,14 @@ describe('two replicas that are too large together', () => {
       expect((await others.report(member)).refusals.at(-1)?.why).toMatch(/the replica would be too large/i);
     }
     await others.silent(members);
-  }, 60_000);
+  });
 
   test('agree as soon as there is room', async () => {
     const room = await removals(others, 'ada', 0, 80);
     await others.replicas.remember('ada', rememberOf('room', room));
     await others.converged(2);
     expect((await others.report('ben')).entries).toBe(2 * 5 * 23 - 80);
-  }, 60_000);
+  });
 });
 
 /** Removes `count` of the large facts of `member`, starting at the index `from`. */

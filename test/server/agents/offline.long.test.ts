@@ -20,7 +20,7 @@ beforeAll(async () => {
     );
   }
   await cadre.converged(AGENTS.length);
-}, 60_000);
+});
 afterAll(() => cadre.close());
 
 const FACTS = AGENTS.map((name) => `of ${name}`);
@@ -99,4 +99,4 @@ describe('a replica outside Temporal', () => {
 test('a team whose agents agree becomes idle: no timer, workflow task or message is left', async () => {
   await cadre.converged(AGENTS.length);
   await expect(cadre.silent(AGENTS)).resolves.toBeUndefined();
-}, 60_000);
+});

@@ -26,7 +26,7 @@ beforeAll(async () => {
   await cadre.worker(['workflows', 'agents']);
   for (const name of ['ada', 'ben']) await cadre.replicas.ensure(name);
   await cadre.converged(2);
-}, 60_000);
+});
 afterAll(() => cadre.close());
 
 test(`${COUNT} messages at full speed are all handled`, async () => {
@@ -44,7 +44,7 @@ test(`${COUNT} messages at full speed are all handled`, async () => {
   report({ 'ms to send': sent, 'ms until all are taken': applied, 'messages per run': signals });
   expect(Math.max(...signals)).toBeLessThan(SIGNALS_MAXIMUM / 2);
   expect(await cadre.failedWorkflowTasks('ada')).toEqual([]);
-}, 120_000);
+});
 
 const RATE = 130;
 const SECONDS = 30;

@@ -20,7 +20,7 @@ beforeAll(async () => {
       return { before: removed, after: await facts.values(), has: await facts.has('by the writer') };
     }),
   ]);
-}, 60_000);
+});
 afterAll(() => cadre.close());
 
 const run = async (name: string): Promise<unknown> => {

@@ -37,7 +37,7 @@ beforeAll(async () => {
     settings: [{ key: 'limit.historyCount.suggestContinueAsNew', value: RUN_EVENTS }],
   });
   await cadre.worker(['workflows', 'agents']);
-}, 60_000);
+});
 afterAll(() => cadre.close());
 
 const ledger = new OperationLedger(8);
@@ -59,7 +59,7 @@ beforeAll(async () => {
   await cadre.client.temporal.workflow.getHandle(cadre.idOf('ben')).cancel();
   await until(async () => !(await cadre.report('ada')).members.includes('ben'));
   for (const name of AGENTS) await askClosed(name);
-}, 120_000);
+});
 
 test('the state is the same when it is rebuilt from any checkpoint or from the first run', async () => {
   for (const name of AGENTS) {

@@ -22,7 +22,7 @@ beforeAll(async () => {
       { key: 'limit.historyCount.suggestContinueAsNew', value: 100 },
     ],
   });
-}, 60_000);
+});
 afterAll(() => cadre.close());
 
 test('messages above the limit are rejected, and accepted when a worker is back', async () => {
@@ -44,7 +44,7 @@ test('messages above the limit are rejected, and accepted when a worker is back'
     expect(await knownTo(cadre, name)).toEqual({ sources: COUNT, tasks: COUNT });
     expect(await cadre.failedWorkflowTasks(name)).toEqual([]);
   }
-}, 120_000);
+});
 
 test('a flood from one client arrives complete and in order, and fails no workflow task', async () => {
   // Fewer messages than a run accepts.
@@ -58,4 +58,4 @@ test('a flood from one client arrives complete and in order, and fails no workfl
     expect(indexes).toEqual(Array.from({ length: count }, (_none, index) => index));
   }
   expect(await cadre.overflows('cyd')).toBe(0);
-}, 120_000);
+});

@@ -29,7 +29,7 @@ beforeAll(async () => {
   await cadre.worker(['workflows', 'agents']);
   for (const name of AGENTS) await cadre.replicas.ensure(name);
   await cadre.converged(AGENTS.length);
-}, 60_000);
+});
 afterAll(() => cadre.close());
 
 test(`${OPERATIONS} operations are all kept, in short runs`, async () => {

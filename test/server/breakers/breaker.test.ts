@@ -109,7 +109,7 @@ beforeAll(async () => {
     agent('voter', provider('voter').act, { policy: lasting('voter') }),
     agent('yes', () => ({ choice: 'yes' })),
   ]);
-}, 60_000);
+});
 afterAll(() => cadre.close());
 
 function start(name: string, more: object = {}): Promise<TaskHandle> {
@@ -192,7 +192,7 @@ test.concurrent('a step waits while its agent is down, and keeps its attempts an
   ]);
   // The worker reports the call after the end of the step.
   await until(async () => (await breaker('waits'))?.kind === 'closed');
-}, 60_000);
+});
 
 longConcurrent(
   'a hanging probe does not use up an attempt, either',
@@ -218,7 +218,7 @@ test.concurrent('the wait is a timer with the names of the step and the breaker'
   expect(new Set(await timersOf(task))).toEqual(new Set(['"one: breaker named"']));
   provider('named').down = false;
   await task.result();
-}, 60_000);
+});
 
 test.concurrent('a call waits as long as its provider asks, uses up no attempt, and pauses others with the same key', async () => {
   const slowed = provider('slowed');
@@ -235,14 +235,14 @@ test.concurrent('a call waits as long as its provider asks, uses up no attempt, 
   expect(others).toMatchObject({ why: 'paced', agent: 'slowed-too' });
   const [, ...again] = slowed.attempts;
   expect(again.map(({ attempt }) => attempt)).toEqual([1, 1]);
-}, 60_000);
+});
 
 test.concurrent('a final error is tried once, and does not count', async () => {
   provider('refused').next = () => status(401);
   await expect((await start('refused')).result()).rejects.toMatchObject({ type: 'StepFailed' });
   expect(provider('refused').attempts).toHaveLength(1);
   expect(await cadre.client.breaker('refused')).toMatchObject({ kind: 'closed', opened: 0 });
-}, 60_000);
+});
 
 test.concurrent('a local agent has a breaker, too', async () => {
   provider('local').down = true;
@@ -250,7 +250,7 @@ test.concurrent('a local agent has a breaker, too', async () => {
   await seen(task, 'stepRefused');
   provider('local').down = false;
   expect(await task.result()).toEqual({ one: 'answered' });
-}, 60_000);
+});
 
 test.concurrent('with `fail`, the step fails as BreakerOpen, and nothing is undone for it', async () => {
   await open('strict');
@@ -260,7 +260,7 @@ test.concurrent('with `fail`, the step fails as BreakerOpen, and nothing is undo
     details: { failed: { failure: { type: 'BreakerOpen' } } },
   });
   expect(provider('strict').attempts).toEqual([]);
-}, 60_000);
+});
 
 test.concurrent('with `fail`, the leader gives the step to an agent whose breaker is closed', async () => {
   await open('writer');
@@ -269,7 +269,7 @@ test.concurrent('with `fail`, the leader gives the step to an agent whose breake
     plan: { steps: [{ id: 'one', agent: 'writer', instruction: 'write' }] },
   });
   expect(await task.result()).toEqual({ one: 'from the deputy' });
-}, 60_000);
+});
 
 longConcurrent(
   'fallbacks can have fallbacks, each with its own breaker',
@@ -298,7 +298,7 @@ test.concurrent('a waiting step that never started is not undone when the saga i
   await expect(task.result()).rejects.toMatchObject({ type: 'Cancelled' });
   expect(provider('payer').undone).toEqual([]);
   expect(provider('payer').attempts).toEqual([]);
-}, 60_000);
+});
 
 test.concurrent('a step that waits after an attempt is undone with an unknown outcome when the saga is cancelled', async () => {
   provider('payer-too').down = true;
@@ -308,7 +308,7 @@ test.concurrent('a step that waits after an attempt is undone with an unknown ou
   await expect(task.result()).rejects.toMatchObject({ type: 'Cancelled' });
   expect(provider('payer-too').undone).toEqual(['one']);
   expect(await ofType(task, 'compensationScheduled')).toMatchObject([{ outcome: 'unknown' }]);
-}, 60_000);
+});
 
 test.concurrent('a ballot waits, too, and the vote continues without it', async () => {
   await open('voter');
@@ -326,7 +326,7 @@ test.concurrent('a ballot waits, too, and the vote continues without it', async 
   });
   expect(await task.result()).toMatchObject({ one: { choice: 'yes' } });
   expect(await ofType(task, 'ballotRefused')).toMatchObject([{ agent: 'voter', voter: 3, breaker: 'voter' }]);
-}, 60_000);
+});
 
 longConcurrent(
   'a breaker that was tripped by hand refuses a worker whose calls succeed',

@@ -62,7 +62,7 @@ beforeAll(async () => {
     },
   });
   await Promise.all([team.workers(1, 'workflows', 'agents'), team.workers(WORKERS - 1, 'agents')]);
-}, 120_000);
+});
 afterAll(() => fleet.close());
 
 type Agent = keyof typeof team.http;

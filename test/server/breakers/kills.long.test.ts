@@ -57,7 +57,7 @@ beforeAll(async () => {
   team = await fleet.team('kills', { agents: AGENTS, concurrency: CALLERS * CONCURRENCY });
   await team.workers(CALLERS, 'agents');
   hosts = await team.workers(1, 'workflows');
-}, 120_000);
+});
 afterAll(() => fleet.close());
 
 type Agent = keyof typeof AGENTS;
@@ -209,7 +209,7 @@ describe.each(Object.keys(FAULTS))('after %s, a breaker is still', (fault) => {
     const { kind } = (await stateOf('isolated')).phase;
     if (kind === 'isolated') await team.client.operateBreaker('isolated', 'release');
     for (const agent of ['open', 'probed'] as const) await team.client.operateBreaker(agent, 'reset');
-  }, 60_000);
+  });
 
   test('closed, with all reports', async () => {
     const state = await reaches(
@@ -224,7 +224,7 @@ describe.each(Object.keys(FAULTS))('after %s, a breaker is still', (fault) => {
     // breaker open sooner.
     const failed = team.http.closed.calls.filter(({ answered }) => answered === 'fail').length;
     await reaches('closed', 'closed', ({ window }) => window.failures >= failed);
-  }, 120_000);
+  });
 
   test('isolated, and its agent gets no call', async () => {
     expect((await stateOf('isolated')).phase).toEqual(before.isolated.phase);
@@ -237,7 +237,7 @@ describe.each(Object.keys(FAULTS))('after %s, a breaker is still', (fault) => {
     expect(team.http.isolated.calls.filter(({ at }) => at > since)).toEqual([]);
     await team.client.operateBreaker('isolated', 'release');
     await expectAllDone('isolated', tasks.isolated);
-  }, 120_000);
+  });
 
   test('half-open, with its permits', async () => {
     const { phase, granted } = await stateOf('probed');
@@ -252,7 +252,7 @@ describe.each(Object.keys(FAULTS))('after %s, a breaker is still', (fault) => {
     team.http.probed.release();
     await expectAllDone('probed', tasks.probed);
     await closes('probed');
-  }, 120_000);
+  });
 
   test('open, until its cooldown is over', async () => {
     const { phase, opened, granted } = await stateOf('open');
@@ -271,7 +271,7 @@ describe.each(Object.keys(FAULTS))('after %s, a breaker is still', (fault) => {
     const { calls } = team.http.open;
     const early = calls.filter(({ at }) => at > since && at < over);
     expect(early.length).toBeLessThanOrEqual(PROBES * team.unanswered('open', since));
-  }, 120_000);
+  });
 });
 
 function windowOf({ phase }: BreakerState): Tally {
@@ -293,7 +293,7 @@ test("while no worker runs workflows, a worker's own breaker keeps calls from th
   await newHost();
   http.becomes(UP);
   await expectAllDone('alone', tasks);
-}, 120_000);
+});
 
 test('a breaker that is terminated while open starts closed, and opens again', async () => {
   const tasks = await waiting('terminated');
@@ -309,4 +309,4 @@ test('a breaker that is terminated while open starts closed, and opens again', a
   team.http.terminated.becomes(UP);
   await expectAllDone('terminated', tasks);
   await closes('terminated');
-}, 120_000);
+});

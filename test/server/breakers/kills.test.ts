@@ -51,7 +51,7 @@ beforeAll(async () => {
   team = await fleet.team('kills', { agents: { guarded: { breaker: {} } }, concurrency: 1 });
   breakers = new TemporalBreakers(team.client.temporal, team.cadre);
   [host] = await team.workers(1, 'workflows');
-}, 120_000);
+});
 afterAll(() => fleet.close());
 
 /** Repeats `ask` until there is an answer. A busy or new worker may not answer in time. */
@@ -103,7 +103,7 @@ test('a breaker keeps its state when the process that runs it is killed', async 
   const { phase } = await stateOf('closed');
   if (phase.kind !== 'closed' || wellKnown?.phase.kind !== 'closed') throw new Error('It is not closed');
   expect(phase.window.failures).toBeGreaterThan(wellKnown.phase.window.failures);
-}, 120_000);
+});
 
 test('a breaker that is terminated while open starts closed, and opens again', async () => {
   await tell('terminated', { calls: [FAILED] });
@@ -112,7 +112,7 @@ test('a breaker that is terminated while open starts closed, and opens again', a
   expect((await tell('terminated', { wanted: 1 })).view.kind).toBe('closed');
   expect((await tell('terminated', { calls: [FAILED] })).view.kind).toBe('open');
   expect(await stateOf('terminated')).toMatchObject({ opened: 1, phase: { kind: 'open' } });
-}, 120_000);
+});
 
 describe('a breaker that continues in a new run under load', () => {
   const key = 'load';

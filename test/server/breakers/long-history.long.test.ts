@@ -68,7 +68,7 @@ beforeAll(async () => {
     ],
     { settings: [{ key: 'limit.historyCount.suggestContinueAsNew', value: 100 }] },
   );
-}, 60_000);
+});
 afterAll(() => long.close());
 
 const LAST = 24;

@@ -208,7 +208,7 @@ beforeAll(async () => {
   client = new CadreClient(environment.client, { cadre: CADRE, artifacts: new FileArtifactStore(folder) });
   // Runs one agent at a time.
   await startWorker([...narrow, deputy], { roles: ['agents'], serve: ['narrow'], concurrency: 1 });
-}, 120_000);
+});
 afterAll(async () => {
   await Promise.all(stops.map((stop) => stop()));
   await rm(folder, { recursive: true, force: true });

@@ -164,7 +164,7 @@ beforeAll(async () => {
   held = holdStep();
   // The last test awaits this task.
   held.catch(() => undefined);
-}, 120_000);
+});
 afterAll(async () => {
   second.shutdown();
   await running;
@@ -254,7 +254,7 @@ test("a task's account stays longer than a task can wait", async () => {
   const timer = events?.find(({ timerStartedEventAttributes }) => timerStartedEventAttributes);
   const days = Number(timer?.timerStartedEventAttributes?.startToFireTimeout?.seconds) / 86_400;
   expect(days).toBeGreaterThan(365);
-}, 60_000);
+});
 
 test('a task continues with a higher budget from where it was, and repeats no paid call', async () => {
   const task = await start({ tokens: 250, calls: 10 }, step('first', { calls: 1, tokens: 100 }), {
@@ -273,7 +273,7 @@ test('a task continues with a higher budget from where it was, and repeats no pa
   expect(state.budget?.given).toEqual({ tokens: 1000, calls: 10 });
   expect((await task.describe()).resumedAs).toBe(resumed.id);
   await expect(task.resume({ budget: { tokens: 2000 } })).rejects.toMatchObject({ type: 'NothingToResume' });
-}, 60_000);
+});
 
 test('a task whose steps were undone cannot be continued', async () => {
   const task = await start({ calls: 1 }, step('one', { calls: 2, tokens: 1 }, 'careful'));
@@ -282,7 +282,7 @@ test('a task whose steps were undone cannot be continued', async () => {
     type: 'NothingToResume',
     message: expect.stringContaining('fork'),
   });
-}, 60_000);
+});
 
 test('if two people continue a task at the same time, the higher budget applies, and both are informed', async () => {
   const both = Array.from({ length: 4 }, async (_none, index) => {
@@ -310,7 +310,7 @@ test('if two people continue a task at the same time, the higher budget applies,
     expect((await accountOf(task)).state.limits).toEqual({ calls: 9 });
   });
   await Promise.all(both);
-}, 60_000);
+});
 
 test('the budget of a running task can be raised, but not lowered', async () => {
   const task = await start({ calls: 5, tokens: 100 }, step('one', {}, 'slow'));
@@ -327,7 +327,7 @@ test('the budget of a running task can be raised, but not lowered', async () => 
   await until(async () => (await accountOf(task)).task?.running === true, 10_000);
   await task.cancel();
   await failureOf(task);
-}, 60_000);
+});
 
 test('a task whose budget is raised between a refusal and its failure is resumed', async () => {
   let open = (): void => undefined;
@@ -339,7 +339,7 @@ test('a task whose budget is raised between a refusal and its failure is resumed
   open();
   expect(await (await resuming).result()).toEqual({ one: 3 });
   expect(paid.calls).toBe(3);
-}, 60_000);
+});
 
 test('the usage of a child is also charged to its parent, whose limit applies', async () => {
   const task = await start(
@@ -357,14 +357,14 @@ test('the usage of a child is also charged to its parent, whose limit applies', 
   expect((await settledAccount(task)).used).toMatchObject({ tokens: 200, calls: 4 });
   // Calls that the parent's account rejected were released in the child's own account.
   expect((await settledAccount(child)).used).toMatchObject({ tokens: 200, calls: 4 });
-}, 60_000);
+});
 
 test('a task at the maximum depth can start no children', async () => {
   const before = children.length;
   const task = await start({ depth: 0 }, step('one', { calls: 1 }, 'parent'));
   expect(await failureOf(task)).toMatchObject({ type: 'BudgetReached', details: { limit: 'depth' } });
   expect(children).toHaveLength(before);
-}, 60_000);
+});
 
 longTest(
   'a reservation for an ended task counts as never settled',
@@ -399,7 +399,7 @@ test('each step is counted once', async () => {
   expect((await accountOf(task)).rows).toContainEqual(counted);
   const resumed = await task.resume({ budget: { steps: 2 } });
   expect(await resumed.result()).toEqual({ two: 1 });
-}, 60_000);
+});
 
 longTest(
   'a task that reaches its time budget reports that, and continues with a higher one',
@@ -419,7 +419,7 @@ test("the budget of the task also applies to the leader's planning", async () =>
   const resumed = await task.resume({ budget: { tokens: 500 } });
   expect(await resumed.result()).toEqual({ one: 1 });
   expect((await settledAccount(resumed)).used).toMatchObject({ tokens: 70, calls: 2 });
-}, 60_000);
+});
 
 test('an agent cannot exceed its daily budget over all tasks', async () => {
   const one = await start(undefined, step('one', { calls: 1, tokens: 10 }, 'frugal'));
@@ -434,7 +434,7 @@ test('an agent cannot exceed its daily budget over all tasks', async () => {
   const listed = (await cadre.client.budgets()).map(({ account }) => account);
   await until(async () => (await cadre.client.budgets()).length > 1, 10_000);
   expect(listed).toContain(agentAccount('frugal'));
-}, 60_000);
+});
 
 test('a task without a budget asks no account', async () => {
   const task = await start(undefined, step('one', { calls: 2, tokens: 10 }));
@@ -447,7 +447,7 @@ test('a task without a budget asks no account', async () => {
   );
   expect(inputs.length).toBeGreaterThan(0);
   for (const { data } of inputs) expect(Buffer.from(data ?? []).toString()).not.toContain('"budget"');
-}, 60_000);
+});
 
 longTest(
   'an account keeps its state in a new run',

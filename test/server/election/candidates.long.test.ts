@@ -31,7 +31,7 @@ let candidates: Candidates;
 
 beforeAll(async () => {
   candidates = await Candidates.start();
-}, 60_000);
+});
 
 afterEach(() => candidates.stop());
 afterAll(() => candidates.close());
@@ -62,7 +62,7 @@ test('candidates that cannot lead do not raise the term in a tight loop, and the
   }
   await candidates.stand(cadre, { identity: 'sound' });
   await candidates.leads(cadre, 'sound');
-}, 40_000);
+});
 
 test('a process that exits when it becomes leader blocks each of its terms for one lease, and the next one leads', async () => {
   const cadre = 'exiting';
@@ -86,7 +86,7 @@ test('a process that exits when it becomes leader blocks each of its terms for o
   }
   await candidates.stand(cadre, { identity: 'sound' });
   await candidates.leads(cadre, 'sound');
-}, 90_000);
+});
 
 /** Returns a program whose candidate exits when it becomes leader. */
 function exitingSource(cadre: string): string {
@@ -123,7 +123,7 @@ test('a leader that resigns is replaced by another candidate', async () => {
   const terms = await termsOf(candidates.client, cadre);
   expectOneHolderATerm(terms);
   expect(terms.slice(0, -1).map(({ how }) => how)).toEqual(['resigned', 'resigned', 'resigned', 'resigned']);
-}, 40_000);
+});
 
 test('a leader that resigns without another candidate leads again a second later', async () => {
   const cadre = 'alone';
@@ -134,7 +134,7 @@ test('a leader that resigns without another candidate leads again a second later
   await candidates.leads(cadre, 'a', term);
   const [first, second] = await termsOf(candidates.client, cadre);
   expect(Number(second?.taken) - Number(first?.ended)).toBeGreaterThan(900);
-}, 30_000);
+});
 
 test('a lease can be longer, and the setting of the last leader applies to the next one', async () => {
   const cadre = 'patient';
@@ -160,7 +160,7 @@ test('a lease can be longer, and the setting of the last leader applies to the n
     ({ activityTaskScheduledEventAttributes: scheduled }) => scheduled?.heartbeatTimeout ?? [],
   );
   expect(leases.map(tsToMs)).toEqual([4000, 4000, 2000]);
-}, 60_000);
+});
 
 describe('terms that end at once', () => {
   const TERMS = rounds(200, 500);
@@ -180,7 +180,7 @@ describe('terms that end at once', () => {
     expect(lengths.length).toBeGreaterThan(rounds(1, 2));
     expect(Math.max(...lengths)).toBeLessThan(EVENTS_MAXIMUM);
     expect((await candidates.election(cadre))?.past).toHaveLength(PAST_TERMS);
-  }, 60_000);
+  });
 
   test('are below those of the next election, although they were ahead of the clock', async () => {
     const cadre = 'ahead';
@@ -198,7 +198,7 @@ describe('terms that end at once', () => {
     const terms = await termsOf(client, cadre);
     expectOneHolderATerm(terms);
     expect(terms.at(-1)?.term).toBe(before + 1);
-  }, 60_000);
+  });
 });
 
 // The result of a leader arrives when the task has already seen a higher term.
@@ -293,5 +293,5 @@ describe('a lower term', () => {
         ]);
       }),
     );
-  }, 40_000);
+  });
 });

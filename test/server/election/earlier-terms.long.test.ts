@@ -24,7 +24,7 @@ let cadre: ServerCadre;
 
 beforeAll(async () => {
   cadre = await startServerCadre([gate]);
-}, 60_000);
+});
 
 afterAll(() => cadre.close());
 
@@ -113,4 +113,4 @@ test("a task that has seen a much higher term than the leader's raises the term,
       reason: `A task has seen the higher term ${far}`,
     });
   });
-}, 40_000);
+});

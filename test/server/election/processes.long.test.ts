@@ -21,7 +21,7 @@ let team: TeamProcesses;
 
 beforeAll(async () => {
   team = await TeamProcesses.start();
-}, 60_000);
+});
 
 afterEach(() => team.stopWorkers());
 afterAll(() => team.close());
@@ -247,7 +247,7 @@ describe('a leader that is paused', () => {
     const third = await team.leader(cadre, next);
     expect(third.worker.pid).toBe(worker.pid);
     expectOneHolderATerm(await team.terms(cadre));
-  }, 60_000);
+  });
 });
 
 // Workers lose their connection to the server for a while. A proxy interrupts it.
@@ -435,5 +435,5 @@ describe('the terms of real processes', () => {
     for (const { term, pid } of planned) {
       expect(terms.find((logged) => logged.term === term)?.takenBy).toMatch(new RegExp(`^${pid}@`));
     }
-  }, 60_000);
+  });
 });

@@ -22,7 +22,7 @@ let team: TeamProcesses;
 
 beforeAll(async () => {
   team = await TeamProcesses.start();
-}, 60_000);
+});
 
 afterAll(async () => {
   for (const victim of victims) await victim.close();
@@ -146,4 +146,4 @@ test(`with any faults of the workers, every task completes, with increasing term
     await expectBegunInItsTerm(task, terms);
   }
   expectOneEffect();
-}, 120_000);
+});

@@ -50,7 +50,7 @@ beforeAll(async () => {
   }
   facts = [];
   for await (const fact of readFacts(cadre.client.temporal, breakerId('cadre', KEY))) facts.push(fact);
-}, 120_000);
+});
 
 afterAll(() => cadre.close());
 

@@ -109,7 +109,7 @@ beforeAll(async () => {
   );
   await client.task('again').result();
   await record('again');
-}, 120_000);
+});
 
 afterAll(async () => {
   await cadre.close();
@@ -276,7 +276,7 @@ test('the state is causal at every moment in between', async () => {
     const { notCausal, unread } = await cadre.client.fleetAt(Math.round(from + ((to - from) * look) / looks));
     expect({ notCausal, unread }).toEqual({ notCausal: [], unread: [] });
   }
-}, 60_000);
+});
 
 test('a signal is in flight from its sending to its arrival', async () => {
   const looks = await timesOnTheWay();
@@ -285,7 +285,7 @@ test('a signal is in flight from its sending to its arrival', async () => {
     const { inFlight } = await cadre.client.fleetAt(time);
     expect(inFlight.map((pair) => `${pair.from} ${pair.to}`)).toContain(`${from} ${to}`);
   }
-}, 60_000);
+});
 
 /**
  * Returns times at which a signal between two agents was sent but not received. Signals arrive in the order

@@ -52,7 +52,7 @@ beforeAll(async () => {
       throw ApplicationFailure.nonRetryable('no such city', 'CityUnknown');
     }),
   ]);
-}, 60_000);
+});
 afterAll(() => cadre.close());
 
 const CHAIN = {
@@ -119,7 +119,7 @@ test('a fork at any event has the same result, runs only the remaining steps, an
     events.slice(0, forks).map((_one, index) => `original.fork-${index + 1}`),
   );
   expect(family.children[4]).toMatchObject({ forkedAt: 5, status: 'completed', children: [] });
-}, 120_000);
+});
 
 test('the log of a fork starts with its origin, and shows shared steps as completed', async () => {
   const events = await run('past');

@@ -31,7 +31,7 @@ beforeAll(async () => {
     ],
     { settings: [{ key: 'limit.historyCount.suggestContinueAsNew', value: 40 }] },
   );
-}, 60_000);
+});
 
 afterAll(async () => {
   await cadre.close();
@@ -105,7 +105,7 @@ test('several runs are one log in a file and on the server, and each run replays
     eventId: '1',
     eventType: 'EVENT_TYPE_WORKFLOW_EXECUTION_STARTED',
   });
-}, 60_000);
+});
 
 test('the log of a task that was reset has the new events, not the replaced ones', async () => {
   await run('reset', 3);
@@ -135,7 +135,7 @@ test('the log of a task that was reset has the new events, not the replaced ones
   expect(projection.state.phase).toEqual({ kind: 'completed' });
   const { path, head } = await exported('reset');
   expect(await checkExport(path, { head })).toMatchObject({ intact: true, undecoded: 0 });
-}, 60_000);
+});
 
 test('if a task was reset in its first run, the new runs are read', async () => {
   await run('reset-chain', 20);
@@ -156,7 +156,7 @@ test('if a task was reset in its first run, the new runs are read', async () => 
   expect(now.filter((runId) => old.includes(runId))).toEqual([]);
   const facts = await all(readFacts(cadre.client.temporal, 'reset-chain'));
   expect([...new Set(facts.map((fact) => fact.runId))]).toEqual(now);
-}, 60_000);
+});
 
 test('a running task is exported up to the present', async () => {
   const open = step('open', 'echo', { input: 1 });
@@ -170,7 +170,7 @@ test('a running task is exported up to the present', async () => {
   expect(await checkExport(path, { head })).toMatchObject({ intact: true, logged });
   const events = await all(new TaskLog(await fileSource(path)).events());
   expect(events).toMatchObject([{ type: 'taskStarted', goal: 'wait' }]);
-}, 60_000);
+});
 
 test('another workflow is exported with an empty log', async () => {
   await cadre.client.temporal.workflow.start('agent', {
@@ -181,7 +181,7 @@ test('another workflow is exported with an empty log', async () => {
   const { path, head, logged, header } = await exported('other');
   expect({ logged, type: header.workflowType }).toEqual({ logged: 0, type: 'agent' });
   expect(await checkExport(path, { head })).toMatchObject({ intact: true, events: 2 });
-}, 60_000);
+});
 
 test('missing runs are left out, and named', async () => {
   await run('aged', 20);
@@ -197,4 +197,4 @@ test('missing runs are left out, and named', async () => {
   const events = await all(new TaskLog(file).events());
   expect(events[0]).toMatchObject({ number: 1, type: 'taskResumed' });
   expect(file.problems()).toMatchObject([{ kind: 'earlierRuns', runId: gone }]);
-}, 60_000);
+});

@@ -26,7 +26,7 @@ beforeAll(async () => {
   ({ server, environment, cadre } = await open());
   const input = { name: 'later', timeLimit: 9000, steps: [{ id: 'a', agent: 'napping' }] };
   for (const [what, type, options] of DELAYED) delayed.set(what, await start(type, input, options));
-}, 60_000);
+});
 
 afterAll(close, 30_000);
 
@@ -100,7 +100,7 @@ test.concurrent('a time limit also ends the step of a handler', async () => {
   await until(async () => (await stateOf(handle)).steps['a']?.kind === 'completed');
   await handle.signal('more');
   expect(await endOf(handle)).toMatchObject({ type: 'TimeLimitReached' });
-}, 30_000);
+});
 
 test.concurrent('a cancel also ends work that only a handler does', async () => {
   const handle = await start('cancelledInHandler');
@@ -185,7 +185,7 @@ test.concurrent("a run of Temporal's own retry that is interrupted twice is resu
     'undo a completed',
   ]);
   await until(async () => (await cadre.client.lockHolder(lock)) === undefined);
-}, 30_000);
+});
 
 test.concurrent.each([3, 6])(
   '%s large outputs do not prevent a resume',
@@ -450,7 +450,7 @@ test.concurrent('a saga that was terminated before its pivot is undone, however 
   const resumed = await cadre.client.resumeSaga(handle.workflowId);
   await expect(resumed.result()).rejects.toMatchObject({ type: 'TerminatedBefore' });
   expect(times(handle, 'undo')).toBe(11);
-}, 30_000);
+});
 
 test.concurrent.each(['cancelled', 'failed'] as const)(
   'a terminated saga continues without a step that was %s, and completes',
@@ -519,7 +519,7 @@ test.concurrent('a step can be repeated after its lock was held', async () => {
 // These tests run one after the other, because they keep the worker busy.
 test('large inputs of compensations are sent', async () => {
   expect(await endOf(await start('largeUndoing'))).toMatchObject({ message: 'after all steps' });
-}, 40_000);
+});
 
 test('long failure messages are kept in the next run', async () => {
   const handle = await start('wordyFailures', { goOn: true });
@@ -527,7 +527,7 @@ test('long failure messages are kept in the next run', async () => {
     message: 'in the second run',
   });
   expect(times(handle, 'undo a')).toBe(1);
-}, 60_000);
+});
 
 test('long failure messages do not prevent a resume', async () => {
   const handle = await start('wordyFailures', { goOn: false });
@@ -536,7 +536,7 @@ test('long failure messages do not prevent a resume', async () => {
   const resumed = await cadre.client.resumeSaga(handle.workflowId);
   await expect(resumed.result()).rejects.toMatchObject({ type: 'TerminatedBefore' });
   expect(times(handle, 'undo a')).toBe(1);
-}, 90_000);
+});
 
 // This test runs alone, because its sweep also resumes tasks that other tests terminate.
 test('a run after a reset has the completed steps, and no sweep undoes them', async () => {
@@ -568,7 +568,7 @@ test('a run after a reset has the completed steps, and no sweep undoes them', as
     'undo long unknown',
     'undo quick completed',
   ]);
-}, 40_000);
+});
 
 test.each(DELAYED)('a time limit starts when %s can start', async (what) => {
   const handle = delayed.get(what) as Started;

@@ -84,7 +84,7 @@ beforeAll(async () => {
     workflowsPath: join(__dirname, 'workflows.ts'),
   });
   ({ client } = cadre);
-}, 120_000);
+});
 
 beforeEach(() => {
   effects = [];
