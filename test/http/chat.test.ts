@@ -10,7 +10,6 @@ import { ModelGate } from '../support/model-gate';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
 import { BrowserChat } from './browser-chat';
 
-jest.setTimeout(120_000);
 const model = modelOfFile();
 const effects: unknown[] = [];
 const common = { description: 'For tests', model: 'openai/gpt-5-mini', instructions: 'Help.' };

@@ -16,8 +16,6 @@ import { longTest } from '../support/long';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
 import { shownParts } from '../support/shown-parts';
 
-jest.setTimeout(90_000);
-
 const common = {
   description: 'an agent',
   instructions: 'Do what the step says.',

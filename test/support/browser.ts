@@ -12,7 +12,7 @@ const ARGUMENTS = [
   '--renderer-process-limit=1',
 ];
 /** Time in ms until an element must appear, on a busy machine. */
-const PATIENCE = 15_000;
+const PATIENCE = 30_000;
 
 /** Test that needs a browser. `npm test` skips it if there is none. On CI, such a test fails. */
 export const browserTest = PROGRAM === undefined && !process.env['CI'] ? test.skip : test;

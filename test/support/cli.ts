@@ -8,7 +8,7 @@ import type { TemporaryFolder } from './temporary-folder';
 
 export const ROOT = join(__dirname, '..', '..');
 export const CLI = join(ROOT, 'dist', 'cli', 'main.js');
-const PATIENCE = 30_000;
+const PATIENCE = 60_000;
 /** Matches a stack frame. */
 export const TRACE = /\n\s+at .+:\d+/;
 

@@ -17,7 +17,6 @@ import { longTest } from '../support/long';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
 import { TemporaryFolder } from '../support/temporary-folder';
 
-jest.setTimeout(120_000);
 const model = modelOfFile();
 const folder = new TemporaryFolder();
 const hooked: (QuestionEvent | EndEvent)[] = [];
