@@ -41,6 +41,24 @@ test('a feed reports a failed request, and continues with running steps and thei
   expect(items.at(-1)).toEqual({ kind: 'ended' });
 });
 
+test('a feed repeats no text after its stream has failed', async () => {
+  released = false;
+  const task = await cadre.client.startSaga({ name: 'a broken speech', steps: [step('a', 'speaker')] });
+  const stream = task.stream.bind(task);
+  jest.spyOn(task, 'stream').mockImplementationOnce(async function* (options) {
+    for await (const piece of stream(options)) {
+      yield { ...piece, text: piece.text.slice(0, 2) };
+      throw new Error('connection lost');
+    }
+  });
+  let text = '';
+  for await (const item of taskFeed(task, 0, new AbortController().signal)) {
+    if (item.kind === 'text') text += item.text.text;
+    released = text.length > 10;
+  }
+  expect(text).toMatch(/^(word )+$/);
+});
+
 test('the beginning of a large value is shown without reading the whole value', async () => {
   const api = new TeamApi(cadre.client, {
     info: { version: '0', user: 'anna' },

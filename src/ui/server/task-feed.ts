@@ -29,8 +29,8 @@ export async function* taskFeed(
     () => end({ kind: 'ended' }),
     (error: unknown) => end({ kind: 'failed', failure: pageFailure(error) }),
   );
-  // The events report a lost server. The page then connects again, and gets the text from its start.
-  readText(task, over, channel).catch(() => undefined);
+  const sent = new Map<string, number>();
+  void retrying(() => readText(task, over, channel, sent), over);
   void retrying(() => watchPending(task, over, channel), over);
   try {
     for await (const items of channel) yield* grouped(items);
@@ -56,8 +56,22 @@ async function readEvents(task: TaskHandle, after: number, signal: AbortSignal, 
   for await (const event of task.events({ follow: true, signal })) if (event.number > after) to.push(event);
 }
 
-async function readText(task: TaskHandle, signal: AbortSignal, to: Sink): Promise<void> {
-  for await (const text of task.stream({ signal })) to.push({ kind: 'text', text });
+/** A stream always begins at the start of the task. `sent` counts the characters per step that the page has. */
+async function readText(
+  task: TaskHandle,
+  signal: AbortSignal,
+  to: Sink,
+  sent: Map<string, number>,
+): Promise<void> {
+  const read = new Map<string, number>();
+  for await (const piece of task.stream({ signal })) {
+    const before = read.get(piece.step) ?? 0;
+    const text = piece.text.slice((sent.get(piece.step) ?? 0) - before);
+    read.set(piece.step, before + piece.text.length);
+    if (text === '') continue;
+    sent.set(piece.step, before + piece.text.length);
+    to.push({ kind: 'text', text: { ...piece, text } });
+  }
 }
 
 /**
