@@ -5,6 +5,7 @@ import { defineAgent } from '../../src/activities/define-agent';
 import { taskAccount } from '../../src/core/budget/budget';
 import { TestCadre, callAgent } from '../../src/testing';
 import { agent, step } from '../support/agents';
+import { until } from '../support/cli';
 
 const shout = defineAgent({
   name: 'shout',
@@ -131,7 +132,8 @@ describe('TestCadre', () => {
   test('reads the budget of a task', async () => {
     const plan = { steps: [step('a', 'shout', { input: { text: 'hi' } })] };
     const task = await cadre.client.start({ goal: 'shout', plan, budget: { steps: 5 } });
-    await task.result();
+    // `result` lets the server skip time, and it may then skip past the end of the account.
+    await until(async () => (await task.describe()).state.phase.kind === 'completed');
     const { state } = await cadre.client.budgets.read(taskAccount((await task.describe()).state.root));
     expect(state).toMatchObject({ limits: { steps: 5 }, reserved: { steps: 1 } });
   });
