@@ -84,8 +84,9 @@ function writer(
 /** Returns the agents with a breaker or a daily budget. Their state outlasts a task, so paths cannot share them. */
 function agentsOfPath(path: string): AnyAgent[] {
   const breaker = { minimumCalls: 2, window: { calls: 2 }, cooldown: '10 minutes' } as const;
+  const patient = { initialInterval: 200, maximumAttempts: 10 };
   return [
-    agent(`guarded-${path}`, { policy: { retry, breaker, onOpen: { fallback: 'substitute' } } }),
+    agent(`guarded-${path}`, { policy: { retry: patient, breaker, onOpen: { fallback: 'substitute' } } }),
     writer(`capped-${path}`, { budget: { calls: 3 } }),
   ];
 }
