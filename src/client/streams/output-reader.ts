@@ -149,9 +149,11 @@ class OutputReader {
     const entry = parseEntry(line);
     if (entry === undefined) return true;
     if (entry.scheduled > this.output.time) return false;
-    if (event === undefined || event.time > this.output.time) return true;
-    // The events that plan and schedule a step may have the same time.
-    return !STARTING.has(event.type) && (entry.kind !== 'act' || this.output.hasStep(entry.step));
+    if (event !== undefined && event.time > this.output.time) return true;
+    // The events that plan and schedule a step may have the same time, and they arrive one by one.
+    const isPlanned = entry.kind !== 'act' || this.output.hasStep(entry.step);
+    if (event === undefined) return isPlanned || entry.scheduled < this.output.time;
+    return isPlanned && !STARTING.has(event.type);
   }
 
   private useLine(): OutputItem[] {
