@@ -58,6 +58,18 @@ export const FAILURES = {
     retryable: true,
     fix: 'Make sure that this machine can reach and write to the artifact store (CADRE_ARTIFACTS). `cadre doctor` shows the problem.',
   },
+  EncryptionKeyMissing: {
+    retryable: true,
+    fix: 'Add the key to CADRE_ENCRYPTION_KEYS or `encryptionKeys`, for all workers and clients. No data was lost.',
+  },
+  KeyServiceUnavailable: {
+    retryable: true,
+    fix: 'Make sure that the function `encryptionKeys` can reach its key service and returns ID:BASE64[,ID:BASE64].',
+  },
+  DecryptionFailed: {
+    retryable: false,
+    fix: 'The key is correct, but the stored data was changed. Restore it from a backup.',
+  },
   EffectInvalid: {
     retryable: false,
     fix: 'Give each effect of a step a unique name of 1 to 100 characters and a `run` function.',
