@@ -5,6 +5,7 @@
  * 1. A line whose `append` has resolved is read by every later reader, whatever other writes have failed.
  * 2. A writer's `append` resolves only if the writer knows all lines before it. A worker that was given up for
  *    dead therefore cannot continue next to its successor.
+ * 3. An encrypted line is skipped only if it is the torn end of a write. Any other unreadable one is an error.
  */
 import { randomUUID } from 'node:crypto';
 import { mkdir, open, readFile, readdir, rm } from 'node:fs/promises';
@@ -15,6 +16,9 @@ import { codeOf } from '../core/error-code';
 import { CadreError } from '../core/failures';
 import { type ArtifactStore, FileArtifactStore } from './artifact-store';
 import { recordPath } from './artifact-path';
+import type { Keyring } from './encryption/keyring';
+import { layersOf } from './encryption/overlay';
+import { kindOfLine, openLines, sealLines } from './encryption/sealed-lines';
 
 export interface Journal {
   /** Returns the lines of all parts that were written before, in order. */
@@ -29,11 +33,14 @@ export interface Journal {
   remove(): Promise<void>;
 }
 
-/** Opens the journal `name`, as files for a store in a folder, or as records in any other store. */
+/**
+ * Opens the journal `name`, as files for a store in a folder, or as records in any other store. An encrypted store
+ * keeps its class, so enabling encryption does not change the kind.
+ */
 export function openJournal(artifacts: ArtifactStore, name: string): Journal {
   const parts =
     artifacts instanceof FileArtifactStore
-      ? new FileParts(join(artifacts.folder, recordPath(name)))
+      ? new EncryptedParts(new FileParts(join(artifacts.folder, recordPath(name))), layersOf(artifacts).keyring, name)
       : new RecordParts(artifacts, name);
   return new GroupedJournal(parts);
 }
@@ -111,6 +118,57 @@ function parsed(text: string): unknown[] {
   });
 }
 
+/** Line before the text that continues a journal. It shows that the line before it may be torn. */
+const CONTINUED = '#\n';
+
+/** Encrypts each write as one line. Without a keyring, it writes clear lines and refuses encrypted ones. */
+class EncryptedParts implements Parts {
+  private readonly context: string;
+
+  constructor(
+    private readonly parts: Parts,
+    private readonly keyring: Keyring | undefined,
+    private readonly name: string,
+  ) {
+    this.context = `journal:${name}`;
+  }
+
+  async read(): Promise<string> {
+    return this.decrypt(await this.parts.read());
+  }
+
+  async claim(): Promise<string> {
+    return this.decrypt(await this.parts.claim());
+  }
+
+  async write(text: string): Promise<void> {
+    const { keyring, context } = this;
+    return this.parts.write(keyring === undefined ? text : `${await sealLines(keyring, text, context)}\n`);
+  }
+
+  close(): Promise<void> {
+    return this.parts.close();
+  }
+
+  remove(): Promise<void> {
+    return this.parts.remove();
+  }
+
+  private async decrypt(text: string): Promise<string> {
+    const lines = text.split('\n').filter((line) => line !== '');
+    if (lines.every((line) => kindOfLine(line) === 'clear')) return text;
+    // Clear journals of earlier versions do not mark torn lines.
+    const first = lines.findIndex((line) => kindOfLine(line) !== 'clear');
+    const opened = lines.map(async (line, index) => {
+      if (kindOfLine(line) === 'sealed') return openLines(this.keyring, line, this.context);
+      const isLast = lines[index + 1]?.startsWith('#') ?? true;
+      if (index < first || isLast || line.startsWith('#') || parsed(line).length > 0) return [line];
+      throw new CadreError('DecryptionFailed', `The journal ${this.name} was changed`);
+    });
+    return (await Promise.all(opened)).flat().join('\n');
+  }
+}
+
 function superseded(name: string): CadreError {
   return new CadreError('ArtifactsUnavailable', `Another worker has taken over the journal ${name}`);
 }
@@ -142,14 +200,14 @@ class FileParts implements Parts {
   async claim(): Promise<string> {
     await this.use(() => Promise.resolve());
     const text = await this.read();
-    this.prefix = `#${text.length}\n`;
+    this.prefix = `#${text.length}\n${text === '' ? '' : CONTINUED}`;
     return text;
   }
 
   async write(text: string): Promise<void> {
     const { prefix } = this;
     // A failed write may leave a part of a line.
-    this.prefix = '\n';
+    this.prefix = `\n${CONTINUED}`;
     const names = await this.use(async (file) => {
       await file.appendFile(prefix + text);
       return (await Promise.all([this.names(), file.datasync()]))[0];

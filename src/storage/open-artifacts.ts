@@ -1,6 +1,8 @@
 import { CadreError } from '../core/failures';
 import { type ArtifactStore, FileArtifactStore } from './artifact-store';
 import { awsCredentials } from './aws-credentials';
+import { encryptArtifacts } from './encryption/encrypt-artifacts';
+import { type Keyring, openKeyring } from './encryption/keyring';
 import { type Environment, artifactsFolder } from './folders';
 import { S3ArtifactStore } from './s3-artifact-store';
 import type { S3BucketOptions } from './s3-bucket';
@@ -13,13 +15,16 @@ const FORM = 's3://BUCKET/PREFIX?endpoint=URL&region=REGION';
  * `artifacts` in the data folder.
  *
  * For S3, the default region is `AWS_REGION` or `AWS_DEFAULT_REGION`. The credentials come from AWS's
- * standard chain: variables, profiles, SSO, or the role of the container or instance. Throws InputInvalid.
+ * standard chain: variables, profiles, SSO, or the role of the container or instance.
+ *
+ * `keyring` encrypts the store. Default: the keys in `CADRE_ENCRYPTION_KEYS`. Throws InputInvalid and ConfigInvalid.
  */
-export function openArtifacts(environment: Environment = process.env): ArtifactStore {
+export function openArtifacts(environment: Environment = process.env, keyring: Keyring | undefined = openKeyring(undefined, environment)): ArtifactStore {
   const own = environment['CADRE_ARTIFACTS'];
-  return own?.startsWith('s3:')
+  const store = own?.startsWith('s3:')
     ? new S3ArtifactStore(bucketOf('CADRE_ARTIFACTS', own, environment))
     : new FileArtifactStore(artifactsFolder(environment));
+  return encryptArtifacts(store, keyring);
 }
 
 /** Parses the S3 address in the environment variable `variable`. Throws InputInvalid. */

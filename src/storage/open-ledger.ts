@@ -1,5 +1,7 @@
 import { existsSync } from 'node:fs';
 import type { EffectLedger } from './effect-ledger';
+import { encryptLedger } from './encryption/encrypt-ledger';
+import { type Keyring, openKeyring } from './encryption/keyring';
 import { FileLedger } from './file-ledger';
 import { type Environment, ledgerFile } from './folders';
 import { bucketOf } from './open-artifacts';
@@ -11,9 +13,14 @@ export type NamedLedger = EffectLedger & (FileLedger | S3Ledger);
 /**
  * Returns the effect ledger in `CADRE_LEDGER`: a file, or `s3://BUCKET/PREFIX?endpoint=URL&region=REGION`. By
  * default, the ledger is in the artifacts' bucket if there is one, otherwise in the file `ledger.db` in the
- * data folder. Throws InputInvalid.
+ * data folder. `keyring` encrypts it. Default: the keys in `CADRE_ENCRYPTION_KEYS`. Throws InputInvalid and
+ * ConfigInvalid.
  */
-export function openLedger(environment: Environment = process.env): NamedLedger {
+export function openLedger(environment: Environment = process.env, keyring: Keyring | undefined = openKeyring(undefined, environment)): NamedLedger {
+  return encryptLedger(openPlainLedger(environment), keyring);
+}
+
+function openPlainLedger(environment: Environment): NamedLedger {
   const { CADRE_LEDGER: own, CADRE_ARTIFACTS: artifacts = '' } = environment;
   const variable = own ? 'CADRE_LEDGER' : 'CADRE_ARTIFACTS';
   const address = own || artifacts;

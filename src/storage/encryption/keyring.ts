@@ -44,13 +44,14 @@ const TAG_BYTES = 16;
 const KEY_ID = /^[\w.-]{1,32}$/;
 
 interface Key {
+  readonly id: string;
   readonly secret: KeyObject;
   /** The bytes before the nonce. */
   readonly header: Buffer;
 }
 
-/** Keys by id. The first one encrypts. */
-type Keys = ReadonlyMap<string, Key>;
+/** The first key encrypts. Ids may repeat, so that data stays readable if two workers had different values. */
+type Keys = readonly Key[];
 
 /**
  * Returns the keyring for `keys`, or else for `CADRE_ENCRYPTION_KEYS`. Returns undefined if neither is set.
@@ -71,6 +72,11 @@ export function isSealed(bytes: Uint8Array): boolean {
   return MAGIC.equals(bytes.subarray(0, MAGIC.length));
 }
 
+/** Returns true if one key has encrypted both. */
+export function haveSameKey(one: Uint8Array, other: Uint8Array): boolean {
+  return Buffer.compare(headerOf(one), headerOf(other)) === 0;
+}
+
 /** Returns the error for encrypted `bytes` in a process that has no keys. */
 export function keyMissing(bytes: Uint8Array): CadreError {
   const id = keyIdOf(bytes);
@@ -88,7 +94,7 @@ class AesKeyring implements Keyring {
   }
 
   async seal(bytes: Uint8Array, context: string): Promise<Uint8Array> {
-    const [first] = (this.#keys ?? (await this.#reload())).values();
+    const [first] = this.#keys ?? (await this.#reload());
     const { secret, header } = first as Key;
     const nonce = randomBytes(NONCE_BYTES);
     const cipher = createCipheriv('aes-256-gcm', secret, nonce);
@@ -98,11 +104,11 @@ class AesKeyring implements Keyring {
 
   async open(bytes: Uint8Array, context: string): Promise<Uint8Array> {
     const id = keyIdOf(bytes);
-    const start = MAGIC.length + 1 + (id?.length ?? 0) + CHECK_BYTES;
+    const header = headerOf(bytes);
+    const start = header.length;
     if (id === undefined || bytes.length < start + NONCE_BYTES + TAG_BYTES) {
       throw new CadreError('DecryptionFailed', 'The encrypted data is incomplete or has an unknown format');
     }
-    const header = bytes.subarray(0, start);
     const secret = await this.#secretFor(id, header);
     const nonce = bytes.subarray(start, start + NONCE_BYTES);
     const decipher = createDecipheriv('aes-256-gcm', secret, nonce, { authTagLength: TAG_BYTES });
@@ -118,15 +124,13 @@ class AesKeyring implements Keyring {
   }
 
   async #secretFor(id: string, header: Uint8Array): Promise<KeyObject> {
-    const cached = this.#keys?.get(id);
-    if (cached?.header.equals(header)) return cached.secret;
-    const keys = await this.#reload();
-    const key = keys.get(id);
-    if (key?.header.equals(header)) return key.secret;
-    const problem =
-      key === undefined
-        ? `this process has only ${[...keys.keys()].map((known) => `"${known}"`).join(', ')}`
-        : 'this process has a different key with that id';
+    const matches = (key: Key): boolean => key.header.equals(header);
+    const found = this.#keys?.find(matches) ?? (await this.#reload()).find(matches);
+    if (found !== undefined) return found.secret;
+    const ids = (this.#keys ?? []).map((key) => key.id);
+    const problem = ids.includes(id)
+      ? 'this process has a different key with that id'
+      : `this process has only "${ids.join('", "')}"`;
     throw new CadreError(
       'EncryptionKeyMissing',
       `The data is encrypted with the key "${id}", but ${problem}`,
@@ -144,7 +148,12 @@ class AesKeyring implements Keyring {
   }
 }
 
-function keyIdOf(bytes: Uint8Array): string | undefined {
+function headerOf(bytes: Uint8Array): Uint8Array {
+  return bytes.subarray(0, MAGIC.length + 1 + (bytes[MAGIC.length] ?? 0) + CHECK_BYTES);
+}
+
+/** Returns the id of the key that has encrypted `bytes`. */
+export function keyIdOf(bytes: Uint8Array): string | undefined {
   if (!isSealed(bytes)) return undefined;
   const from = MAGIC.length + 1;
   const id = Buffer.from(bytes.subarray(from, from + (bytes[MAGIC.length] ?? 0))).toString('latin1');
@@ -171,13 +180,12 @@ function parseKeys(text: unknown, source: string): Keys {
       `Expected ${source} to be ID:BASE64[,ID:BASE64], but ${problem}. Create a key with \`openssl rand -base64 32\``,
     );
   if (typeof text !== 'string') throw invalid(`its type is ${typeof text}`);
-  const keys = new Map<string, Key>();
+  const keys: Key[] = [];
   for (const [index, entry] of text.split(',').entries()) {
     const [id = '', base64, ...rest] = entry.trim().split(':');
     const which = `entry ${index + 1}`;
     if (base64 === undefined || rest.length > 0) throw invalid(`${which} does not have exactly one ":"`);
     if (!KEY_ID.test(id)) throw invalid(`the id of ${which} is not 1 to 32 letters, digits, ".", "_" or "-"`);
-    if (keys.has(id)) throw invalid(`${which} repeats an id`);
     if (!/^[\w+/-]*={0,2}$/.test(base64)) throw invalid(`the key of ${which} is not base64`);
     const bytes = Buffer.from(base64, 'base64');
     if (bytes.length !== KEY_BYTES) {
@@ -185,7 +193,7 @@ function parseKeys(text: unknown, source: string): Keys {
     }
     const check = createHmac('sha256', bytes).update('cadre key check').digest().subarray(0, CHECK_BYTES);
     const header = Buffer.concat([MAGIC, Buffer.of(id.length), Buffer.from(id), check]);
-    keys.set(id, { secret: createSecretKey(bytes), header });
+    keys.push({ id, secret: createSecretKey(bytes), header });
   }
   return keys;
 }

@@ -1,6 +1,10 @@
 import { join } from 'node:path';
 import { CadreError } from '../../core/failures';
 import { type ArtifactStore, FileArtifactStore } from '../artifact-store';
+import { encryptArtifacts } from '../encryption/encrypt-artifacts';
+import { encryptStreams } from '../encryption/encrypt-streams';
+import { type Keyring, openKeyring } from '../encryption/keyring';
+import { layersOf } from '../encryption/overlay';
 import type { Environment } from '../folders';
 import { FileStreamStore } from './file-stream-store';
 import { RecordStreamStore } from './record-stream-store';
@@ -9,12 +13,13 @@ import { STREAMS_FOLDER, type StreamStore } from './stream-store';
 
 /**
  * Returns the stream store in `CADRE_STREAMS`. Default: a store in the folder or bucket of `artifacts`. Connects on
- * first use. The caller must close it. Throws InputInvalid.
+ * first use. The caller must close it. `keyring` encrypts it. Default: the keyring of `artifacts`, or the keys in
+ * `CADRE_ENCRYPTION_KEYS`. Throws InputInvalid and ConfigInvalid.
  */
-export function openStreams(artifacts: ArtifactStore, environment: Environment = process.env): StreamStore {
+export function openStreams(artifacts: ArtifactStore, environment: Environment = process.env, keyring: Keyring | undefined = layersOf(artifacts).keyring ?? openKeyring(undefined, environment)): StreamStore {
   const address = environment['CADRE_STREAMS'];
   if (address) {
-    if (/^rediss?:\/\/./.test(address) && URL.canParse(address)) return new RedisStreamStore(address);
+    if (/^rediss?:\/\/./.test(address) && URL.canParse(address)) return encryptStreams(new RedisStreamStore(address), keyring);
     // The message does not contain the address, because it may contain a password.
     throw new CadreError(
       'InputInvalid',
@@ -22,6 +27,6 @@ export function openStreams(artifacts: ArtifactStore, environment: Environment =
     );
   }
   return artifacts instanceof FileArtifactStore
-    ? new FileStreamStore(join(artifacts.folder, STREAMS_FOLDER))
-    : new RecordStreamStore(artifacts);
+    ? encryptStreams(new FileStreamStore(join(artifacts.folder, STREAMS_FOLDER)), keyring)
+    : new RecordStreamStore(encryptArtifacts(artifacts, keyring));
 }
