@@ -2,7 +2,10 @@ import type { FailureType } from './failures';
 import { isRecord } from './json';
 
 /** Failures that end when the process gets the key. */
-const KEY_FAILURES: readonly unknown[] = ['EncryptionKeyMissing', 'KeyServiceUnavailable'] satisfies FailureType[];
+const KEY_FAILURES: readonly unknown[] = [
+  'EncryptionKeyMissing',
+  'KeyServiceUnavailable',
+] satisfies FailureType[];
 const CAUSES_MAXIMUM = 8;
 
 /** Returns `error` or its cause, if it reports that an encryption key is missing, wrong or cannot be fetched. */

@@ -18,7 +18,7 @@ import { type ArtifactStore, FileArtifactStore } from './artifact-store';
 import { recordPath } from './artifact-path';
 import type { Keyring } from './encryption/keyring';
 import { layersOf } from './encryption/overlay';
-import { kindOfLine, openLines, sealLines } from './encryption/sealed-lines';
+import { kindOfLine, looksSealed, openLines, sealLines } from './encryption/sealed-lines';
 
 export interface Journal {
   /** Returns the lines of all parts that were written before, in order. */
@@ -40,7 +40,11 @@ export interface Journal {
 export function openJournal(artifacts: ArtifactStore, name: string): Journal {
   const parts =
     artifacts instanceof FileArtifactStore
-      ? new EncryptedParts(new FileParts(join(artifacts.folder, recordPath(name))), layersOf(artifacts).keyring, name)
+      ? new EncryptedParts(
+          new FileParts(join(artifacts.folder, recordPath(name))),
+          layersOf(artifacts).keyring,
+          name,
+        )
       : new RecordParts(artifacts, name);
   return new GroupedJournal(parts);
 }
@@ -156,9 +160,9 @@ class EncryptedParts implements Parts {
 
   private async decrypt(text: string): Promise<string> {
     const lines = text.split('\n').filter((line) => line !== '');
-    if (lines.every((line) => kindOfLine(line) === 'clear')) return text;
-    // Clear journals of earlier versions do not mark torn lines.
-    const first = lines.findIndex((line) => kindOfLine(line) !== 'clear');
+    // Torn lines before the first encrypted one are skipped, because earlier versions did not mark them.
+    const first = lines.findIndex(looksSealed);
+    if (first === -1) return text;
     const opened = lines.map(async (line, index) => {
       if (kindOfLine(line) === 'sealed') return openLines(this.keyring, line, this.context);
       const isLast = lines[index + 1]?.startsWith('#') ?? true;

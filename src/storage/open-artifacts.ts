@@ -19,7 +19,10 @@ const FORM = 's3://BUCKET/PREFIX?endpoint=URL&region=REGION';
  *
  * `keyring` encrypts the store. Default: the keys in `CADRE_ENCRYPTION_KEYS`. Throws InputInvalid and ConfigInvalid.
  */
-export function openArtifacts(environment: Environment = process.env, keyring: Keyring | undefined = openKeyring(undefined, environment)): ArtifactStore {
+export function openArtifacts(
+  environment: Environment = process.env,
+  keyring: Keyring | undefined = openKeyring(undefined, environment),
+): ArtifactStore {
   const own = environment['CADRE_ARTIFACTS'];
   const store = own?.startsWith('s3:')
     ? new S3ArtifactStore(bucketOf('CADRE_ARTIFACTS', own, environment))

@@ -16,7 +16,10 @@ export type NamedLedger = EffectLedger & (FileLedger | S3Ledger);
  * data folder. `keyring` encrypts it. Default: the keys in `CADRE_ENCRYPTION_KEYS`. Throws InputInvalid and
  * ConfigInvalid.
  */
-export function openLedger(environment: Environment = process.env, keyring: Keyring | undefined = openKeyring(undefined, environment)): NamedLedger {
+export function openLedger(
+  environment: Environment = process.env,
+  keyring: Keyring | undefined = openKeyring(undefined, environment),
+): NamedLedger {
   return encryptLedger(openPlainLedger(environment), keyring);
 }
 

@@ -16,7 +16,9 @@ export function withHiddenName(effect: Effect): Effect {
 /** Returns the name of the effect's entry. `exists`: true if the ledger has an entry with that name. */
 export function storedName(effect: Effect, exists: (name: string) => boolean): string {
   const { action, agent, name } = effect;
-  const hash = `sha256:${createHash('sha256').update(JSON.stringify([action, agent, name])).digest('hex')}`;
+  const hash = `sha256:${createHash('sha256')
+    .update(JSON.stringify([action, agent, name]))
+    .digest('hex')}`;
   const [preferred, other] = HIDDEN in effect ? [hash, name] : [name, hash];
   return exists(other) ? other : preferred;
 }

@@ -25,8 +25,8 @@ export function encryptArtifacts(store: ArtifactStore, keyring: Keyring | undefi
 function methodsOf(layers: Layers<ArtifactStore>): ArtifactStore {
   const { plain, keyring } = layers;
   const preview = (reference: ArtifactReference, length: number): Promise<Uint8Array> =>
-    read(layers, reference, () => plain.preview?.(reference, length) ?? plain.get(reference)).then((content) =>
-      content.subarray(0, length),
+    read(layers, reference, () => plain.preview?.(reference, length) ?? plain.get(reference)).then(
+      (content) => content.subarray(0, length),
     );
   return {
     put: (content) => (keyring === undefined ? plain.put(content) : putCopy(plain, keyring, content)),
@@ -52,7 +52,11 @@ async function decrypt(keyring: Keyring | undefined, name: string, stored: Uint8
   return isSealed(content) ? keyring.open(content, contextOf(name)).catch(() => content) : content;
 }
 
-async function putCopy(plain: ArtifactStore, keyring: Keyring, content: Uint8Array): Promise<ArtifactReference> {
+async function putCopy(
+  plain: ArtifactStore,
+  keyring: Keyring,
+  content: Uint8Array,
+): Promise<ArtifactReference> {
   const reference = await referenceOf(content);
   for (let copy = 1; ; copy += 1) {
     const name = copyName(reference, copy);
@@ -96,7 +100,8 @@ async function readCopies(
     if (stored === undefined) return { problem };
     try {
       const content = await decrypt(keyring, name, stored);
-      if (isSealed(stored) || (await referenceOf(content)).artifact === reference.artifact) return { content };
+      if (isSealed(stored) || (await referenceOf(content)).artifact === reference.artifact)
+        return { content };
       problem = new CadreError('DecryptionFailed', `The artifact ${reference.artifact} was changed`);
     } catch (error) {
       problem = error;

@@ -14,11 +14,17 @@ const PREFIX = 'encrypted:';
  * Returns `ledger` with encryption. Clear outcomes stay readable. Without a keyring, it writes clear outcomes and
  * throws EncryptionKeyMissing for encrypted ones.
  */
-export function encryptLedger<Ledger extends EffectLedger>(ledger: Ledger, keyring: Keyring | undefined): Ledger {
+export function encryptLedger<Ledger extends EffectLedger>(
+  ledger: Ledger,
+  keyring: Keyring | undefined,
+): Ledger {
   return overlay(ledger, keyring, methodsOf);
 }
 
-function methodsOf({ plain, keyring }: Layers<EffectLedger>): Pick<EffectLedger, 'begin' | 'settle' | 'withdraw'> {
+function methodsOf({
+  plain,
+  keyring,
+}: Layers<EffectLedger>): Pick<EffectLedger, 'begin' | 'settle' | 'withdraw'> {
   const marked = (effect: Effect): Effect => (keyring === undefined ? effect : withHiddenName(effect));
   return {
     begin: async (effect, ...intent) => {
@@ -29,7 +35,10 @@ function methodsOf({ plain, keyring }: Layers<EffectLedger>): Pick<EffectLedger,
       return { kind: 'done', outcome: await decrypt(keyring, effect, standing.outcome) };
     },
     settle: async (effect, outcome) => {
-      const settlement = await plain.settle(marked(effect), keyring ? await encrypt(keyring, effect, outcome) : outcome);
+      const settlement = await plain.settle(
+        marked(effect),
+        keyring ? await encrypt(keyring, effect, outcome) : outcome,
+      );
       return { ...settlement, outcome: await decrypt(keyring, effect, settlement.outcome) };
     },
     withdraw: (effect, intentId) => plain.withdraw(marked(effect), intentId),

@@ -30,7 +30,9 @@ export function overlay<Store extends object>(
     get: (_, name) => {
       if (Object.hasOwn(own, name)) return Reflect.get(own, name) as unknown;
       const member: unknown = Reflect.get(layers.plain, name);
-      return typeof member === 'function' && name !== 'constructor' ? (member.bind(layers.plain) as unknown) : member;
+      return typeof member === 'function' && name !== 'constructor'
+        ? (member.bind(layers.plain) as unknown)
+        : member;
     },
     has: (_, name) => name in own || name in layers.plain,
     getPrototypeOf: () => Reflect.getPrototypeOf(layers.plain),

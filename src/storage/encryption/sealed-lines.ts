@@ -14,9 +14,20 @@ export function kindOfLine(line: string): 'clear' | 'sealed' | 'torn' {
   return line.length > 1 && line.endsWith(MARK) ? 'sealed' : 'torn';
 }
 
+/** Returns true if `line` has the start or the end of an encrypted line. */
+export function looksSealed(line: string): boolean {
+  return line.startsWith(MARK) || (line.endsWith(MARK) && !line.includes('"'));
+}
+
 /** Returns the lines in a result of {@link sealLines}. Throws EncryptionKeyMissing and DecryptionFailed. */
-export async function openLines(keyring: Keyring | undefined, line: string, context: string): Promise<string[]> {
+export async function openLines(
+  keyring: Keyring | undefined,
+  line: string,
+  context: string,
+): Promise<string[]> {
   const sealed = Buffer.from(line.slice(1, -1), 'base64');
   if (keyring === undefined) throw keyMissing(sealed);
-  return Buffer.from(await keyring.open(sealed, context)).toString('utf8').split('\n');
+  return Buffer.from(await keyring.open(sealed, context))
+    .toString('utf8')
+    .split('\n');
 }

@@ -16,10 +16,15 @@ import { STREAMS_FOLDER, type StreamStore } from './stream-store';
  * first use. The caller must close it. `keyring` encrypts it. Default: the keyring of `artifacts`, or the keys in
  * `CADRE_ENCRYPTION_KEYS`. Throws InputInvalid and ConfigInvalid.
  */
-export function openStreams(artifacts: ArtifactStore, environment: Environment = process.env, keyring: Keyring | undefined = layersOf(artifacts).keyring ?? openKeyring(undefined, environment)): StreamStore {
+export function openStreams(
+  artifacts: ArtifactStore,
+  environment: Environment = process.env,
+  keyring: Keyring | undefined = layersOf(artifacts).keyring ?? openKeyring(undefined, environment),
+): StreamStore {
   const address = environment['CADRE_STREAMS'];
   if (address) {
-    if (/^rediss?:\/\/./.test(address) && URL.canParse(address)) return encryptStreams(new RedisStreamStore(address), keyring);
+    if (/^rediss?:\/\/./.test(address) && URL.canParse(address))
+      return encryptStreams(new RedisStreamStore(address), keyring);
     // The message does not contain the address, because it may contain a password.
     throw new CadreError(
       'InputInvalid',
