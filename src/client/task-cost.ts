@@ -8,6 +8,7 @@ import { type ModelUsage, totalOf } from '../core/usage';
 import type { ArtifactStore } from '../storage/artifact-store';
 import { CallJournal } from '../storage/call-journal';
 import { mapConcurrently } from './map-concurrently';
+import { isUnreadable } from '../core/key-failure';
 import { omitUndefined } from '../core/omit-undefined';
 
 const READ_AT_ONCE = 8;
@@ -81,7 +82,9 @@ export async function knownUsage(
   const read = async (key: string): Promise<RecordedUsage> => {
     const records = recordsOf(state, key);
     const { action, agent } = records;
-    const usage = await new CallJournal(artifacts, action, agent).usage().catch(() => undefined);
+    const usage = await new CallJournal(artifacts, action, agent)
+      .usage()
+      .catch((error: unknown) => (isUnreadable(error) ? Promise.reject(error) : undefined));
     return { key, ...records, ...omitUndefined({ usage }) };
   };
   const all = await mapConcurrently(unreportedUsage(state), READ_AT_ONCE, read);

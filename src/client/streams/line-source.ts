@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { isUnreadable } from '../../core/key-failure';
 import { orAborted } from '../../core/or-aborted';
 import type { StreamStore } from '../../storage/streams/stream-store';
 
@@ -6,7 +7,7 @@ import type { StreamStore } from '../../storage/streams/stream-store';
 const READ_TIME = 5000;
 const RETRY_INTERVAL = 500;
 
-/** The lines of one stream. An outage of the store only delays them: no method rejects. */
+/** The lines of one stream. An outage of the store only delays them. Methods reject only for lines that cannot be decrypted. */
 export class LineSource {
   /** Lines that have been read and not yet taken. */
   private lines: string[] = [];
@@ -42,7 +43,8 @@ export class LineSource {
         const limit = AbortSignal.any([this.signal, AbortSignal.timeout(READ_TIME)]);
         if (!(await orAborted(this.read(), limit))) return;
       }
-    } catch {
+    } catch (error) {
+      if (isUnreadable(error)) throw error;
       this.isDown = true;
     }
   }
@@ -54,7 +56,8 @@ export class LineSource {
       try {
         if (await this.read(this.isDown ? undefined : signal)) onLines();
         this.isDown = false;
-      } catch {
+      } catch (error) {
+        if (isUnreadable(error)) throw error;
         await delay(RETRY_INTERVAL, undefined, { signal }).catch(() => undefined);
       }
     }

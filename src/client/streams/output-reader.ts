@@ -6,6 +6,7 @@
  * 3. A reader with a cursor reads everything before it again, silently, to learn what its caller has received. If
  *    these lines are lost, it starts again and sends a `reset` for each step.
  */
+import { isUnreadable } from '../../core/key-failure';
 import { parseEntry } from '../../core/streams/entry';
 import type { TaskEventType } from '../../core/task/event';
 import type { LoggedTaskEvent } from '../../core/task/projection';
@@ -75,6 +76,7 @@ class OutputReader {
   /** Received events. Those that have been used are cleared. */
   private readonly events: (LoggedTaskEvent | undefined)[] = [];
   private logEnd: { readonly error?: unknown } | undefined;
+  private linesEnd: { readonly error: unknown } | undefined;
   private readonly used = { events: 0, lines: 0, checksum: 0 };
   /** Number of events that had been received when the store was last read to its end. */
   private caughtUp = 0;
@@ -95,7 +97,7 @@ class OutputReader {
     void this.receiveEvents();
     if (from !== undefined) yield* await this.resume(from);
     if (this.options.follow === false) await this.catchUp();
-    else void this.lines.follow(() => this.wake());
+    else void this.receiveLines();
     while (!this.signal.aborted) {
       const event = this.events[this.used.events];
       if (this.isLineNext(event)) yield* this.useLine();
@@ -169,7 +171,7 @@ class OutputReader {
     this.events[this.used.events] = undefined;
     this.used.events += 1;
     const parts = await this.output.addEvent(event).catch((error: unknown) => {
-      if (this.options.tolerant === true) return [];
+      if (this.options.tolerant === true && !isUnreadable(error)) return [];
       throw error;
     });
     return [...this.itemsOf(parts, 'event'), { kind: 'event', event, canStop: this.output.canStop }];
@@ -199,14 +201,24 @@ class OutputReader {
     await this.lines.catchUp();
   }
 
-  /** Returns false if the log has ended. Throws its error. */
+  /** Returns false if the log has ended. Throws its error, or that of the lines. */
   private async waitForMore(): Promise<boolean> {
+    if (this.linesEnd !== undefined) throw this.linesEnd.error;
     if (this.logEnd !== undefined && 'error' in this.logEnd) throw this.logEnd.error;
     if (this.logEnd !== undefined) return false;
     await new Promise<void>((resolve) => {
       this.wake = resolve;
     });
     return true;
+  }
+
+  private async receiveLines(): Promise<void> {
+    try {
+      await this.lines.follow(() => this.wake());
+    } catch (error) {
+      this.linesEnd = { error };
+      this.wake();
+    }
   }
 
   private async receiveEvents(): Promise<void> {

@@ -2,6 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { TaskHandle } from '../../client/task-handle';
 import type { PendingStep } from '../../client/task-description';
+import { isUnreadable } from '../../core/key-failure';
 import type { LoggedTaskEvent } from '../../core/task/projection';
 import type { FeedItem } from '../api';
 import { Channel } from './channel';
@@ -25,13 +26,11 @@ export async function* taskFeed(
     channel.push(last);
     channel.close();
   };
-  void readEvents(task, after, over, channel).then(
-    () => end({ kind: 'ended' }),
-    (error: unknown) => end({ kind: 'failed', failure: pageFailure(error) }),
-  );
+  const fail = (error: unknown): void => end({ kind: 'failed', failure: pageFailure(error) });
+  void readEvents(task, after, over, channel).then(() => end({ kind: 'ended' }), fail);
   const sent = new Map<string, number>();
-  void retrying(() => readText(task, over, channel, sent), over);
-  void retrying(() => watchPending(task, over, channel), over);
+  void retrying(() => readText(task, over, channel, sent), over).catch(fail);
+  void retrying(() => watchPending(task, over, channel), over).catch(fail);
   try {
     for await (const items of channel) yield* grouped(items);
   } finally {
@@ -41,12 +40,13 @@ export async function* taskFeed(
 
 type Sink = Channel<FeedItem | LoggedTaskEvent>;
 
-/** Runs `read` again after each error, until it completes or `signal` aborts. Never rejects. */
+/** Runs `read` again after each error, until it completes or `signal` aborts. Rejects if data cannot be decrypted. */
 async function retrying(read: () => Promise<void>, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     try {
       return await read();
-    } catch {
+    } catch (error) {
+      if (isUnreadable(error)) throw error;
       await delay(LOOK_INTERVAL, undefined, { signal }).catch(() => undefined);
     }
   }
