@@ -3,8 +3,11 @@ import { checkSchedules } from './schedules';
 import { type CommonFlags, withCommonOptions } from '../../connection-options';
 import type { Execute } from '../../execute';
 import { EXIT } from '../../exit';
+import { openKeyring } from '../../../storage/encryption/keyring';
+import { openArtifacts } from '../../../storage/open-artifacts';
 import { type Output, table } from '../../output';
 import { configOf, locateServer } from '../../session';
+import { checkEncryption } from './encryption';
 import { type Finding, attempt, ok } from './finding';
 import { checkBundle, checkNode, checkTemporalSdk } from './installation';
 import { checkAgentModels, checkModel, checkPrices } from './model';
@@ -41,6 +44,17 @@ async function doctor(flags: CommonFlags, output: Output): Promise<number> {
     const names = loaded.agents.map(({ name }) => name).join(', ');
     add(ok('configuration', `${loaded.file ?? 'no configuration file'}; cadre "${loaded.cadre}": ${names}`));
     return loaded;
+  });
+  await attempt('encryption', add, async () => {
+    // Without keys, an invalid address of the store is only reported above.
+    const keyring = openKeyring(undefined);
+    if (
+      keyring === undefined &&
+      findings.some(({ check, kind }) => check === 'artifacts' && kind === 'failed')
+    )
+      return;
+    const finding = await checkEncryption(openArtifacts(), keyring);
+    if (finding !== undefined) add(finding);
   });
   const prices = await attempt('prices', add, () => checkPrices(add));
   await attempt('model', add, () => checkModel(prices, add));
