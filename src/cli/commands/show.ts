@@ -5,7 +5,7 @@ import type { PendingStep, TaskDescription } from '../../client/task-description
 import type { TaskHandle } from '../../client/task-handle';
 import { CadreError, fixFor } from '../../core/failures';
 import { assertNever } from '../../core/json';
-import { REFUSAL_WORDS, waitsFor } from '../../core/breaker/refusal';
+import { waitsFor, whyWaiting } from '../../core/breaker/refusal';
 import { oneLine, truncate } from '../../core/one-line';
 import { shortHash, statusWords } from '../../core/task/details';
 import { type StepState, type TaskState, isOpen, isUnwinding, stepState } from '../../core/task/state';
@@ -263,7 +263,7 @@ function stepWords(step: StepState, id: string, waiting: ReadonlyMap<string, Pen
 /** Returns why the breaker refuses the step, and how long the step waits. */
 function refusedWords(refused: StepState & { kind: 'refused' }, until = Date.now()): string {
   const left = duration(Math.max(0, until - Date.now()));
-  return `waits ${left} for ${waitsFor(refused)}: ${REFUSAL_WORDS[refused.why]}`;
+  return `waits ${left} for ${waitsFor(refused)}: ${whyWaiting(refused)}`;
 }
 
 /** Returns who does a piece of the leader's work, or that it waits for a leader. */
@@ -293,7 +293,7 @@ export function stateWords(step: StepState): string {
         ? `undecided (${step.why})`
         : `undecided: ${oneLine(step.failure.message, CELL_MAXIMUM_LENGTH)}`;
     case 'refused':
-      return `waited for the breaker ${step.breaker}`;
+      return `waited for ${waitsFor(step)}`;
     case 'waiting':
     case 'scheduled':
     case 'suspended':

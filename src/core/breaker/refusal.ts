@@ -26,6 +26,9 @@ export interface Refusal extends HandedBack {
   readonly began?: true;
 }
 
+/** The `breaker` of a `paced` refusal by a worker that lacks the encryption key of the step's data. */
+export const MISSING_KEY = 'encryption key';
+
 /** Returns true if the failure only means that the call must wait. */
 export function isRefusal({ type }: Pick<FailureInfo, 'type'>): boolean {
   return REFUSALS.some((one) => one === type);
@@ -84,12 +87,19 @@ export const REFUSAL_WORDS = {
   setAside: 'the rest of it is reserved for other calls',
 } as const satisfies Record<RefusalCause, string>;
 
+/** Returns the text that explains why a call waits. */
+export function whyWaiting({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): string {
+  return breaker === MISSING_KEY ? 'the worker does not have it, or cannot get it' : REFUSAL_WORDS[why];
+}
+
 /** Returns the name of the breaker or budget that a refused call waits for. */
 export function waitsFor({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): string {
+  if (breaker === MISSING_KEY) return `an ${MISSING_KEY}`;
   return `the ${why === 'setAside' ? 'budget' : 'breaker'} ${breaker}`;
 }
 
 /** Returns the summary of the timer for a refused step. */
 export function refusalTimer(step: string, { breaker, why }: Pick<Refusal, 'breaker' | 'why'>): string {
+  if (breaker === MISSING_KEY) return `${step}: ${MISSING_KEY}`;
   return `${step}: ${why === 'setAside' ? 'budget' : 'breaker'} ${breaker}`;
 }
