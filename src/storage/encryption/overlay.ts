@@ -23,18 +23,25 @@ export function overlay<Store extends object>(
   methodsOf: (layers: Layers<Store>) => object,
 ): Store {
   if (keyring === undefined && LAYERS in store) return store;
-  const layers: Layers<Store> = { plain: layersOf(store).plain, keyring };
-  const own = { ...methodsOf(layers), [LAYERS]: layers };
+  const { plain } = layersOf(store);
+  const layers: Layers<Store> = { plain, keyring };
+  const methods = methodsOf(layers);
+  const ownerOf = (name: PropertyKey): object => (Object.hasOwn(methods, name) ? methods : plain);
   // The target is not the store itself, because a proxy cannot replace the methods of a frozen object.
-  return new Proxy(own, {
+  return new Proxy(methods, {
     get: (_, name) => {
-      if (Object.hasOwn(own, name)) return Reflect.get(own, name) as unknown;
-      const member: unknown = Reflect.get(layers.plain, name);
-      return typeof member === 'function' && name !== 'constructor'
-        ? (member.bind(layers.plain) as unknown)
-        : member;
+      if (name === LAYERS) return layers;
+      const owner = ownerOf(name);
+      const member: unknown = Reflect.get(owner, name);
+      const isMethodOfStore = owner === plain && typeof member === 'function' && name !== 'constructor';
+      return isMethodOfStore ? (member.bind(plain) as unknown) : member;
     },
-    has: (_, name) => name in own || name in layers.plain,
-    getPrototypeOf: () => Reflect.getPrototypeOf(layers.plain),
+    set: (_, name, value) => Reflect.set(ownerOf(name), name, value),
+    has: (_, name) => name === LAYERS || name in ownerOf(name),
+    getOwnPropertyDescriptor: (_, name) => {
+      const descriptor = Reflect.getOwnPropertyDescriptor(ownerOf(name), name);
+      return descriptor && { ...descriptor, configurable: true };
+    },
+    getPrototypeOf: () => Reflect.getPrototypeOf(plain),
   }) as unknown as Store;
 }
