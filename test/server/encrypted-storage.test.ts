@@ -183,7 +183,9 @@ function batchTests(stored: () => string): void {
   );
 }
 
-describe('in a folder', () => batchTests(() => folder.path));
+describe('in a folder', () => {
+  batchTests(() => folder.path);
+});
 
 (LONG && HAS_REAL_S3 ? describe : describe.skip)('in a real S3 server', () => {
   let s3: RealS3;

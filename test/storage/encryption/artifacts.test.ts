@@ -29,7 +29,8 @@ test.each([
   await open(...keys).put(Buffer.from('secret artifact'));
   await open(...keys).record('calls/a/1', Buffer.from('secret record'));
   const journal = openJournal(open(...keys), 'batches/a/journal-0');
-  await journal.append('"secret line"').finally(() => journal.close());
+  await journal.append('"secret line"');
+  await journal.close();
   for (const kind of ['artifact', 'record', 'line'])
     expect(storedText(folder.path).includes(`secret ${kind}`)).toBe(isFound);
 });

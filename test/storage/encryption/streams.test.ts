@@ -26,11 +26,11 @@ function open(artifacts: ArtifactStore, keys: string, environment: Environment =
   return store;
 }
 
-/** Writes clear lines and lines with two keys. `stored` returns all bytes of the store. */
-async function expectEncrypted(
+/** Writes clear lines and lines with two keys. Returns the marked words in `stored`, which has all bytes of the store. */
+async function wordsAfterWrites(
   withKeys: (keys: string) => StreamStore,
   stored: () => Promise<string> | string,
-): Promise<void> {
+): Promise<string[]> {
   const both = `${NEW_KEY},${OLD_KEY}`;
   await withKeys('').append('a1', ['clear line']);
   await withKeys(OLD_KEY).append('a1', ['secret one', 'secret zwölf 🙂']);
@@ -43,25 +43,26 @@ async function expectEncrypted(
     'secret three',
   ]);
   expect((await withKeys(NEW_KEY).read('a1', { after: position })).lines).toEqual(['secret three']);
-  expect(await stored()).toContain('clear line');
-  expect(await stored()).not.toContain('secret ');
   for (const keys of ['', WRONG_KEY])
     await expect(withKeys(keys).read('a1', START)).rejects.toMatchObject({ type: 'EncryptionKeyMissing' });
+  return [...new Set((await stored()).match(/clear line|secret \w+/g))];
 }
 
 test('a stream in a folder is encrypted', async () => {
-  await expectEncrypted(
+  const found = await wordsAfterWrites(
     (keys) => open(new FileArtifactStore(folder.path), keys),
     () => storedText(folder.path),
   );
+  expect(found).toEqual(['clear line']);
 });
 
 test('a stream in records is encrypted', async () => {
   const artifacts = new MemoryArtifacts();
-  await expectEncrypted(
+  const found = await wordsAfterWrites(
     (keys) => open(artifacts, keys),
     () => Buffer.concat([...artifacts.contents.values()]).toString(),
   );
+  expect(found).toEqual(['clear line']);
 });
 
 (hasRedis() || process.env['CI'] ? test : test.skip)(
@@ -71,10 +72,11 @@ test('a stream in records is encrypted', async () => {
     const plain = new RedisStreamStore(redis.url);
     opened.push(plain);
     try {
-      await expectEncrypted(
+      const found = await wordsAfterWrites(
         (keys) => open(new MemoryArtifacts(), keys, { CADRE_STREAMS: redis.url }),
         async () => withBase64((await plain.read('a1', START)).lines.join('\n')),
       );
+      expect(found).toEqual(['clear line']);
     } finally {
       await Promise.all(opened.splice(0).map((store) => store.close()));
       await redis.kill();
