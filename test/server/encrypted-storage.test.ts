@@ -152,7 +152,12 @@ function secretsIn(path: string): string[] {
 
 function batchTests(stored: () => string): void {
   test('a half-done batch repeats no call and no effect when keys are enabled, lost and rotated', async () => {
-    const { id } = await clientWith(undefined).batch({ task: 'orders', rows: rowsUpTo(5), atOnce: 1 });
+    const { id } = await clientWith(undefined).batch({
+      id: `orders-${cadres}`,
+      task: 'orders',
+      rows: rowsUpTo(5),
+      atOnce: 1,
+    });
     await runUntilEffect(undefined, 2);
     await runUntilEffect(OLD_KEY, 4);
     const batch = await clientWith(BOTH_KEYS).openBatch(id);
@@ -172,7 +177,12 @@ function batchTests(stored: () => string): void {
   longTest(
     'with a key from the start, no stored byte has a secret',
     async () => {
-      const { id } = await clientWith(OLD_KEY).batch({ task: 'orders', rows: rowsUpTo(3), atOnce: 1 });
+      const { id } = await clientWith(OLD_KEY).batch({
+        id: `orders-${cadres}`,
+        task: 'orders',
+        rows: rowsUpTo(3),
+        atOnce: 1,
+      });
       await runUntilEffect(OLD_KEY, 2);
       expect(secretsIn(stored())).toEqual([]);
       expect(await withWorker(OLD_KEY, () => outputsOf(id))).toHaveLength(3);
