@@ -151,46 +151,46 @@ function secretsIn(path: string): string[] {
 }
 
 function batchTests(stored: () => string): void {
-  test('a half-done batch repeats no call and no effect when keys are enabled, lost and rotated', async () => {
-    const { id } = await clientWith(undefined).batch({
-      id: `orders-${cadres}`,
-      task: 'orders',
-      rows: rowsUpTo(5),
-      atOnce: 1,
-    });
-    await runUntilEffect(undefined, 2);
-    await runUntilEffect(OLD_KEY, 4);
-    const batch = await clientWith(BOTH_KEYS).openBatch(id);
-    const reports = (text: string) => () =>
-      until(async () => JSON.stringify(await batch?.status()).includes(text));
-    await withWorker(undefined, reports('has no keys'));
-    await withWorker(WRONG_KEY, reports('a different key'));
-    const outputs = await withWorker(BOTH_KEYS, () => outputsOf(id));
-    expect(outputs).toEqual([1, 2, 3, 4, 5].map((order) => `secret-answer-${order}`));
-    expect(effects).toEqual([1, 2, 3, 4, 5]);
-    expect(model.calls).toHaveLength(10);
-    // Only the data from before the first key is clear.
-    const clear = ['answer-1', 'name-1', 'name-2', 'receipt-1', 'receipt-2'].map((one) => `secret-${one}`);
-    expect(secretsIn(stored())).toEqual([...clear, ...rowsUpTo(5)]);
-  }, 300_000);
-
   longTest(
-    'with a key from the start, no stored byte has a secret',
+    'a half-done batch repeats no call and no effect when keys are enabled, lost and rotated',
     async () => {
-      const { id } = await clientWith(OLD_KEY).batch({
+      const { id } = await clientWith(undefined).batch({
         id: `orders-${cadres}`,
         task: 'orders',
-        rows: rowsUpTo(3),
+        rows: rowsUpTo(5),
         atOnce: 1,
       });
-      await runUntilEffect(OLD_KEY, 2);
-      expect(secretsIn(stored())).toEqual([]);
-      expect(await withWorker(OLD_KEY, () => outputsOf(id))).toHaveLength(3);
-      expect(effects).toEqual([1, 2, 3]);
-      expect(secretsIn(stored())).toEqual([]);
+      await runUntilEffect(undefined, 2);
+      await runUntilEffect(OLD_KEY, 4);
+      const batch = await clientWith(BOTH_KEYS).openBatch(id);
+      const reports = (text: string) => () =>
+        until(async () => JSON.stringify(await batch?.status()).includes(text));
+      await withWorker(undefined, reports('has no keys'));
+      await withWorker(WRONG_KEY, reports('a different key'));
+      const outputs = await withWorker(BOTH_KEYS, () => outputsOf(id));
+      expect(outputs).toEqual([1, 2, 3, 4, 5].map((order) => `secret-answer-${order}`));
+      expect(effects).toEqual([1, 2, 3, 4, 5]);
+      expect(model.calls).toHaveLength(10);
+      // Only the data from before the first key is clear.
+      const clear = ['answer-1', 'name-1', 'name-2', 'receipt-1', 'receipt-2'].map((one) => `secret-${one}`);
+      expect(secretsIn(stored())).toEqual([...clear, ...rowsUpTo(5)]);
     },
     300_000,
   );
+
+  test('with a key from the start, no stored byte has a secret', async () => {
+    const { id } = await clientWith(OLD_KEY).batch({
+      id: `orders-${cadres}`,
+      task: 'orders',
+      rows: rowsUpTo(3),
+      atOnce: 1,
+    });
+    await runUntilEffect(OLD_KEY, 2);
+    expect(secretsIn(stored())).toEqual([]);
+    expect(await withWorker(OLD_KEY, () => outputsOf(id))).toHaveLength(3);
+    expect(effects).toEqual([1, 2, 3]);
+    expect(secretsIn(stored())).toEqual([]);
+  }, 300_000);
 }
 
 describe('in a folder', () => {
