@@ -65,9 +65,8 @@ test('a stream in records is encrypted', async () => {
   expect(found).toEqual(['clear line']);
 });
 
-(hasRedis() || process.env['CI'] ? test : test.skip)(
-  'a stream in Redis is encrypted',
-  async () => {
+(hasRedis() || process.env['CI'] ? describe : describe.skip)('with a real Redis server', () => {
+  test('a stream in Redis is encrypted', async () => {
     const redis = await startRedis({ password: 'password' });
     const plain = new RedisStreamStore(redis.url);
     opened.push(plain);
@@ -81,9 +80,8 @@ test('a stream in records is encrypted', async () => {
       await Promise.all(opened.splice(0).map((store) => store.close()));
       await redis.kill();
     }
-  },
-  300_000,
-);
+  }, 300_000);
+});
 
 test('a line that a crash has cut off is skipped', async () => {
   const store = open(new FileArtifactStore(folder.path), OLD_KEY);
