@@ -21,6 +21,7 @@ import type { HandedBack } from '../core/handed-back';
 import type { AgentContext } from './agent-context';
 import { type Ask, makeAsk, refuseQuestion } from './ask';
 import { deferForBudget, nextRetryDelay } from './budget/waiting';
+import { deferForKey } from './defer-for-key';
 import type { Charge } from './calls/charge';
 import { AttemptCalls, type CallReport, NO_CALLS } from './calls/recorded-calls';
 import { Heartbeat } from './heartbeat';
@@ -192,7 +193,11 @@ export class Attempt {
   async failure(error: unknown): Promise<unknown> {
     const { cancellationSignal, cancellationDetails } = this.activity;
     if (!cancellationSignal.aborted) {
-      return toApplicationFailure(withEarlierAttempts(error, this.attempt), await this.reportForFailure());
+      const deferred = this.envelope.kind === 'undo' ? undefined : deferForKey(error, this.kept());
+      return toApplicationFailure(
+        deferred ?? withEarlierAttempts(error, this.attempt),
+        await this.reportForFailure(),
+      );
     }
     if (cancellationDetails?.workerShutdown !== true) return cancellationSignal.reason;
     const ran = performance.now() - this.began;

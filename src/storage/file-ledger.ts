@@ -5,6 +5,7 @@ import type { Database, Statement } from 'libsql';
 import { CadreError } from '../core/failures';
 import type { Stored } from '../core/stored';
 import type { ActionRecord, Effect, EffectLedger, EffectStanding, Intent, Settlement } from './effect-ledger';
+import { storedName } from './encryption/effect-name';
 
 /**
  * Time in ms that the main thread may wait for another process's write. If it were blocked for longer, a
@@ -169,21 +170,21 @@ class Tables {
         const intent = { id: row.intent, resolutions: row.resolutions, attemptAt: row.attempt_at };
         return { kind: 'unknown', intent };
       }
-      this.record.run([...keyOf(effect), id, resolutions, attemptAt]);
+      this.record.run([...this.keyOf(effect), id, resolutions, attemptAt]);
       return { kind: 'fresh' };
     });
   }
 
   settle(effect: Effect, outcome: string): Settlement {
     return this.inWriteTransaction(() => {
-      this.insertOutcome.run([...keyOf(effect), outcome]);
+      this.insertOutcome.run([...this.keyOf(effect), outcome]);
       const standing = this.rowOf(effect)?.outcome ?? outcome;
       return { outcome: JSON.parse(standing) as Stored, undone: this.isTombstoned(effect.action) };
     });
   }
 
   withdraw(effect: Effect, intentId: string): void {
-    this.deleteIntent.run([...keyOf(effect), intentId]);
+    this.deleteIntent.run([...this.keyOf(effect), intentId]);
   }
 
   tombstone(action: string): void {
@@ -212,7 +213,16 @@ class Tables {
   }
 
   private rowOf(effect: Effect): Row | undefined {
-    return this.select.get(keyOf(effect)) as Row | undefined;
+    return this.select.get(this.keyOf(effect)) as Row | undefined;
+  }
+
+  private keyOf(effect: Effect): [string, string, string] {
+    const { action, agent } = effect;
+    return [
+      action,
+      agent,
+      storedName(effect, (name) => this.select.get([action, agent, name]) !== undefined),
+    ];
   }
 
   /**
@@ -222,8 +232,4 @@ class Tables {
   private inWriteTransaction<Result>(work: () => Result): Result {
     return this.database.transaction(work).immediate();
   }
-}
-
-function keyOf({ action, agent, name }: Effect): [string, string, string] {
-  return [action, agent, name];
 }

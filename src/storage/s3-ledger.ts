@@ -16,6 +16,7 @@ import type {
   Intent,
   Settlement,
 } from './effect-ledger';
+import { storedName } from './encryption/effect-name';
 import { S3Bucket, type S3BucketOptions, type S3Object } from './s3-bucket';
 import { omitUndefined } from '../core/omit-undefined';
 
@@ -68,7 +69,7 @@ export class S3Ledger implements EffectLedger {
       if (outcome !== undefined) return { result: { kind: 'done', outcome } };
       if (open?.id === intent.id) return { result: { kind: 'fresh' } };
       if (open !== undefined && open.id !== replaces) return { result: { kind: 'unknown', intent: open } };
-      return { to: withEffect(record, { ...keyOf(effect), intent }), result: { kind: 'fresh' } };
+      return { to: withEffect(record, { ...keyOf(record, effect), intent }), result: { kind: 'fresh' } };
     });
   }
 
@@ -77,7 +78,7 @@ export class S3Ledger implements EffectLedger {
       const undone = record.undoneAt !== undefined;
       const known = effectIn(record, effect);
       if (known?.outcome !== undefined) return { result: { outcome: known.outcome, undone } };
-      const settled = { ...keyOf(effect), ...known, outcome };
+      const settled = { ...keyOf(record, effect), ...known, outcome };
       return { to: withEffect(record, settled), result: { outcome, undone } };
     });
   }
@@ -197,11 +198,14 @@ function encode(action: string, { undoneAt, effects }: ActionRecord): Uint8Array
   return Buffer.from(JSON.stringify(object));
 }
 
-function keyOf({ agent, name }: Effect): Pick<Effect, 'agent' | 'name'> {
-  return { agent, name };
+function keyOf({ effects }: ActionRecord, effect: Effect): Pick<Effect, 'agent' | 'name'> {
+  const { agent } = effect;
+  const exists = (name: string): boolean => effects.some((one) => one.agent === agent && one.name === name);
+  return { agent, name: storedName(effect, exists) };
 }
 
-function effectIn(record: ActionRecord, { agent, name }: Effect): EffectRecord | undefined {
+function effectIn(record: ActionRecord, effect: Effect): EffectRecord | undefined {
+  const { agent, name } = keyOf(record, effect);
   return record.effects.find((one) => one.agent === agent && one.name === name);
 }
 

@@ -1,6 +1,7 @@
 import { Context } from '@temporalio/activity';
 import type { Envelope } from '../../core/envelope';
 import { isShortRefusal, isRefusal, readRefusal } from '../../core/breaker/refusal';
+import { keyFailureOf } from '../../core/key-failure';
 import { FELL_BACK } from '../../core/decision';
 import { toApplicationFailure, failureInfo } from '../../core/failure-info';
 import { isRecord } from '../../core/json';
@@ -216,6 +217,7 @@ function makeLeaderAgents(
 
 /** True if the fallback takes over after this error. The same rules apply to agents of steps. */
 function usesFallback(error: unknown, last: boolean): boolean {
+  if (keyFailureOf(error) !== undefined) return false;
   const failure = failureInfo(error);
   if (isRefusal(failure))
     return !isShortRefusal(readRefusal(isCadreError(error) ? error.details : undefined).why);
