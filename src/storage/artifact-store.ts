@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { link, mkdir, open, readFile, rename, rm, stat } from 'node:fs/promises';
+import { link, mkdir, open, readFile, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { CadreError } from '../core/failures';
@@ -32,6 +32,23 @@ export interface ArtifactStore {
    * Returns the record `name`, or undefined if there is none. Throws InputInvalid and ArtifactsUnavailable.
    */
   recall(name: string): Promise<Uint8Array | undefined>;
+  /**
+   * Returns the stored objects whose names start with `folder` and `/`, in any order. `folder` follows the rules
+   * for names. Without this method, `prune` cannot find data whose history has expired. Throws like `recall`.
+   */
+  listRecords?(folder: string): AsyncIterable<ListedRecord>;
+  /**
+   * Removes the stored objects whose names start with `folder` and `/`, and returns their number. Can be repeated.
+   * Without this method, deletions keep the records and report that. Throws like `recall`.
+   */
+  removeRecords?(folder: string): Promise<number>;
+}
+
+export interface ListedRecord {
+  /** Name of the stored object, including its folder. */
+  readonly name: string;
+  /** Time of the last write, in ms since 1970. */
+  readonly writtenAt: number;
 }
 
 /** An {@link ArtifactStore} in a folder that all processes of a machine can share. */
@@ -85,6 +102,39 @@ export class FileArtifactStore implements ArtifactStore {
 
   async recall(name: string): Promise<Uint8Array | undefined> {
     return this.read(join(this.folder, recordPath(name)));
+  }
+
+  async *listRecords(folder: string): AsyncIterable<ListedRecord> {
+    for await (const name of this.filesBelow(recordPath(folder))) {
+      const found = await stat(join(this.folder, name)).catch((cause: unknown) => this.unlessGone(cause));
+      if (found !== undefined) yield { name, writtenAt: found.mtimeMs };
+    }
+  }
+
+  async removeRecords(folder: string): Promise<number> {
+    let removed = 0;
+    for await (const _ of this.filesBelow(recordPath(folder))) removed += 1;
+    // The final `/` protects a record with the folder's name.
+    await rm(`${join(this.folder, folder)}/`, { recursive: true, maxRetries: 3 }).catch((cause: unknown) =>
+      this.unlessGone(cause),
+    );
+    return removed;
+  }
+
+  /** Does not follow links. */
+  private async *filesBelow(folder: string): AsyncIterable<string> {
+    const entries = await readdir(join(this.folder, folder), { withFileTypes: true }).catch(
+      (cause: unknown) => this.unlessGone(cause),
+    );
+    for (const entry of entries ?? []) {
+      if (entry.isDirectory()) yield* this.filesBelow(`${folder}/${entry.name}`);
+      else yield `${folder}/${entry.name}`;
+    }
+  }
+
+  private unlessGone(cause: unknown): undefined {
+    if (codeOf(cause) === 'ENOENT' || codeOf(cause) === 'ENOTDIR') return undefined;
+    throw this.unavailable(cause);
   }
 
   private async read(path: string): Promise<Uint8Array | undefined> {

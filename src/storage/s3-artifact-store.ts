@@ -2,16 +2,18 @@
 import { CadreError } from '../core/failures';
 import type { ArtifactReference } from '../core/stored';
 import { artifactPath, recordPath, referenceOf } from './artifact-path';
-import type { ArtifactStore } from './artifact-store';
+import type { ArtifactStore, ListedRecord } from './artifact-store';
 import { S3Bucket, type S3BucketOptions } from './s3-bucket';
 
 export type { S3Credentials } from './s3-bucket';
 export type S3ArtifactStoreOptions = S3BucketOptions;
 
+const PARALLEL_REMOVALS = 32;
+
 /**
  * An {@link ArtifactStore} in an S3 bucket, or on a compatible server that supports `If-None-Match` for PUT.
  * Needs the permissions `s3:GetObject`, `s3:PutObject` and `s3:ListBucket`. Without the last one, S3 reports
- * a missing object as forbidden.
+ * a missing object as forbidden. Deletions also need `s3:DeleteObject`.
  *
  * Operations reject with CadreError `ArtifactsUnavailable` if the server cannot be reached or denies access.
  */
@@ -69,5 +71,20 @@ export class S3ArtifactStore implements ArtifactStore {
 
   async recall(name: string): Promise<Uint8Array | undefined> {
     return (await this.bucket.read(recordPath(name)))?.content;
+  }
+
+  async *listRecords(folder: string): AsyncIterable<ListedRecord> {
+    for await (const page of this.bucket.list(recordPath(folder))) yield* page;
+  }
+
+  async removeRecords(folder: string): Promise<number> {
+    let removed = 0;
+    for await (const page of this.bucket.list(recordPath(folder))) {
+      const names = page.map(({ name }) => name);
+      while (names.length > 0)
+        await Promise.all(names.splice(0, PARALLEL_REMOVALS).map((name) => this.bucket.remove(name)));
+      removed += page.length;
+    }
+    return removed;
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Reads and writes objects in an S3 bucket.
+ * Reads, writes, lists and removes objects in an S3 bucket.
  *
  * 1. An object is durable when its write resolves: the server has confirmed it, and the request's signature
  *    covers its hash.
@@ -11,7 +11,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { AwsClient } from 'aws4fetch';
 import { CadreError, type FailureType, inputInvalid } from '../core/failures';
+import type { ListedRecord } from './artifact-store';
 import { type AwsCredentials, awsSigner, lacksCredentials } from './aws-credentials';
+import { parseListing } from './s3-listing';
 import { sha256 } from './sha256';
 import { omitUndefined } from '../core/omit-undefined';
 
@@ -67,9 +69,13 @@ export interface S3Object {
 /** Condition of a write, as a header. */
 export type S3Condition = { readonly 'if-none-match': '*' } | { readonly 'if-match': string };
 
+const VERBS = { GET: 'read', PUT: 'write', DELETE: 'delete' } as const;
+
 interface S3Request {
-  readonly method: 'GET' | 'PUT';
+  readonly method: keyof typeof VERBS;
   readonly path: string;
+  /** Default: the URL of the object at `path`. */
+  readonly url?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly content?: Uint8Array<ArrayBuffer>;
   /** Expected size of the answer in bytes, if known. */
@@ -85,7 +91,9 @@ type Tried =
 export class S3Bucket {
   /** Address of the bucket, for messages. */
   readonly location: string;
-  private readonly root: string;
+  private readonly url: string;
+  /** Start of every key: empty, or the prefix and `/`. */
+  private readonly keyPrefix: string;
   private readonly region: string;
   private readonly signer: () => Promise<AwsClient>;
   private readonly patience: number;
@@ -101,7 +109,8 @@ export class S3Bucket {
     }
     if (!REGION.test(region)) throw inputInvalid('region', 'the name of a region', region);
     const below = prefix === '' ? '' : `/${prefix}`;
-    this.root = `${bucketUrl(bucket, region, endpoint)}${below}`;
+    this.url = bucketUrl(bucket, region, endpoint);
+    this.keyPrefix = prefix === '' ? '' : `${prefix}/`;
     this.location = `s3://${bucket}${below}${endpoint === undefined ? '' : ` at ${endpoint}`}`;
     this.region = region;
     this.signer = signerOf(options.credentials, region);
@@ -133,6 +142,29 @@ export class S3Bucket {
     return hasContent(status) ? content.subarray(0, length) : undefined;
   }
 
+  /** Removes an object, if it exists. */
+  async remove(path: string): Promise<void> {
+    await this.send({ method: 'DELETE', path });
+  }
+
+  /** Returns pages of the objects below `folder`. Omits keys with characters that our paths never have. */
+  async *list(folder: string): AsyncIterable<ListedRecord[]> {
+    const prefix = `${this.keyPrefix}${folder}/`;
+    let next: string | undefined;
+    do {
+      const from = next === undefined ? '' : `&continuation-token=${encodeURIComponent(next)}`;
+      const url = `${this.url}?list-type=2&prefix=${encodeURIComponent(prefix)}${from}`;
+      const { status, content } = await this.send({ method: 'GET', path: `${folder}/`, url });
+      const page = status === 200 ? parseListing(Buffer.from(content).toString('utf8')) : undefined;
+      if (page === undefined)
+        throw this.unavailable('list', `${folder}/`, `${status} without a valid listing`);
+      yield page.objects
+        .filter(({ name }) => name.startsWith(prefix) && PREFIX.test(name))
+        .map(({ name, writtenAt }) => ({ name: name.slice(this.keyPrefix.length), writtenAt }));
+      ({ next } = page);
+    } while (next !== undefined);
+  }
+
   /** Returns the `headers` that the server ignores on writes. Several clients can run this check at once. */
   async ignoredConditions(headers: readonly ConditionHeader[]): Promise<ConditionHeader[]> {
     const isWritten = async (header: ConditionHeader): Promise<boolean> => {
@@ -162,22 +194,19 @@ export class S3Bucket {
       if (tried.kind === 'answer') return tried;
       const pause = Math.random() * longest;
       if (!tried.passing || performance.now() + pause > deadline) {
-        throw this.unavailable(
-          request.method === 'PUT' ? 'write' : 'read',
-          request.path,
-          tried.reason,
-          tried.cause,
-        );
+        const isDenied = request.method === 'DELETE' && tried.reason.startsWith('403');
+        const hint = isDenied ? '. Deleting needs the permission s3:DeleteObject' : '';
+        throw this.unavailable(VERBS[request.method], request.path, tried.reason + hint, tried.cause);
       }
       await delay(pause);
     }
   }
 
-  private async attempt({ method, path, headers, content, expects = 0 }: S3Request): Promise<Tried> {
+  private async attempt({ method, path, url, headers, content, expects = 0 }: S3Request): Promise<Tried> {
     const bytes = content?.byteLength ?? expects;
     const digest = await sha256(content ?? new Uint8Array());
     const signer = await this.signer();
-    const signed = await signer.sign(`${this.root}/${path}`, {
+    const signed = await signer.sign(url ?? `${this.url}/${this.keyPrefix}${path}`, {
       method,
       headers: {
         ...headers,
@@ -260,7 +289,7 @@ function hasContent(status: number): boolean {
 
 function outcomeOf({ status, headers }: Response, content: Uint8Array, region: string): Tried {
   const code = hasContent(status) ? '' : codeOf(content);
-  if (hasContent(status) || status === 412 || (status === 404 && code !== 'NoSuchBucket')) {
+  if (hasContent(status) || status === 204 || status === 412 || (status === 404 && code !== 'NoSuchBucket')) {
     return { kind: 'answer', status, content, etag: headers.get('etag') ?? '' };
   }
   // 409: two clients are writing the same object, and neither has finished.
