@@ -282,7 +282,8 @@ export function rangeRecord(kind: RangeRecordKind, root: string, range: number, 
   return `${batchFolder(root)}/${kind}-${range}${retries === 0 ? '' : `.retry-${retries}`}`;
 }
 
-function batchFolder(root: string): string {
+/** Returns the folder of a batch's ranges in the artifact store. */
+export function batchFolder(root: string): string {
   return `batches/${digest(root).slice(0, 32)}`;
 }
 

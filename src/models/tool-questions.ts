@@ -14,6 +14,7 @@ import type { AgentContext } from '../activities/agent-context';
 import type { Answer, Ask, Question } from '../activities/ask';
 import { perAttempt } from '../activities/per-attempt';
 import { canonicalJson } from '../core/json';
+import { linkToOwner, ownerOfAction } from '../storage/owner-folder';
 
 export interface AskingCall {
   readonly agent: string;
@@ -82,6 +83,7 @@ async function claim(
 ): Promise<boolean> {
   const content = Buffer.from(JSON.stringify({ call }));
   const name = `answers/${hashOf({ idempotencyKey, question })}`;
+  await linkToOwner(artifacts, ownerOfAction(idempotencyKey), name);
   return content.equals(await artifacts.record(name, content));
 }
 

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { link, mkdir, open, readFile, readdir, rename, rm, stat } from 'node:fs/promises';
+import { link, mkdir, open, readFile, readdir, rename, rm, rmdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { CadreError } from '../core/failures';
@@ -42,6 +42,8 @@ export interface ArtifactStore {
    * Without this method, deletions keep the records and report that. Throws like `recall`.
    */
   removeRecords?(folder: string): Promise<number>;
+  /** Removes the record `name`, if it exists. Deletions need it together with `removeRecords`. Throws like `recall`. */
+  removeRecord?(name: string): Promise<void>;
 }
 
 export interface ListedRecord {
@@ -118,7 +120,13 @@ export class FileArtifactStore implements ArtifactStore {
     await rm(`${join(this.folder, folder)}/`, { recursive: true, maxRetries: 3 }).catch((cause: unknown) =>
       this.unlessGone(cause),
     );
+    // Remove an empty parent, except at the top, where other tasks create folders at any time.
+    if (dirname(folder).includes('/')) await rmdir(join(this.folder, dirname(folder))).catch(() => undefined);
     return removed;
+  }
+
+  async removeRecord(name: string): Promise<void> {
+    await rm(join(this.folder, recordPath(name))).catch((cause: unknown) => this.unlessGone(cause));
   }
 
   /** Does not follow links. */

@@ -6,6 +6,8 @@
  *    reads the other's.
  * 2. An entry is durable before its call is made, and never changes.
  * 3. A call without an entry was never begun.
+ * 4. All records are in one folder: the flat folder of earlier versions if it has an entry, otherwise that of the
+ *    task. `open` decides, with one more read per journal.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import type { MaximumCost } from '../core/budget/account';
@@ -13,6 +15,7 @@ import { CadreError } from '../core/failures';
 import { type ModelUsage, NOTHING, addUsage } from '../core/usage';
 import type { ArtifactStore } from './artifact-store';
 import { hashJson } from './hash-json';
+import { type OwnerNote, ownerFolder, ownerOfAction } from './owner-folder';
 import { omitUndefined } from '../core/omit-undefined';
 
 /** A call that is about to be made. */
@@ -42,6 +45,8 @@ export interface CallEntry {
 interface BegunEntry extends CallEntry {
   /** Unique id. Without it, entries of two attempts could be identical. */
   readonly id: string;
+  /** Present in the first entry. */
+  readonly owner?: OwnerNote;
 }
 
 /** The result of a call. */
@@ -69,25 +74,42 @@ export function callIndex(call: string): number {
   return Number.parseInt(call, 10);
 }
 
+/** Returns the folder in which earlier versions record the calls of an agent for an action. */
+export function flatCallsFolder(action: string, agent: string): string {
+  return `calls/${createHash('sha256').update(`${action}\n${agent}`).digest('hex')}`;
+}
+
+/** Returns true while workers of earlier versions, which read only the flat folders, may continue our steps. */
+function writesFlatCalls(): boolean {
+  return process.env['CADRE_FLAT_CALLS'] === '1';
+}
+
 export class CallJournal {
   private readonly entries: CallEntry[] = [];
   private readonly triesBy = new Map<string, number>();
   private readonly unpaid = new Set<string>();
-  private name: string | undefined;
+  private place: string | undefined;
   private opening: Promise<void> | undefined;
   private writing: Promise<unknown> = Promise.resolve();
 
-  /** `action`: idempotency key of the action. */
+  /** `action`: idempotency key of the action. `team`: the writer's team, by which `prune` recognises its records. */
   constructor(
     private readonly artifacts: ArtifactStore,
     private readonly action: string,
     private readonly agent: string,
+    private readonly team?: () => Omit<OwnerNote, 'id'> | undefined,
   ) {}
 
   /** Computed when the first call needs it, because most steps of a batch make none. */
   private get folder(): string {
-    this.name ??= createHash('sha256').update(`${this.action}\n${this.agent}`).digest('hex');
-    return `calls/${this.name}`;
+    this.place ??= writesFlatCalls() ? flatCallsFolder(this.action, this.agent) : this.ownedFolder();
+    return this.place;
+  }
+
+  private ownedFolder(): string {
+    const owner = ownerOfAction(this.action);
+    const flat = flatCallsFolder(this.action, this.agent);
+    return owner === undefined ? flat : `${ownerFolder(owner)}/${flat}`;
   }
 
   /** True if the entries have been read or are being read. */
@@ -179,17 +201,28 @@ export class CallJournal {
     for (;;) {
       if (this.triesOf(entry.call) >= entry.try) return false;
       const name = entryName(this.entries.length + 1);
-      const content = Buffer.from(JSON.stringify(own));
+      const content = Buffer.from(JSON.stringify(this.entries.length === 0 ? this.withOwner(own) : own));
       const standing = this.parse(name, await this.artifacts.record(this.nameOf(name), content));
       this.add(standing as BegunEntry);
       if ((standing as BegunEntry).id === own.id) return true;
     }
   }
 
+  private withOwner(entry: BegunEntry): BegunEntry {
+    const [team, owner] = [this.team?.(), ownerOfAction(this.action)];
+    return team && owner ? { ...entry, owner: { ...team, id: owner.id } } : entry;
+  }
+
   private async readEntries(): Promise<void> {
-    const first = await this.read(entryName(1));
+    const folders = [...new Set([flatCallsFolder(this.action, this.agent), this.ownedFolder()])];
+    const firsts = await Promise.all(
+      folders.map((folder) => this.artifacts.recall(`${folder}/${entryName(1)}`)),
+    );
+    const index = firsts.findIndex((content) => content !== undefined);
+    const first = firsts[index];
     if (first === undefined) return;
-    this.add(first as CallEntry);
+    this.place = folders[index];
+    this.add(this.parse(entryName(1), first) as CallEntry);
     for (;;) {
       const from = this.entries.length + 1;
       const names = Array.from({ length: PARALLEL_READS }, (_, index) => entryName(from + index));

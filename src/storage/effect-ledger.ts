@@ -5,7 +5,7 @@
  * 1. Each operation is atomic, and durable when its promise resolves.
  * 2. An effect has one open intent at a time. A second intent gets the existing one as an answer, and can
  *    replace it by its id.
- * 3. The first outcome is final. No operation replaces, withdraws or changes it.
+ * 3. The first outcome is final. Only `erase` removes it.
  * 4. A tombstone is permanent. No effect can begin under it. Effects that began earlier can still be settled,
  *    and the answer says that the action was undone.
  */
@@ -34,6 +34,11 @@ export interface EffectLedger {
   /** Records that the action was undone. Can be repeated. */
   tombstone(action: string): Promise<void>;
   isTombstoned(action: string): Promise<boolean>;
+  /**
+   * Replaces the effects of a deleted task's action by a tombstone, so that a late attempt cannot repeat them. Returns
+   * their number, and changes nothing if there are none. Without this method, deletions keep the effects.
+   */
+  erase?(action: string): Promise<number>;
 }
 
 /** An effect of an action. */

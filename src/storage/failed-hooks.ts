@@ -15,6 +15,10 @@ export function readFailedHooks(artifacts: ArtifactStore, task: Task): Promise<r
   return listOf(artifacts, task).read();
 }
 
-function listOf(artifacts: ArtifactStore, { task, firstRunId }: Task): RecordList<FailedHook> {
-  return new RecordList(artifacts, `hooks/${hashJson([task, firstRunId])}`);
+export function failedHooksFolder({ task, firstRunId }: Task): string {
+  return `hooks/${hashJson([task, firstRunId])}`;
+}
+
+function listOf(artifacts: ArtifactStore, task: Task): RecordList<FailedHook> {
+  return new RecordList(artifacts, failedHooksFolder(task));
 }

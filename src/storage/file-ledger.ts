@@ -49,6 +49,10 @@ export class FileLedger implements EffectLedger {
     return this.perform((tables) => tables.isTombstoned(action));
   }
 
+  erase(action: string): Promise<number> {
+    return this.perform((tables) => tables.erase(action));
+  }
+
   /** Returns all data of `action`. */
   recordOf(action: string): Promise<ActionRecord> {
     return this.perform((tables) => tables.recordOf(action));
@@ -193,6 +197,16 @@ class Tables {
 
   isTombstoned(action: string): boolean {
     return this.selectTombstone.get([action]) !== undefined;
+  }
+
+  erase(action: string): number {
+    // Overwrite the removed rows in the file.
+    this.database.exec('PRAGMA secure_delete = ON');
+    return this.inWriteTransaction(() => {
+      const { changes } = this.database.prepare('DELETE FROM effects WHERE action = ?').run([action]);
+      if (changes > 0) this.tombstone(action);
+      return changes;
+    });
   }
 
   recordOf(action: string): ActionRecord {

@@ -38,6 +38,13 @@ export class MemoryLedger implements EffectLedger {
     this.tombstones.add(action);
   }
 
+  async erase(action: string): Promise<number> {
+    const keys = [...this.entries.keys()].filter((key) => (JSON.parse(key) as string[])[0] === action);
+    for (const key of keys) this.entries.delete(key);
+    if (keys.length > 0) this.tombstones.add(action);
+    return keys.length;
+  }
+
   async isTombstoned(action: string): Promise<boolean> {
     return this.tombstones.has(action);
   }

@@ -87,4 +87,8 @@ export class S3ArtifactStore implements ArtifactStore {
     }
     return removed;
   }
+
+  async removeRecord(name: string): Promise<void> {
+    await this.bucket.remove(recordPath(name));
+  }
 }

@@ -102,6 +102,12 @@ export class S3Ledger implements EffectLedger {
     );
   }
 
+  erase(action: string): Promise<number> {
+    return this.change(action, ({ effects, undoneAt = Date.now() }) =>
+      effects.length === 0 ? { result: 0 } : { to: { effects: [], undoneAt }, result: effects.length },
+    );
+  }
+
   /** Tests conditional writes, and returns the required headers that the server ignores. */
   ignoredConditions(): Promise<readonly string[]> {
     return this.bucket.ignoredConditions(['If-None-Match', 'If-Match']);

@@ -15,9 +15,14 @@ export interface SaidText {
 
 export type Delivery = 'delivered' | 'withdrawn';
 
+/** Returns the name of the record that assigns the text with this id to a step. */
+export function saidIdRecord(root: string, id: string): string {
+  return `steering/ids/${hashJson([root, id])}`;
+}
+
 export class StepInbox {
   readonly texts: RecordList<SaidText>;
-  private readonly folder: string;
+  readonly folder: string;
 
   /** `action`: idempotency key of the step. */
   constructor(

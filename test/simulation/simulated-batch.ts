@@ -155,7 +155,7 @@ export class SimulatedBatch {
 
   private isRecorded(id: string): boolean {
     return [...this.artifacts.contents].some(
-      ([name, content]) => name.startsWith('calls/') && Buffer.from(content).includes(`"result":"${id}"`),
+      ([name, content]) => name.includes('calls/') && Buffer.from(content).includes(`"result":"${id}"`),
     );
   }
 }

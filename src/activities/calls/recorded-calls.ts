@@ -8,6 +8,7 @@
  *    `unseen`, and the log has a warning.
  */
 import { randomUUID } from 'node:crypto';
+import { currentTeam } from './current-team';
 import type { MaximumCost } from '../../core/budget/account';
 import type { Decision } from '../../core/decision';
 import { failureInfo } from '../../core/failure-info';
@@ -76,7 +77,7 @@ export class AttemptCalls implements RecordedCalls {
 
   constructor(private readonly scope: CallScope) {
     const { artifacts, action, agent, charge, log, signal, onHeld } = scope;
-    this.journal = new CallJournal(artifacts, action, agent);
+    this.journal = new CallJournal(artifacts, action, agent, currentTeam);
     this.charges = new CallCharges(charge, log);
     this.concurrent = new ConcurrentCalls({
       reserve: (entry) => this.charges.reserve(entry),

@@ -1,11 +1,15 @@
 /** Finds batches by id or by another name, such as their file. The index outlasts the server's retention. */
 import { createHash } from 'node:crypto';
 import type { Client } from '@temporalio/client';
-import type { BatchInput } from '../../core/batch';
+import { type BatchInput, batchRoot } from '../../core/batch';
 import { canonicalJson } from '../../core/json';
 import { BATCH_MEMO } from '../../core/names';
 import type { ArtifactStore } from '../../storage/artifact-store';
+import { ownerOfRoot, teamNote } from '../../storage/owner-folder';
+import { toRecord } from '../../storage/record-list';
 import { unlessNotFound } from '../grpc-status';
+
+export const BATCH_INDEX_FOLDER = 'batches/index';
 
 export interface BatchClient {
   readonly temporal: Client;
@@ -51,9 +55,28 @@ export class BatchIndex {
 
   async add(id: string, input: BatchInput, names: readonly string[]): Promise<void> {
     await Promise.all([
+      this.noteTeam(id, input),
       this.set(`id ${id}`, canonicalJson(input)),
       ...names.map((name) => this.set(`name ${name}`, id)),
     ]);
+  }
+
+  /** Returns all inputs that were recorded for `id`, oldest first, with the names of their records. */
+  async recordsOf(id: string): Promise<{ readonly name: string; readonly input: BatchInput }[]> {
+    const records: { name: string; input: BatchInput }[] = [];
+    for (;;) {
+      const name = this.recordOf(`id ${id}`, records.length + 1);
+      const content = await this.client.artifacts.recall(name);
+      if (content === undefined) return records;
+      records.push({ name, input: JSON.parse(Buffer.from(content).toString()) as BatchInput });
+    }
+  }
+
+  private async noteTeam(id: string, input: BatchInput): Promise<void> {
+    const { temporal, cadre, artifacts } = this.client;
+    const note = { namespace: temporal.options.namespace, cadre, id };
+    const owner = ownerOfRoot(batchRoot(id, input));
+    if (owner !== undefined) await artifacts.record(teamNote(owner, note), toRecord(note));
   }
 
   private async set(key: string, value: string): Promise<void> {
@@ -78,6 +101,6 @@ export class BatchIndex {
   private recordOf(key: string, number: number): string {
     const { temporal, cadre } = this.client;
     const hash = createHash('sha256').update(`${temporal.options.namespace}\n${cadre}\n${key}`).digest('hex');
-    return `batches/index/${hash.slice(0, 32)}-${number}`;
+    return `${BATCH_INDEX_FOLDER}/${hash.slice(0, 32)}-${number}`;
   }
 }

@@ -10,9 +10,9 @@ import { CadreError, inputInvalid } from '../../core/failures';
 import { defaultListeners, stepRefusal, taskRefusal } from '../../core/steering/listeners';
 import { type TaskState, rootOfStep, stepState } from '../../core/task/state';
 import { isTurn } from '../../core/thread/turn-of-task';
-import { hashJson } from '../../storage/hash-json';
+import { linkToOwner, ownerOfRoot } from '../../storage/owner-folder';
 import { fromRecord, toRecord } from '../../storage/record-list';
-import { StepInbox } from '../../storage/step-inbox';
+import { StepInbox, saidIdRecord } from '../../storage/step-inbox';
 import { SaidTexts } from '../../storage/thread/said-texts';
 import { warnOfUnknown } from '../../storage/warn-of-options';
 import { type BatchSource, readRow } from '../batch/read-row';
@@ -60,7 +60,7 @@ export async function say(
   checkArguments(text, id, options.step);
   const { artifacts } = source;
   const state = await plannedState(source, task);
-  const name = `steering/ids/${hashJson([state.root, id])}`;
+  const name = saidIdRecord(state.root, id);
   const earlier = await artifacts.recall(name);
   const actionOf = (step: string): string =>
     idempotencyKey({ root: rootOfStep(state, step), step, kind: 'act' });
@@ -69,6 +69,9 @@ export async function say(
     const step = chooseStep(task, state, options.step);
     if ((await inboxOf(step).texts.read()).length >= TEXTS_MAXIMUM)
       throw refused(task, `the step "${step}" has reached its limit of ${TEXTS_MAXIMUM} texts`);
+    await Promise.all(
+      [name, inboxOf(step).folder].map((one) => linkToOwner(artifacts, ownerOfRoot(state.root), one)),
+    );
     return artifacts.record(name, toRecord({ step, text }));
   };
   const first = fromRecord<{ step: string; text: string }>(earlier ?? (await claimId()));

@@ -51,6 +51,10 @@ export class FileStreamStore implements StreamStore {
     }
   }
 
+  async remove(stream: string): Promise<void> {
+    await rm(join(this.folder, stream), { force: true });
+  }
+
   async close(): Promise<void> {
     await this.sweeping;
   }

@@ -57,6 +57,11 @@ export class RecordStreamStore implements StreamStore {
     }
   }
 
+  async remove(stream: string): Promise<void> {
+    this.tails.delete(stream);
+    await this.artifacts.removeRecords?.(`${STREAMS_FOLDER}/${stream}`);
+  }
+
   close(): Promise<void> {
     return Promise.resolve();
   }

@@ -58,6 +58,10 @@ export class RedisStreamStore implements StreamStore {
     }
   }
 
+  async remove(stream: string): Promise<void> {
+    await this.commands.use((redis) => redis.del(keyOf(stream)));
+  }
+
   async close(): Promise<void> {
     await Promise.all([this.commands.close(), this.subscriptions.close()]);
   }

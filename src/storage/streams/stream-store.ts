@@ -15,6 +15,8 @@ export interface StreamStore {
    * stream does not exist. Rejects if the store cannot be reached.
    */
   read(stream: string, options: StreamReadOptions): Promise<StreamPage>;
+  /** Removes a stream, if it exists. Without this method, the stream of a deleted task stays until it expires. */
+  remove?(stream: string): Promise<void>;
   /** Releases connections and watchers. Never rejects. */
   close(): Promise<void>;
 }

@@ -40,6 +40,16 @@ function parse(content: Uint8Array): unknown {
   return JSON.parse(new TextDecoder().decode(content));
 }
 
+export const THREADS_FOLDER = 'threads';
+
+export function transcriptFolder(key: string): string {
+  return `${THREADS_FOLDER}/${key}`;
+}
+
+export function turnFolder(turn: string): string {
+  return `turns/${turn}`;
+}
+
 export class Transcript {
   constructor(
     private readonly artifacts: ArtifactStore,
@@ -47,7 +57,7 @@ export class Transcript {
   ) {}
 
   entry(number: number): JsonRecord<EndedTurn> {
-    return new JsonRecord(this.artifacts, `threads/${this.key}/${number}`);
+    return new JsonRecord(this.artifacts, `${transcriptFolder(this.key)}/${number}`);
   }
 
   /** Returns the current state. Takes two reads if `hint` is the number of entries, and a binary search otherwise. */
@@ -113,6 +123,6 @@ export class TurnRecords {
   }
 
   private record<Value>(name: string): JsonRecord<Value> {
-    return new JsonRecord(this.artifacts, `turns/${this.turn}/${name}`);
+    return new JsonRecord(this.artifacts, `${turnFolder(this.turn)}/${name}`);
   }
 }

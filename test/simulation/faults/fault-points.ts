@@ -59,7 +59,7 @@ export class FaultPoints {
 }
 
 function recordKind(name: string): string {
-  if (!name.startsWith('calls/')) return /\/(journal|events|results)-/.exec(name)?.[1] ?? 'record';
+  if (!name.includes('calls/')) return /\/(journal|events|results)-/.exec(name)?.[1] ?? 'record';
   if (name.includes('/begun-')) return 'call.begin';
   return name.includes('.unpaid-') ? 'call.unpaid' : 'call.record';
 }

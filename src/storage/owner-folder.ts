@@ -1,0 +1,71 @@
+/**
+ * The folder with the records of one task or batch: `tasks/HASH/RUN`. Workers derive it from an idempotency key.
+ * It lets a deletion find the records after Temporal has removed the history.
+ */
+import { createHash } from 'node:crypto';
+import type { ArtifactStore } from './artifact-store';
+
+export const OWNERS_FOLDER = 'tasks';
+
+/** The task or batch that a root belongs to. */
+export interface Owner {
+  readonly id: string;
+  /** The first run id of a task, or the 16 hexadecimal digits in the root of a fork or batch. */
+  readonly run: string;
+}
+
+/** The team that has written to an owner's folder. Several teams and namespaces may share a store. */
+export interface OwnerNote {
+  readonly namespace: string;
+  readonly cadre: string;
+  readonly id: string;
+}
+
+/** A root may continue with the number of a row, or with `~` and a rerun. The id may contain `/`. */
+const ROOT = /^(.+)\/([0-9a-f]{16}|[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})(?:\/\d+)?(?:~[^/]*)?$/s;
+
+/** Returns undefined for roots that no workflow has, as in tests. */
+export function ownerOfRoot(root: string): Owner | undefined {
+  const [, id, run] = ROOT.exec(root) ?? [];
+  return id === undefined || run === undefined ? undefined : { id, run };
+}
+
+/** `action`: an idempotency key, `ROOT/STEP/KIND`. A ballot has `/NUMBER` after its step, and a tool adds `/tool-ID`. */
+export function ownerOfAction(action: string): Owner | undefined {
+  return ownerOfRoot(action.replace(/\/[^/]+(?:\/\d+)??\/[a-z]+(?:\/tool-[^/]*)*$/, ''));
+}
+
+/** Returns the folder of all owners with this id. */
+export function idFolder(id: string): string {
+  return `${OWNERS_FOLDER}/${createHash('sha256').update(id).digest('hex').slice(0, 32)}`;
+}
+
+export function ownerFolder({ id, run }: Owner): string {
+  return `${idFolder(id)}/${run}`;
+}
+
+/**
+ * Records that the record or folder `name` belongs to `owner`. Call it before the first write. It is for rare
+ * records whose names must stay the same, because clients and workers of different versions race to write them.
+ */
+export async function linkToOwner(
+  artifacts: ArtifactStore,
+  owner: Owner | undefined,
+  name: string,
+): Promise<void> {
+  if (owner !== undefined)
+    await artifacts.record(`${ownerFolder(owner)}/links/${name}/link`, new Uint8Array());
+}
+
+/** Returns the name that a stored object links to, or undefined if it is not a link. */
+export function linkTarget(object: string): string | undefined {
+  return /^tasks\/[^/]+\/[^/]+\/links\/((?:answers|steering|steering\/ids)\/[0-9a-f]+)\/[^/]+$/.exec(
+    object,
+  )?.[1];
+}
+
+/** Returns the name of the note that a team has this batch. Teams that run the same batch share its records. */
+export function teamNote(owner: Owner, { namespace, cadre }: Omit<OwnerNote, 'id'>): string {
+  const team = createHash('sha256').update(`${namespace}\n${cadre}`).digest('hex').slice(0, 32);
+  return `${ownerFolder(owner)}/teams/${team}/note`;
+}
