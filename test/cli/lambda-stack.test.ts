@@ -67,3 +67,8 @@ test('the commands run in a shell, and pass on the secrets, the template and the
   expect(JSON.parse(read('secret'))).toEqual({ OPENAI_API_KEY: MODEL.OPENAI_API_KEY });
   expect(read('deployed')).toBe(readFileSync(template, 'utf8'));
 });
+
+test('only the deletion policy may delete objects', () => {
+  expect(resource('DeletionPermissions')).toContain('s3:DeleteObject');
+  expect(resource('ExecutionRole')).not.toContain('s3:DeleteObject');
+});

@@ -79,6 +79,18 @@ const EXECUTION_ROLE = role({ Principal: { Service: 'lambda.amazonaws.com' } }, 
   allow(['s3:ListBucket'], '${Bucket.Arn}'),
 ]);
 
+/** Not attached to the function, which never deletes. */
+const DELETION_POLICY = {
+  Type: 'AWS::IAM::ManagedPolicy',
+  Properties: {
+    Description: 'Bucket permissions for cadre delete and cadre prune',
+    PolicyDocument: policy([
+      allow(['s3:GetObject', 's3:PutObject', 's3:DeleteObject'], '${Bucket.Arn}/cadre/*'),
+      allow(['s3:ListBucket'], '${Bucket.Arn}'),
+    ]),
+  },
+};
+
 const INVOCATION_ROLE = role(
   {
     Principal: { AWS: { Ref: 'TemporalPrincipals' } },
@@ -93,6 +105,10 @@ const INVOCATION_ROLE = role(
 
 const OUTPUTS = {
   Artifacts: { Description: 'CADRE_ARTIFACTS for programs that start tasks', Value: ARTIFACTS },
+  DeletionPermissions: {
+    Description: 'Policy for users and roles that run cadre delete or cadre prune',
+    Value: { Ref: 'DeletionPermissions' },
+  },
   DeployFlags: {
     Description: 'Flags for cadre deploy lambda',
     Value: {
@@ -124,6 +140,7 @@ export function stackTemplate(settings: StackSettings, code: StackCode): object 
         },
       },
       InvocationRole: INVOCATION_ROLE,
+      DeletionPermissions: DELETION_POLICY,
     },
     Outputs: OUTPUTS,
   };

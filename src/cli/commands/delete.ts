@@ -1,0 +1,103 @@
+import { type Command, Option } from 'commander';
+import type { DeleteOptions, Deletion, KeptData, PruneOptions } from '../../client/deletion/report';
+import { omitUndefined } from '../../core/omit-undefined';
+import { type CommonFlags, withCommonOptions } from '../connection-options';
+import type { Execute } from '../execute';
+import { EXIT } from '../exit';
+import { type Output, count, stamp } from '../output';
+import { openSession } from '../session';
+
+type DeleteFlags = CommonFlags & Pick<DeleteOptions, 'kind' | 'expired'>;
+type PruneFlags = CommonFlags & Pick<PruneOptions, 'olderThan' | 'expired'> & { readonly yes?: boolean };
+
+const EXPIRED = 'also delete data whose history Temporal no longer has';
+
+export function deleteCommand(program: Command, execute: Execute): void {
+  withCommonOptions(
+    program
+      .command('delete')
+      .description('delete an ended task, batch or thread with its data')
+      .argument('<id>', 'id of the task, batch or thread')
+      .addOption(
+        new Option('--kind <kind>', 'if a thread and a task have the id').choices(['task', 'thread']),
+      )
+      .option('--expired', EXPIRED),
+  ).action((id: string, flags: DeleteFlags) => execute(flags, (output) => deleteOne(id, flags, output)));
+}
+
+export function pruneCommand(program: Command, execute: Execute): void {
+  withCommonOptions(
+    program
+      .command('prune')
+      .description('list or delete old tasks, batches and threads')
+      .requiredOption('--older-than <age>', 'time since the last activity, such as 30d')
+      .option('--yes', 'delete them (default: only list them)')
+      .option('--expired', EXPIRED),
+  ).action((flags: PruneFlags) => execute(flags, (output) => prune(flags, output)));
+}
+
+async function deleteOne(
+  id: string,
+  { kind, expired, ...flags }: DeleteFlags,
+  output: Output,
+): Promise<number> {
+  const session = await openSession(flags);
+  const slow = setTimeout(
+    () => output.line('Still deleting. Temporal may need a minute for recent tasks.'),
+    10_000,
+  );
+  try {
+    const deletion = await session.client.delete(id, omitUndefined({ kind, expired }));
+    output.line(`Deleted the ${deletion.kind} ${id}: ${amounts(deletion)}.`);
+    showKept(deletion.kept, output);
+    output.value(deletion);
+    return EXIT.done;
+  } finally {
+    clearTimeout(slow);
+    await session.close();
+  }
+}
+
+async function prune(
+  { olderThan, yes = false, expired = false, ...flags }: PruneFlags,
+  output: Output,
+): Promise<number> {
+  const session = await openSession(flags);
+  try {
+    const report = await session.client.prune({ olderThan, remove: yes, expired });
+    const { before, deletions, refused, failed } = report;
+    const verb = yes ? 'Deleted' : 'Would delete';
+    output.line(`${verb} ${count(deletions.length, 'item')} last active before ${stamp(before)}.`);
+    if (deletions.length > 0) output.table(deletions.map((one) => [one.kind, one.id, amounts(one)]));
+    for (const { id, reason } of refused) output.line(`Kept ${id}: ${reason}.`);
+    for (const { id, reason } of failed) output.line(`${output.paint('red', '✗')} ${id}: ${reason}`);
+    showKept([...deletions.flatMap(({ kept }) => kept), ...report.kept], output);
+    if (!yes && deletions.length > 0) output.line('Add --yes to delete them.');
+    output.value(report);
+    return failed.length === 0 ? EXIT.done : EXIT.failed;
+  } finally {
+    await session.close();
+  }
+}
+
+function amounts({ histories, removed }: Deletion): string {
+  const data = removed ? [count(removed.records, 'record'), count(removed.effects, 'effect')] : [];
+  return [`${histories} ${histories === 1 ? 'history' : 'histories'}`, ...data].join(', ');
+}
+
+/** Writes one line per reason. `--json` has all names. */
+function showKept(kept: readonly KeptData[], output: Output): void {
+  const groups = new Map<string, { readonly first: KeptData; readonly names: Set<string> }>();
+  for (const one of kept) {
+    const group = groups.get(one.what + one.reason) ?? { first: one, names: new Set<string>() };
+    groups.set(one.what + one.reason, group);
+    for (const name of one.names) group.names.add(name);
+  }
+  for (const { first, names } of groups.values()) {
+    const isCounted = first.what === 'artifacts' || first.what === 'tombstones';
+    const what = isCounted ? count(names.size, first.what.slice(0, -1)) : first.what;
+    const more = names.size > 1 ? ` and ${names.size - 1} more` : '';
+    const example = isCounted || names.size === 0 ? '' : ` (${[...names][0]}${more})`;
+    output.line(`Kept ${what}${example}: ${first.reason}.`);
+  }
+}

@@ -1,0 +1,57 @@
+import { CadreError, inputInvalid } from '../../core/failures';
+import { threadKey, threadWorkflowId } from '../../core/thread/turn';
+import { Transcript } from '../../storage/thread/thread-store';
+import { warnOfUnknown } from '../../storage/warn-of-options';
+import type { BatchClient } from '../batch/batch-index';
+import { describeRun } from './catalog';
+import { reasonOfRefusal } from './refusal';
+import { Removal } from './remove';
+import type { DeleteOptions, Deletion } from './report';
+import { Surveyor } from './survey';
+import { withStores } from './with-stores';
+
+const ID_MAXIMUM_LENGTH = 1000;
+
+/** Deletes an ended task, batch or thread. Throws DeletionRefused, DeletionUnfinished, InputInvalid, TaskNotFound. */
+export async function deleteById(client: BatchClient, id: string, options: DeleteOptions): Promise<Deletion> {
+  warnOfUnknown('client.delete', options, { kind: true, expired: true, ledger: true });
+  const { temporal, cadre, artifacts } = client;
+  const { kind } = options;
+  if (typeof id !== 'string' || id === '' || id.length > ID_MAXIMUM_LENGTH)
+    throw inputInvalid('the id', `a text of 1 to ${ID_MAXIMUM_LENGTH} characters`, id);
+  if (![undefined, 'task', 'thread'].includes(kind)) throw inputInvalid('`kind`', '"task" or "thread"', kind);
+  const surveyor = new Surveyor(client, options.expired === true);
+  const key = threadKey(temporal.options.namespace, cadre, id);
+  const isThread =
+    kind === undefined
+      ? Boolean(
+          (await describeRun(temporal, threadWorkflowId(cadre, key))) ??
+            (await new Transcript(artifacts, key).entry(1).read()),
+        )
+      : kind === 'thread';
+  if (isThread && kind === undefined && (await isTask(surveyor, id)))
+    throw new CadreError(
+      'InputInvalid',
+      `"${id}" is a thread and a task. Choose one with --kind (\`kind\` in code)`,
+    );
+  const inventory = await surveyor.survey(isThread ? { id, threadKey: key } : { id });
+  if (inventory === undefined) {
+    const place = `the team "${cadre}" in namespace "${temporal.options.namespace}"`;
+    throw new CadreError(
+      'TaskNotFound',
+      `There is no ${kind ?? 'task, batch or thread'} "${id}" of ${place}`,
+    );
+  }
+  return withStores(artifacts, options.ledger, (stores) => new Removal(client, inventory, stores).run());
+}
+
+async function isTask(surveyor: Surveyor, id: string): Promise<boolean> {
+  // A thread's id may be any text, and the server rejects some texts in a search.
+  if (!/^[\p{L}\p{N}._-]+$/u.test(id)) return (await describeRun(surveyor.client.temporal, id)) !== undefined;
+  try {
+    return (await surveyor.survey({ id })) !== undefined;
+  } catch (error) {
+    if (reasonOfRefusal(error) === undefined) throw error;
+    return true;
+  }
+}

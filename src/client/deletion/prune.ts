@@ -1,0 +1,190 @@
+/** Finds the tasks, batches and threads that have been inactive for some time, and deletes each like `delete`. */
+import { msToNumber } from '@temporalio/common/lib/time';
+import { failureInfo } from '../../core/failure-info';
+import { inputInvalid } from '../../core/failures';
+import { BATCH_WORKFLOW, SAGA_WORKFLOW, TASK_WORKFLOW } from '../../core/names';
+import { threadKey, threadWorkflowId } from '../../core/thread/turn';
+import { isTurn } from '../../core/thread/turn-of-task';
+import { OWNERS_FOLDER } from '../../storage/owner-folder';
+import { THREADS_FOLDER, Transcript, TurnRecords } from '../../storage/thread/thread-store';
+import { warnOfUnknown } from '../../storage/warn-of-options';
+import type { BatchClient } from '../batch/batch-index';
+import { orLostServer } from '../lost-server';
+import { mapConcurrently } from '../map-concurrently';
+import { type Run, listRuns } from './catalog';
+import { holdsQueue, isHold } from './hold';
+import { familyOfParent } from './read-family';
+import { reasonOfRefusal } from './refusal';
+import { Removal, type Stores, describeDeletion, hasRecords } from './remove';
+import type { Deletion, KeptData, PruneOptions, PruneReport } from './report';
+import { type DeletingStore, canDelete, listOwners, readNotes } from './stored-owners';
+import { Surveyor, type Target, isStartedTask } from './survey';
+import { withStores } from './with-stores';
+
+const AT_ONCE = 16;
+
+export async function prune(client: BatchClient, options: PruneOptions): Promise<PruneReport> {
+  warnOfUnknown('client.prune', options, { olderThan: true, remove: true, expired: true, ledger: true });
+  const pruning = new Pruning(new Surveyor(client, options.expired === true), Date.now() - ageOf(options));
+  return withStores(client.artifacts, options.ledger, (stores) =>
+    pruning.run(stores, options.remove === true),
+  );
+}
+
+function ageOf({ olderThan }: PruneOptions): number {
+  let age = Number.NaN;
+  try {
+    // A text without a unit would count as milliseconds.
+    if (typeof olderThan === 'number' || /[a-z]$/i.test(olderThan)) age = msToNumber(olderThan);
+  } catch {
+    // The check below reports it.
+  }
+  if (age >= 0 && age <= Date.now()) return age;
+  throw inputInvalid('--older-than (`olderThan` in code)', 'a duration such as "30d" or "12h"', olderThan);
+}
+
+class Pruning {
+  private readonly client: BatchClient;
+  private readonly threadPrefix: string;
+  /** Time of the last known activity, by the workflow id of each task, batch and thread. */
+  private readonly activity = new Map<string, number>();
+  private readonly held = new Set<string>();
+  private readonly kept: KeptData[] = [];
+
+  constructor(
+    private readonly surveyor: Surveyor,
+    private readonly before: number,
+  ) {
+    this.client = surveyor.client;
+    this.threadPrefix = threadWorkflowId(this.client.cadre, '');
+  }
+
+  async run(stores: Stores, removes: boolean): Promise<PruneReport> {
+    const deletions: Deletion[] = [];
+    const refused: { id: string; reason: string }[] = [];
+    const failed: { id: string; reason: string }[] = [];
+    const ids = await this.findOld();
+    // Forks go before their originals.
+    const depthOf = (id: string): number => id.split('.fork-').length;
+    for (const depth of [...new Set(ids.map(depthOf))].sort((a, b) => b - a)) {
+      await mapConcurrently(
+        ids.filter((id) => depthOf(id) === depth),
+        AT_ONCE,
+        async (workflowId) => {
+          let id = workflowId;
+          try {
+            const target = await this.targetOf(workflowId);
+            ({ id } = target);
+            const inventory = await this.surveyor.survey(target);
+            const isResumed = isHold(inventory?.families[0]?.latest, this.client.cadre);
+            if (inventory === undefined || (inventory.lastActive >= this.before && !isResumed)) return;
+            deletions.push(
+              removes
+                ? await new Removal(this.client, inventory, stores).run()
+                : describeDeletion(this.client, inventory, stores),
+            );
+            for (const family of inventory.families)
+              for (const run of family.generations.flat()) this.surveyor.gone.add(run.id);
+          } catch (error) {
+            const reason = reasonOfRefusal(error);
+            const { type, message } = failureInfo(orLostServer(error));
+            if (type === 'ServerUnreachable') throw error;
+            (reason === undefined ? failed : refused).push({ id, reason: reason ?? message });
+          }
+        },
+      );
+    }
+    for (const list of [deletions, refused, failed]) list.sort((a, b) => a.id.localeCompare(b.id));
+    return { before: this.before, deletions, refused, failed, kept: this.kept };
+  }
+
+  /** Returns the workflow ids of everything old that has no owner, and of interrupted deletions. */
+  private async findOld(): Promise<string[]> {
+    const { temporal, cadre, artifacts } = this.client;
+    const runs = await this.surveyor.catalog.all();
+    for (const run of runs)
+      if (this.isPrunable(run)) this.note(familyOfParent(run.id), run.endedAt ?? Infinity);
+    for (const { id } of await listRuns(temporal, holdsQueue(cadre), 'ExecutionStatus = "Running"'))
+      this.held.add(id);
+    if (canDelete(artifacts)) await this.addStored(artifacts);
+    else this.keep('the artifact store lacks `listRecords`, `removeRecords` or `removeRecord`', []);
+    const old = new Set([...this.activity].filter(([, time]) => time < this.before).map(([id]) => id));
+    // A child task is deleted with its parent.
+    await mapConcurrently(
+      runs.filter((run) => old.has(run.id) && isStartedTask(run)),
+      AT_ONCE,
+      async (run) => {
+        const parent = await this.surveyor.parentOf(run).catch(() => undefined);
+        const hasParent =
+          parent !== undefined &&
+          parent !== run.id &&
+          (await this.surveyor.catalog.relatives(parent)).some(
+            (one) => this.isPrunable(one) || isTurn(one.id),
+          );
+        if (hasParent) old.delete(run.id);
+      },
+    );
+    return [...new Set([...old, ...this.held])];
+  }
+
+  /** Other workflows on the team's queue are not tasks, unless Cadre's client has started them. */
+  private isPrunable({ id, type, hasGoal }: Run): boolean {
+    if (isTurn(familyOfParent(id))) return false;
+    return (
+      id.startsWith(this.threadPrefix) ||
+      hasGoal ||
+      [TASK_WORKFLOW, SAGA_WORKFLOW, BATCH_WORKFLOW].includes(type)
+    );
+  }
+
+  /** Adds the tasks, batches and threads that only the store may still have. */
+  private async addStored(store: DeletingStore): Promise<void> {
+    const { temporal, cadre } = this.client;
+    const unknown: string[] = [];
+    await mapConcurrently(await listOwners(store, OWNERS_FOLDER), AT_ONCE, async (owner) => {
+      if (owner.writtenAt >= this.before) return;
+      const notes = await readNotes(store, owner).catch(() => []);
+      const own = notes.find((note) => this.surveyor.isOurs(note));
+      if (notes.length === 0) unknown.push(owner.folder);
+      else if (own !== undefined && !isTurn(own.id)) this.note(familyOfParent(own.id), owner.writtenAt);
+    });
+    const threads = new Map<string, number>();
+    for await (const { name, writtenAt } of store.listRecords(THREADS_FOLDER)) {
+      const [, key = ''] = name.split('/');
+      threads.set(key, Math.max(threads.get(key) ?? 0, writtenAt));
+    }
+    await mapConcurrently([...threads], AT_ONCE, async ([key, writtenAt]) => {
+      if (writtenAt >= this.before) return;
+      const id = await this.threadId(key).catch(() => undefined);
+      if (id !== undefined && threadKey(temporal.options.namespace, cadre, id) === key)
+        this.note(this.threadPrefix + key, writtenAt);
+      else if (id === undefined && !this.activity.has(this.threadPrefix + key))
+        unknown.push(`${THREADS_FOLDER}/${key}`);
+    });
+    if (unknown.length > 0) this.keep('no readable record names their team', unknown);
+    if (await hasRecords(store, 'calls'))
+      this.keep('calls that an earlier version recorded are removed only with their history or batch', [
+        'calls',
+      ]);
+  }
+
+  private async targetOf(id: string): Promise<Target> {
+    if (!id.startsWith(this.threadPrefix)) return { id };
+    const key = id.slice(this.threadPrefix.length);
+    return { id: (await this.threadId(key)) ?? id, threadKey: key };
+  }
+
+  private async threadId(key: string): Promise<string | undefined> {
+    const { artifacts } = this.client;
+    const first = await new Transcript(artifacts, key).entry(1).read();
+    return first && (await new TurnRecords(artifacts, first.turn).message.read())?.thread;
+  }
+
+  private note(id: string, time: number): void {
+    this.activity.set(id, Math.max(this.activity.get(id) ?? 0, time));
+  }
+
+  private keep(reason: string, names: readonly string[]): void {
+    this.kept.push({ what: 'records', reason, names });
+  }
+}

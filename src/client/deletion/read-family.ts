@@ -1,0 +1,154 @@
+/** Reads a family: all runs of one workflow id, and of the tasks that resumed it. */
+import type { Client } from '@temporalio/client';
+import { type BatchInput, parseRowId } from '../../core/batch';
+import type { HistoryFact } from '../../core/history-facts';
+import { isRecord } from '../../core/json';
+import { BATCH_WORKFLOW, SERVICE_WORKFLOWS, THREAD_WORKFLOW, resumeId, taskQueue } from '../../core/names';
+import type { TaskEvent } from '../../core/task/event';
+import { TaskProjection } from '../../core/task/projection';
+import { needsResume } from '../../core/task/saga-resume';
+import { rootOf } from '../../core/task/start-events';
+import type { ThreadStart } from '../../core/thread/turn';
+import { failedHooksFolder } from '../../storage/failed-hooks';
+import { unlessNotFound } from '../grpc-status';
+import { type HistoryEvent, factsOf } from '../history/history-decoder';
+import { readRun } from '../history/history-reader';
+import { TemporalLocks } from '../locks';
+import { type Run, describeRun } from './catalog';
+import { Footprint } from './footprint';
+import { isHold } from './hold';
+import { refusal } from './refusal';
+
+export interface Family {
+  readonly id: string;
+  /** The runs of `id`, then those of `id.resume`, and so on. */
+  readonly generations: Run[][];
+  /** The id that the next resume would have. */
+  nextResume: string;
+  /** The latest run of `id`, which may be a hold. */
+  readonly latest: Run | undefined;
+  /** The parent of each execution of `id`. Undefined for an execution without one. */
+  readonly parents: Set<string | undefined>;
+  /** Ids of child workflows, and of the turns that a thread has queued. */
+  readonly children: Set<string>;
+  readonly batches: BatchInput[];
+  readonly hookFolders: Set<string>;
+  readonly footprint: Footprint;
+}
+
+/** `listed`: the runs in the server's list whose ids start with `id`. Throws DeletionRefused. */
+export async function readFamily(
+  client: Client,
+  cadre: string,
+  id: string,
+  listed: readonly Run[],
+): Promise<Family> {
+  const family: Family = {
+    id,
+    generations: [],
+    nextResume: id,
+    latest: await describeRun(client, id),
+    parents: new Set(),
+    children: new Set(),
+    batches: [],
+    hookFolders: new Set(),
+    footprint: new Footprint(),
+  };
+  let isCutOff: string | undefined;
+  for (let name = id; ; name = resumeId(name)) {
+    const latest = name === id ? family.latest : await describeRun(client, name);
+    const runs = new Map(listed.filter((run) => run.id === name).map((run) => [run.runId, run]));
+    if (latest !== undefined && !isHold(latest, cadre)) {
+      if (latest.queue !== taskQueue(cadre))
+        throw refusal(`${name} belongs to the task queue "${latest.queue}"`);
+      if (latest.endedAt === undefined) throw refusal(`${name} has not ended`);
+      runs.set(latest.runId, latest);
+    }
+    family.nextResume = name;
+    const hasLater = listed.some((run) => run.id.startsWith(resumeId(name)));
+    if (name !== id && runs.size === 0 && !hasLater) break;
+    const read: Run[] = [];
+    // The loop also visits the earlier runs that it adds.
+    for (const run of runs.values()) {
+      const found = await addRun(client, cadre, family, run).catch(unlessNotFound);
+      if (found === undefined) continue;
+      read.push(run);
+      if (run === latest) isCutOff = found.needsResume ? name : undefined;
+      if (found.before && !runs.has(found.before)) runs.set(found.before, { ...run, runId: found.before });
+    }
+    family.generations.push(read);
+  }
+  if (isCutOff !== undefined)
+    throw refusal(
+      `${isCutOff} was terminated and has steps to undo. Run \`cadre saga resume ${isCutOff}\` first`,
+    );
+  return family;
+}
+
+async function addRun(
+  client: Client,
+  cadre: string,
+  family: Family,
+  { id, runId, type }: Run,
+): Promise<{ readonly before: string | undefined; readonly needsResume: boolean }> {
+  const hasSteps = type !== BATCH_WORKFLOW && !SERVICE_WORKFLOWS.includes(type);
+  const execution = { workflowId: id, runId };
+  const projection = new TaskProjection();
+  const events: TaskEvent[] = [];
+  let before: string | undefined;
+  for await (const event of readRun(client, execution)) {
+    const child = event.childWorkflowExecutionStartedEventAttributes?.workflowExecution?.workflowId;
+    if (child) family.children.add(child);
+    for (const fact of await factsOf(client.options.loadedDataConverter, event, execution)) {
+      if (fact.kind === 'unread' && fact.why === 'payload')
+        throw refusal(`the history of ${id} cannot be decoded`);
+      family.footprint.addArtifacts(fact);
+      if (hasSteps) events.push(...projection.next(fact));
+      if (type === THREAD_WORKFLOW) for (const turn of turnsOf(fact)) family.children.add(turn);
+      if (fact.kind !== 'workflowStarted') continue;
+      before = fact.continuedFrom;
+      if (!before && id === family.id) family.parents.add(parentOf(event, fact));
+      if (type === BATCH_WORKFLOW) family.batches.push(fact.input as BatchInput);
+      if (hasSteps) family.footprint.addRoot(rootOf(fact));
+      if (!SERVICE_WORKFLOWS.includes(type))
+        family.hookFolders.add(failedHooksFolder({ task: id, firstRunId: fact.firstRunId }));
+    }
+  }
+  const state = family.footprint.addEvents(events);
+  const isTerminated = events.some((event) => event.type === 'taskTerminated');
+  const key = state.options?.lock;
+  const lock = key === undefined ? undefined : await new TemporalLocks(client, cadre).holderOf(key);
+  // A lock stays held for good if the history of its holder is gone.
+  if (lock?.holder.root === state.root && !isTerminated)
+    throw refusal(`${id} still holds the lock "${key}". Run \`cadre saga sweep\` first`);
+  return { before, needsResume: isTerminated && needsResume(state) };
+}
+
+/** Returns the id of the task that started a run. Returns the batch for a row. */
+export async function readParent(client: Client, { id, runId }: Run): Promise<string | undefined> {
+  const execution = { workflowId: id, runId };
+  const request = { namespace: client.options.namespace, execution, maximumPageSize: 1 };
+  const page = await client.workflowService.getWorkflowExecutionHistory(request).catch(unlessNotFound);
+  const event = page?.history?.events?.[0];
+  const [fact, unread] = event ? await factsOf(client.options.loadedDataConverter, event, execution) : [];
+  if (unread !== undefined) throw refusal(`${id} may be a child task, and its input cannot be decoded`);
+  return event && fact?.kind === 'workflowStarted' ? parentOf(event, fact) : undefined;
+}
+
+/** Returns the id of the family that owns the children of the task `id`. */
+export function familyOfParent(id: string): string {
+  const original = id.replace(/(?:\.resume)+$/, '');
+  return parseRowId(original)?.batch ?? original;
+}
+
+function parentOf(event: HistoryEvent, fact: HistoryFact & { kind: 'workflowStarted' }): string | undefined {
+  const given = fact.settings?.parent ?? (isRecord(fact.input) ? fact.input['parent'] : undefined);
+  const named = isRecord(given) && Array.isArray(given['lines']) ? given['task'] : undefined;
+  const id = event.workflowExecutionStartedEventAttributes?.parentWorkflowExecution?.workflowId ?? named;
+  return typeof id === 'string' ? familyOfParent(id) : undefined;
+}
+
+function turnsOf(fact: HistoryFact): string[] {
+  if (fact.kind === 'workflowStarted') return (fact.input as ThreadStart).queue.map(({ turn }) => turn);
+  return fact.kind === 'updateAccepted' ? (fact.input as ThreadStart['queue']).map(({ turn }) => turn) : [];
+}

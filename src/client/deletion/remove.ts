@@ -1,0 +1,278 @@
+/**
+ * Removes what a survey has found.
+ *
+ * 1. Data is removed before the history or record that leads to it, so an interrupted deletion can be repeated.
+ * 2. Histories are removed by run id, so a new task with the same id is never affected.
+ * 3. The hold ends only when the server has removed all other histories.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Client } from '@temporalio/client';
+import { CadreError } from '../../core/failures';
+import { flatCallsFolder } from '../../storage/call-journal';
+import type { EffectLedger } from '../../storage/effect-ledger';
+import { ownerFolder, teamNote } from '../../storage/owner-folder';
+import { toRecord } from '../../storage/record-list';
+import { StepInbox, saidIdRecord } from '../../storage/step-inbox';
+import { streamName } from '../../storage/streams/stream-name';
+import type { StreamStore } from '../../storage/streams/stream-store';
+import type { BatchClient } from '../batch/batch-index';
+import { unlessNotFound } from '../grpc-status';
+import { mapConcurrently } from '../map-concurrently';
+import { type Run, describeRun } from './catalog';
+import { takeHold } from './hold';
+import type { Family } from './read-family';
+import { refusal } from './refusal';
+import type { Deletion, KeptData } from './report';
+import { type DeletingStore, canDelete } from './stored-owners';
+import { type Inventory, type OwnedData, historiesOf } from './survey';
+
+const AT_ONCE = 16;
+/** Number of removals between two checks of the hold. */
+const PER_CHECK = 128;
+/** Time in ms that the server gets to remove a history. It may need a minute for a workflow that has just ended. */
+const REMOVAL_TIME_LIMIT = 5 * 60_000;
+
+type Execution = Pick<Run, 'id' | 'runId'>;
+
+export interface Stores {
+  /** Undefined if no ledger exists. */
+  readonly ledger: EffectLedger | undefined;
+  readonly streams: StreamStore;
+}
+
+/** Returns the report of a deletion that has not run. */
+export function describeDeletion(
+  client: BatchClient,
+  inventory: Inventory,
+  { ledger, streams }: Stores,
+): Deletion {
+  const { id, kind, owners, anchors, turnFolders, families } = inventory;
+  const kept: KeptData[] = [...inventory.kept];
+  const keep = (what: KeptData['what'], reason: string, names: readonly string[]): void => {
+    if (names.length > 0) kept.push({ what, reason, names });
+  };
+  const keysOf = (test: (owner: OwnedData) => boolean): string[] =>
+    owners.filter(test).map((one) => `${one.id}/${one.run}/`);
+  if (!canDelete(client.artifacts)) {
+    const flat = owners.flatMap(({ actions }) =>
+      [...actions].flatMap(([action, agents]) => [...agents].map((agent) => flatCallsFolder(action, agent))),
+    );
+    const names = [
+      ...owners.map(ownerFolder),
+      ...anchors.folders,
+      ...anchors.records,
+      ...turnFolders,
+      ...flat,
+    ];
+    keep('records', 'the artifact store lacks `listRecords`, `removeRecords` or `removeRecord`', names);
+  }
+  if (streams.remove === undefined)
+    keep(
+      'stream',
+      'the stream store lacks `remove`',
+      families.map((one) => one.id),
+    );
+  if (ledger !== undefined) {
+    keep(
+      'effects',
+      'if the same batch runs again, they keep its effects from being repeated',
+      keysOf((one) => one.isBatch),
+    );
+    keep(
+      'effects',
+      'only the expired history names their steps',
+      keysOf((one) => one.isExpired && !one.isBatch),
+    );
+    if (ledger.erase === undefined)
+      keep(
+        'effects',
+        'the ledger lacks `erase`',
+        keysOf((one) => !one.isExpired && !one.isBatch),
+      );
+  }
+  return { id, kind, histories: historiesOf(inventory), kept };
+}
+
+export class Removal {
+  private readonly temporal: Client;
+  private readonly tombstones: Set<string>;
+  private readonly requested: Execution[] = [];
+  private hold: Run | undefined;
+  private records = 0;
+  private effects = 0;
+
+  constructor(
+    private readonly client: BatchClient,
+    private readonly inventory: Inventory,
+    private readonly stores: Stores,
+  ) {
+    this.temporal = client.temporal;
+    this.tombstones = new Set(inventory.owners.flatMap(({ undone }) => [...undone]));
+  }
+
+  /** Throws DeletionRefused before anything is removed, or the error of a store or the server. */
+  async run(): Promise<Deletion> {
+    const { artifacts } = this.client;
+    const { families, accounts, anchors } = this.inventory;
+    const [top, ...members] = families as [Family, ...Family[]];
+    const hold = await this.begin(top);
+    await this.each(accounts, (run) => this.requestRemoval(run));
+    await this.eraseEffects();
+    await this.removeStreams();
+    if (canDelete(artifacts)) await this.removeData(artifacts);
+    for (const family of members.reverse()) await this.removeHistories(family);
+    if (canDelete(artifacts)) {
+      await this.removeFolders(artifacts, anchors.folders);
+      for (const name of anchors.records) await artifacts.removeRecord(name);
+      this.records += anchors.records.length;
+    }
+    await this.removeHistories(top);
+    await this.awaitRemovals();
+    await this.release(hold);
+    const report = describeDeletion(this.client, this.inventory, this.stores);
+    const names = [...this.tombstones];
+    const reason = 'they stop late attempts from repeating an effect';
+    const kept = [
+      ...report.kept,
+      ...(names.length === 0 ? [] : [{ what: 'tombstones', reason, names } as const]),
+    ];
+    return { ...report, removed: { records: this.records, effects: this.effects }, kept };
+  }
+
+  /** Takes the hold, unless a task has started since the survey. */
+  private async begin({ id, latest }: Family): Promise<Run> {
+    await this.refuseNewRelatives();
+    const isUnchanged = (await describeRun(this.temporal, id))?.runId === latest?.runId;
+    const hold = isUnchanged ? await takeHold(this.temporal, this.client.cadre, id) : undefined;
+    if (hold === undefined) throw refusal(`${this.inventory.id} has started again`);
+    await this.refuseNewRelatives().catch(async (error: unknown) => {
+      if (hold.runId !== latest?.runId) await this.release(hold);
+      throw error;
+    });
+    return (this.hold = hold);
+  }
+
+  private async refuseNewRelatives(): Promise<void> {
+    await mapConcurrently(this.inventory.absent, AT_ONCE, async (id) => {
+      if (await describeRun(this.temporal, id)) throw refusal(`${id} has started`);
+    });
+  }
+
+  private async release(hold: Run): Promise<void> {
+    await this.requestRemoval(hold);
+    await this.awaitRemovals();
+  }
+
+  private async eraseEffects(): Promise<void> {
+    const { ledger } = this.stores;
+    if (ledger?.erase === undefined) return;
+    const actions = this.inventory.owners.flatMap((owner) =>
+      owner.isBatch ? [] : [...owner.actions.keys()],
+    );
+    await this.each(actions, async (action) => {
+      const erased = (await ledger.erase?.(action)) ?? 0;
+      this.effects += erased;
+      if (erased > 0) this.tombstones.add(action);
+    });
+  }
+
+  private async removeStreams(): Promise<void> {
+    const ids = this.inventory.families.flatMap(({ id, generations }) =>
+      generations.map((_, depth) => id + '.resume'.repeat(depth)),
+    );
+    await this.each(ids, async (id) =>
+      this.stores.streams.remove?.(streamName(this.temporal.options.namespace, id)),
+    );
+  }
+
+  private async removeData(store: DeletingStore): Promise<void> {
+    const { owners, families, turnFolders } = this.inventory;
+    await this.each(
+      owners.flatMap(({ stepRoots }) => [...stepRoots]),
+      async ([action, root]) => {
+        const inbox = new StepInbox(store, action);
+        const texts = await inbox.texts.read();
+        for (const { id } of texts) await store.removeRecord(saidIdRecord(root, id));
+        if (texts.length > 0) await this.removeFolder(store, inbox.folder);
+      },
+    );
+    await this.each(
+      owners.flatMap(({ links }) => links),
+      (name) => (/^steering\/\w+$/.test(name) ? this.removeFolder(store, name) : store.removeRecord(name)),
+    );
+    const flat = owners.flatMap(({ actions }) =>
+      [...actions].flatMap(([action, agents]) => [...agents].map((agent) => flatCallsFolder(action, agent))),
+    );
+    const hooks = families.flatMap(({ hookFolders }) => [...hookFolders]);
+    await this.removeFolders(store, [
+      ...((await hasRecords(store, 'calls')) ? flat : []),
+      ...hooks,
+      ...turnFolders,
+    ]);
+    await this.each(
+      owners.filter(({ run }) => run !== ''),
+      async (owner) => {
+        const note = { namespace: this.temporal.options.namespace, cadre: this.client.cadre, id: owner.id };
+        // The note identifies the folder if the removal of its calls is interrupted.
+        if (owner.isExpired) await store.record(teamNote(owner, note), toRecord(note));
+        for (const part of ['/calls', '/links', ''])
+          await this.removeFolder(store, ownerFolder(owner) + part);
+      },
+    );
+  }
+
+  private removeFolders(store: DeletingStore, folders: readonly string[]): Promise<void> {
+    return this.each(folders, (folder) => this.removeFolder(store, folder));
+  }
+
+  private async removeFolder(store: DeletingStore, folder: string): Promise<void> {
+    const removed = await store.removeRecords(folder);
+    this.records += removed;
+  }
+
+  /** Removes a task before its resume. Otherwise, a sweep could resume it again. */
+  private async removeHistories({ generations }: Family): Promise<void> {
+    for (const [depth, runs] of generations.entries()) {
+      if (depth > 0) await this.awaitRemovals();
+      await mapConcurrently(runs, AT_ONCE, (run) => this.requestRemoval(run));
+    }
+  }
+
+  private async requestRemoval(run: Execution): Promise<void> {
+    const workflowExecution = { workflowId: run.id, runId: run.runId };
+    const request = { namespace: this.temporal.options.namespace, workflowExecution };
+    await this.temporal.workflowService.deleteWorkflowExecution(request).catch(unlessNotFound);
+    this.requested.push(run);
+  }
+
+  private async awaitRemovals(): Promise<void> {
+    const deadline = performance.now() + REMOVAL_TIME_LIMIT;
+    await mapConcurrently(this.requested.splice(0), AT_ONCE, async ({ id, runId }) => {
+      for (let pause = 20; await describeRun(this.temporal, id, runId); pause = Math.min(2 * pause, 1000)) {
+        if (performance.now() > deadline)
+          throw new CadreError('DeletionUnfinished', `Temporal has not yet removed the history of ${id}`);
+        await delay(pause);
+      }
+    });
+  }
+
+  /** Stops if another deletion has finished first, because the id may then have new data. */
+  private async each<Item>(items: readonly Item[], work: (item: Item) => Promise<unknown>): Promise<void> {
+    for (let from = 0; from < items.length; from += PER_CHECK) {
+      const hold = this.hold && (await describeRun(this.temporal, this.hold.id, this.hold.runId));
+      if (hold === undefined || hold.endedAt !== undefined)
+        throw new CadreError(
+          'DeletionUnfinished',
+          `Another client has ended the deletion of ${this.inventory.id}`,
+        );
+      await mapConcurrently(items.slice(from, from + PER_CHECK), AT_ONCE, work);
+    }
+  }
+}
+
+export async function hasRecords(store: DeletingStore, folder: string): Promise<boolean> {
+  const records = store.listRecords(folder)[Symbol.asyncIterator]();
+  const { done } = await records.next();
+  await records.return?.();
+  return done !== true;
+}

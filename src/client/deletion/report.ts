@@ -1,0 +1,55 @@
+/** Options and results of `client.delete` and `client.prune`. */
+import type { Duration } from '@temporalio/common';
+import type { EffectLedger } from '../../storage/effect-ledger';
+
+interface CommonOptions {
+  /**
+   * True: also removes data whose history Temporal no longer has. Use it only if no other Temporal server has this
+   * namespace, team and store, because its open tasks would look expired. Default false.
+   */
+  readonly expired?: boolean;
+  /** The workers' ledger. Default: the ledger in `CADRE_LEDGER`, as for workers. */
+  readonly ledger?: EffectLedger;
+}
+
+export interface DeleteOptions extends CommonOptions {
+  /** Required if a thread has the same id as a task or batch. `task` includes batches. */
+  readonly kind?: 'task' | 'thread';
+}
+
+export interface PruneOptions extends CommonOptions {
+  /** Time since the last activity, in ms or as a string such as `30d`. */
+  readonly olderThan: Duration;
+  /** True: deletes. Default: only lists. */
+  readonly remove?: boolean;
+}
+
+/** Data that a deletion leaves. */
+export interface KeptData {
+  readonly what: 'artifacts' | 'tombstones' | 'effects' | 'records' | 'history' | 'stream';
+  readonly reason: string;
+  /** Hashes of artifacts, idempotency keys, names of records and folders, or workflow ids. */
+  readonly names: readonly string[];
+}
+
+export interface Deletion {
+  readonly id: string;
+  readonly kind: 'task' | 'batch' | 'thread';
+  /** Number of workflow runs, including child tasks, rows, turns, hooks and budget accounts. */
+  readonly histories: number;
+  /** Numbers of removed records and ledger entries. Absent if `prune` only lists. */
+  readonly removed?: { readonly records: number; readonly effects: number };
+  readonly kept: readonly KeptData[];
+}
+
+export interface PruneReport {
+  /** Everything in the report was last active before this time, in ms since 1970. */
+  readonly before: number;
+  readonly deletions: readonly Deletion[];
+  /** Old tasks, batches and threads that are kept. */
+  readonly refused: readonly { readonly id: string; readonly reason: string }[];
+  /** Deletions that ended with an error. The next `prune` tries again. */
+  readonly failed: readonly { readonly id: string; readonly reason: string }[];
+  /** Data that belongs to none of the above. */
+  readonly kept: readonly KeptData[];
+}

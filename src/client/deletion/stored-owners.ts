@@ -1,0 +1,55 @@
+/** Reads which tasks and batches have a folder in the artifact store. */
+import type { ArtifactStore } from '../../storage/artifact-store';
+import { type OwnerNote, linkTarget } from '../../storage/owner-folder';
+import { fromRecord } from '../../storage/record-list';
+
+export type DeletingStore = ArtifactStore &
+  Required<Pick<ArtifactStore, 'listRecords' | 'removeRecords' | 'removeRecord'>>;
+
+export function canDelete(store: ArtifactStore): store is DeletingStore {
+  return (['listRecords', 'removeRecords', 'removeRecord'] as const).every(
+    (name) => store[name] !== undefined,
+  );
+}
+
+export interface StoredOwner {
+  readonly folder: string;
+  readonly run: string;
+  /** Time of the last write, in ms since 1970. */
+  writtenAt: number;
+  /** Names of records and folders that belong to the owner but are stored elsewhere. */
+  readonly links: string[];
+  /** Names of the notes of the teams that have this batch. */
+  readonly teams: string[];
+  /** Name of the first entry of a call journal, which names its writer. */
+  firstCall?: string;
+}
+
+/** Returns the owners below `folder`. Keeps no name per record in memory. */
+export async function listOwners(store: DeletingStore, folder: string): Promise<StoredOwner[]> {
+  const owners = new Map<string, StoredOwner>();
+  for await (const { name, writtenAt } of store.listRecords(folder)) {
+    const [, own, run, rest] = /^(tasks\/[0-9a-f]{32}\/([0-9a-f-]+))\/(.+)$/.exec(name) ?? [];
+    if (own === undefined || run === undefined || rest === undefined) continue;
+    const owner = owners.get(own) ?? { folder: own, run, writtenAt, links: [], teams: [] };
+    owners.set(own, owner);
+    owner.writtenAt = Math.max(owner.writtenAt, writtenAt);
+    const link = linkTarget(name);
+    if (link !== undefined) owner.links.push(link);
+    else if (/^teams\/\w+\/note$/.test(rest)) owner.teams.push(name);
+    else if (rest.endsWith('/begun-000001')) owner.firstCall = name;
+  }
+  return [...owners.values()];
+}
+
+/** Returns the teams that are known to have written to the folder. */
+export async function readNotes(
+  store: ArtifactStore,
+  { teams, firstCall }: StoredOwner,
+): Promise<OwnerNote[]> {
+  const notes = await Promise.all(teams.map((name) => store.recall(name)));
+  if (notes.length > 0) return notes.flatMap((note) => (note ? fromRecord<OwnerNote>(note) : []));
+  const entry = firstCall === undefined ? undefined : await store.recall(firstCall);
+  const note = entry && fromRecord<{ owner?: OwnerNote }>(entry).owner;
+  return note === undefined ? [] : [note];
+}

@@ -1,0 +1,383 @@
+/**
+ * Finds everything that belongs to a task, batch or thread, and refuses if any of it is still needed. Changes nothing.
+ *
+ * 1. Records are removed only if a history or a note shows that they belong to this team.
+ * 2. The store is listed before the server is asked, so the records of a run that has just started never look expired.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import { type BatchInput, batchFolder, batchRoot, parseRowId } from '../../core/batch';
+import { taskAccount } from '../../core/budget/budget';
+import { countOf } from '../../core/count-of';
+import { BATCH_WORKFLOW, SERVICE_WORKFLOWS, budgetId, forkId, resumeId, taskQueue } from '../../core/names';
+import { threadWorkflowId } from '../../core/thread/turn';
+import { isTurn } from '../../core/thread/turn-of-task';
+import { type OwnerNote, idFolder, ownerOfRoot, teamNote } from '../../storage/owner-folder';
+import { Transcript, transcriptFolder, turnFolder } from '../../storage/thread/thread-store';
+import { type BatchClient, BatchIndex } from '../batch/batch-index';
+import { unlessNotFound } from '../grpc-status';
+import { findRuns } from '../history/history-reader';
+import { mapConcurrently } from '../map-concurrently';
+import { readOtherInputs, readRows } from './batch-data';
+import { Catalog, type Run, baseId, describeRun } from './catalog';
+import { Footprint, type RootData } from './footprint';
+import { isHold } from './hold';
+import { type Family, readFamily, readParent } from './read-family';
+import { refusal } from './refusal';
+import type { Deletion, KeptData } from './report';
+import { type StoredOwner, canDelete, listOwners, readNotes } from './stored-owners';
+
+/** Time in ms after which the server's list has the tasks that an ended task started. */
+const LIST_DELAY = 2000;
+/** Time in ms after the end of a task during which a late attempt may still start a child. */
+const LATE_START = 60_000;
+const READS_AT_ONCE = 8;
+
+/** A task or batch, or a thread with its key. */
+export interface Target {
+  readonly id: string;
+  readonly threadKey?: string;
+}
+
+/** The records of one owner that a deletion removes. */
+export interface OwnedData extends RootData {
+  readonly links: readonly string[];
+  readonly isBatch: boolean;
+  /** True if only a note shows that the records are ours. */
+  readonly isExpired: boolean;
+}
+
+export interface Inventory extends Pick<Deletion, 'id' | 'kind'> {
+  /** The family of the target first. Each other family comes after the one that started it. */
+  readonly families: Family[];
+  readonly accounts: { readonly id: string; readonly runId: string }[];
+  readonly owners: OwnedData[];
+  /** Ids of resumes and forks that did not exist. They must not exist when the deletion begins. */
+  readonly absent: string[];
+  /** Folders and records that lead to other data. They are removed last, in this order. */
+  readonly anchors: { readonly folders: string[]; readonly records: string[] };
+  readonly turnFolders: string[];
+  readonly kept: KeptData[];
+  lastActive: number;
+}
+
+export function historiesOf({ families, accounts }: Inventory): number {
+  return families.flatMap(({ generations }) => generations.flat()).length + accounts.length;
+}
+
+/** State that the surveys of one command share. */
+export class Surveyor {
+  readonly catalog: Catalog;
+  /** Ids that this command has deleted, or would delete. */
+  readonly gone = new Set<string>();
+  private readonly parents = new Map<string, Promise<string | undefined>>();
+  private otherInputs: Promise<Map<string, BatchInput>> | undefined;
+
+  constructor(
+    readonly client: BatchClient,
+    readonly includesExpired: boolean,
+  ) {
+    this.catalog = new Catalog(client.temporal, client.cadre);
+  }
+
+  /** Returns undefined if the team has nothing with this id. Throws DeletionRefused. */
+  survey(target: Target): Promise<Inventory | undefined> {
+    return new Survey(this, target).run();
+  }
+
+  parentOf(run: Run): Promise<string | undefined> {
+    const parent = this.parents.get(run.runId) ?? readParent(this.client.temporal, run);
+    this.parents.set(run.runId, parent);
+    return parent;
+  }
+
+  isOurs({ namespace, cadre }: OwnerNote): boolean {
+    return namespace === this.client.temporal.options.namespace && cadre === this.client.cadre;
+  }
+
+  /** Returns true if another team or namespace may have the batch with this root. `own`: our records in the index. */
+  async isShared(root: string, stored: StoredOwner | undefined, own: readonly string[]): Promise<boolean> {
+    const { artifacts } = this.client;
+    if (!canDelete(artifacts)) return false;
+    const notes = stored?.teams.length ? await readNotes(artifacts, stored) : [];
+    if (notes.length > 0) return !notes.every((note) => this.isOurs(note));
+    this.otherInputs ??= readOtherInputs(this.client, artifacts, this.catalog);
+    const id = ownerOfRoot(root)?.id ?? '';
+    return [...(await this.otherInputs)].some(
+      ([name, input]) => !own.includes(name) && batchRoot(id, input) === root,
+    );
+  }
+}
+
+/** Returns true if the run may be a task that a user has started, with or without a parent. */
+export function isStartedTask({ id, type }: Run): boolean {
+  return baseId(id) === id && !isTurn(id) && type !== BATCH_WORKFLOW && !SERVICE_WORKFLOWS.includes(type);
+}
+
+class Survey {
+  private readonly client: BatchClient;
+  private readonly workflowId: string;
+  private readonly footprint = new Footprint();
+  private readonly visited = new Set<string>();
+  private readonly stored = new Map<string, StoredOwner[]>();
+  /** Roots of the batch, and whether another team shares each. */
+  private readonly batchRoots = new Map<string, boolean>();
+  private readonly found: Omit<Inventory, 'id' | 'kind'> = {
+    families: [],
+    accounts: [],
+    owners: [],
+    absent: [],
+    anchors: { folders: [], records: [] },
+    turnFolders: [],
+    kept: [],
+    lastActive: 0,
+  };
+
+  constructor(
+    private readonly surveyor: Surveyor,
+    private readonly target: Target,
+  ) {
+    this.client = surveyor.client;
+    const { id, threadKey } = target;
+    this.workflowId = threadKey === undefined ? id : threadWorkflowId(this.client.cadre, threadKey);
+  }
+
+  async run(): Promise<Inventory | undefined> {
+    const { id, threadKey } = this.target;
+    const latest = await describeRun(this.client.temporal, this.workflowId);
+    if (threadKey === undefined) await this.refuseParts(latest);
+    const age = Date.now() - (latest?.endedAt ?? 0);
+    if (age < LIST_DELAY) await delay(Math.min(LIST_DELAY, LIST_DELAY - age));
+    const top = await this.read(this.workflowId);
+    await this.refuseOpenParents(top);
+    const parts = threadKey === undefined ? await this.addBatch(top) : await this.addThread(top, threadKey);
+    await this.add(top, parts);
+    const hasExpiredData =
+      (await this.addOwners()) || this.found.anchors.folders.length > 0 || this.batchRoots.size > 0;
+    const hasHistory = this.found.families.some(({ generations }) => generations.flat().length > 0);
+    if (!hasHistory && !isHold(top.latest, this.client.cadre)) {
+      if (!hasExpiredData) return undefined;
+      if (!this.surveyor.includesExpired)
+        throw refusal(
+          `Temporal has no history of ${id}. To delete its data, add --expired (\`expired\` in code)`,
+        );
+    }
+    await this.addAccounts();
+    const hashes = [...this.footprint.artifacts];
+    if (hashes.length > 0) this.keep('artifacts', 'other tasks with the same content share them', hashes);
+    const kind = threadKey !== undefined ? 'thread' : this.batchRoots.size > 0 ? 'batch' : 'task';
+    return { id, kind, ...this.found };
+  }
+
+  /** Refuses workflows that can only be deleted with their owner. */
+  private async refuseParts(latest: Run | undefined): Promise<void> {
+    const { id } = this.target;
+    const batch = parseRowId(id)?.batch;
+    if (latest !== undefined && SERVICE_WORKFLOWS.includes(latest.type))
+      throw refusal(`${id} is a workflow of type ${latest.type}, not a task or batch`);
+    if (id.endsWith('.resume'))
+      throw refusal(
+        `${id} shares its data with the task that it resumes. Delete ${id.replace(/(\.resume)+$/, '')}`,
+      );
+    if (isTurn(id)) throw refusal(`${id} is a turn. Delete its thread`);
+    if (batch === undefined) return;
+    if (
+      (await describeRun(this.client.temporal, batch)) ??
+      (await new BatchIndex(this.client).recordsOf(batch))[0]
+    )
+      throw refusal(`${id} is a row. Delete the batch ${batch}`);
+  }
+
+  /** A parent that repeats a step would start a deleted child again. */
+  private async refuseOpenParents({ id, parents }: Family): Promise<void> {
+    for (const parent of parents) {
+      for (let name = parent; name !== undefined; ) {
+        const run = await describeRun(this.client.temporal, name);
+        if (run !== undefined && run.endedAt === undefined)
+          throw refusal(`${name}, which started ${id}, has not ended`);
+        name = run && resumeId(name);
+      }
+    }
+  }
+
+  private async read(id: string): Promise<Family & { readonly listed: Run[] }> {
+    const { temporal, cadre, artifacts } = this.client;
+    this.visited.add(id);
+    this.stored.set(id, canDelete(artifacts) ? await listOwners(artifacts, idFolder(id)) : []);
+    const listed = await this.surveyor.catalog.relatives(id);
+    return { ...(await readFamily(temporal, cadre, id, listed)), listed };
+  }
+
+  /** Adds a family with its `parts` (rows or turns) and its children. */
+  private async add(
+    family: Family & { readonly listed: Run[] },
+    parts: readonly string[] = [],
+  ): Promise<void> {
+    const runs = family.generations.flat();
+    this.found.families.push(family);
+    this.footprint.add(family.footprint);
+    for (const { endedAt = 0 } of runs) this.noteActivity(endedAt);
+    await this.refuseForks(family, family.listed);
+    await mapConcurrently(parts, READS_AT_ONCE, async (id) => this.add(await this.read(id)));
+    const children = new Set([...family.children, ...(await this.startedBy(family))]);
+    await mapConcurrently([...children], READS_AT_ONCE, async (id) => {
+      if (this.visited.has(id)) return;
+      this.visited.add(id);
+      const latest = await describeRun(this.client.temporal, id);
+      if (latest !== undefined && latest.queue !== taskQueue(this.client.cadre))
+        return this.keep('history', `the child belongs to the task queue "${latest.queue}"`, [id]);
+      const child = await this.read(id);
+      const owner = parseRowId(family.id)?.batch ?? family.id;
+      if ([...child.parents].every((parent) => parent === owner)) return this.add(child);
+      this.keep('history', 'another task has the same id as the child', [id]);
+    });
+  }
+
+  /** A fork reads the history of its original to learn which shared steps were undone. */
+  private async refuseForks({ id, generations, nextResume }: Family, listed: readonly Run[]): Promise<void> {
+    const firstForks = generations.map((_, depth) => forkId(id + '.resume'.repeat(depth), 1));
+    const listedForks = listed
+      .map((run) => run.id)
+      .filter((one) => /^(\.resume)*\.fork-/.test(one.slice(id.length)));
+    for (const fork of new Set([...firstForks, ...listedForks])) {
+      if (!this.surveyor.gone.has(fork) && (await describeRun(this.client.temporal, fork)))
+        throw refusal(`${fork} is a fork of ${id}. Delete the fork first`);
+    }
+    this.found.absent.push(nextResume, ...firstForks);
+  }
+
+  /** Finds the tasks that agents started with `parent`. The parent's history does not have them. */
+  private async startedBy({ id, generations }: Family): Promise<string[]> {
+    const runs = generations.flat().filter(({ type }) => !SERVICE_WORKFLOWS.includes(type));
+    if (runs.length === 0) return [];
+    const from = runs.reduce((time, { startedAt }) => Math.min(time, startedAt), Infinity);
+    const to = runs.reduce((time, { endedAt = Date.now() }) => Math.max(time, endedAt), 0) + LATE_START;
+    const others = (await this.surveyor.catalog.startedBetween(from, to)).filter(
+      (run) => isStartedTask(run) && run.id !== id,
+    );
+    const parents = await mapConcurrently(others, READS_AT_ONCE, (run) => this.surveyor.parentOf(run));
+    const owner = parseRowId(id)?.batch ?? id;
+    return others.filter((_, index) => parents[index] === owner).map((run) => run.id);
+  }
+
+  /** Returns the ids of the rows that have tasks. */
+  private async addBatch(top: Family & { readonly listed: Run[] }): Promise<string[]> {
+    const { id } = top;
+    const indexed = await new BatchIndex(this.client).recordsOf(id);
+    const inputs = [...top.batches, ...indexed.map(({ input }) => input)];
+    if (inputs.length === 0) return [];
+    const names = indexed.map(({ name }) => name);
+    const tasks = new Set(
+      top.listed.flatMap((run) => id + (/^\.row-\d+/.exec(run.id.slice(id.length))?.[0] ?? '')),
+    );
+    for (const root of new Set(inputs.map((input) => batchRoot(id, input)))) {
+      const rows = await readRows(
+        this.client,
+        id,
+        inputs.filter((input) => batchRoot(id, input) === root),
+        this.footprint,
+      );
+      for (const task of rows.tasks) tasks.add(task);
+      // The journals of an interrupted deletion may be incomplete.
+      if (rows.halfDone > 0 && !isHold(top.latest, this.client.cadre))
+        throw refusal(
+          `${id} has ${countOf(rows.halfDone, 'half-done row')}. Finish the batch, or run \`cadre cancel ${id} --undo\``,
+        );
+      const stored = this.stored.get(id)?.find(({ run }) => root === `${id}/${run}`);
+      const isShared = await this.surveyor.isShared(root, stored, names);
+      this.batchRoots.set(root, isShared);
+      if (!isShared) await this.addAnchor(batchFolder(root));
+      else this.keep('records', 'another team or namespace may have the same batch', [batchFolder(root)]);
+    }
+    // The index has no gaps if its last record goes first.
+    this.found.anchors.records.push(...names.reverse());
+    tasks.delete(id);
+    return [...tasks];
+  }
+
+  /** Returns the ids of the turns. */
+  private async addThread(top: Family, key: string): Promise<string[]> {
+    const { artifacts } = this.client;
+    const transcript = new Transcript(artifacts, key);
+    const numbers = Array.from({ length: (await transcript.state(0)).ended }, (_, index) => index + 1);
+    const entries = await mapConcurrently(numbers, READS_AT_ONCE, (number) =>
+      transcript.entry(number).read(),
+    );
+    this.footprint.addArtifacts(entries);
+    if (entries.length > 0 || top.latest !== undefined) await this.addAnchor(transcriptFolder(key));
+    const turns = [...new Set([...entries.flatMap((entry) => entry?.turn ?? []), ...top.children])];
+    for (const turn of turns) this.found.turnFolders.push(turnFolder(turn));
+    return turns;
+  }
+
+  private async addAnchor(folder: string): Promise<void> {
+    this.found.anchors.folders.push(folder);
+    for await (const { writtenAt } of this.client.artifacts.listRecords?.(folder) ?? [])
+      this.noteActivity(writtenAt);
+  }
+
+  /** Decides which folders are ours. Returns true if some have no history. */
+  private async addOwners(): Promise<boolean> {
+    const { temporal, cadre, artifacts } = this.client;
+    const ids = new Set(this.found.families.map(({ id }) => id));
+    const expired = new Set<string>();
+    let hasExpired = false;
+    for (const id of ids) {
+      for (const stored of this.stored.get(id) ?? []) {
+        const root = `${id}/${stored.run}`;
+        if (!this.footprint.owners.has(root)) {
+          const notes = await readNotes(artifacts, stored);
+          const isOurs =
+            isTurn(id) || (notes.length > 0 && notes.every((note) => this.surveyor.isOurs(note)));
+          hasExpired ||= isOurs;
+          if (!isOurs || !(isTurn(id) || this.surveyor.includesExpired)) {
+            const reason = isOurs
+              ? 'an earlier task with this id has expired: add --expired'
+              : 'they may belong to another team or namespace';
+            this.keep('records', reason, [stored.folder]);
+            continue;
+          }
+          expired.add(root);
+          this.footprint.addRoot(root);
+        }
+        this.noteActivity(stored.writtenAt);
+      }
+    }
+    for (const [root, data] of this.footprint.owners) {
+      if (!ids.has(data.id.replace(/(\.resume)+$/, ''))) continue;
+      if (this.batchRoots.get(root) === true) {
+        this.found.anchors.records.push(teamNote(data, { namespace: temporal.options.namespace, cadre }));
+        continue;
+      }
+      const links = this.stored.get(data.id)?.find(({ run }) => run === data.run)?.links ?? [];
+      this.found.owners.push({
+        ...data,
+        links,
+        isBatch: this.batchRoots.has(root),
+        isExpired: expired.has(root),
+      });
+    }
+    return hasExpired;
+  }
+
+  private async addAccounts(): Promise<void> {
+    const { temporal, cadre } = this.client;
+    const roots = new Set([
+      ...this.found.owners.flatMap((owner) => [...owner.roots]),
+      ...this.batchRoots.keys(),
+    ]);
+    if (this.target.threadKey !== undefined) roots.add(this.workflowId);
+    await mapConcurrently([...roots], READS_AT_ONCE, async (root) => {
+      const id = budgetId(cadre, taskAccount(root));
+      const runIds = await findRuns(temporal, id).catch(unlessNotFound);
+      for (const runId of runIds ?? []) this.found.accounts.push({ id, runId });
+    });
+  }
+
+  private noteActivity(time: number): void {
+    this.found.lastActive = Math.max(this.found.lastActive, time);
+  }
+
+  private keep(what: KeptData['what'], reason: string, names: readonly string[]): void {
+    this.found.kept.push({ what, reason, names });
+  }
+}

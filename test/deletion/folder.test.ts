@@ -1,0 +1,115 @@
+// Deletions on a real server, with the stores in a folder.
+import { join } from 'node:path';
+import { CadreClient } from '../../src/client/cadre-client';
+import { BatchIndex } from '../../src/client/batch/batch-index';
+import { FileArtifactStore } from '../../src/storage/artifact-store';
+import { FileLedger } from '../../src/storage/file-ledger';
+import { Cli, until } from '../support/cli';
+import { longTest } from '../support/long';
+import { TemporaryFolder } from '../support/temporary-folder';
+import { deletionScenarios, refused } from './scenarios';
+import { type Stage, startStage } from './stage';
+
+const folder = new TemporaryFolder();
+const artifacts = new FileArtifactStore(join(folder.path, 'data', 'artifacts'));
+const ledger = new FileLedger(join(folder.path, 'data', 'ledger.db'));
+let stage: Stage;
+
+beforeAll(async () => {
+  stage = await startStage(artifacts, ledger);
+});
+afterAll(async () => {
+  await stage.close();
+  await ledger.close();
+  folder.remove();
+});
+
+deletionScenarios(() => ({ stage, artifacts, ledger }));
+
+/** Removes a history, as Temporal's retention does. */
+async function expire(workflowId: string): Promise<void> {
+  const request = { namespace: stage.server.namespace, workflowExecution: { workflowId } };
+  await stage.client.temporal.workflowService.deleteWorkflowExecution(request);
+  await until(async () => !(await stage.exists(workflowId)));
+}
+
+test('prune lists, then deletes a fork before its original, and expired data only on request', async () => {
+  const cli = Cli.at(stage.server, folder);
+  await Promise.all([stage.start('original', 'large'), stage.start('expired', 'text')]);
+  await stage.settled('original', 'expired');
+  await stage.client.fork('original');
+  await stage.settled('original.fork-1');
+  await expire('expired');
+  await expect(stage.client.delete('original')).rejects.toMatchObject(refused(/fork-1 is a fork/));
+  const stranger = new CadreClient(stage.client.temporal, { artifacts, cadre: 'other' });
+  await expect(stranger.delete('expired', { expired: true })).rejects.toMatchObject({ type: 'TaskNotFound' });
+  const records = await stage.records();
+
+  expect(await stage.client.prune({ olderThan: '1d', remove: true, expired: true, ledger })).toMatchObject({
+    deletions: [],
+  });
+  expect(await cli.json(['prune', '--older-than', '0s'])).toMatchObject({
+    deletions: [{ id: 'original', kept: [{ what: 'artifacts' }] }, { id: 'original.fork-1' }],
+    refused: [{ id: 'expired', reason: expect.stringContaining('--expired') }],
+  });
+  expect(await stage.records()).toEqual(records);
+  const { stdout } = await cli.run(['prune', '--older-than', '0s', '--yes']);
+  expect(stdout).toMatch(/^Deleted 2 items.*Kept expired: .*Kept 1 artifact: /s);
+  expect(await cli.json(['delete', 'expired', '--expired'])).toMatchObject({
+    histories: 0,
+    removed: { records: expect.any(Number) },
+  });
+  expect(await stage.records()).toEqual([]);
+});
+
+test.each(['30', 'soon', '-1d'])('prune rejects the age %s', async (olderThan) => {
+  await expect(stage.client.prune({ olderThan: olderThan as '1d', remove: true })).rejects.toMatchObject({
+    type: 'InputInvalid',
+  });
+});
+
+longTest('a terminated saga is kept until it has been resumed, and then goes with its resume', async () => {
+  const steps = [
+    { id: 'book', agent: 'booker' },
+    { id: 'wait', agent: 'booker', approval: true },
+  ] as never;
+  const task = await stage.client.startSaga({ name: 'cut', steps }, { id: 'cut' });
+  await until(async () => (await task.describe()).state.steps['wait']?.kind === 'awaitingApproval');
+  await stage.client.temporal.workflow.getHandle('cut').terminate();
+  await stage.settled('cut');
+  await expect(stage.client.delete('cut', { ledger })).rejects.toMatchObject(refused(/saga resume cut/));
+  await stage.client.resumeSaga('cut');
+  await stage.settled('cut.resume');
+  await expect(stage.client.delete('cut.resume', { ledger })).rejects.toMatchObject(refused(/Delete cut$/));
+  expect((await stage.client.delete('cut', { ledger })).kept).toMatchObject([{ what: 'tombstones' }]);
+  expect([await stage.exists('cut'), await stage.exists('cut.resume')]).toEqual([false, false]);
+});
+
+longTest('the records of a batch stay until the last team that has it deletes it', async () => {
+  for await (const _ of await stage.client.batch({ id: 'shared', task: 'look', rows: [{ text: 'a' }] }));
+  await stage.settled('shared');
+  const other = new CadreClient(stage.client.temporal, { artifacts, cadre: 'other' });
+  const known = await new BatchIndex(stage.client).byId('shared');
+  await new BatchIndex(other).add('shared', known?.input as never, []);
+  const { kept } = await stage.client.delete('shared', { ledger });
+  expect(kept[0]).toMatchObject({ what: 'records', reason: expect.stringContaining('another team') });
+  expect((await stage.records()).filter((name) => /results-0|calls/.test(name))).toHaveLength(3);
+  await other.delete('shared', { ledger, expired: true });
+  expect(await stage.records()).toEqual([]);
+});
+
+longTest('a store without the optional methods keeps its records, and the report names them', async () => {
+  await stage.start('plain', 'text');
+  await stage.settled('plain');
+  const plain = {
+    put: artifacts.put.bind(artifacts),
+    get: artifacts.get.bind(artifacts),
+    record: artifacts.record.bind(artifacts),
+    recall: artifacts.recall.bind(artifacts),
+  };
+  const { kept } = await new CadreClient(stage.client.temporal, { artifacts: plain }).delete('plain', {
+    ledger,
+  });
+  const [name = ''] = kept.find(({ reason }) => reason.includes('`removeRecords`'))?.names ?? [];
+  expect((await stage.records()).filter((one) => one.startsWith(`${name}/`))).toHaveLength(2);
+});

@@ -1,0 +1,123 @@
+/** A real server and a worker whose agents leave all kinds of data. */
+import { ApplicationFailure } from '@temporalio/common';
+import { NativeConnection } from '@temporalio/worker';
+import { z } from 'zod';
+import { defineTask } from '../../src/activities/tasks/define-task';
+import { person } from '../../src/activities/person';
+import { CadreClient } from '../../src/client/cadre-client';
+import { connect } from '../../src/client/connection';
+import { describeRun, listRuns } from '../../src/client/deletion/catalog';
+import type { DeletingStore } from '../../src/client/deletion/stored-owners';
+import type { EffectLedger } from '../../src/storage/effect-ledger';
+import { CadreWorker } from '../../src/workers/cadre-worker';
+import { installRuntime } from '../../src/workers/runtime';
+import { agent } from '../support/agents';
+import { until } from '../support/cli';
+import { startDevServer } from '../support/dev-server';
+import { Gates } from '../support/gates';
+
+const FOLDERS = ['tasks', 'calls', 'batches', 'threads', 'turns', 'steering', 'hooks', 'streams'];
+
+export type Stage = Awaited<ReturnType<typeof startStage>>;
+
+export async function startStage(artifacts: DeletingStore, ledger: EffectLedger) {
+  installRuntime('ERROR');
+  // By default, the server removes a history only 30 s or more after its end.
+  const settings = [{ key: 'history.transferProcessorEnsureCloseBeforeDelete', value: false, why: 'speed' }];
+  const server = await startDevServer({ settings });
+  const temporal = await connect({ address: server.address, namespace: server.namespace, configured: true });
+  const client = new CadreClient(temporal, { artifacts });
+  const gates = new Gates();
+  const calls: unknown[] = [];
+  const agents = [
+    person,
+    agent('caller', async (input, context) => {
+      const run = async (): Promise<number> => calls.push(input);
+      await context.calls.run({ kind: 'tool', name: 'look', request: { input }, run });
+      await context.once('pay', () => 'receipt');
+      context.stream('text');
+      if (input === 'held') await gates.pass(context.task);
+      return input === 'large' ? 'x'.repeat(100_000) : 'done';
+    }),
+    agent('starter', async (input, { parent, task }) => {
+      const steps = [{ id: 'one', agent: 'caller', input }] as never;
+      await client.startSaga({ name: 'child', steps }, { id: `child-of-${task}`, ...(parent && { parent }) });
+    }),
+    agent('booker', () => 'booked', { compensate: () => undefined }),
+  ];
+  const tasks = [
+    defineTask({
+      name: 'look',
+      description: 'a task',
+      input: z.object({ text: z.string() }),
+      plan: ({ text }) => ({
+        steps: [
+          {
+            id: 'one',
+            agent: 'caller',
+            instruction: 'look',
+            input: text,
+            ...(text === 'ask' && { approval: true }),
+          },
+        ],
+      }),
+    } as never),
+  ];
+  const onEnd = ({ tenant }: { tenant?: string }): void => {
+    if (tenant === 'broken') throw ApplicationFailure.nonRetryable('no such mailbox');
+  };
+  const connection = await NativeConnection.connect({ address: server.address });
+  const worker = await CadreWorker.create({
+    connection,
+    agents,
+    tasks,
+    artifacts,
+    ledger,
+    onEnd,
+    shutdownGrace: 1000,
+  });
+  const running = worker.run();
+  return {
+    server,
+    client,
+    gates,
+    calls,
+    start: (id: string, input: string, options: object = {}, name = 'caller') =>
+      client.startSaga(
+        { name: 'test', steps: [{ id: 'one', agent: name, input }] as never },
+        { id, ...options },
+      ),
+    exists: async (id: string): Promise<boolean> => (await describeRun(temporal, id)) !== undefined,
+    /** Waits until the server lists `ids` as ended, and no hook runs. */
+    settled: (...ids: string[]): Promise<void> =>
+      until(async () => {
+        const runs = await listRuns(temporal, 'cadre');
+        const isOpen = runs.some(
+          ({ id, type, endedAt }) =>
+            !endedAt && (ids.includes(id) || type === 'cadreHook' || type === 'cadreThread'),
+        );
+        if (isOpen || !ids.every((id) => runs.some((run) => run.id === id))) return false;
+        for (const id of ids) {
+          const { raw } = await temporal.workflow.getHandle(id).describe();
+          if (!raw.workflowExecutionInfo?.closeTime) return false;
+          for (const hook of raw.pendingChildren ?? [])
+            if ((await describeRun(temporal, hook.workflowId ?? ''))?.endedAt === undefined) return false;
+        }
+        return true;
+      }, 100_000),
+    async records(): Promise<string[]> {
+      const names: string[] = [];
+      for (const folder of FOLDERS)
+        for await (const { name } of artifacts.listRecords(folder)) names.push(name);
+      return names.sort();
+    },
+    async close(): Promise<void> {
+      gates.openAll();
+      worker.shutdown();
+      await running;
+      await connection.close();
+      await client.close();
+      await server.stop();
+    },
+  };
+}
