@@ -37,6 +37,8 @@ const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   saga: async () => (await import('./commands/saga/index.js')).sagaCommand,
   export: async () => (await import('./commands/export.js')).exportCommand,
   verify: async () => (await import('./commands/verify.js')).verifyCommand,
+  delete: async () => (await import('./commands/delete.js')).deleteCommand,
+  prune: async () => (await import('./commands/delete.js')).pruneCommand,
   worker: async () => (await import('./commands/worker.js')).workerCommand,
   dev: async () => (await import('./commands/dev.js')).devCommand,
   leader: async () => (await import('./commands/leader.js')).leaderCommand,

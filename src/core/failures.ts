@@ -248,6 +248,8 @@ export const FAILURES = {
   },
   TaskExists: { retryable: false, fix: 'Choose another id, or omit it to get a new one.' },
   ForkRefused: { retryable: false, fix: 'Fork at another event. `cadre log` lists them.' },
+  DeletionRefused: { retryable: false, fix: 'End or delete what still needs the data, then try again.' },
+  DeletionUnfinished: { retryable: true, fix: 'Run the same command again.' },
   TaskNotFound: { retryable: false, fix: 'Run `cadre list` to see the existing tasks.' },
   NoLeader: {
     retryable: true,
