@@ -32,7 +32,8 @@ export function ownerOfRoot(root: string): Owner | undefined {
 
 /** `action`: an idempotency key, `ROOT/STEP/KIND`. A ballot has `/NUMBER` after its step, and a tool adds `/tool-ID`. */
 export function ownerOfAction(action: string): Owner | undefined {
-  return ownerOfRoot(action.replace(/\/[^/]+(?:\/\d+)??\/[a-z]+(?:\/tool-[^/]*)*$/, ''));
+  const root = action.replace(/\/[^/]+\/[a-z]+(?:\/tool-[^/]*)*$/, '');
+  return ownerOfRoot(root) ?? ownerOfRoot(root.replace(/\/[^/]+$/, ''));
 }
 
 /** Returns the folder of all owners with this id. */

@@ -37,7 +37,7 @@ test('prune lists, then deletes a fork before its original, and expired data onl
   const cli = Cli.at(stage.server, folder);
   await Promise.all([stage.start('original', 'large'), stage.start('expired', 'text')]);
   await stage.settled('original', 'expired');
-  await stage.client.fork('original');
+  await stage.client.fork('original', { at: { number: 2 } });
   await stage.settled('original.fork-1');
   await expire('expired');
   await expect(stage.client.delete('original')).rejects.toMatchObject(refused(/fork-1 is a fork/));
@@ -71,7 +71,7 @@ test.each(['30', 'soon', '-1d'])('prune rejects the age %s', async (olderThan) =
 longTest('a terminated saga is kept until it has been resumed, and then goes with its resume', async () => {
   const steps = [
     { id: 'book', agent: 'booker' },
-    { id: 'wait', agent: 'booker', approval: true },
+    { id: 'wait', agent: 'booker', approval: {} },
   ] as never;
   const task = await stage.client.startSaga({ name: 'cut', steps }, { id: 'cut' });
   await until(async () => (await task.describe()).state.steps['wait']?.kind === 'awaitingApproval');

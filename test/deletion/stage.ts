@@ -57,7 +57,7 @@ export async function startStage(artifacts: DeletingStore, ledger: EffectLedger)
             agent: 'caller',
             instruction: 'look',
             input: text,
-            ...(text === 'ask' && { approval: true }),
+            ...(text === 'ask' && { approval: {} }),
           },
         ],
       }),
