@@ -18,6 +18,8 @@ export function deletionScenarios(
 ): void {
   const remove = (id: string) => current().stage.client.delete(id, { ledger: current().ledger });
 
+  afterEach(() => delete process.env['CADRE_FLAT_CALLS']);
+
   async function runBatch(id: string): Promise<void> {
     const { stage } = current();
     for await (const _ of await stage.client.batch({ id, task: 'look', rows: ROWS }));
@@ -114,12 +116,7 @@ export function deletionScenarios(
     });
     await until(async () => (await stage.client.inbox()).length > 0);
     await expect(remove('asks')).rejects.toMatchObject(refused(/asks has not ended/));
-    const [item] = (await stage.client.inbox()) as unknown as [
-      { hash?: string; question?: { hash: string } },
-    ];
-    await stage.client
-      .task('asks.row-2')
-      .answer('one', 'yes', { hash: item.hash ?? item.question?.hash ?? '' });
+    await stage.client.task('asks.row-2').answer('one', 'Rome');
     for await (const _ of batch);
     await stage.settled('asks', 'asks.row-2');
     delete process.env['CADRE_FLAT_CALLS'];

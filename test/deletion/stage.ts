@@ -36,6 +36,7 @@ export async function startStage(artifacts: DeletingStore, ledger: EffectLedger)
       await context.calls.run({ kind: 'tool', name: 'look', request: { input }, run });
       await context.once('pay', () => 'receipt');
       context.stream('text');
+      if (input === 'ask') await context.ask({ name: 'city', question: 'Which city?' });
       if (input === 'held') await gates.pass(context.task);
       return input === 'large' ? 'x'.repeat(100_000) : 'done';
     }),
@@ -50,14 +51,13 @@ export async function startStage(artifacts: DeletingStore, ledger: EffectLedger)
       name: 'look',
       description: 'a task',
       input: z.object({ text: z.string() }),
-      plan: ({ text }) => ({
+      plan: ({ text }: { text: string }) => ({
         steps: [
           {
             id: 'one',
             agent: 'caller',
             instruction: 'look',
             input: text,
-            ...(text === 'ask' && { approval: {} }),
           },
         ],
       }),
