@@ -218,10 +218,10 @@ export class CallJournal {
     const firsts = await Promise.all(
       folders.map((folder) => this.artifacts.recall(`${folder}/${entryName(1)}`)),
     );
-    const index = firsts.findIndex((content) => content !== undefined);
-    const first = firsts[index];
+    const found = firsts.findIndex((content) => content !== undefined);
+    const first = firsts[found];
     if (first === undefined) return;
-    this.place = folders[index];
+    this.place = folders[found];
     this.add(this.parse(entryName(1), first) as CallEntry);
     for (;;) {
       const from = this.entries.length + 1;

@@ -59,6 +59,7 @@ export function deletionScenarios(
   test('an interrupted deletion of a batch holds its id, and the next one finishes it', async () => {
     const { stage, artifacts, ledger } = current();
     await runBatch('rows');
+    expect((await stage.records()).filter((name) => name.includes('/calls/'))).toHaveLength(4);
     const original = artifacts.removeRecords.bind(artifacts);
     const failing = jest.spyOn(artifacts, 'removeRecords').mockImplementation(async (folder) => {
       if (folder.startsWith('batches/')) throw new Error('interrupted');
@@ -116,7 +117,7 @@ export function deletionScenarios(
     });
     await until(async () => (await stage.client.inbox()).length > 0);
     await expect(remove('asks')).rejects.toMatchObject(refused(/asks has not ended/));
-    await stage.client.task('asks.row-2').answer('one', 'Rome');
+    await stage.client.task('asks.row-2').answer('caller', 'Rome');
     for await (const _ of batch);
     await stage.settled('asks', 'asks.row-2');
     delete process.env['CADRE_FLAT_CALLS'];

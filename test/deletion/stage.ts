@@ -2,7 +2,9 @@
 import { ApplicationFailure } from '@temporalio/common';
 import { NativeConnection } from '@temporalio/worker';
 import { z } from 'zod';
+import type { AgentDefinition } from '../../src/activities/define-agent';
 import { defineTask } from '../../src/activities/tasks/define-task';
+import { step } from '../../src/activities/tasks/step';
 import { person } from '../../src/activities/person';
 import { CadreClient } from '../../src/client/cadre-client';
 import { connect } from '../../src/client/connection';
@@ -29,17 +31,18 @@ export async function startStage(artifacts: DeletingStore, ledger: EffectLedger)
   const client = new CadreClient(temporal, { artifacts });
   const gates = new Gates();
   const calls: unknown[] = [];
+  const caller = agent('caller', async (input, context) => {
+    const run = async (): Promise<number> => calls.push(input);
+    await context.calls.run({ kind: 'tool', name: 'look', request: { input }, run });
+    await context.once('pay', () => 'receipt');
+    context.stream('text');
+    if (input === 'ask') await context.ask({ name: 'city', question: 'Which city?' });
+    if (input === 'held') await gates.pass(context.task);
+    return input === 'large' ? 'x'.repeat(100_000) : 'done';
+  });
   const agents = [
     person,
-    agent('caller', async (input, context) => {
-      const run = async (): Promise<number> => calls.push(input);
-      await context.calls.run({ kind: 'tool', name: 'look', request: { input }, run });
-      await context.once('pay', () => 'receipt');
-      context.stream('text');
-      if (input === 'ask') await context.ask({ name: 'city', question: 'Which city?' });
-      if (input === 'held') await gates.pass(context.task);
-      return input === 'large' ? 'x'.repeat(100_000) : 'done';
-    }),
+    caller,
     agent('starter', async (input, { parent, task }) => {
       const steps = [{ id: 'one', agent: 'caller', input }] as never;
       await client.startSaga({ name: 'child', steps }, { id: `child-of-${task}`, ...(parent && { parent }) });
@@ -51,17 +54,8 @@ export async function startStage(artifacts: DeletingStore, ledger: EffectLedger)
       name: 'look',
       description: 'a task',
       input: z.object({ text: z.string() }),
-      plan: ({ text }: { text: string }) => ({
-        steps: [
-          {
-            id: 'one',
-            agent: 'caller',
-            instruction: 'look',
-            input: text,
-          },
-        ],
-      }),
-    } as never),
+      plan: ({ text }) => step(caller as AgentDefinition<unknown, unknown>, text),
+    }),
   ];
   const onEnd = ({ tenant }: { tenant?: string }): void => {
     if (tenant === 'broken') throw ApplicationFailure.nonRetryable('no such mailbox');

@@ -120,7 +120,7 @@ export class Removal {
     await this.eraseEffects();
     await this.removeStreams();
     if (canDelete(artifacts)) await this.removeData(artifacts);
-    for (const family of members.reverse()) await this.removeHistories(family);
+    for (const family of members.toReversed()) await this.removeHistories(family);
     if (canDelete(artifacts)) {
       await this.removeFolders(artifacts, anchors.folders);
       for (const name of anchors.records) await artifacts.removeRecord(name);

@@ -289,7 +289,7 @@ class Survey {
       else this.keep('records', 'another team or namespace may have the same batch', [batchFolder(root)]);
     }
     // The index has no gaps if its last record goes first.
-    this.found.anchors.records.push(...names.reverse());
+    this.found.anchors.records.push(...names.toReversed());
     tasks.delete(id);
     return [...tasks];
   }
