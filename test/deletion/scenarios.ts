@@ -117,7 +117,8 @@ export function deletionScenarios(
     });
     await until(async () => (await stage.client.inbox()).length > 0);
     await expect(remove('asks')).rejects.toMatchObject(refused(/asks has not ended/));
-    await stage.client.task('asks.row-2').answer('caller', 'Rome');
+    const [{ step, hash }] = (await stage.client.inbox()) as unknown as [{ step: string; hash: string }];
+    await stage.client.task('asks.row-2').answer(step, 'Rome', { hash });
     for await (const _ of batch);
     await stage.settled('asks', 'asks.row-2');
     delete process.env['CADRE_FLAT_CALLS'];
