@@ -24,7 +24,7 @@ export type Stage = Awaited<ReturnType<typeof startStage>>;
 
 export async function startStage(artifacts: DeletingStore, ledger: EffectLedger) {
   installRuntime('ERROR');
-  // By default, the server removes a history only 30 s or more after its end.
+  // A server with default settings removes a history only 30 s or more after its end.
   const settings = [{ key: 'history.transferProcessorEnsureCloseBeforeDelete', value: false, why: 'speed' }];
   const server = await startDevServer({ settings });
   const temporal = await connect({ address: server.address, namespace: server.namespace, configured: true });

@@ -21,7 +21,7 @@ export interface RootData {
 }
 
 export class Footprint {
-  /** By `ID/RUN`. */
+  /** The keys are `ID/RUN`. */
   readonly owners = new Map<string, RootData>();
   readonly artifacts = new Set<string>();
 
