@@ -17,6 +17,7 @@ const JEST = path.join(ROOT, 'node_modules', 'jest', 'bin', 'jest.js');
 /** Folders of `test` whose tests start many processes, servers or a browser. */
 const SYSTEM = [
   'cli',
+  'deletion',
   'examples',
   'guarantees',
   'hooks',

@@ -24,6 +24,9 @@ import { startFindable } from './attention-attribute';
 import { type BatchHandle, type BatchOptions, openBatch, startBatch } from './batch';
 import { type ConnectionFlags, connect, resolveConnection } from './connection';
 import { type CadreCost, type CostOptions, readCost } from './cadre-cost';
+import type * as deleting from './deletion/delete';
+import type * as pruning from './deletion/prune';
+import type { DeleteOptions, Deletion, PruneOptions, PruneReport } from './deletion/report';
 import { reportLostServer } from './lost-server';
 import { TemporalLocks } from './locks';
 import { type SweepReport, resumeExecution, sweepExecutions } from './resume';
@@ -296,6 +299,19 @@ export class CadreClient extends DeprecatedMethods {
    */
   async *export(id: string): AsyncGenerator<string, Exported> {
     return yield* exportLines(await serverSource(this.temporal, this.cadre, id));
+  }
+
+  /**
+   * Deletes an ended task, batch or thread with its histories and data, and reports what it has kept. Can be repeated
+   * after an error. Needs no worker. Throws DeletionRefused, DeletionUnfinished, InputInvalid, TaskNotFound.
+   */
+  async delete(id: string, options: DeleteOptions = {}): Promise<Deletion> {
+    return (require('./deletion/delete') as typeof deleting).deleteById(this, id, options);
+  }
+
+  /** Lists old tasks, batches and threads. With `remove`, deletes them like {@link delete}. Throws InputInvalid. */
+  async prune(options: PruneOptions): Promise<PruneReport> {
+    return (require('./deletion/prune') as typeof pruning).prune(this, options);
   }
 
   /** Returns a task with its forks and the tasks that resumed it, starting at the oldest. Needs no worker. */
