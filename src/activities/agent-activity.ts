@@ -34,6 +34,7 @@ import { INLINE_MAXIMUM_BYTES, isArtifactReference } from '../core/stored';
 import { isParsed } from './parsed-values';
 import { validate } from './validate';
 import { AgentCalls, SUSPENDED } from './delegation/agent-calls';
+import { observeAttempt } from './telemetry/observe-attempt';
 
 /** Temporal activity that runs an agent. It has the agent's name. */
 export type AgentActivity = (envelope: Envelope, request: ActRequest) => Promise<ActOutcome>;
@@ -188,8 +189,11 @@ export function compensateActivity(
 
 /** Runs one attempt of the activity, or returns the late result of an earlier attempt. */
 function runAttempt<Result>(...of: Parameters<typeof runNewAttempt<Result>>): Promise<Result> {
-  const [{ name }] = of;
-  return withLateResult(Context.current(), name, () => runNewAttempt(...of));
+  const [{ name }, envelope, { handedBack }] = of;
+  const activity = Context.current();
+  return withLateResult(activity, name, () =>
+    observeAttempt(activity, { agent: name, envelope, handedBack }, () => runNewAttempt(...of)),
+  );
 }
 
 /**

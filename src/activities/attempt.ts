@@ -39,6 +39,7 @@ import { streamName } from '../storage/streams/stream-name';
 import { PartWriter } from './streams/part-writer';
 import type { PartWriters } from './streams/part-writers';
 import { readScope, scopeFields } from '../core/context/task-scope';
+import { observedCall } from './telemetry/observe-calls';
 
 /** Options of an {@link Attempt}. */
 export interface AttemptStart extends TaskGoal {
@@ -279,7 +280,7 @@ export class Attempt {
     const tracked = <Result>(work: () => Promise<Result>): Promise<Result> =>
       delegation?.uninterrupted(work) ?? work();
     const calls: RecordedCalls = {
-      run: (call) => tracked(() => this.calls.run(call)),
+      run: (call) => tracked(() => this.calls.run(observedCall(call))),
       progress: () => this.calls.progress(),
     };
     const { step, term } = envelope;

@@ -62,6 +62,7 @@ export class PromptFunctions<Input> {
       request: { source: String(make), input: JSON.stringify(this.input, asJson) ?? null },
       run: async () => JSON.parse(JSON.stringify(result, asJson)) as Result,
       unpaid: () => true,
+      trace: false,
     });
   }
 

@@ -26,6 +26,7 @@ import { cachesForAnHour } from './prompt-caching';
 import type { Price } from './price-file';
 import { type Tokens, dearestOutput, priceOf, reserveFor, usageOf } from './prices';
 import { omitUndefined } from '../core/omit-undefined';
+import { chatTrace } from './telemetry/chat-trace';
 
 /** Options and hooks for the calls of a model. */
 export interface ModelWatch {
@@ -73,6 +74,7 @@ export async function recordedModel(
         return stream ? showPieces(context, request) : request();
       },
       usageOf: (given) => usageOfAnswer(given, name, most, price),
+      trace: chatTrace(params),
     });
     const answer = showAnswer(context, recorded);
     onAnswer(answer);

@@ -42,7 +42,14 @@ export async function needsApproval(
     }
     return false;
   };
-  return calls.run({ kind: 'tool', name: `${tool}: approval`, request: { input }, run, unpaid: () => true });
+  return calls.run({
+    kind: 'tool',
+    name: `${tool}: approval`,
+    request: { input },
+    run,
+    unpaid: () => true,
+    trace: false,
+  });
 }
 
 /** Asks a person to approve one call. Returns the refusal for the model, or undefined after an approval. */

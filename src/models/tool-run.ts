@@ -33,6 +33,7 @@ import { RESULT_BYTES, truncateBytes } from './cut-bytes';
 import { withQuestions } from './tool-questions';
 import { untrusted } from './untrusted';
 import { type ToolApproval, approveCall, approveWrite, needsApproval } from './tool-approval';
+import { toolTrace } from './telemetry/tool-trace';
 
 /** Rights of a tool and limits for its results. All fields are optional. */
 export interface ToolRights<Input = unknown> {
@@ -222,6 +223,7 @@ export class ToolRun {
         kind: 'tool',
         name,
         request: { input },
+        trace: toolTrace(toolCallId, input),
         run: async () => {
           // An error of an approval function ends the attempt, and is not the result of the tool.
           await needed;

@@ -1,12 +1,15 @@
 import { ApplicationFailure } from '@temporalio/common';
-import { DefaultLogger, type LogLevel, Runtime, makeTelemetryFilterString } from '@temporalio/worker';
+import {
+  DefaultLogger,
+  type LogLevel,
+  type MetricsExporterConfig,
+  Runtime,
+  makeTelemetryFilterString,
+} from '@temporalio/worker';
 import type { FailureType } from '../core/failures';
-
-/** Formats log attributes for people: errors as text, and no task tokens. */
-function readableAttribute(key: string, value: unknown): unknown {
-  if (key === 'taskToken') return undefined;
-  return value instanceof Error ? `${value.name}: ${value.message}` : value;
-}
+import { omitUndefined } from '../core/omit-undefined';
+import { hidesContent, telemetry } from '../activities/telemetry/telemetry';
+import { logFormat, logLine } from './telemetry/log-line';
 
 /** A warning of the SDK that is not logged: workers without workflows are intended. */
 const AGENTS_ONLY = 'No workflows registered, not polling for workflow tasks';
@@ -24,19 +27,22 @@ function isHandingBack(error: unknown): boolean {
  * its last connection. The SDK then replaces the runtime, and never frees one that forwards its logs, which
  * leaks four file descriptors.
  */
-export function installRuntime(level: LogLevel, nativeLogs: 'forward' | 'console' = 'forward'): void {
+export function installRuntime(
+  level: LogLevel,
+  nativeLogs: 'forward' | 'console' = 'forward',
+  metrics?: MetricsExporterConfig,
+): void {
+  const format = logFormat();
+  telemetry.hasJsonLogs = format === 'json';
   Runtime.install({
-    logger: new DefaultLogger(level, ({ level: of, message, meta }) => {
-      if (message === AGENTS_ONLY || isHandingBack(meta?.['error'])) return;
-      const attributes =
-        meta === undefined || Object.keys(meta).length === 0
-          ? ''
-          : ` ${JSON.stringify(meta, readableAttribute)}`;
-      process.stderr.write(`${new Date().toISOString()} ${of} ${message}${attributes}\n`);
+    logger: new DefaultLogger(level, (entry) => {
+      if (entry.message === AGENTS_ONLY || isHandingBack(entry.meta?.['error'])) return;
+      process.stderr.write(logLine(entry, format, hidesContent()));
     }),
     telemetryOptions: {
+      ...omitUndefined({ metrics }),
       logging: {
-        ...(nativeLogs === 'forward' ? { forward: {} } : { console: {} }),
+        ...(nativeLogs === 'forward' ? { forward: {} } : { console: format === 'json' ? { format } : {} }),
         filter: makeTelemetryFilterString({ core: level === 'TRACE' ? 'TRACE' : 'ERROR', other: 'ERROR' }),
       },
     },

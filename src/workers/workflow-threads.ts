@@ -15,6 +15,7 @@ import { type Logger, Worker, type WorkerOptions } from '@temporalio/worker';
 import type { CompiledWorkerOptions } from '@temporalio/worker/lib/worker-options';
 import type { Workflow, WorkflowCreator } from '@temporalio/worker/lib/workflow/interface';
 import type { WorkflowBundleWithSourceMapAndFilename as Bundle } from '@temporalio/worker/lib/workflow/workflow-worker-thread/input';
+import { createInstrumented } from './telemetry/instrument';
 
 interface SharedThread {
   readonly creator: Promise<WorkflowCreator>;
@@ -60,7 +61,7 @@ export class WorkflowThreads {
 
   /** Creates a Temporal worker whose workflows run in a shared thread. */
   create(options: WorkerOptions): Promise<Worker> {
-    return this.workers.create(options);
+    return createInstrumented(this.workers, options);
   }
 
   /** Ends all kept threads. */

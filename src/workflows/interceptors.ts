@@ -1,19 +1,17 @@
 /** Workflow interceptors that start a task in workflow code, and complete or undo its `Saga` when it ends. */
-import { TemporalFailure, ensureApplicationFailure } from '@temporalio/common';
 import {
   CancellationScope,
-  ContinueAsNew,
   type WorkflowInterceptors,
   type WorkflowInterceptorsFactory,
   workflowInfo,
 } from '@temporalio/workflow';
-import { maybeGetActivator } from '@temporalio/workflow/lib/global-attributes';
 import { BUILT_IN_WORKFLOWS, TASK_WORKFLOW } from '../core/names';
 import { guard, inHandler } from './saga-guard';
 import { applySettings, passSettings, startState } from './apply-settings';
 import { startByName } from './start-by-name';
 import type { StoredOutcome } from '../core/hooks/hook-request';
 import { outcomeOfError, outcomeOfValue, startEndHook } from './hooks/end-hook';
+import { failureOf } from './failure-of';
 
 export const interceptors: WorkflowInterceptorsFactory = () => {
   const { workflowType } = workflowInfo();
@@ -88,20 +86,4 @@ function endHook(outcome: () => StoredOutcome): Promise<void> | undefined {
   const settings = workflowInfo().parent === undefined ? guard.settings : undefined;
   const state = guard.saga?.state ?? (settings && startState(settings));
   return state && startEndHook(state, outcome);
-}
-
-/** Returns the failure with which `error` ends the workflow, or undefined if it does not end it. */
-function failureOf(error: unknown): unknown {
-  if (error instanceof TemporalFailure) return error;
-  if (error instanceof ContinueAsNew) return undefined;
-  const sdk = maybeGetActivator() as unknown as FailureOptions | undefined;
-  return sdk?.isConfiguredFailureException(error) ? ensureApplicationFailure(error) : undefined;
-}
-
-/**
- * The SDK's internal check of `failureExceptionTypes` and `workflowFailureErrorTypes`. SDK 1.24 exports no
- * public one.
- */
-interface FailureOptions {
-  isConfiguredFailureException(error: unknown): boolean;
 }

@@ -9,6 +9,7 @@ import { TaskFold, restoreStep } from '../core/task/fold';
 import { type TaskState, isOpen, stepState } from '../core/task/state';
 import { showDetails } from './show-details';
 import { omitUndefined } from '../core/omit-undefined';
+import { telemetrySink } from './telemetry/sinks';
 
 /** The state of a task in one run, computed from the events that the run records. */
 export class TaskRecord {
@@ -31,6 +32,7 @@ export class TaskRecord {
   record(event: TaskEvent): void {
     this.fold.next(event);
     this.show();
+    if (event.type === 'compensationFailed') telemetrySink()?.compensationFailed(event.agent);
     if (this.state.usage !== undefined && !isOpen(this.state.phase)) this.publishUsage();
   }
 

@@ -1,5 +1,6 @@
 import { type RowChange, type RowEntry, RowState } from '../../core/batch/row-state';
 import type { RunRecord } from '../local-run/run-record';
+import { telemetry } from '../telemetry/telemetry';
 
 /**
  * The state of a row, and its entries in the journal. Changes that follow each other without I/O become one
@@ -20,6 +21,8 @@ export class RowJournal extends RowState implements RunRecord {
 
   record(change: RowChange): void {
     this.apply(change);
+    for (const event of change.events ?? [])
+      if (event.type === 'compensationFailed') telemetry.metrics?.compensationFailed(event.agent);
     const { pending } = this;
     this.pending = pending === undefined ? change : merged(pending, change);
     if (pending !== undefined) return;

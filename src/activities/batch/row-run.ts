@@ -37,6 +37,7 @@ import type { RangeStop } from './range-stop';
 import type { RowJournal } from './row-journal';
 import type { RowPlanner } from './row-planner';
 import { scopeOf } from '../../core/context/task-scope';
+import { observeRow } from '../telemetry/observe-row';
 
 /** The data and services that the rows of a range share. */
 export interface RowDependencies {
@@ -78,7 +79,19 @@ export class RowRun {
   }
 
   /** Runs the row until it ends or waits for a person. Rejects if the range must stop. */
-  async advance(): Promise<void> {
+  advance(): Promise<void> {
+    return this.observed(() => this.runToEnd());
+  }
+
+  private observed(work: () => Promise<void>): Promise<void> {
+    const { id: task, log, dependencies } = this;
+    return observeRow(
+      { name: dependencies.request.batch.task, task, row: log.row, end: () => log.facts.end },
+      work,
+    );
+  }
+
+  private async runToEnd(): Promise<void> {
     const { log } = this;
     if (log.state.plan === undefined) await this.begin();
     if (log.facts.handOver) await this.waitForEarlierStart();
@@ -103,7 +116,7 @@ export class RowRun {
     await this.recall();
     if (!log.hasOpenEffects || log.facts.handOver) return;
     log.record({ events: [{ type: 'cancelRequested' }] });
-    await this.runWhile(() => log.hasOpenEffects);
+    await this.observed(() => this.runWhile(() => log.hasOpenEffects));
   }
 
   /** Makes a row that has ended start again when the batch continues. */

@@ -12,6 +12,7 @@ import type { AnyAgent } from '../define-agent';
 import type { Guard } from './guard';
 import type { BreakerDependencies } from './fleet-exchange';
 import { LocalBreaker } from './local-breaker';
+import { telemetry } from '../telemetry/telemetry';
 
 /** Client for the breakers that all workers share. */
 export interface SharedBreakers {
@@ -62,6 +63,7 @@ export class Breakers {
     const changed = ({ kind, retryAfter, why }: BreakerView): void => {
       const because = why === undefined ? '' : `: ${reasonWords(why)}`;
       const again = kind === 'open' ? `; next probe in ${Math.ceil(retryAfter / 1000)} s` : '';
+      telemetry.metrics?.breakerSeen(key, kind !== 'closed');
       this.onChange(`The breaker "${key}" is ${BREAKER_WORDS[kind]}${because}${again}`);
     };
     const breaker = new LocalBreaker(settings, tell, this.dependencies, changed);
@@ -123,7 +125,13 @@ export class Breakers {
    */
   check(): Promise<void> {
     return this.shared.notClosed([...this.byKey.keys()]).then(
-      (open) => open.forEach(({ key }) => this.byKey.get(key)?.suspect()),
+      (open) => {
+        for (const [key, breaker] of this.byKey) {
+          const isOpen = open.some((one) => one.key === key);
+          if (isOpen) breaker.suspect();
+          telemetry.metrics?.breakerSeen(key, isOpen);
+        }
+      },
       // The next check follows soon.
       () => undefined,
     );

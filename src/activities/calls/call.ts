@@ -1,5 +1,6 @@
 import type { MaximumCost, Shortfall } from '../../core/budget/account';
 import type { ModelUsage } from '../../core/usage';
+import type { CallTrace } from '../telemetry/call-trace';
 
 /** Call of a model or a tool, for {@link RecordedCalls}. */
 export interface Call<Result> {
@@ -41,6 +42,8 @@ export interface Call<Result> {
    * it.
    */
   readonly unpaid?: (error: unknown) => boolean;
+  /** Adds attributes to the span of the call. False: the call has no span and no metrics. Default: absent. */
+  readonly trace?: CallTrace<Result> | false;
 }
 
 /**

@@ -27,6 +27,8 @@ import type { Memory } from '../knowledge/memory';
 import { orAborted } from '../../core/or-aborted';
 import type { LeaderAgent, RosterDependencies } from './roster';
 import { omitUndefined } from '../../core/omit-undefined';
+import { observeAttempt } from '../telemetry/observe-attempt';
+import { observedCalls } from '../telemetry/observe-calls';
 
 /** Term in which this worker leads. */
 export interface LeaderTerm {
@@ -96,7 +98,7 @@ export function leaderActivity<Asking extends WorkRequest, Body>(
   work: (request: Omit<Asking, 'generatedGoal'>, leaderAgents: LeaderAgents) => Promise<Body>,
 ): LeaderActivity<Asking, InTerm<Body>> {
   const { agents, artifacts, budgets, streams } = dependencies;
-  return async (envelope, request) => {
+  const decide: LeaderActivity<Asking, InTerm<Body>> = async (envelope, request) => {
     const activity = Context.current();
     const lead = dependencies.term();
     if (lead === undefined || !lead.held()) throw notLeading();
@@ -146,6 +148,8 @@ export function leaderActivity<Asking extends WorkRequest, Body>(
       attempt.stop();
     }
   };
+  return (envelope, request) =>
+    observeAttempt(Context.current(), { agent: 'leader', envelope }, () => decide(envelope, request));
 }
 
 /** Agent that does each part of the leader's work. */
@@ -179,7 +183,8 @@ function makeLeaderAgents(
 ): LeaderAgents {
   const act = (agent: AnyAgent, input: unknown): Promise<unknown> => {
     const knowledge = memory?.learning(agent, root, READ_ONLY).knowledge;
-    const calls = agent === payer ? attempt.calls : attempt.calls.paidBy(agent.name, chargeOf(agent));
+    const paid = agent === payer ? attempt.calls : attempt.calls.paidBy(agent.name, chargeOf(agent));
+    const calls = observedCalls(paid, agent.name);
     const context = { ...attempt.context, calls, ...omitUndefined({ knowledge }) };
     // The roster contains queue lengths, which change. The question is the same without it.
     const question = isRecord(input) ? { ...input, roster: undefined } : input;

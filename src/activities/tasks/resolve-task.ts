@@ -3,6 +3,7 @@ import { failureInfo, toApplicationFailure } from '../../core/failure-info';
 import { CadreError, isCadreError } from '../../core/failures';
 import type { ResolveTaskRequest, ResolvedTask } from '../../core/task/workflow-settings';
 import { type Task, checkedTaskInput } from './define-task';
+import { hidesContent } from '../telemetry/telemetry';
 
 /**
  * Makes the local activity that finds a task in workflow code and parses its input. It returns null if there is
@@ -47,6 +48,6 @@ async function byWorkflow(
   if (others.some((other) => other.input !== task.input)) return unparsed('Its tasks have different schemas');
   return checkedTaskInput(task, input).then(
     (parsed) => ({ workflow, input: parsed }),
-    (error: unknown) => unparsed(failureInfo(error).message),
+    (error: unknown) => unparsed(hidesContent() ? 'The input is invalid' : failureInfo(error).message),
   );
 }

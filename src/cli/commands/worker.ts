@@ -22,6 +22,8 @@ import { configOf, connectToServer } from '../session';
 import { deploymentOf } from '../../workers/deployment';
 import { warnModelConfig, writeModel } from '../model-lines';
 import { omitUndefined } from '../../core/omit-undefined';
+import { installTelemetry } from '../../workers/telemetry/install-telemetry';
+import { metricsAddress } from '../../workers/telemetry/metrics-address';
 
 interface WorkerFlags extends CommonFlags {
   readonly role?: readonly Role[];
@@ -31,6 +33,7 @@ interface WorkerFlags extends CommonFlags {
   readonly localLedger?: boolean;
   readonly deployment?: string;
   readonly buildId?: string;
+  readonly metrics?: string;
 }
 
 export function workerCommand(program: Command, execute: Execute): void {
@@ -62,6 +65,7 @@ export function workerCommand(program: Command, execute: Execute): void {
       )
       .option('--deployment <name>', 'name of the worker deployment (default: TEMPORAL_DEPLOYMENT_NAME)')
       .option('--build-id <id>', 'version of this code in the deployment (default: TEMPORAL_WORKER_BUILD_ID)')
+      .option('--metrics <[host:]port>', 'serve Prometheus metrics, /healthz and /readyz on this port')
       .option(
         '--local-ledger',
         'allow a ledger in a local file even if workers on other machines run the same agents',
@@ -70,6 +74,8 @@ export function workerCommand(program: Command, execute: Execute): void {
 }
 
 async function serve(flags: WorkerFlags, output: Output): Promise<number> {
+  const { metrics } = flags;
+  if (metrics !== undefined) metricsAddress(metrics, '--metrics');
   const config = await configOf(flags);
   const roles = flags.role ?? ROLES;
   if (flags.pool !== undefined && !roles.includes('agents')) {
@@ -86,7 +92,8 @@ async function serve(flags: WorkerFlags, output: Output): Promise<number> {
     ...omitUndefined({ name: flags.deployment, buildId: flags.buildId }),
   });
   const serving = servedPools(config.agents, flags.pool);
-  installRuntime(logLevel('WARN'));
+  if (metrics === undefined) installRuntime(logLevel('WARN'));
+  else await installTelemetry({ logLevel: logLevel('WARN') });
   const { at, temporal } = await connectToServer(flags);
   const connection = await NativeConnection.connect(at);
   try {
@@ -98,7 +105,7 @@ async function serve(flags: WorkerFlags, output: Output): Promise<number> {
       ...workerOptions(config),
       artifacts: openArtifacts(),
       ledger: openLedger(),
-      ...omitUndefined({ deployment }),
+      ...omitUndefined({ deployment, metrics }),
       localLedger: flags.localLedger === true,
       concurrency: flags.concurrency,
       shutdownGrace: flags.grace * 1000,
@@ -128,11 +135,13 @@ async function runUntilStopped(
     );
     worker.shutdown();
   });
+  const { identity, queues, roles, metricsPort } = worker;
+  if (metricsPort !== undefined)
+    output.line(`Serving /metrics, /healthz and /readyz on port ${metricsPort}.`);
   output.line(
     `${output.paint('green', '✓')} worker ready at ${address} as ${rolesText(worker)}: ${names.join(', ')}`,
   );
-  const { identity, queues, roles } = worker;
-  output.value({ ready: true, identity, roles, queues, agents: names });
+  output.value({ ready: true, identity, roles, queues, agents: names, ...omitUndefined({ metricsPort }) });
   await worker.run();
   interrupt.release();
   output.line('Stopped. Other workers continue the unfinished steps.');

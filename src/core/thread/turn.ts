@@ -8,6 +8,8 @@ import { isRecord } from '../json';
 import { validName } from '../names';
 import type { TaskInput } from '../task/input';
 import { isTurn } from './turn-of-task';
+import { omitUndefined } from '../omit-undefined';
+import { type SpanReference, readSpanReference } from '../telemetry/task-trace';
 
 /** Id of the step that answers in a turn. */
 export const ANSWER_STEP = 'answer';
@@ -21,6 +23,8 @@ export interface QueuedTurn extends TaskScope {
   readonly turn: string;
   readonly agent: string;
   readonly budget?: Budget;
+  /** The span in which the message was sent. */
+  readonly caller?: SpanReference;
 }
 
 /** Input of a thread's workflow. */
@@ -75,5 +79,6 @@ export function readQueuedTurn(candidate: unknown): QueuedTurn {
     agent: validName('agent', agent),
     ...(budget === undefined ? {} : { budget: readBudget(budget) }),
     ...readScope(fields),
+    ...omitUndefined({ caller: readSpanReference(fields['caller']) }),
   };
 }

@@ -54,6 +54,7 @@ function embed(
   const most = values.reduce((sum, value) => sum + Buffer.byteLength(value) + SPECIAL_TOKENS, 0);
   return guardedCalls(scope, signal).run<EmbeddingModelV3Result>({
     kind: 'model',
+    trace: { operation: 'embeddings' },
     name,
     request: { values, ...omitUndefined({ providerOptions }) },
     reserves: {

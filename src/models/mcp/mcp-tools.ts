@@ -92,6 +92,7 @@ function recordedList(
   return calls.run({
     kind: 'tool',
     name: `${name}: tools/list`,
+    trace: false,
     request: { server: name, tools: tools === 'all' ? tools : Object.keys(tools), pinned },
     run: async () => {
       const list = await CONNECTIONS.use(name, server, signal, async ({ client, secrets }) => {

@@ -35,6 +35,7 @@ export function modelPlanner(model: string, fallback: string | undefined, hidden
       const team = await context.calls.run<Roster>({
         kind: 'tool',
         name: 'roster',
+        trace: false,
         request: { goal },
         run: () => Promise.resolve({ ...roster, agents }),
       });

@@ -9,6 +9,7 @@ import { leaderQueue } from '../../core/names';
 import { type Deployment, versioned } from '../deployment';
 import { isBusy, stopWorker } from '../stop-worker';
 import { GatedSlots } from './gated-slots';
+import { createInstrumented } from '../telemetry/instrument';
 
 /** The term in which this process leads. Only its {@link LeaderWorker} changes it. */
 export interface PresentTerm {
@@ -48,7 +49,10 @@ export class LeaderWorker implements LeaderQueuePoller {
     present: PresentTerm,
   ): Promise<LeaderWorker> {
     const slots = new GatedSlots(concurrency);
-    const worker = await Worker.create(workerOptions(options, slots, () => present.term));
+    const worker = await createInstrumented(
+      Worker,
+      workerOptions(options, slots, () => present.term),
+    );
     return new LeaderWorker(worker, slots, present);
   }
 

@@ -42,6 +42,7 @@ import {
   readQueuedTurn,
 } from '../../core/thread/turn';
 import { inOrder } from '../local-order';
+import { traceMemo } from '../../core/telemetry/task-trace';
 
 /** History length at which a busy thread continues as new. */
 const HISTORY_MAXIMUM_EVENTS = 500;
@@ -93,7 +94,7 @@ export async function thread(start: ThreadStart): Promise<void> {
     const { turn } = next;
     const input = await inOrder(beginTurn({ ...next, key, ended }));
     if (input !== null) {
-      await runTurn(turn, input);
+      await runTurn(next, input);
       ended = await CancellationScope.nonCancellable(() => inOrder(endTurn(turn)));
     }
     remove(turn);
@@ -102,7 +103,7 @@ export async function thread(start: ThreadStart): Promise<void> {
 }
 
 /** Resolves when the task has ended in any way. `endTurn` reads the outcome from its history. */
-async function runTurn(workflowId: string, input: TaskInput): Promise<void> {
+async function runTurn({ turn: workflowId, caller }: QueuedTurn, input: TaskInput): Promise<void> {
   try {
     await executeChild(TASK_WORKFLOW, {
       workflowId,
@@ -110,7 +111,7 @@ async function runTurn(workflowId: string, input: TaskInput): Promise<void> {
       workflowIdReusePolicy: 'REJECT_DUPLICATE',
       parentClosePolicy: 'REQUEST_CANCEL',
       workflowTaskTimeout: '3s',
-      memo: { goal: input.goal },
+      memo: { goal: input.goal, ...traceMemo(caller) },
       staticSummary: input.goal,
       ...fairnessOf(input),
     });

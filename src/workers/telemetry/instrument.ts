@@ -1,0 +1,102 @@
+/** Adds telemetry to Temporal workers. */
+import {
+  type ActivityInterceptorsFactory,
+  type InjectedSinks,
+  Runtime,
+  type Worker,
+  type WorkerOptions,
+} from '@temporalio/worker';
+import { Metrics } from '../../activities/telemetry/metrics';
+import { type WorkScope, workScope } from '../../activities/telemetry/observe-attempt';
+import { contextOf } from '../../activities/telemetry/spans';
+import { isTelemetryOn, telemetry } from '../../activities/telemetry/telemetry';
+import { parseRowId } from '../../core/batch';
+import { isEnvelope } from '../../core/envelope';
+import { BATCH_WORKFLOW } from '../../core/names';
+import { omitUndefined } from '../../core/omit-undefined';
+import { readHeader } from '../../core/telemetry/headers';
+import {
+  TELEMETRY_ACTIVITY,
+  TRACE_HEADER,
+  type TelemetrySinks,
+  readTaskTrace,
+  spanOfTask,
+} from '../../core/telemetry/task-trace';
+import { otelApi } from '../../storage/telemetry/otel-api';
+import { exportTaskSpan } from './task-span';
+import { startTracing } from './tracing';
+
+/** Creates a worker of the class `workers`, with the telemetry of this process. */
+export async function createInstrumented(workers: typeof Worker, options: WorkerOptions): Promise<Worker> {
+  const worker = await workers.create(instrument(options));
+  // Plugins may have added the codec.
+  if (worker.options.dataConverter?.payloadCodecs?.length) telemetry.hasCodec = true;
+  return worker;
+}
+
+/** Returns `options` unchanged if there are no traces, metrics or JSON logs. */
+function instrument(options: WorkerOptions): WorkerOptions {
+  startTracing();
+  startMetrics();
+  if (!isTelemetryOn()) return options;
+  const { activities, interceptors, sinks } = options;
+  return {
+    ...options,
+    activities: { [TELEMETRY_ACTIVITY]: () => Promise.resolve(), ...activities },
+    interceptors: { ...interceptors, activity: [inTaskTrace, ...(interceptors?.activity ?? [])] },
+    sinks: { ...sinks, ...SINKS },
+  };
+}
+
+/** Metrics are on if Temporal's runtime has an exporter. The SDK may have replaced the runtime. */
+function startMetrics(): void {
+  const { options, metricMeter } = Runtime.instance();
+  if (!options.runtimeOptions.metricsExporter) telemetry.metrics = undefined;
+  else if (telemetry.metrics?.meter !== metricMeter) telemetry.metrics = new Metrics(metricMeter);
+}
+
+const SINKS: InjectedSinks<TelemetrySinks> = {
+  cadreTelemetry: {
+    taskEnded: {
+      fn: ({ workflowId, workflowType }, trace, end) => {
+        if (telemetry.tracing !== undefined) exportTaskSpan(workflowId, trace, end);
+        // The batch counts a row that has continued as a task.
+        if (parseRowId(workflowId) === undefined)
+          telemetry.metrics?.taskEnded(workflowType === BATCH_WORKFLOW ? 'batch' : 'task', end.outcome);
+      },
+    },
+    compensationFailed: { fn: (_workflow, agent) => telemetry.metrics?.compensationFailed(agent) },
+  },
+};
+
+/** Runs an activity in the span of its task, and adds task, step and trace to its log entries. */
+const inTaskTrace: ActivityInterceptorsFactory = ({ info }) => {
+  // The SDK logs the end of an activity outside of `execute`.
+  let scope: WorkScope = {};
+  let parent: { readonly traceId: string; readonly spanId: string } | undefined;
+  return {
+    inbound: {
+      execute(input, next) {
+        const [first] = input.args;
+        const envelope = isEnvelope(first) ? first : undefined;
+        const trace = readTaskTrace(readHeader(input.headers, TRACE_HEADER));
+        scope = { task: info.workflowExecution?.workflowId, step: envelope?.step, thread: trace?.thread };
+        const run = (): Promise<unknown> => workScope.run(scope, () => next(input));
+        if (telemetry.tracing === undefined) return run();
+        // The header is absent if a worker without telemetry has scheduled the activity.
+        parent = trace ?? (envelope && spanOfTask(envelope.root, undefined));
+        const { context, ROOT_CONTEXT } = otelApi();
+        return context.with(parent === undefined ? ROOT_CONTEXT : contextOf(parent), run);
+      },
+    },
+    outbound: {
+      getLogAttributes(input, next) {
+        const current = workScope.getStore();
+        const { task, step, agent } = current ?? scope;
+        const active = current && telemetry.tracing && otelApi().trace.getActiveSpan()?.spanContext();
+        const { traceId, spanId } = active ?? parent ?? {};
+        return next({ ...input, ...omitUndefined({ task, step, agent, traceId, spanId }) });
+      },
+    },
+  };
+};

@@ -1,0 +1,70 @@
+/** The tracer provider for processes that register none. This module is loaded only if traces are exported. */
+import type { TracerProvider } from '@opentelemetry/api';
+import type * as json from '@opentelemetry/exporter-trace-otlp-http';
+import type * as protobuf from '@opentelemetry/exporter-trace-otlp-proto';
+import {
+  defaultResource,
+  detectResources,
+  envDetector,
+  resourceFromAttributes,
+} from '@opentelemetry/resources';
+import {
+  BasicTracerProvider,
+  BatchSpanProcessor,
+  ConsoleSpanExporter,
+  type SpanExporter,
+} from '@opentelemetry/sdk-trace-base';
+import type { ExporterKind } from './trace-settings';
+
+export interface FlushingProvider extends TracerProvider {
+  forceFlush?(): Promise<void>;
+}
+
+/** A batch makes thousands of spans per second, and the SDK drops spans above its default of 2,048. */
+const QUEUE_SIZE = 32_768;
+/** Minimum time between two warnings about failed exports, in ms. */
+const WARNING_INTERVAL = 60_000;
+
+export function exportingProvider(kind: ExporterKind, warn: (message: string) => void): FlushingProvider {
+  const exporter = warnOfFailures(exporterOf(kind), warn);
+  const queue = process.env['OTEL_BSP_MAX_QUEUE_SIZE'] ? {} : { maxQueueSize: QUEUE_SIZE };
+  const provider = new BasicTracerProvider({
+    resource: defaultResource()
+      .merge(resourceFromAttributes({ 'service.name': 'cadre' }))
+      .merge(detectResources({ detectors: [envDetector] })),
+    spanProcessors: [new BatchSpanProcessor(exporter, queue)],
+  });
+  return {
+    getTracer: (...of) => provider.getTracer(...of),
+    // The provider does not wait for an export that its timer has started.
+    forceFlush: () => provider.forceFlush().finally(() => exporter.forceFlush?.()),
+  };
+}
+
+function exporterOf(kind: ExporterKind): SpanExporter {
+  if (kind === 'console') return new ConsoleSpanExporter();
+  const { OTLPTraceExporter } =
+    kind === 'http/json'
+      ? (require('@opentelemetry/exporter-trace-otlp-http') as typeof json)
+      : (require('@opentelemetry/exporter-trace-otlp-proto') as typeof protobuf);
+  return new OTLPTraceExporter();
+}
+
+/** The SDK reports failed exports only to its diagnostic logger, which is off by default. */
+function warnOfFailures(exporter: SpanExporter, warn: (message: string) => void): SpanExporter {
+  let warnedAt = Number.NEGATIVE_INFINITY;
+  return {
+    export: (spans, done) =>
+      exporter.export(spans, (result) => {
+        if (result.error !== undefined && performance.now() - warnedAt > WARNING_INTERVAL) {
+          warnedAt = performance.now();
+          warn(
+            `Spans were lost: ${result.error.message || result.error.name}. Check OTEL_EXPORTER_OTLP_ENDPOINT`,
+          );
+        }
+        done(result);
+      }),
+    forceFlush: async () => exporter.forceFlush?.(),
+    shutdown: () => exporter.shutdown(),
+  };
+}

@@ -1,0 +1,59 @@
+/** Turns tracing on for this process: with the application's provider, or with the `OTEL_*` variables. */
+import type * as hooks from '@opentelemetry/context-async-hooks';
+import { Runtime } from '@temporalio/worker';
+import { telemetry } from '../../activities/telemetry/telemetry';
+import { isRegistered, otelApi } from '../../storage/telemetry/otel-api';
+import type * as traceExport from './trace-export';
+import { capturesContent, exporterKind, rootRatio } from './trace-settings';
+
+let provider: traceExport.FlushingProvider | undefined;
+let hasReadEnvironment = false;
+
+/** Does nothing if tracing is already on, or if nothing asks for it. */
+export function startTracing(): void {
+  if (provider !== undefined) return;
+  provider = isRegistered('trace') ? registeredProvider() : providerOfEnvironment();
+  if (provider === undefined) return;
+  if (!isRegistered('context')) {
+    const { AsyncLocalStorageContextManager } = require('@opentelemetry/context-async-hooks') as typeof hooks;
+    otelApi().context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
+  }
+  telemetry.tracing = {
+    tracer: provider.getTracer('cadre'),
+    capturesContent: capturesContent(process.env),
+    ratio: rootRatio(process.env),
+  };
+}
+
+/** Exports the ended spans, and waits for at most `limit` ms. Never rejects. */
+export async function flushTraces(limit: number): Promise<void> {
+  if (provider?.forceFlush === undefined) return;
+  let timer: NodeJS.Timeout | undefined;
+  const late = new Promise<void>((resolve) => {
+    timer = setTimeout(() => resolve(warn(`Spans were not exported within ${Math.round(limit)} ms`)), limit);
+  });
+  // The exporter reports its own failures.
+  await Promise.race([provider.forceFlush().catch(() => undefined), late]);
+  clearTimeout(timer);
+}
+
+/** The API wraps the registered provider in a proxy that cannot flush. */
+function registeredProvider(): traceExport.FlushingProvider {
+  const proxy: traceExport.FlushingProvider & { getDelegate?(): traceExport.FlushingProvider } =
+    otelApi().trace.getTracerProvider();
+  return proxy.getDelegate?.() ?? proxy;
+}
+
+function providerOfEnvironment(): traceExport.FlushingProvider | undefined {
+  const kind = hasReadEnvironment ? undefined : exporterKind(process.env, warn);
+  hasReadEnvironment = true;
+  if (kind === undefined) return undefined;
+  const made = (require('./trace-export') as typeof traceExport).exportingProvider(kind, warn);
+  // Spans that agents and libraries start then go to the same exporter.
+  otelApi().trace.setGlobalTracerProvider(made);
+  return made;
+}
+
+function warn(message: string): void {
+  Runtime.instance().logger.warn(message);
+}

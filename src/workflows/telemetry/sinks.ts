@@ -1,0 +1,10 @@
+import { proxySinks } from '@temporalio/workflow';
+import { maybeGetActivator } from '@temporalio/workflow/lib/global-attributes';
+import { TELEMETRY_ACTIVITY, type TelemetrySinks } from '../../core/telemetry/task-trace';
+
+const { cadreTelemetry } = proxySinks<TelemetrySinks>();
+
+/** Returns the worker's sink, or undefined if its telemetry is off. No command may depend on the result. */
+export function telemetrySink(): TelemetrySinks['cadreTelemetry'] | undefined {
+  return maybeGetActivator()?.registeredActivityNames.has(TELEMETRY_ACTIVITY) ? cadreTelemetry : undefined;
+}
