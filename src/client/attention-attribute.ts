@@ -8,6 +8,8 @@ import { temporal } from '@temporalio/proto';
 import { isRecord } from '../core/json';
 import { HAS_ATTRIBUTE, LONG_WORKFLOW_TASK_TIMEOUT, NEEDS_ATTENTION_ATTRIBUTE } from '../core/names';
 import { GRPC_STATUS } from './grpc-status';
+import { traceMemo } from '../core/telemetry/task-trace';
+import { callerSpan } from './telemetry/caller-span';
 
 /** Time limit in ms for asking the server for its search attributes. */
 const TIME_LIMIT = 2000;
@@ -103,9 +105,11 @@ export async function startFindable(
   type: string,
   given: Omit<WorkflowStartOptions, 'workflowIdConflictPolicy' | 'workflowTaskTimeout'>,
 ): Promise<WorkflowHandleWithFirstExecutionRunId> {
+  const caller = callerSpan();
   const options: WorkflowStartOptions = {
     ...TASK_OPTIONS,
     ...given,
+    ...(caller === undefined ? {} : { memo: { ...given.memo, ...traceMemo(caller) } }),
     workflowTaskTimeout: workflowTaskTimeout(given.args),
     ...(startsEagerly(client) ? { requestEagerStart: true } : {}),
   };

@@ -27,6 +27,8 @@ import { installRuntime } from '../workers/runtime';
 import { WorkflowThreads } from '../workers/workflow-threads';
 import { omitUndefined } from '../core/omit-undefined';
 import { warnOfIgnored, warnOfUnknown } from '../storage/warn-of-options';
+import { flushTraces } from '../workers/telemetry/tracing';
+import { FLUSH_TIME_LIMIT } from '../workers/telemetry/worker-telemetry';
 
 export interface LambdaWorkerOptions {
   /** Time without work after which an invocation ends. Default: 3 s. */
@@ -66,6 +68,8 @@ export type LambdaHandler = (event: unknown, context: InvocationContext) => Prom
 const LOOK_INTERVAL = 100;
 /** Longest time that the worker takes to close after `grace`, in ms. */
 const CLOSING = 2000;
+/** Time that the export of spans must leave to the invocation, in ms. */
+const AFTER_FLUSH = 300;
 /**
  * Minimum time for work in an invocation, in ms. The function's time limit must be at least this plus `grace`
  * and {@link CLOSING}.
@@ -144,6 +148,8 @@ export function lambdaWorker(config: CadreConfig = {}, options: LambdaWorkerOpti
       throw error;
     } finally {
       process.off('SIGTERM', terminate);
+      // Lambda freezes the process when the handler returns.
+      await flushTraces(Math.min(FLUSH_TIME_LIMIT, context.getRemainingTimeInMillis() - AFTER_FLUSH));
       await connection.close();
     }
   };

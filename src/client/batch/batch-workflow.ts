@@ -11,6 +11,8 @@ import { failureInfo } from '../../core/failure-info';
 import { BATCH_MEMO, BATCH_WORKFLOW } from '../../core/names';
 import { unlessNotFound } from '../grpc-status';
 import { fairnessOf } from '../../core/context/task-scope';
+import { traceMemo } from '../../core/telemetry/task-trace';
+import { callerSpan } from '../telemetry/caller-span';
 
 type RunOptions = Pick<WorkflowOptions, 'workflowId' | 'taskQueue' | 'workflowIdReusePolicy'>;
 
@@ -26,7 +28,7 @@ export async function startRun(
     await temporal.workflow.start(BATCH_WORKFLOW, {
       ...options,
       args,
-      memo: { goal, [BATCH_MEMO]: input },
+      memo: { goal, [BATCH_MEMO]: input, ...traceMemo(callerSpan()) },
       staticSummary: goal,
       ...fairnessOf(input),
     });

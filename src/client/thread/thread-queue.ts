@@ -6,6 +6,8 @@ import { type QueuedTurn, type ThreadMemo, type ThreadStart, threadWorkflowId } 
 import { GRPC_STATUS, hasStatus, isNotFound, unlessNotFound } from '../grpc-status';
 import { noAnswerError } from '../no-worker';
 import { refusedUpdate } from '../refused-update';
+import { omitUndefined } from '../../core/omit-undefined';
+import { callerSpan } from '../telemetry/caller-span';
 
 /** Time in ms within which a worker must accept a message. A function may have to start first. */
 const ACCEPT_TIME_LIMIT = 30_000;
@@ -32,7 +34,8 @@ export class ThreadQueue {
   }
 
   /** Adds a turn, and starts the workflow if the thread is idle. Throws MessageRefused, NoWorker. */
-  async add(message: QueuedTurn): Promise<void> {
+  async add(turn: QueuedTurn): Promise<void> {
+    const message = { ...turn, ...omitUndefined({ caller: callerSpan() }) };
     const { ended } = await this.read();
     const deadline = Date.now() + ACCEPT_TIME_LIMIT;
     for (let tries = 1; ; tries += 1) {
