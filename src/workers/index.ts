@@ -24,3 +24,4 @@ export type { Deployment } from './deployment';
 export { FileLedger } from '../storage/file-ledger';
 export { type NamedLedger, openLedger } from '../storage/open-ledger';
 export { S3Ledger } from '../storage/s3-ledger';
+export { type TelemetryOptions, installTelemetry } from './telemetry/install-telemetry';
