@@ -70,7 +70,9 @@ export class OtlpReceiver {
 
   /** Returns a sorted line for each span of a trace, with the names of its ancestors. `?` is an unknown parent. */
   paths(traceId: string): string[] {
-    const spans = this.spans.filter((span) => span.traceId === traceId);
+    // A repeated workflow task exports the span of its task again.
+    const ofTrace = this.spans.filter((span) => span.traceId === traceId);
+    const spans = [...new Map(ofTrace.map((span) => [span.spanId, span])).values()];
     const pathOf = (span: ReceivedSpan | undefined): string => {
       if (span === undefined) return '?';
       const parent = spans.find(({ spanId }) => spanId === span.parentSpanId);

@@ -10,9 +10,25 @@ const HIDDEN = '[hidden]';
 
 /** Attributes whose text is an id or a name. With encryption, the text of all others is hidden. */
 const WITHOUT_CONTENT = new Set([
-  ...['namespace', 'taskQueue', 'workflowId', 'workflowRunId', 'runId', 'workflowType', 'activityId'],
-  ...['activityType', 'sdkComponent', 'state', 'cadre', 'task', 'step', 'agent', 'traceId', 'spanId'],
-  ...['type', 'hook', 'program'],
+  'namespace',
+  'taskQueue',
+  'workflowId',
+  'workflowRunId',
+  'runId',
+  'workflowType',
+  'activityId',
+  'activityType',
+  'sdkComponent',
+  'state',
+  'cadre',
+  'task',
+  'step',
+  'agent',
+  'traceId',
+  'spanId',
+  'type',
+  'hook',
+  'program',
 ]);
 
 /** Returns the format that `LOG_FORMAT` names. Warns of an unknown one. */

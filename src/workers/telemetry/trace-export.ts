@@ -36,8 +36,14 @@ export function exportingProvider(kind: ExporterKind, warn: (message: string) =>
   });
   return {
     getTracer: (...of) => provider.getTracer(...of),
-    // The provider does not wait for an export that its timer has started.
-    forceFlush: () => provider.forceFlush().finally(() => exporter.forceFlush?.()),
+    async forceFlush() {
+      try {
+        await provider.forceFlush();
+      } finally {
+        // The provider does not wait for an export that its timer has started.
+        await exporter.forceFlush?.();
+      }
+    },
   };
 }
 

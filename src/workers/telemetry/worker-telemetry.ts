@@ -61,7 +61,7 @@ export class WorkerTelemetry {
 
   /** Call this when all work has ended, so that the worker counts as healthy while it stops. */
   async close(): Promise<void> {
-    // A function flushes by itself, within the time that it has left.
+    // The handler of a function flushes within the time that it has left.
     if (this.options.lifetime === undefined) await flushTraces(FLUSH_TIME_LIMIT);
     const { server } = this;
     this.server = undefined;

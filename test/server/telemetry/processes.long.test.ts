@@ -99,6 +99,7 @@ test('a task that outlives its worker has one trace and one span, also after a q
   const { traceId } = await receiver.taskSpan(task.id);
   const agent = 'invoke_workflow confirm > invoke_agent asks';
   expect(receiver.paths(traceId)).toEqual(['invoke_workflow confirm', agent, agent]);
+  expect(receiver.spans.filter(({ name }) => name === 'invoke_workflow confirm')).toHaveLength(1);
   const attempts = receiver.spans.filter(({ name }) => name === 'invoke_agent asks');
   expect(attempts.map(({ service, attributes }) => [service, attributes['cadre.outcome']])).toEqual([
     ['first', 'waiting'],
@@ -253,7 +254,7 @@ test('a taken port is refused, a refused export is reported, and a worker withou
   await (await client.start('greet', {})).result();
   await worker.says(/Spans were lost/);
   const status = async (path: string): Promise<number> => (await fetch(url + path)).status;
-  await stage.server.kill();
+  stage.server.kill();
   await until(async () => (await status('/readyz')) === 503);
   expect(await status('/healthz')).toBe(200);
   await stage.startServerAgain();

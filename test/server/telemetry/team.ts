@@ -14,8 +14,9 @@ const TEAM = `
 const { defineAgent, defineConfig, defineTask, modelAgent } = require('cadre');
 const { CadreClient } = require('cadre/client');
 const { z } = require('zod');
+const patient = { heartbeatTimeout: '2 minutes' };
 const once = { retry: { maximumAttempts: 1 } };
-const agent = (name, act, more) => defineAgent({ name, description: name, input: z.any(), output: z.any(), act, ...more });
+const agent = (name, act, more) => defineAgent({ name, description: name, input: z.any(), output: z.any(), act, ...more, policy: { ...patient, ...more?.policy } });
 const task = (name, run) => defineTask({ name, description: name, input: z.any(), run });
 
 const echo = agent('echo', async (input, { log }) => (log.warn('Echoing', { input }), input));
@@ -43,7 +44,7 @@ const helper = modelAgent({
   description: 'helps',
   model: 'openai/${MODEL}',
   instructions: 'Help.',
-  policy: { retry: { initialInterval: 10 } },
+  policy: { ...patient, retry: { initialInterval: 10 } },
   tools: { lookup: { description: 'looks up', input: z.object({ text: z.string() }), effect: 'read', run: async ({ text }) => text } },
 });
 module.exports = defineConfig({

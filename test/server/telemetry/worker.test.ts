@@ -63,10 +63,10 @@ describe('metrics', () => {
   });
 
   test('a compensation that has failed for good is counted', async () => {
-    await client.start('trap', 'x');
     const failed = (): Promise<number> => metric(url, 'cadre_compensations_failed_total', { agent: 'stuck' });
+    expect(await failed()).toBe(0);
+    await client.start('trap', 'x');
     await until(async () => (await failed()) > 0);
-    expect(await failed()).toBe(1);
   });
 
   test('an open breaker has the value 1', async () => {
@@ -143,7 +143,9 @@ describe('traces', () => {
 
   test('a task that an agent starts is a child of its step', async () => {
     const plan = { steps: [step('outer', 'starter', { input: 1 })] };
-    const traceId = await inCallerSpan(async () => (await client.start({ goal: 'parent', plan })).result());
+    const traceId = await inCallerSpan(async () =>
+      (await client.start({ goal: 'parent', plan }, { id: 'parent' })).result(),
+    );
     const child = '? > invoke_workflow task > invoke_agent starter > invoke_workflow task';
     await expectTrace(traceId, [
       '? > invoke_workflow task',
@@ -151,6 +153,7 @@ describe('traces', () => {
       child,
       `${child} > invoke_agent echo`,
     ]);
+    expect((await receiver.taskSpan('parent-child')).traceId).toBe(traceId);
   });
 
   test('each turn of a thread continues the trace of its message', async () => {
