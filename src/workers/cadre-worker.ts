@@ -80,6 +80,7 @@ import { wholeTeam } from '../activities/delegation/whole-team';
 import type { TenantBudget } from '../activities/budget/tenant-budget';
 import { hookActivities } from '../activities/hooks/hook-activities';
 import type { Hooks } from '../activities/hooks/hooks';
+import { WorkerTelemetry } from './telemetry/worker-telemetry';
 
 export interface CadreWorkerOptions extends Hooks {
   readonly connection: NativeConnection;
@@ -176,6 +177,11 @@ export interface CadreWorkerOptions extends Hooks {
    * handed back to Temporal for another worker. Default: 10,000.
    */
   readonly shutdownGrace?: number;
+  /**
+   * `PORT` or `HOST:PORT` on which the worker serves `/metrics`, `/healthz` and `/readyz`. Call
+   * `installTelemetry` first. Default: none.
+   */
+  readonly metrics?: number | string;
 }
 
 /**
@@ -204,7 +210,13 @@ export class CadreWorker {
     private readonly breakers: Breakers,
     private readonly budgets: Budgets,
     private readonly streams: PartWriters,
+    private readonly telemetry: WorkerTelemetry,
   ) {}
+
+  /** The port of the option `metrics`, until the worker has stopped. */
+  get metricsPort(): number | undefined {
+    return this.telemetry.port;
+  }
 
   /**
    * Creates a worker. Throws NameInvalid, LedgerNotShared or an error of Temporal. Throws ConfigInvalid if
@@ -226,6 +238,7 @@ export class CadreWorker {
     checkSdk();
     checkConnection(connection instanceof NativeConnection);
     const { client = new Client({ connection, namespace }) } = options;
+    const telemetry = new WorkerTelemetry(options, client);
     const breakers = new Breakers(options.agents, new TemporalBreakers(client, cadre), (message) =>
       Runtime.instance().logger.warn(message, { cadre }),
     );
@@ -270,13 +283,15 @@ export class CadreWorker {
     if (options.lifetime === undefined) await warnOfBuckets(settled, Runtime.instance().logger);
     const mustShareLedger = roles.includes('agents') && !options.localLedger;
     if (mustShareLedger) await checkLedgerReach(client, ledger, queues);
+    await telemetry.open();
     const [leading, serving] = await Promise.all([
       roles.includes('leader') ? leaderMembers(settled) : [],
       Promise.all(servers.map(async (server) => stoppable(await threads.create(server)))),
       breakers.prepare(),
-    ]);
+    ]).catch((error: unknown) => telemetry.close().then(() => Promise.reject(error)));
     const sweeps = roles.includes('workflows') && options.sweep !== false;
     const members: WorkerPart[] = [
+      telemetry,
       ...leading,
       watching(breakers),
       ...serving,
@@ -297,6 +312,7 @@ export class CadreWorker {
       breakers,
       budgets,
       streams,
+      telemetry,
     );
   }
 
@@ -313,6 +329,7 @@ export class CadreWorker {
       this.shutdown();
       await Promise.allSettled(running);
       await Promise.all([this.breakers.settled(), this.budgets.settled(), this.streams.close()]);
+      await this.telemetry.close();
     }
   }
 
@@ -629,6 +646,7 @@ function warnOfOptions(
     sweep: true,
     lifetime: true,
     shutdownGrace: true,
+    metrics: true,
   });
   if (!roles.includes('agents')) warnOfIgnored('the worker', options, ['serve'], 'add the role `agents`');
   if (leadership === 'server')

@@ -24,7 +24,7 @@ export async function bundleOwnWorkflows(workflowsPath: string): Promise<OwnBund
   let files: readonly string[] = [];
   const { code } = await bundleWorkflowCode({
     workflowsPath: join(WORKFLOWS, 'with-own'),
-    workflowInterceptorModules: [join(WORKFLOWS, 'interceptors')],
+    workflowInterceptorModules: [join(WORKFLOWS, 'telemetry', 'trace-task'), join(WORKFLOWS, 'interceptors')],
     logger: Runtime.instance().logger,
     webpackConfigHook: (config) => ({
       ...config,

@@ -69,6 +69,7 @@ export async function buildPrebuilt(): Promise<void> {
 async function writeBundle(file: string): Promise<void> {
   const { code } = await bundleWorkflowCode({
     workflowsPath: join(dist, 'workflows', 'index.js'),
+    workflowInterceptorModules: [join(dist, 'workflows', 'telemetry', 'trace-task.js')],
     preloadModules: sharedModules(),
     logger: new DefaultLogger('WARN'),
     webpackConfigHook: (config) => ({
