@@ -4,12 +4,13 @@ import type { AnyAgent } from './define-agent';
 import type { Task } from './tasks/define-task';
 import type { TenantBudget } from './budget/tenant-budget';
 import type { Hooks } from './hooks/hooks';
+import type { TemporalExtensions } from '../storage/temporal-extensions';
 
 /** See {@link CadreConfig.leadership}. */
 export type Leadership = 'elected' | 'server';
 
 /** Default export of `cadre.config.js` or `cadre.config.ts`. All fields are optional. */
-export interface CadreConfig {
+export interface CadreConfig extends TemporalExtensions {
   /** Name of the team. Default `cadre`. */
   cadre?: string;
   /** Your agents. An agent with the name of a built-in agent replaces it. */

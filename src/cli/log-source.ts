@@ -7,12 +7,16 @@ import type { HistoryFact } from '../core/history-facts';
 import type { CommonFlags } from './connection-options';
 import type { Output } from './output';
 import { type Session, openSession } from './session';
+import type { ArtifactStore } from '../storage/artifact-store';
+import { fileDecoding } from './file-decoding';
 
 /** A log that is open for reading. */
 export interface OpenLog {
   readonly log: TaskLog;
   /** True if the log comes from a file. */
   readonly file: boolean;
+  /** Returns the artifact store that contains the outputs of the log. */
+  artifacts(): ArtifactStore;
   /** Connection to the server. Absent for a file. */
   readonly session?: Session;
   /**
@@ -28,21 +32,27 @@ export interface OpenLog {
  * ServerUnreachable. If there is no such task, the first reading throws.
  */
 export async function openLog(idOrFile: string, flags: CommonFlags): Promise<OpenLog> {
-  if (isFile(idOrFile)) return { ...(await logFrom(idOrFile)), close: () => Promise.resolve() };
+  if (isFile(idOrFile)) {
+    const { converter, namespace, artifacts } = await fileDecoding(flags);
+    const source = await fileSource(idOrFile, converter, namespace);
+    return { ...logOf(source, true), artifacts, close: () => Promise.resolve() };
+  }
   const session = await openSession(flags);
-  return { ...(await logFrom(idOrFile, session)), session, close: () => session.close() };
+  const artifacts = (): ArtifactStore => session.client.artifacts;
+  return { ...(await logFrom(idOrFile, session)), artifacts, session, close: () => session.close() };
 }
 
-/**
- * Returns the log of `idOrFile` with an open session. Without a session, it must be a file. Throws
- * HistoryFileInvalid.
- */
-export async function logFrom(
-  idOrFile: string,
-  session?: Session,
-): Promise<Pick<OpenLog, 'log' | 'file' | 'problems'>> {
-  const file = session === undefined || isFile(idOrFile);
-  const source = file ? await fileSource(idOrFile) : new NotedSource(session.client.task(idOrFile).log);
+/** Returns the log of `idOrFile` with an open session. Throws HistoryFileInvalid. */
+export async function logFrom(idOrFile: string, { client }: Session): Promise<ReadLog> {
+  const { loadedDataConverter, namespace } = client.temporal.options;
+  return isFile(idOrFile)
+    ? logOf(await fileSource(idOrFile, loadedDataConverter, namespace), true)
+    : logOf(new NotedSource(client.task(idOrFile).log), false);
+}
+
+type ReadLog = Pick<OpenLog, 'log' | 'file' | 'problems'>;
+
+function logOf(source: FactSource & Pick<OpenLog, 'problems'>, file: boolean): ReadLog {
   return { log: new TaskLog(source), file, problems: () => source.problems() };
 }
 

@@ -1,6 +1,5 @@
 /** Formats a log for the commands `log`, `show --events`, `state`, `diff` and `why`. */
 import type { ArtifactStore } from '../storage/artifact-store';
-import { openArtifacts } from '../storage/open-artifacts';
 import { load } from '../storage/stored-values';
 import { inputInvalid, isCadreError } from '../core/failures';
 import { TASK_EVENT_TYPES } from '../core/log/diff';
@@ -115,8 +114,8 @@ function line(
 }
 
 /** Returns the artifact store that contains the outputs of a log. */
-export function artifactsOf({ session }: OpenLog): ArtifactStore {
-  return session?.client.artifacts ?? openArtifacts();
+export function artifactsOf(log: OpenLog): ArtifactStore {
+  return log.artifacts();
 }
 
 /** A stored value, or the reference to a value that is not in the store. */

@@ -1,6 +1,11 @@
 /** Reads the configuration and connects to the server, for all commands. */
 import type { Client } from '@temporalio/client';
-import { type ResolvedConnection, connect, resolveConnection } from '../client/connection';
+import {
+  type ResolvedConnection,
+  connect,
+  resolveConnection,
+  withConnectionPlugins,
+} from '../client/connection';
 import { hasAttentionAttribute } from '../client/attention-attribute';
 import { CadreClient } from '../client/cadre-client';
 import { validName } from '../core/names';
@@ -18,6 +23,7 @@ import { type CommonFlags, connectionFlags } from './connection-options';
 import type { Output } from './output';
 import { omitUndefined } from '../core/omit-undefined';
 import { configChannel } from './dev/config-channel';
+import { type TemporalExtensions, extensionsIn } from '../storage/temporal-extensions';
 
 export interface Session {
   readonly client: CadreClient;
@@ -60,8 +66,9 @@ const LOCAL_TIME_LIMIT = 3000;
  */
 export async function connectToServer(
   flags: CommonFlags,
+  extensions: TemporalExtensions = {},
 ): Promise<{ at: ResolvedConnection & { uiUrl?: string | undefined }; temporal: Client }> {
-  const to = resolveConnection(connectionFlags(flags));
+  const to = withConnectionPlugins(resolveConnection(connectionFlags(flags)), extensions);
   const listeners = to.configured ? [] : await findListeners({ dataFolder: dataFolder() });
   for (const listener of listeners) {
     const at = { ...to, ...listener };
@@ -80,8 +87,8 @@ async function withWebUi(to: ResolvedConnection): Promise<ResolvedConnection & {
 /** Connects to the server that is configured or running. Throws ServerUnreachable. */
 export async function openSession(flags: CommonFlags): Promise<Session> {
   const config = await configOf(flags);
-  const { at, temporal } = await connectToServer(flags);
-  const client = new CadreClient(temporal, { cadre: config.cadre });
+  const { at, temporal } = await connectToServer(flags, config);
+  const client = new CadreClient(temporal, { cadre: config.cadre, ...extensionsIn(config) });
   return { client, config, at, close: () => client.close() };
 }
 
@@ -91,12 +98,13 @@ export async function openSessionWithServer(
   output: Output,
   signal?: AbortSignal,
 ): Promise<Session & { server: TemporalServer }> {
-  const to = resolveConnection(connectionFlags(flags));
+  const resolved = resolveConnection(connectionFlags(flags));
   const config = await configOf(flags);
+  const to = withConnectionPlugins(resolved, config);
   const server = await startServer(to, output, signal);
   const at = { ...to, address: server.address, uiUrl: server.uiUrl };
   try {
-    const client = new CadreClient(await connect(at), { cadre: config.cadre });
+    const client = new CadreClient(await connect(at), { cadre: config.cadre, ...extensionsIn(config) });
     // Ask now, so that the start of a task does not have to wait for the answer.
     void hasAttentionAttribute(client.temporal);
     return { client, config, at, server, close: () => client.close() };

@@ -12,7 +12,7 @@ import {
 import { taskAccount } from '../core/budget/budget';
 import { accountMemo, readAccountMemo, validAccount } from '../core/budget/start';
 import { type AccountRow, accountRows, shortfallMessage } from '../core/budget/words';
-import { BUDGET_WORKFLOW, EXCHANGE_UPDATE, budgetId, resumeId, taskQueue } from '../core/names';
+import { BUDGET_WORKFLOW, EXCHANGE_UPDATE, resumeId, taskQueue } from '../core/names';
 import { taskRoot } from '../core/task/start-events';
 import { isNotFound, readError } from './grpc-status';
 import { readAccountHistory } from './history/account-history';
@@ -20,6 +20,7 @@ import { NOT_A_SERVICE, listed, memosOf } from './listed';
 import { mapConcurrently } from './map-concurrently';
 import { refusedUpdate } from './refused-update';
 import { omitUndefined } from '../core/omit-undefined';
+import { AccountIds } from './account-ids';
 
 /** Time limit in ms for the answer of an account. */
 export const ACCOUNT_TIME_LIMIT = 5000;
@@ -85,10 +86,14 @@ const READS_AT_ONCE = 8;
 
 /** Reads and updates the budget accounts of one cadre. */
 export class TemporalBudgets {
+  private readonly ids: AccountIds;
+
   constructor(
     private readonly client: Client,
     private readonly cadre: string,
-  ) {}
+  ) {
+    this.ids = new AccountIds(client, cadre);
+  }
 
   /**
    * Sends `message` to an account. Starts the account if it does not run. Safe to repeat with the same
@@ -100,8 +105,9 @@ export class TemporalBudgets {
     message: AccountExchange,
     by = Date.now() + ACCOUNT_TIME_LIMIT,
   ): Promise<AccountReply> {
+    const workflowId = await this.client.withDeadline(by, () => this.ids.current(validAccount(account)));
     const start = new WithStartWorkflowOperation(BUDGET_WORKFLOW, {
-      workflowId: budgetId(this.cadre, validAccount(account)),
+      workflowId,
       taskQueue: taskQueue(this.cadre),
       args: [{ account }],
       workflowIdConflictPolicy: 'USE_EXISTING',
@@ -138,15 +144,18 @@ export class TemporalBudgets {
   }
 
   private async ask(account: string): Promise<AccountAnswer> {
-    const id = budgetId(this.cadre, validAccount(account));
+    const ids = this.ids.all(validAccount(account));
     const asOf = Date.now();
-    const state = await this.client
-      .withDeadline(asOf + ACCOUNT_TIME_LIMIT, () => readAccountHistory(this.client, id))
-      .catch(async (error: unknown) => {
-        if (isNotFound(error)) return undefined;
-        throw await readError(error, this.client);
-      });
-    return { state: state ?? newAccount(account), asOf, running: state !== undefined };
+    for (const workflow of ids) {
+      const state = await this.client
+        .withDeadline(asOf + ACCOUNT_TIME_LIMIT, () => readAccountHistory(this.client, workflow))
+        .catch(async (error: unknown) => {
+          if (isNotFound(error)) return undefined;
+          throw await readError(error, this.client);
+        });
+      if (state !== undefined) return { state, asOf, running: true, workflow };
+    }
+    return { state: newAccount(account), asOf, running: false, workflow: ids[0] };
   }
 
   /**
@@ -198,7 +207,7 @@ export class TemporalBudgets {
   }
 
   private statusOf(
-    { state, asOf, running }: AccountAnswer,
+    { state, asOf, running, workflow }: AccountAnswer,
     tasks: ReadonlyMap<string, AccountTask>,
   ): AccountStatus {
     const { account, day, refused, short } = state;
@@ -210,7 +219,7 @@ export class TemporalBudgets {
       rows: accountRows(task?.running === false ? afterTaskEnd(state) : state),
       refused,
       ...(short === undefined ? {} : { short: { at: short.at, message: shortfallMessage(short) } }),
-      workflow: budgetId(this.cadre, account),
+      workflow,
       running,
       state,
     };
@@ -218,7 +227,7 @@ export class TemporalBudgets {
 }
 
 /** The answer of an account. */
-type AccountAnswer = Pick<AccountStatus, 'asOf' | 'running' | 'state'>;
+type AccountAnswer = Pick<AccountStatus, 'asOf' | 'running' | 'state' | 'workflow'>;
 
 /**
  * Returns the state of an account after the end of its task. Reserved amounts count as `unseen`, because no

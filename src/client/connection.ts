@@ -11,6 +11,7 @@ import { GRPC_STATUS, hasStatus } from './grpc-status';
 import { LOOPBACK, type ProxyConnection, proxyTo } from './proxy';
 import { type TemporalConfig, readTemporalConfig } from './temporal-config';
 import { omitUndefined } from '../core/omit-undefined';
+import type { TemporalExtensions, TemporalPlugin } from '../storage/temporal-extensions';
 
 /** Default address of the Temporal server. */
 const DEFAULT_ADDRESS = '127.0.0.1:7233';
@@ -38,6 +39,24 @@ export interface ResolvedConnection {
   readonly metadata?: Readonly<Record<string, string>>;
   /** HTTP proxy from the environment. `NativeConnection` does not read it by itself. */
   readonly proxy?: ProxyConnection;
+  /** See {@link withConnectionPlugins}. */
+  readonly plugins?: TemporalPlugin[];
+}
+
+/** Adds the hooks of plugins that configure connections. Workers and clients apply the other hooks. */
+export function withConnectionPlugins<To extends ResolvedConnection>(
+  to: To,
+  { plugins }: TemporalExtensions,
+): To {
+  if (plugins === undefined) return to;
+  const hooks = plugins.map((plugin) => ({
+    name: plugin.name,
+    ...omitUndefined({
+      configureConnection: plugin.configureConnection?.bind(plugin),
+      configureNativeConnection: plugin.configureNativeConnection?.bind(plugin),
+    }),
+  }));
+  return { ...to, plugins: hooks };
 }
 
 /**
@@ -75,14 +94,14 @@ function readConfig(profile: string | undefined): TemporalConfig {
  * AccessDenied if the server rejects the credentials.
  */
 export async function connect(to: ResolvedConnection, timeout = 5000): Promise<Client> {
-  const { address, namespace, tls, apiKey, metadata } = to;
+  const { address, namespace, tls, apiKey, metadata, plugins } = to;
   let connection: Connection | undefined;
   try {
     connection = Connection.lazy({
       address,
       connectTimeout: timeout,
       interceptors: [repeatFailedCalls, endClosedCalls],
-      ...omitUndefined({ tls, apiKey, metadata }),
+      ...omitUndefined({ tls, apiKey, metadata, plugins }),
       channelArgs: {
         'grpc.max_receive_message_length': RECEIVED_MAXIMUM_BYTES,
         // A proxy cannot reach the ports of this machine.

@@ -29,6 +29,8 @@ import { LOCK_WORKFLOW, RELEASE_SIGNAL, lockId, longLockId, resumeId, taskQueue 
 import { isNotFound } from './grpc-status';
 import { readFacts } from './history/history-reader';
 import { runningOf } from './listed';
+import { keyringOf } from './extensions/extend-client';
+import { storedNames } from './extensions/stored-names';
 
 /**
  * Workflow task timeout in ms. If a worker dies, a lock waits this long for another worker. Temporal's
@@ -47,10 +49,11 @@ export class TemporalLocks implements Locks {
 
   async acquire(key: string, holder: LockHolder): Promise<void> {
     const start = { key: validKey('lock', key), holder };
-    const before = longLockId(this.cadre, key);
+    const isEncrypted = keyringOf(this.client) !== undefined;
+    const earlier = this.otherIds(key).filter((id) => isEncrypted || id === longLockId(this.cadre, key));
     await this.client.withDeadline(Date.now() + ACQUIRE_TIME_LIMIT, async () => {
-      // A saga of version 0.1.0 may still hold a long key under its old id.
-      if (before !== lockId(this.cadre, key) && (await this.isHeldBy(start, before))) return;
+      // A saga of version 0.1.0, or from before the encryption, may still hold the key under its old id.
+      for (const id of earlier) if (await this.isHeldBy(start, id)) return;
       while (!(await this.start(start)) && !(await this.isHeldBy(start))) {
         // The lock is free now. Try to start it again: another task may be faster.
       }
@@ -59,10 +62,10 @@ export class TemporalLocks implements Locks {
 
   /** Returns the holder of `key`, or undefined if the lock is free. Needs no worker. Throws InputInvalid. */
   async holderOf(key: string): Promise<LockState | undefined> {
-    for (const idOf of [lockId, longLockId]) {
-      const description = await describe(this.client, idOf(this.cadre, validKey('lock', key)));
+    for (const id of [this.idOf(validKey('lock', key)), ...this.otherIds(key)]) {
+      const description = await describe(this.client, id);
       const lock = description === undefined ? undefined : readLock(description);
-      if (lock !== undefined || lockId(this.cadre, key) === longLockId(this.cadre, key)) return lock;
+      if (lock !== undefined) return lock;
     }
     return undefined;
   }
@@ -71,15 +74,25 @@ export class TemporalLocks implements Locks {
    * Releases `key` if the holder with this `root` has it. A worker that runs workflows processes the release.
    */
   async release(key: string, root: string): Promise<void> {
-    const lock = this.client.workflow.getHandle(lockId(this.cadre, validKey('lock', key)));
+    const lock = this.client.workflow.getHandle(this.idOf(validKey('lock', key)));
     await unlessEnded(lock.signal(RELEASE_SIGNAL, { root }));
+  }
+
+  private idOf(key: string): string {
+    return lockId(this.cadre, storedNames(this.client, key)[0]);
+  }
+
+  /** Returns the ids that other versions and clients with or without encryption use for `key`. */
+  private otherIds(key: string): string[] {
+    const ids = new Set([lockId(this.cadre, storedNames(this.client, key)[1]), longLockId(this.cadre, key)]);
+    return [...ids].filter((id) => id !== this.idOf(key));
   }
 
   /** Returns true if this call started the lock, so that its holder has the key. */
   private async start(start: LockStart): Promise<boolean> {
     try {
       await this.client.workflow.start(LOCK_WORKFLOW, {
-        workflowId: lockId(this.cadre, start.key),
+        workflowId: this.idOf(start.key),
         taskQueue: taskQueue(this.cadre),
         args: [start],
         workflowIdReusePolicy: 'ALLOW_DUPLICATE',
@@ -99,7 +112,7 @@ export class TemporalLocks implements Locks {
    * Returns false if the lock is free or if its holder has ended. Throws LockHeld if another holder has it
    * and has not ended.
    */
-  private async isHeldBy({ key, holder }: LockStart, workflowId = lockId(this.cadre, key)): Promise<boolean> {
+  private async isHeldBy({ key, holder }: LockStart, workflowId = this.idOf(key)): Promise<boolean> {
     const description = await describe(this.client, workflowId);
     if (description === undefined || !isRunning(description)) return false;
     const held = readLock(description);

@@ -1,10 +1,15 @@
 /** If the Temporal server does not answer, replaces the SDK's error with ServerUnreachable. */
 import { CadreError, isCadreError } from '../core/failures';
 import { GRPC_STATUS, hasStatus } from './grpc-status';
+import { decodingError } from './extensions/unreadable-payload';
 
-/** Returns ServerUnreachable if `error` means that no server answers, and `error` otherwise. */
+/**
+ * Returns ServerUnreachable if `error` means that no server answers, the typed error for a payload that cannot be
+ * decoded, and `error` otherwise.
+ */
 export function orLostServer(error: unknown): unknown {
-  if (isCadreError(error) || !isLost(error)) return error;
+  if (isCadreError(error)) return error;
+  if (!isLost(error)) return decodingError(error) ?? error;
   const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
   const reason = cause instanceof Error ? cause.message : String(cause);
   return new CadreError('ServerUnreachable', `Lost the Temporal server: ${reason}`, { cause: error });

@@ -21,6 +21,7 @@ import type { TaskState } from '../core/task/state';
 import { splitSettings, withSettings } from '../core/task/workflow-settings';
 import { factsOf } from './history/history-decoder';
 import { readRun } from './history/history-reader';
+import { SerializationContexts } from './history/serialization-contexts';
 
 /** Throws NothingToResume if running the code again would repeat an effect or miss a message. */
 export async function resumeArguments(
@@ -30,15 +31,16 @@ export async function resumeArguments(
 ): Promise<unknown[]> {
   if (BUILT_IN_WORKFLOWS.includes(type)) return [resume];
   const converter = client.options.loadedDataConverter;
+  const contexts = new SerializationContexts(client.options.namespace, workflowId);
   let all: unknown[] = [];
   for await (const event of readRun(client, { workflowId, runId })) {
     const started = event.workflowExecutionStartedEventAttributes;
-    if (started) all = await decodeArrayFromPayloads(converter, started.input?.payloads);
+    if (started) all = await decodeArrayFromPayloads(converter, started.input?.payloads, contexts.of(event));
     if (event.startChildWorkflowExecutionInitiatedEventAttributes)
       throw refusal(workflowId, 'start its child workflows again');
     if (event.nexusOperationScheduledEventAttributes)
       throw refusal(workflowId, 'repeat its Nexus operations');
-    for (const fact of await factsOf(converter, event, { workflowId, runId })) {
+    for (const fact of await factsOf(converter, event, { workflowId, runId, contexts })) {
       const risk = repeatedEffect(fact, resume.snapshot) ?? missedMessage(fact);
       if (risk !== undefined) throw refusal(workflowId, risk);
       if (

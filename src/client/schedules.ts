@@ -24,6 +24,8 @@ import { GRPC_STATUS, hasStatus } from './grpc-status';
 import { reportLostServer } from './lost-server';
 import { mapConcurrently } from './map-concurrently';
 import { fairnessOf } from '../core/context/task-scope';
+import { opaquePriority } from '../core/opaque-names';
+import { keyringOf } from './extensions/extend-client';
 
 type Settings = DeclaredSchedule['settings'];
 
@@ -149,6 +151,7 @@ export class Schedules {
   ): Promise<ScheduleOptions> {
     const goal = goalOf(task, input);
     const hasAttribute = await hasAttentionAttribute(this.client);
+    const { priority } = fairnessOf(scope);
     return {
       scheduleId: `${this.prefix}${task}`,
       spec: { cronExpressions: [cron], timezone: timeZone },
@@ -160,7 +163,7 @@ export class Schedules {
         workflowId: `${this.cadre}_${task}`,
         taskQueue: taskQueue(this.cadre),
         args: [parseTaskInput({ goal, generatedGoal: true, task, input, budget, ...scope })],
-        ...fairnessOf(scope),
+        ...(priority ? { priority: keyringOf(this.client) ? opaquePriority(priority) : priority } : {}),
         memo: { goal, [CRON_MEMO]: cron, ...(hasAttribute ? { [HAS_ATTRIBUTE]: true } : {}) },
         staticSummary: goal,
         ...(hasAttribute ? { typedSearchAttributes: [{ key: NEEDS_ATTENTION_ATTRIBUTE, value: 'no' }] } : {}),

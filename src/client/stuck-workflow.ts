@@ -1,4 +1,5 @@
 import type { Client } from '@temporalio/client';
+import { decodeOptionalFailureToOptionalError } from '@temporalio/common/lib/internal-non-workflow/index';
 import { CadreError } from '../core/failures';
 import { oneLine } from '../core/one-line';
 
@@ -30,7 +31,11 @@ async function lastFailure(client: Client, workflowId: string): Promise<string |
     execution: { workflowId },
     maximumPageSize: 20,
   });
-  return history?.events
-    ?.map((event) => event.workflowTaskFailedEventAttributes?.failure?.message)
-    .find(Boolean);
+  const failure = history?.events
+    ?.map((event) => event.workflowTaskFailedEventAttributes?.failure)
+    .find((one) => one?.message);
+  if (!failure?.encodedAttributes) return failure?.message;
+  const { loadedDataConverter, namespace } = client.options;
+  const context = { type: 'workflow', namespace, workflowId } as const;
+  return (await decodeOptionalFailureToOptionalError(loadedDataConverter, failure, context))?.message;
 }

@@ -1,28 +1,12 @@
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
-import { tsToMs } from '@temporalio/common/lib/time';
-import type { temporal } from '@temporalio/proto';
 import { resumeId } from '../core/names';
 import { type TaskState, stepState } from '../core/task/state';
 import { TaskProjection } from '../core/task/projection';
 import { isNotFound } from './grpc-status';
 import { readFacts } from './history/history-reader';
+import { type PendingStep, pendingSteps } from './pending-steps';
 
-/** A running activity of a task. */
-export interface PendingStep {
-  /** Id of the step, or `plan` while the leader plans. */
-  readonly step: string;
-  readonly agent: string;
-  /** `scheduled`: the activity waits for a worker. `started`: a worker runs it. */
-  readonly kind: 'scheduled' | 'started';
-  /** Number of the attempt, from 1. */
-  readonly attempt: number;
-  /** Identity of the worker that runs the activity or ran it last. */
-  readonly worker?: string;
-  /** Error of the last attempt. */
-  readonly lastFailure?: string;
-  /** Time when this attempt was scheduled or started, in ms since 1970. */
-  readonly since: number;
-}
+export type { PendingStep };
 
 /** Current state of a task, from its history and from the server's list of pending activities. */
 export interface TaskDescription {
@@ -65,7 +49,8 @@ export async function describeTask(client: Client, id: string): Promise<TaskDesc
       if (event.type === 'stepRefused') until.set(event.step, event.time + event.retryAfter);
     }
   }
-  const described = toDescription(description, projection.state, { events, first, until });
+  const pending = await pendingSteps(client, description);
+  const described = toDescription(description, projection.state, pending, { events, first, until });
   return mayBeResumed(described.state) && (await exists(client, resumeId(id)))
     ? { ...described, resumedAs: resumeId(id) }
     : described;
@@ -88,6 +73,7 @@ function mayBeResumed({ phase }: TaskState): boolean {
 function toDescription(
   description: WorkflowExecutionDescription,
   state: TaskState,
+  pending: readonly PendingStep[],
   { events, first, until }: { events: number; first: number; until: ReadonlyMap<string, number> },
 ): TaskDescription {
   const { closeTime, raw } = description;
@@ -96,27 +82,12 @@ function toDescription(
     id: description.workflowId,
     runId: description.runId,
     state,
-    pending: (raw.pendingActivities ?? []).map(toPendingStep),
+    pending,
     refusedUntil: Object.fromEntries(refused),
     events,
     history: { events: description.historyLength, bytes: description.historySize ?? 0 },
     ...(raw.pendingWorkflowTask?.attempt ? { workflowTaskAttempts: raw.pendingWorkflowTask.attempt } : {}),
     startedAt: Math.min(first, description.startTime.getTime()),
     ...(closeTime === undefined ? {} : { endedAt: closeTime.getTime() }),
-  };
-}
-
-export function toPendingStep(pending: temporal.api.workflow.v1.IPendingActivityInfo): PendingStep {
-  const worker = pending.lastWorkerIdentity;
-  const started = pending.state === 2;
-  const since = started ? pending.lastStartedTime : pending.scheduledTime;
-  return {
-    step: pending.activityId ?? '',
-    agent: pending.activityType?.name ?? '',
-    kind: started ? 'started' : 'scheduled',
-    attempt: pending.attempt ?? 1,
-    ...(worker ? { worker } : {}),
-    ...(pending.lastFailure?.message ? { lastFailure: pending.lastFailure.message } : {}),
-    since: since ? tsToMs(since) : 0,
   };
 }

@@ -36,11 +36,12 @@ import { type StreamedText, readEventsAndText } from './task-stream';
 import { omitUndefined } from '../core/omit-undefined';
 import { type StepCall, readStepCalls } from './step-calls';
 import { type StepQuestion, questionOf } from './step-question';
-import { type PendingStep, type TaskDescription, describeTask, toPendingStep } from './task-description';
+import { type PendingStep, type TaskDescription, describeTask } from './task-description';
 import { taskFailed } from './task-failed-error';
 import { warnOfUnknown } from '../storage/warn-of-options';
 import { type SendOptions, type SentMessage, makeMessage, sendMessage } from './send-message';
 import { type SaidMessage, type SayOptions, say } from './steering/say';
+import { pendingSteps } from './pending-steps';
 
 /** Options of {@link TaskHandle.answer}. */
 export type AnswerOptions = Pick<HumanAnswer, 'hash' | 'by'> & Partial<Pick<HumanAnswer, 'note'>>;
@@ -156,8 +157,7 @@ export class TaskHandle<Result = Record<string, unknown>> {
   /** Returns the activities that run or wait for a worker. Throws TaskNotFound. */
   async pending(): Promise<PendingStep[]> {
     try {
-      const { raw } = await this.client.workflow.getHandle(this.id).describe();
-      return (raw.pendingActivities ?? []).map(toPendingStep);
+      return await pendingSteps(this.client, await this.client.workflow.getHandle(this.id).describe());
     } catch (error) {
       throw this.translate(error);
     }

@@ -11,10 +11,11 @@ import { isQuestionFailure } from './task/questions';
 import { isRefusal } from './breaker/refusal';
 import { readShortfall } from './budget/account';
 import type { Decision } from './decision';
-import { EARLIER_ATTEMPT, type FailureInfo, isCadreError, isHandedBack } from './failures';
+import { EARLIER_ATTEMPT, type FailureInfo, type FailureType, isCadreError, isHandedBack } from './failures';
 import { isRecord, jsonBytes } from './json';
 import { truncate } from './one-line';
 import { type ModelUsage, usageField } from './usage';
+import { unreadHandedBack } from './handed-back';
 
 /**
  * Returns an error as events store it. An error caught in a workflow gives the same result as the same
@@ -92,7 +93,10 @@ function textOf(thrown: unknown): string {
 /** Returns the first of the failure's details, as thrown. */
 export function failureDetails(error: unknown): unknown {
   const cause = error instanceof ActivityFailure ? error.cause : error;
-  return cause instanceof ApplicationFailure ? cause.details?.[0] : undefined;
+  if (!(cause instanceof ApplicationFailure)) return undefined;
+  const details = cause.details ?? [];
+  const isReturned = cause.type === ('HandedBack' satisfies FailureType);
+  return (isReturned ? unreadHandedBack(details) : undefined) ?? details[0];
 }
 
 const MESSAGE_MAXIMUM_LENGTH = 2000;

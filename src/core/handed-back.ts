@@ -17,6 +17,31 @@ export interface HandedBack {
   readonly held?: number;
 }
 
+/**
+ * First detail of a `HandedBack` failure from a worker that could not decrypt the activity. The other details
+ * are the request, if the worker could not read it, and the last heartbeat.
+ */
+export interface HandedBackUnread extends Pick<HandedBack, 'attemptsUsed' | 'held'> {
+  readonly unread: true;
+}
+
+/** Returns the state that an activity's request has from earlier attempts. */
+export function handedBackIn(request: unknown): HandedBack {
+  return readHandedBack(isRecord(request) ? request['handedBack'] : undefined);
+}
+
+/** Combines the details of a {@link HandedBackUnread} failure. Returns undefined for any other details. */
+export function unreadHandedBack([counts, request, heartbeat]: readonly unknown[]): HandedBack | undefined {
+  if (!isRecord(counts) || counts['unread'] !== true) return undefined;
+  const before = handedBackIn(request);
+  const { attemptsUsed, held = before.held } = readHandedBack(counts);
+  const { checkpoint, called } = isRecord(heartbeat) ? (heartbeat as Partial<HandedBack>) : before;
+  return {
+    attemptsUsed: before.attemptsUsed + attemptsUsed,
+    ...omitUndefined({ checkpoint, called, held }),
+  };
+}
+
 /** Reads the details of a `HandedBack` failure. */
 export function readHandedBack(details: unknown): HandedBack {
   if (!isRecord(details) || typeof details['attemptsUsed'] !== 'number') return { attemptsUsed: 0 };

@@ -26,8 +26,9 @@ import { omitUndefined } from '../core/omit-undefined';
 import { warnOfUnknown } from '../storage/warn-of-options';
 import type { TenantBudget } from '../activities/budget/tenant-budget';
 import type { Hooks } from '../activities/hooks/hooks';
+import { EXTENSION_FIELDS, type TemporalExtensions, extensionsIn } from '../storage/temporal-extensions';
 
-export interface TestCadreOptions extends Hooks {
+export interface TestCadreOptions extends Hooks, TemporalExtensions {
   /** Agents of the team under test. */
   readonly agents: readonly AnyAgent[];
   /** Tasks that `client.start` can start by name. Default: none. */
@@ -75,7 +76,9 @@ export class TestCadre {
       activities: true,
       onQuestion: true,
       onEnd: true,
+      ...EXTENSION_FIELDS,
     });
+    const extensions = extensionsIn(options);
     const environment = options.environment ?? (await timeSkippingEnvironment());
     const folder = await mkdtemp(join(tmpdir(), 'cadre-test-'));
     const artifacts = new FileArtifactStore(folder);
@@ -102,15 +105,20 @@ export class TestCadre {
       // A fixed term replaces the election. Leading is an activity, and the server skips no waiting time
       // while an activity runs.
       term: 1,
+      ...extensions,
       ...omitUndefined({ budget, tenantBudget, workflowsPath, activities, onQuestion, onEnd }),
     });
     const running = worker.run();
-    return new TestCadre(environment, new CadreClient(environment.client, { cadre, artifacts }), async () => {
-      worker.shutdown();
-      await running;
-      if (options.environment === undefined) await environment.teardown();
-      await rm(folder, { recursive: true, force: true });
-    });
+    return new TestCadre(
+      environment,
+      new CadreClient(environment.client, { cadre, artifacts, ...extensions }),
+      async () => {
+        worker.shutdown();
+        await running;
+        if (options.environment === undefined) await environment.teardown();
+        await rm(folder, { recursive: true, force: true });
+      },
+    );
   }
 
   /** Starts a task and waits for its result, skipping waiting times. */

@@ -2,7 +2,7 @@
  * The Temporal workers of one process. Decides which worker polls which task queue. The caller connects to
  * the server, reads the environment and ends the process.
  */
-import { Client } from '@temporalio/client';
+import type { Client } from '@temporalio/client';
 import {
   NativeConnection,
   Runtime,
@@ -49,11 +49,13 @@ import {
 import type { ArtifactStore } from '../storage/artifact-store';
 import type { EffectLedger } from '../storage/effect-ledger';
 import { builtFunction } from '../storage/built-function';
-import { openLedger } from '../storage/open-ledger';
 import { warnOfBuckets } from '../storage/s3-check';
 import { ROLES, type Role } from '../core/roles';
 import { openStreams } from '../storage/streams/open-streams';
 import { PREBUILT_BUNDLE, workerIdentity } from './build-id';
+import { EXTENSION_FIELDS, type TemporalExtensions } from '../storage/temporal-extensions';
+import { changesBundle } from './extensions/bundle-extensions';
+import { extendWorker } from './extensions/extend-worker';
 import { ownActivities } from './own-activities';
 import { ownWorkflowBundle } from './own-bundle';
 import { workflowBundle } from './workflow-bundle';
@@ -82,7 +84,7 @@ import { hookActivities } from '../activities/hooks/hook-activities';
 import type { Hooks } from '../activities/hooks/hooks';
 import { WorkerTelemetry } from './telemetry/worker-telemetry';
 
-export interface CadreWorkerOptions extends Hooks {
+export interface CadreWorkerOptions extends Hooks, TemporalExtensions {
   readonly connection: NativeConnection;
   /** Default: the namespace of `client`, then `TEMPORAL_NAMESPACE` or `temporal.toml`, then `default`. */
   readonly namespace?: string;
@@ -105,7 +107,7 @@ export interface CadreWorkerOptions extends Hooks {
   readonly tenantBudget?: TenantBudget;
   /**
    * Records the effects of agents and the compensated steps. All workers of a cadre must use the same ledger.
-   * Default: the result of {@link openLedger}. Workers on several machines share it only if it is in a
+   * Default: the result of `openLedger`. Workers on several machines share it only if it is in a
    * bucket.
    */
   readonly ledger?: EffectLedger;
@@ -228,7 +230,7 @@ export class CadreWorker {
     const cadre = validName('cadre', options.cadre ?? DEFAULT_CADRE);
     const identity = options.identity ?? workerIdentity(options.agents, options.tasks);
     const roles = ROLES.filter((role) => (options.roles ?? ROLES).includes(role));
-    const { connection, lease } = options;
+    const { lease } = options;
     const { namespace, cloud } = workerTarget(options);
     if (lease !== undefined && !isLease(lease))
       throw new CadreError(
@@ -236,8 +238,11 @@ export class CadreWorker {
         `Expected \`lease\` as 1,500 to 600,000 ms, got ${JSON.stringify(lease)}`,
       );
     checkSdk();
-    checkConnection(connection instanceof NativeConnection);
-    const { client = new Client({ connection, namespace }) } = options;
+    checkConnection(options.connection instanceof NativeConnection);
+    const { connection, client, artifacts, ledger, extensions } = await extendWorker(options, {
+      cadre,
+      namespace,
+    });
     const telemetry = new WorkerTelemetry(options, client);
     const breakers = new Breakers(options.agents, new TemporalBreakers(client, cadre), (message) =>
       Runtime.instance().logger.warn(message, { cadre }),
@@ -250,10 +255,9 @@ export class CadreWorker {
       options.tenantBudget,
     );
     const replicas = new TemporalReplicas(client, cadre, membersOf(options.agents));
-    const streams = new PartWriters(openStreams(options.artifacts), (message, error) =>
+    const streams = new PartWriters(openStreams(artifacts), (message, error) =>
       Runtime.instance().logger.warn(message, { cadre, error }),
     );
-    const ledger = options.ledger ?? openLedger();
     const deployment = deploymentOf(options.deployment);
     const stopping = new AbortController();
     const settled = {
@@ -263,6 +267,8 @@ export class CadreWorker {
       cadre,
       roles,
       identity,
+      connection,
+      artifacts,
       client,
       breakers,
       budgets,
@@ -276,7 +282,7 @@ export class CadreWorker {
     };
     warnOfOptions(options, settled);
     if (cloud) warnOfElectionPrice(settled);
-    const bundled = roles.includes('workflows') ? await bundles(options.workflowsPath) : {};
+    const bundled = roles.includes('workflows') ? await bundles(options.workflowsPath, extensions) : {};
     const servers: Server[] = serverOptions({ ...settled, ...bundled });
     const queues = servers.map(({ taskQueue: queue }) => queue);
     // Functions start too often for this check; `cadre deploy lambda` runs it.
@@ -579,12 +585,12 @@ interface Bundled {
   readonly ownBundle?: { readonly code: string };
 }
 
-async function bundles(workflowsPath: string | undefined): Promise<Bundled> {
+async function bundles(workflowsPath: string | undefined, extensions: TemporalExtensions): Promise<Bundled> {
   const bundle = await workflowBundle();
   // In a serverless function, the file already contains both.
-  return workflowsPath === undefined || builtFunction !== undefined
+  return (workflowsPath === undefined && !changesBundle(extensions)) || builtFunction !== undefined
     ? { bundle }
-    : { bundle, ownBundle: { code: await ownWorkflowBundle(workflowsPath) } };
+    : { bundle, ownBundle: { code: await ownWorkflowBundle(workflowsPath, extensions) } };
 }
 
 function workflowOptions(
@@ -647,6 +653,7 @@ function warnOfOptions(
     lifetime: true,
     shutdownGrace: true,
     metrics: true,
+    ...EXTENSION_FIELDS,
   });
   if (!roles.includes('agents')) warnOfIgnored('the worker', options, ['serve'], 'add the role `agents`');
   if (leadership === 'server')

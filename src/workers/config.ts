@@ -25,8 +25,10 @@ import { loadEnvFile, withEnvFileHint } from '../storage/env-file';
 import { wholeTeam } from '../activities/delegation/whole-team';
 import type { TenantBudget } from '../activities/budget/tenant-budget';
 import type { Hooks } from '../activities/hooks/hooks';
+import { EXTENSION_FIELDS, type TemporalExtensions, extensionsIn } from '../storage/temporal-extensions';
+import { configExtensions } from './extensions/config-extensions';
 
-export interface LoadedConfig extends Hooks {
+export interface LoadedConfig extends Hooks, TemporalExtensions {
   readonly cadre: string;
   /**
    * Loaded on first access. Without a configuration file, throws ModelUnknown if CADRE_MODEL is not a known
@@ -162,10 +164,10 @@ export function resolveConfig(loaded: unknown, folder: string, file?: string): L
     onEnd,
     ...rest
   } = config as CadreConfig;
-  const unknown = Object.keys(rest);
+  const unknown = Object.keys(rest).filter((field) => !Object.hasOwn(EXTENSION_FIELDS, field));
   if (unknown.length > 0)
     throw invalid(
-      `only cadre, agents, tasks, embedded, budget, tenantBudget, leadership, lease, onQuestion, onEnd, workflows and activities, not ${unknown.join(', ')}`,
+      `only cadre, agents, tasks, embedded, budget, tenantBudget, leadership, lease, onQuestion, onEnd, dataConverter, interceptors, plugins, encryptionKeys, workflows and activities, not ${unknown.join(', ')}`,
     );
   if (!Array.isArray(agents)) throw invalid('`agents` as a list');
   if (typeof embedded !== 'boolean') throw invalid('`embedded` as true or false');
@@ -210,6 +212,7 @@ export function resolveConfig(loaded: unknown, folder: string, file?: string): L
     ...(tasksByName(tasks).size === 0 ? {} : { tasks }),
     ...omitUndefined({ workflowsPath, activities, budget, tenantBudget, leadership, lease: leaseMs, file }),
     ...omitUndefined({ onQuestion, onEnd }),
+    ...configExtensions(rest, (path) => findModule(path, folder)),
   };
 }
 
@@ -228,6 +231,7 @@ export function workerOptions(
   | 'leadership'
   | 'lease'
   | keyof Hooks
+  | keyof TemporalExtensions
 > {
   const { cadre, agents, tasks, workflowsPath, activities, budget, tenantBudget, leadership, lease } = config;
   return {
@@ -235,6 +239,7 @@ export function workerOptions(
     agents,
     ...omitUndefined({ tasks, workflowsPath, activities, budget, tenantBudget, leadership, lease }),
     ...omitUndefined({ onQuestion: config.onQuestion, onEnd: config.onEnd }),
+    ...extensionsIn(config),
   };
 }
 

@@ -9,6 +9,8 @@ import { buildId } from './build-id';
 import { bundleOwnWorkflows } from './own-workflows';
 import { sdkVersion } from '../client/sdk';
 import { BUILT, replaceFile } from './workflow-bundle';
+import type { TemporalExtensions } from '../storage/temporal-extensions';
+import { bundledModules, changesBundle } from './extensions/bundle-extensions';
 
 interface Manifest {
   /** The source files of the bundle. */
@@ -24,30 +26,41 @@ export const BUNDLED = '.bundle.js';
  * Returns the code of the cached bundle, or of a new one if the cache is out of date. Throws like
  * {@link bundleOwnWorkflows}.
  */
-export async function ownWorkflowBundle(workflowsPath: string): Promise<string> {
-  if (workflowsPath.endsWith(BUNDLED)) return readFile(workflowsPath, 'utf8');
-  const file = fileOf(workflowsPath);
+export async function ownWorkflowBundle(
+  workflowsPath: string | undefined,
+  extensions: TemporalExtensions = {},
+): Promise<string> {
+  if (workflowsPath?.endsWith(BUNDLED)) return readFile(workflowsPath, 'utf8');
+  const file = fileOf(workflowsPath, extensions);
   try {
     const { files, digest } = JSON.parse(await readFile(`${file}on`, 'utf8')) as Manifest;
     if ((await digestOf(files)) === digest) return await readFile(file, 'utf8');
   } catch {
     // There is no cached bundle, or one of its source files is gone.
   }
-  return (await bundleOwnWorkflows(workflowsPath)).code;
+  return (await bundleOwnWorkflows(workflowsPath, extensions)).code;
 }
 
 /** Bundles a project's own workflows and stores the bundle in the installed package. Returns its file. */
-export async function buildOwnWorkflowBundle(workflowsPath: string): Promise<string> {
-  const { code, files } = await bundleOwnWorkflows(workflowsPath);
-  const file = fileOf(workflowsPath);
+export async function buildOwnWorkflowBundle(
+  workflowsPath: string | undefined,
+  extensions: TemporalExtensions = {},
+): Promise<string> {
+  const { code, files } = await bundleOwnWorkflows(workflowsPath, extensions);
+  const file = fileOf(workflowsPath, extensions);
   const manifest: Manifest = { files, digest: await digestOf(files) };
   await replaceFile(file, code);
   await replaceFile(`${file}on`, JSON.stringify(manifest));
   return file;
 }
 
-function fileOf(workflowsPath: string): string {
-  return join(BUILT, `own-${createHash('sha256').update(workflowsPath).digest('hex').slice(0, 16)}.js`);
+function fileOf(workflowsPath: string | undefined, extensions: TemporalExtensions): string {
+  const plugins = extensions.plugins?.map(({ name }) => name);
+  const added = changesBundle(extensions) ? JSON.stringify([bundledModules(extensions), plugins]) : '';
+  return join(
+    BUILT,
+    `own-${createHash('sha256').update(`${workflowsPath}${added}`).digest('hex').slice(0, 16)}.js`,
+  );
 }
 
 async function digestOf(files: readonly string[]): Promise<string> {

@@ -3,10 +3,12 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { createContext, runInContext } from 'node:vm';
-import { Runtime, bundleWorkflowCode } from '@temporalio/worker';
+import { type BundleOptions, Runtime, bundleWorkflowCode } from '@temporalio/worker';
 import { WORKFLOW_NAME_TAKEN } from '../core/combine-workflows';
 import { CadreError } from '../core/failures';
 import { isRecord } from '../core/json';
+import type { TemporalExtensions } from '../storage/temporal-extensions';
+import { extendBundle } from './extensions/bundle-extensions';
 
 const WORKFLOWS = join(__dirname, '..', 'workflows');
 
@@ -17,14 +19,20 @@ export interface OwnBundle {
 }
 
 /**
- * Bundles the workflows that the module `workflowsPath` exports, together with Cadre's. Throws ConfigInvalid
- * if one of them has a name that Cadre uses.
+ * Bundles the workflows that the module `workflowsPath` exports, together with Cadre's and with the
+ * extensions. Throws ConfigInvalid if one of them has a name that Cadre uses.
  */
-export async function bundleOwnWorkflows(workflowsPath: string): Promise<OwnBundle> {
+export async function bundleOwnWorkflows(
+  workflowsPath: string | undefined,
+  extensions: TemporalExtensions = {},
+): Promise<OwnBundle> {
   let files: readonly string[] = [];
-  const { code } = await bundleWorkflowCode({
+  const options: BundleOptions = {
     workflowsPath: join(WORKFLOWS, 'with-own'),
-    workflowInterceptorModules: [join(WORKFLOWS, 'telemetry', 'trace-task'), join(WORKFLOWS, 'interceptors')],
+    workflowInterceptorModules: [
+      join(WORKFLOWS, 'telemetry', 'trace-task'),
+      ...(workflowsPath === undefined ? [] : [join(WORKFLOWS, 'interceptors')]),
+    ],
     logger: Runtime.instance().logger,
     webpackConfigHook: (config) => ({
       ...config,
@@ -47,13 +55,14 @@ export async function bundleOwnWorkflows(workflowsPath: string): Promise<OwnBund
         ...config.resolve,
         alias: {
           ...(config.resolve?.alias as Record<string, string> | undefined),
-          'cadre-own-workflows$': workflowsPath,
+          'cadre-own-workflows$': workflowsPath ?? false,
           // `paths` in tsconfig.json could select a second copy, whose workflows would clash with these.
           'cadre/workflow$': WORKFLOWS,
         },
       },
     }),
-  });
+  };
+  const { code } = await bundleWorkflowCode(extendBundle(options, extensions));
   const problem = nameProblem(code);
   if (problem !== undefined) throw new CadreError('ConfigInvalid', `${workflowsPath}: ${problem}`);
   return { code, files };

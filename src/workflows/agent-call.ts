@@ -17,6 +17,7 @@ import { type TaskState, policyOf } from '../core/task/state';
 import { inOrder, ordersResults } from './local-order';
 import { retryPolicy } from './retry-policy';
 import { omitUndefined } from '../core/omit-undefined';
+import { storedActivityId } from './opaque-ids';
 
 type AgentActivities = Record<string, (envelope: Envelope, request: ActRequest) => Promise<ActOutcome>>;
 
@@ -49,7 +50,11 @@ export function callAgent(state: TaskState, step: Step, call: AgentCall): Promis
   const local = policy.local && envelope.kind === 'act' && step.kind !== 'pivot' && !request.undoable;
   const agents = local
     ? proxyLocalActivities<AgentActivities>({ ...localOptions(policy, attemptsUsed), summary })
-    : proxyActivities<AgentActivities>({ ...activityOptions(policy, attemptsUsed), activityId, summary });
+    : proxyActivities<AgentActivities>({
+        ...activityOptions(policy, attemptsUsed),
+        activityId: storedActivityId(activityId),
+        summary,
+      });
   const outcome = (agents[agent] as AgentActivities[string])(envelope, request);
   return local && (state.calls !== undefined || ordersResults()) ? inOrder(outcome) : outcome;
 }

@@ -17,6 +17,8 @@ import { lockId } from '../core/names';
 import { oneLine } from '../core/one-line';
 import { SUMMARY_MAXIMUM_LENGTH } from '../core/task/activity-payloads';
 import { releaseSignal } from './messages';
+import { opaqueName } from '../core/opaque-names';
+import { usesOpaqueIds } from './opaque-ids';
 
 type LockActivities = { lock(envelope: Envelope, request: LockRequest): Promise<LockRequest> };
 
@@ -27,7 +29,7 @@ type LockActivities = { lock(envelope: Envelope, request: LockRequest): Promise<
  */
 export async function acquireLock(envelope: Envelope, key: string): Promise<void> {
   const { lock } = proxyActivities<LockActivities>({
-    activityId: `lock/${checked(key)}`,
+    activityId: `lock/${storedKey(checked(key))}`,
     startToCloseTimeout: '5 seconds',
     retry: { initialInterval: 100, backoffCoefficient: 2, maximumInterval: '5 seconds' },
     // An abandoned activity could acquire the lock after the saga has ended.
@@ -49,8 +51,12 @@ export async function acquireLock(envelope: Envelope, key: string): Promise<void
  * has ended.
  */
 export async function releaseLock(key: string, root: string): Promise<void> {
-  const lock = getExternalWorkflowHandle(lockId(workflowInfo().taskQueue, key));
+  const lock = getExternalWorkflowHandle(lockId(workflowInfo().taskQueue, storedKey(key)));
   await CancellationScope.nonCancellable(() => lock.signal(releaseSignal, { root })).catch(() => undefined);
+}
+
+function storedKey(key: string): string {
+  return usesOpaqueIds() ? opaqueName(key) : key;
 }
 
 function checked(key: string): string {

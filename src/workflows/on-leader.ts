@@ -27,6 +27,7 @@ import type { LocalWork } from '../core/task/local-decisions';
 import { decideLocally, decidesLocally } from './decide-locally';
 import type { TaskRecord } from './task-record';
 import { omitUndefined } from '../core/omit-undefined';
+import { storedActivityId } from './opaque-ids';
 
 export interface LeaderCall<Request, Outcome> {
   readonly work: LeaderWork;
@@ -140,7 +141,7 @@ function schedule<Request, Outcome>(
     Record<LeaderWork, (envelope: Envelope, request: Request) => Promise<Outcome>>
   >({
     taskQueue: leaderQueue(workflowInfo().taskQueue),
-    activityId,
+    activityId: storedActivityId(activityId),
     startToCloseTimeout: '10 minutes',
     heartbeatTimeout: LEASE_DURATION,
     retry: { maximumAttempts: 1 },

@@ -37,6 +37,7 @@ import type { HumanInput } from './human-input';
 import { retryPolicy } from './retry-policy';
 import type { TaskRecord } from './task-record';
 import { isDiscarded } from '../core/delegation/call-tree';
+import { storedActivityId } from './opaque-ids';
 
 type CompensateActivities = Record<
   string,
@@ -176,7 +177,7 @@ function undoByOwnAgent(task: TaskRecord, one: StepToUndo): Promise<UndoOutcome>
   const name = compensateActivityName(agent);
   const activities = proxyActivities<CompensateActivities>({
     taskQueue: agentQueue(workflowInfo().taskQueue, policy),
-    activityId: undoStep(step.id),
+    activityId: storedActivityId(undoStep(step.id)),
     startToCloseTimeout: startToClose,
     heartbeatTimeout,
     retry: retryPolicy(retry),

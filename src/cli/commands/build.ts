@@ -13,6 +13,7 @@ import { logLevel } from '../log-level';
 import type { Output } from '../output';
 import { configOf } from '../session';
 import { omitUndefined } from '../../core/omit-undefined';
+import { changesBundle } from '../../workers/extensions/bundle-extensions';
 
 interface BuildFlags extends CommonFlags {
   readonly prune?: boolean;
@@ -35,15 +36,18 @@ export function buildCommand(program: Command, execute: Execute): void {
 
 async function build(flags: BuildFlags, output: Output): Promise<number> {
   checkSdk();
-  const { workflowsPath } = await configOf(flags);
+  const config = await configOf(flags);
+  const { workflowsPath } = config;
   // The bundler logs through the SDK's runtime.
   installRuntime(logLevel('WARN'));
   const sdk = sdkVersion();
   const workflows = await buildWorkflowBundle();
   const done = output.paint('green', '✓');
   output.line(`${done} workflows bundled for version ${sdk} of the Temporal SDK: ${workflows}`);
-  const own = workflowsPath === undefined ? undefined : await buildOwnWorkflowBundle(workflowsPath);
-  if (own !== undefined) output.line(`${done} your workflows bundled, of ${workflowsPath}: ${own}`);
+  const hasOwn = workflowsPath !== undefined || changesBundle(config);
+  const own = hasOwn ? await buildOwnWorkflowBundle(workflowsPath, config) : undefined;
+  if (own !== undefined)
+    output.line(`${done} your workflows bundled, of ${workflowsPath ?? config.file}: ${own}`);
   const pruned = flags.prune ? removeOtherPlatforms() : undefined;
   if (pruned !== undefined)
     output.line(`${done} native code for other platforms removed: ${Math.round(pruned / 1e6)} MB`);

@@ -27,6 +27,7 @@ import { omitUndefined } from '../../core/omit-undefined';
 import { type StartFlags, startOptions } from '../start-options';
 import { warnOfFlag } from '../ignored-flags';
 import { CONTEXT_OPTION, TENANT_OPTION, scopeOfFlags, takeScopeFlags } from '../scope-flags';
+import { keyringFor } from '../../client/extensions/extend-client';
 
 interface RunFlags extends CommonFlags, StartFlags {
   readonly docs?: string;
@@ -98,7 +99,9 @@ async function run(args: readonly string[], flags: RunFlags, output: Output): Pr
   const [goal, ...fields] = scope.rest;
   const task = config.tasks?.find(({ name }) => name === goal);
   const start =
-    task === undefined ? await goalStart(goal, fields, flags, config) : await namedStart(task, fields, flags);
+    task === undefined
+      ? await goalStart(goal, fields, flags, config)
+      : await namedStart(task, fields, flags, config);
   return withTeam(
     flags,
     output,
@@ -146,9 +149,16 @@ async function goalStart(
 }
 
 /** Prepares a task of the configuration. Checks its input and plan before anything starts. */
-async function namedStart(task: Task, fields: readonly string[], flags: RunFlags): Promise<TaskStart> {
+async function namedStart(
+  task: Task,
+  fields: readonly string[],
+  flags: RunFlags,
+  config: LoadedConfig,
+): Promise<TaskStart> {
   const { name, workflow } = task;
-  const given = await withStoredFiles(task, readFields(fields, flags.input, task), openArtifacts);
+  const given = await withStoredFiles(task, readFields(fields, flags.input, task), () =>
+    openArtifacts(process.env, keyringFor(config.encryptionKeys)),
+  );
   const goal = goalOf(name, given);
   const checked = await checkedTaskInput(task, given).catch((error) => {
     throw withUsage(error, task, given);

@@ -4,6 +4,7 @@ import { inputInvalid } from '../../core/failures';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { type Output, count, stamp } from '../output';
+import { fileDecoding } from '../file-decoding';
 
 interface VerifyFlags {
   readonly head?: string;
@@ -25,7 +26,8 @@ async function verify(file: string, flags: VerifyFlags, output: Output): Promise
   if (head !== undefined && !/^[0-9a-f]{64}$/.test(head)) {
     throw inputInvalid('--head', 'the 64 hexadecimal digits that `cadre export` printed', flags.head);
   }
-  const check = await checkExport(file, head === undefined ? {} : { head });
+  const { converter, namespace } = await fileDecoding({});
+  const check = await checkExport(file, { converter, namespace, ...(head === undefined ? {} : { head }) });
   output.value({ file, ...check });
   for (const line of check.intact ? intactLines(file, check, head) : damagedLines(file, check, output)) {
     output.line(line);

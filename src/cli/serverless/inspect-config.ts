@@ -5,12 +5,16 @@
 import { type FailureType, isCadreError } from '../../core/failures';
 import { importConfig } from '../../workers/config';
 import { teamHash } from '../../workers/team-hash';
+import { changesBundle } from '../../workers/extensions/bundle-extensions';
+import type { FunctionWorkflows } from '../../workers/function/function-workflows';
 
 export interface ConfigSummary {
   readonly kind: 'loaded';
   readonly cadre: string;
   readonly team: string;
   readonly workflowsPath: string | undefined;
+  /** Present if the configuration extends the bundle, because plugins cannot be sent to the parent. */
+  readonly workflows?: FunctionWorkflows;
 }
 
 export type Inspection =
@@ -19,8 +23,14 @@ export type Inspection =
 
 async function inspect(file: string | undefined): Promise<Inspection> {
   try {
-    const { cadre, agents, tasks, workflowsPath } = await importConfig(file);
-    return { kind: 'loaded', cadre, team: teamHash(agents, tasks), workflowsPath };
+    const config = await importConfig(file);
+    const { cadre, agents, tasks, workflowsPath } = config;
+    const summary = { kind: 'loaded', cadre, team: teamHash(agents, tasks), workflowsPath } as const;
+    if (!changesBundle(config)) return summary;
+    const { installRuntime } = await import('../../workers/runtime.js');
+    const { functionWorkflows } = await import('../../workers/function/function-workflows.js');
+    installRuntime('WARN');
+    return { ...summary, workflows: await functionWorkflows(workflowsPath, config) };
   } catch (error) {
     return {
       kind: 'failed',

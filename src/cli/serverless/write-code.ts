@@ -14,6 +14,7 @@ import { writeFunction } from '../../workers/function/write-function';
 import type { CommonFlags } from '../connection-options';
 import { type FunctionCode, MANIFEST } from './function-code';
 import type { ConfigSummary, Inspection } from './inspect-config';
+import { functionWorkflows } from '../../workers/function/function-workflows';
 
 /**
  * Writes the function to the new folder `folder`. `flags` select the configuration. Throws ConfigInvalid and
@@ -27,7 +28,7 @@ export async function writeCode(
   await mkdir(folder, { recursive: true });
   const file = configFile(flags.config, process.cwd());
   const project = file === undefined ? process.cwd() : dirname(file);
-  const { team, workflowsPath, cadre: configured } = await inspect(file);
+  const { team, workflowsPath, cadre: configured, workflows: extended } = await inspect(file);
   onModules?.(workflowsPath === undefined ? [] : [workflowsPath]);
   const cadre = validName('cadre', flags.cadre ?? configured);
   const entry = `
@@ -35,8 +36,9 @@ export async function writeCode(
     import { defaultOf } from ${JSON.stringify(join(DIST, 'workers', 'config.js'))};
     ${file === undefined ? 'const config = {}' : `import * as config from ${JSON.stringify(file)}`};
     export const handler = lambdaWorker({ ...defaultOf(defaultOf(config)), cadre: ${JSON.stringify(cadre)} });`;
+  const workflows = extended ?? (await functionWorkflows(workflowsPath));
   await writeFunction(
-    { entry, project, team, workflowsPath, local: true, platform: THIS_PLATFORM, include: [] },
+    { entry, project, team, workflows, local: true, platform: THIS_PLATFORM, include: [] },
     folder,
   );
   const hash = createHash('sha256').update(project);

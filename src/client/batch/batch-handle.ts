@@ -30,6 +30,7 @@ import { RowFollower } from './follow-rows';
 import { RowOrder } from './row-order';
 import { StoredRows } from './stored-rows';
 import { type UndoReport, undoReport } from './undo-report';
+import { contextOfPending, lastFailureOf } from '../pending-steps';
 
 /** The result of one row. */
 export type RowResult = {
@@ -168,11 +169,13 @@ export class BatchHandle implements AsyncIterable<RowResult> {
       usage: (memo[USAGE_MEMO] as BatchTotals['usage'] | undefined) ?? {},
     };
     let problem: string | undefined;
-    for (const { heartbeatDetails, lastFailure } of raw.pendingActivities ?? []) {
-      const { message, applicationFailureInfo } = lastFailure ?? {};
+    for (const pending of raw.pendingActivities ?? []) {
+      const { heartbeatDetails, lastFailure } = pending;
       // A worker that stops hands its rows to another one.
-      if (message && applicationFailureInfo?.type !== ('HandedBack' satisfies FailureType)) problem = message;
-      const [details] = await decodeArrayFromPayloads(converter, heartbeatDetails?.payloads ?? []);
+      if (lastFailure?.applicationFailureInfo?.type !== ('HandedBack' satisfies FailureType))
+        problem = (await lastFailureOf(this.temporal, this.id, pending)) || problem;
+      const context = contextOfPending(this.temporal, this.id, pending);
+      const [details] = await decodeArrayFromPayloads(converter, heartbeatDetails?.payloads ?? [], context);
       if (isRecord(details)) all = addTotals(all, { ...NO_ROWS, ...details });
     }
     const status = executionStatus(description);

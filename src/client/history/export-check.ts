@@ -4,7 +4,7 @@
  * 1. The check covers every byte of the file: the layout, and each item by its hash and its number.
  * 2. Only the numbers and hashes of the items are held in memory.
  */
-import { loadDataConverter } from '@temporalio/common/lib/internal-non-workflow/index';
+import type { LoadedDataConverter } from '@temporalio/common';
 import { CadreError } from '../../core/failures';
 import { canonicalJson, isRecord } from '../../core/json';
 import {
@@ -20,6 +20,8 @@ import type { LoggedTaskEvent } from '../../core/task/projection';
 import { type FileLine, fileLines } from './file-lines';
 import { factsOfJson } from './history-decoder';
 import { omitUndefined } from '../../core/omit-undefined';
+import { SerializationContexts } from './serialization-contexts';
+import { converterFor } from '../extensions/extend-client';
 
 /** One problem of an export. */
 export interface ExportProblem {
@@ -61,13 +63,25 @@ export interface ExportCheck {
   readonly undecoded: number;
 }
 
+export interface ExportCheckOptions {
+  /** The hash that the export returned. */
+  readonly head?: string;
+  /** Decodes the payloads. Default: Temporal's own converter, with `CADRE_ENCRYPTION_KEYS`. */
+  readonly converter?: LoadedDataConverter;
+  /** Namespace for the context of codecs. Default: `default`. */
+  readonly namespace?: string;
+}
+
 const PROBLEMS_MAXIMUM = 20;
 
 /**
  * Checks the export at `path`. `head` is the hash that the export returned. Throws HistoryFileInvalid if the
  * file is not an export or cannot be read.
  */
-export async function checkExport(path: string, { head }: { head?: string } = {}): Promise<ExportCheck> {
+export async function checkExport(
+  path: string,
+  { head, ...decoding }: ExportCheckOptions = {},
+): Promise<ExportCheck> {
   try {
     const reading = new ExportReader();
     for await (const line of fileLines(path)) {
@@ -77,7 +91,7 @@ export async function checkExport(path: string, { head }: { head?: string } = {}
     if (reading.lines === 0) throw invalid(path, 'it is empty');
     const found = reading.finish(head);
     const { header: read, end } = reading;
-    const compared = read === undefined ? NOT_COMPARED : await compareLog(path, read, end);
+    const compared = read === undefined ? NOT_COMPARED : await compareLog(path, read, end, decoding);
     const problems = [...found, ...compared.problems].sort((a, b) => a.line - b.line);
     const { header, events, logged } = reading;
     return {
@@ -287,18 +301,22 @@ async function compareLog(
   path: string,
   { workflowId, workflowType }: ExportHeader,
   end: ExportEnd,
+  { converter = converterFor({}), namespace = 'default' }: ExportCheckOptions,
 ): Promise<{ problems: readonly ExportProblem[]; undecoded: number }> {
   const projection = logProjection(workflowType);
   const log = partsOf(path, 'log');
+  const contexts = new SerializationContexts(namespace, workflowId);
   let problem: ExportProblem | undefined;
   let undecoded = 0;
   let last = 0;
   try {
     for await (const { part, line } of partsOf(path, 'event')) {
       if (problem !== undefined && undecoded > 0) break;
-      const run = { workflowId, runId: part.runId };
-      for (const fact of await factsOfJson(CONVERTER, parsed(part.text), run)) {
-        if (fact.kind === 'unread' && fact.why === 'payload') undecoded += 1;
+      const run = { workflowId, runId: part.runId, contexts };
+      // The hashes can be checked without a key.
+      const facts = await factsOfJson(converter, parsed(part.text), run).catch(() => undefined);
+      if (facts === undefined) undecoded += 1;
+      for (const fact of facts ?? []) {
         for (const event of projection?.next(fact) ?? []) {
           if (problem !== undefined) continue;
           const { value: logged } = await log.next();
@@ -322,7 +340,6 @@ async function compareLog(
 }
 
 const NOT_COMPARED = { problems: [], undecoded: 0 };
-const CONVERTER = loadDataConverter();
 
 function logProblem(line: number, number: number | undefined, why: string): ExportProblem {
   const what = number === undefined ? 'an event of the log' : `event ${number} of the log`;

@@ -1,8 +1,14 @@
 /**
- * Converts the events of a Temporal history to facts for projections. An event that cannot be read becomes a
+ * Converts the events of a Temporal history to facts for projections. An event of an unknown type becomes a
  * fact too.
  */
-import { type LoadedDataConverter, type Payload, arrayFromPayloads } from '@temporalio/common';
+import {
+  type LoadedDataConverter,
+  type Payload,
+  type SerializationContext,
+  arrayFromPayloads,
+  defaultPayloadConverter,
+} from '@temporalio/common';
 import {
   decodeArrayFromPayloads,
   decodeOptionalFailureToOptionalError,
@@ -16,6 +22,8 @@ import { type FailureInfo, isTermTooLow } from '../../core/failures';
 import type { HistoryFact } from '../../core/history-facts';
 import { isRecord } from '../../core/json';
 import { splitSettings } from '../../core/task/workflow-settings';
+import { unreadablePayload } from '../extensions/unreadable-payload';
+import type { SerializationContexts } from './serialization-contexts';
 
 export type HistoryEvent = temporal.api.history.v1.IHistoryEvent;
 type ProtoFailure = temporal.api.failure.v1.IFailure;
@@ -30,28 +38,26 @@ type FactBody = HistoryFact extends infer Fact
 export interface RunOf {
   readonly workflowId: string;
   readonly runId: string;
+  /** Absent if the codecs need no context. */
+  readonly contexts?: SerializationContexts;
 }
 
 /**
- * Returns the facts of an event in order. If a part of the event cannot be read, one of the facts reports
- * this. Never throws.
+ * Returns the facts of an event in order. Throws PayloadUnreadable, EncryptionKeyMissing, KeyServiceUnavailable,
+ * DecryptionFailed.
  */
 export async function factsOf(
   converter: LoadedDataConverter,
   event: HistoryEvent,
-  { workflowId, runId }: RunOf,
+  { workflowId, runId, contexts }: RunOf,
 ): Promise<HistoryFact[]> {
   const base = { eventId: Number(event.eventId ?? 0), time: toMs(event.eventTime), runId };
   const plain = PLAIN[eventTypeName(event.eventType)];
   if (plain !== undefined) return plain.map((body) => ({ ...base, ...body }));
-  const decoder = new Decoder(converter);
+  const decoder = new Decoder(converter, contexts?.of(event), `event ${base.eventId} of ${workflowId}`);
   const body = await toBody(decoder, event, workflowId);
   if (body === undefined && !isKnown(event.eventType)) return [unknownEvent(base, event.eventType)];
-  const facts: HistoryFact[] = body === undefined ? [] : [{ ...base, ...body }];
-  if (decoder.failed) {
-    facts.push({ ...base, kind: 'unread', eventType: eventTypeName(event.eventType), why: 'payload' });
-  }
-  return facts;
+  return body === undefined ? [] : [{ ...base, ...body }];
 }
 
 /**
@@ -202,8 +208,10 @@ async function activityBody(decoder: Decoder, event: HistoryEvent): Promise<Fact
 async function localActivityBody(decoder: Decoder, event: HistoryEvent): Promise<FactBody | undefined> {
   const marker = event.markerRecordedEventAttributes;
   if (marker?.markerName !== 'core_local_activity') return undefined;
+  // The SDK's native code writes this part, without converters and codecs.
+  const [data] = decoder.plain(marker.details?.['data']?.payloads);
+  decoder.enterLocalActivity(isRecord(data) ? String(data['activity_id']) : '');
   const summary = await decoder.first(event.userMetadata?.summary ? [event.userMetadata.summary] : []);
-  const data = await decoder.first(marker.details?.['data']?.payloads);
   const activityType =
     isRecord(data) && typeof data['activity_type'] === 'string' ? data['activity_type'] : '';
   const of = { activityType, summary: typeof summary === 'string' ? summary : '' };
@@ -284,29 +292,35 @@ async function endBody(decoder: Decoder, event: HistoryEvent): Promise<FactBody 
   }
 }
 
-/**
- * Decodes the payloads of one event. Payloads that cannot be decoded, such as encrypted ones, are undefined.
- * Never throws.
- */
+/** Decodes the payloads of one event. Throws the errors of {@link unreadablePayload}. */
 class Decoder {
-  private undecoded = false;
+  constructor(
+    private readonly converter: LoadedDataConverter,
+    private context: SerializationContext | undefined,
+    private readonly place: string,
+  ) {}
 
-  constructor(private readonly converter: LoadedDataConverter) {}
+  enterLocalActivity(activityId: string): void {
+    this.context &&= { ...this.context, type: 'activity', activityId, isLocal: true };
+  }
 
-  /** True if a payload could not be decoded. */
-  get failed(): boolean {
-    return this.undecoded;
+  plain(payloads: Payload[] | null | undefined): unknown[] {
+    try {
+      return arrayFromPayloads(defaultPayloadConverter, payloads);
+    } catch (error) {
+      throw unreadablePayload(error, this.place);
+    }
   }
 
   async all(payloads: Payload[] | null | undefined): Promise<unknown[]> {
     try {
       const { payloadConverter, payloadCodecs } = this.converter;
       // Most clients have no codec, so there is nothing to wait for.
-      if (payloadCodecs.length === 0) return arrayFromPayloads(payloadConverter, payloads);
-      return await decodeArrayFromPayloads(this.converter, payloads ?? []);
-    } catch {
-      this.undecoded = true;
-      return [];
+      if (payloadCodecs.length === 0 || !payloads?.length)
+        return arrayFromPayloads(payloadConverter, payloads, this.context);
+      return await decodeArrayFromPayloads(this.converter, payloads, this.context);
+    } catch (error) {
+      throw unreadablePayload(error, this.place);
     }
   }
 
@@ -326,7 +340,7 @@ class Decoder {
     failure: ProtoFailure | null | undefined,
   ): Promise<{ failure: FailureInfo; details?: unknown }> {
     try {
-      const error = await decodeOptionalFailureToOptionalError(this.converter, failure);
+      const error = await decodeOptionalFailureToOptionalError(this.converter, failure, this.context);
       const read = failureInfo(error);
       return {
         failure: read,
@@ -334,9 +348,8 @@ class Decoder {
           ? { details: failureDetails(error) }
           : {}),
       };
-    } catch {
-      this.undecoded = true;
-      return { failure: { type: 'Error', message: failure?.message ?? 'A failure that cannot be read' } };
+    } catch (error) {
+      throw unreadablePayload(error, this.place);
     }
   }
 }

@@ -12,6 +12,7 @@ import { logProjection } from '../../core/log/logged-types';
 import { isNotFound } from '../grpc-status';
 import { type HistoryEvent, factsOf } from './history-decoder';
 import { findRuns, readRun } from './history-reader';
+import { SerializationContexts } from './serialization-contexts';
 
 /** Summary of an export. */
 export interface Exported {
@@ -29,6 +30,8 @@ export interface ExportSource {
   readonly header: ExportHeader;
   /** Decodes payloads for the log. */
   readonly converter: LoadedDataConverter;
+  /** Namespace for the context of codecs. Default: `default`. */
+  readonly namespace?: string;
   /** Returns the events of a run, from the first one on. Called twice for each run. */
   readonly events: (runId: string) => AsyncIterable<HistoryEvent>;
 }
@@ -39,6 +42,7 @@ export async function serverSource(client: Client, cadre: string, workflowId: st
   return {
     header,
     converter: client.options.loadedDataConverter,
+    namespace: client.options.namespace,
     events: (runId) => readRun(client, { workflowId, runId }),
   };
 }
@@ -87,18 +91,19 @@ export async function* exportLines(source: ExportSource): AsyncGenerator<string,
  * events are ignored.
  */
 async function* logTexts(
-  { header, converter, events }: ExportSource,
+  { header, converter, namespace = 'default', events }: ExportSource,
   counts: ReadonlyMap<string, number>,
 ): AsyncGenerator<string> {
   const { workflowId, workflowType, runs } = header;
   const projection = logProjection(workflowType);
   if (projection === undefined) return;
+  const contexts = new SerializationContexts(namespace, workflowId);
   for (const runId of runs) {
     let left = counts.get(runId) ?? 0;
     for await (const event of events(runId)) {
       if (left === 0) break;
       left -= 1;
-      for (const fact of await factsOf(converter, event, { workflowId, runId })) {
+      for (const fact of await factsOf(converter, event, { workflowId, runId, contexts })) {
         for (const logged of projection.next(fact)) yield JSON.stringify(logged);
       }
     }

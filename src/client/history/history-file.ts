@@ -4,7 +4,6 @@
  */
 import { open } from 'node:fs/promises';
 import type { LoadedDataConverter } from '@temporalio/common';
-import { loadDataConverter } from '@temporalio/common/lib/internal-non-workflow/index';
 import { CadreError, isCadreError } from '../../core/failures';
 import type { HistoryFact } from '../../core/history-facts';
 import { isRecord, valueAt } from '../../core/json';
@@ -22,6 +21,8 @@ import { fileLines } from './file-lines';
 import { factsOfJson } from './history-decoder';
 import { type ReadProblem, ReadProblems } from './read-problems';
 import type { FactSource, FollowOptions } from './task-log';
+import { SerializationContexts } from './serialization-contexts';
+import { converterFor } from '../extensions/extend-client';
 
 /** A file as a source of facts. */
 export interface HistoryFile extends FactSource {
@@ -36,25 +37,31 @@ export interface HistoryFile extends FactSource {
   problems(): readonly ReadProblem[];
 }
 
+interface Decoding {
+  readonly converter: LoadedDataConverter;
+  readonly namespace: string;
+}
+
 /** Maximum size of a file that is not an export, because it is held in memory. */
 const HISTORY_MAXIMUM_BYTES = 256 * 1024 * 1024;
 
 /**
  * Opens a file that `cadre export` or Temporal's tools wrote. `converter` decodes its payloads (default:
- * Temporal's own). Throws HistoryFileInvalid for any other file.
+ * Temporal's own, with `CADRE_ENCRYPTION_KEYS`), and its codecs get `namespace` in their context. Throws HistoryFileInvalid for any other file.
  */
 export async function fileSource(
   path: string,
-  converter: LoadedDataConverter = loadDataConverter(),
+  converter: LoadedDataConverter = converterFor({}),
+  namespace = 'default',
 ): Promise<HistoryFile> {
+  const decoding = { converter, namespace };
   try {
     for await (const { text } of fileLines(path)) {
       // Another tool may have written the export in a single line. Such a file is read as a whole.
-      if (isExportStart(text) && !isExportInOneLine(text))
-        return await ExportFile.open(path, text, converter);
+      if (isExportStart(text) && !isExportInOneLine(text)) return await ExportFile.open(path, text, decoding);
       break;
     }
-    return await TemporalFile.open(path, converter);
+    return await TemporalFile.open(path, decoding);
   } catch (error) {
     throw asInvalid(path, error);
   }
@@ -73,13 +80,13 @@ class ExportFile implements HistoryFile {
     private readonly path: string,
     readonly header: ExportHeader,
     private readonly complete: boolean,
-    private readonly converter: LoadedDataConverter,
+    private readonly decoding: Decoding,
   ) {}
 
-  static async open(path: string, firstLine: string, converter: LoadedDataConverter): Promise<ExportFile> {
+  static async open(path: string, firstLine: string, decoding: Decoding): Promise<ExportFile> {
     const [part] = new ExportParser().next(firstLine);
     if (part?.kind !== 'header') throw invalid(path, 'its first line, the header, is damaged');
-    return new ExportFile(path, part.header, isExportEnd(await lastLine(path)), converter);
+    return new ExportFile(path, part.header, isExportEnd(await lastLine(path)), decoding);
   }
 
   get id(): string {
@@ -92,6 +99,7 @@ class ExportFile implements HistoryFile {
 
   async *facts({ signal }: FollowOptions = {}): AsyncGenerator<HistoryFact> {
     const problems = (this.reading = new ReadProblems());
+    const contexts = new SerializationContexts(this.decoding.namespace, this.id);
     const parser = new ExportParser();
     let line = 0;
     let last = '';
@@ -107,8 +115,8 @@ class ExportFile implements HistoryFile {
           if (ended) problems.damaged(number, 'an event that is no JSON');
           continue;
         }
-        const run = { workflowId: this.id, runId: part.runId };
-        for (const fact of await factsOfJson(this.converter, json, run)) {
+        const run = { workflowId: this.id, runId: part.runId, contexts };
+        for (const fact of await factsOfJson(this.decoding.converter, json, run)) {
           problems.note(fact);
           last = `event ${fact.eventId} of run ${fact.runId}`;
           yield fact;
@@ -138,12 +146,12 @@ class TemporalFile implements HistoryFile {
   private constructor(
     readonly header: ExportHeader,
     private readonly runs: readonly Run[],
-    private readonly converter: LoadedDataConverter,
+    private readonly decoding: Decoding,
   ) {}
 
-  static async open(path: string, converter: LoadedDataConverter): Promise<TemporalFile> {
+  static async open(path: string, decoding: Decoding): Promise<TemporalFile> {
     const { header, runs } = await readRuns(path);
-    return new TemporalFile(header, runs, converter);
+    return new TemporalFile(header, runs, decoding);
   }
 
   get id(): string {
@@ -156,10 +164,15 @@ class TemporalFile implements HistoryFile {
 
   async *facts({ signal }: FollowOptions = {}): AsyncGenerator<HistoryFact> {
     const problems = (this.reading = new ReadProblems());
+    const contexts = new SerializationContexts(this.decoding.namespace, this.id);
     for (const { runId, events } of this.runs) {
       for (const event of events) {
         signal?.throwIfAborted();
-        for (const fact of await factsOfJson(this.converter, event, { workflowId: this.id, runId })) {
+        for (const fact of await factsOfJson(this.decoding.converter, event, {
+          workflowId: this.id,
+          runId,
+          contexts,
+        })) {
           problems.note(fact);
           yield fact;
         }

@@ -1,9 +1,16 @@
 /** Reads a workflow's history from Temporal page by page, over all its runs. */
 import type { Client } from '@temporalio/client';
+import {
+  extstoreInboundOptions,
+  visit,
+  walkGetWorkflowExecutionHistoryResponse,
+} from '@temporalio/common/lib/internal-non-workflow/index';
+import type { temporal } from '@temporalio/proto';
 import type { HistoryFact } from '../../core/history-facts';
 import { orAborted } from '../../core/or-aborted';
 import { isNotFound } from '../grpc-status';
 import { type HistoryEvent, factsOf } from './history-decoder';
+import { SerializationContexts } from './serialization-contexts';
 
 /**
  * Run id with which Temporal finds the last run of a workflow. The facts of that run then have this `runId`
@@ -38,7 +45,8 @@ export interface RunEvent {
 
 /**
  * Yields the facts of a task in order, over all runs that the server still has. If the workflow was reset,
- * the replaced runs are left out. Rejects with the SDK's error if the task or the server cannot be found.
+ * the replaced runs are left out. Rejects with the SDK's error if the task or the server cannot be found,
+ * and with a typed error if a payload cannot be decoded.
  */
 export async function* readFacts(
   client: Client,
@@ -46,8 +54,9 @@ export async function* readFacts(
   options: ReadOptions = {},
 ): AsyncGenerator<HistoryFact> {
   const converter = client.options.loadedDataConverter;
+  const contexts = new SerializationContexts(client.options.namespace, workflowId);
   for await (const { runId, event } of readHistory(client, workflowId, options)) {
-    for (const fact of await factsOf(converter, event, { workflowId, runId })) yield fact;
+    for (const fact of await factsOf(converter, event, { workflowId, runId, contexts })) yield fact;
   }
 }
 
@@ -101,6 +110,16 @@ async function runBefore(client: Client, execution: { workflowId: string; runId:
   return history?.events?.[0]?.workflowExecutionStartedEventAttributes?.continuedExecutionRunId ?? '';
 }
 
+/** Replaces references to the converter's external storage by their payloads. */
+async function retrieveExternal(
+  client: Client,
+  page: temporal.api.workflowservice.v1.IGetWorkflowExecutionHistoryResponse,
+): Promise<void> {
+  const { externalStorage } = client.options.loadedDataConverter;
+  if (externalStorage)
+    await visit(page, walkGetWorkflowExecutionHistoryResponse, extstoreInboundOptions(externalStorage));
+}
+
 /** Yields the events of one run. */
 export async function* readRun(
   client: Client,
@@ -128,6 +147,7 @@ export async function* readRun(
         client.workflowService.getWorkflowExecutionHistory(request),
       );
       const page = await orAborted(asked, call.signal);
+      await retrieveExternal(client, page);
       yield* page.history?.events ?? [];
       nextPageToken = page.nextPageToken ?? new Uint8Array();
     } while (nextPageToken.length > 0);

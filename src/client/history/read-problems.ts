@@ -4,8 +4,8 @@ import type { HistoryFact } from '../../core/history-facts';
 /** A part of a history that could not be read. */
 export interface ReadProblem {
   /**
-   * `unknownEvent`: this version does not know the type of an event. `payload`: a payload cannot be decoded,
-   * for example because it is encrypted. `damaged`: a line of a file is invalid. `cutOff`: the file ends too
+   * `unknownEvent`: this version does not know the type of an event. `payload`: no longer reported,
+   * because a payload that cannot be decoded is an error. `damaged`: a line of a file is invalid. `cutOff`: the file ends too
    * early. `earlierRuns`: earlier runs are missing, for example because they are past their retention.
    */
   readonly kind: 'unknownEvent' | 'payload' | 'damaged' | 'cutOff' | 'earlierRuns';
@@ -40,17 +40,14 @@ export class ReadProblems {
     this.facts += 1;
     const { runId, eventId } = fact;
     if (fact.kind === 'unread') {
-      const { eventType, why } = fact;
+      const { eventType } = fact;
       const where = `event ${eventId}${runId === '' ? '' : ` of run ${runId}`}`;
-      const kind = why === 'payload' ? 'payload' : 'unknownEvent';
-      this.add(`${kind} ${eventType}`, {
-        kind,
+      this.add(`unknownEvent ${eventType}`, {
+        kind: 'unknownEvent',
         runId,
         eventId,
         words: (count) =>
-          kind === 'payload'
-            ? `payloads of ${eventType} cannot be decoded: ${where}${more(count)}`
-            : `events of the type ${eventType} are not known to this version: ${where}${more(count)}`,
+          `events of the type ${eventType} are not known to this version: ${where}${more(count)}`,
       });
     } else if (fact.kind === 'workflowStarted' && this.facts === 1 && fact.continuedFrom !== undefined) {
       this.add('earlierRuns', {

@@ -10,6 +10,7 @@ import { teamHash } from '../team-hash';
 import { WORKFLOW_THREAD_FILE } from './bundle-function';
 import { type FunctionSize, checkSize, sizeOf } from './function-size';
 import { writeFunction } from './write-function';
+import { functionWorkflows } from './function-workflows';
 
 /** Processor architectures of AWS Lambda. */
 export const ARCHITECTURES = ['x64', 'arm64'] as const;
@@ -31,7 +32,8 @@ export async function buildFunction(
   include: readonly string[] = [],
 ): Promise<FunctionFolder> {
   const path = resolve(file);
-  const { agents, tasks, workflowsPath } = await configurationOf(path);
+  const config = await configurationOf(path);
+  const { agents, tasks, workflowsPath } = config;
   const source = {
     // `export *` does not cover the exports of a CommonJS module.
     entry: `export * from ${JSON.stringify(path)}; export { handler } from ${JSON.stringify(path)};`,
@@ -39,12 +41,11 @@ export async function buildFunction(
     local: false,
     platform: { os: 'linux', cpu: architecture },
     team: teamHash(agents, tasks),
-    workflowsPath,
     include,
   };
   await emptyFolder(folder);
   try {
-    await writeFunction(source, folder);
+    await writeFunction({ ...source, workflows: await functionWorkflows(workflowsPath, config) }, folder);
     const size = await sizeOf(folder);
     checkSize(size);
     return { folder, ...size };

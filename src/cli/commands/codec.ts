@@ -1,0 +1,73 @@
+import type { PayloadCodec } from '@temporalio/common';
+import type { Command } from 'commander';
+import { converterFor, keyringFor } from '../../client/extensions/extend-client';
+import { CadreError, inputInvalid } from '../../core/failures';
+import { omitUndefined } from '../../core/omit-undefined';
+import { serveCodec } from '../codec/codec-server';
+import type { CommonFlags } from '../connection-options';
+import type { Execute } from '../execute';
+import { EXIT } from '../exit';
+import { onInterrupt, untilAborted } from '../interrupt';
+import type { Output } from '../output';
+import { configOf } from '../session';
+import { wholeNumber } from '../whole-number';
+
+interface CodecFlags extends CommonFlags {
+  readonly port: number;
+  readonly host: string;
+  readonly origin?: readonly string[];
+  readonly url?: string;
+}
+
+/** The Web UI of a development server. */
+const LOCAL_ORIGINS = ['http://localhost:8233', 'http://127.0.0.1:8233'];
+
+export function codecCommand(program: Command, execute: Execute): void {
+  program
+    .command('codec')
+    .description("serve a codec server, so that Temporal's Web UI can show encrypted payloads")
+    .option('--port <port>', 'port of the server, or 0 for a free one', wholeNumber(0, 65_535), 7401)
+    .option('--host <address>', 'address to listen on; other addresses need CADRE_CODEC_TOKEN', '127.0.0.1')
+    .option('--origin <url...>', 'Web UIs that may call the server (default: port 8233 of this machine)')
+    .option('--url <url>', 'address under which a tunnel or proxy serves the server')
+    .option('--config <file>', 'configuration file (default: cadre.config.ts or .js in this folder)')
+    .option('--json', 'write JSON to standard output, and everything else to standard error')
+    .action((flags: CodecFlags) => execute(flags, (output) => serve(flags, output)));
+}
+
+async function serve(flags: CodecFlags, output: Output): Promise<number> {
+  const origins = flags.origin?.map((origin) => webUrl('--origin', origin).origin) ?? LOCAL_ORIGINS;
+  const url = flags.url === undefined ? undefined : webUrl('--url', flags.url);
+  const config = await configOf(flags);
+  if (
+    (keyringFor(config.encryptionKeys) ?? config.dataConverter?.payloadCodecs ?? config.plugins) === undefined
+  ) {
+    throw new CadreError(
+      'ConfigInvalid',
+      'There is nothing to decode with: set CADRE_ENCRYPTION_KEYS, or add `dataConverter.payloadCodecs` to the configuration',
+    );
+  }
+  const server = await serveCodec({
+    codec: converterFor(config).payloadCodecs[0] as PayloadCodec,
+    host: flags.host,
+    port: flags.port,
+    origins,
+    ...omitUndefined({ url, token: process.env['CADRE_CODEC_TOKEN'] || undefined }),
+  });
+  const interrupt = onInterrupt(() => undefined);
+  try {
+    output.line(`${output.paint('green', '✓')} codec server at ${server.url}, for ${origins.join(', ')}`);
+    output.value({ url: server.url, origins });
+    output.line('Press Ctrl-C to stop.');
+    await untilAborted(interrupt.signal);
+  } finally {
+    await server.close();
+    interrupt.release();
+  }
+  return EXIT.done;
+}
+
+function webUrl(flag: string, text: string): URL {
+  if (/^https?:\/\/[^*]+$/.test(text) && URL.canParse(text)) return new URL(text);
+  throw inputInvalid(flag, 'a URL such as https://cloud.temporal.io', text);
+}

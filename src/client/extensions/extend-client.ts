@@ -1,0 +1,118 @@
+/** Applies extensions to a Temporal client. */
+import type {
+  Client,
+  ClientInterceptors,
+  ClientOptions,
+  WorkflowClientInterceptor,
+} from '@temporalio/client';
+import type { LoadedDataConverter } from '@temporalio/common';
+import { electionId } from '../../core/names';
+import { omitUndefined } from '../../core/omit-undefined';
+import { opaquePriority } from '../../core/opaque-names';
+import { type EncryptionKeys, type Keyring, openKeyring } from '../../storage/encryption/keyring';
+import {
+  type TemporalExtensions,
+  type TemporalPlugin,
+  extensionsIn,
+} from '../../storage/temporal-extensions';
+import { loadConverter } from './load-converter';
+
+interface Extended {
+  readonly original: Client;
+  readonly extensions: TemporalExtensions;
+  readonly keyring: Keyring | undefined;
+}
+
+const extendedClients = new WeakMap<Client, Extended>();
+/** Keyrings by their function, so that the worker and the clients of a process ask a key service once. */
+const keyrings = new WeakMap<object, Keyring | undefined>();
+
+/**
+ * Returns a client on the connection of `client` that has the extensions in `options`. They replace those of an
+ * earlier call. Returns `client` itself if there are no extensions and no keys. Throws ConfigInvalid.
+ */
+export function extendClient(client: Client, options: TemporalExtensions, cadre: string): Client {
+  const original = extendedClients.get(client)?.original ?? client;
+  const extensions = { ...extensionsOf(client), ...extensionsIn(options) };
+  const keyring = keyringFor(extensions.encryptionKeys);
+  if (keyring === undefined && Object.keys(extensions).length === 0) return client;
+  const { loadedDataConverter, plugins: applied, interceptors, ...inherited } = original.options;
+  const { dataConverter: given, plugins = [] } = extensions;
+  // The plugins of the original client may have added codecs to the converter that is now replaced.
+  const dataConverter = given
+    ? configure({ dataConverter: given }, applied).dataConverter
+    : loadedDataConverter;
+  const configured = configure(
+    {
+      ...omitUndefined(inherited),
+      connection: original.connection,
+      dataConverter,
+      interceptors: extensions.interceptors?.client ?? interceptors,
+    } as ClientOptions,
+    plugins.filter((plugin) => !applied.includes(plugin)),
+  );
+  // The test environment uses a subclass that skips time.
+  const extended = new (original.constructor as typeof Client)({
+    ...configured,
+    connection: withPlugins(original.connection, []),
+    // The election has no user data. If a worker with a wrong key encrypted it, no worker could lead again.
+    dataConverter: loadConverter(configured.dataConverter, keyring, electionId(cadre)),
+    ...(keyring === undefined ? {} : { interceptors: hidingTenants(configured.interceptors) }),
+  });
+  extendedClients.set(extended, { original, extensions, keyring });
+  return extended;
+}
+
+/** Returns the extensions that {@link extendClient} applied to `client`. */
+export function extensionsOf(client: Client): TemporalExtensions {
+  return extendedClients.get(client)?.extensions ?? {};
+}
+
+/** Returns the keyring with which `client` encrypts, if any. */
+export function keyringOf(client: Client): Keyring | undefined {
+  return extendedClients.get(client)?.keyring;
+}
+
+/** Returns the keyring for `keys` or `CADRE_ENCRYPTION_KEYS`, if any. Throws ConfigInvalid. */
+export function keyringFor(keys: EncryptionKeys | undefined): Keyring | undefined {
+  if (typeof keys !== 'function') return openKeyring(keys);
+  if (!keyrings.has(keys)) keyrings.set(keys, openKeyring(keys));
+  return keyrings.get(keys);
+}
+
+/** Returns the converter that a client with `extensions` has. Needs no connection. */
+export function converterFor(extensions: TemporalExtensions): LoadedDataConverter {
+  const { dataConverter, plugins = [], encryptionKeys } = extensions;
+  const configured = configure(omitUndefined({ dataConverter }), plugins);
+  return loadConverter(configured.dataConverter, keyringFor(encryptionKeys));
+}
+
+/** Returns a view of `connection` with other plugins. The SDK applies them to its workers and clients. */
+export function withPlugins<Connection extends object>(
+  connection: Connection,
+  plugins: readonly TemporalPlugin[],
+): Connection {
+  return Object.create(connection, { plugins: { value: plugins } }) as Connection;
+}
+
+function configure(options: ClientOptions, plugins: readonly TemporalPlugin[]): ClientOptions {
+  return plugins.reduce((before, plugin) => plugin.configureClient?.(before) ?? before, options);
+}
+
+const hideTenant: WorkflowClientInterceptor = {
+  startWithDetails(input, next) {
+    const { priority } = input.options;
+    return next(
+      priority ? { ...input, options: { ...input.options, priority: opaquePriority(priority) } } : input,
+    );
+  },
+};
+
+function hidingTenants({ workflow = [], ...others }: ClientInterceptors = {}): ClientInterceptors {
+  return {
+    ...others,
+    workflow: Array.isArray(workflow)
+      ? [...workflow, hideTenant]
+      : { calls: [...(workflow.calls ?? []), () => hideTenant] },
+  };
+}

@@ -1,0 +1,32 @@
+import type { SerializationContext } from '@temporalio/common';
+import type { temporal } from '@temporalio/proto';
+
+/** Finds the context with which the SDK encoded the payloads of an event. It must see the events in order. */
+export class SerializationContexts {
+  private readonly workflow: SerializationContext;
+  /** Ids of the open activities of the current run, by the event that scheduled them. */
+  private readonly activities = new Map<number, string>();
+
+  constructor(namespace: string, workflowId: string) {
+    this.workflow = { type: 'workflow', namespace, workflowId };
+  }
+
+  of(event: temporal.api.history.v1.IHistoryEvent): SerializationContext {
+    if (event.workflowExecutionStartedEventAttributes) this.activities.clear();
+    const scheduled = event.activityTaskScheduledEventAttributes;
+    if (scheduled) this.activities.set(Number(event.eventId), scheduled.activityId ?? '');
+    const ended =
+      event.activityTaskCompletedEventAttributes ??
+      event.activityTaskFailedEventAttributes ??
+      event.activityTaskTimedOutEventAttributes ??
+      event.activityTaskCanceledEventAttributes;
+    const at = Number(
+      scheduled ? event.eventId : (ended ?? event.activityTaskStartedEventAttributes)?.scheduledEventId,
+    );
+    const activityId = this.activities.get(at);
+    if (ended) this.activities.delete(at);
+    return activityId === undefined
+      ? this.workflow
+      : { ...this.workflow, type: 'activity', activityId, isLocal: false };
+  }
+}
