@@ -82,3 +82,5 @@ export type { StoredFile } from './core/files/stored-file';
 export { storeFile } from './storage/files/store-file';
 export type { ArtifactStore } from './storage/artifact-store';
 export type { ArtifactReference, Stored } from './core/stored';
+export type { EncryptionKeys } from './storage/encryption/keyring';
+export type { TemporalExtensions, TemporalPlugin } from './storage/temporal-extensions';

@@ -21,6 +21,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   tasks: async () => (await import('./commands/tasks.js')).tasksCommand,
   schedules: async () => (await import('./commands/schedules.js')).schedulesCommand,
   ui: async () => (await import('./commands/ui.js')).uiCommand,
+  codec: async () => (await import('./commands/codec.js')).codecCommand,
   status: async () => (await import('./commands/status.js')).statusCommand,
   list: async () => (await import('./commands/list.js')).listCommand,
   show: async () => (await import('./commands/show.js')).showCommand,

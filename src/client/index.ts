@@ -110,7 +110,12 @@ export { type FactSource, type FollowOptions, type LogDiff, TaskLog } from './hi
 export type { StreamedText } from './task-stream';
 export type { PartsOptions } from './streams/task-parts';
 export type { TaskPart } from '../core/streams/part';
-export { type ExportCheck, type ExportProblem, checkExport } from './history/export-check';
+export {
+  type ExportCheck,
+  type ExportCheckOptions,
+  type ExportProblem,
+  checkExport,
+} from './history/export-check';
 export type { Exported } from './history/history-export';
 export { type HistoryFile, fileSource } from './history/history-file';
 export type { ReadProblem } from './history/read-problems';

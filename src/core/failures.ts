@@ -70,6 +70,10 @@ export const FAILURES = {
     retryable: false,
     fix: 'The key is correct, but the stored data was changed. Restore it from a backup.',
   },
+  PayloadUnreadable: {
+    retryable: false,
+    fix: 'Use the same `dataConverter` and `plugins` as the workers. No data was lost.',
+  },
   EffectInvalid: {
     retryable: false,
     fix: 'Give each effect of a step a unique name of 1 to 100 characters and a `run` function.',
