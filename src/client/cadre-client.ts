@@ -18,11 +18,14 @@ import { type SagaInput, parseSagaInput } from '../core/task/saga-input';
 import { type TaskInput, goalOf, parseTaskInput } from '../core/task/input';
 import type { InputOfTask, ResultOfTask, TypedTask } from '../core/typed-task';
 import type { ArtifactStore } from '../storage/artifact-store';
+import { encryptArtifacts } from '../storage/encryption/encrypt-artifacts';
+import { EXTENSION_FIELDS, type TemporalExtensions, extensionsIn } from '../storage/temporal-extensions';
+import { extendClient, keyringOf } from './extensions/extend-client';
 import { storeFiles } from '../storage/files/store-file';
 import { openArtifacts } from '../storage/open-artifacts';
 import { startFindable } from './attention-attribute';
 import { type BatchHandle, type BatchOptions, openBatch, startBatch } from './batch';
-import { type ConnectionFlags, connect, resolveConnection } from './connection';
+import { type ConnectionFlags, connect, resolveConnection, withConnectionPlugins } from './connection';
 import { type CadreCost, type CostOptions, readCost } from './cadre-cost';
 import type * as deleting from './deletion/delete';
 import type * as pruning from './deletion/prune';
@@ -55,10 +58,10 @@ import { warnOfIgnored, warnOfUnknown } from '../storage/warn-of-options';
 import { omitUndefined } from '../core/omit-undefined';
 import { type TaskScope, fairnessOf, readScope, scopeOf } from '../core/context/task-scope';
 
-export interface CadreClientOptions extends ConnectionFlags {
+export interface CadreClientOptions extends ConnectionFlags, TemporalExtensions {
   /** Name of the cadre. Default `cadre`. */
   readonly cadre?: string;
-  /** `opaque`: ids of new tasks contain no words of the goal. Default `slug`. */
+  /** `opaque`: ids of new tasks contain no words of the goal. Default `slug`, or `opaque` with encryption. */
   readonly ids?: 'slug' | 'opaque';
   /**
    * Artifact store. Must be the same as the workers' store. Default: the store in `CADRE_ARTIFACTS`,
@@ -92,6 +95,8 @@ const MEMO_GOAL_MAXIMUM_LENGTH = 200;
 
 /** Starts and watches the tasks and sagas of one cadre. */
 export class CadreClient extends DeprecatedMethods {
+  /** The Temporal client, with the converters, interceptors, plugins and encryption of the options. */
+  readonly temporal: Client;
   readonly cadre: string;
   private readonly ids: 'slug' | 'opaque';
   readonly artifacts: ArtifactStore;
@@ -109,16 +114,16 @@ export class CadreClient extends DeprecatedMethods {
   readonly schedules: Pick<Schedules, 'list' | 'apply' | 'pause' | 'resume'>;
 
   /** Uses a Temporal client. The caller must close it. */
-  constructor(
-    readonly temporal: Client,
-    options: Omit<CadreClientOptions, keyof ConnectionFlags> = {},
-  ) {
+  constructor(client: Client, options: Omit<CadreClientOptions, keyof ConnectionFlags> = {}) {
     super();
-    warnOfUnknown('CadreClient', options, { cadre: true, ids: true, artifacts: true });
+    warnOfUnknown('CadreClient', options, { cadre: true, ids: true, artifacts: true, ...EXTENSION_FIELDS });
     const cadre = validName('cadre', options.cadre ?? DEFAULT_CADRE);
     this.cadre = cadre;
-    this.ids = options.ids ?? 'slug';
-    this.artifacts = options.artifacts ?? openArtifacts();
+    const temporal = extendClient(client, options, cadre);
+    const keyring = keyringOf(temporal);
+    this.temporal = temporal;
+    this.ids = options.ids ?? (keyring === undefined ? 'slug' : 'opaque');
+    this.artifacts = encryptArtifacts(options.artifacts ?? openArtifacts(), keyring);
     this.leader = methodGroup(new Leader(temporal, cadre), 'read', 'watch', 'resign');
     this.breakers = methodGroup(new TemporalBreakers(temporal, cadre), 'list', 'read', 'watch', 'operate');
     this.budgets = methodGroup(new TemporalBudgets(temporal, cadre), 'list', 'read');
@@ -140,11 +145,16 @@ export class CadreClient extends DeprecatedMethods {
       cadre: true,
       ids: true,
       artifacts: true,
+      ...EXTENSION_FIELDS,
     });
-    return new CadreClient(
-      await connect(resolveConnection(options)),
-      omitUndefined({ cadre, ids, artifacts }),
-    );
+    const extensions = extensionsIn(options);
+    const client = await connect(withConnectionPlugins(resolveConnection(options), extensions));
+    try {
+      return new CadreClient(client, { ...extensions, ...omitUndefined({ cadre, ids, artifacts }) });
+    } catch (error) {
+      await client.connection.close();
+      throw error;
+    }
   }
 
   async close(): Promise<void> {
