@@ -130,8 +130,8 @@ test.each<[string, Fake, string, RegExp]>([
   [
     'encoded by a codec that it does not have',
     { events: [startedWith(ENCODED), TERMINATED] },
-    'InputInvalid',
-    /^The history of x cannot be read: its input cannot be decoded here$/,
+    'PayloadUnreadable',
+    /^Cannot decode event \d+ of x: Unknown encoding/,
   ],
   [
     'of a state that a workflow would refuse',

@@ -176,7 +176,7 @@ test.each(readdirSync(FOLDER))('%s gives the same facts as from a server', async
   }
 });
 
-describe('unreadable parts are named, and the rest is read:', () => {
+describe('a payload that cannot be decoded is an error:', () => {
   const encrypted = { payloads: [{ metadata: { encoding: 'YmluYXJ5L2VuY3J5cHRlZA==' }, data: 'AAAA' }] };
 
   test('the result of a step that is encrypted', async () => {
@@ -185,17 +185,10 @@ describe('unreadable parts are named, and the rest is read:', () => {
       const attributes = event['activityTaskCompletedEventAttributes'] as Record<string, unknown>;
       attributes['result'] = encrypted;
     });
-    const { file, facts } = await reading(JSON.stringify(history));
-    const at = facts.findIndex(({ kind }) => kind === 'unread');
-    expect(facts[at - 1]).toMatchObject({ kind: 'activityCompleted', eventId: id });
-    expect(facts[at]).toMatchObject({
-      kind: 'unread',
-      eventId: id,
-      eventType: 'EVENT_TYPE_ACTIVITY_TASK_COMPLETED',
-      why: 'payload',
+    await expect(reading(JSON.stringify(history))).rejects.toMatchObject({
+      type: 'PayloadUnreadable',
+      message: expect.stringContaining(`Cannot decode event ${id} of`) as string,
     });
-    expect(facts.at(-1)).toMatchObject({ kind: 'workflowCompleted' });
-    expect(file.problems()).toMatchObject([{ kind: 'payload', eventId: id, count: 1 }]);
   });
 
   test('a history whose payloads are all encrypted', async () => {
@@ -203,13 +196,11 @@ describe('unreadable parts are named, and the rest is read:', () => {
       /"payloads":\[.*?\]/g,
       JSON.stringify(encrypted).slice(1, -1),
     );
-    const { file, events } = await reading(text);
-    expect(events[0]).toMatchObject({ type: 'taskStarted', goal: '' });
-    expect(events.at(-1)).toMatchObject({ type: 'taskCompleted' });
-    expect(file.problems().length).toBeGreaterThan(2);
-    expect(file.problems().map(({ kind }) => kind)).toEqual(file.problems().map(() => 'payload'));
+    await expect(reading(text)).rejects.toMatchObject({ type: 'PayloadUnreadable' });
   });
+});
 
+describe('unreadable parts are named, and the rest is read:', () => {
   test('an event of a later version of Temporal', async () => {
     const history = changed('main-job', 4, (event) => {
       for (const key of Object.keys(event)) if (key.endsWith('Attributes')) delete event[key];

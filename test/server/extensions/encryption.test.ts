@@ -1,0 +1,186 @@
+import { once } from 'node:events';
+import { readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { z } from 'zod';
+import { defineAgent, defineTask, modelAgent } from '../../../src';
+import type { CadreClient } from '../../../src/client/cadre-client';
+import type { TaskHandle } from '../../../src/client/task-handle';
+import { until } from '../../support/cli';
+import { Gates } from '../../support/gates';
+import { all, key, useStage } from './stage';
+import type { ScriptedModel } from '../../../src/testing';
+import { startModel } from '../../models/scripted';
+
+jest.setTimeout(120_000);
+
+const RIGHT = { encryptionKeys: key('one', 1) };
+const WRONG = { encryptionKeys: key('one', 2) };
+const ROTATED = { encryptionKeys: `${key('two', 3)},${key('one', 1)}` };
+const gates = new Gates();
+const waiting = new Set<string>();
+const seen: { attempt: number; checkpoint: unknown }[] = [];
+const text = { input: z.string(), output: z.string() };
+
+const echo = defineAgent({
+  name: 'echo',
+  description: 'returns its input',
+  ...text,
+  act: (input) => `${input}-output`,
+  compensate: () => undefined,
+});
+const fails = defineAgent({
+  name: 'fails',
+  description: 'fails twice, and waits in between',
+  ...text,
+  policy: { retry: { maximumAttempts: 2, initialInterval: 1 } },
+  async act(input, { attempt, checkpoint }) {
+    checkpoint(`${input}-checkpoint`);
+    if (attempt === 2) {
+      waiting.add(input);
+      await gates.pass(input);
+    }
+    throw new Error(`${input}-message`, { cause: new Error(`${input}-cause`) });
+  },
+});
+const resumes = defineAgent({
+  name: 'resumes',
+  description: 'fails, then waits until its worker stops, then completes',
+  ...text,
+  policy: { retry: { maximumAttempts: 2, initialInterval: 1 } },
+  async act(input, { attempt, checkpoint, lastCheckpoint, signal }) {
+    seen.push({ attempt, checkpoint: lastCheckpoint });
+    checkpoint(`half of ${attempt}`);
+    if (seen.length === 1) throw new Error('first');
+    if (seen.length === 2) await once(signal, 'abort');
+    signal.throwIfAborted();
+    return input;
+  },
+});
+const thinks = modelAgent({
+  name: 'thinks',
+  description: 'answers',
+  instructions: 'Answer.',
+  model: 'openai/thinks',
+});
+const ask = defineTask({
+  name: 'ask',
+  description: 'asks',
+  input: z.string(),
+  run: (input, { call }) => call(thinks, input),
+});
+const say = defineTask({
+  name: 'say',
+  description: 'echoes',
+  input: z.string(),
+  run: (input, { call }) => call(echo, input),
+});
+afterEach(() => gates.openAll());
+const stage = useStage({ agents: [echo, fails, resumes, thinks], tasks: [say, ask] });
+let model: ScriptedModel;
+
+beforeAll(async () => {
+  model = await startModel();
+  model.becomes(() => 'an answer');
+});
+afterAll(() => model.close());
+
+const PLACES = ['goal', 'lock', 'tenant', 'step', 'output', 'message', 'cause', 'context', 'prompt'];
+
+/** Runs a saga that fails, and a batch. All their texts start with `word`. */
+async function plant(client: CadreClient, word: string): Promise<TaskHandle> {
+  const scope = { tenant: `${word}-tenant`, context: { user: `${word}-context` } };
+  const steps = [
+    { id: `${word}-step`, agent: 'echo', kind: 'compensable', input: word },
+    { id: `${word}-step-b`, agent: 'fails', input: word, needs: [`${word}-step`] },
+  ] as const;
+  const task = await client.startSaga({ name: `${word}-goal`, lock: `${word}-lock`, steps }, scope);
+  await Promise.race([task.result(), until(() => waiting.has(word))]);
+  expect(await task.pending()).toMatchObject([
+    { step: `${word}-step-b`, lastFailure: `${word}-message: ${word}-cause` },
+  ]);
+  expect(await client.lockHolder(`${word}-lock`)).toMatchObject({ holder: { workflowId: task.id } });
+  gates.open(word);
+  await expect(task.result()).rejects.toThrow(`${word}-message`);
+  await until(async () => (await client.lockHolder(`${word}-lock`)) === undefined);
+  const batch = await client.batch({ task: 'say', rows: [`${word}-row`], ...scope });
+  expect(await all(batch)).toMatchObject([{ kind: 'completed' }]);
+  await (await client.start('ask', `${word}-prompt`, scope)).result();
+  expect(await client.budgets.read(`tenant.${word}-tenant`)).toMatchObject({ running: true });
+  return task;
+}
+
+function plantedInDatabase(word: string): string[] {
+  const files = readdirSync(stage.folder.path).filter((name) => name.startsWith('temporal.db'));
+  const bytes = Buffer.concat(files.map((name) => readFileSync(join(stage.folder.path, name))));
+  return PLACES.filter((place) => bytes.includes(`${word}-${place}`));
+}
+
+test('the database has no user text with keys, and clear histories stay readable', async () => {
+  const tenantBudget = { calls: 100 };
+  const stop = await stage.worker({ tenantBudget });
+  const clear = await plant(stage.client(), 'visible');
+  await stop();
+  await stage.worker({ ...RIGHT, tenantBudget });
+  const client = stage.client(RIGHT);
+  const hidden = await plant(client, 'concealed');
+
+  expect(plantedInDatabase('visible')).toEqual(PLACES);
+  expect(plantedInDatabase('concealed')).toEqual([]);
+  const types = async (task: TaskHandle): Promise<string[]> =>
+    (await all(task.log.events())).map(({ type }) => type);
+  expect(await types(stage.client(ROTATED).task(hidden.id))).toEqual(await types(client.task(clear.id)));
+
+  const before = await client.budgets.read('tenant.visible-tenant');
+  await (await client.start('ask', 'more', { tenant: 'visible-tenant' })).result();
+  const after = await client.budgets.read('tenant.visible-tenant');
+  expect(after.workflow).toBe(before.workflow);
+  expect(after.rows).not.toEqual(before.rows);
+
+  for (const other of [stage.client(), stage.client(WRONG)]) {
+    const task = other.task(hidden.id);
+    const reads = [
+      () => task.result(),
+      () => task.cost(),
+      () => task.describe(),
+      () => all(task.log.events()),
+      () => all(other.export(hidden.id)),
+      () => other.fork(hidden.id),
+      () => other.budgets.read('tenant.concealed-tenant'),
+    ];
+    for (const read of reads) await expect(read()).rejects.toMatchObject({ type: 'EncryptionKeyMissing' });
+  }
+});
+
+test.each([
+  ['a wrong key', WRONG],
+  ['no key', {}],
+])('a worker with %s uses up no attempt and loses no checkpoint', async (_name, keys) => {
+  seen.length = 0;
+  await stage.worker({ ...RIGHT, roles: ['leader', 'workflows'] });
+  const stopFirst = await stage.worker({ ...RIGHT, roles: ['agents'] });
+  const steps = [{ id: 'one', agent: 'resumes', input: 'done' }];
+  const task = await stage.client(RIGHT).startSaga({ name: 'wait', steps });
+  await until(() => seen.length === 2);
+  await stopFirst();
+
+  const stopWrong = await stage.worker({ ...keys, roles: ['agents'] });
+  await until(
+    async () => (await all(task.log.events())).filter(({ type }) => type === 'stepHandedBack').length >= 4,
+  );
+  await stopWrong();
+  await stage.worker({ ...RIGHT, roles: ['agents'] });
+
+  expect(await task.result()).toEqual({ one: 'done' });
+  expect(seen.at(-1)).toEqual({ attempt: 2, checkpoint: 'half of 2' });
+});
+
+test('a task waits while the only worker has a wrong key, even if that worker began the election', async () => {
+  const client = stage.client(RIGHT);
+  const stop = await stage.worker({ ...WRONG, leadership: 'elected' });
+  await until(async () => (await client.leader.read()).leader !== undefined);
+  const task = await client.start('say', 'late');
+  await until(async () => ((await task.describe()).workflowTaskAttempts ?? 0) >= 2);
+  await stop();
+  await stage.worker({ ...ROTATED, leadership: 'elected' });
+  expect(await stage.client(ROTATED).task(task.id).result()).toBe('late-output');
+});
