@@ -88,7 +88,7 @@ const PLACES = ['goal', 'lock', 'tenant', 'step', 'output', 'message', 'cause', 
 
 /** Runs a saga that fails, and a batch. All their texts start with `word`. */
 async function plant(client: CadreClient, word: string): Promise<TaskHandle> {
-  const scope = { tenant: `${word}-tenant`, context: { user: `${word}-context` } };
+  const scope = { tenant: `${word}-tenant`, context: { user: { id: `${word}-context` } } };
   const steps = [
     { id: `${word}-step`, agent: 'echo', kind: 'compensable', input: word },
     { id: `${word}-step-b`, agent: 'fails', input: word, needs: [`${word}-step`] },
