@@ -30,7 +30,7 @@ test('docs/client.md names every event of a task', () => {
 
 test('docs/configuration.md names every field of the configuration', () => {
   const [, fields = ''] =
-    /interface CadreConfig \{(.*?)^\}/ms.exec(read('src/activities/define-config.ts')) ?? [];
+    /interface CadreConfig [^{]*\{(.*?)^\}/ms.exec(read('src/activities/define-config.ts')) ?? [];
   const names = found(fields, /^ {2}(\w+)\?:/gm);
   expect(names).toContain('agents');
   expect(names.filter((name) => !read('docs/configuration.md').includes(`| \`${name}\` |`))).toEqual([]);
