@@ -11,7 +11,7 @@ import type { Duration } from '@temporalio/common';
 import { NativeConnection } from '@temporalio/worker';
 import type { CadreConfig } from '../activities/define-config';
 import { durationMs } from '../activities/policy-fields';
-import { resolveConnection } from '../client/connection';
+import { resolveConnection, withConnectionPlugins } from '../client/connection';
 import { CadreError } from '../core/failures';
 import { LOCAL_FUNCTIONS } from '../core/names';
 import type { Role } from '../core/roles';
@@ -118,7 +118,7 @@ export function lambdaWorker(config: CadreConfig = {}, options: LambdaWorkerOpti
     const began = performance.now();
     const lifetime = context.getRemainingTimeInMillis() - grace - CLOSING;
     if (lifetime < SERVING_MINIMUM) throw timeLimitTooShort(context, grace);
-    const at = resolveConnection();
+    const at = withConnectionPlugins(resolveConnection(), loaded);
     const terminated = new AbortController();
     const terminate = (): void => terminated.abort();
     const connection = await NativeConnection.connect(at);

@@ -94,7 +94,7 @@ async function serve(flags: WorkerFlags, output: Output): Promise<number> {
   const serving = servedPools(config.agents, flags.pool);
   if (metrics === undefined) installRuntime(logLevel('WARN'));
   else await installTelemetry({ logLevel: logLevel('WARN') });
-  const { at, temporal } = await connectToServer(flags);
+  const { at, temporal } = await connectToServer(flags, config);
   const connection = await NativeConnection.connect(at);
   try {
     const { cadre, agents } = config;

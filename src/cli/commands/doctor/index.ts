@@ -14,6 +14,8 @@ import { checkAgentModels, checkModel, checkPrices } from './model';
 import { checkNativeConnection } from './native-connection';
 import { checkCadre, checkServer } from './server';
 import { checkArtifacts, checkLedger, checkStreams } from './storage';
+import { withConnectionPlugins } from '../../../client/connection';
+import { extendClient } from '../../../client/extensions/extend-client';
 
 export function doctorCommand(program: Command, execute: Execute): void {
   withCommonOptions(
@@ -47,7 +49,7 @@ async function doctor(flags: CommonFlags, output: Output): Promise<number> {
   });
   await attempt('encryption', add, async () => {
     // Without keys, an invalid address of the store is only reported above.
-    const keyring = openKeyring(undefined);
+    const keyring = openKeyring(config?.encryptionKeys);
     if (
       keyring === undefined &&
       findings.some(({ check, kind }) => check === 'artifacts' && kind === 'failed')
@@ -59,12 +61,15 @@ async function doctor(flags: CommonFlags, output: Output): Promise<number> {
   const prices = await attempt('prices', add, () => checkPrices(add));
   await attempt('model', add, () => checkModel(prices, add));
   await checkAgentModels(config?.agents ?? [], add);
-  const at = await attempt('connection', add, () => locateServer(flags));
+  const at = await attempt('connection', add, async () =>
+    withConnectionPlugins(await locateServer(flags), config ?? {}),
+  );
   const client = at === undefined ? undefined : await attempt('server', add, () => checkServer(at, add));
   if (at !== undefined && client !== undefined) add(await checkNativeConnection(at));
   if (at !== undefined && client !== undefined && config !== undefined) {
-    await checkCadre(client, config, at, add);
-    await checkSchedules(client, config, add);
+    const extended = await attempt('extensions', add, () => extendClient(client, config, config.cadre));
+    await checkCadre(extended ?? client, config, at, add);
+    await checkSchedules(extended ?? client, config, add);
     await client.connection.close();
   }
   output.value({ ok: findings.every(({ kind }) => kind !== 'failed'), findings });
