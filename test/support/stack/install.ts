@@ -1,0 +1,78 @@
+/** Installs the programs of the real stack into Cadre's cache folder, once. */
+import { execFile } from 'node:child_process';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import { promisify } from 'node:util';
+import { cacheFolder } from '../../../src/storage/folders';
+
+/** The version in Debian 12. conda-forge's package has no `promtool`. */
+const PROMETHEUS = '2.42';
+const POSTGRESQL = '18.6';
+const TEMPORAL = '1.31.0';
+
+/** Time limit for a hook that may install programs, in ms. Temporal's server is built from its source. */
+export const INSTALL_TIMEOUT = 30 * 60_000;
+
+export const run = promisify(execFile);
+
+function onPath(name: string): string | undefined {
+  const folders = (process.env['PATH'] ?? '').split(delimiter);
+  return folders.map((folder) => join(folder, name)).find((path) => existsSync(path));
+}
+
+function need(tool: string, program: string): void {
+  if (onPath(tool) === undefined) throw new Error(`Cannot install ${program}: ${tool} is not on PATH.`);
+}
+
+/** Returns the cache folder `name`. If it is missing, `fill` fills a draft, so a failure leaves no half of it. */
+async function cached(name: string, fill: (draft: string, folder: string) => Promise<void>): Promise<string> {
+  const bin = join(cacheFolder(), 'bin');
+  const folder = join(bin, name);
+  if (existsSync(folder)) return folder;
+  mkdirSync(bin, { recursive: true });
+  const parent = mkdtempSync(`${folder}.draft-`);
+  try {
+    await fill(join(parent, name), folder);
+    // Another test file may have installed it meanwhile.
+    if (!existsSync(folder)) renameSync(join(parent, name), folder);
+  } finally {
+    rmSync(parent, { recursive: true, force: true });
+  }
+  return folder;
+}
+
+/** Returns the paths of `prometheus` and `promtool`: those on PATH, or those of Debian's package. */
+export async function installPrometheus(): Promise<{ prometheus: string; promtool: string }> {
+  const [prometheus, promtool] = ['prometheus', 'promtool'].map(onPath);
+  if (prometheus !== undefined && promtool !== undefined) return { prometheus, promtool };
+  const folder = await cached(`prometheus-${PROMETHEUS}`, async (cwd) => {
+    need('apt-get', 'Prometheus');
+    mkdirSync(cwd);
+    await run('apt-get', ['download', `prometheus=${PROMETHEUS}.*`], { cwd });
+    const [file = ''] = readdirSync(cwd);
+    await run('dpkg-deb', ['--extract', file, '.'], { cwd });
+    rmSync(join(cwd, file));
+  });
+  return { prometheus: join(folder, 'usr/bin/prometheus'), promtool: join(folder, 'usr/bin/promtool') };
+}
+
+/** Returns the folder that has PostgreSQL's `bin`, `lib` and `share`. */
+export function installPostgres(): Promise<string> {
+  return cached(`postgresql-${POSTGRESQL}`, async (draft, folder) => {
+    need('micromamba', 'PostgreSQL');
+    const target = ['-p', draft, '--relocate-prefix', folder];
+    const source = ['--override-channels', '-c', 'conda-forge', `postgresql=${POSTGRESQL}`];
+    await run('micromamba', ['create', '-y', '-q', ...target, ...source]);
+  });
+}
+
+/** Returns the paths of Temporal's server and of its schema tool. Temporal's CLI only has a server on SQLite. */
+export async function installTemporal(): Promise<{ server: string; sql: string }> {
+  const folder = await cached(`temporal-server-${TEMPORAL}`, async (draft) => {
+    need('go', "Temporal's server");
+    const programs = ['server', 'tools/sql'].map((name) => `go.temporal.io/server/cmd/${name}@v${TEMPORAL}`);
+    const env = { ...process.env, GOBIN: draft, CGO_ENABLED: '0' };
+    await run('go', ['install', '-tags', 'disable_grpc_modules', ...programs], { env });
+  });
+  return { server: join(folder, 'server'), sql: join(folder, 'sql') };
+}
