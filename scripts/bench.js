@@ -27,6 +27,7 @@ const BENCHMARKS = {
   page: ['a minute', 'half a minute'],
   documents: ['three minutes', 'half a minute'],
   model: ['ten minutes', 'one minute'],
+  overhead: ['ten minutes', 'one minute'],
   growth: ['40 minutes', 'four minutes'],
   thread: ['five minutes', 'half a minute'],
   floor: ['ten minutes', 'two minutes'],
