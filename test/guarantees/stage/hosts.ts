@@ -5,6 +5,7 @@ import { deployFunction } from '../../../src/client/functions';
 import { LOCAL_FUNCTIONS } from '../../../src/core/names';
 import type { LambdaEmulator } from '../../../src/testing/lambda/lambda-emulator';
 import type { Cli } from '../../support/cli';
+import type { Backend } from './backend';
 
 const TEAM = join(__dirname, '..', 'team');
 export const CONFIG = join(TEAM, 'cadre.config.ts');
@@ -14,6 +15,7 @@ interface HostOptions {
   /** Its environment configures the team. */
   readonly cli: Cli;
   readonly emulator: LambdaEmulator;
+  readonly backend: Backend;
 }
 
 export interface Host {
@@ -21,13 +23,13 @@ export interface Host {
   crash(): Promise<void>;
 }
 
-async function worker({ cli }: HostOptions): Promise<Host> {
-  let running = await cli.worker('--config', CONFIG);
+async function worker({ cli, backend }: HostOptions): Promise<Host> {
+  let running = await backend.startWorkers(cli, CONFIG);
   return {
     async crash() {
-      running.kill('SIGKILL');
-      await running.ended;
-      running = await cli.worker('--config', CONFIG);
+      for (const one of running) one.kill('SIGKILL');
+      await Promise.all(running.map(({ ended }) => ended));
+      running = await backend.startWorkers(cli, CONFIG);
     },
   };
 }

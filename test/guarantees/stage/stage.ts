@@ -1,17 +1,12 @@
 import { rmSync } from 'node:fs';
-import { join } from 'node:path';
-import type { Client } from '@temporalio/client';
 import type { CadreConfig } from '../../../src';
-import { CadreClient } from '../../../src/client/cadre-client';
-import { connect } from '../../../src/client/connection';
 import { orAborted } from '../../../src/core/or-aborted';
-import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { LambdaEmulator } from '../../../src/testing/lambda/lambda-emulator';
 import { Cli } from '../../support/cli';
-import { type DevServer, startDevServer } from '../../support/dev-server';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { PATHS, PATH_IDS, type PathId } from '../paths';
 import type { Guarantee } from '../rows/guarantee';
+import { type Backend, type StartBackend, startDevBackend } from './backend';
 import { CONFIG, HOSTS, type HostKind } from './hosts';
 import { PATIENCE } from './service';
 import { PRICE, Services } from './services';
@@ -32,13 +27,12 @@ export class Stage {
     private readonly bundle: string,
     private readonly services: Services,
     private readonly emulator: LambdaEmulator,
-    private readonly server: DevServer,
-    private readonly temporal: Client,
+    private readonly backend: Backend,
   ) {
     const prices = { date: '2026-01-01', models: { 'openai/scripted': PRICE } };
     this.environment = {
       ...services.environment,
-      TEMPORAL_ADDRESS: server.address,
+      ...backend.environment,
       CADRE_DATA: folder.path,
       CADRE_PRICES: folder.write('prices.json', JSON.stringify(prices)),
       TEAM_PATHS: PATH_IDS.join(),
@@ -47,18 +41,14 @@ export class Stage {
     Object.assign(process.env, this.environment);
   }
 
-  static async start(): Promise<Stage> {
+  static async start(startBackend: StartBackend = startDevBackend): Promise<Stage> {
     const folder = new TemporaryFolder();
     // Without this, each restart and each invocation would bundle the team's workflow again.
     const { own } = await new Cli(folder, {}).json(['build', '--config', CONFIG]);
     const emulator = await LambdaEmulator.start({ functions: {} });
-    const server = await startDevServer(HAS_CONTROLLER ? { controller: { awsEndpoint: emulator.url } } : {});
-    const temporal = await connect({
-      address: server.address,
-      namespace: server.namespace,
-      configured: true,
-    });
-    return new Stage(folder, own as string, await Services.start(), emulator, server, temporal);
+    const server = HAS_CONTROLLER ? { controller: { awsEndpoint: emulator.url } } : {};
+    const backend = await startBackend(server, folder);
+    return new Stage(folder, own as string, await Services.start(), emulator, backend);
   }
 
   /** Runs the scenario of a guarantee on a path. */
@@ -93,8 +83,7 @@ export class Stage {
   async close(): Promise<void> {
     await Promise.all([...this.clis.values()].map((cli) => cli.stop()));
     await this.emulator.stop();
-    await this.temporal.connection.close();
-    await this.server.stop();
+    await this.backend.close();
     await this.services.close();
     this.folder.remove();
     for (const file of [this.bundle, this.bundle.replace(/js$/, 'json')]) rmSync(file, { force: true });
@@ -103,11 +92,15 @@ export class Stage {
   private host(kind: HostKind, config: CadreConfig & { readonly cadre: string }): Promise<SharedHost> {
     const { cadre } = config;
     const start = async (): Promise<SharedHost> => {
-      const artifacts = new FileArtifactStore(join(this.folder.path, 'artifacts'));
-      const client = new CadreClient(this.temporal, { cadre, artifacts });
-      const cli = new Cli(this.folder, { ...this.environment, TEAM_CONFIG: JSON.stringify(config) });
+      const { backend, emulator } = this;
+      const client = await backend.client(cadre);
+      const cli = new Cli(this.folder, {
+        ...this.environment,
+        ...backend.workerEnvironment,
+        TEAM_CONFIG: JSON.stringify(config),
+      });
       this.clis.set(cadre, cli);
-      return new SharedHost(client, await HOSTS[kind]({ client, cli, emulator: this.emulator }));
+      return new SharedHost(client, await HOSTS[kind]({ client, cli, emulator, backend }));
     };
     // Hosts start one after another. Together they would exceed their time limit on a busy machine.
     const host = this.hosts.get(cadre) ?? Promise.allSettled(this.hosts.values()).then(start);

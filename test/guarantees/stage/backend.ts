@@ -1,0 +1,40 @@
+import { join } from 'node:path';
+import { CadreClient } from '../../../src/client/cadre-client';
+import { connect } from '../../../src/client/connection';
+import { FileArtifactStore } from '../../../src/storage/artifact-store';
+import type { ControllerOptions } from '../../../src/workers/server/settings';
+import type { Cli, CliProcess } from '../../support/cli';
+import { startDevServer } from '../../support/dev-server';
+import type { TemporaryFolder } from '../../support/temporary-folder';
+
+/** The Temporal server and the stores on which the cells run. */
+export interface Backend {
+  /** The variables of clients and workers. */
+  readonly environment: Readonly<Record<string, string>>;
+  /** Additional variables of workers and functions. */
+  readonly workerEnvironment?: Readonly<Record<string, string>>;
+  client(cadre: string): Promise<CadreClient>;
+  startWorkers(cli: Cli, config: string): Promise<CliProcess[]>;
+  close(): Promise<void>;
+}
+
+export type StartBackend = (
+  server: { readonly controller?: ControllerOptions },
+  folder: TemporaryFolder,
+) => Promise<Backend>;
+
+/** Starts the dev server, with stores in files and one worker per team. */
+export const startDevBackend: StartBackend = async (options, folder) => {
+  const { address, namespace, stop } = await startDevServer(options);
+  const temporal = await connect({ address, namespace, configured: true });
+  return {
+    environment: { TEMPORAL_ADDRESS: address },
+    client: async (cadre) =>
+      new CadreClient(temporal, { cadre, artifacts: new FileArtifactStore(join(folder.path, 'artifacts')) }),
+    startWorkers: async (cli, config) => [await cli.worker('--config', config)],
+    async close() {
+      await temporal.connection.close();
+      await stop();
+    },
+  };
+};

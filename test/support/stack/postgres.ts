@@ -1,0 +1,90 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { chownSync } from 'node:fs';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { freePort } from '../../../examples/fleet/s3-server';
+import { TemporaryFolder } from '../temporary-folder';
+import { installPostgres, run } from './install';
+import { ServerProcess } from './server-process';
+
+export const LOGIN = { user: 'temporal', password: 'a-secret-for-tests' } as const;
+/** PostgreSQL does not run as root, so root starts it as the user `nobody`. */
+const OWNER = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : undefined;
+
+/** A PostgreSQL server on 127.0.0.1 that remembers every row that was ever written. */
+export class Postgres {
+  private readonly databases: string[] = [];
+  private server: ServerProcess | undefined;
+
+  private constructor(
+    readonly port: number,
+    private readonly bin: string,
+    private readonly folder: TemporaryFolder,
+  ) {}
+
+  static async create(): Promise<Postgres> {
+    let programs = await installPostgres();
+    const folder = new TemporaryFolder();
+    if (OWNER !== undefined) {
+      // Other users cannot read root's cache folder.
+      await run('cp', ['-R', programs, join(folder.path, 'programs')]);
+      programs = join(folder.path, 'programs');
+      chownSync(folder.path, OWNER.uid, OWNER.gid);
+    }
+    const bin = join(programs, 'bin');
+    const password = folder.write('password', LOGIN.password);
+    const login = ['-U', LOGIN.user, '--pwfile', password, '--auth', 'scram-sha-256'];
+    await run(join(bin, 'initdb'), ['-D', 'data', '-E', 'UTF8', '--no-locale', '--no-sync', ...login], {
+      ...OWNER,
+      cwd: folder.path,
+    });
+    return new Postgres(await freePort(), bin, folder);
+  }
+
+  async start(): Promise<void> {
+    const args = ['-D', 'data', '-h', '127.0.0.1', '-p', `${this.port}`, '-k', '', '--wal_level=logical'];
+    this.server = new ServerProcess(join(this.bin, 'postgres'), args, { ...OWNER, cwd: this.folder.path });
+    await this.server.waitUntil(() => this.query('postgres', 'SELECT 1'));
+  }
+
+  /** Stops without a checkpoint, like a crash. The next start recovers from the write-ahead log. */
+  async stop(): Promise<void> {
+    await this.server?.stop('SIGQUIT');
+  }
+
+  async createDatabase(name: string): Promise<void> {
+    await this.query('postgres', `CREATE DATABASE ${name}`);
+    await this.query(name, `SELECT pg_create_logical_replication_slot('${name}', 'test_decoding')`);
+    this.databases.push(name);
+  }
+
+  /**
+   * Yields each version of each row, including deleted ones, as a line of text. PostgreSQL decompresses the
+   * values, and prints `bytea` in hexadecimal.
+   */
+  async *writtenRows(): AsyncGenerator<string> {
+    for (const name of this.databases) {
+      const sql = `COPY (SELECT data FROM pg_logical_slot_peek_changes('${name}', NULL, NULL)) TO STDOUT`;
+      const psql = spawn(...this.psql(name, sql), { stdio: ['ignore', 'pipe', 'inherit'] });
+      const ended = once(psql, 'close');
+      for await (const line of createInterface(psql.stdout)) if (line.startsWith('table ')) yield line;
+      const [code] = await ended;
+      if (code !== 0) throw new Error(`Cannot read the database ${name}: psql ended with code ${code}.`);
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.stop();
+    this.folder.remove();
+  }
+
+  private async query(database: string, sql: string): Promise<void> {
+    await run(...this.psql(database, sql));
+  }
+
+  private psql(database: string, sql: string): [string, string[]] {
+    const url = `postgresql://${LOGIN.user}:${LOGIN.password}@127.0.0.1:${this.port}/${database}`;
+    return [join(this.bin, 'psql'), ['--no-psqlrc', '-d', url, '-c', sql]];
+  }
+}
