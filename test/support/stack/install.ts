@@ -1,4 +1,4 @@
-/** Installs the programs of the real stack into Cadre's cache folder, once. */
+/** Installs the programs of the real stack, in fixed versions. */
 import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
@@ -28,14 +28,14 @@ function need(tool: string, program: string): void {
 }
 
 /** Returns the cache folder `name`. If it is missing, `fill` fills a draft, so a failure leaves no half of it. */
-async function cached(name: string, fill: (draft: string, folder: string) => Promise<void>): Promise<string> {
+async function cached(name: string, fill: (draft: string) => Promise<void>): Promise<string> {
   const bin = join(cacheFolder(), 'bin');
   const folder = join(bin, name);
   if (existsSync(folder)) return folder;
   mkdirSync(bin, { recursive: true });
   const parent = mkdtempSync(`${folder}.draft-`);
   try {
-    await fill(join(parent, name), folder);
+    await fill(join(parent, name));
     // Another test file may have installed it meanwhile.
     if (!existsSync(folder)) renameSync(join(parent, name), folder);
   } finally {
@@ -59,14 +59,14 @@ export async function installPrometheus(): Promise<{ prometheus: string; promtoo
   return { prometheus: join(folder, 'usr/bin/prometheus'), promtool: join(folder, 'usr/bin/promtool') };
 }
 
-/** Returns the folder that has PostgreSQL's `bin`, `lib` and `share`. */
-export function installPostgres(): Promise<string> {
-  return cached(`postgresql-${POSTGRESQL}`, async (draft, folder) => {
-    need('micromamba', 'PostgreSQL');
-    const target = ['-p', draft, '--relocate-prefix', folder];
-    const source = ['--override-channels', '-c', 'conda-forge', `postgresql=${POSTGRESQL}`];
-    await run('micromamba', ['create', '-y', '-q', ...target, ...source]);
-  });
+/**
+ * Installs PostgreSQL into `folder`, in seconds once micromamba has its packages. It cannot be in the cache
+ * folder: it does not run as root, other users cannot read root's files, and its paths are fixed at installation.
+ */
+export async function installPostgres(folder: string): Promise<void> {
+  need('micromamba', 'PostgreSQL');
+  const source = ['--override-channels', '-c', 'conda-forge', `postgresql=${POSTGRESQL}`];
+  await run('micromamba', ['create', '-y', '-q', '-p', folder, ...source]);
 }
 
 /** Returns the paths of Temporal's server and of its schema tool. Temporal's CLI only has a server on SQLite. */

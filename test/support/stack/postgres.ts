@@ -24,14 +24,10 @@ export class Postgres {
   ) {}
 
   static async create(): Promise<Postgres> {
-    let programs = await installPostgres();
     const folder = new TemporaryFolder();
-    if (OWNER !== undefined) {
-      // Other users cannot read root's cache folder.
-      await run('cp', ['-R', programs, join(folder.path, 'programs')]);
-      programs = join(folder.path, 'programs');
-      chownSync(folder.path, OWNER.uid, OWNER.gid);
-    }
+    const programs = join(folder.path, 'programs');
+    await installPostgres(programs);
+    if (OWNER !== undefined) chownSync(folder.path, OWNER.uid, OWNER.gid);
     const bin = join(programs, 'bin');
     const password = folder.write('password', LOGIN.password);
     const login = ['-U', LOGIN.user, '--pwfile', password, '--auth', 'scram-sha-256'];
