@@ -66,7 +66,7 @@ export class PlantedWork {
     const batch = await client.batch({ task: 'book', rows, ...SCOPE });
     const tasks = [
       await client.start('book', `job-task ${SECRETS.input}`, SCOPE),
-      await client.start('book', `job-large ${SECRETS.largeInput}`.padEnd(40_000, '.'), SCOPE),
+      await client.start('book', 'job-large', SCOPE),
       await client.thread('support', { agent: 'clerk', ...SCOPE }).send(`job-turn ${SECRETS.message}`),
     ];
     await until(() => this.calls.length >= 2 * JOBS.length, PATIENCE);
@@ -114,6 +114,6 @@ export class PlantedWork {
     if (request.turn === 1)
       return { kind: 'answer', toolCalls: [{ name: 'book', input: { job, note: SECRETS.toolInput } }] };
     await this.released;
-    return SECRETS.modelAnswer;
+    return SECRETS.modelAnswer + (job === 'job-large' ? SECRETS.largeOutput.padEnd(40_000, '.') : '');
   }
 }

@@ -33,7 +33,7 @@ function plantSecrets(options: { readonly plain: boolean }): void {
     await work.finishCalls();
     await temporal.process.says(/connection refused|no usable database connection/);
     await postgres.start();
-    expect(await results()).toEqual(JOBS.map(() => SECRETS.modelAnswer));
+    expect(await results()).toEqual(JOBS.map(() => expect.stringContaining(SECRETS.modelAnswer)));
     expect(work.calls).toEqual(JOBS.flatMap((job) => [job, job]));
     expect(work.bookings).toEqual(JOBS);
   });
@@ -57,7 +57,7 @@ onStack('without a key', () => {
     const bucket = Object.keys(await stack.search('bucket', SECRETS));
     expect(Object.keys(SECRETS).filter((kind) => ![...database, ...bucket].includes(kind))).toEqual([]);
     expect(database).toEqual(expect.arrayContaining(['input', 'context', 'checkpoint', 'error', 'answer']));
-    expect(bucket).toEqual(expect.arrayContaining(['largeInput', 'row', 'toolResult', 'effectResult']));
+    expect(bucket).toEqual(expect.arrayContaining(['largeOutput', 'row', 'toolResult', 'effectResult']));
     expect(whileRunning).toHaveProperty('row');
   });
 

@@ -1,7 +1,7 @@
 const KINDS = [
   'goal',
   'input',
-  'largeInput',
+  'largeOutput',
   'context',
   'instructions',
   'modelAnswer',
