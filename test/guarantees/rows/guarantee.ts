@@ -22,6 +22,8 @@ export interface Guarantee {
 export interface ScenarioContext extends Pick<PathContext, 'cell' | 'client' | 'service'> {
   /** Id of the path, and the suffix of the agents that exist once per path. */
   readonly path: PathId;
+  /** Number of workers that run the team, on paths with workers. */
+  readonly workers: number;
   readonly start: Start;
   /** Kills the worker or the function. Call it while a request hangs. */
   readonly crash: () => Promise<void>;

@@ -93,7 +93,7 @@ export const STEPS: readonly Guarantee[] = [
     name: 'Breaker',
     claim: 'An open breaker stops the calls of this step and of later ones. The fallback takes over.',
     except: { call: 'Breakers are workflows, and `callTask` has no server. Use `TestCadre`.' },
-    async scenario({ start, service, path }) {
+    async scenario({ start, service, path, workers }) {
       for (const request of ['c act', 'd act']) service.reply(request, ...Array<'fail'>(10).fill('fail'));
       const run = await start([
         step('a'),
@@ -102,8 +102,9 @@ export const STEPS: readonly Guarantee[] = [
         step('d', `guarded-${path}`),
       ]);
       expect(await run.outcome()).toEqual({ result: 'substituted' });
-      // Each function is a separate worker, which may call again before it learns that the breaker is open.
-      const isLate = (line: string, index: number) => path === 'lambda' && index > 3 && line.endsWith(' act');
+      // Another worker may call again before it learns that the breaker is open. Each function is a separate worker.
+      const hasOthers = path === 'lambda' || workers > 1;
+      const isLate = (line: string, index: number) => hasOthers && index > 3 && line.endsWith(' act');
       expect(service.log.filter(isLate).length).toBeLessThan(5);
       const log = service.log.filter((line, index) => !isLate(line, index));
       expect(log).toEqual(['a act', 'b act', 'c act', 'c act', 'c substitute', 'd substitute']);

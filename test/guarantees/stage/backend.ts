@@ -13,6 +13,8 @@ export interface Backend {
   readonly environment: Readonly<Record<string, string>>;
   /** Additional variables of workers and functions. */
   readonly workerEnvironment?: Readonly<Record<string, string>>;
+  /** Number of workers per team. */
+  readonly workers: number;
   client(cadre: string): Promise<CadreClient>;
   startWorkers(cli: Cli, config: string): Promise<CliProcess[]>;
   close(): Promise<void>;
@@ -29,6 +31,7 @@ export const startDevBackend: StartBackend = async (options, folder) => {
   const temporal = await connect({ address, namespace, configured: true });
   return {
     environment: { TEMPORAL_ADDRESS: address },
+    workers: 1,
     client: async (cadre) =>
       new CadreClient(temporal, { cadre, artifacts: new FileArtifactStore(join(folder.path, 'artifacts')) }),
     startWorkers: async (cli, config) => [await cli.worker('--config', config)],

@@ -71,7 +71,7 @@ export class Stage {
       timer = setTimeout(giveUp, PATIENCE);
     };
     try {
-      const context = { cell, path, client, service, start, crash };
+      const context = { cell, path, client, service, start, crash, workers: this.backend.workers };
       await host.use(() => orAborted(scenario(context), signal));
     } finally {
       clearTimeout(timer);

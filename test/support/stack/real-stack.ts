@@ -41,9 +41,10 @@ export class RealStack {
   readonly environment: Readonly<Record<string, string>>;
   /** Additional variables of workers and functions. */
   readonly workerEnvironment: Readonly<Record<string, string>>;
+  readonly workers = 2;
   /** The metrics ports of the running workers. */
   readonly metricsPorts = new Set<number>();
-  private readonly workers: CliProcess[] = [];
+  private readonly started: CliProcess[] = [];
   private readonly clients: CadreClient[] = [];
 
   private constructor(
@@ -99,7 +100,7 @@ export class RealStack {
   private async startWorker(cli: Cli, config: string): Promise<CliProcess> {
     const port = await freePort();
     const worker = await cli.worker('--config', config, ...(this.plain ? [] : ['--metrics', `${port}`]));
-    this.workers.push(worker);
+    this.started.push(worker);
     if (this.plain) return worker;
     const update = (): void => this.parts.prometheus.scrape([...this.metricsPorts]);
     this.metricsPorts.add(port);
@@ -118,7 +119,7 @@ export class RealStack {
       case 'redis':
         return redisContents(redisUrl);
       case 'logs':
-        return [...this.workers.map((worker) => logOf('worker', worker)), logOf('server', temporal.process)];
+        return [...this.started.map((worker) => logOf('worker', worker)), logOf('server', temporal.process)];
       case 'metrics':
         await prometheus.scraped([...this.metricsPorts]);
         return (await prometheus.series()).map((labels) => ({
