@@ -41,9 +41,12 @@ async function run({ quick }) {
       const variants = Object.entries(variantsOf(addressOf(collector))).map(([name, variables]) =>
         startVariant(name, { ...shared, ...variables, CADRE_DATA: join(folder, name) }),
       );
-      const results = await measure(variants, counts).finally(() =>
-        Promise.all(variants.map(({ stop }) => stop())),
-      );
+      let results;
+      try {
+        results = await measure(variants, counts);
+      } finally {
+        await Promise.all(variants.map(({ stop }) => stop()));
+      }
       print(results, counts);
       if (exported === 0) throw new Error('The variant "tracing" exported no spans.');
       if (hasClearText(join(folder, 'encryption')))

@@ -16,9 +16,11 @@ const WORKS = {
 };
 
 const connecting = CadreClient.connect({ cadre: process.argv[2] });
-process.on('message', async ({ work, count }) => {
+process.on('message', (message) => void measure(message));
+
+async function measure({ work, count }) {
   const client = await connecting;
   const began = performance.now();
   await WORKS[work](client, count);
   process.send(performance.now() - began);
-});
+}

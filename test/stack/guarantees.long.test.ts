@@ -28,7 +28,9 @@ const SECRETS = {
   }, INSTALL_TIMEOUT);
   afterAll(() => stage?.close());
 
-  describe('cell', () => defineCells(() => stage));
+  describe('cell', () => {
+    defineCells(() => stage);
+  });
 
   describe('the search afterwards', () => {
     if (plain) {

@@ -1,7 +1,7 @@
 /** Searches stored data for texts, also inside encoded and compressed values. */
 import { constants, inflateRawSync, inflateSync } from 'node:zlib';
 
-/** A row, object, log or request, with a name that tells where it is. */
+/** A row, object, log or request, with its name. */
 export interface Stored {
   readonly name: string;
   readonly content: Buffer;

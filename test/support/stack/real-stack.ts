@@ -3,6 +3,7 @@ import { buffer } from 'node:stream/consumers';
 import { BUCKET, CREDENTIALS, freePort } from '../../../examples/fleet/s3-server';
 import { startRedis } from '../../../scripts/redis-server';
 import { CadreClient } from '../../../src/client/cadre-client';
+import { assertNever } from '../../../src/core/json';
 import { addressOf, listen } from '../../../src/testing/loopback';
 import type { ControllerOptions } from '../../../src/workers/server/settings';
 import type { Cli, CliProcess } from '../cli';
@@ -129,6 +130,7 @@ export class RealStack {
       case 'spans':
         return spans;
     }
+    return assertNever(place);
   }
 }
 
@@ -140,7 +142,7 @@ function logOf(name: string, { stdout, stderr }: CliProcess): Stored {
 type Stops = (() => unknown)[];
 
 async function stopAll(stops: Stops): Promise<void> {
-  for (const stop of stops.splice(0).reverse()) await stop();
+  for (const stop of stops.splice(0).toReversed()) await stop();
 }
 
 async function startParts(stops: Stops, controller: ControllerOptions | undefined): Promise<Parts> {

@@ -3,6 +3,7 @@ import { randomInt } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { Connection } from '@temporalio/client';
 import { msToTs } from '@temporalio/common';
+import { temporal } from '@temporalio/proto';
 import { stringify } from 'yaml';
 import { freePort } from '../../../examples/fleet/s3-server';
 import { NEEDS_ATTENTION_ATTRIBUTE } from '../../../src/core/names';
@@ -21,7 +22,7 @@ import { ServerProcess } from './server-process';
 const PLUGIN = 'postgres12';
 /** The databases, each with the name of its schema. */
 const DATABASES = { temporal: 'postgresql/v12/temporal', visibility: 'postgresql/v12/visibility' };
-const KEYWORD = 2;
+const KEYWORD = temporal.api.enums.v1.IndexedValueType.INDEXED_VALUE_TYPE_KEYWORD;
 
 export interface TemporalServer {
   readonly process: ServerProcess;
