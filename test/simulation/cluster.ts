@@ -194,7 +194,13 @@ export class Cluster {
 function hostContext(attempt: number, cancellationSignal: AbortSignal): Context {
   const workflowExecution = { workflowId: BATCH_ID, runId: 'run' };
   return {
-    info: { attempt, workflowExecution, currentAttemptScheduledTimestampMs: Date.now() },
+    info: {
+      namespace: 'default',
+      taskQueue: 'simulation',
+      attempt,
+      workflowExecution,
+      currentAttemptScheduledTimestampMs: Date.now(),
+    },
     cancellationSignal,
     cancelled: new Promise(ignore),
     heartbeat: ignore,
