@@ -15,7 +15,7 @@ import { CadreError } from '../core/failures';
 import { type ModelUsage, NOTHING, addUsage } from '../core/usage';
 import type { ArtifactStore } from './artifact-store';
 import { hashJson } from './hash-json';
-import { type OwnerNote, ownerFolder, ownerOfAction } from './owner-folder';
+import { type OwnerNote, ownerFolder, ownerOfAction, usesEarlierLayout } from './owner-folder';
 import { omitUndefined } from '../core/omit-undefined';
 
 /** A call that is about to be made. */
@@ -79,11 +79,6 @@ export function flatCallsFolder(action: string, agent: string): string {
   return `calls/${createHash('sha256').update(`${action}\n${agent}`).digest('hex')}`;
 }
 
-/** Returns true while workers of earlier versions, which read only the flat folders, may continue our steps. */
-function writesFlatCalls(): boolean {
-  return process.env['CADRE_FLAT_CALLS'] === '1';
-}
-
 export class CallJournal {
   private readonly entries: CallEntry[] = [];
   private readonly triesBy = new Map<string, number>();
@@ -102,7 +97,7 @@ export class CallJournal {
 
   /** Computed when the first call needs it, because most steps of a batch make none. */
   private get folder(): string {
-    this.place ??= writesFlatCalls() ? flatCallsFolder(this.action, this.agent) : this.ownedFolder();
+    this.place ??= usesEarlierLayout() ? flatCallsFolder(this.action, this.agent) : this.ownedFolder();
     return this.place;
   }
 

@@ -7,6 +7,11 @@ import type { ArtifactStore } from './artifact-store';
 
 export const OWNERS_FOLDER = 'tasks';
 
+/** Returns true while workers of earlier versions, which find no data under its owner, may continue our work. */
+export function usesEarlierLayout(): boolean {
+  return process.env['CADRE_FLAT_CALLS'] === '1';
+}
+
 /** The task or batch that a root belongs to. */
 export interface Owner {
   readonly id: string;

@@ -1,5 +1,6 @@
-import { type History, NEW_THREAD } from '../../src/core/thread/records';
+import { type Exchange, type History, NEW_THREAD } from '../../src/core/thread/records';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
+import { load } from '../../src/storage/stored-values';
 import { appendExchange, readExchanges } from '../../src/storage/thread/history-blocks';
 import { Transcript, TurnRecords } from '../../src/storage/thread/thread-store';
 import { TemporaryFolder } from '../support/temporary-folder';
@@ -28,9 +29,22 @@ test('turns share blocks and keep their order', async () => {
     .split('')
     .map((agent) => [{ agent, messages: [{ role: 'user', content: 'x'.repeat(12_000) }] }]);
   let history: History = { blocks: [] };
-  for (const exchange of exchanges) history = await appendExchange(open(), history, exchange);
+  for (const exchange of exchanges) history = await appendExchange(open(), 'key', history, exchange);
   expect(history.blocks).toHaveLength(3);
   expect(await readExchanges(open(), history)).toEqual(exchanges);
+});
+
+test('a thread continues after blocks that are artifacts, and writes those only for earlier workers', async () => {
+  const exchange = (agent: string): Exchange => [{ agent, messages: [] }];
+  process.env['CADRE_FLAT_CALLS'] = '1';
+  const earlier = await appendExchange(open(), 'mixed', { blocks: [] }, exchange('a')).finally(
+    () => delete process.env['CADRE_FLAT_CALLS'],
+  );
+  expect(await Promise.all(earlier.blocks.map((block) => load(open(), block)))).toEqual([[exchange('a')]]);
+  const history = await appendExchange(open(), 'mixed', earlier, exchange('b'));
+  expect(await readExchanges(open(), history)).toEqual([exchange('a'), exchange('b')]);
+  await open().removeRecords('threads/mixed');
+  await expect(readExchanges(open(), history)).rejects.toMatchObject({ type: 'ArtifactMissing' });
 });
 
 test('an attempt that has timed out does not replace the reply of its successor', async () => {

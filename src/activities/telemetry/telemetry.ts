@@ -14,7 +14,7 @@ interface Telemetry {
   metrics?: Metrics | undefined;
   /** True if log entries get their task and step. */
   hasJsonLogs?: boolean;
-  /** True if a worker has a payload codec. */
+  /** True if a worker has encryption keys or a user's payload codec. */
   hasCodec?: boolean;
 }
 

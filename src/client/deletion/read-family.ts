@@ -10,9 +10,11 @@ import { needsResume } from '../../core/task/saga-resume';
 import { rootOf } from '../../core/task/start-events';
 import type { ThreadStart } from '../../core/thread/turn';
 import { failedHooksFolder } from '../../storage/failed-hooks';
+import { decodingError } from '../extensions/unreadable-payload';
 import { unlessNotFound } from '../grpc-status';
 import { type HistoryEvent, factsOf } from '../history/history-decoder';
 import { readRun } from '../history/history-reader';
+import { SerializationContexts } from '../history/serialization-contexts';
 import { TemporalLocks } from '../locks';
 import { type Run, describeRun } from './catalog';
 import { Footprint } from './footprint';
@@ -36,7 +38,7 @@ export interface Family {
   readonly footprint: Footprint;
 }
 
-/** `listed`: the runs in the server's list whose ids start with `id`. Throws DeletionRefused. */
+/** `listed`: the runs in the server's list whose ids start with `id`. Throws DeletionRefused and decoding errors. */
 export async function readFamily(
   client: Client,
   cadre: string,
@@ -93,15 +95,14 @@ async function addRun(
 ): Promise<{ readonly before: string | undefined; readonly needsResume: boolean }> {
   const hasSteps = type !== BATCH_WORKFLOW && !SERVICE_WORKFLOWS.includes(type);
   const execution = { workflowId: id, runId };
+  const contexts = new SerializationContexts(client.options.namespace, id);
   const projection = new TaskProjection();
   const events: TaskEvent[] = [];
   let before: string | undefined;
   for await (const event of readRun(client, execution)) {
     const child = event.childWorkflowExecutionStartedEventAttributes?.workflowExecution?.workflowId;
     if (child) family.children.add(child);
-    for (const fact of await factsOf(client.options.loadedDataConverter, event, execution)) {
-      if (fact.kind === 'unread' && fact.why === 'payload')
-        throw refusal(`the history of ${id} cannot be decoded`);
+    for (const fact of await factsOf(client.options.loadedDataConverter, event, { ...execution, contexts })) {
       family.footprint.addArtifacts(fact);
       if (hasSteps) events.push(...projection.next(fact));
       if (type === THREAD_WORKFLOW) for (const turn of turnsOf(fact)) family.children.add(turn);
@@ -127,12 +128,30 @@ async function addRun(
 /** Returns the id of the task that started a run. Returns the batch for a row. */
 export async function readParent(client: Client, { id, runId }: Run): Promise<string | undefined> {
   const execution = { workflowId: id, runId };
+  const event = await firstEvent(client, execution).catch(unlessNotFound);
+  if (event === undefined) return undefined;
+  const { namespace, loadedDataConverter } = client.options;
+  const contexts = new SerializationContexts(namespace, id);
+  const [fact] = await factsOf(loadedDataConverter, event, { ...execution, contexts }).catch(
+    (error: unknown) => {
+      const cause = decodingError(error);
+      throw cause
+        ? refusal(`${id} may be a child task, and its input is unreadable. ${cause.message}`)
+        : error;
+    },
+  );
+  return fact?.kind === 'workflowStarted' ? parentOf(event, fact) : undefined;
+}
+
+async function firstEvent(
+  client: Client,
+  execution: { workflowId: string; runId: string },
+): Promise<HistoryEvent | undefined> {
+  // `readRun` retrieves payloads from external storage, but reads a whole page.
+  if (client.options.loadedDataConverter.externalStorage)
+    for await (const event of readRun(client, execution)) return event;
   const request = { namespace: client.options.namespace, execution, maximumPageSize: 1 };
-  const page = await client.workflowService.getWorkflowExecutionHistory(request).catch(unlessNotFound);
-  const event = page?.history?.events?.[0];
-  const [fact, unread] = event ? await factsOf(client.options.loadedDataConverter, event, execution) : [];
-  if (unread !== undefined) throw refusal(`${id} may be a child task, and its input cannot be decoded`);
-  return event && fact?.kind === 'workflowStarted' ? parentOf(event, fact) : undefined;
+  return (await client.workflowService.getWorkflowExecutionHistory(request)).history?.events?.[0];
 }
 
 /** Returns the id of the family that owns the children of the task `id`. */

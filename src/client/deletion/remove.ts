@@ -13,8 +13,9 @@ import type { EffectLedger } from '../../storage/effect-ledger';
 import { ownerFolder, teamNote } from '../../storage/owner-folder';
 import { toRecord } from '../../storage/record-list';
 import { StepInbox, saidIdRecord } from '../../storage/step-inbox';
+import { RecordStreamStore } from '../../storage/streams/record-stream-store';
 import { streamName } from '../../storage/streams/stream-name';
-import type { StreamStore } from '../../storage/streams/stream-store';
+import { STREAMS_FOLDER, type StreamStore } from '../../storage/streams/stream-store';
 import type { BatchClient } from '../batch/batch-index';
 import { unlessNotFound } from '../grpc-status';
 import { mapConcurrently } from '../map-concurrently';
@@ -63,6 +64,9 @@ export function describeDeletion(
       ...anchors.records,
       ...turnFolders,
       ...flat,
+      ...(streams instanceof RecordStreamStore ? streamsOf(client, inventory) : []).map(
+        (name) => `${STREAMS_FOLDER}/${name}`,
+      ),
     ];
     keep('records', 'the artifact store lacks `listRecords`, `removeRecords` or `removeRecord`', names);
   }
@@ -91,6 +95,12 @@ export function describeDeletion(
       );
   }
   return { id, kind, histories: historiesOf(inventory), kept };
+}
+
+function streamsOf({ temporal }: BatchClient, { families }: Inventory): string[] {
+  return families.flatMap(({ id, generations }) =>
+    generations.map((_, depth) => streamName(temporal.options.namespace, id + '.resume'.repeat(depth))),
+  );
 }
 
 export class Removal {
@@ -177,11 +187,8 @@ export class Removal {
   }
 
   private async removeStreams(): Promise<void> {
-    const ids = this.inventory.families.flatMap(({ id, generations }) =>
-      generations.map((_, depth) => id + '.resume'.repeat(depth)),
-    );
-    await this.each(ids, async (id) =>
-      this.stores.streams.remove?.(streamName(this.temporal.options.namespace, id)),
+    await this.each(streamsOf(this.client, this.inventory), async (name) =>
+      this.stores.streams.remove?.(name),
     );
   }
 

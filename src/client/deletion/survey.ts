@@ -302,7 +302,10 @@ class Survey {
     const entries = await mapConcurrently(numbers, READS_AT_ONCE, (number) =>
       transcript.entry(number).read(),
     );
-    this.footprint.addArtifacts(entries);
+    for (const { state, ...entry } of entries.flatMap((one) => one ?? [])) {
+      const shared = state.history.blocks.filter(({ record }) => record === undefined);
+      this.footprint.addArtifacts([entry, state.handoff, shared]);
+    }
     if (entries.length > 0 || top.latest !== undefined) await this.addAnchor(transcriptFolder(key));
     const turns = [...new Set([...entries.flatMap((entry) => entry?.turn ?? []), ...top.children])];
     for (const turn of turns) this.found.turnFolders.push(turnFolder(turn));

@@ -32,12 +32,18 @@ export interface Passage {
 /** One turn as models read it. It has several passages after a handoff. */
 export type Exchange = readonly Passage[];
 
+/** A stored list of {@link Exchange}. It is a reference, so that earlier versions report it as a missing artifact. */
+export interface HistoryBlock extends ArtifactReference {
+  /** Name of the thread's record with the content. Absent if the block is an artifact. */
+  readonly record?: string;
+}
+
 /** The earlier turns that a model gets. */
 export interface History {
   /** Summary of the turns before the first block. */
   readonly summary?: string;
-  /** Artifacts with a list of {@link Exchange} each, oldest first. */
-  readonly blocks: readonly ArtifactReference[];
+  /** Oldest first. */
+  readonly blocks: readonly HistoryBlock[];
 }
 
 /** The state of a thread between two turns. */

@@ -162,7 +162,7 @@ export class Turn<Input> {
     const { summary, exchanges } = await summarise(earlier, settings.model, this.context);
     await this.records.summarised.write({
       summary,
-      blocks: [await writeBlock(this.context.artifacts, exchanges)],
+      blocks: [await writeBlock(this.context.artifacts, this.start.key, exchanges)],
     });
     return { summary, exchanges };
   }

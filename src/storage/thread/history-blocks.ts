@@ -1,8 +1,12 @@
-/** Stores the earlier turns of a thread in blocks, so that a turn reads few artifacts and writes one small one. */
-import type { ArtifactReference } from '../../core/stored';
-import type { Exchange, History } from '../../core/thread/records';
+/** Stores the earlier turns of a thread in blocks, so that a turn reads few objects and writes one small one. */
+import { CadreError } from '../../core/failures';
+import type { Exchange, History, HistoryBlock } from '../../core/thread/records';
+import { referenceOf } from '../artifact-path';
 import type { ArtifactStore } from '../artifact-store';
+import { readJson } from '../large-json';
+import { usesEarlierLayout } from '../owner-folder';
 import { load } from '../stored-values';
+import { transcriptFolder } from './thread-store';
 
 /** A block of this size gets no more turns. */
 const BLOCK_BYTES = 32 * 1024;
@@ -10,23 +14,44 @@ const BLOCK_BYTES = 32 * 1024;
 const BLOCKS_MAXIMUM = 32;
 
 export async function readExchanges(artifacts: ArtifactStore, { blocks }: History): Promise<Exchange[]> {
-  return (await Promise.all(blocks.map((block) => load<Exchange[]>(artifacts, block)))).flat();
+  return (await Promise.all(blocks.map((block) => readBlock(artifacts, block)))).flat();
 }
 
-export function writeBlock(
+async function readBlock(artifacts: ArtifactStore, block: HistoryBlock): Promise<Exchange[]> {
+  if (block.record === undefined) return load<Exchange[]>(artifacts, block);
+  const content = await artifacts.recall(block.record);
+  if (content === undefined)
+    throw new CadreError(
+      'ArtifactMissing',
+      `The record ${block.record} is not in this worker's artifact store`,
+    );
+  return (await readJson(content)) as Exchange[];
+}
+
+/** Stores a block in the folder of the thread with this `key`, so that it is deleted with the thread. */
+export async function writeBlock(
   artifacts: ArtifactStore,
+  key: string,
   exchanges: readonly Exchange[],
-): Promise<ArtifactReference> {
-  return artifacts.put(Buffer.from(JSON.stringify(exchanges)));
+): Promise<HistoryBlock> {
+  const content = Buffer.from(JSON.stringify(exchanges));
+  if (usesEarlierLayout()) return artifacts.put(content);
+  const reference = await referenceOf(content);
+  const record = `${transcriptFolder(key)}/blocks/${reference.artifact.replace('sha256:', '')}`;
+  await artifacts.record(record, content);
+  return { ...reference, record };
 }
 
 export async function appendExchange(
   artifacts: ArtifactStore,
+  key: string,
   history: History,
   exchange: Exchange,
 ): Promise<History> {
   const blocks = [...history.blocks];
   const open = (blocks.at(-1)?.bytes ?? Infinity) < BLOCK_BYTES ? blocks.splice(-1) : [];
-  blocks.push(await writeBlock(artifacts, [...(await readExchanges(artifacts, { blocks: open })), exchange]));
+  blocks.push(
+    await writeBlock(artifacts, key, [...(await readExchanges(artifacts, { blocks: open })), exchange]),
+  );
   return { ...history, blocks: blocks.slice(-BLOCKS_MAXIMUM) };
 }

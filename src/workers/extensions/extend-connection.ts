@@ -4,6 +4,7 @@
  */
 import type { LoadedDataConverter } from '@temporalio/common';
 import type { NativeConnection, WorkerInterceptors, WorkerOptions } from '@temporalio/worker';
+import { telemetry } from '../../activities/telemetry/telemetry';
 import { withPlugins } from '../../client/extensions/extend-client';
 import { loadConverter } from '../../client/extensions/load-converter';
 import { CadreError } from '../../core/failures';
@@ -69,6 +70,8 @@ function converterPlugin({ cadre, keyring, unreadable, plugins = [] }: WorkerExt
         workflowModules = [],
         ...others
       }: WorkerInterceptors = options.interceptors ?? {};
+      // The result always has Cadre's codec, so check the options of the user and the plugins.
+      if (keyring !== undefined || options.dataConverter?.payloadCodecs?.length) telemetry.hasCodec = true;
       const hidesIds = keyring !== undefined && options.workflowBundle !== undefined;
       return {
         ...options,

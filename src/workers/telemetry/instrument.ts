@@ -28,10 +28,7 @@ import { startTracing } from './tracing';
 
 /** Creates a worker of the class `workers`, with the telemetry of this process. */
 export async function createInstrumented(workers: typeof Worker, options: WorkerOptions): Promise<Worker> {
-  const worker = await workers.create(instrument(options));
-  // Plugins may have added the codec.
-  if (worker.options.dataConverter?.payloadCodecs?.length) telemetry.hasCodec = true;
-  return worker;
+  return workers.create(instrument(options));
 }
 
 /** Returns `options` unchanged if there are no traces, metrics or JSON logs. */

@@ -32,7 +32,7 @@ export async function endTurn(turn: string, dependencies: TurnDependencies): Pro
   let before = start.state;
   let earlier = summarised ?? before.history;
   for (;;) {
-    const history = await appendExchange(artifacts, earlier, report.exchange);
+    const history = await appendExchange(artifacts, start.key, earlier, report.exchange);
     const state = nextState(before, history, task, report);
     const entry = await transcript
       .entry(state.ended)
