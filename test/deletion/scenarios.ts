@@ -1,6 +1,6 @@
 /** Deletions that must work with every store. Each test leaves no records. */
 import { CadreClient } from '../../src/client/cadre-client';
-import { listRuns } from '../../src/client/deletion/catalog';
+import { type Run, describeRun, listRuns } from '../../src/client/deletion/catalog';
 import type { DeletingStore } from '../../src/client/deletion/stored-owners';
 import type { EffectLedger } from '../../src/storage/effect-ledger';
 import { until } from '../support/cli';
@@ -32,7 +32,7 @@ export function deletionScenarios(
       await stage.start('parent', 'held', { budget: { steps: 5 }, tenant: 'broken' }, 'starter')
     ).result();
     await stage.settled('parent');
-    const listed = (): Promise<{ id: string; type: string }[]> => listRuns(stage.client.temporal, 'cadre');
+    const listed = (): Promise<Run[]> => listRuns(stage.client.temporal, 'cadre');
     await until(async () => (await listed()).some(({ id }) => id === 'child-of-parent'));
     await expect(remove('parent')).rejects.toMatchObject(refused(/child-of-parent has not ended/));
     stage.gates.open('child-of-parent');
@@ -47,8 +47,12 @@ export function deletionScenarios(
     expect(deletion).toMatchObject({ kind: 'task', histories: 5, removed: { effects: 1 } });
     expect(deletion.kept).toMatchObject([{ what: 'tombstones', names: [`${root}/one/act`] }]);
     expect(await stage.records()).toEqual([]);
-    for (const { id, type } of before)
-      expect([id, await stage.exists(id)]).toEqual([id, ['agent', 'election'].includes(type)]);
+    // Check runs, not ids: a late report of a worker can start an account again.
+    for (const { id, runId, type } of before)
+      expect([id, (await describeRun(stage.client.temporal, id, runId)) !== undefined]).toEqual([
+        id,
+        ['agent', 'election'].includes(type),
+      ]);
     const late = { id: 'late', resolutions: 0, attemptAt: 0 };
     expect(await ledger.begin({ action: `${root}/one/act`, agent: 'caller', name: 'pay' }, late)).toEqual({
       kind: 'undone',
@@ -82,30 +86,38 @@ export function deletionScenarios(
     expect(await stage.exists('rows')).toBe(false);
   });
 
-  test('a thread goes with its turns, and a message during the deletion starts a new conversation', async () => {
-    const { stage, artifacts } = current();
-    const thread = stage.client.thread('Ann "1"', { agent: 'caller', budget: { steps: 9 } });
-    const turn = await thread.send('first');
-    await turn.result();
-    await stage.settled(turn.id);
-    await expect(remove(turn.id)).rejects.toMatchObject(refused(/is a turn/));
-    let sent: ReturnType<typeof thread.send> | undefined;
-    const original = artifacts.removeRecords.bind(artifacts);
-    const sending = jest.spyOn(artifacts, 'removeRecords').mockImplementation((folder) => {
-      if (folder.startsWith('threads/')) sent ??= thread.send('second').catch(() => thread.send('second'));
-      return original(folder);
-    });
-    expect(await remove(thread.id)).toMatchObject({ kind: 'thread', histories: 4 });
-    sending.mockRestore();
-    const second = await (sent as NonNullable<typeof sent>);
-    await second.result();
-    await stage.settled(second.id);
-    expect(JSON.stringify(await thread.messages())).not.toContain('first');
-    expect(await thread.messages()).toHaveLength(2);
-    expect(await stage.exists(turn.id)).toBe(false);
-    await remove(thread.id);
-    expect(await stage.records()).toEqual([]);
-  });
+  longTest(
+    'a thread goes with its turns, and a message during the deletion starts a new conversation',
+    async () => {
+      const { stage, artifacts } = current();
+      const thread = stage.client.thread('Ann "1"', { agent: 'caller', budget: { steps: 9 } });
+      const turn = await thread.send('first');
+      await turn.result();
+      await stage.settled(turn.id);
+      await expect(remove(turn.id)).rejects.toMatchObject(refused(/is a turn/));
+      const send = () => thread.send('second', { id: 'second' });
+      let sent: ReturnType<typeof thread.send> | undefined;
+      const original = artifacts.removeRecords.bind(artifacts);
+      const sending = jest.spyOn(artifacts, 'removeRecords').mockImplementation((folder) => {
+        if (folder.startsWith('threads/')) sent ??= send().catch(send);
+        return original(folder);
+      });
+      expect(await remove(thread.id)).toMatchObject({
+        kind: 'thread',
+        histories: 4,
+        kept: [{ what: 'tombstones' }],
+      });
+      sending.mockRestore();
+      const second = await (sent as NonNullable<typeof sent>);
+      await second.result();
+      await stage.settled(second.id);
+      expect(JSON.stringify(await thread.messages())).not.toContain('first');
+      expect(await thread.messages()).toHaveLength(2);
+      expect(await stage.exists(turn.id)).toBe(false);
+      await remove(thread.id);
+      expect(await stage.records()).toEqual([]);
+    },
+  );
 
   longTest('a batch goes with the task of a row, and with calls in the flat folders', async () => {
     const { stage } = current();

@@ -5,12 +5,14 @@ import { z } from 'zod';
 import type { AgentDefinition } from '../../src/activities/define-agent';
 import { defineTask } from '../../src/activities/tasks/define-task';
 import { step } from '../../src/activities/tasks/step';
+import { markModelAgent } from '../../src/activities/model-agent-mark';
 import { person } from '../../src/activities/person';
 import { CadreClient } from '../../src/client/cadre-client';
 import { connect } from '../../src/client/connection';
 import { describeRun, listRuns } from '../../src/client/deletion/catalog';
 import type { DeletingStore } from '../../src/client/deletion/stored-owners';
 import type { EffectLedger } from '../../src/storage/effect-ledger';
+import type { TemporalExtensions } from '../../src/storage/temporal-extensions';
 import { CadreWorker } from '../../src/workers/cadre-worker';
 import { installRuntime } from '../../src/workers/runtime';
 import { agent } from '../support/agents';
@@ -18,17 +20,22 @@ import { until } from '../support/cli';
 import { startDevServer } from '../support/dev-server';
 import { Gates } from '../support/gates';
 
-const FOLDERS = ['tasks', 'calls', 'batches', 'threads', 'turns', 'steering', 'hooks', 'streams'];
+const FOLDERS = ['tasks', 'calls', 'batches', 'threads', 'turns', 'steering', 'answers', 'hooks', 'streams'];
 
 export type Stage = Awaited<ReturnType<typeof startStage>>;
 
-export async function startStage(artifacts: DeletingStore, ledger: EffectLedger) {
+/** `isDefault`: true for a server with the default delay of deletions. */
+export async function startStage(
+  artifacts: DeletingStore,
+  ledger: EffectLedger,
+  { isDefault = false, ...extensions }: TemporalExtensions & { isDefault?: boolean } = {},
+) {
   installRuntime('ERROR');
   // A server with default settings removes a history only 30 s or more after its end.
   const settings = [{ key: 'history.transferProcessorEnsureCloseBeforeDelete', value: false, why: 'speed' }];
-  const server = await startDevServer({ settings });
+  const server = await startDevServer({ settings: isDefault ? [] : settings });
   const temporal = await connect({ address: server.address, namespace: server.namespace, configured: true });
-  const client = new CadreClient(temporal, { artifacts });
+  const client = new CadreClient(temporal, { artifacts, ...extensions });
   const gates = new Gates();
   const calls: unknown[] = [];
   const caller = agent('caller', async (input, context) => {
@@ -40,14 +47,20 @@ export async function startStage(artifacts: DeletingStore, ledger: EffectLedger)
     if (input === 'held') await gates.pass(context.task);
     return input === 'large' ? 'x'.repeat(100_000) : 'done';
   });
+  const booker = agent('booker', () => 'booked', { compensate: () => undefined });
+  const failing = agent('failing', (input) => Promise.reject(new Error(`Failure ${calls.push(input)}`)), {
+    policy: { retry: { initialInterval: '1 hour', maximumInterval: '1 hour' } },
+  });
   const agents = [
     person,
     caller,
+    booker,
+    failing,
+    markModelAgent({ ...caller, name: 'listener' }),
     agent('starter', async (input, { parent, task }) => {
       const steps = [{ id: 'one', agent: 'caller', input }] as never;
       await client.startSaga({ name: 'child', steps }, { id: `child-of-${task}`, ...(parent && { parent }) });
     }),
-    agent('booker', () => 'booked', { compensate: () => undefined }),
   ];
   const tasks = [
     defineTask({
@@ -55,6 +68,15 @@ export async function startStage(artifacts: DeletingStore, ledger: EffectLedger)
       description: 'a task',
       input: z.object({ text: z.string() }),
       plan: ({ text }) => step(caller as AgentDefinition<unknown, unknown>, text),
+    }),
+    defineTask({
+      name: 'book',
+      description: 'a task that stops half done',
+      input: z.object({ text: z.string() }),
+      run: async ({ text }, { call }) => {
+        await call(booker as AgentDefinition<unknown, unknown>, text);
+        return call(failing as AgentDefinition<unknown, unknown>, text);
+      },
     }),
   ];
   const onEnd = ({ tenant }: { tenant?: string }): void => {
@@ -68,11 +90,14 @@ export async function startStage(artifacts: DeletingStore, ledger: EffectLedger)
     artifacts,
     ledger,
     onEnd,
+    ...extensions,
     shutdownGrace: 1000,
   });
   const running = worker.run();
   return {
     server,
+    /** A client without the extensions. */
+    temporal,
     client,
     gates,
     calls,
@@ -92,8 +117,11 @@ export async function startStage(artifacts: DeletingStore, ledger: EffectLedger)
         );
         if (isOpen || !ids.every((id) => runs.some((run) => run.id === id))) return false;
         for (const id of ids) {
-          const { raw } = await temporal.workflow.getHandle(id).describe();
+          const { raw } = await client.temporal.workflow.getHandle(id).describe();
           if (!raw.workflowExecutionInfo?.closeTime) return false;
+          // The list may not have the thread of a turn yet.
+          const parent = raw.workflowExecutionInfo.parentExecution?.workflowId;
+          if (parent && (await describeRun(temporal, parent))?.endedAt === undefined) return false;
           for (const hook of raw.pendingChildren ?? [])
             if ((await describeRun(temporal, hook.workflowId ?? ''))?.endedAt === undefined) return false;
         }

@@ -220,6 +220,30 @@ test.each([true, false])(
   300_000,
 );
 
+test.each([
+  ['keys', `encryptionKeys: async () => 'one:${Buffer.alloc(32, 1).toString('base64')}'`],
+  [
+    'a codec',
+    'dataConverter: { payloadCodecs: [{ encode: async (all) => all, decode: async (all) => all }] }',
+  ],
+])(
+  'with %s and an interceptor in the configuration, logs hide content and a task has one trace',
+  async (_, field) => {
+    const interceptor = `() => ({ inbound: { execute: (input, next) => (console.log('intercepted'), next(input)) } })`;
+    writeTeam(stage.folder, `${field}, interceptors: { activity: [${interceptor}] },`);
+    const worker = await startWorker(exporting());
+    const args = ['run', 'greet', '--input', `"${SECRET}"`, '--id', 'greet'];
+    expect(await stage.run(args)).toMatchObject({ code: 0 });
+    await stop(worker);
+    expect(worker.stdout).toContain('intercepted');
+    expect(worker.stderr).toMatch(/Echoing.*"input":"\[hidden\]"/);
+    expect(worker.stderr + receiver.text).not.toContain(SECRET);
+    const { traceId } = await receiver.taskSpan('greet');
+    expect(receiver.paths(traceId)).toContain('invoke_workflow greet > invoke_agent echo');
+  },
+  300_000,
+);
+
 test("an application's provider gets the spans, and its worker serves metrics after installTelemetry", async () => {
   const file = stage.folder.write('application.js', APPLICATION);
   const own = { OWN_URL: `${receiver.url}/v1/traces` };

@@ -3,7 +3,7 @@ import { ROOT_CONTEXT, context, trace } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
 import { randomBytes } from 'node:crypto';
 import { ScriptedModel } from '../../../src/testing';
-import type { CliProcess } from '../../support/cli';
+import { type CliProcess, until } from '../../support/cli';
 import type { TemporaryFolder } from '../../support/temporary-folder';
 
 /** Text in inputs, prompts, answers and errors. */
@@ -59,10 +59,10 @@ module.exports = defineConfig({
 });
 `;
 
-/** Writes the configuration. */
-export function writeTeam(folder: TemporaryFolder): void {
+/** Writes the configuration. `fields`: source code of further fields. */
+export function writeTeam(folder: TemporaryFolder, fields = ''): void {
   folder.install('zod');
-  folder.write('cadre.config.js', TEAM);
+  folder.write('cadre.config.js', TEAM.replace('defineConfig({', `$&${fields}`));
 }
 
 /** Starts a model that calls the tool, then answers. After a prompt with `flaky`, the first answer fails. */
@@ -110,7 +110,14 @@ export async function metric(
   labels: Record<string, string> = {},
 ): Promise<number> {
   const wanted = Object.entries(labels).map(([label, value]) => `${label}="${value}"`);
-  return (await (await fetch(`${url}/metrics`)).text())
+  let text = '';
+  // On a busy machine, the exporter may miss its time limit.
+  await until(async () => {
+    const response = await fetch(`${url}/metrics`);
+    text = await response.text();
+    return response.ok;
+  });
+  return text
     .split('\n')
     .filter((line) => line.startsWith(`${name}{`) && wanted.every((label) => line.includes(label)))
     .reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0);

@@ -190,6 +190,7 @@ describe('traces', () => {
     expect(jsonLines(line)).toMatchObject([
       {
         level: 'WARN',
+        input: { n: 2 },
         task: 'rows.row-2',
         step: span?.attributes['cadre.step.id'],
         trace_id: traceId,
