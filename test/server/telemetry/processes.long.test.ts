@@ -10,7 +10,16 @@ import { step } from '../../support/agents';
 import { type CliProcess, ROOT, until } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';
 import { OtlpReceiver } from '../../support/otlp-receiver';
-import { SECRET, inCallerSpan, metric, metricsUrl, modelEnvironment, startModel, writeTeam } from './team';
+import {
+  SECRET,
+  inCallerSpan,
+  metric,
+  metricsUrl,
+  modelEnvironment,
+  startModel,
+  writeConfig,
+  writeTeam,
+} from './team';
 
 const WORKFLOWS = `
 const { continueAsNew, executeChild } = require('@temporalio/workflow');
@@ -230,7 +239,7 @@ test.each([
   'with %s and an interceptor in the configuration, logs hide content and a task has one trace',
   async (_, field) => {
     const interceptor = `() => ({ inbound: { execute: (input, next) => (console.log('intercepted'), next(input)) } })`;
-    writeTeam(stage.folder, `${field}, interceptors: { activity: [${interceptor}] },`);
+    writeConfig(stage.folder, `${field}, interceptors: { activity: [${interceptor}] },`);
     const worker = await startWorker(exporting());
     const args = ['run', 'greet', '--input', `"${SECRET}"`, '--id', 'greet'];
     expect(await stage.run(args)).toMatchObject({ code: 0 });

@@ -59,9 +59,13 @@ module.exports = defineConfig({
 });
 `;
 
-/** Writes the configuration. `fields`: source code of further fields. */
-export function writeTeam(folder: TemporaryFolder, fields = ''): void {
+export function writeTeam(folder: TemporaryFolder): void {
   folder.install('zod');
+  writeConfig(folder, '');
+}
+
+/** `fields`: source code of further fields. */
+export function writeConfig(folder: TemporaryFolder, fields: string): void {
   folder.write('cadre.config.js', TEAM.replace('defineConfig({', `$&${fields}`));
 }
 
