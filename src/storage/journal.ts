@@ -38,11 +38,12 @@ export interface Journal {
  * keeps its class, so enabling encryption does not change the kind.
  */
 export function openJournal(artifacts: ArtifactStore, name: string): Journal {
+  const { keyring } = layersOf(artifacts);
   const parts =
     artifacts instanceof FileArtifactStore
       ? new EncryptedParts(
-          new FileParts(join(artifacts.folder, recordPath(name))),
-          layersOf(artifacts).keyring,
+          new FileParts(join(artifacts.folder, recordPath(name)), keyring !== undefined),
+          keyring,
           name,
         )
       : new RecordParts(artifacts, name);
@@ -178,6 +179,12 @@ function superseded(name: string): CadreError {
 }
 
 /**
+ * An empty folder among the files of an encrypted journal. Earlier versions would skip the encrypted lines, run the
+ * rows again and remove the journal. They try to read this folder as a file, and fail.
+ */
+const BARRIER = '000000.jsonl';
+
+/**
  * One file for each writer. The writer of the last file owns the journal. A first line `#N` means that its
  * writer has read N characters of the earlier files. Readers ignore the rest of those files.
  */
@@ -187,7 +194,10 @@ class FileParts implements Parts {
   /** Text that goes before the next line. */
   private prefix = '';
 
-  constructor(private readonly folder: string) {}
+  constructor(
+    private readonly folder: string,
+    private readonly isEncrypted: boolean,
+  ) {}
 
   async read(): Promise<string> {
     let all = '';
@@ -241,12 +251,12 @@ class FileParts implements Parts {
 
   private async names(): Promise<string[]> {
     const names = await readdir(this.folder).catch(unlessMissing<string[]>([]));
-    return names.filter((name) => name.endsWith('.jsonl')).sort();
+    return names.filter((name) => name.endsWith('.jsonl') && name !== BARRIER).sort();
   }
 
   /** The names of a new file and of its folder are durable before the first line is. */
   private async create(): Promise<FileHandle> {
-    await mkdir(this.folder, { recursive: true });
+    await mkdir(this.isEncrypted ? join(this.folder, BARRIER) : this.folder, { recursive: true });
     for (let number = (await this.names()).length + 1; ; number += 1) {
       try {
         this.name = `${String(number).padStart(6, '0')}.jsonl`;

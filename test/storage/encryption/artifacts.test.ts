@@ -1,4 +1,4 @@
-import { appendFileSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, copyFileSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { checkEncryption } from '../../../src/cli/commands/doctor/encryption';
 import { type ArtifactStore, FileArtifactStore } from '../../../src/storage/artifact-store';
@@ -153,6 +153,15 @@ describe('a journal', () => {
     await expect(write(store(WRONG_KEY), 9)).rejects.toMatchObject(KEY_MISSING);
     expect(await write(store(NEW_KEY, OLD_KEY), 3)).toEqual([1, 2]);
     expect(await write(store(NEW_KEY, OLD_KEY))).toEqual([1, 2, 3]);
+  });
+
+  test('in files cannot be read by earlier versions, which read each entry of its folder', async () => {
+    const readAll = () =>
+      readdirSync(join(folder.path, NAME)).map((name) => readFileSync(join(folder.path, NAME, name)));
+    await write(open(), 1);
+    expect(readAll()).toHaveLength(1);
+    await write(open(OLD_KEY), 2);
+    expect(readAll).toThrow('EISDIR');
   });
 
   test.each(['~', '~AENBRFJFAQ'])(
