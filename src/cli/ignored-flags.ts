@@ -53,7 +53,7 @@ const RULES: readonly Rule[] = [
   { commands: ['log'], ignored: ['--follow', '--agent', '--type', '--step'], ...withFlag('tree') },
   {
     commands: ['log', 'state', 'why', 'diff'],
-    ignored: ['--follow', ...CONNECTION, ...TEAM],
+    ignored: ['--follow', '--address', '--cadre'],
     applies: readsOnlyFiles,
     reason: 'on a file',
   },

@@ -261,6 +261,19 @@ test.each([
   expect(jsonLines(forPrograms.stdout).length).toBeGreaterThan(0);
 });
 
+test('a configuration that cannot be loaded is an error only if --config names it', async () => {
+  folder.write('cadre.config.js', 'throw new Error("no database");');
+  try {
+    const found = await run('log', recorded('reassigned'));
+    expect(found).toMatchObject({ code: 0, stderr: expect.stringContaining('no database') as string });
+    const named = await run('log', recorded('reassigned'), '--config', 'cadre.config.js');
+    expect(named.code).toBe(2);
+    expect(named.stderr).not.toContain('no effect');
+  } finally {
+    folder.removeFile('cadre.config.js');
+  }
+});
+
 test('all commands reject an invalid file', async () => {
   const file = folder.write('none.json', '{"hello":1}');
   for (const args of [
