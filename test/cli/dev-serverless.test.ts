@@ -6,11 +6,13 @@ import { spawnSync } from 'node:child_process';
 import { CadreClient } from '../../src/client/cadre-client';
 import { connect } from '../../src/client/connection';
 import type { TaskHandle } from '../../src/client/task-handle';
+import { omitUndefined } from '../../src/core/omit-undefined';
 import { cacheFolder } from '../../src/storage/folders';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { fetchServerBinary, pickPort } from '../../src/workers/server';
 import { step } from '../support/agents';
 import { type CliProcess, ROOT, answers, jsonLines, sane, until } from '../support/cli';
+import { OLD_KEY } from '../support/encryption';
 import { HostedCli } from '../support/hosted-cli';
 import { longTest } from '../support/long';
 import { TemporaryFolder } from '../support/temporary-folder';
@@ -96,10 +98,14 @@ async function stop(dev: CliProcess): Promise<void> {
   expect(spawnSync('pgrep', ['-f', folder.path], { encoding: 'utf8' }).stdout).toBe('');
 }
 
-async function client(): Promise<CadreClient> {
+async function client(encryptionKeys?: string): Promise<CadreClient> {
   const temporal = await connect({ address, namespace: 'default', configured: true });
   const artifacts = new FileArtifactStore(join(folder.path, 'data', 'artifacts'));
-  const opened = new CadreClient(temporal, { cadre: 'shop', artifacts });
+  const opened = new CadreClient(temporal, {
+    cadre: 'shop',
+    artifacts,
+    ...omitUndefined({ encryptionKeys }),
+  });
   stops.push(() => opened.close());
   return opened;
 }
@@ -122,13 +128,16 @@ async function answer(task: TaskHandle): Promise<unknown> {
   return task.result();
 }
 
-longTest(
-  'a task runs in functions, which are invoked when there is work, and Ctrl-C ends everything',
-  async () => {
-    writeTeam('anna');
+longTest.each([
+  ['without keys', undefined],
+  ['with keys', OLD_KEY],
+])(
+  'a task runs in functions, which are invoked when there is work, and Ctrl-C ends everything, %s',
+  async (_name, keys) => {
+    writeTeam('anna', `encryptionKeys: ${JSON.stringify(keys)}`);
     const dev = await start('1');
     await until(() => lines(dev).some(({ invocation }) => invocation !== undefined));
-    const task = await asking(await client(), 'sale');
+    const task = await asking(await client(keys), 'sale');
     expect(await answer(task)).toEqual({ sell: 'anna: yes' });
     await stop(dev);
     const invocations = lines(dev).filter(({ invocation }) => invocation !== undefined);

@@ -28,11 +28,12 @@ export async function triggerOf(
   const isOpen = `(ExecutionStatus = "Running" OR CloseTime > "${new Date(since).toISOString()}")`;
   const isOfVersion = `TemporalWorkerDeploymentVersion = ${JSON.stringify(`${cadre}:${version}`)}`;
   const query = `TaskQueue = ${JSON.stringify(taskQueue(cadre))} AND ${isOfVersion} AND ${isOpen}`;
-  const triggers: Promise<Trigger | undefined>[] = [];
-  for await (const { workflowId, runId } of client.workflow.list({ query, pageSize: WORKFLOWS })) {
-    triggers.push(firstTrigger(client, { workflowId, runId }, since));
-    if (triggers.length === WORKFLOWS) break;
-  }
+  // The SDK's list decodes memos, and this client has no codecs or keys.
+  const request = { namespace: client.options.namespace, query, pageSize: WORKFLOWS };
+  const { executions } = await client.workflowService.listWorkflowExecutions(request);
+  const triggers = executions.map(({ execution }) =>
+    firstTrigger(client, { workflowId: execution?.workflowId ?? '', runId: execution?.runId ?? '' }, since),
+  );
   const found = (await Promise.all(triggers)).filter((trigger) => trigger !== undefined);
   return found.toSorted((one, other) => one.time - other.time)[0]?.text;
 }
