@@ -6,7 +6,8 @@ import type {
   WorkflowClientInterceptor,
 } from '@temporalio/client';
 import type { LoadedDataConverter } from '@temporalio/common';
-import { electionId } from '../../core/names';
+import { inputInvalid } from '../../core/failures';
+import { ELECTION_WORKFLOW, electionId } from '../../core/names';
 import { omitUndefined } from '../../core/omit-undefined';
 import { opaquePriority } from '../../core/opaque-names';
 import { type EncryptionKeys, type Keyring, openKeyring } from '../../storage/encryption/keyring';
@@ -57,7 +58,7 @@ export function extendClient(client: Client, options: TemporalExtensions, cadre:
     connection: withPlugins(original.connection, []),
     // The election has no user data. If a worker with a wrong key encrypted it, no worker could lead again.
     dataConverter: loadConverter(configured.dataConverter, keyring, electionId(cadre)),
-    ...(keyring === undefined ? {} : { interceptors: hidingTenants(configured.interceptors) }),
+    ...(keyring === undefined ? {} : { interceptors: guardingStarts(cadre, configured.interceptors) }),
   });
   extendedClients.set(extended, { original, extensions, keyring });
   return extended;
@@ -84,7 +85,12 @@ export function keyringFor(keys: EncryptionKeys | undefined): Keyring | undefine
 export function converterFor(extensions: TemporalExtensions): LoadedDataConverter {
   const { dataConverter, plugins = [], encryptionKeys } = extensions;
   const configured = configure(omitUndefined({ dataConverter }), plugins);
-  return loadConverter(configured.dataConverter, keyringFor(encryptionKeys));
+  const keyring = keyringFor(encryptionKeys);
+  const converter = loadConverter(configured.dataConverter, keyring);
+  // Readers of histories are faster without a codec.
+  return keyring || configured.dataConverter?.payloadCodecs?.length
+    ? converter
+    : { ...converter, payloadCodecs: [] };
 }
 
 /** Returns a view of `connection` with other plugins. The SDK applies them to its workers and clients. */
@@ -99,20 +105,31 @@ function configure(options: ClientOptions, plugins: readonly TemporalPlugin[]): 
   return plugins.reduce((before, plugin) => plugin.configureClient?.(before) ?? before, options);
 }
 
-const hideTenant: WorkflowClientInterceptor = {
-  startWithDetails(input, next) {
-    const { priority } = input.options;
-    return next(
-      priority ? { ...input, options: { ...input.options, priority: opaquePriority(priority) } } : input,
-    );
-  },
-};
+/** Hides the tenant of a new workflow, and keeps other workflows from using the id that is not encrypted. */
+function startGuard(cadre: string): WorkflowClientInterceptor {
+  return {
+    startWithDetails(input, next) {
+      const { priority, workflowId } = input.options;
+      if (workflowId === electionId(cadre) && input.workflowType !== ELECTION_WORKFLOW)
+        return Promise.reject(
+          inputInvalid('`id`', 'different from the id of the leader election', workflowId),
+        );
+      return next(
+        priority ? { ...input, options: { ...input.options, priority: opaquePriority(priority) } } : input,
+      );
+    },
+  };
+}
 
-function hidingTenants({ workflow = [], ...others }: ClientInterceptors = {}): ClientInterceptors {
+function guardingStarts(
+  cadre: string,
+  { workflow = [], ...others }: ClientInterceptors = {},
+): ClientInterceptors {
+  const guard = startGuard(cadre);
   return {
     ...others,
     workflow: Array.isArray(workflow)
-      ? [...workflow, hideTenant]
-      : { calls: [...(workflow.calls ?? []), () => hideTenant] },
+      ? [...workflow, guard]
+      : { calls: [...(workflow.calls ?? []), () => guard] },
   };
 }

@@ -57,6 +57,8 @@ export function hasEncoding({ metadata }: Payload, encoding: string): boolean {
 }
 
 async function encrypt(payload: Payload, keyring: Keyring): Promise<Payload> {
+  // The converter of an activity's client already encrypts, and readers remove only one layer.
+  if (hasEncoding(payload, ENCRYPTED)) return payload;
   const data = await keyring.seal(PayloadMessage.encode(payload).finish(), CIPHER_CONTEXT);
   return { metadata: { encoding: Buffer.from(ENCRYPTED) }, data };
 }
