@@ -6,6 +6,7 @@ import {
   walkGetWorkflowExecutionHistoryResponse,
 } from '@temporalio/common/lib/internal-non-workflow/index';
 import type { temporal } from '@temporalio/proto';
+import { CadreError } from '../../core/failures';
 import type { HistoryFact } from '../../core/history-facts';
 import { orAborted } from '../../core/or-aborted';
 import { isNotFound } from '../grpc-status';
@@ -116,8 +117,14 @@ async function retrieveExternal(
   page: temporal.api.workflowservice.v1.IGetWorkflowExecutionHistoryResponse,
 ): Promise<void> {
   const { externalStorage } = client.options.loadedDataConverter;
-  if (externalStorage)
-    await visit(page, walkGetWorkflowExecutionHistoryResponse, extstoreInboundOptions(externalStorage));
+  if (!externalStorage) return;
+  // SDK 1.28 no longer has this internal function.
+  if (typeof extstoreInboundOptions !== 'function')
+    throw new CadreError(
+      'SdkMismatch',
+      'Cadre cannot read histories with `dataConverter.externalStorage` and this version of the Temporal SDK. Use version 1.24',
+    );
+  await visit(page, walkGetWorkflowExecutionHistoryResponse, extstoreInboundOptions(externalStorage));
 }
 
 /** Yields the events of one run. */
