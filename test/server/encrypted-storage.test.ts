@@ -212,22 +212,26 @@ describe('in a folder', () => {
   batchTests(() => s3['folder'].path);
 });
 
-test('a step with a single attempt waits for its key, and then continues from its records', async () => {
-  const steps = [{ id: 'one', agent: 'clerk', instruction: 'secret-row-1' }];
-  const task = await clientWith(BOTH_KEYS).startSaga({ name: 'order', steps });
-  await runUntilEffect(OLD_KEY, 1);
-  let keys = NEW_KEY;
-  await withWorker(
-    () => keys,
-    async () => {
-      for await (const event of task.events({ follow: true })) {
-        if (event.type !== 'stepRefused') continue;
-        expect(event).toMatchObject({ breaker: 'encryption key', attemptsUsed: 0 });
-        keys = BOTH_KEYS;
-      }
-      expect(await task.result()).toEqual({ one: 'secret-answer-1' });
-    },
-  );
-  expect([keys, effects, model.calls.length]).toEqual([BOTH_KEYS, [1], 2]);
-  expect(secretsIn(folder.path)).toEqual([]);
-}, 300_000);
+longTest(
+  'a step with a single attempt waits for its key, and then continues from its records',
+  async () => {
+    const steps = [{ id: 'one', agent: 'clerk', instruction: 'secret-row-1' }];
+    const task = await clientWith(BOTH_KEYS).startSaga({ name: 'order', steps });
+    await runUntilEffect(OLD_KEY, 1);
+    let keys = NEW_KEY;
+    await withWorker(
+      () => keys,
+      async () => {
+        for await (const event of task.events({ follow: true })) {
+          if (event.type !== 'stepRefused') continue;
+          expect(event).toMatchObject({ breaker: 'encryption key', attemptsUsed: 0 });
+          keys = BOTH_KEYS;
+        }
+        expect(await task.result()).toEqual({ one: 'secret-answer-1' });
+      },
+    );
+    expect([keys, effects, model.calls.length]).toEqual([BOTH_KEYS, [1], 2]);
+    expect(secretsIn(folder.path)).toEqual([]);
+  },
+  300_000,
+);

@@ -6,6 +6,7 @@ import { type TemporalPlugin, defineAgent, defineTask } from '../../../src';
 import { checkExport } from '../../../src/client/history/export-check';
 import { fileSource } from '../../../src/client/history/history-file';
 import { TaskLog } from '../../../src/client/history/task-log';
+import { until } from '../../support/cli';
 import { all, key, useStage } from './stage';
 
 jest.setTimeout(120_000);
@@ -114,9 +115,9 @@ test('plugins and interceptors reach every worker and the client, and cannot rem
   await stage.worker({ ...extensions, leadership: 'elected' });
   const task = await stage.client(extensions).start('shout', 'hi');
   expect(await task.result()).toBe('HI AGAIN');
-  expect([...calls]).toEqual(
-    expect.arrayContaining(['start', 'upper', 'queue', 'queue.leader', 'queue.breakers', 'queue.candidates']),
-  );
+  // The task does not wait for the election.
+  const expected = ['start', 'upper', 'queue', 'queue.leader', 'queue.breakers', 'queue.candidates'];
+  await until(() => expected.every((call) => calls.has(call)));
   const history = await stage.client().temporal.workflow.getHandle(task.id).fetchHistory();
   expect(JSON.stringify(history)).not.toContain(Buffer.from('bound').toString('base64'));
 });
