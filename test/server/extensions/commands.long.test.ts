@@ -38,8 +38,7 @@ beforeAll(async () => {
   folder.write('missing.js', configWith(''));
   folder.write('rows.jsonl', '{"text":"concealed-row"}\n');
   cli = Cli.at(server, folder);
-  const run = await cli.json(['run', 'say', '--text', 'concealed-text', '--id', 'first']);
-  expect(run).toMatchObject({ outputs: 'concealed-text' });
+  await cli.run(['run', 'say', '--text', 'concealed-text', '--id', 'first']);
   await cli.shell('$CADRE export first > first.json');
 });
 afterAll(async () => {

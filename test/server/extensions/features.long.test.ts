@@ -108,7 +108,7 @@ test('a compensation waits for a worker with the key', async () => {
   await until(async () => (await count(task, 'compensationScheduled')) >= 3);
   await stopWithout();
   await stage.worker({ ...RIGHT, roles: ['agents'] });
-  await expect(task.result()).rejects.toThrow();
+  await expect(task.result()).rejects.toThrow(/cancel/i);
   expect([undone, await count(task, 'compensationFailed')]).toEqual([[1], 0]);
 });
 
