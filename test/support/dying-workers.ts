@@ -24,11 +24,11 @@ export function dyingAtRecords(folder: string): string {
   const { record } = FileArtifactStore.prototype;
   // Only records of calls of models have a usage.
   const isMeant = (name, content) =>
-    /^calls\\/.*\\/\\d{6}-[0-9a-f]{64}$/.test(name) &&
+    /(^|\\/)calls\\/.*\\/\\d{6}-[0-9a-f]{64}$/.test(name) &&
     what === ('usage' in JSON.parse(Buffer.from(content)) ? 'model' : 'tool');
   const isFirst = (name) => {
     try {
-      writeFileSync(join(${JSON.stringify(folder)}, 'died-' + name.replaceAll('/', '-')), '', { flag: 'wx' });
+      writeFileSync(join(${JSON.stringify(folder)}, 'died-' + name.replace(/.*calls\\//, '').replaceAll('/', '-')), '', { flag: 'wx' });
       return true;
     } catch {
       return false;

@@ -10,6 +10,7 @@ import { CadreWorker, type CadreWorkerOptions } from '../../src/workers/cadre-wo
 import { installRuntime } from '../../src/workers/runtime';
 import { type DevServer, startDevServer } from './dev-server';
 import { omitUndefined } from '../../src/core/omit-undefined';
+import { encryptArtifacts } from '../../src/storage/encryption/encrypt-artifacts';
 
 /** A team on a real server, for tests in which the time-skipping test server behaves differently. */
 export interface ServerCadre {
@@ -42,7 +43,8 @@ export async function startServerCadre(
   installRuntime('ERROR');
   const server = await startDevServer(options);
   const folder = await mkdtemp(join(tmpdir(), 'cadre-server-test-'));
-  const artifacts = new FileArtifactStore(folder);
+  // Worker and client keep a store that is already wrapped, so a spy on it sees both.
+  const artifacts = encryptArtifacts(new FileArtifactStore(folder), undefined);
   const temporal = await connect({ address: server.address, namespace: server.namespace, configured: true });
   const connection = await NativeConnection.connect({ address: server.address });
   const worker = await CadreWorker.create({
