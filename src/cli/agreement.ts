@@ -12,7 +12,7 @@ import type { Output } from './output';
 import type { Session } from './session';
 
 /** Time limit for the replicas to agree, and the interval between two checks, in ms. */
-const TIME_LIMIT = 2000;
+const TIME_LIMIT = 5000;
 const INTERVAL = 250;
 
 /** Result of the last check within {@link TIME_LIMIT}. */
@@ -24,7 +24,7 @@ export interface Agreement extends KnowledgeCheck {
 }
 
 /**
- * Waits until all replicas have the same knowledge, for 2 s at most. Returns undefined if `task` has sent
+ * Waits until all replicas have the same knowledge, for 5 s at most. Returns undefined if `task` has sent
  * nothing to its agents, or if there is no answer in time. Never rejects.
  */
 export async function agreementAfter(

@@ -84,7 +84,7 @@ test('the wait ends at its limit, even if garbage is collected in the meantime',
     // A weakly referenced signal is collected only after its turn of the event loop.
     await new Promise((resolve) => setImmediate(resolve));
     collectGarbage();
-    await jest.advanceTimersByTimeAsync(2000);
+    await jest.advanceTimersByTimeAsync(5000);
     expect(await finding).toMatchObject({ agree: false, crdts: [] });
   } finally {
     jest.useRealTimers();

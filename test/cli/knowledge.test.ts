@@ -246,7 +246,7 @@ describe('while a replica cannot be reached by the others', () => {
     expect(replicas.find(({ member }) => member === 'judge')?.lacks).toEqual({ hermit: 2 });
   });
 
-  test('a run waits at most 2 s after its result, which is not in its duration, and succeeds', async () => {
+  test('a run waits at most 5 s after its result, which is not in its duration, and succeeds', async () => {
     const file = cli.folder.write('third.json', JSON.stringify({ steps: [judges('free')] }));
     const began = Date.now();
     const third = cli.follow(['run', 'a goal', '--id', 'third', '--plan', file, '--json']);
@@ -261,7 +261,7 @@ describe('while a replica cannot be reached by the others', () => {
     expect(elapsed).toBeLessThanOrEqual(done);
     expect(knowledge.agree).toBe(false);
     expect(knowledge.waited).toBeGreaterThan(1000);
-    expect(knowledge.waited).toBeLessThan(3000);
+    expect(knowledge.waited).toBeLessThan(6000);
     expect(ended.stderr).toMatch(
       /\n {2}The agents are still exchanging what they learnt \(see `cadre knowledge --check`\)\.\n$/,
     );
