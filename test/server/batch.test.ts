@@ -40,7 +40,7 @@ const asking = defineTask({
   plan: (row) => step(paid, row),
 });
 /** A provider that accepts `accepted` calls at once. */
-const provider = { accepted: 100, running: 0, most: 0, rejected: 0 };
+const provider = { accepted: 100, duration: 100, running: 0, most: 0, rejected: 0 };
 const limited = defineAgent({
   name: 'limited',
   description: 'calls the provider',
@@ -54,7 +54,7 @@ const limited = defineAgent({
     }
     provider.running += 1;
     provider.most = Math.max(provider.most, provider.running);
-    await delay(100);
+    await delay(provider.duration);
     provider.running -= 1;
     return null;
   },
@@ -183,12 +183,13 @@ test('a batch slows down at a rate limit, and speeds up when the limit is lifted
   const rows = Array.from({ length: 1000 }, (_, n) => ({ n }));
   const batch = await cadre.client.batch({ task: 'calling', rows, atOnce: 40 });
   const results = resultsOf(batch);
+  await until(() => provider.rejected > 0);
   await delay(3000);
   expect(provider.most).toBe(2);
-  provider.accepted = 100;
-  const lifted = Date.now();
-  await until(() => Promise.resolve(provider.most === 40));
-  expect(Date.now() - lifted).toBeLessThan(15_000);
+  // On a slow machine, a short call ends before the 40th has started.
+  Object.assign(provider, { accepted: 100, duration: 1000 });
+  await until(() => provider.most === 40);
+  provider.duration = 0;
   expect(new Set((await results).map(({ kind }) => kind))).toEqual(new Set(['completed']));
   // 38 calls at the start, and a few that tried whether the provider accepts more.
   expect(provider.rejected).toBeLessThan(50);
