@@ -10,7 +10,7 @@ let team: CliTeam;
 
 beforeAll(async () => {
   cli = await CliStage.start();
-  team = new CliTeam(cli.folder);
+  team = new CliTeam(cli.folder, { heartbeatTimeout: '10s' });
 });
 
 afterAll(() => cli.close());

@@ -16,7 +16,7 @@ let cli: CliStage;
 let team: CliTeam;
 beforeAll(async () => {
   cli = await CliStage.start();
-  team = new CliTeam(cli.folder);
+  team = new CliTeam(cli.folder, { heartbeatTimeout: '10s' });
   team.plan('plan', ...PLAN);
   await cli.worker();
   await cli.run(['run', 'try it', '--plan', 'plan.json', '--id', 'tried', '--detach', '--no-worker']);

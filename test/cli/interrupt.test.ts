@@ -12,7 +12,7 @@ let team: CliTeam;
 
 beforeAll(async () => {
   cli = await CliStage.start();
-  team = new CliTeam(cli.folder);
+  team = new CliTeam(cli.folder, { heartbeatTimeout: '10s' });
 });
 
 afterEach(() => cli.stop());

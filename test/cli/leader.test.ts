@@ -13,7 +13,7 @@ let client: CadreClient;
 
 beforeAll(async () => {
   cli = await CliStage.start();
-  team = new CliTeam(cli.folder);
+  team = new CliTeam(cli.folder, { lease: '10 s' });
   client = await cli.client();
 });
 

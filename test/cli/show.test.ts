@@ -10,7 +10,7 @@ let worker: CliProcess;
 
 beforeAll(async () => {
   cli = await CliStage.start();
-  team = new CliTeam(cli.folder);
+  team = new CliTeam(cli.folder, { heartbeatTimeout: '10s' });
   worker = await cli.worker();
 });
 

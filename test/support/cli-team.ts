@@ -12,6 +12,14 @@ export interface LedgerLine {
   readonly pid: number;
 }
 
+/** Time limits of a team. The defaults suit tests that kill a worker, but a busy machine can exceed them. */
+export interface TeamLimits {
+  /** Default 1 s. */
+  readonly heartbeatTimeout?: string;
+  /** Lease of the leader. Default 1.5 s. */
+  readonly lease?: string;
+}
+
 /**
  * Configuration file for worker processes, with these agents:
  * - `echo` returns its input.
@@ -23,9 +31,12 @@ export class CliTeam {
   readonly config: string;
   private readonly ledger: string;
 
-  constructor(private readonly folder: TemporaryFolder) {
+  constructor(
+    private readonly folder: TemporaryFolder,
+    limits: TeamLimits = {},
+  ) {
     this.ledger = join(folder.path, 'ledger.jsonl');
-    this.config = folder.write('cadre.config.js', source(folder.path, this.ledger));
+    this.config = folder.write('cadre.config.js', source(folder.path, this.ledger, limits));
     appendFileSync(this.ledger, '');
   }
 
@@ -48,7 +59,7 @@ export class CliTeam {
   }
 }
 
-function source(folder: string, ledger: string): string {
+function source(folder: string, ledger: string, { heartbeatTimeout = '1s', lease }: TeamLimits): string {
   return `
 const { appendFileSync, existsSync } = require('node:fs');
 const { join } = require('node:path');
@@ -65,7 +76,7 @@ const make = (name, act, policy = {}) =>
     description: 'the agent ' + name,
     input: anything,
     output: anything,
-    policy: { heartbeatTimeout: '1s', retry: { initialInterval: '100ms', maximumAttempts: 5 }, ...policy },
+    policy: { heartbeatTimeout: '${heartbeatTimeout}', retry: { initialInterval: '100ms', maximumAttempts: 5 }, ...policy },
     async act(input, context) {
       write('began', context);
       const output = await act(input, context);
@@ -85,6 +96,7 @@ const gate = async (_input, context, deaf = false) => {
 };
 module.exports = defineConfig({
   embedded: false,
+  lease: ${JSON.stringify(lease)},
   agents: [
     make('echo', (input) => input),
     make('gate', gate),
