@@ -231,6 +231,9 @@ describe('after some tasks', () => {
     expect(ended.stderr).toMatch(
       /Asked judge to send judge's knowledge to the other replicas, and to leave\.\n✓ judge has left cadre/,
     );
+    // The server lists a replica for a moment after its end.
+    const listed = new TemporalReplicas(client.temporal, 'cadre');
+    await until(async () => !(await listed.members()).includes('judge'));
     const [list, shown, known, decisions] = await Promise.all([
       run('agents'),
       run('agent', 'judge'),

@@ -11,7 +11,7 @@ beforeAll(async () => {
   cli.folder.install('zod');
   cli.folder.write(
     'cadre.config.ts',
-    `import { writeFileSync } from 'node:fs';
+    `import { existsSync, writeFileSync } from 'node:fs';
     import { setTimeout } from 'node:timers/promises';
     import { defineAgent, defineConfig, defineTask, step } from 'cadre';
     import { z } from 'zod';
@@ -22,6 +22,7 @@ beforeAll(async () => {
     });
     const slow = agent('slow', async ({ n }) => {
       writeFileSync('started', String(n));
+      while (!existsSync('interrupted-' + n)) await setTimeout(20);
       await setTimeout(2000);
       return n;
     });
@@ -79,6 +80,7 @@ test('Ctrl-C says whether the batch continues elsewhere, and rows that end meanw
   const alone = cli.start(args);
   await until(() => existsSync(join(cli.folder.path, 'started')));
   alone.kill('SIGINT');
+  cli.folder.write('interrupted-1', '');
   expect((await alone.ended).stdout).toMatch(
     /Stopped\. To continue, run the same command again\..*\n.*cadre cancel waiting/,
   );
@@ -91,6 +93,7 @@ test('Ctrl-C says whether the batch continues elsewhere, and rows that end meanw
   const second = cli.start(args);
   await second.says(/batch {3}waiting/);
   second.kill('SIGINT');
+  cli.folder.write('interrupted-2', '');
   expect((await second.ended).stdout).toMatch(
     /the batch continues on other workers.*\n.*cadre cancel waiting/,
   );

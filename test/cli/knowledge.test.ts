@@ -204,6 +204,10 @@ describe('after a task with knowledge', () => {
     const lines = watching.stdout.trimEnd().split('\n');
     expect(new Set(lines.map((line) => line.slice(12))).size).toBe(lines.length);
     expect(lines).toEqual(lines.map(() => expect.stringMatching(/^\d\d:\d\d:\d\d\.\d{3} {2}\S/) as string));
+    // The two watches poll independently.
+    await until(() =>
+      jsonLines<KnowledgeStatus>(watchingJson.stdout).some(({ crdts }) => crdts.length === 6),
+    );
     const counts = jsonLines<KnowledgeStatus>(watchingJson.stdout).map(({ crdts }) => crdts.length);
     expect(counts[0]).toBe(0);
     expect(counts).toContain(6);
@@ -223,9 +227,8 @@ describe('while a replica cannot be reached by the others', () => {
       decisions: [],
       operations,
     });
-    await until(async () =>
-      (await client.checkKnowledge()).replicas.some(({ member }) => member === 'hermit'),
-    );
+    // The server may list the replica before it has processed the message.
+    await until(async () => (await client.checkKnowledge()).replicas.some(({ lacks }) => 'hermit' in lacks));
   });
 
   test('--check exits with 1, and shows how much each replica lacks', async () => {

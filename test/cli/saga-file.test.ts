@@ -55,6 +55,15 @@ function saga(name: string, ...lines: string[]): string {
   return `${name}.yaml`;
 }
 
+/** Waits for the server's list, which is about a second behind. */
+function listedAsCompleted(task: string): Promise<void> {
+  return until(async () =>
+    jsonLines((await cli.run(['list', '--json'])).stdout).some(
+      ({ id, status }) => id === task && status === 'completed',
+    ),
+  );
+}
+
 describe('cadre saga check', () => {
   const offline = { TEMPORAL_ADDRESS: '127.0.0.1:1' };
 
@@ -284,6 +293,7 @@ describe('cadre saga run', () => {
     expect(ended.code).toBe(0);
     cli.folder.removeFile('mended');
     expect(existsSync(join(cli.folder.path, 'mended'))).toBe(false);
+    await listedAsCompleted('forward');
     expect(
       jsonLines((await cli.run(['list', '--needs-attention', '--json'])).stdout).map(({ id }) => id),
     ).not.toContain('forward');
@@ -299,6 +309,7 @@ describe('cadre saga run', () => {
     const file = saga('tried', '  - { id: a, agent: flaky, policy: { retry: { maximumAttempts: 3 } } }');
     expect((await cli.run(['saga', 'run', file, '--id', 'tried'])).code).toBe(0);
     expect((await cli.run(['saga', 'show', 'tried'])).stdout).toMatch(/↑ a +flaky +- +completed +2 +/);
+    await listedAsCompleted('tried');
     expect(jsonLines((await cli.run(['list', '--json'])).stdout)).toContainEqual(
       expect.objectContaining({ id: 'tried', goal: 'tried', status: 'completed' }),
     );

@@ -95,5 +95,7 @@ test('a failed compensation waits, and can be found, shown and resolved', async 
   sane(show);
   expect(show.stdout).toMatch(/^trip {2}failed and undone/);
   expect(show.stdout).toMatch(/Step "flight" \(broken\) failed: no flight/);
+  // The server's list is about a second behind.
+  await until(async () => !(await cli.run(['list', '--needs-attention'])).stdout.includes('waits: hotel'));
   expect(jsonLines((await cli.run(['list', '--needs-attention', '--json'])).stdout)).toEqual([]);
 });

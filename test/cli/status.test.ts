@@ -27,6 +27,8 @@ beforeAll(async () => {
 afterAll(() => cli.close());
 
 const PARTS = ['leader', 'workers', 'breakers', 'agents', 'open', 'attention'] as const;
+/** On a busy machine, a part may exceed the default time limit of 1 s. */
+const PATIENT = { timeLimit: 30_000 };
 
 async function status(...args: string[]): Promise<Ended> {
   const ended = await cli.run(['status', ...args]);
@@ -92,11 +94,12 @@ describe('of a busy team', () => {
     );
     await client.operateBreaker('depot', 'isolate', 'the depot moves');
     await client.operateBreaker('model', 'trip', 'by hand it is');
-    await until(async () => read((await client.status()).attention).length === 2);
-    await until(async () => read((await client.status()).breakers).length === 2);
+    await until(async () => read((await client.status(PATIENT)).attention).length === 2);
+    await until(async () => read((await client.status(PATIENT)).breakers).length === 2);
+    await until(async () => read((await client.status(PATIENT)).open).tasks === 1);
     await until(async () => (await client.task('gated').pending()).some((one) => one.kind === 'started'));
     // The server's count of waiting work is about a second old.
-    await until(async () => read((await client.status()).workers).waiting.length === 0);
+    await until(async () => read((await client.status(PATIENT)).workers).waiting.length === 0);
   });
 
   test('the leader, the workers and the progress of open tasks are shown', async () => {
@@ -137,7 +140,7 @@ describe('of a busy team', () => {
   });
 
   test('a breaker has the same state as in its own command', async () => {
-    const [{ breakers }, asked] = await Promise.all([client.status(), client.breakers()]);
+    const [{ breakers }, asked] = await Promise.all([client.status(PATIENT), client.breakers()]);
     const states = read(breakers).map(({ key, state }) => [key, state]);
     const byKey = asked.toSorted((a, b) => (a.key < b.key ? -1 : 1));
     expect(states).toEqual(byKey.map(({ key, state }) => [key, state]));
@@ -160,7 +163,7 @@ describe('of a busy team', () => {
     const gone = worker.pid;
     worker.kill('SIGKILL');
     await worker.ended;
-    const now = await client.status();
+    const now = await client.status(PATIENT);
     for (const part of PARTS) expect(now[part].kind).toBe('read');
     const { code, stdout } = await statusIn();
     expect(code).toBe(0);

@@ -592,6 +592,7 @@ browserTest(
     }
     await press(page, 'Fork from here');
     await dialog.getByLabel('Change a step').selectOption('pay');
+    await dialog.getByRole('listitem').filter({ hasText: 'were not undone: pay, mail.' }).waitFor();
     expect(await dialog.getByRole('listitem').allInnerTexts()).toEqual([
       'Reuses the outputs of 1 completed step: quote.',
       'Runs 4 steps: room, pay, mail, ship.',
