@@ -132,8 +132,9 @@ test('a failed row does not affect others, and runs again without its completed 
     return found;
   };
   // The server lists the end of the last run after a moment.
-  await until(async () => (await summaries())[0]?.rows !== undefined);
-  expect(await summaries()).toMatchObject([{ kind: 'batch', rows: { completed: 3, failed: 1, tasks: 0 } }]);
+  let listed: TaskSummary[] = [];
+  await until(async () => (listed = await summaries())[0]?.rows?.completed === 3);
+  expect(listed).toMatchObject([{ kind: 'batch', rows: { completed: 3, failed: 1, tasks: 0 } }]);
 });
 
 test('a row whose agent asks a person continues as a task, and its result comes last', async () => {
@@ -172,8 +173,8 @@ test('a batch stops at its budget, and continues with a larger one without payin
   const results = await resultsOf(batch);
   expect(results.map(({ kind }) => kind)).toEqual(rows.map(() => 'completed'));
   expect(results[0]?.usage).toEqual([ONE_CALL]);
-  // The server lists the batch as ended after a moment.
-  await until(async () => (await cadre.client.cost()).costs.length > 0);
+  // The server lists the end of the second run after a moment. The first run made only 4 calls.
+  await until(async () => ((await cadre.client.cost()).costs[0]?.calls ?? 0) >= 10);
   const { costs } = await cadre.client.cost();
   expect(costs).toMatchObject([{ key: 'paid', calls: 10, tokens: 120 }]);
 });

@@ -37,7 +37,7 @@ module.exports = defineConfig({
       root: ${JSON.stringify(folder)},
       cwd: (_input, { step }) => step,
       exitCodes: { final: [3] },
-      policy: { heartbeatTimeout: '1s', retry: { initialInterval: '10ms', maximumAttempts: 5 } },
+      policy: { retry: { initialInterval: '10ms', maximumAttempts: 5 } },
     }),
   ],
 });

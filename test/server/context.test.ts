@@ -199,6 +199,7 @@ test('costs and budgets are shown by tenant', async () => {
   const calls = async (): Promise<Record<string, number>> =>
     Object.fromEntries((await client.cost({ by: 'tenant' })).costs.map((cost) => [cost.key, cost.calls]));
   await until(async () => (await calls())['initech'] === 3);
+  await until(async () => ((await calls())['(none)'] ?? 0) > 0);
   expect(await calls()).toMatchObject({ '(none)': 1 });
   expect((await cli.run(['cost', '--by', 'tenant'])).stdout).toMatch(/initech +3 /);
   expect((await cli.run(['budget', 'tenant.initech'])).stdout).toMatch(/tenant "initech"[^]*calls +100 +3 /);

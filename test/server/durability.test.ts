@@ -23,6 +23,9 @@ afterAll(() => cli.close());
 
 const startWorker = (...more: string[]): Promise<CliProcess> => cli.worker('--config', team.config, ...more);
 
+/** With the team's heartbeat timeout of 1 s, a busy machine would repeat steps. */
+const PATIENT = { heartbeatTimeout: 5000 };
+
 /** Starts a task with `first`, then two concurrent gates, then `last`. The ids start with `name`. */
 function startTask(name: string): Promise<TaskHandle> {
   const id = (part: string): string => `${name}-${part}`;
@@ -34,7 +37,7 @@ function startTask(name: string): Promise<TaskHandle> {
         step(id('gate'), 'gate', { needs: [id('first')] }),
         step(id('other'), 'gate', { needs: [id('first')] }),
         step(id('last'), 'echo', { input: [{ $output: id('gate') }, { $output: id('other') }] }),
-      ],
+      ].map((one) => ({ ...one, policy: PATIENT })),
     },
   });
 }
@@ -105,7 +108,8 @@ longTest(
 
 test('a step with one attempt is handed back, not lost, if its worker is stopped properly', async () => {
   const worker = await startWorker('--grace', '0');
-  const task = await client.start({ goal: 'hand back', plan: { steps: [step('handed', 'gate-once')] } });
+  const steps = [{ ...step('handed', 'gate-once'), policy: { heartbeatTimeout: 30_000 } }];
+  const task = await client.start({ goal: 'hand back', plan: { steps } });
   await until(() => team.has('began', 'handed'));
   worker.kill('SIGTERM');
   expect((await worker.ended).code).toBe(0);

@@ -6,6 +6,7 @@ import type { LoggedTaskEvent } from '../../src/core/task/projection';
 import type { Script, ScriptedModel } from '../../src/testing/scripted-model';
 import { startModel } from '../models/scripted';
 import { agent } from '../support/agents';
+import { until } from '../support/cli';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
 
 const described = { description: 'an agent', instructions: 'Do what the step says.' } as const;
@@ -88,7 +89,8 @@ test('a provider can ask for a pause, and no attempt is used up', async () => {
 test('a provider that is down opens the breaker of its model, and the fallback runs the step', async () => {
   const task = await start(() => ({ kind: 'error', status: 529 }), one('relying'));
   expect(await task.result()).toEqual({ one: 'without a model' });
-  expect((await cadre.client.breaker('openai/overloaded')).kind).toBe('open');
+  // The step does not wait for the worker's report to the shared breaker.
+  await until(async () => (await cadre.client.breaker('openai/overloaded')).kind === 'open');
 });
 
 test('a rejected request ends the step at the first call', async () => {

@@ -15,6 +15,8 @@ import { logOf } from '../support/team-processes';
 
 /** Number of calls in the conversation of `taker`. A worker is killed at each. */
 const CALLS = rounds(2, 10);
+/** In ms. A missed heartbeat repeats a call, but each kill costs this long. */
+const HEARTBEAT_TIMEOUT = rounds(5000, 1000);
 
 let model: ScriptedModel;
 let cli: CliStage;
@@ -60,7 +62,7 @@ const agent = (name, tools) => modelAgent({
   model: 'compatible/scripted',
   instructions: 'Do as you are told.',
   tools,
-  policy: { heartbeatTimeout: '1s', retry: { initialInterval: '10ms', backoffCoefficient: 1, maximumAttempts: 50 } },
+  policy: { heartbeatTimeout: ${HEARTBEAT_TIMEOUT}, retry: { initialInterval: '10ms', backoffCoefficient: 1, maximumAttempts: 50 } },
 });
 const question = { name: 'refund', question: 'Refund 120 dollars?', options: ['yes', 'no'] };
 module.exports = defineConfig({

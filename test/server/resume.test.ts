@@ -16,7 +16,7 @@ import { type ServerCadre, startServerCadre } from '../support/server-cadre';
 /** Maximum duration of an attempt. After a terminate, a resume waits this long for running attempts. */
 const START_TO_CLOSE = 1000;
 /** The same for a step whose resume must still wait when the test checks it, even on a busy machine. */
-const LONG_START_TO_CLOSE = 4000;
+const LONG_START_TO_CLOSE = 10_000;
 const LONG_STEP = { policy: { startToClose: LONG_START_TO_CLOSE } };
 const STEPS = ['a', 'b', 'c', 'd', 'e'];
 /** `npm test` uses every third one: both kinds, both sides, the first and the last step. */
@@ -398,7 +398,7 @@ test.concurrent('the longest possible id in any script can be resumed', async ()
 
 test.concurrent('a lock stays held after a terminate, and is free when the resume has ended', async () => {
   const id = 'locked';
-  await begin(id, [worker('a', { holdAt: 'after-act-a' })], { lock: 'order-42' });
+  await begin(id, [worker('a', { holdAt: 'after-act-a' }, LONG_STEP)], { lock: 'order-42' });
   await until(() => arrived.has(`${id} after-act-a`));
   await terminate(id);
   expect(await client.lockHolder('order-42')).toMatchObject({ holder: { workflowId: id } });

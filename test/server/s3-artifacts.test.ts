@@ -42,7 +42,7 @@ module.exports = defineConfig({
     defineAgent({
       ...about,
       name: 'caller',
-      policy: { heartbeatTimeout: '2s', retry: { initialInterval: '10ms' } },
+      policy: { retry: { initialInterval: '10ms' } },
       async act(_input, { calls, attempt }) {
         const by = [];
         for (const call of [1, 2, 3]) {

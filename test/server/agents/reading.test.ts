@@ -6,7 +6,7 @@ import { until } from '../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 
 /** Maximum time that gossip takes on a busy machine, in ms. */
-const PATIENCE = 20_000;
+const PATIENCE = 60_000;
 
 let cadre: ServerCadre;
 beforeAll(async () => {

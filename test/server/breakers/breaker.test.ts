@@ -107,7 +107,11 @@ beforeAll(async () => {
       throw ApplicationFailure.nonRetryable('no', 'Broken');
     }),
     agent('voter', provider('voter').act, { policy: lasting('voter') }),
-    agent('yes', () => ({ choice: 'yes' })),
+    // Votes only after the refusal, because a majority ends the vote.
+    agent('yes', async (_input, { task }) => {
+      await until(async () => (await ofType(cadre.client.task(task), 'ballotRefused')).length > 0);
+      return { choice: 'yes' };
+    }),
   ]);
 });
 afterAll(() => cadre.close());
@@ -222,7 +226,7 @@ test.concurrent('the wait is a timer with the names of the step and the breaker'
 
 test.concurrent('a call waits as long as its provider asks, uses up no attempt, and pauses others with the same key', async () => {
   const slowed = provider('slowed');
-  slowed.next = () => status(429, { 'retry-after': '5' });
+  slowed.next = () => status(429, { 'retry-after': '10' });
   const task = await start('slowed');
   await seen(task, 'stepRefused');
   const other = await start('slowed-too');
@@ -230,8 +234,8 @@ test.concurrent('a call waits as long as its provider asks, uses up no attempt, 
   const [mine] = await ofType(task, 'stepRefused');
   const [others] = await ofType(other, 'stepRefused');
   expect(mine).toMatchObject({ why: 'paced', attemptsUsed: 0 });
-  expect(mine?.retryAfter).toBeGreaterThanOrEqual(5000);
-  expect(mine?.retryAfter).toBeLessThanOrEqual(5500);
+  expect(mine?.retryAfter).toBeGreaterThanOrEqual(10_000);
+  expect(mine?.retryAfter).toBeLessThanOrEqual(11_000);
   expect(others).toMatchObject({ why: 'paced', agent: 'slowed-too' });
   const [, ...again] = slowed.attempts;
   expect(again.map(({ attempt }) => attempt)).toEqual([1, 1]);

@@ -197,7 +197,7 @@ async function accountOf(task: TaskHandle) {
 
 /** Returns the account when it has no reservations left. */
 async function settledAccount(task: TaskHandle) {
-  await until(async () => (await accountOf(task)).state.reserved.tokens === 0, 10_000);
+  await until(async () => (await accountOf(task)).state.reserved.tokens === 0);
   return (await accountOf(task)).state;
 }
 
@@ -314,7 +314,7 @@ test('if two people continue a task at the same time, the higher budget applies,
 
 test('the budget of a running task can be raised, but not lowered', async () => {
   const task = await start({ calls: 5, tokens: 100 }, step('one', {}, 'slow'));
-  await until(async () => (await task.pending()).some(({ kind }) => kind === 'started'), 10_000);
+  await until(async () => (await task.pending()).some(({ kind }) => kind === 'started'));
   await expect(task.resume({ budget: { wallTime: '1h' } })).rejects.toMatchObject({ type: 'InputInvalid' });
   expect((await task.resume({ budget: { calls: 7 } })).id).toBe(task.id);
   expect((await accountOf(task)).state).toMatchObject({ limits: { calls: 7, tokens: 100 }, revision: 1 });
@@ -324,7 +324,7 @@ test('the budget of a running task can be raised, but not lowered', async () => 
   });
   await task.resume({ budget: { tokens: 200 } });
   expect((await accountOf(task)).state).toMatchObject({ limits: { calls: 7, tokens: 200 }, revision: 2 });
-  await until(async () => (await accountOf(task)).task?.running === true, 10_000);
+  await until(async () => (await accountOf(task)).task?.running === true);
   await task.cancel();
   await failureOf(task);
 });
@@ -431,9 +431,11 @@ test('an agent cannot exceed its daily budget over all tasks', async () => {
   });
   // The task's reservation for a call that its agent could not make has been released.
   expect((await settledAccount(two)).used).toMatchObject({ tokens: 10, calls: 1 });
-  const listed = (await cadre.client.budgets()).map(({ account }) => account);
-  await until(async () => (await cadre.client.budgets()).length > 1, 10_000);
-  expect(listed).toContain(agentAccount('frugal'));
+  // The server lists a new account after a moment.
+  await until(async () => {
+    const listed = (await cadre.client.budgets()).map(({ account }) => account);
+    return listed.length > 1 && listed.includes(agentAccount('frugal'));
+  });
 });
 
 test('a task without a budget asks no account', async () => {
