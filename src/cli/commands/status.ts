@@ -14,11 +14,8 @@ interface StatusFlags extends CommonFlags {
 }
 
 const LABEL_WIDTH = 9;
-/**
- * Time limit in ms for each part during a watch. It may be long, because the user does not wait for an
- * answer.
- */
-const WATCH_TIME_LIMIT = 3000;
+/** Time limit in ms for each part. The client's default is too short for a new connection to a busy server. */
+const TIME_LIMIT = 3000;
 
 export function statusCommand(program: Command, execute: Execute): void {
   withCommonOptions(
@@ -34,7 +31,7 @@ export function statusCommand(program: Command, execute: Execute): void {
 async function show(flags: CommonFlags, output: Output): Promise<number> {
   const session = await openSession(flags);
   try {
-    const status = await session.client.status(optionsOf(session.config));
+    const status = await session.client.status({ ...optionsOf(session.config), timeLimit: TIME_LIMIT });
     output.value(valueOf(status));
     write(status, output);
     return isUnread(status) ? EXIT.failed : EXIT.done;
@@ -45,7 +42,7 @@ async function show(flags: CommonFlags, output: Output): Promise<number> {
 
 async function watch(flags: CommonFlags, output: Output): Promise<number> {
   const changeLines = new ChangeLines();
-  const options = { ...optionsOf(await configOf(flags)), timeLimit: WATCH_TIME_LIMIT };
+  const options = { ...optionsOf(await configOf(flags)), timeLimit: TIME_LIMIT };
   return watchUntilInterrupted(flags, output, {
     changes: (client, signal) => client.watchStatus({ ...options, signal }),
     onChange(status) {
