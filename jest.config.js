@@ -15,8 +15,8 @@ module.exports = {
   testSequencer: '<rootDir>/scripts/test-order.js',
   // Only ends tests that hang. No test may depend on the speed of the machine.
   testTimeout: 120_000,
-  // Tests mostly wait for servers and processes, so two cores take three files at once.
-  maxWorkers: 3,
+  // A file runs several servers and processes. With three files on two cores, leases and heartbeats expire.
+  maxWorkers: 2,
   // Jest keeps memory of earlier files, and collecting garbage then takes longer than a new worker.
   workerIdleMemoryLimit: '400MB',
   // Limits `test.concurrent` in one file. Such tests mostly wait.
