@@ -7,6 +7,7 @@ import { step } from '../../../src/activities/tasks/step';
 import { modelOfFile } from '../../models/scripted';
 import { until } from '../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
+import { longTest } from '../../support/long';
 
 const provider = modelOfFile();
 const input = z.object({ model: z.string(), maximumAttempts: z.number() });
@@ -44,13 +45,13 @@ beforeEach(() => {
   provider.calls.length = 0;
 });
 
-test('a step waits for an isolated model without using up an attempt or paying for a call', async () => {
+longTest('a step waits for an isolated model without using up an attempt or paying for a call', async () => {
   const { client } = cadre;
   const model = 'openai/gpt-5-mini';
   provider.becomes(() => 'Hi');
   await client.breakers.operate(model, 'isolate');
   const greeting = await client.start('greet', { model, maximumAttempts: 1 });
-  for await (const event of greeting.events()) {
+  for await (const event of greeting.events({ follow: true })) {
     if (event.type !== 'stepRefused') continue;
     expect(event).toMatchObject({ breaker: model, why: 'isolated', began: true });
     break;
