@@ -180,5 +180,6 @@ export const agents: readonly AnyAgent[] = [
     output: z.unknown(),
     act: (text, context) => callSteps(JSON.parse(text) as Job, context),
   }),
-  ...(process.env['TEAM_PATHS']?.split(',') ?? []).flatMap(agentsOfPath),
+  // The variable is not set for `callTask`, which runs in the test's process.
+  ...(process.env['TEAM_PATHS'] ?? 'call').split(',').flatMap(agentsOfPath),
 ];
