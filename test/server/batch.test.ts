@@ -40,7 +40,7 @@ const asking = defineTask({
   plan: (row) => step(paid, row),
 });
 /** A provider that accepts `accepted` calls at once. */
-const provider = { accepted: 100, duration: 100, running: 0, most: 0, rejected: 0 };
+const provider = { accepted: 100, duration: 100, calls: 0, running: 0, most: 0, rejected: 0 };
 const limited = defineAgent({
   name: 'limited',
   description: 'calls the provider',
@@ -54,7 +54,9 @@ const limited = defineAgent({
     }
     provider.running += 1;
     provider.most = Math.max(provider.most, provider.running);
-    await delay(provider.duration);
+    // Calls of equal length end in waves. The limit may then stop rising when only a few calls wait.
+    provider.calls += 1;
+    await delay(provider.duration * (0.5 + ((provider.calls * 7) % 23) / 23));
     provider.running -= 1;
     return null;
   },
