@@ -194,7 +194,14 @@ describe('while the agents fail', () => {
   test('a waiting step is shown with the remaining time, as it happens and in `cadre show`', async () => {
     await following.says(/writer +waits \d.* s for the breaker model: it is open/);
     await until(async () => Object.keys((await client.task('one').describe()).refusedUntil).length === 2);
-    const [shown, events] = await Promise.all([run('show', 'one'), run('show', 'one', '--events')]);
+    const events = await run('show', 'one', '--events');
+    // A step is scheduled for a moment between two waits.
+    let shown = await run('show', 'one');
+    await until(async () => {
+      if (/critic +critic +waits/.test(shown.stdout)) return true;
+      shown = await run('show', 'one');
+      return false;
+    });
     sane(shown);
     expect(events.stdout).toMatch(/critic +stepRefused waits \d.* s for the breaker model: it is open/);
     expect(shown.stdout).toMatch(
