@@ -176,9 +176,9 @@ const stepIs = (page: Page, id: string, state: string | RegExp): Promise<void> =
     .getByRole('button', { name: state instanceof RegExp ? state : new RegExp(`^${id} \\S+ · ${state}`) })
     .waitFor();
 
-/** Waits for the state of the task in its header. */
+/** Waits for the state of the task in its header. The panel of a step has a header with a badge too. */
 const taskIs = (page: Page, state: string): Promise<void> =>
-  page.locator('header .badge', { hasText: state }).first().waitFor();
+  page.locator('header.head .badge', { hasText: state }).first().waitFor();
 
 const log = (page: Page) => page.getByRole('region', { name: 'Log', exact: true });
 const press = (page: Page, name: string | RegExp): Promise<void> =>
