@@ -16,7 +16,7 @@ import type { ArtifactStore } from '../../src/storage/artifact-store';
 import { MemoryLedger } from '../../src/storage/memory-ledger';
 import { memoryAccounts } from '../../src/testing/local-task/memory-accounts';
 import type { Random } from '../support/random';
-import { FaultPoints } from './faults/fault-points';
+import { FaultPoints } from '../../src/testing/faults/fault-points';
 import type { Scenario } from './scenario';
 import { SCRIPTED_TASKS, scriptedAgents } from './scripted-team';
 import { SimulatedTask } from './simulated-task';

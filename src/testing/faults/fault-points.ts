@@ -1,7 +1,7 @@
 /** Wraps a worker's stores so that each write has two named fault points, such as `ledger.settle:before`. */
-import { CadreError } from '../../../src/core/failures';
-import type { ArtifactStore } from '../../../src/storage/artifact-store';
-import type { EffectLedger } from '../../../src/storage/effect-ledger';
+import { CadreError } from '../../core/failures';
+import type { ArtifactStore } from '../../storage/artifact-store';
+import type { EffectLedger } from '../../storage/effect-ledger';
 
 /** Called at each fault point. The write waits for it. `fail` makes the write throw, also after it was stored. */
 export type FaultHandler = (point: string) => Promise<'fail' | undefined>;
@@ -10,7 +10,11 @@ export type FaultHandler = (point: string) => Promise<'fail' | undefined>;
 export class FaultPoints {
   isDead = false;
 
-  constructor(private readonly onPoint: FaultHandler) {}
+  /** `onHalt`: called in the asynchronous context of each request that never returns. */
+  constructor(
+    private readonly onPoint: FaultHandler,
+    private readonly onHalt?: () => void,
+  ) {}
 
   /** Kills the worker: none of its later requests is sent or answered. */
   crash(): void {
@@ -19,7 +23,7 @@ export class FaultPoints {
 
   /** Runs a request that has no fault points. */
   request<Result>(run: () => Promise<Result>): Promise<Result> {
-    return this.isDead ? never() : run();
+    return this.isDead ? this.halt() : run();
   }
 
   /** Runs a request between the fault points `NAME:before` and `NAME:after`. */
@@ -51,10 +55,15 @@ export class FaultPoints {
 
   private async pass(point: string): Promise<void> {
     const fault = this.isDead ? undefined : await this.onPoint(point);
-    if (this.isDead) return never();
+    if (this.isDead) return this.halt();
     if (fault === undefined) return;
     const type = point.startsWith('ledger') ? 'LedgerUnavailable' : 'ArtifactsUnavailable';
     throw new CadreError(type, `Injected failure at ${point}`);
+  }
+
+  private halt(): Promise<never> {
+    this.onHalt?.();
+    return new Promise(() => undefined);
   }
 }
 
@@ -62,8 +71,4 @@ function recordKind(name: string): string {
   if (!name.includes('calls/')) return /\/(journal|events|results)-/.exec(name)?.[1] ?? 'record';
   if (name.includes('/begun-')) return 'call.begin';
   return name.includes('.unpaid-') ? 'call.unpaid' : 'call.record';
-}
-
-function never(): Promise<never> {
-  return new Promise(() => undefined);
 }

@@ -1,7 +1,7 @@
-import { CadreError } from '../../../src/core/failures';
-import type { ArtifactReference } from '../../../src/core/stored';
-import { referenceOf } from '../../../src/storage/artifact-path';
-import type { ArtifactStore } from '../../../src/storage/artifact-store';
+import { CadreError } from '../../core/failures';
+import type { ArtifactReference } from '../../core/stored';
+import { referenceOf } from '../../storage/artifact-path';
+import type { ArtifactStore } from '../../storage/artifact-store';
 
 /** An artifact store in memory. Journals use it as they use a bucket. */
 export class MemoryArtifacts implements ArtifactStore {

@@ -1,0 +1,201 @@
+/** Prepares a task of the configuration for runs in the test process. `callTask` and `crashTest` share it. */
+import { MockActivityEnvironment } from '@temporalio/testing';
+import { DefaultLogger } from '@temporalio/worker';
+import type { AgentStores } from '../../activities/agent-activity';
+import { agentsByName } from '../../activities/agents-by-name';
+import { Budgets } from '../../activities/budget/budgets';
+import type { SendToAccount } from '../../activities/budget/local-account';
+import type { AnyAgent } from '../../activities/define-agent';
+import type { CadreConfig } from '../../activities/define-config';
+import { LocalRun } from '../../activities/local-run/local-run';
+import { type LocalTeam, localTeam } from '../../activities/local-run/local-team';
+import type { RunRecord } from '../../activities/local-run/run-record';
+import { rebindModels } from '../../activities/model-access/attempt-models';
+import { checkedPolicies } from '../../activities/pin';
+import type { FunctionCache } from '../../activities/run/function-cache';
+import { functionPlan } from '../../activities/run/function-plan';
+import { planOf } from '../../activities/tasks/define-task';
+import { taskNamed, tasksByName } from '../../activities/tasks/tasks-by-name';
+import { makeMessage } from '../../client/send-message';
+import { type Budget, readBudget } from '../../core/budget/budget';
+import { readScope } from '../../core/context/task-scope';
+import { CadreError, inputInvalid, isCadreError } from '../../core/failures';
+import { PERSON } from '../../core/names';
+import type { TaskEvent } from '../../core/task/event';
+import { goalOf } from '../../core/task/input';
+import type { Plan } from '../../core/task/plan';
+import { startEvents } from '../../core/task/start-events';
+import type { TaskState } from '../../core/task/state';
+import type { ResultOfTask, TypedTask } from '../../core/typed-task';
+import { Replica } from '../../knowledge/replica';
+import { openModelAccess } from '../../models/frameworks/open-model-access';
+import type { ArtifactStore } from '../../storage/artifact-store';
+import { storeFiles } from '../../storage/files/store-file';
+import { warnOfIgnored } from '../../storage/warn-of-options';
+import { type LoadedConfig, importConfig, resolveConfig } from '../../workers/config';
+import { type CallOptions, TEST_ROOT, answering, memoryOf } from '../call-agent';
+import { MemoryRecord } from './memory-record';
+
+/** Options that `callTask` and `crashTest` have in common. */
+export interface LocalTaskOptions extends Pick<CallOptions, 'answers' | 'context' | 'tenant'> {
+  /** The configuration, or the path of its file. Default: the file in the working directory. */
+  readonly config?: string | CadreConfig;
+  readonly budget?: Budget;
+  /** Answers to approvals, by step id. Default: `yes`. */
+  readonly approvals?: Readonly<Record<string, 'yes' | 'no'>>;
+  /** Messages for `receive`. They arrive before the start. Sleeps and time limits of `receive` take no time. */
+  readonly messages?: readonly { readonly name: string; readonly data?: unknown }[];
+  /** Shared knowledge that the agents read. */
+  readonly knowledge?: Replica;
+}
+
+/** Uses `any` for unknown results, so that tests in JavaScript or without type arguments can read them. */
+// oxlint-disable-next-line typescript/no-explicit-any -- see above.
+export type ResultOrAny<Task extends TypedTask> =
+  unknown extends ResultOfTask<Task> ? any : ResultOfTask<Task>;
+
+/** The worker that a run uses. */
+export interface LocalWorker extends AgentStores {
+  /** True: retries without pauses, and undoes. False: the first failure ends the run. */
+  readonly full: boolean;
+  /** Undefined: no budget applies. */
+  readonly accounts: SendToAccount | undefined;
+  readonly functions: FunctionCache;
+  readonly wrapAgent?: (agent: AnyAgent) => AnyAgent;
+  readonly wrapTeam?: (team: LocalTeam) => LocalTeam;
+}
+
+export class LocalTask {
+  readonly knowledge: Replica;
+
+  /** `start`: the input of {@link startEvents}. `events`: the plan and the messages. */
+  private constructor(
+    private readonly config: LoadedConfig,
+    private readonly options: LocalTaskOptions,
+    private readonly start: object,
+    private readonly events: readonly TaskEvent[],
+  ) {
+    this.knowledge = options.knowledge ?? Replica.create('agent');
+  }
+
+  /** Checks the input and the options. Stores files and large values in `artifacts`. `owner`: the caller's name. */
+  static async prepare(
+    owner: string,
+    task: string,
+    given: unknown,
+    artifacts: ArtifactStore,
+    options: LocalTaskOptions,
+  ): Promise<LocalTask> {
+    const config =
+      typeof options.config === 'object'
+        ? resolveConfig(options.config, process.cwd())
+        : await importConfig(options.config);
+    warnOfIgnored(owner, config, ['onQuestion', 'onEnd'], 'use TestCadre to test hooks');
+    const budget = options.budget && readBudget(options.budget);
+    const agents = agentsByName(config.agents.map(withoutPool));
+    const defined = taskNamed(tasksByName(config.tasks ?? []), task);
+    const input = await storeFiles(artifacts, given);
+    const plan = await (defined.run ? functionPlan(defined, input, artifacts) : planOf(defined, input));
+    const policies = defined.run ? {} : checkedPolicies(plan, agents);
+    checkSteps(plan, options.approvals ?? {}, false);
+    const start = { goal: goalOf(task, input), generatedGoal: true, budget, ...readScope(options) };
+    const events: TaskEvent[] = [{ type: 'planned', plan, policies, by: task, term: 1 }];
+    for (const [index, { name, data }] of (options.messages ?? []).entries()) {
+      const message = await makeMessage(artifacts, name, data, { id: `${index + 1}` });
+      events.push({ type: 'messageArrived', ...message, sentAt: 0 });
+    }
+    return new LocalTask(config, options, start, events);
+  }
+
+  /** Returns the record of a new execution. */
+  newRecord(onEvent?: (event: TaskEvent) => void): MemoryRecord {
+    const log = new MemoryRecord(onEvent);
+    log.record({ events: [...startEvents(this.start, TEST_ROOT, Date.now()), ...this.events] });
+    return log;
+  }
+
+  /** Returns a run that continues `log` on `worker`. */
+  newRun(log: RunRecord, worker: LocalWorker): LocalRun {
+    const { config, options } = this;
+    const { artifacts, ledger, accounts, functions, wrapAgent = same, wrapTeam = same } = worker;
+    const stop = (error: unknown): void => run.interrupt(error, true);
+    const team = localTeam({
+      artifacts,
+      ledger,
+      models: openModelAccess,
+      tasks: tasksByName(config.tasks ?? []),
+      functions,
+      agents: agentsByName(config.agents.map((agent) => wrapAgent(testedAgent(agent, options, stop)))),
+      cadre: 'test',
+      queueStatus: () => Promise.resolve({}),
+      memory: memoryOf(this.knowledge),
+      budgets: accounts && new Budgets(accounts, config.budget, undefined, config.tenantBudget),
+    });
+    // Failures are expected in tests, so only errors are logged.
+    const { context: host } = new MockActivityEnvironment({}, { logger: new DefaultLogger('ERROR') });
+    const run = new LocalRun(log, {
+      host,
+      team: wrapTeam(team),
+      task: 'test',
+      inlineMaximum: Number.MAX_SAFE_INTEGER,
+      approves: (step) => options.approvals?.[step] !== 'no',
+      retries: worker.full ? 'atOnce' : 'never',
+    });
+    return run;
+  }
+
+  /** Throws InputInvalid if `approvals` names a step that the completed task does not have. */
+  checkApprovals({ plan }: TaskState): void {
+    if (plan !== undefined) checkSteps(plan, this.options.approvals ?? {}, true);
+  }
+}
+
+function same<Value>(value: Value): Value {
+  return value;
+}
+
+function withoutPool({ pool: _pool, ...agent }: AnyAgent): AnyAgent {
+  return agent;
+}
+
+/** Returns the agent with the given answers, and without its pool, so that it runs here. */
+function testedAgent(
+  agent: AnyAgent,
+  { answers }: LocalTaskOptions,
+  stop: (error: unknown) => void,
+): AnyAgent {
+  return {
+    ...withoutPool(agent),
+    act: (input, context) => {
+      const ask = answering(context, answers);
+      if (agent.name !== PERSON || context.caller === undefined)
+        return agent.act(input, rebindModels({ ...context, ask }));
+      return agent.act(input, {
+        ...context,
+        // The questions of `run` are steps, so their answers are found by the step's id.
+        ask: (question) =>
+          ask({ ...question, name: context.step }).catch((error: unknown) => {
+            // An invalid answer is a mistake in the test, which `run` must not catch.
+            if (isCadreError(error) && error.type === 'InputInvalid') stop(error);
+            throw error;
+          }),
+      });
+    },
+  };
+}
+
+/** `isFinal`: false while callers may still add steps. */
+function checkSteps({ steps }: Plan, approvals: Readonly<Record<string, unknown>>, isFinal: boolean): void {
+  const vote = steps.find((step) => step.vote !== undefined);
+  if (vote !== undefined)
+    throw new CadreError('InputInvalid', `Step "${vote.id}" is a vote, which needs TestCadre`);
+  const asking = steps
+    .filter((step) => step.vote === undefined && step.approval !== undefined)
+    .map(({ id }) => id);
+  for (const [step, answer] of Object.entries(approvals)) {
+    const expected = `a step with an approval (${asking.join(', ') || 'there is none'})`;
+    const mayFollow = !isFinal && steps.some(({ id, run }) => run !== undefined || step.startsWith(`${id}.`));
+    if (!asking.includes(step) && !mayFollow) throw inputInvalid('each key of `approvals`', expected, step);
+    if (answer !== 'yes' && answer !== 'no') throw inputInvalid(`\`approvals.${step}\``, 'yes or no', answer);
+  }
+}
