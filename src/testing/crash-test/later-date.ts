@@ -1,0 +1,32 @@
+/**
+ * Moves `Date` forward for the function `run` of a restarted task. A replay in a test follows within
+ * milliseconds, so a function that reads the clock would otherwise often make the same calls.
+ */
+import { AsyncLocalStorage } from 'node:async_hooks';
+
+/** 400 days, 13 hours, 7 minutes and 11.123 seconds: the year, the weekday and each smaller unit change. */
+const SHIFT = (((400 * 24 + 13) * 60 + 7) * 60 + 11) * 1000 + 123;
+
+const isLater = new AsyncLocalStorage<true>();
+let users = 0;
+let original: DateConstructor = Date;
+
+/** Runs `work` with the later date. Other code that runs meanwhile gets the real one. */
+export async function withLaterDate<Result>(work: () => Promise<Result>): Promise<Result> {
+  if ((users += 1) === 1) globalThis.Date = shifted((original = Date));
+  try {
+    return await isLater.run(true, work);
+  } finally {
+    if ((users -= 1) === 0) globalThis.Date = original;
+  }
+}
+
+function shifted(real: DateConstructor): DateConstructor {
+  const now = (): number => real.now() + (isLater.getStore() ? SHIFT : 0);
+  return new Proxy(real, {
+    get: (target, name) => (name === 'now' ? now : Reflect.get(target, name)),
+    apply: () => new real(now()).toString(),
+    construct: (target, given, subclass) =>
+      Reflect.construct(target, given.length === 0 ? [now()] : given, subclass) as Date,
+  });
+}

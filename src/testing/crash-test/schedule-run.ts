@@ -1,0 +1,117 @@
+/** Runs one schedule: starts a worker, applies the faults, and replaces each worker that crashes. */
+import { ApplicationFailure } from '@temporalio/common';
+import type { LocalOutcome } from '../../activities/local-run/local-run';
+import { CadreError } from '../../core/failures';
+import { MemoryLedger } from '../../storage/memory-ledger';
+import { MemoryArtifacts } from '../faults/memory-artifacts';
+import type { LocalTask } from '../local-task/local-task';
+import { memoryAccounts } from '../local-task/memory-accounts';
+import type { MemoryRecord } from '../local-task/memory-record';
+import { CrashingWorker, type Surroundings } from './crashing-worker';
+import type { ModelAnswers } from './model-answers';
+import { type FaultKind, type Place, type Point, type Schedule, faultsAt } from './schedule';
+
+/** An entry in the story of a schedule. */
+export type Happening =
+  | { readonly kind: FaultKind; readonly point: Point }
+  /** An agent has started again, after a crash ended its attempt. */
+  | { readonly kind: 'repeat'; readonly place: Place }
+  | { readonly kind: 'undo'; readonly place: Place };
+
+/** Retries have no pauses, so unlimited attempts would block the process. */
+const ATTEMPTS_MAXIMUM = 100;
+
+export class ScheduleRun implements Surroundings {
+  readonly log: MemoryRecord;
+  readonly artifacts = new MemoryArtifacts();
+  readonly ledger = new MemoryLedger();
+  readonly accounts = memoryAccounts();
+  readonly story: Happening[] = [];
+  /** The points after the last fault. */
+  readonly points: Point[] = [];
+  /** The steps whose agents have started. */
+  readonly started = new Set<string>();
+  private readonly giveUp = new AbortController();
+  readonly signal: AbortSignal = this.giveUp.signal;
+  private readonly counts = new Map<string, number>();
+  /** The steps and compensations whose agents have started and whose attempts have not ended. */
+  private readonly open = new Set<string>();
+  private readonly undone = new Set<string>();
+  private applied = 0;
+  private worker: CrashingWorker | undefined;
+
+  /** `inputs`: the artifacts of the task's input. */
+  constructor(
+    readonly task: LocalTask,
+    readonly schedule: Schedule,
+    readonly answers: ModelAnswers,
+    inputs: MemoryArtifacts,
+  ) {
+    this.log = task.newRecord();
+    for (const [name, content] of inputs.contents) this.artifacts.contents.set(name, content);
+  }
+
+  /** False if the task took a path without the point of a fault. */
+  get hasAllFaults(): boolean {
+    return this.applied === this.schedule.length;
+  }
+
+  /** Resolves to undefined if the task does not end. The reason of {@link signal} then says why. */
+  async execute(timeLimit: number): Promise<LocalOutcome | undefined> {
+    const timer = setTimeout(
+      () => this.giveUp.abort(`the task did not end within ${timeLimit} ms`),
+      timeLimit,
+    );
+    try {
+      for (;;) {
+        this.worker = new CrashingWorker(this, this.worker !== undefined);
+        const outcome = await this.worker.execute();
+        if (this.signal.aborted) return undefined;
+        if (outcome !== undefined) return outcome;
+      }
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  onPoint(name: string, place: Place): void {
+    const { step, undoes } = place;
+    const path = `${step}/${undoes === undefined || name.startsWith('undo:') ? '' : 'undo/'}${name}`;
+    const count = (this.counts.get(path) ?? 0) + 1;
+    this.counts.set(path, count);
+    const id = count === 1 ? path : `${path}#${count}`;
+    const point: Point = { ...place, name, id, hasRun: this.started.has(step) };
+    const fault = this.schedule[this.applied];
+    if (fault === undefined) this.points.push(point);
+    if (fault?.at !== id || !faultsAt(point).includes(fault.kind)) return;
+    this.applied += 1;
+    this.story.push({ kind: fault.kind, point });
+    if (fault.kind === 'crash') this.worker?.crash();
+    else if (fault.kind === 'cancel') this.worker?.run.cancel();
+    else throw injectedFailure(name);
+  }
+
+  onStart(place: Place, attempt: number): void {
+    const { step, undoes } = place;
+    if (attempt > ATTEMPTS_MAXIMUM) this.giveUp.abort(`\`${step}\` failed ${ATTEMPTS_MAXIMUM} times`);
+    if (this.open.has(keyOf(place))) this.story.push({ kind: 'repeat', place });
+    else if (undoes !== undefined && !this.undone.has(step)) this.story.push({ kind: 'undo', place });
+    this.open.add(keyOf(place));
+    (undoes === undefined ? this.started : this.undone).add(step);
+  }
+
+  onEnd(place: Place): void {
+    this.open.delete(keyOf(place));
+  }
+}
+
+function keyOf({ step, undoes }: Place): string {
+  return `${step} ${undoes !== undefined}`;
+}
+
+/** An agent's own final error means that a pivot had no effect, so a failure after `act` has one of Cadre's types. */
+function injectedFailure(point: string): Error {
+  return point === 'act:before'
+    ? ApplicationFailure.nonRetryable('crashTest made this step fail before it ran', 'InjectedFailure')
+    : new CadreError('AgentOutputInvalid', 'crashTest made this step fail after it ran');
+}
