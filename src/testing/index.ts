@@ -3,6 +3,14 @@ import './check-sdk';
 export { type CallOptions, type CallResult, callAgent, compensateAgent } from './call-agent';
 export { type CallTaskOptions, callTask } from './call-task';
 export { Cassette, type CassetteMiss, type CassetteMode, type CassetteOptions } from './cassette';
+export {
+  type CrashTestEnd,
+  type CrashTestOptions,
+  type CrashTestReport,
+  type WaitingSchedule,
+  crashTest,
+} from './crash-test/crash-test';
+export { CrashTestError } from './crash-test/crash-test-error';
 export type { LambdaContext, LambdaFunction } from './lambda/function';
 export type { LambdaInvocation } from './lambda/invocation';
 export { LambdaEmulator, type LambdaEmulatorOptions, type LambdaLogLine } from './lambda/lambda-emulator';
