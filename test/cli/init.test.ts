@@ -20,7 +20,7 @@ afterAll(async () => {
 const read = (...path: string[]): string => readFileSync(join(folder.path, ...path), 'utf8');
 
 test.each([[[]], [['--model']]])(
-  'cadre init %j writes a project whose test passes at once',
+  'cadre init %j writes a project whose tests pass at once',
   async (flags) => {
     const name = `team${flags.join('')}`;
     const ended = await cli.run(['init', name, ...flags]);
@@ -34,7 +34,7 @@ test.each([[[]], [['--model']]])(
       env,
       encoding: 'utf8',
     });
-    expect(`${tested.stdout}${tested.stderr}`).toContain('# pass 1\n# fail 0');
+    expect(`${tested.stdout}${tested.stderr}`).toContain('# pass 2\n# fail 0');
     expect(tested.status).toBe(0);
   },
   30_000,

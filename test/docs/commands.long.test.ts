@@ -29,5 +29,5 @@ test('the commands of the README work in a fresh clone', async () => {
   await project.run('git', 'clone', '--quiet', ROOT, 'clone');
   const output = await project.install('bash', '-ec', ['cd clone', ...commands].join('\n'));
   expect(output).toContain('the Tower of Hercules is the oldest that still works');
-  expect(output).toMatch(/pass 1\b/);
+  expect(output).toMatch(/pass 2\b/);
 }, 600_000);

@@ -30,6 +30,9 @@ declare global {
   function cancelBooking(booking: string): Promise<void>;
   function translate(options: { text: string; to: string; signal: AbortSignal }): Promise<string>;
 
+  // testing.md
+  const bank: { readonly charges: readonly unknown[]; clear(): void };
+
   // people.md
   function sendMail(text: string, options: { idempotencyKey: string }): Promise<void>;
   function payBack(order: string, amount: number): Promise<void>;
