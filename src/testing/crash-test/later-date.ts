@@ -3,22 +3,32 @@
  * milliseconds, so a function that reads the clock would otherwise often make the same calls.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { runInThisContext } from 'node:vm';
 
 /** 400 days, 13 hours, 7 minutes and 11.123 seconds: the year, the weekday and each smaller unit change. */
 const SHIFT = (((400 * 24 + 13) * 60 + 7) * 60 + 11) * 1000 + 123;
 
+/** Jest gives tests their own global object, but configuration files are loaded with that of Node. */
+const GLOBALS = new Set([globalThis, runInThisContext('globalThis') as typeof globalThis]);
+
 const isLater = new AsyncLocalStorage<true>();
 let users = 0;
-let original: DateConstructor = Date;
+let restores: readonly (() => void)[] = [];
 
 /** Runs `work` with the later date. Other code that runs meanwhile gets the real one. */
 export async function withLaterDate<Result>(work: () => Promise<Result>): Promise<Result> {
-  if ((users += 1) === 1) globalThis.Date = shifted((original = Date));
+  if ((users += 1) === 1) restores = [...GLOBALS].map(replaceDate);
   try {
     return await isLater.run(true, work);
   } finally {
-    if ((users -= 1) === 0) globalThis.Date = original;
+    if ((users -= 1) === 0) for (const restore of restores) restore();
   }
+}
+
+function replaceDate(scope: typeof globalThis): () => void {
+  const { Date: real } = scope;
+  scope.Date = shifted(real);
+  return () => void (scope.Date = real);
 }
 
 function shifted(real: DateConstructor): DateConstructor {

@@ -29,13 +29,12 @@ export class ScheduleRun implements Surroundings {
   readonly story: Happening[] = [];
   /** The points after the last fault. */
   readonly points: Point[] = [];
-  /** The steps whose agents have started. */
-  readonly started = new Set<string>();
   private readonly giveUp = new AbortController();
   readonly signal: AbortSignal = this.giveUp.signal;
   private readonly counts = new Map<string, number>();
   /** The steps and compensations whose agents have started and whose attempts have not ended. */
   private readonly open = new Set<string>();
+  private readonly returned = new Set<string>();
   private readonly undone = new Set<string>();
   private applied = 0;
   private worker: CrashingWorker | undefined;
@@ -80,7 +79,8 @@ export class ScheduleRun implements Surroundings {
     const count = (this.counts.get(path) ?? 0) + 1;
     this.counts.set(path, count);
     const id = count === 1 ? path : `${path}#${count}`;
-    const point: Point = { ...place, name, id, hasRun: this.started.has(step) };
+    if (name === 'act:after') this.returned.add(step);
+    const point: Point = { ...place, name, id, hasReturned: this.returned.has(step) };
     const fault = this.schedule[this.applied];
     if (fault === undefined) this.points.push(point);
     if (fault?.at !== id || !faultsAt(point).includes(fault.kind)) return;
@@ -97,7 +97,7 @@ export class ScheduleRun implements Surroundings {
     if (this.open.has(keyOf(place))) this.story.push({ kind: 'repeat', place });
     else if (undoes !== undefined && !this.undone.has(step)) this.story.push({ kind: 'undo', place });
     this.open.add(keyOf(place));
-    (undoes === undefined ? this.started : this.undone).add(step);
+    if (undoes !== undefined) this.undone.add(step);
   }
 
   onEnd(place: Place): void {

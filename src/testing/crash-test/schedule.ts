@@ -27,8 +27,8 @@ export interface Point extends Place {
   readonly id: string;
   /** Such as `act:after`, `ledger.settle:before` or `recorded`. */
   readonly name: string;
-  /** True if the step's agent has started before this point. */
-  readonly hasRun: boolean;
+  /** True if the step's agent has returned before this point. */
+  readonly hasReturned: boolean;
 }
 
 const NO_FAULTS = 'none';
@@ -73,8 +73,8 @@ export class Schedules {
     const [first, second] = schedule;
     if (second !== undefined || first?.kind === 'crash') return;
     for (const point of points) {
-      // A compensation takes other paths for an unknown outcome, and for a step that has not run.
-      const key = point.undoes === undefined ? point.id : `${point.id} ${point.undoes} ${point.hasRun}`;
+      // A compensation takes other paths for an unknown outcome, and for a step that was interrupted.
+      const key = point.undoes === undefined ? point.id : `${point.id} ${point.undoes} ${point.hasReturned}`;
       if (this.known.has(key)) continue;
       this.known.add(key);
       const kinds: readonly FaultKind[] = first === undefined ? faultsAt(point) : ['crash'];

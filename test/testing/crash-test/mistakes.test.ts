@@ -1,4 +1,5 @@
 // `crashTest` finds each usual mistake, and passes without it.
+import { runInThisContext } from 'node:vm';
 import { type CrashTestOptions, crashTest } from '../../../src/testing/crash-test/crash-test';
 import { Bank, type Mistakes, trip } from './trip';
 
@@ -94,6 +95,8 @@ describe.each(['run', 'plan'] as const)('a task with %s', (form) => {
 test.each([
   ['Date.now()', () => Date.now()],
   ['the year', () => new Date().getFullYear()],
+  // Configuration files are loaded outside of Jest's sandbox.
+  ["the year of Node's global object", runInThisContext('() => new Date().getFullYear()') as () => number],
   ['Math.random()', () => Math.random()],
 ])('a `run` that reads %s fails at the first crash', async (_name, clock) => {
   const realDate = Date;
