@@ -125,7 +125,9 @@ class CrashTest<Result> {
   /** Runs the task without faults again. If that fails too, earlier schedules have left something behind. */
   private async resetFailure(failed: Schedule): Promise<CrashTestError | undefined> {
     const failure = failed.length === 0 ? undefined : await this.test(this.newRun([]));
-    return failure && new CrashTestError({ ...failure, task: this.name, fix: FIX_RESET }, failure.cause);
+    if (failure === undefined) return undefined;
+    const { schedule, description, cause } = failure;
+    return new CrashTestError({ task: this.name, schedule, description, fix: FIX_RESET }, cause);
   }
 
   /** Runs and counts a schedule. Returns its failure. */

@@ -178,7 +178,7 @@ export class CrashingWorker {
     return rebindModels({
       ...context,
       once: (name, run, options) =>
-        this.request(`the effect \`${String(name).replace(TOOL_CALL_ID, '')}\``, () => {
+        this.request(`the effect \`${shownName(name)}\``, () => {
           const reconcile = options?.reconcile && this.callback(options.reconcile);
           const effect = typeof run === 'function' ? this.callback(run) : run;
           return context.once(name, effect, reconcile ? { ...options, reconcile } : options);
@@ -196,9 +196,13 @@ export class CrashingWorker {
   /** Sends a request of an agent. After a crash it neither returns nor throws, so `catch` and `finally` do not run. */
   private request<Result>(subject: string, send: () => Promise<Result>): Promise<Result> {
     const { code, points } = this;
-    return code.request(subject, () =>
-      points.request(send).finally(() => points.request(async () => undefined)),
-    );
+    return code.request(subject, async () => {
+      try {
+        return await points.request(send);
+      } finally {
+        await points.request(() => Promise.resolve());
+      }
+    });
   }
 
   /** Returns a function of the user that is tracked, and does not start after a crash. */
@@ -210,6 +214,11 @@ export class CrashingWorker {
     return (...given) =>
       points.request(async () => (place ? code.run(place, () => run(...given)) : run(...given)));
   }
+}
+
+/** Accepts any value, because `once` checks the name later. */
+function shownName(effect: unknown): string {
+  return String(effect).replace(TOOL_CALL_ID, '');
 }
 
 /** Ends the waits for a budget as soon as no attempt runs, because nothing can release a reservation then. */

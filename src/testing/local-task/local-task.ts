@@ -50,8 +50,8 @@ export interface LocalTaskOptions extends Pick<CallOptions, 'answers' | 'context
 }
 
 /** Uses `any` for unknown results, so that tests in JavaScript or without type arguments can read them. */
-// oxlint-disable-next-line typescript/no-explicit-any -- see above.
 export type ResultOrAny<Task extends TypedTask> =
+  // oxlint-disable-next-line typescript/no-explicit-any -- see above.
   unknown extends ResultOfTask<Task> ? any : ResultOfTask<Task>;
 
 /** The worker that a run uses. */

@@ -1,4 +1,5 @@
 /** A team with effects on a fake bank. Each field of {@link Mistakes} plants one mistake. */
+import assert from 'node:assert/strict';
 import { z } from 'zod';
 import { type CadreConfig, defineAgent, defineTask, step } from '../../../src';
 import type { AnyAgent } from '../../../src/activities/define-agent';
@@ -27,7 +28,7 @@ export class Bank {
   expects(count: number): Pick<CrashTestOptions, 'reset' | 'check'> {
     return {
       reset: () => (this.charges = []),
-      check: ({ outcome }) => expect(this.charges).toHaveLength(outcome === 'completed' ? count : 0),
+      check: ({ outcome }) => assert.equal(this.charges.length, outcome === 'completed' ? count : 0),
     };
   }
 }
@@ -58,8 +59,9 @@ export function payAgent(bank: Bank, { noOnce, noReconcile, undo }: Mistakes = {
       if ((undo === 'notRepeatable' && outcome === 'completed') || bank.has(key)) bank.refund(key);
     },
   });
-  const { compensate: _compensate, ...withoutUndo } = pay;
-  return undo === 'missing' ? defineAgent({ ...common, name: 'pay', act: withoutUndo.act }) : pay;
+  return undo === 'missing'
+    ? defineAgent({ ...common, name: 'pay', act: (...given) => pay.act(...given) })
+    : pay;
 }
 
 export function configOf(
