@@ -1,6 +1,7 @@
 /** Reads the journals of a batch, and finds out whether other teams use its records. */
 import { type BatchInput, batchRoot, rowTaskId } from '../../core/batch';
 import { type RowEntry, RowState, entriesByRow } from '../../core/batch/row-state';
+import { isCadreError } from '../../core/failures';
 import { BATCH_WORKFLOW } from '../../core/names';
 import { fromRecord } from '../../storage/record-list';
 import { StoredRange, readRanges } from '../../storage/stored-range';
@@ -31,7 +32,7 @@ export async function readRows(
   const tasks = new Set<string>();
   const halfDone = new Set<number>();
   footprint.addRoot(root);
-  footprint.addArtifacts([inputs, await readRanges(artifacts, last).catch(() => [])]);
+  footprint.addArtifacts([inputs, await readRanges(artifacts, last).catch(noneIfMissing)]);
   for (let range = 0; range < last.rangeCount; range += 1) {
     for (let retries = 0; retries <= (last.retries ?? 0); retries += 1) {
       const stored = new StoredRange(artifacts, root, range, retries);
@@ -46,6 +47,12 @@ export async function readRows(
     }
   }
   return { tasks, halfDone: halfDone.size };
+}
+
+/** An interrupted deletion may have removed the list of ranges. */
+function noneIfMissing(error: unknown): never[] {
+  if (isCadreError(error) && error.type === 'ArtifactMissing') return [];
+  throw error;
 }
 
 /**

@@ -80,7 +80,7 @@ async function read(
     return readClear().catch(async (error: unknown) => {
       const isMissing = isCadreError(error) && error.type === 'ArtifactMissing';
       // Stores for version 0.1.0 may have no records.
-      const copy = isMissing && (await layers.plain.recall?.(copyName(reference, 1)).catch(() => undefined));
+      const copy = isMissing && (await layers.plain.recall?.(copyName(reference, 1)));
       throw copy ? keyMissing(copy) : error;
     });
   }

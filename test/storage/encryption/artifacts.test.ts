@@ -208,3 +208,10 @@ test('doctor reports the key, and a machine that lacks the key of an earlier che
   expect(await check(NEW_KEY, WRONG_KEY)).toMatchObject({ kind: 'warning' });
   expect(filesIn(folder.path)).toHaveLength(2);
 });
+
+test('a reader without keys reports an outage of the store, not a missing artifact', async () => {
+  const reference = await open(OLD_KEY).put(SECRET);
+  const store = new FileArtifactStore(folder.path);
+  store.recall = () => Promise.reject(new Error('the store is down'));
+  await expect(encryptArtifacts(store, undefined).get(reference)).rejects.toThrow('the store is down');
+});
