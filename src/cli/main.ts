@@ -8,11 +8,9 @@ import type { AddCommand, Execute } from './execute';
 import { EXIT } from './exit';
 import { Output } from './output';
 import { warnOfIgnoredFlags } from './ignored-flags';
+import { groupHelp, inHelpOrder } from './help-groups';
 
-/**
- * Functions that add the commands, in the order of the help. Only the modules of the called command are
- * loaded.
- */
+/** Functions that add the commands. Only the modules of the called command are loaded. */
 const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   init: async () => (await import('./commands/init.js')).initCommand,
   run: async () => (await import('./commands/run.js')).runCommand,
@@ -92,13 +90,16 @@ async function makeProgram(argument: string | undefined): Promise<Command> {
     .showHelpAfterError('(run cadre <command> --help for its options)')
     .exitOverride();
   for (const name of commandsFor(argument)) (await COMMANDS[name]?.())?.(program, execute);
+  groupHelp(program);
   warnOfIgnoredFlags(program);
   return program;
 }
 
 function commandsFor(argument: string | undefined): readonly string[] {
   if (argument === '--version' || argument === '-V') return [];
-  return argument !== undefined && Object.hasOwn(COMMANDS, argument) ? [argument] : Object.keys(COMMANDS);
+  return argument !== undefined && Object.hasOwn(COMMANDS, argument)
+    ? [argument]
+    : inHelpOrder(Object.keys(COMMANDS));
 }
 
 async function main(): Promise<void> {

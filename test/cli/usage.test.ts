@@ -115,3 +115,12 @@ test.each<[string[], string[]]>([
   const { stderr } = await cli.run(args);
   expect(stderr.match(/--.* has no effect [^.]*/g) ?? []).toEqual(warnings);
 });
+
+test('the help starts with the everyday commands, puts each command in a group, and ends with an example', async () => {
+  const { stdout } = await cli.run(['--help'], { bare: true });
+  const [, everyday = ''] = /\n\nEveryday commands:\n(.*?)\n\n/s.exec(stdout) ?? [];
+  expect(everyday.match(/(?<=^ {2})\w+/gm)).toEqual(['init', 'dev', 'run', 'ui', 'list', 'show']);
+  expect(stdout.match(/^\S.*:$/gm)?.slice(0, 2)).toEqual(['Options:', 'Everyday commands:']);
+  expect(stdout).not.toMatch(/^Commands:/m);
+  expect(stdout).toContain('Example:\n  cadre init');
+});

@@ -21,7 +21,7 @@ export function statusCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('status')
-      .description('show the leader, the workers, open tasks, and everything that waits for a person')
+      .description('show the whole team: leader, workers, open tasks, and what waits for a person')
       .option('--watch', 'keep running and print a line for each change, until Ctrl-C'),
   ).action((flags: StatusFlags) =>
     execute(flags, (output) => (flags.watch ? watch(flags, output) : show(flags, output))),
