@@ -4,6 +4,7 @@ const { ROOT, exitOnFailure, prepare } = require('./prepare');
 
 /** Folder in examples/ for each demo. */
 const DEMOS = {
+  trip: 'trip',
   crash: 'crash',
   saga: 'publishing',
   offline: 'offline',

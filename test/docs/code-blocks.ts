@@ -1,6 +1,6 @@
 /** Writes the code blocks of the documentation to files that the compiler can check. */
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { ROOT } from '../support/cli';
 
 export interface CodeBlock {
@@ -25,8 +25,13 @@ export function codeBlocks(page: string): CodeBlock[] {
   });
 }
 
-/** Files that code blocks can import, as `cadre init` writes them. */
-const PROJECT = ['agents.ts', 'tools.ts', 'cadre.config.ts'];
+/** Files of examples that code blocks can import. `cadre init` writes those of `first-team`. */
+const PROJECT = [
+  'first-team/agents.ts',
+  'first-team/tools.ts',
+  'first-team/cadre.config.ts',
+  'trip/travel-api.ts',
+];
 /** This folder is in the repository, so that `cadre` and its dependencies are found. */
 export const CODE_FOLDER = join(ROOT, '.cache', 'docs');
 
@@ -47,7 +52,7 @@ export function writeCodeBlocks(pages: readonly string[]): void {
       if (name !== undefined) named.set(file, code);
       mkdirSync(join(CODE_FOLDER, folder), { recursive: true });
       for (const one of code.includes("from './") ? PROJECT : []) {
-        copyFileSync(join(ROOT, 'examples', 'first-team', one), join(CODE_FOLDER, folder, one));
+        copyFileSync(join(ROOT, 'examples', one), join(CODE_FOLDER, folder, basename(one)));
       }
       for (const [other, text] of [...named, [file, `${code}export {};\n`] as const]) {
         writeFileSync(join(CODE_FOLDER, folder, other), text);

@@ -15,6 +15,7 @@ import { withStoredFiles } from '../file-fields';
 import { BUDGET_FLAG, BUDGET_HELP } from '../budget-flag';
 import { type CommonFlags, withCommonOptions } from '../connection-options';
 import type { Execute } from '../execute';
+import { EXIT } from '../exit';
 import { type TeamSession, withTeam, writeTask } from '../follow';
 import { webUiLink } from '../links';
 import type { Output } from '../output';
@@ -259,7 +260,14 @@ async function runTask(
   output.line(`  goal    ${input.goal}`);
   if (input.docs !== undefined) output.line(`  docs    ${docsText(input.docs)}`);
   writeTask(task, link, output, session.page);
-  return followToEnd(task, { session, flags, output, link, signal, began });
+  const code = await followToEnd(task, { session, flags, output, link, signal, began });
+  if (input.docs === EXAMPLE_DOCS && code === EXIT.done && !flags.detach) {
+    output.line();
+    output.line(
+      `Next, in the clone: ${output.paint('bold', 'npm run demo:trip')} kills a worker and undoes a failed task.`,
+    );
+  }
+  return code;
 }
 
 function docsText(docs: string): string {
