@@ -1,8 +1,9 @@
 // Runs a batch of a million rows, and measures whether it becomes slower or needs more memory with the number of rows, and how
 // long its workflow histories are. This process is the client, which reads all results.
+const { fork } = require('node:child_process');
+const { once } = require('node:events');
 const { join } = require('node:path');
 const { CadreClient, FileArtifactStore } = require('../dist/client');
-const { startWorker, stop } = require('./batch');
 const { printTable } = require('./measure');
 const { usage } = require('./peers/accounting');
 const { withServer } = require('./stack');
@@ -55,6 +56,17 @@ async function run({ quick }) {
     ]);
     return { count, atOnce: AT_ONCE, storing, parts, histories };
   });
+}
+
+async function startWorker(address, folder) {
+  const worker = fork(join(__dirname, 'batch-worker.js'), [address, folder]);
+  await once(worker, 'message');
+  return worker;
+}
+
+async function stop(worker) {
+  worker.kill('SIGTERM');
+  await once(worker, 'exit');
 }
 
 function* rows(count) {

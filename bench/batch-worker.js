@@ -1,4 +1,4 @@
-// A worker process of the batch benchmark. Arguments: address of the server, folder of the artifacts.
+// A worker process of batch-growth.js. Arguments: address of the server, folder of the artifacts.
 const { NativeConnection } = require('@temporalio/worker');
 const { FileArtifactStore } = require('../dist/client');
 const { CadreWorker } = require('../dist/workers');

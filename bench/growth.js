@@ -219,7 +219,7 @@ async function measureHistory({ row }) {
  */
 async function withCadre({ agents }, work) {
   const folder = mkdtempSync(join(tmpdir(), 'cadre-growth-'));
-  const server = await startServer({ folder, ours: true, onDisk: true });
+  const server = await startServer({ folder });
   const { address } = server;
   const workers = new Workers(
     require.resolve('./growth/worker'),

@@ -1,4 +1,4 @@
-// The workflows of `bench/saga.js`: the same three activities, called with the class Saga and by hand.
+// The workflows of `bench/run.js`: the same three activities, called with the class Saga and by hand.
 const { proxyActivities, workflowInfo } = require('@temporalio/workflow');
 const workflows = require('../dist/workflows');
 

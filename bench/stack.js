@@ -1,5 +1,5 @@
 // The environment of a benchmark: a separate server, one worker and one client, all on this machine.
-const { mkdtempSync, rmSync, writeFileSync } = require('node:fs');
+const { mkdtempSync, rmSync } = require('node:fs');
 const { tmpdir } = require('node:os');
 const { join } = require('node:path');
 const { NativeConnection } = require('@temporalio/worker');
@@ -7,12 +7,9 @@ const { CadreClient, FileArtifactStore, connect } = require('../dist/client');
 const { CadreWorker } = require('../dist/workers');
 const { startServer } = require('./peers/children');
 
-/**
- * Starts the environment, runs `work({ client, version })` and stops everything. `tuned: false` uses a plain
- * dev server.
- */
-function withStack({ agents, tuned = true, onDisk = true }, work) {
-  return withServer({ tuned, onDisk }, async ({ address, version, temporal, folder }) => {
+/** Starts the environment, runs `work({ client, version })` and stops everything. */
+function withStack({ agents }, work) {
+  return withServer({}, async ({ address, version, temporal, folder }) => {
     const connection = await NativeConnection.connect({ address });
     try {
       const artifacts = new FileArtifactStore(join(folder, 'artifacts'));
@@ -29,11 +26,10 @@ function withStack({ agents, tuned = true, onDisk = true }, work) {
  * Starts a server, runs `work({ address, version, temporal, folder })` and stops the server. `temporal` is a
  * Temporal client. `folder` is deleted with the server. `metricsPort` sets the port for the server's metrics.
  */
-async function withServer({ tuned = true, onDisk = true, metricsPort }, work) {
+async function withServer({ metricsPort }, work) {
   const folder = mkdtempSync(join(tmpdir(), 'cadre-bench-'));
-  const through =
-    metricsPort === undefined ? {} : { through: (cli) => withMetrics(cli, metricsPort, folder) };
-  const server = await startServer({ folder, ours: tuned, onDisk, ...through });
+  const flags = metricsPort === undefined ? [] : [`--metrics-port=${metricsPort}`];
+  const server = await startServer({ folder, flags });
   const { address, version } = server;
   const temporal = await connect({ address, namespace: 'default', configured: true }, 20_000);
   try {
@@ -43,16 +39,6 @@ async function withServer({ tuned = true, onDisk = true, metricsPort }, work) {
     await server.stop();
     rmSync(folder, { recursive: true, force: true });
   }
-}
-
-/**
- * Returns a command like `binary` whose server reports its metrics on `port`. The server's settings have no
- * such option.
- */
-function withMetrics(binary, port, folder) {
-  const command = join(folder, 'temporal');
-  writeFileSync(command, `#!/bin/sh\nexec "${binary}" "$@" --metrics-port=${port}\n`, { mode: 0o755 });
-  return command;
 }
 
 /** Longest delay of the server's metrics, in ms, with a margin. */

@@ -1,9 +1,7 @@
 /**
  * `npm run bench` runs all benchmarks, `npm run bench -- NAME` runs one. `--quick` runs fewer rounds, and
  * `--json` also prints JSON. Full runs write `NAME.json` and `NAME.md` to bench/results, with a description
- * of the machine. Quick runs write to bench/results/latest, unless `--save` is set. Options for `peers`:
- * `--only tuned,cadre` selects contenders, `--works W1,failover` selects workloads, and `--rounds 3` sets the
- * number of rounds.
+ * of the machine. Quick runs write to bench/results/latest, unless `--save` is set.
  */
 const os = require('node:os');
 const { parseArgs } = require('node:util');
@@ -11,17 +9,11 @@ const { prepare } = require('./prepare');
 
 /** The benchmarks, with their approximate duration in full and with `--quick`. */
 const BENCHMARKS = {
-  'main-job': ['two minutes', 'half a minute'],
-  'server-settings': ['two minutes', 'half a minute'],
-  breaker: ['six minutes', 'two minutes'],
-  batch: ['two minutes', 'half a minute'],
+  'real-work': ['eight minutes', '90 seconds'],
   'batch-growth': ['ten minutes', 'one minute'],
-  saga: ['two minutes', 'half a minute'],
   run: ['five minutes', 'half a minute'],
   streams: ['four minutes', 'two minutes'],
-  knowledge: ['ten minutes', 'half a minute'],
   election: ['15 minutes', 'two minutes'],
-  log: ['two minutes', 'half a minute'],
   'start-up': ['two minutes', 'half a minute'],
   lambda: ['eight minutes', 'two minutes'],
   page: ['a minute', 'half a minute'],
@@ -30,28 +22,13 @@ const BENCHMARKS = {
   overhead: ['ten minutes', 'one minute'],
   growth: ['40 minutes', 'four minutes'],
   thread: ['five minutes', 'half a minute'],
-  floor: ['ten minutes', 'two minutes'],
-  peers: ['two hours', 'fifteen minutes'],
 };
 
 const OPTIONS = {
   quick: { type: 'boolean', default: false },
   json: { type: 'boolean', default: false },
-  only: { type: 'string' },
-  works: { type: 'string' },
-  rounds: { type: 'string' },
   save: { type: 'boolean', default: false },
 };
-
-/** Returns the options that only `peers` has. */
-function choiceOf({ only, works, rounds, save }) {
-  return {
-    save,
-    ...(only === undefined ? {} : { only: only.split(',') }),
-    ...(works === undefined ? {} : { works: works.split(',') }),
-    ...(rounds === undefined ? {} : { rounds: Number(rounds) }),
-  };
-}
 
 async function main() {
   const { values: options, positionals: names } = parseArgs({ options: OPTIONS, allowPositionals: true });
@@ -70,15 +47,19 @@ async function main() {
   for (const name of names.length === 0 ? Object.keys(BENCHMARKS) : names) {
     console.error(`\n${name}: up to ${BENCHMARKS[name][quick ? 1 : 0]}`);
     const before = machine();
-    const result = await require(`../bench/${name}`).run({ quick, ...choiceOf(options) });
+    const benchmark = require(`../bench/${name}`);
+    const result = await benchmark.run({ quick });
     results[name] = result;
     const markdown = `${[aboutMachine(before), ...takeTables().map(markdownTable)].join('\n\n')}\n`;
     const full = options.save || !quick;
-    // The benchmark `peers` writes its own results, with titles.
-    if (name !== 'peers') writeResults(name, { full, markdown, machine: before, quick, results: result });
+    writeResults(name, { full, markdown, machine: before, quick, results: result });
+    if (full) benchmark.publish?.();
   }
   if (options.json) console.log(JSON.stringify(results));
 }
+
+// Exit explicitly, so that the handlers of `exit` stop the servers.
+process.once('SIGINT', () => process.exit(130));
 
 main().then(
   () => process.exit(0),

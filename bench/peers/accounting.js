@@ -71,6 +71,29 @@ function descendants(pid) {
   return found;
 }
 
+/** Kills all processes below `pid`, and returns their pids. */
+function killDescendants(pid) {
+  const pids = descendants(pid);
+  for (const each of pids) {
+    try {
+      process.kill(each, 'SIGKILL');
+    } catch {
+      // The process has ended in the meantime.
+    }
+  }
+  return pids;
+}
+
+/**
+ * Returns the current proportional set size in KiB of `pid` and all processes below it. A page that several
+ * processes share, such as PostgreSQL's buffers, is divided among them.
+ */
+function proportionalMemory(pid) {
+  const sizeOf = (each) =>
+    Number(/^Pss:\s+(\d+) kB$/m.exec(readOrNothing(`/proc/${each}/smaps_rollup`) ?? '')?.[1] ?? 0);
+  return [pid, ...descendants(pid)].reduce((sum, each) => sum + sizeOf(each), 0);
+}
+
 /** Returns false for an ended process, even if its parent has not collected its exit code. */
 function isRunning(pid) {
   const stat = readOrNothing(`/proc/${pid}/stat`);
@@ -91,4 +114,4 @@ function readOrNothing(file) {
   }
 }
 
-module.exports = { cpuBetween, descendants, isRunning, usage };
+module.exports = { cpuBetween, isRunning, killDescendants, proportionalMemory, usage };

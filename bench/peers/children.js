@@ -1,6 +1,7 @@
 /** The child processes of a driver: a Temporal server and its workers. */
 const { fork, spawn } = require('node:child_process');
 const { once } = require('node:events');
+const { writeFileSync } = require('node:fs');
 const { join } = require('node:path');
 const { Connection } = require('@temporalio/client');
 const { cacheFolder } = require('../../dist/storage/folders');
@@ -9,32 +10,39 @@ const { fetchServerBinary, pickPort, startEmbeddedServer } = require('../../dist
 const START_TIMEOUT = 60_000;
 
 /**
- * Starts a Temporal server on a free port, and resolves to `{ pid, address, version, durability, stop() }`
- * when it is ready. With `ours`, uses Cadre's settings, otherwise plain `temporal server start-dev`. With
- * `onDisk`, stores the data in `folder`, otherwise in memory. `through` can replace the binary with another
- * command.
+ * Starts a Temporal server on a free port, and resolves to `{ pid, address, version, stop() }` when it is ready.
+ * It stores its data in `folder`. With `defaults`, it has Temporal's dynamic configuration instead of Cadre's.
+ * `flags` are added to the command, and override earlier ones.
  */
-async function startServer({ folder, ours, onDisk, through = (binary) => binary }) {
+async function startServer({ folder, defaults = false, flags = [] }) {
   const say = (line) => console.error(line);
-  const binary = through(await fetchServerBinary({ cacheFolder: cacheFolder(), say }));
+  const binary = withFlags(await fetchServerBinary({ cacheFolder: cacheFolder(), say }), flags, folder);
   const port = await pickPort([]);
-  const databaseFile = onDisk ? { databaseFile: join(folder, 'temporal.db') } : {};
-  const { pid, version, stop } = ours
-    ? await startEmbeddedServer({ binary, port, logFile: join(folder, 'server.log'), ...databaseFile })
-    : await startAsItComes(binary, port, databaseFile.databaseFile);
-  return { pid, address: `127.0.0.1:${port}`, version, durability: durabilityOf(ours, onDisk), stop };
+  const databaseFile = join(folder, 'temporal.db');
+  const { pid, version, stop } = defaults
+    ? await startWithDefaults(binary, port, databaseFile)
+    : await startEmbeddedServer({ binary, port, logFile: join(folder, 'server.log'), databaseFile });
+  return { pid, address: `127.0.0.1:${port}`, version, stop };
 }
 
-function durabilityOf(ours, onDisk) {
-  if (!onDisk) return 'in memory: a crash of the server loses all';
-  return ours
-    ? 'SQLite file, WAL, synchronous=NORMAL: survives a crash of the process, not each loss of power'
-    : 'SQLite file, its defaults: rollback journal, synchronous=FULL';
+/** Starts the server of a driver. It syncs each commit to disk, as Restate and PostgreSQL do. */
+function startDurableServer({ folder, variant }) {
+  const flags = ['--sqlite-pragma=journal_mode=WAL', '--sqlite-pragma=synchronous=FULL'];
+  return startServer({ folder, defaults: variant === 'defaults', flags });
 }
 
-async function startAsItComes(binary, port, file) {
+/** Returns a command that runs the server of `binary` with more flags. */
+function withFlags(binary, flags, folder) {
+  if (flags.length === 0) return binary;
+  const command = join(folder, 'temporal');
+  const script = `[ "$1" = server ] && set -- "$@" ${flags.join(' ')}\nexec "${binary}" "$@"`;
+  writeFileSync(command, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  return command;
+}
+
+async function startWithDefaults(binary, port, file) {
   const args = ['server', 'start-dev', '--headless', '--ip=127.0.0.1', `--port=${port}`, '--log-level=error'];
-  const child = spawn(binary, file === undefined ? args : [...args, `--db-filename=${file}`], {
+  const child = spawn(binary, [...args, `--db-filename=${file}`], {
     stdio: 'ignore',
   });
   const ended = once(child, 'exit');
@@ -109,4 +117,4 @@ class Workers {
   }
 }
 
-module.exports = { Workers, startServer };
+module.exports = { Workers, startDurableServer, startServer };

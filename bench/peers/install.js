@@ -12,7 +12,6 @@ const { join } = require('node:path');
 const PEERS = {
   restate: 'about 10 s, 120 MB',
   dbos: 'about 5 s',
-  langgraph: 'about 10 s, two minutes where SQLite has to be compiled',
 };
 
 /** Turns off installation statistics. */
@@ -73,7 +72,7 @@ function run(place) {
   });
 }
 
-module.exports = { install, setupOf };
+module.exports = { install };
 
 async function main(names) {
   for (const name of names.length === 0 ? Object.keys(PEERS) : names) {

@@ -1,7 +1,6 @@
 // A Temporal worker without Cadre: workflows and activities on one task queue.
 const { Worker } = require('@temporalio/worker');
 const { serve } = require('../serve');
-const activities = require('./activities');
 
 /** The settings of a CadreWorker, from src/workers/cadre-worker.ts. */
 const TUNED = {
@@ -16,7 +15,7 @@ void serve(({ connection, codePath, taskQueue, tuned }) =>
   Worker.create({
     connection,
     taskQueue,
-    activities,
+    activities: { step: async (input) => input },
     workflowBundle: { codePath },
     ...(tuned ? TUNED : {}),
   }),
