@@ -14,12 +14,12 @@ const { tablesOf } = require('./real-work/tables');
 const { measureTasks } = require('./real-work/tasks');
 
 const FULL = {
-  lists: { rows: 2500, trialRows: { instant: 300, slow: 1000 }, rounds: 2 },
+  lists: { rows: 2000, warmups: 600 },
   tasks: { warmups: 60, rounds: 3, serial: 20, burst: 60 },
   defaults: { warmups: 20, rounds: 1, serial: 10, burst: 60, only: ['three'] },
 };
 const QUICK = {
-  lists: { rows: 500, rounds: 1 },
+  lists: { rows: 500, warmups: 40, firstWayOnly: true },
   tasks: { warmups: 5, rounds: 1, serial: 5, burst: 20 },
 };
 
@@ -73,12 +73,12 @@ async function measure({ system, peers }, provider, sizes, say) {
     say('lists');
     return withSystems({ alone: system('ai-sdk') }, async (more) => {
       const all = { ...more, ...durable };
-      const { trials, turns } = await measureLists(all, provider, sizes.lists);
+      const { turns, slowerWays } = await measureLists(all, provider, sizes.lists);
       const versions = [
         `Node ${all.cadre.about.node}`,
         ...Object.values(all).map(({ about }) => about.versions),
       ];
-      return { versions, tasks, trials, lists: turns };
+      return { versions, tasks, lists: turns, slowerWays };
     });
   });
   say('lists in a bucket');

@@ -19,39 +19,35 @@ async function runList(system, provider, { model, way, count }) {
 }
 
 /**
- * Returns the `trials` and the measured `turns`. A trial runs each way once, which also warms up the systems. Both
- * ways of Cadre are then measured, and the fastest way of each other system. Without `trialRows`, that is its first
- * way. Each second round has the opposite order, so that a drift in the machine's speed affects all systems alike.
+ * Returns the measured `turns`, and the `slowerWays` of the other systems. The first round runs all ways. The second
+ * runs both ways of Cadre and the fastest way of each other system. It has the opposite order, so that a drift in the
+ * machine's speed affects all systems alike. With `firstWayOnly`, the other systems have one way, and there is one round.
  */
-async function measureLists(systems, provider, { rows, trialRows, rounds }) {
-  const [trials, turns] = [[], []];
+async function measureLists(systems, provider, { rows, warmups, firstWayOnly = false }) {
+  const [turns, slowerWays] = [[], []];
   const run = async (system, list) => ({ system, ...(await runList(systems[system], provider, list)) });
-  const choose = async (system, model) => {
-    const { ways } = systems[system].about;
-    const tried = [];
-    if (trialRows !== undefined)
-      for (const way of ways) tried.push(await run(system, { model, way, count: trialRows[model] }));
-    trials.push(...tried);
-    const fastest = tried.toSorted((a, b) => a.seconds - b.seconds)[0]?.way ?? ways[0];
-    return (system === 'cadre' ? ways : [fastest]).map((way) => ({ system, way }));
-  };
-  // The first list of a process is slow, and must not decide a trial.
-  for (const [system, { about }] of Object.entries(systems))
-    await run(system, { model: 'instant', way: about.ways[0], count: rows / 5 });
+  const waysOf = (system) => systems[system].about.ways.slice(0, firstWayOnly && system !== 'cadre' ? 1 : undefined);
+  const cases = Object.keys(systems).flatMap((system) => waysOf(system).map((way) => ({ system, way })));
+  for (const { system, way } of cases)
+    await run(system, { model: 'instant', way, count: Math.ceil(warmups / waysOf(system).length) });
   for (const model of Object.keys(AT_ONCE)) {
-    const chosen = [];
-    for (const system of Object.keys(systems)) chosen.push(...(await choose(system, model)));
-    for (let round = 0; round < rounds; round += 1)
-      for (const { system, way } of round % 2 === 0 ? chosen : chosen.toReversed())
-        turns.push(await run(system, { model, way, count: rows }));
+    const first = [];
+    for (const { system, way } of cases) first.push(await run(system, { model, way, count: rows }));
+    const isBeaten = ({ system, seconds }) =>
+      system !== 'cadre' && first.some((other) => other.system === system && other.seconds < seconds);
+    const kept = first.filter((turn) => !isBeaten(turn));
+    slowerWays.push(...first.filter(isBeaten));
+    turns.push(...kept);
+    if (firstWayOnly) continue;
+    for (const { system, way } of kept.toReversed()) turns.push(await run(system, { model, way, count: rows }));
   }
-  return { trials, turns };
+  return { turns, slowerWays };
 }
 
 /** Measures Cadre's batch with a budget in a bucket, once per model, with the requests to the bucket. */
-async function measureBucket(cadre, provider, bucket, { rows }) {
+async function measureBucket(cadre, provider, bucket, { rows, warmups }) {
   const way = 'budget';
-  await runList(cadre, provider, { model: 'instant', way, count: rows / 5 });
+  await runList(cadre, provider, { model: 'instant', way, count: warmups });
   const turns = [];
   for (const model of Object.keys(AT_ONCE)) {
     bucket.take();

@@ -36,10 +36,6 @@ drive(async ({ folder }) => {
       lanes: ({ id, model, rows, atOnce }) =>
         inLanes(rows, atOnce, (part, lane) => run('sequence', `${id}-${lane}`, { model, rows: part })),
       waves: ({ id, ...list }) => run('waves', id, list),
-      single: async ({ id, model, rows, atOnce }) => {
-        const single = (row, at) => run('sequence', `${id}-${at}`, { model, rows: [row] });
-        return (await mapConcurrently(rows, atOnce, single)).flat();
-      },
       queue,
     },
     async stop() {

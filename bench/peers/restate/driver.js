@@ -5,7 +5,7 @@ const { join } = require('node:path');
 const { Opts, connect } = require('@restatedev/restate-sdk-clients');
 const { drive } = require('../driver');
 const { freePort, start, versionOf } = require('../programs');
-const { inLanes, mapConcurrently } = require('../work');
+const { inLanes } = require('../work');
 
 drive(async ({ folder }) => {
   const server = await startServer(folder);
@@ -21,10 +21,6 @@ drive(async ({ folder }) => {
       lanes: ({ id, model, rows, atOnce }) =>
         inLanes(rows, atOnce, (part, lane) => call('sequence', `${id}-${lane}`, { model, rows: part })),
       waves: ({ id, ...list }) => call('waves', id, list),
-      single: async ({ id, model, rows, atOnce }) => {
-        const single = (row, at) => call('sequence', `${id}-${at}`, { model, rows: [row] });
-        return (await mapConcurrently(rows, atOnce, single)).flat();
-      },
     },
     async stop() {
       worker.kill();
