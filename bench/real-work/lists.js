@@ -26,7 +26,8 @@ async function runList(system, provider, { model, way, count }) {
 async function measureLists(systems, provider, { rows, warmups, firstWayOnly = false }) {
   const [turns, slowerWays] = [[], []];
   const run = async (system, list) => ({ system, ...(await runList(systems[system], provider, list)) });
-  const waysOf = (system) => systems[system].about.ways.slice(0, firstWayOnly && system !== 'cadre' ? 1 : undefined);
+  const waysOf = (system) =>
+    systems[system].about.ways.slice(0, firstWayOnly && system !== 'cadre' ? 1 : undefined);
   const cases = Object.keys(systems).flatMap((system) => waysOf(system).map((way) => ({ system, way })));
   for (const { system, way } of cases)
     await run(system, { model: 'instant', way, count: Math.ceil(warmups / waysOf(system).length) });
@@ -39,7 +40,8 @@ async function measureLists(systems, provider, { rows, warmups, firstWayOnly = f
     slowerWays.push(...first.filter(isBeaten));
     turns.push(...kept);
     if (firstWayOnly) continue;
-    for (const { system, way } of kept.toReversed()) turns.push(await run(system, { model, way, count: rows }));
+    for (const { system, way } of kept.toReversed())
+      turns.push(await run(system, { model, way, count: rows }));
   }
   return { turns, slowerWays };
 }
