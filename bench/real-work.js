@@ -29,13 +29,19 @@ async function run({ quick }) {
   const say = (part) => console.error(`  ${Math.round((performance.now() - began) / 1000)} s: ${part}`);
   const provider = await startModel();
   try {
-    const timed = async () => measure(await prepareSystems(provider), provider, sizes, say);
-    // A quick run counts the billed actions in the background. A full run leaves the machine to each part.
-    const [measured, actions] = quick
-      ? await Promise.all([timed(), countBilledActions()])
-      : [await timed(), await countBilledActions()];
+    const systems = await prepareSystems(provider);
+    // A quick run counts the billed actions in the background. A full run counts them next to its last part, which
+    // ends while the count is still busy with cases that the tables do not show.
+    const [measured, early] = await together(
+      measure(systems, provider, sizes, say),
+      quick ? countBilledActions({ firstOnly: true }) : undefined,
+    );
+    if (!quick) say("tasks with Temporal's default settings, and billed actions");
+    const [defaults, actions] = quick
+      ? [[], early]
+      : await together(measureDefaults(systems, sizes.defaults), countBilledActions());
     say('done');
-    const results = { sizes, ...measured, actions };
+    const results = { sizes, ...measured, tasks: [...measured.tasks, ...defaults], actions };
     for (const table of Object.values(tablesOf(results))) {
       console.log();
       printTable(table);
@@ -87,17 +93,22 @@ async function measure({ system, peers }, provider, sizes, say) {
       results.lists.push(...(await measureBucket(cadre, provider, bucket, sizes.lists)));
     }),
   );
-  if (sizes.defaults !== undefined) {
-    say("tasks with Temporal's default settings");
-    const variant = 'defaults';
-    const options = {
-      cadreDefaults: system('cadre', { variant }),
-      temporalDefaults: system('temporal', { variant }),
-    };
-    results.tasks.push(...(await withSystems(options, (systems) => measureTasks(systems, sizes.defaults))));
-  }
-  say('billed actions');
   return results;
+}
+
+function measureDefaults({ system }, sizes) {
+  const variant = 'defaults';
+  const options = {
+    cadreDefaults: system('cadre', { variant }),
+    temporalDefaults: system('temporal', { variant }),
+  };
+  return withSystems(options, (systems) => measureTasks(systems, sizes));
+}
+
+/** Like `Promise.all`, but rejects only when all parts have stopped their processes. */
+async function together(...parts) {
+  await Promise.allSettled(parts);
+  return Promise.all(parts);
 }
 
 module.exports = { publish: updatePage, run };

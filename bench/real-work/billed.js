@@ -8,8 +8,11 @@ const { withServer } = require('../stack');
 
 const CASE = 'four such calls, two budgets';
 
-/** Returns the billed actions of four model calls of 5 s with two budgets. Takes a minute, mostly idle. */
-async function countBilledActions() {
+/**
+ * Returns the billed actions of four model calls of 5 s with two budgets, as `{ variant, count }` for each variant of
+ * the case, or only for the first. The last variant is the empty text. Takes over a minute, mostly idle.
+ */
+async function countBilledActions({ firstOnly = false } = {}) {
   const metricsPort = await freePort();
   return withServer({ metricsPort }, async ({ address, folder }) => {
     const args = [require.resolve('../actions'), `http://127.0.0.1:${metricsPort}/metrics`];
@@ -22,8 +25,13 @@ async function countBilledActions() {
     let log = '';
     child.stderr.on('data', (chunk) => (log += chunk));
     try {
-      for await (const line of createInterface(child.stdout))
-        if (line.startsWith(`${CASE}: `)) return Number.parseInt(line.slice(CASE.length + 2), 10);
+      const counts = [];
+      for await (const line of createInterface(child.stdout)) {
+        const [, variant, count] = new RegExp(`^${CASE}(.*): (\\d+)$`).exec(line) ?? [];
+        if (count === undefined) continue;
+        counts.push({ variant, count: Number(count) });
+        if (firstOnly || variant === '') return counts;
+      }
       throw new Error(`bench/actions.js did not print "${CASE}":\n${log}`);
     } finally {
       child.kill('SIGKILL');

@@ -14,6 +14,8 @@ async function runList(system, provider, { model, way, count }) {
     throw new Error(
       `The way "${way}" made ${calls} calls for ${count} rows, ${mostAtOnce} of ${atOnce} at once`,
     );
+  if (calls > count)
+    console.error(`  The way "${way}" repeated ${calls - count} calls. Is the machine idle?`);
   const files = before === undefined ? {} : { files: (await system.ask('files')) - before };
   return { model, way, count, atOnce, calls, ...measured, ...files };
 }

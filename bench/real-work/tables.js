@@ -136,7 +136,9 @@ function goalsTable({ lists, tasks, actions }) {
       'at most',
       2,
     ),
-    goal('four model calls of 5 s with two budgets: billed actions', actions, 'at most', 20, 0),
+    ...actions.map(({ variant, count }) =>
+      goal(`four model calls of 5 s, two budgets${variant}: billed actions`, count, 'at most', 20, 0),
+    ),
   ];
 }
 

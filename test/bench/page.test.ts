@@ -20,7 +20,7 @@ const tasks = [
 /** A run without DBOS. */
 const SAVED = {
   machine: { at: '2026-01-02T03:04', cores: 2, model: 'a core', load: 0.1 },
-  results: { versions: ['Node 22'], lists, tasks, actions: 21 },
+  results: { versions: ['Node 22'], lists, tasks, actions: [{ variant: '', count: 21 }] },
 };
 
 test.each([
@@ -37,7 +37,7 @@ test.each([
 });
 
 test('a second run replaces the tables of the first', () => {
-  const earlier = { ...SAVED, results: { ...SAVED.results, actions: 99 } };
+  const earlier = { ...SAVED, results: { ...SAVED.results, actions: [] } };
   expect(fillPage(fillPage(PAGE, earlier), SAVED)).toBe(fillPage(PAGE, SAVED));
 });
 
