@@ -78,7 +78,7 @@ function killDescendants(pid) {
     try {
       process.kill(each, 'SIGKILL');
     } catch {
-      // The process has ended in the meantime.
+      // The process has already ended.
     }
   }
   return pids;
@@ -109,7 +109,7 @@ function readOrNothing(file) {
   try {
     return readFileSync(file, 'utf8');
   } catch {
-    // The process has ended in the meantime.
+    // The process has already ended.
     return undefined;
   }
 }

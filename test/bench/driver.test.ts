@@ -22,7 +22,7 @@ async function withFake(work: (system: System, list: List) => Promise<void> | vo
   }
 }
 
-test('a list counts only if each row has the answer of its own model call', async () => {
+test('a list counts only if each row has made a model call and has the right answer', async () => {
   await withFake(async (_, list) => {
     await expect(list('short')).rejects.toThrow("The output of row 4 is undefined, expected 'billing 4'");
     await expect(list('reversed')).rejects.toThrow("The output of row 0 is 'billing 4'");
