@@ -19,6 +19,7 @@ export function openPage(
   const api = new TeamApi(client, {
     info: { version, user: userName() },
     tasks: config.tasks ?? [],
+    agents: () => config.agents,
     // Loading the planner takes a moment, and only the form for new tasks needs it.
     checkGoal: async (input) => (await import('./plan-check.js')).checkPlanner(config, input),
     webUi: (id) => webUiLink(at, id),

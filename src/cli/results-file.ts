@@ -1,10 +1,10 @@
 import { type FileHandle, access, constants, open, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, extname } from 'node:path';
 import type { RowResult } from '../client/batch';
+import { resultLine } from '../client/batch-results/result-line';
+import { ResultsTable } from '../client/batch-results/results-table';
 import { codeOf } from '../core/error-code';
 import { CadreError, inputInvalid } from '../core/failures';
-import { MICRO, totalOf } from '../core/usage';
-import { ResultsTable } from './results-table/results-table';
 
 const DELIMITERS: Readonly<Record<string, string>> = { '.csv': ',', '.tsv': '\t', '.tab': '\t' };
 
@@ -84,7 +84,7 @@ export class ResultsFile {
 
   private async add(result: RowResult): Promise<void> {
     if (this.table !== undefined) this.table.add(result);
-    else await this.file.write(`${JSON.stringify(lineOf(result))}\n`);
+    else await this.file.write(resultLine(result));
     this.written.add(result.row);
     if (result.kind === 'failed') this.failed += 1;
   }
@@ -93,17 +93,4 @@ export class ResultsFile {
     this.table?.close();
     await this.file.close();
   }
-}
-
-function lineOf(result: RowResult): Record<string, unknown> {
-  const { row, id, usage } = result;
-  const { tokens, microUsd } = totalOf(usage);
-  return {
-    row,
-    ...(id === undefined ? {} : { id }),
-    ...('firstRow' in result ? { firstRow: result.firstRow } : {}),
-    ...('outdated' in result ? { outdated: result.outdated } : {}),
-    ...(result.kind === 'failed' ? { failure: result.failure } : { result: result.output }),
-    ...(usage.length === 0 ? {} : { tokens, cost: microUsd / MICRO }),
-  };
 }

@@ -1,9 +1,10 @@
 /** The functions that the page calls on its server, with their requests and answers. */
 import type { AccountStatus } from '../client/budgets';
 import type { AgentStatus } from '../client/agents';
-import type { BatchStatus, FailedRow, HalfDoneRow } from '../client/batch';
+import type { BatchStatus, HalfDoneRow } from '../client/batch';
 import type { BreakerStatus } from '../client/breakers';
 import type { CadreCost } from '../client/cadre-cost';
+import type { Evaluation, ScoredRow } from '../client/evaluation/read-evaluation';
 import type { ForkPreview, Forked } from '../client/fork';
 import type { InboxItem } from '../client/inbox';
 import type { KnowledgeCheck } from '../client/knowledge-check';
@@ -25,6 +26,8 @@ import type { Stored } from '../core/stored';
 import type { LoggedTaskEvent } from '../core/task/projection';
 import type { Resolution } from '../core/task/compensation-stack';
 import type { StoredFile } from '../core/files/stored-file';
+import type { ThreadMessage } from '../core/thread/message';
+import type { Field } from '../words/field-words';
 import type { SaidMessage } from '../client/steering/say';
 
 /** Each function is a POST to `/api/NAME` with its request as JSON. */
@@ -40,8 +43,20 @@ export interface PageApi {
   /** Facts about a task that its log does not have. */
   task(request: TaskRequest): Promise<TaskFacts>;
   halfDoneRows(request: TaskRequest): Promise<readonly HalfDoneRow[]>;
-  /** The first failed rows of a batch. */
-  failedRows(request: TaskRequest): Promise<readonly FailedRow[]>;
+  /** The input of a row, or of a task that was started by name. Null if it is unknown. */
+  input(request: TaskRequest): Promise<StoredValue | null>;
+  /** The latest scores of a batch. Null if it has none. */
+  evaluation(request: TaskRequest): Promise<EvaluationSummary | null>;
+  /** One page of a batch's table. */
+  rows(request: RowsRequest, signal?: AbortSignal): Promise<RowPage>;
+  /** The results of a batch so far, as the text of a file. */
+  results(request: ResultsRequest, signal: AbortSignal): AsyncIterable<ResultsItem>;
+  /** Runs the failed rows of a batch again. */
+  retry(request: TaskRequest): Promise<void>;
+  /** `id`: finds only the thread with this id. */
+  threads(request: { readonly id?: string; readonly limit: number }): Promise<ThreadPage>;
+  /** A thread with its last `limit` messages. */
+  thread(request: { readonly key: string; readonly limit: number }): Promise<ThreadChat>;
   /** The calls of models and tools that a step has made. */
   calls(request: StepRequest): Promise<readonly StepCall[]>;
   question(request: StepRequest): Promise<StepQuestion>;
@@ -83,6 +98,8 @@ export interface TeamInfo {
   /** Name of the person who runs the server. Answers are signed with it unless the page says otherwise. */
   readonly user: string;
   readonly forms: readonly TaskForm[];
+  /** The agents of the configuration. */
+  readonly agents: readonly { readonly name: string; readonly description: string }[];
   /** True if the team can plan for a goal in words. */
   readonly plans: boolean;
 }
@@ -91,6 +108,8 @@ export interface TeamInfo {
 export interface TaskForm {
   readonly name: string;
   readonly description: string;
+  /** Type of its workflow, if it is written as workflow code. */
+  readonly workflow?: string;
   /** JSON schema of its input. Null if the schema's library has none. */
   readonly input: Readonly<Record<string, unknown>> | null;
 }
@@ -130,14 +149,98 @@ export type FeedItem =
   | { readonly kind: 'failed'; readonly failure: PageFailure };
 
 export interface TaskFacts {
-  /** Link to the workflow in Temporal's Web UI, if its address is known. */
+  /** Link to the workflow in Temporal's Web UI, if there is a workflow and the address is known. */
   readonly webUi?: string;
   /** The task with its forks and the tasks that resumed it. */
   readonly family: TaskLineage;
   /** Present for a batch. A batch has no log. */
-  readonly batch?: BatchStatus;
+  readonly batch?: BatchStatus & { readonly task: string };
+  /** Present for a turn of a thread, and for its forks. */
+  readonly thread?: ThreadName;
   /** True for the row of a batch. It has a log, but it is not a workflow that can be cancelled or forked. */
   readonly row?: true;
+}
+
+export interface RowsRequest extends TaskRequest {
+  /** Position of the first row that may be returned. Default 1. */
+  readonly from?: number;
+  /** `open`: rows that have not ended. `missed`: rows with a score below 1. Default `all`. */
+  readonly shown?: 'all' | 'completed' | 'failed' | 'open' | 'missed';
+  /** Words that the input, the result, the error, the expected value or the score's reason must contain. */
+  readonly search?: string;
+}
+
+export interface RowPage {
+  readonly rows: readonly TableRow[];
+  /** The `from` of the next page. Absent on the last page. */
+  readonly next?: number;
+}
+
+/** A row of a batch, with shortened values. */
+export interface TableRow {
+  /** Position in the rows that were given last, from 1. */
+  readonly row: number;
+  /** The number in the id `BATCH.row-NUMBER`. */
+  readonly number: number;
+  readonly outdated?: true;
+  /** `task`: the row continues as a task. `open`: it runs or has not started. */
+  readonly state: 'completed' | 'failed' | 'task' | 'open';
+  readonly input: readonly Field[];
+  readonly output: readonly Field[];
+  /** Empty unless the row has failed. */
+  readonly error: string;
+  readonly microUsd: number;
+  /** Present in an evaluation, unless the row has completed in a retry since it was scored. */
+  readonly scored?: Pick<ScoredRow, 'kind' | 'score'> & {
+    readonly expected: string;
+    readonly reason: string;
+  };
+}
+
+export interface EvaluationSummary extends Omit<Evaluation, 'rows'> {
+  /** Number of rows with a score below 1. */
+  readonly missed: number;
+}
+
+export type ResultsFormat = 'csv' | 'jsonl';
+
+export interface ResultsRequest extends TaskRequest {
+  readonly format: ResultsFormat;
+}
+
+export type ResultsItem =
+  | { readonly kind: 'piece'; readonly text: string }
+  | Extract<FeedItem, { readonly kind: 'ended' | 'failed' }>;
+
+export interface ThreadName {
+  readonly id: string;
+  /** Hash of the id, for addresses. */
+  readonly key: string;
+}
+
+export interface ThreadSummary extends ThreadName {
+  /** State of the first unfinished turn, or of the last turn if all have ended. `waiting`: for a person. */
+  readonly state: 'queued' | 'running' | 'waiting' | 'answered' | 'failed';
+  /** Number of ended turns. */
+  readonly turns: number;
+  /** Beginning of the user's message in that turn. */
+  readonly last: string;
+  readonly microUsd: number;
+  /** Time of the last activity, in ms since 1970. Present only in the list of recent threads. */
+  readonly at?: number;
+}
+
+export interface ThreadPage {
+  readonly threads: readonly ThreadSummary[];
+  readonly more: boolean;
+}
+
+export interface ThreadChat extends ThreadSummary {
+  readonly messages: readonly ThreadMessage[];
+  /** Ids of the unfinished turns, the running one first. */
+  readonly open: readonly string[];
+  /** True if there are earlier messages. */
+  readonly more: boolean;
 }
 
 export interface StoredValue {

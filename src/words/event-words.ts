@@ -1,4 +1,4 @@
-/** Describes the events of a task in one line each, for the command line and the page. */
+/** Describes the events of a task in one line each, for the command line. */
 import { REFUSAL_WORDS, waitsFor, whyWaiting } from '../core/breaker/refusal';
 import { countOf } from '../core/count-of';
 import { CALL_REPEATED, type Decision, FELL_BACK, TIME_EXPECTED } from '../core/decision';
@@ -22,21 +22,21 @@ import { RUN_STEP } from '../core/delegation/types';
 import { MESSAGES_MAXIMUM } from '../core/delegation/waits';
 
 const LINE_MAXIMUM_LENGTH = 160;
-const RETURNED = {
+export const RETURNED = {
   handedBack: 'the leader resigned',
   heartbeatLost: 'the leader was lost',
   staleTerm: 'the result came from a replaced leader',
   refused: "the breaker of the leader's agent is not closed",
 } as const satisfies Record<ReturnReason, string>;
 
-const UNDECIDED = {
+export const UNDECIDED = {
   tie: 'a tie',
   noQuorum: 'no quorum',
   noBallots: 'no valid vote',
   timeLimit: 'no quorum in time',
 } as const satisfies Record<Undecided, string>;
 
-const IGNORED = {
+export const IGNORED = {
   repeated: 'its id was sent before',
   tooMany: `the task already has ${MESSAGES_MAXIMUM} messages`,
   invalid: 'its format is invalid',
@@ -64,24 +64,14 @@ export class EventWords {
     if (event.type === 'voteDecided') this.votes.add(event.step);
     if (event.type === 'decisionsRecorded') this.decisions.set(event.step, event.decisions);
     const text = this.every ? this.full(event) : this.brief(event);
-    if (text === undefined) return undefined;
-    const usage = usageIn(event);
-    return `${text}${usage === undefined ? '' : ` (${usageWords(usage)})`}${repeatedWords(event)}`;
+    return text === undefined ? undefined : `${text}${notesOf(event)}`;
   }
 
   private brief(event: LoggedTaskEvent): string | undefined {
     switch (event.type) {
-      case 'planned': {
-        if (event.plan.steps[0]?.run !== undefined)
-          return this.every ? 'its function decides the steps' : undefined;
-        const agents = new Map<string, number>();
-        for (const agent of event.plan.steps.flatMap(({ agent: name = 'vote' }) => name))
-          agents.set(agent, (agents.get(agent) ?? 0) + 1);
-        const parts = [...agents].map(([agent, count]) => `${count} ${agent}`);
-        const { length } = event.plan.steps;
-        const term = event.term === 0 ? '' : ` (term ${event.term})`;
-        return `${countOf(length, 'step')}: ${parts.join(', ')}${term}${toldOf(event.decisions)}`;
-      }
+      case 'planned':
+        if (event.plan.steps[0]?.run === undefined) return planWords(event);
+        return this.every ? 'its function decides the steps' : undefined;
       case 'stepCompleted':
         return this.votes.has(event.step) ? undefined : (this.rationale(event.step) ?? 'done');
       case 'stepRetried': {
@@ -128,7 +118,7 @@ export class EventWords {
       case 'stepHandedBack':
         return 'handed back by a worker that stops; continues on another';
       case 'compensationScheduled':
-        return event.outcome === 'completed' ? 'is undone' : 'is undone; its outcome is unknown';
+        return event.outcome === 'completed' ? 'is being undone' : 'is being undone; its outcome is unknown';
       case 'compensated':
         return 'undone';
       case 'compensationFailed':
@@ -246,11 +236,31 @@ export class EventWords {
   }
 }
 
-/** Describes the new calls and waits of a caller. `withResults`: also name the results that it has received. */
-function suspensionWords({ calls, delivered }: Suspension, withResults: boolean): string | undefined {
-  const called = calls
+/** Returns text such as `3 steps: 2 research, 1 writer (term 7)`. */
+export function planWords({ plan, term, decisions }: LoggedTaskEvent & { readonly type: 'planned' }): string {
+  const agents = new Map<string, number>();
+  for (const agent of plan.steps.flatMap(({ agent: name = 'vote' }) => name))
+    agents.set(agent, (agents.get(agent) ?? 0) + 1);
+  const parts = [...agents].map(([agent, count]) => `${count} ${agent}`);
+  return `${countOf(plan.steps.length, 'step')}: ${parts.join(', ')}${term === 0 ? '' : ` (term ${term})`}${toldOf(decisions)}`;
+}
+
+/** Returns the usage and the repeated calls of an event, as text to append. */
+export function notesOf(event: LoggedTaskEvent): string {
+  const usage = usageIn(event);
+  return `${usage === undefined ? '' : ` (${usageWords(usage)})`}${repeatedWords(event)}`;
+}
+
+/** Names the calls that are not waits. */
+export function callsOf(calls: Suspension['calls']): string[] {
+  return calls
     .filter(({ wait }) => wait === undefined)
     .map((step) => (step.id.includes(stepActor(step)) ? step.id : `${step.id} (${stepActor(step)})`));
+}
+
+/** Describes the new calls and waits of a caller. `withResults`: also name the results that it has received. */
+function suspensionWords({ calls, delivered }: Suspension, withResults: boolean): string | undefined {
+  const called = callsOf(calls);
   const parts = [
     withResults && delivered.length > 0
       ? `got the result of ${someOf(delivered.map(({ step }) => step))}`
@@ -266,7 +276,7 @@ export function addsCall(event: LoggedTaskEvent, step: string): boolean {
   return event.type === 'stepSuspended' && event.calls.some(({ id }) => id === step);
 }
 
-function choiceText(choice: unknown): string {
+export function choiceText(choice: unknown): string {
   return oneLine(typeof choice === 'string' ? choice : JSON.stringify(choice), LINE_MAXIMUM_LENGTH);
 }
 

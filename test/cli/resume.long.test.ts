@@ -129,7 +129,7 @@ test('resume starts its own worker, shows the undone steps, and can be repeated'
   expect(resumed.code).toBe(0);
   expect(resumed.stdout).toMatch(/worker ready on cadre/);
   expect(resumed.stdout).toMatch(/resumes trip\n +task +trip\.resume\n/);
-  expect(resumed.stdout).toMatch(/hotel +is undone; its outcome is unknown/);
+  expect(resumed.stdout).toMatch(/hotel +is being undone; its outcome is unknown/);
   expect(resumed.stdout).toMatch(/✓ trip: Undone: hotel, train \(cadre saga show trip\.resume\)\n/);
   expect(ledger().slice(-2)).toEqual(['undo trip.resume hotel', 'undo trip.resume train']);
   await listed('trip.resume', 'Failed');

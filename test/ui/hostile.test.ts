@@ -179,7 +179,8 @@ function teamApi(): object {
 }
 
 const api = {
-  team: () => Promise.resolve({ cadre: 'press', version: '1', user: 'ada', forms: [], plans: true }),
+  team: () =>
+    Promise.resolve({ cadre: 'press', version: '1', user: 'ada', forms: [], agents: [], plans: true }),
   waiting: () => Promise.resolve(0),
   calls: () => Promise.resolve([]),
   tasks: () =>

@@ -496,7 +496,7 @@ browserTest('a batch shows its failed rows and their logs', async () => {
   await page.getByText('3 of 3 rows').waitFor();
   await taskIs(page, 'completed');
   await checkAccessible(page);
-  await page.locator('.task-row', { hasText: 'T-2 is not a ticket' }).click();
+  await page.getByRole('row', { name: 'T-2 is not a ticket' }).getByRole('link').click();
   await stepIs(page, 'answer', 'failed');
   await log(page)
     .getByRole('button', { name: /T-2 is not a ticket/ })
@@ -513,7 +513,10 @@ browserTest('a paused batch shows its estimate and its last update', async () =>
   await cadre.client.batch({ ...options, rows: [{ text: 'T-4' }, ...rows], update: true });
   await page.reload();
   await page.getByText('Last update: 1 added').waitFor();
-  await page.locator('.task-row', { hasText: 'row 3' }).click();
+  await page
+    .getByRole('row', { name: /^3 failed/ })
+    .getByRole('link')
+    .click();
   await stepIs(page, 'answer', 'failed');
 });
 

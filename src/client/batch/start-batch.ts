@@ -40,6 +40,9 @@ export interface StartContext {
   readonly task?: TaskView | undefined;
 }
 
+/** The part of a found batch that a start needs. */
+type BatchToStart = Omit<FoundBatch, 'inputs' | 'columns' | 'place'>;
+
 /** The next run of a batch, or its last run if it needs no other. */
 interface NextRun extends Pick<BatchStart, 'kind' | 'changes'> {
   readonly input: BatchInput;
@@ -61,7 +64,7 @@ export async function startBatch(client: BatchClient, given: BatchOptions): Prom
 
 export async function startFound(
   client: BatchClient,
-  found: FoundBatch,
+  found: BatchToStart,
   options: BatchOptions,
   context: StartContext,
 ): Promise<BatchHandle> {
@@ -110,7 +113,7 @@ export async function startFound(
 /** Asks a running batch to stop if its rows are about to change, so that it starts no further row with an old input. */
 export async function stopForUpdate(
   { temporal }: BatchClient,
-  { id, known, update }: FoundBatch,
+  { id, known, update }: BatchToStart,
 ): Promise<void> {
   if (update === undefined || known?.state !== 'running') return;
   await temporal.workflow.getHandle(id).cancel().catch(unlessNotFound);
@@ -118,7 +121,7 @@ export async function stopForUpdate(
 
 async function nextRun(
   client: BatchClient,
-  found: FoundBatch,
+  found: BatchToStart,
   { id, input, state }: KnownBatch,
   options: BatchOptions,
   context: StartContext,
@@ -190,7 +193,7 @@ async function withOptions(
 }
 
 function describeStart(
-  { id, known, earlier, warnings }: FoundBatch,
+  { id, known, earlier, warnings }: BatchToStart,
   { kind, input, changes }: NextRun,
   options: BatchOptions,
   team: string | undefined,

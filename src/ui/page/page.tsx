@@ -2,6 +2,7 @@
 import { type JSX, render } from 'preact';
 import { call, keepToken } from './data/call';
 import { taskPath, useRoute } from './data/route';
+import { Team } from './data/team';
 import { usePolled } from './data/use-polled';
 import { Failure } from './parts/failure';
 import { Link } from './parts/link';
@@ -11,6 +12,8 @@ import { StartView } from './views/start-view';
 import { TaskView } from './views/task-view';
 import { TasksView } from './views/tasks-view';
 import { TeamView } from './views/team-view';
+import { ThreadView } from './views/thread-view';
+import { ThreadsView } from './views/threads-view';
 
 const FACTS_INTERVAL = 3000;
 const WORKERS_INTERVAL = 10_000;
@@ -22,13 +25,16 @@ function Page(): JSX.Element {
   const { value: waiting = 0 } = usePolled(() => call('waiting'), 'waiting', WAITING_INTERVAL);
   document.title = [id, waiting > 0 ? `(${waiting}) Cadre` : 'Cadre'].filter(Boolean).join(' · ');
   return (
-    <>
+    <Team.Provider value={team}>
       <nav aria-label="Page">
         <Link to="/" class="brand">
           {team?.cadre ?? 'cadre'}
         </Link>
         <Link to="/" current={view === 'tasks'}>
           Tasks
+        </Link>
+        <Link to="/threads" current={view === 'threads'}>
+          Threads
         </Link>
         <Link to="/inbox" current={view === 'inbox'}>
           Waiting{waiting > 0 && <span class="count">{waiting}</span>}
@@ -39,7 +45,7 @@ function Page(): JSX.Element {
       </nav>
       {error === undefined && <WorkerWarning />}
       {error === undefined ? <View view={view} id={id} /> : <Failure failure={error} />}
-    </>
+    </Team.Provider>
   );
 }
 
@@ -63,19 +69,20 @@ interface ViewProps {
 function View({ view, id }: ViewProps): JSX.Element {
   if (view === 'inbox') return <InboxView />;
   if (view === 'team') return <TeamView />;
-  if (view === 'new') return <StartView />;
+  if (view === 'new') return <StartView chosen={id} />;
+  if (view === 'threads') return id === undefined ? <ThreadsView /> : <ThreadView key={id} threadKey={id} />;
   return id === undefined ? <TasksView /> : <TaskOrBatch key={taskPath(id)} id={id} />;
 }
 
 function TaskOrBatch({ id }: { readonly id: string }): JSX.Element {
-  const { value: facts, error } = usePolled(() => call('task', { id }), id, FACTS_INTERVAL);
+  const { value: facts, error, reload } = usePolled(() => call('task', { id }), id, FACTS_INTERVAL);
   if (facts === undefined)
     return error === undefined ? <p class="faint">Reading…</p> : <Failure failure={error} />;
   const { batch } = facts;
   return batch === undefined ? (
     <TaskView id={id} facts={facts} />
   ) : (
-    <BatchView id={id} facts={{ ...facts, batch }} />
+    <BatchView id={id} facts={{ ...facts, batch }} onChange={reload} />
   );
 }
 

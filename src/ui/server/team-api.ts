@@ -1,47 +1,50 @@
 /** Answers the page's requests with a {@link CadreClient}. */
 import { type Task, checkedTaskInput } from '../../activities/tasks/define-task';
+import type { AnyAgent } from '../../activities/define-agent';
 import { jsonSchemaOf } from '../../activities/json-schema';
-import type { FailedRow, HalfDoneRow } from '../../client/batch';
+import type { HalfDoneRow } from '../../client/batch';
+import { inputOfRun } from '../../client/batch/batch-workflow';
 import { readRow } from '../../client/batch/read-row';
+import { retryBatch } from '../../client/batch/retry-batch';
 import { TemporalBreakers } from '../../client/breakers';
 import { TemporalBudgets } from '../../client/budgets';
 import type { CadreClient } from '../../client/cadre-client';
+import { readEvaluation } from '../../client/evaluation/read-evaluation';
 import { previewFork } from '../../client/fork';
 import { isGone } from '../../client/queue';
 import { rowLog } from '../../client/row-log';
 import type { CadreStatus } from '../../client/status/cadre-status';
 import { CadreError, inputInvalid } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';
-import { isArtifactReference } from '../../core/stored';
 import type { TaskInput } from '../../core/task/input';
 import { storeFile } from '../../storage/files/store-file';
-import { load } from '../../storage/stored-values';
 import type {
   AnswerRequest,
   BreakerRequest,
+  EvaluationSummary,
   FeedItem,
   FeedRequest,
   ForkRequest,
   KnowledgeReport,
   PageApi,
+  ResultsItem,
+  ResultsRequest,
   StartRequest,
-  StoredValue,
   TaskFacts,
   TaskPage,
   TaskRequest,
   TasksRequest,
   TeamInfo,
 } from '../api';
+import { batchRows } from './batch-rows';
+import { resultsText } from './results-download';
+import { readScores } from './row-scores';
+import { storedValue } from './stored-value';
 import { taskFeed } from './task-feed';
+import { taskInput } from './task-input';
 import { TaskSearch } from './task-search';
+import { TeamThreads } from './team-threads';
 
-/** Values above this size are not sent to the page, in bytes of JSON. */
-const VALUE_MAXIMUM_BYTES = 2 * 1024 * 1024;
-/** Length of the beginning that the page gets instead. */
-const BEGINNING_LENGTH = 20_000;
-/** UTF-8 needs up to three bytes per UTF-16 code unit. One more byte completes a last surrogate pair. */
-const BEGINNING_BYTES = 3 * BEGINNING_LENGTH + 1;
-const FAILED_ROWS_SHOWN = 100;
 const WAITING_MAXIMUM = 100;
 
 /** Data for the page that the Temporal server does not have. */
@@ -50,6 +53,8 @@ export interface TeamOptions {
   /** Rejects if the team cannot make a plan for the goal. */
   readonly checkGoal: (input: TaskInput) => Promise<void>;
   readonly tasks: readonly Task[];
+  /** Returns the agents of the configuration, which are loaded on first use. Default: none. */
+  readonly agents?: () => readonly AnyAgent[];
   /** Returns the link to a workflow in Temporal's Web UI. */
   readonly webUi: (id: string) => string | undefined;
 }
@@ -68,13 +73,15 @@ export class TeamApi implements PageApi {
     const forms = this.options.tasks.map((task) => ({
       name: task.name,
       description: task.description,
+      ...omitUndefined({ workflow: task.workflow }),
       input: jsonSchemaOf(task.input) ?? null,
     }));
     const plans = await this.options.checkGoal({ goal: 'any' }).then(
       () => true,
       () => false,
     );
-    return { cadre: this.client.cadre, ...this.options.info, forms, plans };
+    const agents = (this.options.agents?.() ?? []).map(({ name, description }) => ({ name, description }));
+    return { cadre: this.client.cadre, ...this.options.info, forms, agents, plans };
   }
 
   inbox: PageApi['inbox'] = () => this.client.inbox();
@@ -120,12 +127,19 @@ export class TeamApi implements PageApi {
   }
 
   async task({ id }: TaskRequest): Promise<TaskFacts> {
-    const webUi = this.options.webUi(id);
-    const batch = await (await this.client.openBatch(id))?.status();
-    const family = await this.client.family(id);
-    const isRow = (await readRow(this.client, id))?.hasTask === false;
-    return { ...omitUndefined({ webUi, batch }), family, ...(isRow ? { row: true } : {}) };
+    const { client } = this;
+    const input = await inputOfRun(client.temporal, id);
+    const status = input && (await (await client.openBatch(id))?.status());
+    const batch = status && { ...status, task: input.task };
+    const family = await client.family(id);
+    if ((await readRow(client, id))?.hasTask === false) return { family, row: true };
+    const thread = await new TeamThreads(client).ofTask(id);
+    return { ...omitUndefined({ webUi: this.options.webUi(id), batch, thread }), family };
   }
+
+  input: PageApi['input'] = ({ id }) => taskInput(this.client, id);
+  threads: PageApi['threads'] = ({ id = '', limit }) => new TeamThreads(this.client).list(id, limit);
+  thread: PageApi['thread'] = ({ key, limit }) => new TeamThreads(this.client).chat(key, limit);
 
   async *feed({ id, after }: FeedRequest, signal: AbortSignal): AsyncGenerator<FeedItem> {
     const row = await rowLog(this.client, id);
@@ -141,23 +155,28 @@ export class TeamApi implements PageApi {
     return (await this.client.openBatch(id))?.halfDone() ?? [];
   }
 
-  async failedRows({ id }: TaskRequest): Promise<readonly FailedRow[]> {
+  async evaluation({ id }: TaskRequest): Promise<EvaluationSummary | null> {
+    const evaluation = await readEvaluation(this.client, id);
+    if (evaluation === undefined) return null;
+    const { rows, ...summary } = evaluation;
+    return { ...summary, missed: rows.filter(({ score }) => score < 1).length };
+  }
+
+  rows: PageApi['rows'] = (request, signal) => batchRows(this.client, request, signal);
+  retry: PageApi['retry'] = ({ id }) => retryBatch(this.client, id);
+
+  async *results({ id, format }: ResultsRequest, signal: AbortSignal): AsyncGenerator<ResultsItem> {
+    if (format !== 'csv' && format !== 'jsonl') throw inputInvalid('the format', 'csv or jsonl', format);
     const batch = await this.client.openBatch(id);
-    return batch === undefined ? [] : batch.failed({ limit: FAILED_ROWS_SHOWN });
+    if (batch === undefined) throw new CadreError('TaskNotFound', `There is no batch "${id}"`);
+    const scoreOf = await readScores(this.client, id);
+    for await (const text of resultsText(batch, scoreOf, format, signal)) yield { kind: 'piece', text };
+    yield { kind: 'ended' };
   }
 
   calls: PageApi['calls'] = ({ id, step }) => this.client.task(id).calls(step);
   question: PageApi['question'] = ({ id, step }) => this.client.task(id).question(step);
-
-  async stored({ value }: Parameters<PageApi['stored']>[0]): Promise<StoredValue> {
-    if (!isArtifactReference(value)) return { value: value.value };
-    const { bytes } = value;
-    const { artifacts } = this.client;
-    if (bytes <= VALUE_MAXIMUM_BYTES) return { value: await load(artifacts, value) };
-    const content = await (artifacts.preview?.(value, BEGINNING_BYTES) ?? artifacts.get(value));
-    const text = Buffer.from(content.subarray(0, BEGINNING_BYTES)).toString('utf8');
-    return { value: text.slice(0, BEGINNING_LENGTH), bytes };
-  }
+  stored: PageApi['stored'] = ({ value }) => storedValue(this.client.artifacts, value);
 
   upload: PageApi['upload'] = ({ name, type, base64 }) =>
     storeFile(this.client.artifacts, new File([Buffer.from(base64, 'base64')], name, { type }));

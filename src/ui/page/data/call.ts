@@ -1,9 +1,9 @@
 /** Calls the functions of the page's server. */
-import type { FeedItem, FeedRequest, PageApi, PageFailure } from '../../api';
+import type { FeedItem, FeedRequest, PageApi, PageFailure, ResultsItem, ResultsRequest } from '../../api';
 import { parseVisible } from './visible-text';
 
 /** The functions that return one answer. */
-type Calls = Omit<PageApi, 'feed'>;
+type Calls = Omit<PageApi, 'feed' | 'results'>;
 
 /** An error that the server reported, or that it cannot be reached. */
 export class PageError extends Error {
@@ -33,15 +33,30 @@ export function keepToken(): void {
 
 export async function call<Name extends keyof Calls>(
   name: Name,
-  ...[request]: Parameters<Calls[Name]>
+  ...[request, signal]: Parameters<Calls[Name]>
 ): Promise<Awaited<ReturnType<Calls[Name]>>> {
-  const response = await post(name, request);
+  const response = await post(name, request, signal as AbortSignal | undefined);
   return parseVisible(await response.text()) as Awaited<ReturnType<Calls[Name]>>;
 }
 
 /** Yields what happens in a task. Throws a {@link PageError} if the connection is lost. */
 export async function* feed(request: FeedRequest, signal: AbortSignal): AsyncGenerator<FeedItem> {
-  const { body } = await post('feed', request, signal);
+  for await (const line of linesOf(await post('feed', request, signal))) yield parseVisible(line) as FeedItem;
+}
+
+/** Returns the results of a batch with their exact text. Throws a {@link PageError} if a part is missing. */
+export async function resultsFile(request: ResultsRequest): Promise<Blob> {
+  const pieces: Blob[] = [];
+  for await (const line of linesOf(await post('results', request))) {
+    const item = JSON.parse(line) as ResultsItem;
+    if (item.kind === 'failed') throw new PageError(item.failure);
+    if (item.kind === 'ended') return new Blob(pieces);
+    pieces.push(new Blob([item.text]));
+  }
+  throw new PageError({ type: 'PageServerGone', message: 'The download was interrupted. Try it again.' });
+}
+
+async function* linesOf({ body }: Response): AsyncGenerator<string> {
   if (body === null) return;
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
@@ -50,7 +65,7 @@ export async function* feed(request: FeedRequest, signal: AbortSignal): AsyncGen
     if (done) return;
     const lines = `${rest}${value}`.split('\n');
     rest = lines.pop() ?? '';
-    for (const line of lines) if (line !== '') yield parseVisible(line) as FeedItem;
+    for (const line of lines) if (line !== '') yield line;
   }
 }
 

@@ -28,6 +28,10 @@ export function taskPath(id: string): string {
   return `/tasks/${encodeURIComponent(id)}`;
 }
 
+export function threadPath(key: string): string {
+  return `/threads/${key}`;
+}
+
 function decoded(part: string): string {
   try {
     return decodeURIComponent(part);

@@ -4,7 +4,8 @@ import type { PendingStep } from '../../../client/task-description';
 import { TaskFold } from '../../../core/task/fold';
 import type { LoggedTaskEvent } from '../../../core/task/projection';
 import { INITIAL_TASK_STATE, type TaskState } from '../../../core/task/state';
-import { EventWords, whoOf } from '../../../words/event-words';
+import { eventSentence } from '../../../words/event-sentences';
+import { whoOf } from '../../../words/event-words';
 import type { FeedItem } from '../../api';
 import { PageError, feed } from './call';
 
@@ -34,7 +35,6 @@ export class TaskModel {
   private readonly fold = new TaskFold();
   /** States after each {@link STATES_EVERY} events. */
   private readonly states: TaskState[] = [INITIAL_TASK_STATE];
-  private readonly wording = new EventWords(true);
   private cached: { readonly number: number; readonly state: TaskState } | undefined;
 
   constructor(readonly id: string) {}
@@ -74,7 +74,7 @@ export class TaskModel {
 
   private addEvent(event: LoggedTaskEvent): void {
     this.events.push(event);
-    this.words.push(this.wording.of(event) ?? event.type);
+    this.words.push(eventSentence(event));
     this.fold.next(event);
     if (this.events.length % STATES_EVERY === 0) this.states.push(this.fold.state);
     if (event.type === 'stepCompleted' || event.type === 'stepFailed') this.finish(whoOf(event));

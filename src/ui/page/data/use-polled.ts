@@ -14,30 +14,35 @@ export interface Polled<Value> {
  * Reads a value at once and then every `interval` ms, but only while the page is visible. It starts again when `key` changes.
  * Without an `interval`, reads it once.
  */
-export function usePolled<Value>(read: () => Promise<Value>, key: string, interval?: number): Polled<Value> {
+export function usePolled<Value>(
+  read: (signal: AbortSignal) => Promise<Value>,
+  key: string,
+  interval?: number,
+): Polled<Value> {
   const [state, setState] = useState<{ key: string; value?: Value; error?: PageError }>({ key });
   const [round, setRound] = useState(0);
   const latest = useRef(read);
   latest.current = read;
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined;
-    let over = false;
+    const outdated = new AbortController();
+    const { signal } = outdated;
     const look = async (): Promise<void> => {
       clearTimeout(timer);
       if (document.hidden) return;
       try {
-        const value = await latest.current();
-        if (!over) setState({ key, value });
+        const value = await latest.current(signal);
+        if (!signal.aborted) setState({ key, value });
       } catch (error) {
-        if (!over) setState((before) => ({ ...before, key, error: error as PageError }));
+        if (!signal.aborted) setState((before) => ({ ...before, key, error: error as PageError }));
       }
-      if (!over && interval !== undefined) timer = setTimeout(() => void look(), interval);
+      if (!signal.aborted && interval !== undefined) timer = setTimeout(() => void look(), interval);
     };
     const onVisible = (): void => void (document.hidden ? undefined : look());
     void look();
     document.addEventListener('visibilitychange', onVisible);
     return () => {
-      over = true;
+      outdated.abort();
       clearTimeout(timer);
       document.removeEventListener('visibilitychange', onVisible);
     };

@@ -31,7 +31,8 @@ export function LogList({ events, words, at, step, onChange }: LogListProps): JS
     for (const [index, event] of events.entries()) {
       const who = whoOf(event);
       if (step !== undefined && who !== step && !addsCall(event, step)) continue;
-      if (wanted === '' || `${who} ${words[index]}`.toLowerCase().includes(wanted)) numbers.push(index);
+      if (wanted === '' || `${who} ${event.type} ${words[index]}`.toLowerCase().includes(wanted))
+        numbers.push(index);
     }
     return numbers;
     // The list grows in place, so its length tells whether it has changed.
@@ -72,7 +73,9 @@ export function LogList({ events, words, at, step, onChange }: LogListProps): JS
                   <span class="number">{event.number}</span>
                   <span class="when">{duration(event.time - began)}</span>
                   <span class="who">{whoOf(event)}</span>
-                  <What type={event.type} words={words[index] ?? ''} />
+                  <span class={'failure' in event ? 'what problem' : 'what'} title={words[index]}>
+                    {words[index]}
+                  </span>
                 </button>
               </li>
             );
@@ -94,21 +97,4 @@ function useHeight(element: RefObject<HTMLElement | null>): number {
     return () => observer.disconnect();
   }, [element]);
   return height;
-}
-
-interface WhatProps {
-  readonly type: string;
-  /** The description of the event, which may begin with its type. */
-  readonly words: string;
-}
-
-function What({ type, words }: WhatProps): JSX.Element {
-  const spaced = type.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
-  const more = (words.startsWith(type) ? words.slice(type.length) : ` ${words}`).replace(/^ failed:/, '');
-  return (
-    <span class="what" title={words}>
-      <span class="faint">{spaced}</span>
-      {more}
-    </span>
-  );
 }

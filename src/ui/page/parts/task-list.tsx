@@ -5,6 +5,7 @@ import { rowsWords } from '../../../words/rows-words';
 import { duration } from '../../../words/units';
 import { dollars } from '../../../words/usage-words';
 import { taskPath } from '../data/route';
+import { GoalTitle } from './task-title';
 import { Link } from './link';
 import { Badge, summaryLook } from './tone';
 
@@ -26,7 +27,9 @@ function TaskRow({ task }: { readonly task: TaskSummary }): JSX.Element {
   return (
     <Link to={taskPath(id)} class="task-row">
       <Badge {...summaryLook(task)} />
-      <span class="goal">{goal || id}</span>
+      <span class="goal">
+        <GoalTitle goal={goal || id} />
+      </span>
       <span class="faint id">
         {kind === 'task' ? '' : `${kind} · `}
         {id}

@@ -100,7 +100,8 @@ const STEPS = {
 export function stepLook(state: TaskState, step: string): { tone: Tone; text: string } {
   const undoing = state.compensations?.find((one) => one.step === step);
   if (undoing?.kind === 'undone') return { tone: 'undone', text: 'undone' };
-  if (undoing?.kind === 'running' || undoing?.kind === 'retry') return { tone: 'undone', text: 'is undone' };
+  if (undoing?.kind === 'running' || undoing?.kind === 'retry')
+    return { tone: 'undone', text: 'being undone' };
   if (undoing?.kind === 'failed') return { tone: 'asks', text: 'cannot be undone' };
   const now = state.steps[step] ?? { kind: 'waiting' };
   if (now.kind === 'completed' && now.skipped !== undefined) return { tone: 'stopped', text: 'skipped' };

@@ -1,4 +1,4 @@
-/** The decisions that agents remember, and the knowledge that they share. */
+/** The knowledge that agents share. */
 import type { JSX } from 'preact';
 import type { CrdtStatus, Written } from '../../../client/knowledge-status';
 import { countOf } from '../../../core/count-of';
@@ -11,38 +11,8 @@ import { Value } from '../parts/value';
 import { Section } from './section';
 
 const INTERVAL = 10_000;
-/** Number of the newest decisions and entries that are shown. */
+/** Number of the newest entries that are shown. */
 const SHOWN = 20;
-
-export function Agents(): JSX.Element {
-  const { value: agents, error } = usePolled(() => call('agents'), 'agents', INTERVAL);
-  return (
-    <Section title="Agents">
-      {error !== undefined && <Failure failure={error} />}
-      {agents?.length === 0 && <p class="faint">An agent appears after its first task.</p>}
-      {agents?.map(({ agent, remembered, decided, decisions }) => (
-        <details key={agent}>
-          <summary>
-            <strong>{agent}</strong>{' '}
-            <span class="faint">
-              remembers {countOf(remembered, 'task')} and {countOf(decided, 'decision')}
-            </span>
-          </summary>
-          <ul>
-            {decisions
-              .slice(-SHOWN)
-              .toReversed()
-              .map(({ at, rationale }, index) => (
-                <li key={index}>
-                  {rationale} <span class="faint">{new Date(at).toLocaleString()}</span>
-                </li>
-              ))}
-          </ul>
-        </details>
-      ))}
-    </Section>
-  );
-}
 
 export function Knowledge(): JSX.Element {
   const { value: report, error } = usePolled(() => call('knowledge'), 'knowledge', INTERVAL);

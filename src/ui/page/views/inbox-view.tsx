@@ -7,6 +7,7 @@ import { usePolled } from '../data/use-polled';
 import { Failure } from '../parts/failure';
 import { Link } from '../parts/link';
 import { QuestionCard } from '../parts/question-card';
+import { GoalTitle } from '../parts/task-title';
 
 const INTERVAL = 3000;
 
@@ -22,8 +23,10 @@ export function InboxView(): JSX.Element {
       {items?.map((item) => (
         <section key={`${item.task} ${item.step} ${item.kind}`}>
           <p class="trail">
-            <Link to={taskPath(item.task)}>{item.goal || item.task}</Link> · for{' '}
-            {duration(Math.max(0, Date.now() - item.since))}
+            <Link to={taskPath(item.task)}>
+              <GoalTitle goal={item.goal || item.task} />
+            </Link>{' '}
+            <span>waits for {duration(Math.max(0, Date.now() - item.since))}</span>
           </p>
           <QuestionCard task={item.task} question={item} onAnswer={reload} />
         </section>

@@ -13,9 +13,9 @@ import { BudgetFields } from '../parts/budget-fields';
 import type { Budget } from '../../../core/budget/budget';
 import { omitUndefined } from '../../../core/omit-undefined';
 
-export function StartView(): JSX.Element {
+export function StartView(props: { readonly chosen: string | undefined }): JSX.Element {
   const { value: team, error } = usePolled(() => call('team'), 'team');
-  const [chosen, setName] = useState<string>();
+  const [chosen, setName] = useState(props.chosen);
   // Most teams have tasks of their own, and only some can plan for a goal.
   const name = chosen ?? team?.forms[0]?.name ?? '';
   const form = team?.forms.find((one) => one.name === name);

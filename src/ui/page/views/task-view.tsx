@@ -20,15 +20,16 @@ import { CancelButton } from '../parts/cancel-button';
 import { ComparePanel } from '../parts/compare-panel';
 import { Failure } from '../parts/failure';
 import { ForkDialog } from '../parts/fork-dialog';
-import { Link } from '../parts/link';
 import { LogList } from '../parts/log-list';
 import { OverviewPanel } from '../parts/overview-panel';
 import { PlanGraph } from '../parts/plan-graph';
 import { QuestionCard } from '../parts/question-card';
 import { ResumeDialog } from '../parts/resume-dialog';
 import { StepPanel } from '../parts/step-panel';
+import { TaskTitle } from '../parts/task-title';
 import { TimeBar } from '../parts/time-bar';
 import { Badge, taskLook } from '../parts/tone';
+import { Trail } from '../parts/trail';
 import { UndoList } from '../parts/undo-list';
 import { openWaits } from '../../../core/delegation/call-words';
 import { MessageCard } from '../parts/message-card';
@@ -92,7 +93,7 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
               </button>
             ))}
           </div>
-          <div role="tabpanel">
+          <div role="tabpanel" tabIndex={0}>
             {tab === 'log' && (
               <LogList
                 events={model.events}
@@ -158,10 +159,8 @@ function Head({ id, model, state, facts, at, selected, live }: HeadProps): JSX.E
   const close = (): void => setDialog(undefined);
   return (
     <header class="head">
-      <p class="trail">
-        <Link to="/">Tasks</Link> / {id}
-      </p>
-      <h1 title={state.goal}>{state.goal || id}</h1>
+      <Trail id={id} thread={facts.thread} />
+      <TaskTitle id={id} origin={facts.family.id} state={state} />
       <p>
         {live && facts.row && isOpen(state.phase) ? (
           <Badge tone="idle" text="not ended" />

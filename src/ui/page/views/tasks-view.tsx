@@ -1,17 +1,16 @@
 /** All tasks: running ones first, then those that ended last. */
 import type { JSX } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import type { TaskSummary } from '../../../client/list-tasks';
 import { call } from '../data/call';
 import { usePolled } from '../data/use-polled';
+import { useSettled } from '../data/use-settled';
 import { Failure } from '../parts/failure';
 import { Link } from '../parts/link';
 import { TaskList } from '../parts/task-list';
 
 const PAGE = 50;
 const INTERVAL = 2000;
-/** Time in ms after the last key press until the search starts. */
-const TYPING = 250;
 
 const FAILED: readonly TaskSummary['status'][] = ['failed', 'terminated', 'timedOut'];
 
@@ -26,13 +25,9 @@ const SHOWN = {
 
 export function TasksView(): JSX.Element {
   const [typed, setTyped] = useState('');
-  const [search, setSearch] = useState('');
+  const search = useSettled(typed);
   const [limit, setLimit] = useState(PAGE);
   const [shown, setShown] = useState<keyof typeof SHOWN>('all');
-  useEffect(() => {
-    const timer = setTimeout(() => setSearch(typed), TYPING);
-    return () => clearTimeout(timer);
-  }, [typed]);
   const { value: latest, error } = usePolled(
     () => call('tasks', { search, limit }),
     `${limit} ${search}`,

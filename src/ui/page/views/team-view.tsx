@@ -1,8 +1,9 @@
-/** The team: its leader and workers, breakers, budgets and costs, and what its agents know. */
+/** The team: its agents and tasks, leader and workers, breakers, budgets and costs, and what its agents know. */
 import type { JSX } from 'preact';
 import { Breakers } from '../team/breakers';
 import { LeaderAndWorkers } from '../team/leader-and-workers';
-import { Agents, Knowledge } from '../team/learning';
+import { Knowledge } from '../team/learning';
+import { Agents, Tasks } from '../team/members';
 import { Schedules } from '../team/schedules';
 import { Budgets, Costs } from '../team/spending';
 
@@ -13,13 +14,14 @@ export function TeamView(): JSX.Element {
         <h1>Team</h1>
       </header>
       <div class="cards">
+        <Agents />
+        <Tasks />
         <LeaderAndWorkers />
         <Schedules />
         <Breakers />
         <Budgets />
         <Costs by="model" />
         <Costs by="tenant" />
-        <Agents />
         <Knowledge />
       </div>
     </main>

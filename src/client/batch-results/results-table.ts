@@ -1,5 +1,5 @@
 import * as Papa from 'papaparse';
-import type { RowResult } from '../../client/batch';
+import type { RowResult } from '../batch';
 import { isRecord } from '../../core/json';
 import { readNumber } from '../../core/typed-number';
 import { MICRO, totalOf } from '../../core/usage';
@@ -31,7 +31,8 @@ export class ResultsTable {
     for (const name of new Set([...header, ...columns])) if (columns.delete(name)) columns.add(name);
   }
 
-  add(result: RowResult): void {
+  /** `more`: further cells of the row. */
+  add(result: RowResult, more: object = {}): void {
     const { row, usage } = result;
     const { tokens, microUsd } = totalOf(usage);
     if (result.kind === 'completed')
@@ -40,6 +41,7 @@ export class ResultsTable {
       error: result.kind === 'failed' ? `${result.failure.type}: ${result.failure.message}` : '',
       ...('outdated' in result ? { outdated: result.outdated } : {}),
       ...(usage.length === 0 ? {} : { tokens, cost: microUsd / MICRO }),
+      ...more,
     });
   }
 
