@@ -57,7 +57,7 @@ function statementOf(event: LoggedTaskEvent): string {
     case 'stepScheduled':
       return `The step was scheduled for ${event.agent}`;
     case 'stepStarted':
-      return `Attempt ${event.attempt} started on ${event.worker}`;
+      return `Attempt ${event.attempt} started on ${processOf(event.worker)}`;
     case 'stepRetried':
       return `${countOf(event.attempts, 'earlier attempt')} failed${detail(event.failure?.message)}`;
     case 'decisionsRecorded':
@@ -122,7 +122,7 @@ function statementOf(event: LoggedTaskEvent): string {
     case 'assigned':
       return `The leader gave the step to ${event.agent}${isStandIn(event.agent) ? ', which uses no model' : ''}${detail(event.reason)}`;
     case 'notAssigned':
-      return `The leader found no other agent${detail(event.reason)}`;
+      return `The step was not reassigned${detail(event.reason)}`;
     case 'assignFailed':
       return `The choice of another agent failed: ${event.failure.message}`;
     case 'ballotRequested':
@@ -150,9 +150,9 @@ function statementOf(event: LoggedTaskEvent): string {
     case 'aggregateFailed':
       return `Collecting the result failed: ${event.failure.message}`;
     case 'compensationScheduled':
-      return `The undo of the step was scheduled${event.outcome === 'completed' ? '' : ', because the step may have had its effect'}`;
+      return `The undo was scheduled${event.outcome === 'completed' ? '' : ', because the step may have had its effect'}`;
     case 'compensationStarted':
-      return `Attempt ${event.attempt} of the undo started on ${event.worker}`;
+      return `Attempt ${event.attempt} of the undo started on ${processOf(event.worker)}`;
     case 'compensated':
       return 'The step was undone';
     case 'compensationFailed':
@@ -190,6 +190,11 @@ function suspensionStatement({ calls, delivered }: Suspension): string {
     someOf(calls.flatMap(({ wait }) => (wait === undefined ? [] : [waitWords(wait)]))),
   ];
   return `The step ${parts.filter((part) => part !== '').join(' and ') || 'waits for its calls'}`;
+}
+
+/** Returns the identity of a worker without its versions. */
+function processOf(worker: string): string {
+  return worker.replace(/\/.*/, '');
 }
 
 function detail(text = ''): string {

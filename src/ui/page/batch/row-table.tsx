@@ -15,6 +15,8 @@ import { Link } from '../parts/link';
 import { Badge, type Tone } from '../parts/tone';
 
 const INTERVAL = 5000;
+/** Longer texts wrap in their cells. */
+const SHORT_LENGTH = 20;
 
 type Shown = NonNullable<RowsRequest['shown']>;
 
@@ -76,7 +78,7 @@ export function RowTable({ id, batch, missed }: RowTableProps): JSX.Element {
         <div role="group" aria-label="Filter">
           {choices.map(([one, label, count]) => (
             <button key={one} type="button" aria-pressed={one === shown} onClick={() => setShown(one)}>
-              {label} <small>{count.toLocaleString('en')}</small>
+              {label} <span class="faint">({count.toLocaleString('en')})</span>
             </button>
           ))}
         </div>
@@ -152,7 +154,7 @@ function Table({ id, rows }: { readonly id: string; readonly rows: readonly Tabl
               <Cells columns={inputs} fields={one.input} />
               {one.output.length === 0 ? (
                 <td colSpan={resultSpan}>
-                  <span class="cell problem">{one.error}</span>
+                  <Cell text={one.error} look="problem" />
                 </td>
               ) : (
                 <Cells columns={outputs} fields={one.output} />
@@ -179,17 +181,11 @@ function ScoreCells({ scored }: { readonly scored: TableRow['scored'] }): JSX.El
   return (
     <>
       <td>
-        <span class="cell" title={expected}>
-          {expected}
-        </span>
+        <Cell text={expected} />
       </td>
       <td>
         <Badge tone={score === 1 ? 'done' : 'bad'} text={text} />
-        {kind !== 'failed' && (
-          <span class="cell faint" title={reason}>
-            {reason}
-          </span>
-        )}
+        {kind !== 'failed' && <Cell text={reason} look="faint" />}
       </td>
     </>
   );
@@ -210,11 +206,23 @@ function Cells({ columns, fields }: CellsProps): JSX.Element {
     <>
       {columns.map((name) => (
         <td key={name}>
-          <span class="cell" title={texts.get(name)}>
-            {texts.get(name)}
-          </span>
+          <Cell text={texts.get(name)} />
         </td>
       ))}
     </>
+  );
+}
+
+function Cell({
+  text = '',
+  look = '',
+}: {
+  readonly text: string | undefined;
+  readonly look?: string;
+}): JSX.Element {
+  return (
+    <span class={`${text.length > SHORT_LENGTH ? 'long' : 'short'} ${look}`} title={text}>
+      {text}
+    </span>
   );
 }

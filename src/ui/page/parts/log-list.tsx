@@ -45,7 +45,7 @@ export function LogList({ events, words, at, step, onChange }: LogListProps): JS
     const isVisible = place >= top && place + ROW_HEIGHT <= top + height;
     if (!isVisible) list.scrollTop = place - height / 2;
     // Scrolling by hand must not return to the shown event.
-  }, [at, rows]);
+  }, [at, rows, height]);
   const first = Math.max(0, Math.floor(top / ROW_HEIGHT) - SPARE_ROWS);
   const last = Math.ceil((top + height) / ROW_HEIGHT) + SPARE_ROWS;
   const began = events[0]?.time ?? 0;
