@@ -15,6 +15,7 @@ import { TeamApi } from '../../src/ui/server/team-api';
 import { checkAccessible } from '../support/accessible';
 import { agent } from '../support/agents';
 import { browserTest, useBrowser } from '../support/browser';
+import { until } from '../support/cli';
 import { Gates } from '../support/gates';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
 import { TemporaryFolder } from '../support/temporary-folder';
@@ -118,6 +119,7 @@ test('the rows of a running batch are listed, and its retry is refused', async (
   expect((await api.rows({ id, shown: 'open' })).rows).toMatchObject([{ input: [['text', 'slow row']] }]);
   await expect(api.retry({ id })).rejects.toThrow('still runs');
   gates.open('slow row');
+  await cadre.client.temporal.workflow.getHandle(id).result();
 });
 
 describe('in a browser', () => {
@@ -225,6 +227,7 @@ describe('in a browser', () => {
     await expect((await thread.send('a refund')).result()).rejects.toThrow('declined');
     const turn = await thread.send('slow question');
     await thread.send('one more');
+    await until(async () => ran.includes('slow question'));
     const page = await open(server.link());
     await page.getByRole('link', { name: 'Threads' }).click();
     await page.locator('.task-row', { hasText: id }).click();

@@ -18,7 +18,9 @@ function Loaded({ value }: { readonly value: ArtifactReference }): JSX.Element {
   return (
     <>
       {loaded.bytes !== undefined && (
-        <p class="faint">This is the beginning of {size(loaded.bytes)}. `cadre show` prints all of it.</p>
+        <p class="faint">
+          This is the beginning of {size(loaded.bytes)}. <code>cadre show</code> prints all of it.
+        </p>
       )}
       <Value value={loaded.value} />
     </>

@@ -5,6 +5,7 @@ import type { PastTerm } from '../../../core/election/election';
 import { duration } from '../../../words/units';
 import { call } from '../data/call';
 import { usePolled } from '../data/use-polled';
+import { Commands } from '../parts/commands';
 import { Failure } from '../parts/failure';
 import { Section } from './section';
 
@@ -34,9 +35,11 @@ export function LeaderAndWorkers(): JSX.Element {
           <>
             {workers.length === 0 && (
               <p class="warning">
-                {functions
-                  ? 'Functions run when there is work.'
-                  : 'No worker runs: `npx --no-install cadre worker` starts one.'}
+                {functions ? (
+                  'Functions run when there is work.'
+                ) : (
+                  <Commands text="No worker runs: `npx --no-install cadre worker` starts one." />
+                )}
               </p>
             )}
             <ul>

@@ -1,4 +1,4 @@
-/** Everything that waits for a person, over all tasks. The longest wait comes first. */
+/** Everything that has waited a person, over all tasks. The longest wait comes first. */
 import type { JSX } from 'preact';
 import { duration } from '../../../words/units';
 import { call } from '../data/call';
