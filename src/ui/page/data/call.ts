@@ -35,7 +35,7 @@ export async function call<Name extends keyof Calls>(
   name: Name,
   ...[request, signal]: Parameters<Calls[Name]>
 ): Promise<Awaited<ReturnType<Calls[Name]>>> {
-  const response = await post(name, request, signal as AbortSignal | undefined);
+  const response = await post(name, request, signal);
   return parseVisible(await response.text()) as Awaited<ReturnType<Calls[Name]>>;
 }
 
