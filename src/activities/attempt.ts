@@ -22,6 +22,7 @@ import type { AgentContext } from './agent-context';
 import { type Ask, makeAsk, refuseQuestion } from './ask';
 import { deferForBudget, nextRetryDelay } from './budget/waiting';
 import { deferForKey } from './defer-for-key';
+import { callStores } from './calls/call-stores';
 import type { Charge } from './calls/charge';
 import { AttemptCalls, type CallReport, NO_CALLS } from './calls/recorded-calls';
 import { Heartbeat } from './heartbeat';
@@ -240,7 +241,7 @@ export class Attempt {
   private makeCalls(): AttemptCalls {
     const { artifacts, effects, charge } = this.start;
     return new AttemptCalls({
-      artifacts,
+      artifacts: callStores.get(this.activity) ?? artifacts,
       action: idempotencyKey(this.envelope),
       agent: effects?.agent ?? 'leader',
       charge,
@@ -281,7 +282,9 @@ export class Attempt {
       delegation?.uninterrupted(work) ?? work();
     const calls: RecordedCalls = {
       run: (call) => tracked(() => this.calls.run(observedCall(call))),
-      progress: () => this.calls.progress(),
+      ...(callStores.get(this.activity)?.isSteerable === false
+        ? {}
+        : { progress: () => this.calls.progress() }),
     };
     const { step, term } = envelope;
     const { instruction, resolutions = 0, artifacts } = start;

@@ -1,11 +1,11 @@
 /** Reads the calls of models and tools that a step has made. */
+import type { RowState } from '../core/batch/row-state';
 import { idempotencyKey } from '../core/envelope';
 import { omitUndefined } from '../core/omit-undefined';
 import { splitMark } from '../core/streams/entry';
 import { type TaskState, agentOf, planStep, rootOfStep } from '../core/task/state';
 import type { ModelUsage } from '../core/usage';
-import type { ArtifactStore } from '../storage/artifact-store';
-import { CallJournal } from '../storage/call-journal';
+import { CallJournal, type CallStore } from '../storage/call-journal';
 import { mapConcurrently } from './map-concurrently';
 
 /** A call of a model or a tool. */
@@ -22,11 +22,20 @@ export interface StepCall {
 
 const READ_AT_ONCE = 8;
 
+/** Returns the store that has the records of a row's calls. */
+export function callStoreOfRow({ facts, calls }: RowState, artifacts: CallStore): CallStore {
+  if (!facts.journalsCalls) return artifacts;
+  return {
+    record: () => Promise.reject(new Error('Only the worker of a range writes to its journal')),
+    recall: async (name) => (calls[name] === undefined ? undefined : Buffer.from(calls[name])),
+  };
+}
+
 /** Returns the calls of `step` by its current agent, in the order of their starts. Empty if it made none. */
 export async function readStepCalls(
   state: TaskState,
   step: string,
-  artifacts: ArtifactStore,
+  artifacts: CallStore,
 ): Promise<StepCall[]> {
   const calls = await readMarkedCalls(state, step, artifacts);
   return calls.map((call) => ('result' in call ? { ...call, result: splitMark(call.result).result } : call));
@@ -36,7 +45,7 @@ export async function readStepCalls(
 export async function readMarkedCalls(
   state: TaskState,
   step: string,
-  artifacts: ArtifactStore,
+  artifacts: CallStore,
 ): Promise<StepCall[]> {
   const planned = planStep(state, step);
   const agent = planned && agentOf(state, planned);

@@ -20,6 +20,7 @@ import type {
   ToolSet,
 } from 'ai';
 import type { AgentContext } from '../activities/agent-context';
+import { parseRowId } from '../core/batch';
 import { countOf } from '../core/count-of';
 import { CadreError } from '../core/failures';
 import { oneLine } from '../core/one-line';
@@ -69,7 +70,7 @@ export interface Conversation<Value> {
   readonly maxSteps: number;
   /**
    * Whether to stream answers. Default: true for a model given by name. False for a model object, since its
-   * middleware may only handle whole answers.
+   * middleware may only handle whole answers, and for a batch row, since no client can follow it.
    */
   readonly stream?: boolean;
   /** Reads an answer. `text` is the whole text, even if it came in several parts. */
@@ -376,7 +377,7 @@ function recorder(
     if (typeof model === 'object' && recordings.has(model)) return model as LanguageModelV3;
     const recording = await recordedModel(await opened(model), modelName(model), context, {
       ...watch,
-      stream: stream ?? typeof model === 'string',
+      stream: stream ?? (typeof model === 'string' && parseRowId(context.task) === undefined),
     });
     recordings.add(recording);
     return recording;

@@ -72,7 +72,7 @@ interface Common<Input, Output>
   /**
    * Whether to stream the text to users who follow the task. Set it to false if they must not see the text
    * before the step is complete. Default: true for `provider/model`. False for a model object, since its
-   * middleware may only handle whole answers.
+   * middleware may only handle whole answers, and in a batch row, which no client can follow.
    */
   readonly stream?: boolean;
 }

@@ -95,6 +95,11 @@ export function checkModelName(name: string): string {
   return name;
 }
 
+/** Opened models by name. The AI SDK builds its schemas again for each new model, which takes longer than a request. */
+const opened = new Map<string, { url: string; key: string | undefined; model: LanguageModelV3 }>();
+/** Agents may compute the names of their models. */
+const OPENED_MAXIMUM = 100;
+
 /**
  * Opens a model by its `provider/model`. Throws ModelUnknown, and ModelKeyMissing if the environment has no
  * key for the provider.
@@ -103,10 +108,18 @@ export async function openModel(
   name: string,
   environment: Environment = process.env,
 ): Promise<LanguageModelV3> {
+  const { url, key } = providerAccess(parse(name).provider, environment);
+  const last = opened.get(name);
+  if (last?.url === url && last.key === key) return last.model;
+  const model = createModel(name, url, key);
+  if (opened.size >= OPENED_MAXIMUM) opened.clear();
+  opened.set(name, { url, key, model });
+  return model;
+}
+
+function createModel(name: string, baseURL: string, apiKey: string | undefined): LanguageModelV3 {
   const { provider: providerName, model } = parse(name);
   const provider: Provider = PROVIDERS[providerName];
-  const baseURL = addressOf(providerName, provider, environment);
-  const apiKey = keyOf(providerName, provider, environment);
   if (provider.wire === 'anthropic') {
     const { createAnthropic } = anthropicSdk();
     return createAnthropic({ baseURL, apiKey: apiKey ?? '', fetch: providerFetch })(model);

@@ -18,6 +18,9 @@ import { hashJson } from './hash-json';
 import { type OwnerNote, ownerFolder, ownerOfAction, usesEarlierLayout } from './owner-folder';
 import { omitUndefined } from '../core/omit-undefined';
 
+/** The part of a store that holds the records of calls. */
+export type CallStore = Pick<ArtifactStore, 'record' | 'recall'>;
+
 /** A call that is about to be made. */
 export interface CallEntry {
   /** Key of the call, from {@link callKey}. */
@@ -89,7 +92,7 @@ export class CallJournal {
 
   /** `action`: idempotency key of the action. `team`: the writer's team, by which `prune` recognises its records. */
   constructor(
-    private readonly artifacts: ArtifactStore,
+    private readonly artifacts: CallStore,
     private readonly action: string,
     private readonly agent: string,
     private readonly team?: () => Omit<OwnerNote, 'id'> | undefined,

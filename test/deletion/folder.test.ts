@@ -93,7 +93,7 @@ longTest('the records of a batch stay until the last team that has it deletes it
   await new BatchIndex(other).add('shared', known?.input as never, []);
   const { kept } = await stage.client.delete('shared', { ledger });
   expect(kept[0]).toMatchObject({ what: 'records', reason: expect.stringContaining('another team') });
-  expect((await stage.records()).filter((name) => /results-0|calls/.test(name))).toHaveLength(3);
+  expect((await stage.records()).filter((name) => /(results|events)-0/.test(name))).toHaveLength(2);
   await other.delete('shared', { ledger, expired: true });
   expect(await stage.records()).toEqual([]);
 });

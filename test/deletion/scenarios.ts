@@ -63,7 +63,7 @@ export function deletionScenarios(
   test('an interrupted deletion of a batch holds its id, and the next one finishes it', async () => {
     const { stage, artifacts, ledger } = current();
     await runBatch('rows');
-    expect((await stage.records()).filter((name) => name.includes('/calls/'))).toHaveLength(4);
+    expect((await stage.records()).filter((name) => name.includes('/events-'))).toHaveLength(1);
     const original = artifacts.removeRecords.bind(artifacts);
     const failing = jest.spyOn(artifacts, 'removeRecords').mockImplementation(async (folder) => {
       if (folder.startsWith('batches/')) throw new Error('interrupted');

@@ -83,6 +83,7 @@ class RangeAttempt {
   private readonly root: string;
   private readonly stored: StoredRange;
   private rows: RangeRows | undefined;
+  private isOver = false;
   private wallTimer: NodeJS.Timeout | undefined;
 
   constructor(
@@ -126,7 +127,8 @@ class RangeAttempt {
     const request = host.info.attempt > 1 ? forAll : this.request;
     const [range] = await Promise.all([rangeOf(artifacts, request), this.checkCancelled()]);
     const planner = new RowPlanner(request.batch, this.root, agents, tasks, this.dependencies.artifacts);
-    const shared = { host, batchId, request, team, planner, rowTasks, stop };
+    const isOver = (): boolean => this.isOver;
+    const shared = { host, batchId, request, team, planner, rowTasks, stop, artifacts, isOver };
     const rows = await claimRows(stored, await readInputs(artifacts, range), range, shared);
     // An earlier attempt may have finished the range and deleted its journal just before the claim.
     const finished = await stored.totals();
@@ -135,6 +137,7 @@ class RangeAttempt {
     const pause = request.stop || request.batch.undo ? undefined : request.batch.pause;
     const due = rows.runs.filter(({ log }) => log.row <= (pause?.row ?? Infinity));
     await new RangeRun(due, request, stop).execute();
+    this.isOver = true;
     const logs = rows.runs.map(({ log }) => log);
     const failed = (await Promise.allSettled(logs.map((log) => log.durable()))).find(
       (one) => one.status === 'rejected',

@@ -49,5 +49,6 @@ function merged(a: RowChange, b: RowChange): RowChange {
     events: [...(a.events ?? []), ...(b.events ?? [])],
     ...((attempts ?? b.attempts) ? { attempts: { ...attempts, ...b.attempts } } : {}),
     ...((a.facts ?? b.facts) ? { facts: { ...a.facts, ...b.facts } } : {}),
+    ...((a.calls ?? b.calls) ? { calls: { ...a.calls, ...b.calls } } : {}),
   };
 }

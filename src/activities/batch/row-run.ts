@@ -30,10 +30,12 @@ import { foldTask } from '../../core/task/fold';
 import { type Plan, inlineMaximumBytes, planProblems, declaredPlan } from '../../core/task/plan';
 import type { TaskState } from '../../core/task/state';
 import { addUsage } from '../../core/usage';
+import type { ArtifactStore } from '../../storage/artifact-store';
 import { type LocalOutcome, LocalRun } from '../local-run/local-run';
 import type { LocalTeam } from '../local-run/local-team';
 import type { HostActivity } from '../local-run/work';
 import type { RangeStop } from './range-stop';
+import { RowCalls, inheritedCalls } from './row-calls';
 import type { RowJournal } from './row-journal';
 import type { RowPlanner } from './row-planner';
 import { scopeOf } from '../../core/context/task-scope';
@@ -48,6 +50,9 @@ export interface RowDependencies {
   readonly planner: RowPlanner;
   readonly rowTasks: RowTasks;
   readonly stop: RangeStop;
+  readonly artifacts: ArtifactStore;
+  /** Returns true once no row of the range runs any more. */
+  readonly isOver: () => boolean;
 }
 
 /** The state in which a row starts, if it is not new. */
@@ -68,6 +73,7 @@ const START_TIME_LIMIT = 10_000;
 
 export class RowRun {
   private readonly id: string;
+  private readonly calls: RowCalls;
 
   constructor(
     readonly log: RowJournal,
@@ -76,6 +82,7 @@ export class RowRun {
     private readonly dependencies: RowDependencies,
   ) {
     this.id = rowTaskId(dependencies.batchId, log.row);
+    this.calls = new RowCalls(log, dependencies.artifacts, dependencies.isOver);
   }
 
   /** Runs the row until it ends or waits for a person. Rejects if the range must stop. */
@@ -168,15 +175,18 @@ export class RowRun {
     const old = mayHaveOldTask ? await rowTasks.status(this.id) : undefined;
     if (old !== undefined && old.handOver === undefined) return this.end({ kind: 'task', task: this.id });
     const { earlier, revision } = past;
+    // Workers of f890a82 made calls before they recorded anything about the row.
+    const calls = request.batch.version === 1 ? {} : inheritedCalls(earlier);
     try {
-      log.record({ events: await planner.start(log.row, this.input) });
+      log.record({ ...calls, events: await planner.start(log.row, this.input) });
     } catch (error) {
       // A later retry must still know the completed steps and the keys.
       if (earlier?.state.plan !== undefined) {
         const kept = omitUndefined({ spent: earlier.facts.spent, revision: earlier.facts.revision });
         log.record({
+          ...calls,
           events: [resumedEvent(earlier.snapshot())],
-          facts: { ...kept, counted: earlier.usage },
+          facts: { ...calls.facts, ...kept, counted: earlier.usage },
         });
       }
       return this.end({ kind: 'failed', failure: failureInfo(error) });
@@ -204,7 +214,8 @@ export class RowRun {
     const { budget } = request.batch;
     const inlineMaximum = inlineMaximumBytes(this.log.state.plan as Plan);
     const batch = { budget: budget && spendingOf(budget) };
-    return stop.execute(new LocalRun(this.log, { host, team, task: this.id, inlineMaximum, batch }));
+    const { log, id: task, calls } = this;
+    return stop.execute(new LocalRun(log, { host, team, task, inlineMaximum, batch, calls }));
   }
 
   private async settle(outcome: LocalOutcome): Promise<void> {
@@ -212,7 +223,10 @@ export class RowRun {
     if (outcome.kind === 'cancelled') return this.requeue();
     if (outcome.kind !== 'blocked') return this.end(outcomeOfRow(log.state, outcome));
     const [problem] = planProblems(declaredPlan(log.state.plan as Plan), undefined);
-    if (problem === undefined) return log.record({ facts: { handOver: randomUUID() } });
+    if (problem === undefined) {
+      await this.calls.moveToStore();
+      return log.record({ facts: { handOver: randomUUID() } });
+    }
     // The inputs of a row may be larger than a task allows.
     log.record({ events: [{ type: 'cancelRequested' }] });
     const undone = (await this.runHere()).kind === 'blocked' ? 'were not undone' : 'were undone';

@@ -17,11 +17,11 @@ import { omitUndefined } from '../../core/omit-undefined';
 import { isUnpaid } from '../../core/outcome';
 import { strictJson } from '../../core/strict-json';
 import { type Amount, type ModelUsage, NOTHING, addUsage, wholeAmounts } from '../../core/usage';
-import type { ArtifactStore } from '../../storage/artifact-store';
 import {
   type CallEntry,
   CallJournal,
   type CallRecord,
+  type CallStore,
   callIndex,
   usageOfCalls,
 } from '../../storage/call-journal';
@@ -35,7 +35,7 @@ import { changedDecision, repeatedDecisions } from './repeated-calls';
 
 /** Action to which the calls belong, and the dependencies of its attempt. */
 export interface CallScope extends Pick<ConcurrentCallsOptions, 'onHeld' | 'signal'> {
-  readonly artifacts: ArtifactStore;
+  readonly artifacts: CallStore;
   /** Idempotency key of the action. */
   readonly action: string;
   readonly agent: string;

@@ -32,6 +32,7 @@ import { outcomeEvents, compensatedEvent, failureEvent, refusalEvents } from '..
 import { approvalSubject } from '../../core/task/step-inputs';
 import { recordsOf, undoKey, usageKey } from '../../core/task/usage';
 import { usageField } from '../../core/usage';
+import type { AttemptCallStore } from '../calls/call-stores';
 import type { LocalAgent, LocalTeam } from './local-team';
 import { type ActivityCall, type ActivityEnd, Retries } from './retries';
 import type { RunRecord } from './run-record';
@@ -47,6 +48,8 @@ export interface LocalRunOptions {
   readonly inlineMaximum: number;
   /** Present for a row. The budget of its batch applies, and reaching any budget pauses the run. */
   readonly batch?: { readonly budget: Spending | undefined };
+  /** Holds the records of calls. Default: the artifact store. */
+  readonly calls?: AttemptCallStore;
   /** Answers the approval of a step. Default: an approval blocks the run. */
   readonly approves?: (step: string) => boolean;
   /**
@@ -282,11 +285,11 @@ export class LocalActions {
     work: Work,
     call: Omit<ActivityCall<Result>, 'task' | 'recordedUsage'>,
   ): Promise<void> {
-    const { team, task, retries } = this.options;
+    const { team, task, retries, calls } = this.options;
     const activity = {
       ...call,
       task,
-      recordedUsage: () => team.recordedUsage(recordsOf(this.state, call.key)),
+      recordedUsage: () => team.recordedUsage(recordsOf(this.state, call.key), calls),
     };
     return new Retries(activity, work, this.log, team.isolation, retries !== undefined).execute();
   }

@@ -167,7 +167,7 @@ export class LocalRun {
   }
 
   private spawn(step: string, shielded: boolean, run: (work: Work) => Promise<void>): void {
-    const work = new Work(this.options.host, shielded);
+    const work = new Work(this.options.host, shielded, this.options.calls);
     if (this.paused !== undefined) work.stop();
     this.works.set(work, step);
     this.running.add(step);

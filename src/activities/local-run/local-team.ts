@@ -4,7 +4,7 @@ import type { AssignOutcome, AssignRequest } from '../../core/task/leader-reques
 import type { TaskState } from '../../core/task/state';
 import type { UsageRecords } from '../../core/task/usage';
 import type { ModelUsage } from '../../core/usage';
-import { CallJournal } from '../../storage/call-journal';
+import { CallJournal, type CallStore } from '../../storage/call-journal';
 import {
   type AgentActivity,
   type AgentDependencies,
@@ -31,8 +31,8 @@ export interface LocalTeam {
   readonly assign: LeaderActivity<AssignRequest, AssignOutcome>;
   /** Returns false if no failed step of the task could get another agent. */
   reassigns(state: TaskState): boolean;
-  /** Reads the usage of recorded calls from the artifact store. */
-  recordedUsage(records: UsageRecords): Promise<readonly ModelUsage[]>;
+  /** Reads the usage of recorded calls from `store`. Default: the artifact store. */
+  recordedUsage(records: UsageRecords, store?: CallStore): Promise<readonly ModelUsage[]>;
   readonly refused: RefusedSteps;
   readonly isolation: Isolation;
 }
@@ -58,7 +58,8 @@ export function localTeam(options: LocalTeamOptions): LocalTeam {
     }),
     reassigns: ({ policies }) =>
       options.agents.has('assigner') || Object.values(policies).some(({ skills }) => skills !== undefined),
-    recordedUsage: ({ action, agent }) => new CallJournal(options.artifacts, action, agent).usage(),
+    recordedUsage: ({ action, agent }, store = options.artifacts) =>
+      new CallJournal(store, action, agent).usage(),
     refused: new RefusedSteps(),
     isolation: new Isolation(),
   };

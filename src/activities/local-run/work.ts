@@ -1,6 +1,7 @@
 /** Runs the attempts and pauses of one step or compensation inside another activity. */
 import { Context, asyncLocalStorage } from '@temporalio/activity';
 import { TimeoutFailure } from '@temporalio/common';
+import { type AttemptCallStore, callStores } from '../calls/call-stores';
 
 /** The activity in which the work runs. */
 export type HostActivity = Pick<
@@ -34,6 +35,7 @@ export class Work {
   constructor(
     private readonly host: HostActivity,
     readonly isShielded: boolean,
+    private readonly calls?: AttemptCallStore,
   ) {}
 
   /** Ends a pause, and lets a running attempt finish. */
@@ -86,7 +88,9 @@ export class Work {
           reject(late);
         };
         timer = setTimeout(timeOut, Math.min(info.timeout, TIMER_MAXIMUM));
-        asyncLocalStorage.run(this.contextOf(info, controller.signal), activity).then(resolve, reject);
+        const context = this.contextOf(info, controller.signal);
+        if (this.calls !== undefined) callStores.set(context, this.calls);
+        asyncLocalStorage.run(context, activity).then(resolve, reject);
       });
     } finally {
       clearTimeout(timer);

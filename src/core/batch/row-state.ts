@@ -32,10 +32,14 @@ export interface RowFacts {
   readonly requeued?: true;
   /** Revision of the input from which the plan was made. Absent for the first input. */
   readonly revision?: number;
+  /** Present while the records of the row's calls are in its entries, and not in the artifact store. */
+  readonly journalsCalls?: true | null;
 }
 
 export interface RowChange extends RunChange {
   readonly facts?: RowFacts;
+  /** New records of calls, by the names that they would have in the artifact store. */
+  readonly calls?: Readonly<Record<string, string>>;
 }
 
 /** One line of a journal. */
@@ -46,6 +50,10 @@ export interface RowEntry extends RowEvents, Omit<RowChange, 'events'> {
 
 export class RowState extends RunState {
   facts: RowFacts = {};
+  /** The records of the row's calls. Empty unless it has the fact `journalsCalls`. */
+  calls: Record<string, string> = {};
+  /** Number of characters in {@link calls}, with their names. */
+  callsLength = 0;
 
   constructor(entries: readonly RowEntry[] = []) {
     super();
@@ -55,6 +63,11 @@ export class RowState extends RunState {
   override apply(change: RowChange): void {
     super.apply(change);
     if (change.facts !== undefined) this.facts = { ...this.facts, ...change.facts };
+    for (const [name, text] of Object.entries(change.calls ?? {})) {
+      this.calls[name] = text;
+      this.callsLength += name.length + text.length;
+    }
+    if (change.facts?.journalsCalls === null) [this.calls, this.callsLength] = [{}, 0];
   }
 
   /** The count to which the row adds. Undefined if it has neither ended nor been handed over. */

@@ -33,7 +33,7 @@ export class Steering {
   async check({ isEnd = false } = {}): Promise<boolean> {
     const { calls, task } = this.context;
     this.position += 1;
-    // Skipping this read leaves the rows of a batch with one read per model call.
+    // Skipping this read leaves a row with at most one read per model call.
     const isStartOfRow = this.position === 0 && parseRowId(task) !== undefined;
     if (calls.progress === undefined || isStartOfRow) return false;
     for (const { text } of (await this.inbox.texts.read()).slice(this.handled)) {

@@ -1,0 +1,103 @@
+/**
+ * Stores the call records of a row in the journal of its range, where all rows share each write.
+ *
+ * 1. A record is returned only when it is durable.
+ * 2. The records of a row are either all in the journal or all in the artifact store. The fact `journalsCalls`
+ *    decides. Rows that an earlier version has begun lack it.
+ * 3. The records move to the store before the row continues as a task, and when they get too large. They never
+ *    move back.
+ */
+import { Buffer, isUtf8 } from 'node:buffer';
+import type { RowChange, RowState } from '../../core/batch/row-state';
+import { CadreError } from '../../core/failures';
+import type { CallStore } from '../../storage/call-journal';
+import { usesEarlierLayout } from '../../storage/owner-folder';
+import type { AttemptCallStore } from '../calls/call-stores';
+import type { RowJournal } from './row-journal';
+
+/** Largest size of a row's records in the journal. Workers and clients hold a whole range in memory. */
+export const JOURNALED_MAXIMUM_BYTES = 32 * 1024;
+
+/** Returns the change with which a row begins. `earlier`: the row before a retry or an update. */
+export function inheritedCalls(earlier: RowState | undefined): RowChange {
+  const isNew = earlier?.state.plan === undefined;
+  if (isNew) return usesEarlierLayout() ? {} : { facts: { journalsCalls: true } };
+  return earlier.facts.journalsCalls ? { facts: { journalsCalls: true }, calls: { ...earlier.calls } } : {};
+}
+
+export class RowCalls implements AttemptCallStore {
+  private moving: Promise<void> | undefined;
+
+  constructor(
+    private readonly log: RowJournal,
+    private readonly store: CallStore,
+    private readonly isRangeOver: () => boolean,
+  ) {}
+
+  /** Only tasks accept texts, and a row whose calls are in the journal has never been a task. */
+  get isSteerable(): boolean {
+    return this.log.facts.journalsCalls !== true;
+  }
+
+  async recall(name: string): Promise<Uint8Array | undefined> {
+    if (!this.usesJournal) return this.afterMove(() => this.store.recall(name));
+    const text = this.log.calls[name];
+    if (text === undefined) return undefined;
+    await this.log.durable();
+    return Buffer.from(text);
+  }
+
+  async record(name: string, content: Uint8Array): Promise<Uint8Array> {
+    const { log } = this;
+    if (!this.usesJournal) return this.afterMove(() => this.store.record(name, content));
+    if (log.calls[name] !== undefined) return (await this.recall(name)) as Uint8Array;
+    this.throwIfRangeIsOver();
+    if (!this.fits(content)) return this.moveToStore().then(() => this.store.record(name, content));
+    log.record({ calls: { [name]: Buffer.from(content).toString('utf8') } });
+    await log.durable();
+    return content;
+  }
+
+  /** Copies the records to the store, which then gets all later ones. Can be repeated after a failure. */
+  async moveToStore(): Promise<void> {
+    if (this.usesJournal) {
+      this.moving = this.copy().catch((error: unknown) => {
+        if (this.log.facts.journalsCalls) this.moving = undefined;
+        throw error;
+      });
+    }
+    await this.moving;
+  }
+
+  private get usesJournal(): boolean {
+    return this.moving === undefined && this.log.facts.journalsCalls === true;
+  }
+
+  /** An attempt that has timed out may outlive its range. Its write would take the journal from the next worker. */
+  private throwIfRangeIsOver(): void {
+    if (this.isRangeOver())
+      throw new CadreError(
+        'ArtifactsUnavailable',
+        'The call cannot be recorded, because its range has ended',
+      );
+  }
+
+  private fits(content: Uint8Array): boolean {
+    return this.log.callsLength + content.byteLength <= JOURNALED_MAXIMUM_BYTES && isUtf8(content);
+  }
+
+  private async afterMove<Result>(request: () => Promise<Result>): Promise<Result> {
+    await this.moving;
+    return request();
+  }
+
+  private async copy(): Promise<void> {
+    const { log, store } = this;
+    // A replaced worker must not publish records that its successor does not know.
+    await log.durable();
+    await Promise.all(Object.entries(log.calls).map(([name, text]) => store.record(name, Buffer.from(text))));
+    this.throwIfRangeIsOver();
+    log.record({ facts: { journalsCalls: null } });
+    await log.durable();
+  }
+}
