@@ -150,11 +150,13 @@ export class CallJournal {
   }
 
   /**
-   * Stores the result of a call. Returns the stored record, which is that of another attempt if it was first.
+   * Stores the result of a call, which must be plain JSON. Returns the stored record, which is that of another
+   * attempt if it was first.
    */
   async record(call: string, record: CallRecord): Promise<CallRecord> {
     const content = Buffer.from(JSON.stringify(record));
-    return this.parse(call, await this.artifacts.record(this.nameOf(call), content)) as CallRecord;
+    const stored = await this.artifacts.record(this.nameOf(call), content);
+    return stored === content ? record : (this.parse(call, stored) as CallRecord);
   }
 
   /** Records that the call of this entry failed and was certainly not charged. */

@@ -54,6 +54,8 @@ export class RowState extends RunState {
   calls: Record<string, string> = {};
   /** Number of characters in {@link calls}, with their names. */
   callsLength = 0;
+  /** Kept until the next change, because each heartbeat of a range adds up all its rows. */
+  private knownUsage: Usage | undefined;
 
   constructor(entries: readonly RowEntry[] = []) {
     super();
@@ -62,6 +64,7 @@ export class RowState extends RunState {
 
   override apply(change: RowChange): void {
     super.apply(change);
+    this.knownUsage = undefined;
     if (change.facts !== undefined) this.facts = { ...this.facts, ...change.facts };
     for (const [name, text] of Object.entries(change.calls ?? {})) {
       this.calls[name] = text;
@@ -77,8 +80,9 @@ export class RowState extends RunState {
 
   /** The whole cost of the row, by agent. */
   get usage(): Usage {
+    if (this.knownUsage !== undefined) return this.knownUsage;
     const usage = usageMemo(this.snapshot()) ?? {};
-    return this.facts.spent === undefined ? usage : addByAgent(usage, this.facts.spent);
+    return (this.knownUsage = this.facts.spent === undefined ? usage : addByAgent(usage, this.facts.spent));
   }
 
   /** The cost of the row since the failed rows were last started again. */

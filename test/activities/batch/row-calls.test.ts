@@ -1,4 +1,3 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type Context, asyncLocalStorage } from '@temporalio/activity';
 import { noopMetricMeter } from '@temporalio/common';
 import { z } from 'zod';
@@ -126,11 +125,16 @@ function runRange(
     ledger: new MemoryLedger(),
     queueStatus: async () => ({}),
     rowTasks: { status: async () => undefined, ...rowTasks } as RowTasks,
-    replicas: {} as Replicas,
+    replicas: { remember: async () => undefined } as unknown as Replicas,
     stopping: new AbortController().signal,
   });
   const host = {
-    info: { namespace: 'default', attempt: 1, workflowExecution: { workflowId: 'batch', runId: 'run' } },
+    info: {
+      namespace: 'default',
+      taskQueue: 'rows',
+      attempt: 1,
+      workflowExecution: { workflowId: 'batch', runId: 'run' },
+    },
     cancellationSignal: new AbortController().signal,
     cancelled: never(),
     heartbeat: ignore,
@@ -202,7 +206,11 @@ test.each([
   [{}, false],
   [{ stream: true }, true],
 ])('a model agent with %j requests a stream in a row: %s, and reads no record', async (options, streams) => {
-  const model = await ScriptedModel.start(() => ({ text: 'billing' }));
+  const streamed: boolean[] = [];
+  const model = await ScriptedModel.start(({ body }) => {
+    streamed.push(body['stream'] === true);
+    return 'billing';
+  });
   process.env['CADRE_MODEL_URL'] = model.url;
   const agent = modelAgent({
     name: 'asks',
@@ -214,7 +222,7 @@ test.each([
   const recall = jest.spyOn(store, 'recall');
   try {
     expect(await runRange(await upload(), agent)).toMatchObject({ completed: 1 });
-    expect(model.calls.map(({ body }) => body['stream'] === true)).toEqual([streams]);
+    expect(streamed).toEqual([streams]);
     expect(recall.mock.calls.filter(([name]) => !name.startsWith('batches/'))).toEqual([]);
   } finally {
     delete process.env['CADRE_MODEL_URL'];
@@ -310,8 +318,12 @@ test('a call that ends after its range does not start another journal', async ()
   let answer: (result: string) => void = ignore;
   let late: Promise<string> = never();
   const agent = agentOf(async (context) => {
-    late = pay(context, 'a', () => new Promise((resolve) => (answer = resolve)));
-    while (paid.length === 0) await nextTurn();
+    await new Promise<void>((sent) => {
+      late = pay(context, 'a', () => {
+        sent();
+        return new Promise((resolve) => (answer = resolve));
+      });
+    });
     return 'done';
   });
   await runRange(await upload(), agent);
