@@ -19,11 +19,16 @@ import { withWholeSchemas } from './tool-schema';
 
 /**
  * Returns a function that sends requests to `model`. `name` is its `provider/model`. With `onPiece`, answers
- * are streamed if the model supports it. The function throws the provider's error, and an error with
- * `statusCode` 200 if the answer is incomplete.
+ * are streamed if the model supports it. With `ifRequired`, they are streamed if it supports nothing else. The
+ * function throws the provider's error, and an error with `statusCode` 200 if the answer is incomplete.
  */
-export function createAsk(model: LanguageModelV3, name: string, onPiece?: OnPiece): Ask {
-  const ask = onPiece === undefined ? wholeAnswers(model) : streaming(model, name, onPiece);
+export function createAsk(model: LanguageModelV3, name: string, onPiece?: OnPiece | 'ifRequired'): Ask {
+  const ask =
+    onPiece === 'ifRequired'
+      ? preferringWhole(model, name)
+      : onPiece === undefined
+        ? wholeAnswers(model)
+        : streaming(model, name, onPiece);
   const complete: Ask = async (params) =>
     withDetails(
       finished(await ask(withPromptCaching(withReasoning(withWholeSchemas(params)), model.provider, name))),
@@ -103,6 +108,26 @@ function streaming(model: LanguageModelV3, name: string, onPiece: OnPiece): Ask 
       if (!refusesToStream(error)) throw error;
       const answer = await whole(params);
       streams.set(name, false);
+      return answer;
+    }
+  };
+}
+
+/** Names of the models that answer only as a stream. */
+const onlyStreams = new Set<string>();
+
+/** Requests whole answers, unless the provider has refused that. */
+function preferringWhole(model: LanguageModelV3, name: string): Ask {
+  const asStream: Ask = (params) => streamed(model, params, () => undefined);
+  return async (params) => {
+    if (onlyStreams.has(name)) return asStream(params);
+    try {
+      return await wholeAnswers(model)(params);
+    } catch (error) {
+      // Both refusals are recognised by the word "stream".
+      if (!refusesToStream(error)) throw error;
+      const answer = await asStream(params);
+      onlyStreams.add(name);
       return answer;
     }
   };

@@ -377,7 +377,8 @@ function recorder(
     if (typeof model === 'object' && recordings.has(model)) return model as LanguageModelV3;
     const recording = await recordedModel(await opened(model), modelName(model), context, {
       ...watch,
-      stream: stream ?? (typeof model === 'string' && parseRowId(context.task) === undefined),
+      stream:
+        stream ?? (typeof model === 'string' && (parseRowId(context.task) === undefined || 'ifRequired')),
     });
     recordings.add(recording);
     return recording;

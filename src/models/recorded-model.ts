@@ -30,8 +30,8 @@ import { chatTrace } from './telemetry/chat-trace';
 
 /** Options and hooks for the calls of a model. */
 export interface ModelWatch {
-  /** True: stream answers. Only streamed answers become parts of the task. */
-  readonly stream: boolean;
+  /** True: stream answers. Only streamed answers become parts of the task. `ifRequired`: see `createAsk`. */
+  readonly stream: boolean | 'ifRequired';
   /** Returns the maximum number of output tokens for calls that do not set one. */
   readonly maxOutputTokens: () => number;
   /** Runs before each call. `prompt` has all messages as JSON, without files. An error ends the conversation. */
@@ -69,9 +69,9 @@ export async function recordedModel(
       run: (reserved) => {
         onMake();
         const limited = withReservedLimit(params, most, reserved);
-        const request = (onPiece?: OnPiece): Promise<LanguageModelV3GenerateResult> =>
+        const request = (onPiece?: OnPiece | 'ifRequired'): Promise<LanguageModelV3GenerateResult> =>
           answerOf(() => createAsk(model, name, onPiece)(limited), name, context.signal);
-        return stream ? showPieces(context, request) : request();
+        return stream === true ? showPieces(context, request) : request(stream || undefined);
       },
       usageOf: (given) => usageOfAnswer(given, name, most, price),
       trace: chatTrace(params),

@@ -221,14 +221,19 @@ export class Cassette {
 
   /**
    * Returns an error that makes the agent repeat the request in an older format, if the cassette was recorded
-   * by an earlier version. Earlier versions used Chat Completions for OpenAI, and requested JSON without a
-   * schema from compatible servers.
+   * by an earlier version. Earlier versions used Chat Completions for OpenAI, requested JSON without a
+   * schema from compatible servers, and streamed in batch rows.
    */
   private refusalForOldFormat(
     request: RecordedRequest,
   ): readonly [status: 400 | 404, message: string] | undefined {
     const { provider, path, body } = request;
     if (provider === 'openai' && path === '/responses' && this.tape.hasOnlyChat) return [404, NO_RESPONSES];
+    if (isRecord(body) && body['stream'] === undefined) {
+      const usage = path === '/chat/completions' ? { stream_options: { include_usage: true } } : {};
+      if (this.tape.has({ ...request, body: { ...body, stream: true, ...usage } }))
+        return [400, ONLY_STREAMED];
+    }
     if (provider !== 'compatible' || !isRecord(body) || body['response_format'] === undefined)
       return undefined;
     const before = { ...request, body: { ...body, response_format: { type: 'json_object' } } };
@@ -271,6 +276,7 @@ function missOf(request: RecordedRequest, why: string, nearest?: Nearest): Casse
 
 const NO_RESPONSES = 'The cassette has recordings of /chat/completions, and none of /responses';
 const NO_SCHEMA = 'The cassette has the request with another response_format';
+const ONLY_STREAMED = 'The cassette has this request only as a stream';
 const AGAIN = 'Record again with CADRE_CASSETTES=record';
 
 function describeMiss(name: string, nearest: Nearest | undefined): string {

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { generateText, streamText } from 'ai';
 import { z } from 'zod';
 import { isRecord } from '../../src/core/json';
+import { createAsk } from '../../src/models/ask-model';
 import { modelAgent } from '../../src/models/model-agent';
 import { openModel } from '../../src/models/providers';
 import { callAgent } from '../../src/testing/call-agent';
@@ -211,6 +212,24 @@ describe('a cassette of an earlier version', () => {
     expect(output).toBe('ok');
     await replay.close();
   });
+
+  test.each(['openai/row', 'anthropic/row'])(
+    'can answer a batch row of %s with a recorded stream',
+    async (name) => {
+      const ask = async (mode: Parameters<typeof createAsk>[2]) =>
+        createAsk(
+          await openModel(name),
+          name,
+          mode,
+        )({ prompt: [{ role: 'user', content: [{ type: 'text', text: 'Hello?' }] }], maxOutputTokens: 9 });
+      const record = await recording(() => 'ok');
+      await ask(() => undefined);
+      await record.close();
+      const replay = await replaying();
+      expect((await ask('ifRequired')).content).toMatchObject([{ text: 'ok' }]);
+      await replay.close();
+    },
+  );
 
   test('can answer compatible servers with recordings without a schema', async () => {
     const agent = modelAgent({ ...asker, model: 'compatible/any', output: z.object({ city: z.string() }) });

@@ -203,14 +203,15 @@ test('rows share their writes to a bucket', async () => {
 });
 
 test.each([
-  [{}, false],
-  [{ stream: true }, true],
-])('a model agent with %j requests a stream in a row: %s, and reads no record', async (options, streams) => {
-  const streamed: boolean[] = [];
-  const model = await ScriptedModel.start(({ body }) => {
-    streamed.push(body['stream'] === true);
-    return 'billing';
-  });
+  ['whole answers', {}, [false, false]],
+  ['streams if the agent asks for them', { stream: true }, [true, true]],
+  ['streams if the provider requires them', { model: 'compatible/streams' }, [false, true, true]],
+])('rows request %s, and read no record', async (_, options, streams) => {
+  const model = await ScriptedModel.start((request) =>
+    request.model === 'streams' && !request.stream
+      ? { kind: 'error', status: 400, message: 'This model only supports stream mode' }
+      : 'billing',
+  );
   process.env['CADRE_MODEL_URL'] = model.url;
   const agent = modelAgent({
     name: 'asks',
@@ -221,8 +222,8 @@ test.each([
   });
   const recall = jest.spyOn(store, 'recall');
   try {
-    expect(await runRange(await upload(), agent)).toMatchObject({ completed: 1 });
-    expect(streamed).toEqual([streams]);
+    expect(await runRange(await upload(2, { atOnce: 1 }), agent)).toMatchObject({ completed: 2 });
+    expect(model.calls.map(({ request }) => request.stream)).toEqual(streams);
     expect(recall.mock.calls.filter(([name]) => !name.startsWith('batches/'))).toEqual([]);
   } finally {
     delete process.env['CADRE_MODEL_URL'];
