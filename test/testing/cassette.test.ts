@@ -216,17 +216,17 @@ describe('a cassette of an earlier version', () => {
   test.each(['openai/row', 'anthropic/row'])(
     'can answer a batch row of %s with a recorded stream',
     async (name) => {
-      const ask = async (mode: Parameters<typeof createAsk>[2]) =>
+      const send = async (mode: Parameters<typeof createAsk>[2]) =>
         createAsk(
           await openModel(name),
           name,
           mode,
         )({ prompt: [{ role: 'user', content: [{ type: 'text', text: 'Hello?' }] }], maxOutputTokens: 9 });
       const record = await recording(() => 'ok');
-      await ask(() => undefined);
+      await send(() => undefined);
       await record.close();
       const replay = await replaying();
-      expect((await ask('ifRequired')).content).toMatchObject([{ text: 'ok' }]);
+      expect((await send('ifRequired')).content).toMatchObject([{ text: 'ok' }]);
       await replay.close();
     },
   );
