@@ -221,7 +221,7 @@ describe('a cassette of an earlier version', () => {
           await openModel(name),
           name,
           mode,
-        )({ prompt: [{ role: 'user', content: [{ type: 'text', text: 'Hello?' }] }], maxOutputTokens: 9 });
+        )({ prompt: [{ role: 'user', content: [{ type: 'text', text: 'Hello?' }] }], maxOutputTokens: 100 });
       const record = await recording(() => 'ok');
       await send(() => undefined);
       await record.close();
