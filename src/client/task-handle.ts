@@ -34,7 +34,7 @@ import type { OutputSource } from './streams/output-reader';
 import { type PartsOptions, readParts } from './streams/task-parts';
 import { type StreamedText, readEventsAndText } from './task-stream';
 import { omitUndefined } from '../core/omit-undefined';
-import { type StepCall, readStepCalls } from './step-calls';
+import { type StepCall, callStoreOfRow, readStepCalls } from './step-calls';
 import { type StepQuestion, questionOf } from './step-question';
 import { type PendingStep, type TaskDescription, describeTask } from './task-description';
 import { taskFailed } from './task-failed-error';
@@ -180,7 +180,10 @@ export class TaskHandle<Result = Record<string, unknown>> {
    * the workers' store. Throws TaskNotFound.
    */
   async calls(step: string): Promise<StepCall[]> {
-    return readStepCalls(await this.stateOfTaskOrRow(), step, this.artifacts);
+    const row = await readRow({ temporal: this.client, artifacts: this.artifacts }, this.id);
+    if (row === undefined || row.hasTask)
+      return readStepCalls((await this.describe()).state, step, this.artifacts);
+    return readStepCalls(row.run.state, step, callStoreOfRow(row.run, this.artifacts));
   }
 
   private async stateOfTaskOrRow(): Promise<TaskState> {

@@ -155,7 +155,11 @@ export class SimulatedBatch {
 
   private isRecorded(id: string): boolean {
     return [...this.artifacts.contents].some(
-      ([name, content]) => name.includes('calls/') && Buffer.from(content).includes(`"result":"${id}"`),
+      // A journal has the record as a string.
+      ([name, content]) =>
+        name.includes('/journal-')
+          ? Buffer.from(content).includes(`\\"result\\":\\"${id}\\"`)
+          : name.includes('calls/') && Buffer.from(content).includes(`"result":"${id}"`),
     );
   }
 }
