@@ -16,12 +16,17 @@ const budget = { tokens: 1e9 };
 const common = { description: 'Answers', input: z.object({}), output: z.object({ ok: z.boolean() }) };
 const tools = { look: { description: 'Looks', input: z.object({}), effect: 'read', run: () => 'seen' } };
 
+/** Returns the number of actions so far, by type. */
 async function actions() {
   // The server publishes its metrics once per second, and budgets are settled after a task's end.
   await delay(3000);
   const text = await (await fetch(process.argv[2])).text();
-  const counts = [...text.matchAll(/^action\{.*namespace="default".*\} (\d+)$/gm)];
-  return counts.reduce((sum, [, count]) => sum + Number(count), 0);
+  const counts = {};
+  for (const [line, count] of text.matchAll(/^action\{.*namespace="default".*\} (\d+)$/gm)) {
+    const type = /action_type="([^"]*)"/.exec(line)?.[1];
+    counts[type] = (counts[type] ?? 0) + Number(count);
+  }
+  return counts;
 }
 
 async function main() {
@@ -67,6 +72,7 @@ async function main() {
     'three instant steps': () => run('instant'),
     'one model call of 5 s': () => run('once'),
     'four such calls': () => run('loop'),
+    'four such calls, two budgets, first task of the day': () => run('limited', { budget }),
     'four such calls, two budgets': () => run('limited', { budget }),
     'batch of 200 rows': () => batch({}),
     'batch of 200 rows, one budget': () => batch({ budget }),
@@ -77,7 +83,11 @@ async function main() {
     for (const [name, work] of Object.entries(cases)) {
       await work();
       const after = await actions();
-      console.log(`${name}: ${after - before}`);
+      const added = Object.entries(after)
+        .map(([type, count]) => [type, count - (before[type] ?? 0)])
+        .filter(([, count]) => count > 0);
+      console.log(`${name}: ${added.reduce((sum, [, count]) => sum + count, 0)}`);
+      for (const [type, count] of added) console.log(`  ${count} ${type}`);
       before = after;
     }
   });

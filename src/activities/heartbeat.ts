@@ -53,6 +53,8 @@ export class Heartbeat {
   send(): void {
     if (this.activity.info.isLocal) return;
     const { details } = this;
+    // Temporal Cloud bills each heartbeat, so the interval starts again.
+    this.timer?.refresh();
     this.activity.heartbeat(Object.keys(details).length === 0 ? undefined : details);
   }
 
