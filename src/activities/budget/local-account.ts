@@ -7,6 +7,7 @@ import {
   type AccountExchange,
   type AccountOperation,
   type AccountReply,
+  type Limits,
   OPERATIONS_MAXIMUM,
   type Shortfall,
 } from '../../core/budget/account';
@@ -30,8 +31,16 @@ export interface AccountDependencies {
   readonly wait: (milliseconds: number) => Promise<void>;
 }
 
+export interface AccountListener {
+  /** Called with each answer, before the callers get it. `left`: the amounts that still fit. */
+  readonly onAnswer: (left: Limits | undefined) => void;
+  /** Called when there is nothing left to send. */
+  readonly onIdle: () => void;
+}
+
 interface Waiting {
-  readonly operation: AccountOperation;
+  /** Operations that go into the same message. */
+  readonly operations: readonly AccountOperation[];
   readonly answer: (short: Shortfall | undefined) => void;
   readonly fail: (error: unknown) => void;
 }
@@ -41,29 +50,33 @@ const RETRY_INITIAL = 50;
 const RETRY_MAXIMUM = 2000;
 
 export class LocalAccount {
-  private waiting: Waiting[] = [];
+  private readonly waiting: Waiting[] = [];
   private busy = false;
 
   constructor(
     private line: BudgetLine,
     private readonly tell: SendToAccount,
     private readonly dependencies: AccountDependencies,
-    /** Called when there is nothing left to send. */
-    private readonly idle: () => void,
+    private readonly listener: AccountListener,
   ) {}
 
+  get isBusy(): boolean {
+    return this.busy;
+  }
+
   /**
-   * Resolves to undefined when the operation is done, or to the shortfall if the amount does not fit. Rejects
-   * if the account rejects the message.
+   * Sends up to {@link OPERATIONS_MAXIMUM} operations in one message. Resolves to undefined when they are done,
+   * or to the shortfall if the first one does not fit. Rejects if the account rejects the message.
    */
-  ask(line: BudgetLine, operation: AccountOperation): Promise<Shortfall | undefined> {
+  ask(line: BudgetLine, ...operations: AccountOperation[]): Promise<Shortfall | undefined> {
     // The account would reject the whole message, including operations of other tasks.
-    if (!isOperation(operation)) {
-      return Promise.reject(inputInvalid('the charged amounts', 'whole numbers, 0 or more', operation));
+    const invalid = operations.find((operation): boolean => !isOperation(operation));
+    if (invalid !== undefined) {
+      return Promise.reject(inputInvalid('the charged amounts', 'whole numbers, 0 or more', invalid));
     }
     if (line.revision >= this.line.revision) this.line = line;
     const answered = new Promise<Shortfall | undefined>((answer, fail) => {
-      this.waiting.push({ operation, answer, fail });
+      this.waiting.push({ operations, answer, fail });
     });
     if (!this.busy) void this.exchange();
     return answered;
@@ -74,24 +87,31 @@ export class LocalAccount {
     this.busy = true;
     // Operations that are requested at the same time go into one message.
     await Promise.resolve();
-    while (this.waiting.length > 0) {
-      const batch = this.waiting.slice(0, OPERATIONS_MAXIMUM);
-      this.waiting = this.waiting.slice(OPERATIONS_MAXIMUM);
-      await this.send(batch);
-    }
+    while (this.waiting.length > 0) await this.send(this.takeBatch());
     this.busy = false;
-    this.idle();
+    this.listener.onIdle();
+  }
+
+  private takeBatch(): Waiting[] {
+    let count = 0;
+    const end = this.waiting.findIndex(({ operations }) => (count += operations.length) > OPERATIONS_MAXIMUM);
+    return this.waiting.splice(0, end < 0 ? this.waiting.length : end);
   }
 
   private async send(batch: readonly Waiting[]): Promise<void> {
     const { account, limits, revision } = this.line;
     const { worker, turn, wait } = this.dependencies;
-    const operations = batch.map(({ operation }) => operation);
+    const operations = batch.flatMap((one) => one.operations);
     const message: AccountExchange = { worker, turn: turn(), limits, revision, operations };
     for (let failures = 1; ; failures += 1) {
       try {
-        const { short } = await this.tell(account, message);
-        for (const [index, { answer }] of batch.entries()) answer(short[index]);
+        const { short, left } = await this.tell(account, message);
+        this.listener.onAnswer(left);
+        let index = 0;
+        for (const one of batch) {
+          one.answer(short[index]);
+          index += one.operations.length;
+        }
         return;
       } catch (error) {
         if (isCadreError(error) && error.type === 'InputInvalid') {

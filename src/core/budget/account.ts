@@ -12,6 +12,8 @@
  *    Reservations belong to the day on which they were made.
  * 6. If an amount does not fit only because of other reservations, it is not refused. The worker asks again
  *    until the other reservations are settled, or are so old that their calls are assumed to be lost.
+ * 7. A block is one reservation from which a worker pays for several calls (`activities/budget/block-account.ts`).
+ *    A block that does not fit is not counted as refused.
  */
 import { isRecord } from '../json';
 import { type Amount, MICRO } from '../usage';
@@ -83,6 +85,8 @@ export interface Shortfall {
    * reservation does not count as refused.
    */
   readonly later?: true;
+  /** Present with {@link later} if workers hold blocks. They return the unused parts soon. */
+  readonly blocks?: true;
 }
 
 /** Returns the fields of a {@link Shortfall} in `value`, or undefined if `value` is not one. */
@@ -130,7 +134,12 @@ const LIMIT_NAMES = [
  * before the first `/` belong to the same action.
  */
 export type AccountOperation = { readonly id: string } & (
-  | { readonly do: 'reserve'; readonly amount: Spent }
+  | {
+      readonly do: 'reserve';
+      readonly amount: Spent;
+      /** Present if the call has started within a block that this message settles. It is never refused. */
+      readonly covered?: true;
+    }
   | { readonly do: 'settle'; readonly amount: Spent }
 );
 
@@ -148,17 +157,25 @@ export interface AccountExchange {
 /** The account's answer: the refused operations, by index. All others succeeded. */
 export interface AccountReply {
   readonly short: Readonly<Record<string, Shortfall>>;
+  /** Amounts that still fit, by limited unit. Absent if a worker of an earlier version has answered. */
+  readonly left?: Limits;
 }
 
 export const OPERATIONS_MAXIMUM = 500;
 export const NOTHING_SPENT: Spent = { tokens: 0, microUsd: 0, calls: 0, steps: 0 };
-const UNITS = ['tokens', 'microUsd', 'calls', 'steps'] as const satisfies (keyof Spent)[];
+export const UNITS = ['tokens', 'microUsd', 'calls', 'steps'] as const satisfies (keyof Spent)[];
 const DAY = 24 * 60 * 60 * 1000;
 /**
  * Age in ms up to which calls wait for a reservation to be settled. The call of an older reservation has
  * probably been lost.
  */
 export const RESERVATION_WAIT_MAXIMUM = 10 * 60 * 1000;
+/** Start of the id of a block. */
+export const BLOCK_PREFIX = 'block.';
+/** Time in ms after which a worker returns a block at the latest. */
+export const BLOCK_LIFETIME = 30_000;
+/** Age in ms up to which calls wait for a block to be returned. */
+export const BLOCK_WAIT_MAXIMUM = BLOCK_LIFETIME + 5000;
 
 /** Returns an account that has received no messages yet. */
 export function newAccount(account: string): AccountState {
@@ -187,21 +204,24 @@ export function exchange(
   message: AccountExchange,
   now: number,
 ): readonly [AccountState, AccountReply] {
-  let state = current(before, now);
+  const state = current(before, now);
   const known = state.workers[message.worker];
   if (known !== undefined && known.turn >= message.turn) {
-    return [state, { short: (known.turn === message.turn && known.short) || {} }];
+    return [state, { short: (known.turn === message.turn && known.short) || {}, left: amountsLeft(state) }];
   }
-  state = configured(state, message);
+  const draft = draftOf(configured(state, message));
   const short: Record<string, Shortfall> = {};
   for (const [index, operation] of message.operations.entries()) {
-    const problem = operation.do === 'reserve' ? shortfall(state, operation, now) : undefined;
+    const isChecked = operation.do === 'reserve' && operation.covered !== true;
+    const problem = isChecked ? shortfall(draft, operation, now) : undefined;
     if (problem === undefined) {
-      state = applyOperation(state, operation, now);
+      applyOperation(draft, operation, now);
       continue;
     }
     short[index] = problem;
-    if (!problem.later) state = { ...state, refused: state.refused + 1, short: { ...problem, at: now } };
+    if (problem.later || isBlock(operation.id)) continue;
+    draft.refused += 1;
+    draft.short = { ...problem, at: now };
   }
   const heard: LastMessage = {
     turn: message.turn,
@@ -209,7 +229,8 @@ export function exchange(
     ...(Object.keys(short).length === 0 ? {} : { short }),
   };
   const workers = { ...state.workers, [message.worker]: heard };
-  return [{ ...state, workers }, { short }];
+  const after = { ...draft, reservations: { ...draft.reservations }, workers };
+  return [after, { short, left: amountsLeft(after) }];
 }
 
 /**
@@ -297,6 +318,7 @@ function shortfall(
     reserved: shown(state.reserved[unit]),
     asked: shown(amount[unit]),
     ...(final === undefined ? { later: true } : {}),
+    ...(final === undefined && hasLiveBlock(state, now) ? { blocks: true } : {}),
   };
 }
 
@@ -326,30 +348,52 @@ export function amountTowardsLimit({ used, unseen, reserved }: AccountState, uni
   return used[unit] + unseen[unit] + reserved[unit];
 }
 
-function applyOperation(
-  state: AccountState,
-  { do: what, id, amount }: AccountOperation,
-  now: number,
-): AccountState {
-  const there = Object.hasOwn(state.reservations, id) ? state.reservations[id] : undefined;
-  if (what === 'reserve') {
-    if (there !== undefined) return state;
-    const reservation = { ...onlySpent(amount), at: now };
-    return {
-      ...state,
-      reservations: { ...state.reservations, [id]: reservation },
-      reserved: plus(state.reserved, reservation),
-    };
+/** A copy of an account that the operations of one message change in place. */
+interface Draft extends Omit<AccountState, 'used' | 'reserved' | 'reservations' | 'refused' | 'short'> {
+  used: Spent;
+  reserved: Spent;
+  readonly reservations: Record<string, Reservation>;
+  refused: number;
+  short?: NonNullable<AccountState['short']>;
+}
+
+function draftOf(state: AccountState): Draft {
+  // Without a prototype, `__proto__` is an id like any other.
+  const reservations = Object.create(null) as Draft['reservations'];
+  return { ...state, reservations: Object.assign(reservations, state.reservations) };
+}
+
+function applyOperation(draft: Draft, { do: what, id, amount }: AccountOperation, now: number): void {
+  const there = draft.reservations[id];
+  if (what === 'reserve' && there === undefined) {
+    draft.reservations[id] = { ...onlySpent(amount), at: now };
+    draft.reserved = plus(draft.reserved, amount);
   }
-  // The reservation was already settled, or belongs to an earlier day.
-  if (there === undefined) return state;
-  const { [id]: _settled, ...reservations } = state.reservations;
-  return {
-    ...state,
-    reservations,
-    reserved: minus(state.reserved, there),
-    used: plus(state.used, amount),
-  };
+  // A missing reservation was already settled, or belongs to an earlier day.
+  if (what === 'settle' && there !== undefined) {
+    delete draft.reservations[id];
+    draft.reserved = minus(draft.reserved, there);
+    draft.used = plus(draft.used, amount);
+  }
+}
+
+/** Returns the amounts that still fit into the limited units. */
+function amountsLeft(state: AccountState): Limits {
+  return Object.fromEntries(
+    UNITS.flatMap((unit) => {
+      const limit = state.limits[unit];
+      return limit === undefined ? [] : [[unit, Math.max(0, limit - amountTowardsLimit(state, unit))]];
+    }),
+  );
+}
+
+/** Returns true if the account has a block that a running worker would still return. */
+function hasLiveBlock({ reservations }: AccountState, now: number): boolean {
+  return Object.entries(reservations).some(([id, { at }]) => isBlock(id) && at > now - BLOCK_WAIT_MAXIMUM);
+}
+
+function isBlock(id: string): boolean {
+  return id.startsWith(BLOCK_PREFIX);
 }
 
 function onlySpent({ tokens, microUsd, calls, steps }: Spent): Spent {
@@ -365,7 +409,7 @@ export function plus(a: Spent, b: Spent): Spent {
   };
 }
 
-function minus(a: Spent, b: Spent): Spent {
+export function minus(a: Spent, b: Spent): Spent {
   return {
     tokens: a.tokens - b.tokens,
     microUsd: a.microUsd - b.microUsd,
