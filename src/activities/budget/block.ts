@@ -14,6 +14,8 @@ import {
 const CALLS_MINIMUM = 4;
 const CALLS_MAXIMUM = OPERATIONS_MAXIMUM - 1;
 const CALLS_PER_ATTEMPT = 2;
+/** A call returns most of its tokens, but not its count. Without this factor, the count would end a block early. */
+const UNLIMITED_CALLS_FACTOR = 10;
 /** A block is at most this share of what the account has left. That limits the amount that a crash can strand. */
 const SHARE_MAXIMUM = 0.05;
 
@@ -29,7 +31,8 @@ export function blockSize(amount: Spent, attempts: number, left: Limits): Spent 
   const calls = Math.min(wanted, ...fitting);
   if (fitting.length === 0 || calls < 2) return undefined;
   const { tokens, microUsd } = amount;
-  return { tokens: tokens * calls, microUsd: microUsd * calls, calls: amount.calls * calls, steps: 0 };
+  const count = calls * (attempts > 1 && left.calls === undefined ? UNLIMITED_CALLS_FACTOR : 1);
+  return { tokens: tokens * calls, microUsd: microUsd * calls, calls: amount.calls * count, steps: 0 };
 }
 
 export class Block {
