@@ -70,7 +70,8 @@ export class BlockAccount {
     return (isRow) => {
       this.attempts -= 1;
       const { held } = this;
-      if (held === undefined) return void this.checkUnused();
+      this.checkUnused();
+      if (held === undefined) return undefined;
       if (!isRow) return this.flush();
       if (!held.hasRowEnded) held.timers.push(this.returnAfter(ROW_DELAY));
       held.hasRowEnded = true;
