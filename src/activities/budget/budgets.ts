@@ -57,7 +57,7 @@ export interface StepCharge extends Charge {
 }
 
 /**
- * How an attempt uses blocks. A `step` returns them when it ends. A `row` leaves them to the next rows for up
+ * Use of blocks by an attempt. A `step` returns them when it ends. A `row` leaves them to the next rows for up
  * to a second. With `none`, each call has its own reservation.
  */
 export type BlockUse = 'step' | 'row' | 'none';
