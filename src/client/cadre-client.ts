@@ -30,6 +30,9 @@ import { type CadreCost, type CostOptions, readCost } from './cadre-cost';
 import type * as deleting from './deletion/delete';
 import type * as pruning from './deletion/prune';
 import type { DeleteOptions, Deletion, PruneOptions, PruneReport } from './deletion/report';
+import type * as evaluating from './evaluation/evaluate';
+import type { EvaluationOptions } from './evaluation/evaluation-options';
+import type * as evaluations from './evaluation/read-evaluation';
 import { reportLostServer } from './lost-server';
 import { TemporalLocks } from './locks';
 import { type SweepReport, resumeExecution, sweepExecutions } from './resume';
@@ -273,6 +276,19 @@ export class CadreClient extends DeprecatedMethods {
   /** Returns the batch `id`, or undefined if there is none. Needs no worker. */
   openBatch(id: string): Promise<BatchHandle | undefined> {
     return openBatch(this, id);
+  }
+
+  /**
+   * Runs a task for each row, and scores the results. The task never gets the field `expected`. Check `passed` of the
+   * result. Throws like {@link batch}, TaskNotFound for `compare`, and the cause if the batch stops.
+   */
+  async evaluate(options: EvaluationOptions): Promise<evaluating.EvaluationResult> {
+    return (require('./evaluation/evaluate') as typeof evaluating).evaluate(this, options);
+  }
+
+  /** Returns the stored scores of the evaluation `id`, or undefined if there are none. Needs no worker. */
+  async readEvaluation(id: string): Promise<evaluations.Evaluation | undefined> {
+    return (require('./evaluation/read-evaluation') as typeof evaluations).readEvaluation(this, id);
   }
 
   /**

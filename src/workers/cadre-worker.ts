@@ -11,6 +11,7 @@ import {
   type WorkflowBundleOption,
 } from '@temporalio/worker';
 import { agentsByName } from '../activities/agents-by-name';
+import { withJudgeTask } from '../activities/evaluation/with-judge-task';
 import { rangeActivity } from '../activities/batch/range-activity';
 import { createActivities } from '../activities/create-activities';
 import { tasksByName } from '../activities/tasks/tasks-by-name';
@@ -497,6 +498,7 @@ function serverOptions(options: Settled & Bundled & { readonly roles: readonly R
   });
   const own = ownActivities(options.activities, activities);
   const team = { agents: agentsByName(agents), tasks: tasksByName(options.tasks ?? []) };
+  const batchTasks = withJudgeTask(team.tasks);
   const all = {
     ...own,
     ...activities,
@@ -505,9 +507,10 @@ function serverOptions(options: Settled & Bundled & { readonly roles: readonly R
     [SWEEP_WORKFLOW]: () => sweep(options.client, cadre),
     [RESOLVE_TASK_ACTIVITY]: resolveTaskActivity(options.tasks ?? []),
     [DECIDE_ACTIVITY]: decideLocallyActivity({ ...options, ...team, term: () => options.present.term }),
-    [PASS_ACTIVITY]: passActivity({ ...team, artifacts }),
+    [PASS_ACTIVITY]: passActivity({ ...team, tasks: batchTasks, artifacts }),
     [RANGE_ACTIVITY]: rangeActivity({
       ...team,
+      tasks: batchTasks,
       rowTasks: new TemporalRowTasks(options.client, cadre, artifacts),
       cadre,
       queueStatus: options.queueStatus,

@@ -3,11 +3,12 @@ import { threadKey, threadWorkflowId } from '../../core/thread/turn';
 import { Transcript } from '../../storage/thread/thread-store';
 import { warnOfUnknown } from '../../storage/warn-of-options';
 import type { BatchClient } from '../batch/batch-index';
+import { judgeBatches } from '../evaluation/judge-batches';
 import { describeRun } from './catalog';
 import { reasonOfRefusal } from './refusal';
 import { Removal } from './remove';
 import type { DeleteOptions, Deletion } from './report';
-import { Surveyor } from './survey';
+import { type Inventory, Surveyor } from './survey';
 import { withStores } from './with-stores';
 
 const ID_MAXIMUM_LENGTH = 1000;
@@ -42,7 +43,28 @@ export async function deleteById(client: BatchClient, id: string, options: Delet
       `There is no ${kind ?? 'task, batch or thread'} "${id}" of ${place}`,
     );
   }
-  return withStores(artifacts, options.ledger, (stores) => new Removal(client, inventory, stores).run());
+  // The judges of an evaluation have its inputs and outputs. They go first, because only the evaluation lists them.
+  const parts: Inventory[] = [];
+  for (const judge of inventory.kind === 'batch' ? await judgeBatches(client, id) : []) {
+    const part = await surveyor.survey({ id: judge });
+    if (part !== undefined) parts.push(part);
+  }
+  return withStores(artifacts, options.ledger, async (stores) => {
+    const reports: Deletion[] = [];
+    for (const part of [...parts, inventory]) reports.push(await new Removal(client, part, stores).run());
+    return reports.reduceRight(withPart);
+  });
+}
+
+function withPart(whole: Deletion, part: Deletion): Deletion {
+  const sum = (field: 'records' | 'effects'): number =>
+    (whole.removed?.[field] ?? 0) + (part.removed?.[field] ?? 0);
+  return {
+    ...whole,
+    histories: whole.histories + part.histories,
+    removed: { records: sum('records'), effects: sum('effects') },
+    kept: [...whole.kept, ...part.kept],
+  };
 }
 
 async function isTask(surveyor: Surveyor, id: string): Promise<boolean> {

@@ -1,0 +1,73 @@
+/** Separates the expected values from the rows, before a row is stored or reaches a worker. */
+import { createHash } from 'node:crypto';
+import { CadreError } from '../../core/failures';
+import { folded } from '../../core/folded';
+import { canonicalJson, isRecord } from '../../core/json';
+import { oneLine } from '../../core/one-line';
+import type { RowSource } from '../batch/given-rows';
+import { lineOf } from '../batch/stored-rows';
+
+/** A row of an evaluation, without its input. */
+export interface Case {
+  /** Undefined if the row has none. */
+  readonly expected: unknown;
+  /** The columns that `expected` came from, by field. The column `expected` has the field ''. */
+  readonly columns: ReadonlyMap<string, string>;
+}
+
+/** Returns the rows without their expected values. Each row that is read adds its case to `cases`. */
+export function withoutExpected(source: RowSource, cases: Case[] = []): RowSource {
+  async function* rows(): AsyncGenerator {
+    for await (const given of source.rows) {
+      const number = cases.length + 1;
+      const row: unknown = JSON.parse(lineOf(given, number));
+      const entries = isRecord(row) ? Object.entries(row) : [];
+      cases.push(caseOf(entries, () => source.place?.(number) ?? `row ${number}`));
+      yield isRecord(row) ? Object.fromEntries(entries.filter(([name]) => fieldOf(name) === undefined)) : row;
+    }
+  }
+  return { ...source, rows: rows() };
+}
+
+/** Returns '' for the column `expected`, `team` for `expected.team`, and undefined for any other column. */
+function fieldOf(column: string): string | undefined {
+  const [first = '', ...rest] = column.split('.');
+  return folded(first) === 'expected' ? rest.join('.').trim() : undefined;
+}
+
+function caseOf(entries: readonly [string, unknown][], place: () => string): Case {
+  const columns = new Map<string, string>();
+  const values = new Map<string, unknown>();
+  for (const [column, value] of entries) {
+    const field = fieldOf(column);
+    if (field === undefined) continue;
+    const [first] = columns.values();
+    const other = field === '' ? first : (columns.get(field) ?? columns.get(''));
+    if (other !== undefined) {
+      throw new CadreError(
+        'InputInvalid',
+        `Both "${oneLine(other, 80)}" and "${oneLine(column, 80)}" give the expected value in ${place()}: remove one of them`,
+      );
+    }
+    columns.set(field, column);
+    values.set(field, value);
+  }
+  const isWhole = values.size === 0 || values.has('');
+  return { columns, expected: isWhole ? values.get('') : Object.fromEntries(values) };
+}
+
+/** Returns a hash of an input. It ignores the order and spelling of columns, and whether a number is a text. */
+export function keyOf(input: unknown): string {
+  // pandas numbers the rows in a first column without a header.
+  const cells = isRecord(input)
+    ? Object.entries(input)
+        .filter(([name]) => name !== 'column 1')
+        .map(([name, cell]) => JSON.stringify([folded(name), textOf(cell)]))
+        .sort()
+    : canonicalJson(input);
+  return createHash('sha256').update(JSON.stringify(cells)).digest('hex').slice(0, 32);
+}
+
+function textOf(cell: unknown): string {
+  return typeof cell === 'string' ? cell.replaceAll('\r\n', '\n') : canonicalJson(cell);
+}
