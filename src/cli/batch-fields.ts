@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import { TaskFields } from '../activities/batch/cells/task-fields';
 import type { Task } from '../activities/tasks/define-task';
-import { sourceOf } from '../client/batch/given-rows';
+import { type RowSource, sourceOf } from '../client/batch/given-rows';
 import { CadreError } from '../core/failures';
 import { isRecord } from '../core/json';
 import { rowFileField } from '../activities/files/row-file-field';
@@ -15,11 +15,19 @@ const ROWS_CHECKED = 20;
  * would fail, for example because of a wrong column name. Returns a warning if the task ignores columns.
  */
 export async function checkFields(file: string, task: Task): Promise<readonly string[]> {
+  return checkRowFields(file, task, await sourceOf({ rows: file, fileField: rowFileField(task) }, NO_STORE));
+}
+
+/** Like {@link checkFields}, for rows that were read from `file`. */
+export async function checkRowFields(
+  file: string,
+  task: Task,
+  { rows, fromTable }: RowSource,
+): Promise<readonly string[]> {
   const fields = TaskFields.of(task);
   if (fields.all.length === 0 || fields.isPreprocessed) return [];
   const needed = fields.all.filter(({ isRequired }) => isRequired).map(({ name }) => name);
   const source = file === '-' ? 'standard input' : basename(file);
-  const { rows, fromTable } = await sourceOf({ rows: file, fileField: rowFileField(task) }, NO_STORE);
   const found = new Set<string>();
   let missing = needed;
   let checked = 0;

@@ -4,6 +4,7 @@ import type { Budget } from '../core/budget/budget';
 import { oneLine } from '../core/one-line';
 import { MICRO, totalOf } from '../core/usage';
 import { hasStopped, writeStop } from './batch-stop';
+import { scoreWords } from './evaluation/write-evaluation';
 import { webUiLink } from './links';
 import { type Output, count, duration, table } from './output';
 import type { Session } from './session';
@@ -28,6 +29,7 @@ export async function showBatch(
   output.line(`${output.paint('bold', id)}  ${status.status}`);
   const usage = Object.values(status.usage).flat();
   const link = webUiLink(at, id);
+  const evaluation = await client.readEvaluation(id);
   const facts = [
     [
       'rows',
@@ -35,6 +37,7 @@ export async function showBatch(
     ],
     ...(batch.tenant === undefined ? [] : [['tenant', batch.tenant]]),
     ['failed', String(status.failed)],
+    ...(evaluation === undefined ? [] : [['score', scoreWords(evaluation)]]),
     ...(status.lastFailure === undefined
       ? []
       : [['problem', oneLine(status.lastFailure, MESSAGE_MAXIMUM_LENGTH)]]),
@@ -51,7 +54,14 @@ export async function showBatch(
     writeStop(id, status, halfDone, output);
   }
   output.line(`  → npx --no-install cadre show ${id}.row-NUMBER shows a row`);
-  output.value({ batch: id, ...status, causes, halfDone, ...(await reportFailedHooks(client, id, output)) });
+  output.value({
+    batch: id,
+    ...status,
+    causes,
+    halfDone,
+    evaluation,
+    ...(await reportFailedHooks(client, id, output)),
+  });
 }
 
 /** Rows that failed with the same error. */

@@ -1,0 +1,14 @@
+import { createHash } from 'node:crypto';
+import { existsSync, readFileSync } from 'node:fs';
+import { dirname, sep } from 'node:path';
+
+/** Returns a hash of the project's modules in `require.cache`. It has TypeScript and CommonJS files, but no native ES modules. */
+export function sourceHash(): string {
+  const cadre = dirname(dirname(__dirname)) + sep;
+  const files = Object.keys(require.cache).filter(
+    (file) => !file.startsWith(cadre) && !file.split(sep).includes('node_modules') && existsSync(file),
+  );
+  const hash = createHash('sha256');
+  for (const file of files.sort()) hash.update(readFileSync(file)).update('\0');
+  return hash.digest('hex').slice(0, 8);
+}
