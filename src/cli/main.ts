@@ -16,6 +16,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   run: async () => (await import('./commands/run.js')).runCommand,
   chat: async () => (await import('./commands/chat.js')).chatCommand,
   batch: async () => (await import('./commands/batch.js')).batchCommand,
+  eval: async () => (await import('./commands/eval.js')).evalCommand,
   tasks: async () => (await import('./commands/tasks.js')).tasksCommand,
   schedules: async () => (await import('./commands/schedules.js')).schedulesCommand,
   ui: async () => (await import('./commands/ui.js')).uiCommand,

@@ -16,6 +16,11 @@ export {
   type RowResult,
   type UndoReport,
 } from './batch';
+export type { ChangedRow, Comparison } from './evaluation/compare-evaluations';
+export type { EvaluationResult } from './evaluation/evaluate';
+export type { EvaluationOptions, ScoreFunction, Scorer, Verdict } from './evaluation/evaluation-options';
+export type { Evaluation, ScoredRow } from './evaluation/read-evaluation';
+export type { ScorerInput } from '../core/evaluation/judge-task';
 export type { BatchTotals } from '../core/batch';
 export { type ConnectionFlags, type ResolvedConnection, connect, resolveConnection } from './connection';
 export type { AgentStatus, ReplicaStatus } from './agents';
