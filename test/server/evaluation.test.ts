@@ -1,4 +1,5 @@
 // `client.evaluate` on a real server.
+import { setTimeout as delay } from 'node:timers/promises';
 import { ApplicationFailure } from '@temporalio/common';
 import { z } from 'zod';
 import type { AgentContext } from '../../src/activities/agent-context';
@@ -33,6 +34,7 @@ const upper = agent('upper', async (row, context) => {
   const { text } = row as { text: string };
   seen.push([row, context.goal]);
   await pay(text, context);
+  if (text === 'slow') await delay(1000);
   if (text === 'fail') throw ApplicationFailure.nonRetryable('declined', 'Declined');
   return text === wrong ? '?' : text.toUpperCase();
 });
@@ -171,4 +173,8 @@ longTest('a judge can ask a person', async () => {
   const asked = cadre.client.task(item?.task ?? '');
   await asked.answer('asker', 'yes', { hash: (await asked.question('asker')).hash });
   expect(await result).toMatchObject({ score: 1, passed: true });
+});
+
+longTest('the latency includes the first step', async () => {
+  expect((await evaluate('slow')).latency?.median).toBeGreaterThan(900);
 });
