@@ -179,9 +179,8 @@ longTest(
       ANTHROPIC_BASE_URL: model.url,
       ANTHROPIC_API_KEY: 'any',
     };
-    const ended = await run('cases.csv --task classify --judge grader --cadre keys --json', more).finally(
-      () => model.close(),
-    );
+    const ended = await run('cases.csv --task classify --judge grader --cadre keys --json', more);
+    await model.close();
     const { id, judge, rows } = resultOf(ended);
     const records = (): string[] => filesIn(data).filter((file) => /batches\/(?!index)|\/calls\//.test(file));
     expect(rows[0]?.reason).toBe('a private reason');

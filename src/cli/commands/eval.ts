@@ -160,14 +160,14 @@ async function run(
     },
   };
   try {
-    const result = await runEvaluation(session.client, { ...options, signal }, context).finally(() =>
-      progress.stop(),
-    );
+    const result = await runEvaluation(session.client, { ...options, signal }, context);
+    await progress.stop();
     await closeCassette(cassette);
     writeEvaluation(result, output);
     output.value(result);
     return result.passed ? EXIT.done : EXIT.failed;
   } catch (error) {
+    await progress.stop();
     const [first, last] = [progress.batches[0], progress.batches.at(-1)];
     const code = signal.aborted ? await interrupted(session, first, last, output) : undefined;
     // A recording that has not finished must not replace the file.

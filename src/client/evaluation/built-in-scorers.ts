@@ -57,7 +57,7 @@ function checksOf(
   const columnOf = (field: string): string | undefined => (fromTable ? columns.get(field) : undefined);
   const whole = { path: '', value: expected, column: columnOf('') };
   if (scorer === 'exact' && columns.has('')) return [whole];
-  const object = whole.column === undefined ? expected : jsonOf(String(expected));
+  const object = whole.column === undefined ? expected : jsonOf(expected as string);
   const named = typeof scorer === 'object' ? scorer.fields : undefined;
   if (!isRecord(object)) {
     const [path, second] = named ?? [];

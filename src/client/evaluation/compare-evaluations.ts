@@ -31,7 +31,7 @@ export function compareEvaluations(earlier: Evaluation, rows: readonly ScoredRow
   const pairs: ChangedRow[] = [];
   for (const pairing of PAIRINGS) {
     const groups = new Map<string, ScoredRow[]>();
-    for (const row of [...removed].reverse()) {
+    for (const row of [...removed].toReversed()) {
       const key = canonicalJson(pairing(row));
       if (groups.get(key)?.push(row) === undefined) groups.set(key, [row]);
     }
