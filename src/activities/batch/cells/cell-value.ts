@@ -1,6 +1,7 @@
 import { CadreError } from '../../../core/failures';
 import { folded } from '../../../core/folded';
 import { oneLine } from '../../../core/one-line';
+import { readBoolean } from '../../../core/typed-boolean';
 import { type DateOrder, readDate } from '../../../core/typed-date';
 import { type DecimalSeparator, readNumber } from '../../../core/typed-number';
 import { parseJson } from '../../../storage/text-file';
@@ -14,9 +15,6 @@ export interface Column {
   readonly dateOrder: () => DateOrder | 'both' | undefined;
 }
 
-/** Spreadsheets export booleans in the language of their user. */
-const TRUE = /^(true|t|yes|y|1(\.0)?|on|wahr|ja|vrai|oui|verdadero|verdadeiro|vero|waar|s[iíì]|sim)$/i;
-const FALSE = /^(false|f|no|n|0(\.0)?|off|falsch|nein|faux|non|falso|onwaar|nee|não)$/i;
 const SHOWN_LENGTH = 80;
 
 export function isNumeric({ types }: Field): boolean {
@@ -41,7 +39,7 @@ export function cellValue(cell: string, column: Column): unknown {
   if (types.includes('null') && /^null$/i.test(text)) return null;
   const value =
     (isNumeric(field) ? numberOf(text, column) : undefined) ??
-    (types.includes('boolean') ? booleanOf(text) : undefined) ??
+    (types.includes('boolean') ? readBoolean(text) : undefined) ??
     (isDate(field) ? dateOf(text, column) : undefined);
   if (value !== undefined) return value;
   // The schema checks formats such as e-mail addresses.
@@ -76,11 +74,6 @@ function expectedOf(field: Field): string {
     field.choices.length > 0 && `one of ${oneLine(field.choices.join(', '), 2 * SHOWN_LENGTH)}`,
   ];
   return kinds.filter(Boolean).join(' or ') || 'JSON';
-}
-
-function booleanOf(text: string): boolean | undefined {
-  if (TRUE.test(text)) return true;
-  return FALSE.test(text) ? false : undefined;
 }
 
 function numberOf(text: string, column: Column): number | undefined {
