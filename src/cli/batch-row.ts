@@ -9,6 +9,7 @@ import { oneLine } from '../core/one-line';
 import { halfDoneWords } from '../words/rows-words';
 import { EXIT } from './exit';
 import { type Output, stamp } from './output';
+import { isStepFailure } from '../core/source/error-source';
 
 const INPUT_MAXIMUM_LENGTH = 1000;
 
@@ -59,9 +60,13 @@ async function resultOf({ artifacts }: BatchSource, { record }: FoundRow): Promi
 
 /** Returns the step that failed, and the type and message of its error. */
 function failureText({ failure }: FailedRow, events: readonly RowEvents[], output: Output): string {
-  const failed = events.flatMap((one) => one.events).findLast(({ type }) => type === 'stepFailed');
+  const all = events.flatMap((one) => one.events);
+  const failed = all.findLast(({ type }) => type === 'stepFailed');
   const step = failed?.type === 'stepFailed' ? `${failed.step}: ` : '';
-  return `${output.paint('red', '✗')} ${step}${failure.type}: ${failure.message}`;
+  const source = all
+    .filter(isStepFailure)
+    .findLast((one) => one.source && failure.message.endsWith(one.failure.message))?.source;
+  return `${output.paint('red', '✗')} ${step}${failure.type}: ${failure.message}${source ? `\n  at ${source}` : ''}`;
 }
 
 function resultText(result: RowResult & { readonly kind: 'completed' }): string {

@@ -8,11 +8,12 @@ import { isEnvelope } from '../core/envelope';
 import { LOCK_ACTIVITY } from '../core/names';
 import { isOpaqueName, opaqueName } from '../core/opaque-names';
 import { readFacts } from './history/history-reader';
+import { type SourceField, sourceInStack } from '../core/source/error-source';
 
 type PendingActivity = temporal.api.workflow.v1.IPendingActivityInfo;
 
-/** A running activity of a task. */
-export interface PendingStep {
+/** A running activity of a task. `source` belongs to `lastFailure`. */
+export interface PendingStep extends SourceField {
   /** Id of the step, or `plan` while the leader plans. */
   readonly step: string;
   readonly agent: string;
@@ -39,7 +40,7 @@ export async function pendingSteps(
       const worker = pending.lastWorkerIdentity;
       const started = pending.state === 2;
       const since = started ? pending.lastStartedTime : pending.scheduledTime;
-      const lastFailure = await lastFailureOf(client, description.workflowId, pending);
+      const { message: lastFailure, stack } = await lastError(client, description.workflowId, pending);
       return {
         step: partsOf(pending)
           .map((part) => names.get(part) ?? part)
@@ -49,6 +50,7 @@ export async function pendingSteps(
         attempt: pending.attempt ?? 1,
         ...(worker ? { worker } : {}),
         ...(lastFailure ? { lastFailure } : {}),
+        ...sourceInStack(stack),
         since: since ? tsToMs(since) : 0,
       };
     }),
@@ -69,11 +71,20 @@ export async function lastFailureOf(
   workflowId: string,
   pending: PendingActivity,
 ): Promise<string | undefined> {
+  return (await lastError(client, workflowId, pending)).message ?? undefined;
+}
+
+async function lastError(
+  client: Client,
+  workflowId: string,
+  pending: PendingActivity,
+): Promise<{ readonly message?: string | null | undefined; readonly stack?: string | null | undefined }> {
   const { lastFailure } = pending;
-  if (!lastFailure?.encodedAttributes) return lastFailure?.message ?? undefined;
+  if (!lastFailure?.encodedAttributes)
+    return { message: lastFailure?.message, stack: lastFailure?.stackTrace };
   const context = contextOfPending(client, workflowId, pending);
   const { loadedDataConverter } = client.options;
-  return (await decodeOptionalFailureToOptionalError(loadedDataConverter, lastFailure, context))?.message;
+  return (await decodeOptionalFailureToOptionalError(loadedDataConverter, lastFailure, context)) ?? {};
 }
 
 function partsOf({ activityId }: PendingActivity): string[] {

@@ -5,6 +5,7 @@ import { TaskProjection } from '../core/task/projection';
 import { isNotFound } from './grpc-status';
 import { readFacts } from './history/history-reader';
 import { type PendingStep, pendingSteps } from './pending-steps';
+import { isStepFailure } from '../core/source/error-source';
 
 export type { PendingStep };
 
@@ -16,6 +17,8 @@ export interface TaskDescription {
   readonly pending: readonly PendingStep[];
   /** Time of the next attempt for each step that waits for a breaker, by step id. In ms since 1970. */
   readonly refusedUntil: Readonly<Record<string, number>>;
+  /** File and line of the exception of each failed step, by step id. Absent if none is known. */
+  readonly sources?: Readonly<Record<string, string>>;
   /** Number of the last event in the log. */
   readonly events: number;
   /** Size of the current run's history. */
@@ -41,16 +44,24 @@ export async function describeTask(client: Client, id: string): Promise<TaskDesc
   let events = 0;
   let first = Infinity;
   const until = new Map<string, number>();
+  const sources = new Map<string, string>();
   const description = await client.workflow.getHandle(id).describe();
   for await (const fact of readFacts(client, id)) {
     for (const event of projection.next(fact)) {
       events += 1;
       first = Math.min(first, event.time);
       if (event.type === 'stepRefused') until.set(event.step, event.time + event.retryAfter);
+      if (!isStepFailure(event)) continue;
+      if (event.source === undefined) sources.delete(event.step);
+      else sources.set(event.step, event.source);
     }
   }
   const pending = await pendingSteps(client, description);
-  const described = toDescription(description, projection.state, pending, { events, first, until });
+  const failed = [...sources].filter(([step]) => 'failure' in stepState(projection.state, step));
+  const described = {
+    ...toDescription(description, projection.state, pending, { events, first, until }),
+    ...(failed.length === 0 ? {} : { sources: Object.fromEntries(failed) }),
+  };
   return mayBeResumed(described.state) && (await exists(client, resumeId(id)))
     ? { ...described, resumedAs: resumeId(id) }
     : described;

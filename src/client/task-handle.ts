@@ -34,7 +34,7 @@ import type { OutputSource } from './streams/output-reader';
 import { type PartsOptions, readParts } from './streams/task-parts';
 import { type StreamedText, readEventsAndText } from './task-stream';
 import { omitUndefined } from '../core/omit-undefined';
-import { type StepCall, callStoreOfRow, readStepCalls } from './step-calls';
+import { type CallsOptions, type ReadOptions, type StepCall, callStoreOfRow, readStepCalls } from './step-calls';
 import { type StepQuestion, questionOf } from './step-question';
 import { type PendingStep, type TaskDescription, describeTask } from './task-description';
 import { taskFailed } from './task-failed-error';
@@ -42,6 +42,9 @@ import { warnOfUnknown } from '../storage/warn-of-options';
 import { type SendOptions, type SentMessage, makeMessage, sendMessage } from './send-message';
 import { type SaidMessage, type SayOptions, say } from './steering/say';
 import { pendingSteps } from './pending-steps';
+import type { TimelineSpan } from '../core/timeline/span';
+import { logBeforeTask, rowLog } from './row-log';
+import { readTimeline } from './timeline/read-timeline';
 
 /** Options of {@link TaskHandle.answer}. */
 export type AnswerOptions = Pick<HumanAnswer, 'hash' | 'by'> & Partial<Pick<HumanAnswer, 'note'>>;
@@ -179,11 +182,29 @@ export class TaskHandle<Result = Record<string, unknown>> {
    * Returns the calls of models and tools that `step` has made so far, in order. Reads them from the artifact store, which must be
    * the workers' store. Throws TaskNotFound.
    */
-  async calls(step: string): Promise<StepCall[]> {
+  async calls(step: string, options: CallsOptions = {}): Promise<StepCall[]> {
+    warnOfUnknown('task.calls', options, { messages: true });
+    return (await this.callReader())(step, { messages: options.messages === true });
+  }
+
+  /**
+   * Returns the steps, attempts, calls and waits of the task or row so far, nested by caller, with their durations and
+   * cost. Reads the calls from the artifact store. Needs no worker. Throws TaskNotFound.
+   */
+  async timeline(): Promise<TimelineSpan> {
+    const source = { temporal: this.client, artifacts: this.artifacts };
+    const row = await rowLog(source, this.id);
+    const events = row === undefined ? await logBeforeTask(source, this.id) : [];
+    for await (const event of row ?? this.events()) events.push(event);
+    return readTimeline(events, await this.callReader());
+  }
+
+  private async callReader(): Promise<(step: string, options: ReadOptions) => Promise<StepCall[]>> {
     const row = await readRow({ temporal: this.client, artifacts: this.artifacts }, this.id);
-    if (row === undefined || row.hasTask)
-      return readStepCalls((await this.describe()).state, step, this.artifacts);
-    return readStepCalls(row.run.state, step, callStoreOfRow(row.run, this.artifacts));
+    const isInJournal = row !== undefined && !row.hasTask;
+    const state = isInJournal ? row.run.state : (await this.describe()).state;
+    const store = isInJournal ? callStoreOfRow(row.run, this.artifacts) : this.artifacts;
+    return (step, options) => readStepCalls(state, step, store, options);
   }
 
   private async stateOfTaskOrRow(): Promise<TaskState> {

@@ -1,5 +1,6 @@
 import type { FailureInfo } from './failures';
 import type { WorkflowSettings } from './task/workflow-settings';
+import type { SourceField } from './source/error-source';
 
 /**
  * Decoded events of a Temporal history, reduced to the data that the log needs. The client's history reader
@@ -106,7 +107,8 @@ export function isEnd({ kind }: HistoryFact): boolean {
   return ENDS.has(kind);
 }
 
-interface FactBase {
+/** Only facts with the failure of an activity have `source`. */
+interface FactBase extends SourceField {
   /** Temporal's event id, which starts at 1 in each run. */
   readonly eventId: number;
   /** Server time, in ms since 1970. */

@@ -34,6 +34,8 @@ import { withQuestions } from './tool-questions';
 import { untrusted } from './untrusted';
 import { type ToolApproval, approveCall, approveWrite, needsApproval } from './tool-approval';
 import { toolTrace } from './telemetry/tool-trace';
+import { logThrown } from '../activities/source/log-thrown';
+import type { SourceField } from '../core/source/error-source';
 
 /** Rights of a tool and limits for its results. All fields are optional. */
 export interface ToolRights<Input = unknown> {
@@ -88,7 +90,7 @@ export interface ToolCall {
 }
 
 /** Record of a tool call. */
-interface Ran {
+interface Ran extends SourceField {
   readonly output?: unknown;
   /** Message of the error that the tool threw. */
   readonly error?: string;
@@ -228,7 +230,13 @@ export class ToolRun {
           // An error of an approval function ends the attempt, and is not the result of the tool.
           await needed;
           const streamed = parts?.markOf(toolCallId);
-          const result = await this.runOnce(id, (question) => (stopWorking(), ask(question)), run, approve);
+          const result = await this.runOnce(
+            id,
+            name,
+            (question) => (stopWorking(), ask(question)),
+            run,
+            approve,
+          );
           return { ...result, ...omitUndefined({ streamed }) };
         },
         unpaid: (error) => !this.context.signal.aborted || (isCadreError(error) && isQuestionFailure(error)),
@@ -297,7 +305,13 @@ export class ToolRun {
     );
   }
 
-  private async runOnce(id: string, ask: Ask, run: ToolCall['run'], approve: Approve): Promise<Ran> {
+  private async runOnce(
+    id: string,
+    name: string,
+    ask: Ask,
+    run: ToolCall['run'],
+    approve: Approve,
+  ): Promise<Ran> {
     const decisions: Decision[] = [];
     const files = new Map(this.files);
     const kept = (): Pick<Ran, 'decisions' | 'files'> => {
@@ -316,7 +330,11 @@ export class ToolRun {
       return { output, ...kept() };
     } catch (error) {
       if (this.endsAttempt(error)) throw error;
-      return { error: failureInfo(error).message, ...kept() };
+      return {
+        error: failureInfo(error).message,
+        ...logThrown('A tool threw', error, { tool: name }),
+        ...kept(),
+      };
     }
   }
 

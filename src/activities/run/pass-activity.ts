@@ -11,6 +11,7 @@ import { Deliveries } from './deliveries';
 import { FunctionCache } from './function-cache';
 import { replay } from './replay';
 import type { TaskFunction } from './task-function';
+import { logThrown } from '../source/log-thrown';
 
 /** Runs one pass of a task's function. It has no effects, and rejects only if the artifact store fails. */
 export type PassActivity = (request: PassRequest) => Promise<PassOutcome>;
@@ -56,7 +57,8 @@ async function outcomeOf(
 ): Promise<PassOutcome> {
   const { matcher, since } = running;
   const end = running.end();
-  if (end !== undefined && 'error' in end) return failed(end.error);
+  if (end !== undefined && 'error' in end)
+    return { ...failed(end.error), ...logThrown('The function of a task threw', end.error) };
   const added = matcher.added.splice(0);
   const first = matcher.count - added.length + 1;
   const prepared = await prepareCalls(added, dependencies, (index) => inlineBytesAt(first + index));

@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { readRow } from '../../client/batch/read-row';
 import { rowLog } from '../../client/row-log';
 import type { PendingStep, TaskDescription } from '../../client/task-description';
@@ -27,6 +27,9 @@ import { FAILING_ATTEMPTS } from '../../client/stuck-workflow';
 import { stepTable, writeMessages } from '../call-lines';
 import { uncaughtCall } from '../../core/delegation/call-results';
 import { reportFailedHooks } from '../failed-hooks';
+import { causingStep } from '../../core/source/causing-step';
+import { showMessages } from '../prompt-lines';
+import { showTimeline } from '../timeline-lines';
 
 const CELL_MAXIMUM_LENGTH = 60;
 /** Part of a result that is shown below the steps. */
@@ -36,6 +39,8 @@ const RESULT_LINE_LENGTH = 200;
 interface ShowFlags extends CommonFlags {
   readonly step?: string;
   readonly calls?: boolean;
+  readonly messages?: boolean;
+  readonly timeline?: boolean;
   readonly result?: boolean;
   readonly events?: boolean;
 }
@@ -49,11 +54,20 @@ export function showCommand(program: Command, execute: Execute): void {
       .option('--result', 'print the whole result of a completed task')
       .option('--step <id>', 'print the output of this step')
       .option('--calls', 'with --step: print the calls of models and tools that the step has made')
+      .option('--messages', 'with --step: print the messages that the step has sent to models')
+      .addOption(
+        new Option(
+          '--timeline',
+          'print steps, attempts, calls and waits with their durations and cost',
+        ).conflicts(['result', 'step', 'calls', 'events']),
+      )
       .option('--events', 'print the events of its log, as `cadre log` does'),
   ).action((id: string, flags: ShowFlags) => execute(flags, (output) => show(id, flags, output)));
 }
 
 async function show(id: string, flags: ShowFlags, output: Output): Promise<number> {
+  if (flags.messages && flags.step === undefined)
+    throw new CadreError('InputInvalid', '--messages needs a step: add --step ID');
   const session = await openSession(flags);
   try {
     const { client } = session;
@@ -62,11 +76,13 @@ async function show(id: string, flags: ShowFlags, output: Output): Promise<numbe
     const found = await readRow(client, id);
     const row = found?.hasTask ? undefined : found;
     if (batch !== undefined) {
-      for (const flag of ['result', 'step', 'calls', 'events'] as const)
+      for (const flag of ['result', 'step', 'calls', 'messages', 'timeline', 'events'] as const)
         if (flags[flag] !== undefined) warnOfFlag(`--${flag}`, `on a batch: name a row, such as ${id}.row-1`);
       await showBatch(session, batch, output);
-    } else if (flags.result && row !== undefined) return await showRowResult(client, row, output);
+    } else if (flags.timeline) await showTimeline(task, output);
+    else if (flags.result && row !== undefined) return await showRowResult(client, row, output);
     else if (flags.result) await showResult(task, output);
+    else if (flags.step !== undefined && flags.messages) await showMessages(task, flags.step, output);
     else if (flags.step !== undefined && flags.calls) await showCalls(task, flags.step, output);
     else if (flags.step !== undefined) await showStep(task, flags.step, output);
     else if (flags.events) await showEvents(session, task, output);
@@ -187,6 +203,8 @@ async function showTask(session: Session, task: TaskHandle, output: Output): Pro
     const fix = failedStepFix(task.id, state) ?? taskFix;
     output.line();
     output.line(`${output.paint('red', '✗')} ${phase.failure.message}`);
+    const source = new Map(Object.entries(description.sources ?? {})).get(causingStep(state) ?? '');
+    if (source !== undefined) output.line(`  at ${source}`);
     if (fix !== undefined) output.line(`  → ${fix}`);
   }
 }
@@ -230,6 +248,7 @@ function stepLines({
   pending,
   events,
   refusedUntil,
+  sources = {},
   workflowTaskAttempts = 0,
 }: TaskDescription): string[] {
   const waiting = new Map(pending.map((step) => [step.step, step]));
@@ -247,10 +266,14 @@ function stepLines({
     const now = stepState(state, id);
     return now.kind === 'refused' && isOpen(state.phase)
       ? refusedWords(now, refusedUntil[id])
-      : stepWords(now, id, waiting);
+      : `${stepWords(now, id, waiting)}${atWords(waiting.get(id)?.source ?? (Object.hasOwn(sources, id) ? sources[id] : undefined))}`;
   });
   const aggregating = waiting.get('aggregate');
   return [...table(rows), ...(aggregating === undefined ? [] : [`result: ${leaderWords(aggregating)}`])];
+}
+
+function atWords(source: string | undefined): string {
+  return source === undefined ? '' : ` (${source})`;
 }
 
 function stepWords(step: StepState, id: string, waiting: ReadonlyMap<string, PendingStep>): string {

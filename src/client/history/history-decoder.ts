@@ -24,6 +24,8 @@ import { isRecord } from '../../core/json';
 import { splitSettings } from '../../core/task/workflow-settings';
 import { unreadablePayload } from '../extensions/unreadable-payload';
 import type { SerializationContexts } from './serialization-contexts';
+import { type SourceField, sourceOfFailure } from '../../core/source/error-source';
+import { omitUndefined } from '../../core/omit-undefined';
 
 export type HistoryEvent = temporal.api.history.v1.IHistoryEvent;
 type ProtoFailure = temporal.api.failure.v1.IFailure;
@@ -175,7 +177,8 @@ async function activityBody(decoder: Decoder, event: HistoryEvent): Promise<Fact
   const started = event.activityTaskStartedEventAttributes;
   if (started) {
     const { attempt, identity, lastFailure } = started;
-    const failure = lastFailure ? { lastFailure: await decoder.failure(lastFailure) } : {};
+    const last = lastFailure ? await decoder.refusal(lastFailure) : undefined;
+    const failure = omitUndefined({ lastFailure: last?.failure, source: last?.source });
     const scheduledEventId = Number(started.scheduledEventId ?? 0);
     return {
       kind: 'activityStarted',
@@ -338,12 +341,13 @@ class Decoder {
    */
   async refusal(
     failure: ProtoFailure | null | undefined,
-  ): Promise<{ failure: FailureInfo; details?: unknown }> {
+  ): Promise<{ failure: FailureInfo; details?: unknown } & SourceField> {
     try {
       const error = await decodeOptionalFailureToOptionalError(this.converter, failure, this.context);
       const read = failureInfo(error);
       return {
         failure: read,
+        ...sourceOfFailure(error),
         ...(isRefusal(read) || isQuestionFailure(read) || isTermTooLow(read)
           ? { details: failureDetails(error) }
           : {}),

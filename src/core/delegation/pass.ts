@@ -14,6 +14,7 @@ import { awaitedMessages, callRecord, inputOfCall } from './call-results';
 import { callerState, callsOf, openCalls } from './call-tree';
 import { type CallRecord, type CallerState, RUN_STEP, type TaskMessage } from './types';
 import { type TaskScope, scopeOf } from '../context/task-scope';
+import { type SourceField, withSource } from '../source/error-source';
 
 export interface PassRequest {
   /** In ms since 1970. */
@@ -37,7 +38,7 @@ export interface Replay extends CallerState, TaskScope {
 /** The use of a message: the step that got it, or the reason why it does not match the schema. */
 export type Receipt = { readonly id: string; readonly step: string; readonly problem?: string };
 
-export interface PassOutcome {
+export interface PassOutcome extends SourceField {
   /** Present if the worker does not know the token. The pass has done nothing. */
   readonly missed?: true;
   readonly receipts?: readonly Receipt[];
@@ -81,7 +82,7 @@ export function passRequest(
 /** Returns the events of a pass, in order. */
 export function passEvents(
   state: TaskState,
-  { receipts = [], suspension, output, failure }: PassOutcome,
+  { receipts = [], suspension, output, failure, ...thrown }: PassOutcome,
 ): TaskEvent[] {
   const events = receipts.flatMap((receipt) => receiptEvents(state, receipt));
   if (suspension !== undefined) {
@@ -90,7 +91,7 @@ export function passEvents(
     if (event.type !== 'stepSuspended') return events;
   }
   if (output !== undefined) events.push({ type: 'stepCompleted', step: RUN_STEP, output });
-  if (failure !== undefined) events.push(failureEvent(state, RUN_STEP, failure));
+  if (failure !== undefined) events.push(withSource(failureEvent(state, RUN_STEP, failure), thrown));
   return events;
 }
 

@@ -26,6 +26,7 @@ import type { ModelUsage } from '../usage';
 import type { CastBallot, Undecided, VoteOutcome } from './vote';
 import type { TaskMessage } from '../delegation/types';
 import type { TaskContext } from '../context/task-scope';
+import type { SourceField } from '../source/error-source';
 
 /** Model usage of all attempts. For failed work, the failure contains it. Absent if there were no calls. */
 type Usage = readonly ModelUsage[];
@@ -155,12 +156,12 @@ export type TaskEvent =
   /**
    * Earlier attempts failed. `attempts`: their number. `failure`: the last failure, if the server reports it.
    */
-  | {
+  | ({
       readonly type: 'stepRetried';
       readonly step: string;
       readonly attempts: number;
       readonly failure?: FailureInfo;
-    }
+    } & SourceField)
   | {
       readonly type: 'decisionsRecorded';
       readonly step: string;
@@ -177,9 +178,9 @@ export type TaskEvent =
       readonly knowledge?: Stored<readonly Operation[]>;
       readonly usage?: Usage;
     }
-  | { readonly type: 'stepFailed'; readonly step: string; readonly failure: FailureInfo }
+  | ({ readonly type: 'stepFailed'; readonly step: string; readonly failure: FailureInfo } & SourceField)
   /** The step ran out of attempts, but may neither fail the task nor be undone. A person has to decide. */
-  | { readonly type: 'stepParked'; readonly step: string; readonly failure: FailureInfo }
+  | ({ readonly type: 'stepParked'; readonly step: string; readonly failure: FailureInfo } & SourceField)
   /**
    * A person decided about a parked step. `skip`: the step counts as completed, with the output null. `fail`:
    * the step had no effect and fails.
@@ -220,13 +221,13 @@ export type TaskEvent =
       readonly usage?: Usage;
     } & CastBallot)
   /** The voter failed or gave no valid answer. */
-  | {
+  | ({
       readonly type: 'ballotSpoiled';
       readonly step: string;
       readonly voter: number;
       readonly agent: string;
       readonly failure: FailureInfo;
-    }
+    } & SourceField)
   /** The vote ended before this voter answered. */
   | {
       readonly type: 'ballotWithdrawn';
@@ -270,7 +271,7 @@ export type TaskEvent =
     } & StackEntry)
   | ({ readonly type: 'compensated'; readonly decisions?: Decisions; readonly usage?: Usage } & StackEntry)
   /** All attempts of the compensation failed. The task waits for a person to decide. */
-  | ({ readonly type: 'compensationFailed'; readonly failure: FailureInfo } & StackEntry)
+  | ({ readonly type: 'compensationFailed'; readonly failure: FailureInfo } & StackEntry & SourceField)
   | {
       readonly type: 'compensationResolved';
       readonly step: string;

@@ -74,6 +74,7 @@ import { omitUndefined } from '../omit-undefined';
 import { messageEvent } from '../delegation/waits';
 import { lostPassEvent, passEvents } from '../delegation/pass';
 import { isClosed, callsOf } from '../delegation/call-tree';
+import { withSource } from '../source/error-source';
 
 /** An event with its log entry. */
 export type LoggedTaskEvent = LogEntry & TaskEvent;
@@ -159,7 +160,7 @@ export class TaskProjection {
         ...omitUndefined({ cause }),
         eventId,
         runId,
-        ...event,
+        ...withSource(event, fact),
       });
     }
     return logged;

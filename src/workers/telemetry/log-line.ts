@@ -1,6 +1,7 @@
 /** Formats the entries of a worker's log. */
 import type { LogEntry } from '@temporalio/worker';
 import { failureInfo } from '../../core/failure-info';
+import { sourceOfFailure } from '../../core/source/error-source';
 
 export type LogFormat = 'text' | 'json';
 
@@ -44,7 +45,7 @@ export function logFormat(given: string | undefined = process.env['LOG_FORMAT'])
 export function logLine(entry: LogEntry, format: LogFormat, hidesContent: boolean): string {
   const { level, meta = {} } = entry;
   const time = new Date(Number(entry.timestampNanos / 1_000_000n)).toISOString();
-  const attributes = hidesContent ? withoutContent(meta) : meta;
+  const attributes = hidesContent ? withoutContent(meta) : { ...sourceOfFailure(meta['error']), ...meta };
   // Entries of the native code and lines of programs can quote any data.
   const quotes = meta['sdkComponent'] === 'core' || (level === 'INFO' && meta['program'] !== undefined);
   const message = hidesContent && quotes ? HIDDEN : entry.message;

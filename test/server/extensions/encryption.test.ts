@@ -99,7 +99,11 @@ async function plant(client: CadreClient, word: string): Promise<TaskHandle> {
   const task = await client.startSaga({ name: `${word}-goal`, lock: `${word}-lock`, steps }, scope);
   await Promise.race([task.result(), until(() => waiting.has(word))]);
   expect(await task.pending()).toMatchObject([
-    { step: `${word}-step-b`, lastFailure: `${word}-message: ${word}-cause` },
+    {
+      step: `${word}-step-b`,
+      lastFailure: `${word}-message: ${word}-cause`,
+      source: expect.stringMatching(/encryption\.test\.ts:\d+$/) as string,
+    },
   ]);
   expect(await client.lockHolder(`${word}-lock`)).toMatchObject({ holder: { workflowId: task.id } });
   gates.open(word);

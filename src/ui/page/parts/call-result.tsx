@@ -4,11 +4,17 @@ import type { StepCall } from '../../../client/step-calls';
 import { isRecord } from '../../../core/json';
 import { jsonOrText } from '../data/schema-fields';
 import { Value } from './value';
+import { Source } from './failure';
 
 export function CallResult({ kind, result }: Pick<StepCall, 'kind' | 'result'>): JSX.Element | null {
   if (result === undefined) return null;
   if (kind === 'tool' && isRecord(result))
-    return <Value value={result['error'] ?? result['output'] ?? result} />;
+    return (
+      <>
+        <Value value={result['error'] ?? result['output'] ?? result} />
+        <Source source={result['source']} />
+      </>
+    );
   const content = isRecord(result) ? result['content'] : undefined;
   if (!Array.isArray(content)) return <Value value={result} />;
   return (

@@ -15,7 +15,7 @@ import { call } from '../data/call';
 import type { TaskModel } from '../data/task-model';
 import { usePolled } from '../data/use-polled';
 import { CallResult } from './call-result';
-import { Failure } from './failure';
+import { Failure, Source } from './failure';
 import { StoredValue } from './stored-value';
 import { Badge, stepLook } from './tone';
 import { Value } from './value';
@@ -24,6 +24,11 @@ import { callersOf, callsOf } from '../../../core/delegation/call-tree';
 import { StepLinks } from './step-links';
 import { stepRefusal, taskRefusal } from '../../../core/steering/listeners';
 import { SayForm } from './say-form';
+import { useState } from 'preact/hooks';
+import { causingStep } from '../../../core/source/causing-step';
+import { lastSource } from '../../../core/source/error-source';
+import { duration } from '../../../words/units';
+import { CallMessages } from './call-messages';
 
 interface StepPanelProps {
   readonly model: TaskModel;
@@ -67,7 +72,13 @@ export function StepPanel({ model, state, step, live, onSelect, onClose }: StepP
         <SayForm key={step} id={model.id} step={step} />
       )}
       {'failure' in now && now.failure !== undefined && (
-        <Failure failure={{ ...now.failure, fix: fixFor(now.failure.type, { task: model.id, step }) }} />
+        <Failure
+          failure={{
+            ...now.failure,
+            fix: fixFor(now.failure.type, { task: model.id, step }),
+            source: lastSource(model.events, step, now.failure),
+          }}
+        />
       )}
       {now.kind === 'completed' && (
         <>
@@ -102,6 +113,12 @@ export function StepPanel({ model, state, step, live, onSelect, onClose }: StepP
   );
 }
 
+/** Returns the file and line of the exception that has failed the task. */
+export function sourceOfTask(model: TaskModel, state: TaskState): string | undefined {
+  const step = causingStep(state);
+  return step === undefined ? undefined : lastSource(model.events, step);
+}
+
 function kindWords(planned: Step): string {
   const { kind } = planned as Partial<AgentStep>;
   return kind === undefined ? '' : ` · ${kind}`;
@@ -116,6 +133,7 @@ function Attempt({ pending }: { readonly pending: PendingStep }): JSX.Element | 
       {kind === 'started' ? `Attempt ${attempt}` : `Waits for attempt ${attempt}`}
       {worker !== undefined && <span class="faint"> on {worker}</span>}
       {lastFailure !== undefined && <p>The attempt before failed: {lastFailure}</p>}
+      <Source source={pending.source} />
     </div>
   );
 }
@@ -176,14 +194,7 @@ function Calls({ id, step, round }: CallsProps): JSX.Element | null {
       <ol class="calls">
         {calls.map((one, index) => (
           <li key={index}>
-            <details>
-              <summary>
-                {one.kind === 'tool' ? 'tool ' : ''}
-                <strong>{one.name}</strong>
-                <span class="faint">{callWords(one)}</span>
-              </summary>
-              <CallResult {...one} />
-            </details>
+            <CallDetails id={id} step={step} index={index} made={one} />
           </li>
         ))}
       </ol>
@@ -191,12 +202,36 @@ function Calls({ id, step, round }: CallsProps): JSX.Element | null {
   );
 }
 
-function callWords({ try: number, result, usage }: StepCall): string {
+interface CallDetailsProps extends Omit<CallsProps, 'round'> {
+  readonly index: number;
+  readonly made: StepCall;
+}
+
+/** Reads the messages of a call only when it is opened, because prompts can be large. */
+function CallDetails({ made, ...place }: CallDetailsProps): JSX.Element {
+  const [isOpen, setOpen] = useState(false);
+  const isModel = made.kind === 'model';
+  return (
+    <details onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
+      <summary>
+        {isModel ? '' : 'tool '}
+        <strong>{made.name}</strong>
+        <span class="faint">{callWords(made)}</span>
+      </summary>
+      {isModel && isOpen && <CallMessages {...place} />}
+      {isModel && made.result !== undefined && <h4>Answer</h4>}
+      <CallResult {...made} />
+    </details>
+  );
+}
+
+function callWords({ try: number, result, usage, duration: ms }: StepCall): string {
   const failed = isRecord(result) && result['error'] !== undefined;
   return [
     ...(number > 1 ? [`try ${number}`] : []),
     ...(result === undefined ? ['no result'] : failed ? ['failed'] : []),
     ...(usage === undefined ? [] : [usageWords([usage])]),
+    ...(ms === undefined ? [] : [duration(ms)]),
   ]
     .map((text) => ` · ${text}`)
     .join('');
