@@ -66,7 +66,7 @@ function failureText({ failure }: FailedRow, events: readonly RowEvents[], outpu
   const source = all
     .filter(isStepFailure)
     .findLast((one) => one.source && failure.message.endsWith(one.failure.message))?.source;
-  return `${output.paint('red', '✗')} ${step}${failure.type}: ${failure.message}${source ? `\n  at ${source}` : ''}`;
+  return `${output.paint('red', '✗')} ${step}${failure.type}: ${failure.message}${source ? `\n  thrown at ${source}` : ''}`;
 }
 
 function resultText(result: RowResult & { readonly kind: 'completed' }): string {

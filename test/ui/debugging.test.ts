@@ -170,11 +170,11 @@ test('each call has the messages that the model got, and the store has each of t
 
 test('show and the log of the worker name the line of an agent, a tool and a function that threw', async () => {
   expect((await cli.run(['show', 'oslo'])).stdout).toContain(
-    `no car in Oslo, fleet 0\n  at ${at('agent')}\n`,
+    `no car in Oslo, fleet 0\n  thrown at ${at('agent')}\n`,
   );
   const task = await client.start('journey', { city: 'Atlantis' });
   await task.result().catch(() => undefined);
-  expect((await cli.run(['show', task.id])).stdout).toContain(`not on the map\n  at ${at('run')}\n`);
+  expect((await cli.run(['show', task.id])).stdout).toContain(`not on the map\n  thrown at ${at('run')}\n`);
   for (const mark of ['agent', 'tool', 'run']) await worker.says(new RegExp(`"source":"${at(mark)}"`));
 });
 
@@ -220,7 +220,7 @@ test('a row of a batch has a timeline, messages and the line of its error', asyn
     `  cars failed ${at('agent')}`,
   ]);
   expect((await row.calls('guide', { messages: true }))[3]?.messages).toHaveLength(4);
-  expect((await cli.run(['show', row.id])).stdout).toContain(`\n  at ${at('agent')}\n`);
+  expect((await cli.run(['show', row.id])).stdout).toContain(`\n  thrown at ${at('agent')}\n`);
   await worker.says(new RegExp(`A step of a row failed .*"source":"${at('agent')}"`));
 });
 

@@ -204,7 +204,7 @@ async function showTask(session: Session, task: TaskHandle, output: Output): Pro
     output.line();
     output.line(`${output.paint('red', '✗')} ${phase.failure.message}`);
     const source = new Map(Object.entries(description.sources ?? {})).get(causingStep(state) ?? '');
-    if (source !== undefined) output.line(`  at ${source}`);
+    if (source !== undefined) output.line(`  thrown at ${source}`);
     if (fix !== undefined) output.line(`  → ${fix}`);
   }
 }

@@ -6,11 +6,9 @@
  */
 import type { FailureInfo } from '../failures';
 import type { TaskEvent } from '../task/event';
+import type { SourceField } from './source-field';
 
-export interface SourceField {
-  /** File and line of the user's code that threw the error. Absent if unknown. */
-  readonly source?: string;
-}
+export type { SourceField };
 
 const FRAME = '\n    at ';
 const SOURCE_FRAME = /^\n {4}at <source> \((.+:\d+)\)(?:\n|$)/;

@@ -26,7 +26,7 @@ import type { ModelUsage } from '../usage';
 import type { CastBallot, Undecided, VoteOutcome } from './vote';
 import type { TaskMessage } from '../delegation/types';
 import type { TaskContext } from '../context/task-scope';
-import type { SourceField } from '../source/error-source';
+import type { SourceField } from '../source/source-field';
 
 /** Model usage of all attempts. For failed work, the failure contains it. Absent if there were no calls. */
 type Usage = readonly ModelUsage[];

@@ -26,7 +26,7 @@ export interface TimelineSpan extends SourceField {
 /** A span while the timeline is built. Its `usage` does not include its children. */
 export type DraftSpan = { -readonly [Field in keyof Omit<TimelineSpan, 'children'>]: TimelineSpan[Field] } & {
   children: DraftSpan[];
-  /** First and last number of the attempts that the span stands for. */
+  /** First and last number of the attempts in this span. */
   attempts?: readonly [first: number, last: number];
 };
 
