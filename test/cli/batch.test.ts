@@ -66,7 +66,7 @@ test('cadre show groups the failed rows of a batch, and shows the input and the 
   const row = await cli.run(['show', 'orders.row-1']);
   sane(row);
   expect(row.stdout).toContain('input  {"item":"bolt","price":"1.234,50"}');
-  expect(row.stdout).toMatch(/✗ check: Error: too expensive: limit 1000\n$/);
+  expect(row.stdout).toMatch(/✗ check: Error: too expensive: limit 1000\n {2}thrown at \S+:\d+\n$/);
   const log = await cli.run(['log', 'orders.row-1']);
   sane(log);
   expect(log.stdout).toMatch(/check .*too expensive/);

@@ -97,7 +97,9 @@ describe('cadre list, show and cancel', () => {
     expect(shown.stdout).toMatch(/a +echo +completed, 13 B/);
     expect(shown.stdout).toMatch(/b +broken +failed: no such city/);
     expect(shown.stdout).toMatch(/c +echo +waiting/);
-    expect(shown.stdout).toMatch(/✗ Step "b" \(broken\) failed: no such city\n {2}→ .*`cadre fork why`/);
+    expect(shown.stdout).toMatch(
+      /✗ Step "b" \(broken\) failed: no such city\n {2}thrown at cadre\.config\.js:\d+\n {2}→ .*`cadre fork why`/,
+    );
     const output = await cli.run(['show', 'why', '--step', 'a']);
     expect(JSON.parse(output.stdout)).toEqual({ kept: true });
     expect(await cli.json(['show', 'why', '--step', 'a'])).toEqual({
