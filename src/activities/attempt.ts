@@ -41,6 +41,7 @@ import { PartWriter } from './streams/part-writer';
 import type { PartWriters } from './streams/part-writers';
 import { readScope, scopeFields } from '../core/context/task-scope';
 import { observedCall } from './telemetry/observe-calls';
+import { markSource } from './source/find-source';
 
 /** Options of an {@link Attempt}. */
 export interface AttemptStart extends TaskGoal {
@@ -196,10 +197,8 @@ export class Attempt {
     const { cancellationSignal, cancellationDetails } = this.activity;
     if (!cancellationSignal.aborted) {
       const deferred = this.envelope.kind === 'undo' ? undefined : deferForKey(error, this.kept());
-      return toApplicationFailure(
-        deferred ?? withEarlierAttempts(error, this.attempt),
-        await this.reportForFailure(),
-      );
+      const cause = deferred ?? withEarlierAttempts(error, this.attempt);
+      return markSource(toApplicationFailure(cause, await this.reportForFailure()), cause);
     }
     if (cancellationDetails?.workerShutdown !== true) return cancellationSignal.reason;
     const ran = performance.now() - this.began;
@@ -244,6 +243,7 @@ export class Attempt {
       artifacts: callStores.get(this.activity) ?? artifacts,
       action: idempotencyKey(this.envelope),
       agent: effects?.agent ?? 'leader',
+      attempt: this.attempt,
       charge,
       signal: this.signal,
       log: this.activity.log,

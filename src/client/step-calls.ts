@@ -7,6 +7,8 @@ import { type TaskState, agentOf, planStep, rootOfStep } from '../core/task/stat
 import type { ModelUsage } from '../core/usage';
 import { CallJournal, type CallStore } from '../storage/call-journal';
 import { mapConcurrently } from './map-concurrently';
+import type { PromptMessage } from '../core/prompt-log/prompt-message';
+import { readPrompts } from '../core/prompt-log/sent-prompts';
 
 /** A call of a model or a tool. */
 export interface StepCall {
@@ -18,7 +20,23 @@ export interface StepCall {
   /** The answer of the model, or the `output` or `error` of the tool. Absent if the call has not succeeded. */
   readonly result?: unknown;
   readonly usage?: ModelUsage;
+  /** Number of the attempt that made the call. Earlier versions recorded neither this nor the following fields. */
+  readonly attempt?: number;
+  /** The worker's clock, in ms since 1970. */
+  readonly startedAt?: number;
+  /** In ms. Absent if the call has no result. */
+  readonly duration?: number;
+  /** The messages that the model was sent. Present only with the option `messages`. */
+  readonly messages?: readonly PromptMessage[];
 }
+
+export interface CallsOptions {
+  /** Adds `messages` to the calls of models. Default false. */
+  readonly messages?: boolean;
+}
+
+/** `agent`: an earlier agent of the step. Default: its current agent. */
+export type ReadOptions = CallsOptions & { readonly agent?: string };
 
 const READ_AT_ONCE = 8;
 
@@ -36,8 +54,9 @@ export async function readStepCalls(
   state: TaskState,
   step: string,
   artifacts: CallStore,
+  options: ReadOptions = {},
 ): Promise<StepCall[]> {
-  const calls = await readMarkedCalls(state, step, artifacts);
+  const calls = await readMarkedCalls(state, step, artifacts, options);
   return calls.map((call) => ('result' in call ? { ...call, result: splitMark(call.result).result } : call));
 }
 
@@ -46,9 +65,10 @@ export async function readMarkedCalls(
   state: TaskState,
   step: string,
   artifacts: CallStore,
+  options: ReadOptions = {},
 ): Promise<StepCall[]> {
   const planned = planStep(state, step);
-  const agent = planned && agentOf(state, planned);
+  const agent = options.agent ?? (planned && agentOf(state, planned));
   if (agent === undefined) return [];
   const journal = new CallJournal(
     artifacts,
@@ -56,9 +76,17 @@ export async function readMarkedCalls(
     agent,
   );
   await journal.open();
-  return mapConcurrently(journal.begun, READ_AT_ONCE, async ({ call, kind, name, try: number }) => {
+  const prompts = options.messages ? readPrompts(journal.begun) : [];
+  return mapConcurrently([...journal.begun.entries()], READ_AT_ONCE, async ([index, entry]) => {
+    const { call, kind, name, try: number, attempt, at: startedAt } = entry;
     const record = await journal.recall(call);
-    const { result, usage } = record?.try === number ? record : {};
-    return { kind, name, try: number, ...omitUndefined({ result, usage }) };
+    const { result, usage, ms: duration } = record?.try === number ? record : {};
+    const messages = prompts[index];
+    return {
+      kind,
+      name,
+      try: number,
+      ...omitUndefined({ result, usage, attempt, startedAt, duration, messages }),
+    };
   });
 }

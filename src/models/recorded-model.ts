@@ -27,6 +27,7 @@ import type { Price } from './price-file';
 import { type Tokens, dearestOutput, priceOf, reserveFor, usageOf } from './prices';
 import { omitUndefined } from '../core/omit-undefined';
 import { chatTrace } from './telemetry/chat-trace';
+import { promptMessages } from './prompt-log/prompt-messages';
 
 /** Options and hooks for the calls of a model. */
 export interface ModelWatch {
@@ -75,6 +76,7 @@ export async function recordedModel(
       },
       usageOf: (given) => usageOfAnswer(given, name, most, price),
       trace: chatTrace(params),
+      messages: () => promptMessages(params.prompt),
     });
     const answer = showAnswer(context, recorded);
     onAnswer(answer);

@@ -17,6 +17,7 @@ import type { ArtifactStore } from './artifact-store';
 import { hashJson } from './hash-json';
 import { type OwnerNote, ownerFolder, ownerOfAction, usesEarlierLayout } from './owner-folder';
 import { omitUndefined } from '../core/omit-undefined';
+import type { SentPrompt } from '../core/prompt-log/sent-prompts';
 
 /** The part of a store that holds the records of calls. */
 export type CallStore = Pick<ArtifactStore, 'record' | 'recall'>;
@@ -42,6 +43,10 @@ export interface CallEntry {
    */
   readonly unordered?: 'direct' | 'nested';
   readonly reserves?: MaximumCost;
+  /** Start in ms since 1970, number of the attempt, and prompt. Only readers use them. */
+  readonly at?: number;
+  readonly attempt?: number;
+  readonly sent?: SentPrompt;
 }
 
 /** An entry in the store. */
@@ -56,6 +61,8 @@ interface BegunEntry extends CallEntry {
 export interface CallRecord {
   readonly result?: unknown;
   readonly usage?: ModelUsage;
+  /** Duration of the call in ms. */
+  readonly ms?: number;
   /** Number of the try that returned this result. */
   readonly try: number;
 }

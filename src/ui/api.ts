@@ -29,6 +29,8 @@ import type { StoredFile } from '../core/files/stored-file';
 import type { ThreadMessage } from '../core/thread/message';
 import type { Field } from '../words/field-words';
 import type { SaidMessage } from '../client/steering/say';
+import type { PromptMessage } from '../core/prompt-log/prompt-message';
+import type { TimelineSpan } from '../core/timeline/span';
 
 /** Each function is a POST to `/api/NAME` with its request as JSON. */
 export interface PageApi {
@@ -59,6 +61,9 @@ export interface PageApi {
   thread(request: { readonly key: string; readonly limit: number }): Promise<ThreadChat>;
   /** The calls of models and tools that a step has made. */
   calls(request: StepRequest): Promise<readonly StepCall[]>;
+  /** The messages of the step's call number `index`, from 0. Empty if they were not recorded. */
+  messages(request: StepRequest & { readonly index: number }): Promise<readonly PromptMessage[]>;
+  timeline(request: TaskRequest): Promise<TimelineSpan>;
   question(request: StepRequest): Promise<StepQuestion>;
   /** Reads a value from the artifact store. */
   stored(request: { readonly value: Stored }): Promise<StoredValue>;

@@ -1,6 +1,7 @@
 import type { MaximumCost, Shortfall } from '../../core/budget/account';
 import type { ModelUsage } from '../../core/usage';
 import type { CallTrace } from '../telemetry/call-trace';
+import type { PromptMessage } from '../../core/prompt-log/prompt-message';
 
 /** Call of a model or a tool, for {@link RecordedCalls}. */
 export interface Call<Result> {
@@ -42,6 +43,8 @@ export interface Call<Result> {
    * it.
    */
   readonly unpaid?: (error: unknown) => boolean;
+  /** Returns the messages to show for this call. They are not part of its key. Default: none. */
+  readonly messages?: () => readonly PromptMessage[];
   /** Adds attributes to the span of the call. False: the call has no span and no metrics. Default: absent. */
   readonly trace?: CallTrace<Result> | false;
 }

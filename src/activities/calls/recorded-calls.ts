@@ -32,6 +32,7 @@ import { CallKeys } from './call-keys';
 import type { Charge } from './charge';
 import { ConcurrentCalls, type ConcurrentCallsOptions } from './concurrent-calls';
 import { changedDecision, repeatedDecisions } from './repeated-calls';
+import { packPrompt } from '../../core/prompt-log/sent-prompts';
 
 /** Action to which the calls belong, and the dependencies of its attempt. */
 export interface CallScope extends Pick<ConcurrentCallsOptions, 'onHeld' | 'signal'> {
@@ -39,6 +40,8 @@ export interface CallScope extends Pick<ConcurrentCallsOptions, 'onHeld' | 'sign
   /** Idempotency key of the action. */
   readonly action: string;
   readonly agent: string;
+  /** Number of the attempt, from 1. */
+  readonly attempt?: number;
   /** Accounts that pay for the calls. Absent if no budget applies. */
   readonly charge?: Charge | undefined;
   readonly log: AgentLog;
@@ -196,11 +199,14 @@ export class AttemptCalls implements RecordedCalls {
    * call.
    */
   private async make<Result>(call: Call<Result>, entry: CallEntry): Promise<CallRecord | undefined> {
-    if (!(await this.begin(entry))) return undefined;
+    const at = Date.now();
+    const sent = call.messages && packPrompt(call.messages(), this.journal.begun);
+    const shown = omitUndefined({ at, attempt: this.scope.attempt, sent });
+    if (!(await this.begin({ ...entry, ...shown }))) return undefined;
     const result = await this.send(call, entry);
     const given = call.usageOf?.(result);
     const usage = given && wholeOf(given, 'the result of `usageOf`', call);
-    const record = { result, try: entry.try, ...omitUndefined({ usage }) };
+    const record = { result, try: entry.try, ms: Math.max(0, Date.now() - at), ...omitUndefined({ usage }) };
     const standing = await this.journal.record(entry.call, jsonOf(record, call));
     this.charges.settle(entry, usage ?? NOTHING);
     this.keep(entry.call, standing, true);

@@ -38,6 +38,7 @@ import { type ActivityCall, type ActivityEnd, Retries } from './retries';
 import type { RunRecord } from './run-record';
 import type { HostActivity, Work } from './work';
 import { passEvents, passRequest } from '../../core/delegation/pass';
+import { sourceOfFailure, withSource } from '../../core/source/error-source';
 
 export interface LocalRunOptions {
   readonly host: HostActivity;
@@ -242,7 +243,12 @@ export class LocalActions {
       const refusal = readRefusal({ breaker: failure.short?.account, why: 'setAside', retryAfter: 0 });
       return [{ type: 'stepRefused', step, agent, ...refusal }];
     }
-    if (!isRefusal(failure)) return [failureEvent(this.state, step, failure)];
+    if (!isRefusal(failure)) {
+      const { host, task, batch } = this.options;
+      const thrown = sourceOfFailure(end.error);
+      if (batch && thrown.source) host.log.warn('A step of a row failed', { task, step, error: end.error });
+      return [withSource(failureEvent(this.state, step, failure), thrown)];
+    }
     this.refused.add(step);
     return refusalEvents(this.state, step, agent, failure, details);
   }

@@ -190,6 +190,7 @@ const CALLS: ReadonlySet<string> = new Set<keyof PageApi>([
   'input',
   'knowledge',
   'leader',
+  'messages',
   'operate',
   'pauseSchedule',
   'question',
@@ -209,6 +210,7 @@ const CALLS: ReadonlySet<string> = new Set<keyof PageApi>([
   'team',
   'thread',
   'threads',
+  'timeline',
   'upload',
   'waiting',
 ]);

@@ -175,6 +175,9 @@ export class TeamApi implements PageApi {
   }
 
   calls: PageApi['calls'] = ({ id, step }) => this.client.task(id).calls(step);
+  messages: PageApi['messages'] = async ({ id, step, index }) =>
+    (await this.client.task(id).calls(step, { messages: true }))[index]?.messages ?? [];
+  timeline: PageApi['timeline'] = ({ id }) => this.client.task(id).timeline();
   question: PageApi['question'] = ({ id, step }) => this.client.task(id).question(step);
   stored: PageApi['stored'] = ({ value }) => storedValue(this.client.artifacts, value);
 

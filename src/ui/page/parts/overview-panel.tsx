@@ -7,7 +7,7 @@ import { addRows, totalCost } from '../../../core/cost';
 import { dollars } from '../../../words/usage-words';
 import type { TaskModel } from '../data/task-model';
 import { Failure } from './failure';
-import { Saying } from './step-panel';
+import { Saying, sourceOfTask } from './step-panel';
 import { StoredValue } from './stored-value';
 
 interface OverviewPanelProps {
@@ -27,7 +27,7 @@ export function OverviewPanel({ model, state, live }: OverviewPanelProps): JSX.E
   const said = live ? [...model.said] : [];
   return (
     <section class="panel" aria-label="Overview">
-      {failure !== undefined && <Failure failure={{ ...failure, fix }} />}
+      {failure !== undefined && <Failure failure={{ ...failure, fix, source: sourceOfTask(model, state) }} />}
       {phase.kind === 'completed' && <Result state={state} />}
       {said.map(([step, { agent, text }]) => (
         <Saying key={step} agent={`${step} (${agent})`} text={text} />

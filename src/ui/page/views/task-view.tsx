@@ -33,8 +33,9 @@ import { Trail } from '../parts/trail';
 import { UndoList } from '../parts/undo-list';
 import { openWaits } from '../../../core/delegation/call-words';
 import { MessageCard } from '../parts/message-card';
+import { Timeline } from '../parts/timeline';
 
-const TABS = { log: 'Log', undo: 'Undo', compare: 'Compare' } as const;
+const TABS = { log: 'Log', timeline: 'Timeline', undo: 'Undo', compare: 'Compare' } as const;
 type Tab = keyof typeof TABS;
 
 interface TaskViewProps {
@@ -102,6 +103,9 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
                 step={selected}
                 onChange={setAt}
               />
+            )}
+            {tab === 'timeline' && (
+              <Timeline model={model} at={shown} selected={selected} onSelect={setSelected} />
             )}
             {tab === 'undo' && <UndoList events={model.events.slice(0, shown)} onSelect={setSelected} />}
             {tab === 'compare' && <ComparePanel model={model} at={shown} relatives={relatives} />}
