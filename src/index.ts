@@ -42,15 +42,15 @@ export type { Once, OnceOptions, Reconciled } from './activities/once';
 export { type CadreConfig, defineConfig } from './activities/define-config';
 export { type ModelAgentDefinition, type WrappedAgentDefinition, modelAgent } from './models/model-agent';
 export type { Delegate } from './models/delegation/delegates';
-export type { ReasoningEffort } from './models/reasoning-effort';
+export type { ReasoningEffort } from './models/providers/reasoning-effort';
 export type { Prompt, PromptContext } from './models/prompt-functions';
-export type { ToolApprovalRequest } from './models/tool-approval';
-export type { ModelTool } from './models/model-tools';
+export type { ToolApprovalRequest } from './models/tools/tool-approval';
+export type { ModelTool } from './models/tools/model-tools';
 export type { McpAddress, McpProgram, McpServer, McpServers, McpToolRights } from './models/mcp/mcp-server';
 export { closeMcpServers } from './models/mcp/mcp-connections';
-export type { ToolContext, ToolRights } from './models/tool-run';
+export type { ToolContext, ToolRights } from './models/tools/tool-run';
 export { type Generation, generate } from './models/generate';
-export { untrusted } from './models/untrusted';
+export { untrusted } from './models/tools/untrusted';
 export { type FetchInput, type FetchToolOptions, type Fetched, fetchTool } from './models/tools/fetch-tool';
 export {
   type FileToolOptions,

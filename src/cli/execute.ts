@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import type { CommonFlags } from './connection-options';
+import type { CommonFlags } from './options/connection-options';
 import type { Output } from './output';
 
 /** Runs the body of a command. Its result or error sets the exit code of the process. */

@@ -1,4 +1,4 @@
-import { isCloud } from '../client/cloud';
+import { isCloud } from '../client/connection/cloud';
 
 /**
  * Returns the link to a workflow in Temporal's Web UI, or undefined if the address of the Web UI is unknown.

@@ -1,4 +1,4 @@
-import type { ResolvedConnection } from '../client/connection';
+import type { ResolvedConnection } from '../client/connection/connection';
 
 /**
  * Returns the configured port of the server if it is on this machine. Returns undefined for another machine,

@@ -7,7 +7,7 @@ import { keepCompiled } from './compile-cache';
 import type { AddCommand, Execute } from './execute';
 import { EXIT } from './exit';
 import { Output } from './output';
-import { warnOfIgnoredFlags } from './ignored-flags';
+import { warnOfIgnoredFlags } from './options/ignored-flags';
 import { groupHelp, inHelpOrder } from './help-groups';
 
 /** Functions that add the commands. Only the modules of the called command are loaded. */

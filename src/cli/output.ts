@@ -61,4 +61,4 @@ export function table(rows: readonly (readonly string[])[]): string[] {
 }
 
 export { countOf as count } from '../core/count-of';
-export { duration, limit, size, stamp } from '../words/units';
+export { duration, limit, size, stamp } from '../format/units';

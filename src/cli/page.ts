@@ -21,7 +21,7 @@ export function openPage(
     tasks: config.tasks ?? [],
     agents: () => config.agents,
     // Loading the planner takes a moment, and only the form for new tasks needs it.
-    checkGoal: async (input) => (await import('./plan-check.js')).checkPlanner(config, input),
+    checkGoal: async (input) => (await import('./task/plan-check.js')).checkPlanner(config, input),
     webUi: (id) => webUiLink(at, id),
   });
   const token = process.env['CADRE_UI_TOKEN'] || undefined;

@@ -1,8 +1,8 @@
 /** `cadre show --step ID --messages`. */
-import type { TaskHandle } from '../client/task-handle';
+import type { TaskHandle } from '../client/task/task-handle';
 import { countOf } from '../core/count-of';
 import { type PromptMessage, type PromptPart, sharedLength } from '../core/prompt-log/prompt-message';
-import { fileWords } from '../words/timeline-words';
+import { fileWords } from '../format/timeline';
 import type { Output } from './output';
 
 /** Writes the messages of each model call, without those that the call before also began with. */

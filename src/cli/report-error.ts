@@ -1,5 +1,5 @@
-import { orLostServer } from '../client/lost-server';
-import { TaskFailedError } from '../client/task-failed-error';
+import { orLostServer } from '../client/connection/lost-server';
+import { TaskFailedError } from '../client/task/task-failed-error';
 import { readShortfall } from '../core/budget/account';
 import { type FailureType, fixFor, isCadreError } from '../core/failures';
 import { isRecord } from '../core/json';

@@ -5,8 +5,8 @@ import {
   connect,
   resolveConnection,
   withConnectionPlugins,
-} from '../client/connection';
-import { hasAttentionAttribute } from '../client/attention-attribute';
+} from '../client/connection/connection';
+import { hasAttentionAttribute } from '../client/task/attention-attribute';
 import { CadreClient } from '../client/cadre-client';
 import { validName } from '../core/names';
 import { cacheFolder, dataFolder } from '../storage/folders';
@@ -19,7 +19,7 @@ import {
   findRunningServer,
   recordedWebUi,
 } from '../workers/server';
-import { type CommonFlags, connectionFlags } from './connection-options';
+import { type CommonFlags, connectionFlags } from './options/connection-options';
 import type { Output } from './output';
 import { omitUndefined } from '../core/omit-undefined';
 import { configChannel } from './dev/config-channel';

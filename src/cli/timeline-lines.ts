@@ -1,8 +1,8 @@
 /** `cadre show --timeline`. */
-import type { TaskHandle } from '../client/task-handle';
+import type { TaskHandle } from '../client/task/task-handle';
 import { oneLine } from '../core/one-line';
 import { flatSpans } from '../core/timeline/span';
-import { spanCost, spanDuration, spanName, spanOutcome } from '../words/timeline-words';
+import { spanCost, spanDuration, spanName, spanOutcome } from '../format/timeline';
 import { type Output, duration, table } from './output';
 
 const NAME_MAXIMUM_LENGTH = 60;

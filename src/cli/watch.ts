@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { CadreClient } from '../client/cadre-client';
-import type { CommonFlags } from './connection-options';
+import type { CommonFlags } from './options/connection-options';
 import { EXIT } from './exit';
 import { onInterrupt } from './interrupt';
 import type { Output } from './output';

@@ -3,10 +3,10 @@ import { loadPrices } from '../models/prices';
 import { CadreWorker } from '../workers/cadre-worker';
 import { workerOptions } from '../workers/config';
 import { installRuntime } from '../workers/runtime';
-import { logLevel } from './log-level';
+import { logLevel } from './options/log-level';
 import type { Output } from './output';
 import type { Session } from './session';
-import { warnModelConfig } from './model-lines';
+import { warnModelConfig } from './task/model-lines';
 
 /** Runs `work` with a worker in this process. Calls `started` with that worker. */
 export async function withWorkerHere<Result>(

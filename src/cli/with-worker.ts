@@ -1,8 +1,8 @@
 import { setTimeout } from 'node:timers/promises';
 import type { CadreClient } from '../client/cadre-client';
-import { isServerless } from '../client/awake';
-import { type Poller, livePollers, parseIdentity } from '../client/queue';
-import { currentCommand, readVersions } from '../client/versions';
+import { isServerless } from '../client/deployment/awake';
+import { type Poller, livePollers, parseIdentity } from '../client/deployment/queue';
+import { currentCommand, readVersions } from '../client/deployment/versions';
 import { taskQueue } from '../core/names';
 import { buildId } from '../workers/build-id';
 import type { LoadedConfig } from '../workers/config';

@@ -23,37 +23,42 @@ import { EXTENSION_FIELDS, type TemporalExtensions, extensionsIn } from '../stor
 import { extendClient, keyringOf } from './extensions/extend-client';
 import { storeFiles } from '../storage/files/store-file';
 import { openArtifacts } from '../storage/open-artifacts';
-import { startFindable } from './attention-attribute';
+import { startFindable } from './task/attention-attribute';
 import { type BatchHandle, type BatchOptions, openBatch, startBatch } from './batch';
-import { type ConnectionFlags, connect, resolveConnection, withConnectionPlugins } from './connection';
-import { type CadreCost, type CostOptions, readCost } from './cadre-cost';
+import {
+  type ConnectionFlags,
+  connect,
+  resolveConnection,
+  withConnectionPlugins,
+} from './connection/connection';
+import { type CadreCost, type CostOptions, readCost } from './budget/cadre-cost';
 import type * as deleting from './deletion/delete';
 import type * as pruning from './deletion/prune';
 import type { DeleteOptions, Deletion, PruneOptions, PruneReport } from './deletion/report';
 import type * as evaluating from './evaluation/evaluate';
 import type { EvaluationOptions } from './evaluation/evaluation-options';
 import type * as evaluations from './evaluation/read-evaluation';
-import { reportLostServer } from './lost-server';
-import { TemporalLocks } from './locks';
-import { type SweepReport, resumeExecution, sweepExecutions } from './resume';
-import { type InboxItem, readInbox } from './inbox';
-import { type ListOptions, type TaskSummary, listTasks } from './list-tasks';
-import { type TaskLineage, readLineage } from './task-lineage';
-import { type ForkOptions, type Forked, forkTask } from './fork';
+import { reportLostServer } from './connection/lost-server';
+import { TemporalLocks } from './saga/locks';
+import { type SweepReport, resumeExecution, sweepExecutions } from './task/resume';
+import { type InboxItem, readInbox } from './task/inbox';
+import { type ListOptions, type TaskSummary, listTasks } from './task/list-tasks';
+import { type TaskLineage, readLineage } from './task/task-lineage';
+import { type ForkOptions, type Forked, forkTask } from './task/fork';
 import { type Exported, exportLines, serverSource } from './history/history-export';
-import { type FleetCut, readFleetAt } from './fleet';
+import { type FleetCut, readFleetAt } from './deployment/fleet';
 import { type CadreStatus, type StatusOptions, readStatus, watchStatus } from './status/cadre-status';
-import { TaskHandle } from './task-handle';
+import { TaskHandle } from './task/task-handle';
 import { Thread, type ThreadOptions } from './thread/thread';
 import type { TaskLog } from './history/task-log';
 import { DeprecatedMethods } from './deprecated-methods';
 import { type MethodGroup, methodGroup } from './method-group';
-import { Agents } from './agents';
-import { TemporalBreakers } from './breakers';
-import { TemporalBudgets } from './budgets';
-import { Leader } from './leader';
+import { Agents } from './knowledge/agents';
+import { TemporalBreakers } from './breaker/breakers';
+import { TemporalBudgets } from './budget/budgets';
+import { Leader } from './election/leader';
 import { Schedules } from './schedules';
-import { SharedKnowledge } from './shared-knowledge';
+import { SharedKnowledge } from './knowledge/shared-knowledge';
 import { type Budget, type ParentTask, readBudget, readParent } from '../core/budget/budget';
 import { isRecord } from '../core/json';
 import { withSettings } from '../core/task/workflow-settings';

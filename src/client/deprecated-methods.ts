@@ -2,12 +2,12 @@ import type { BreakerCommandKind } from '../core/breaker/report';
 import type { BreakerSettings } from '../core/breaker/settings';
 import type { Point } from '../core/log/point';
 import type { Replica } from '../knowledge/replica';
-import type { Agents } from './agents';
-import type { TemporalBreakers } from './breakers';
-import type { TemporalBudgets } from './budgets';
-import type { Leader } from './leader';
-import type { SharedKnowledge } from './shared-knowledge';
-import type { TaskHandle } from './task-handle';
+import type { Agents } from './knowledge/agents';
+import type { TemporalBreakers } from './breaker/breakers';
+import type { TemporalBudgets } from './budget/budgets';
+import type { Leader } from './election/leader';
+import type { SharedKnowledge } from './knowledge/shared-knowledge';
+import type { TaskHandle } from './task/task-handle';
 import type { WatchOptions } from './watch';
 
 /** Old names of CadreClient's methods, from version 0.1. */

@@ -1,10 +1,10 @@
 /** Names of version 0.1. */
 import { type Divergence, firstDivergence } from '../core/log/diff';
-import type { AgentStatus, ReplicaStatus } from './agents';
-import type { CrdtStatus, EntryStatus, KnowledgeStatus } from './knowledge-status';
-import type { BreakerStatus } from './breakers';
-import type { AccountStatus } from './budgets';
-import type { TaskLineage } from './task-lineage';
+import type { AgentStatus, ReplicaStatus } from './knowledge/agents';
+import type { CrdtStatus, EntryStatus, KnowledgeStatus } from './knowledge/knowledge-status';
+import type { BreakerStatus } from './breaker/breakers';
+import type { AccountStatus } from './budget/budgets';
+import type { TaskLineage } from './task/task-lineage';
 
 /** @deprecated Use {@link AccountStatus}. */
 export type AccountStanding = AccountStatus;

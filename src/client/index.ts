@@ -6,7 +6,7 @@ export {
   type StartOptions,
   type StartWorkflowOptions,
 } from './cadre-client';
-export type { TaskSummary } from './list-tasks';
+export type { TaskSummary } from './task/list-tasks';
 export {
   BatchHandle,
   type BatchOptions,
@@ -22,27 +22,32 @@ export type { EvaluationOptions, ScoreFunction, Scorer, Verdict } from './evalua
 export type { Evaluation, ScoredRow } from './evaluation/read-evaluation';
 export type { ScorerInput } from '../core/evaluation/judge-task';
 export type { BatchTotals } from '../core/batch';
-export { type ConnectionFlags, type ResolvedConnection, connect, resolveConnection } from './connection';
-export type { AgentStatus, ReplicaStatus } from './agents';
-export type { KnowledgeCheck } from './knowledge-check';
-export type { CrdtStatus, EntryStatus, KnowledgeStatus, Written } from './knowledge-status';
-export type { Exchange } from './shared-knowledge';
+export {
+  type ConnectionFlags,
+  type ResolvedConnection,
+  connect,
+  resolveConnection,
+} from './connection/connection';
+export type { AgentStatus, ReplicaStatus } from './knowledge/agents';
+export type { KnowledgeCheck } from './knowledge/knowledge-check';
+export type { CrdtStatus, EntryStatus, KnowledgeStatus, Written } from './knowledge/knowledge-status';
+export type { Exchange } from './knowledge/shared-knowledge';
 export type { DatedDecision } from '../core/agent/agent-state';
-export type { BreakerStatus } from './breakers';
+export type { BreakerStatus } from './breaker/breakers';
 export type { BreakerPhase, BreakerReason, BreakerState } from '../core/breaker/breaker';
 export type { BreakerCommandKind } from '../core/breaker/report';
 export type { BreakerSettings } from '../core/breaker/settings';
 export type { Schedule, ScheduleChange, ScheduleStatus } from '../core/schedule';
-export type { AccountStatus, AccountTask } from './budgets';
-export type { AccountRow } from '../core/budget/words';
+export type { AccountStatus, AccountTask } from './budget/budgets';
+export type { AccountRow } from '../core/budget/format';
 export type { TaskContext } from '../core/context/task-scope';
 export type { Budget, ParentTask } from '../core/budget/budget';
-export type { CadreCost, CostOptions } from './cadre-cost';
-export type { CostChain, StepCost, TaskCost } from './task-cost';
+export type { CadreCost, CostOptions } from './budget/cadre-cost';
+export type { CostChain, StepCost, TaskCost } from './task/task-cost';
 export type { Cost, CostKey } from '../core/cost';
 export type { ModelUsage } from '../core/usage';
-export type { Candidacy, LeaderReport } from './leader';
-export type { AgentAt, BreakerAt, FleetCut, FleetReach, TaskAt, UnreadAt } from './fleet';
+export type { Candidacy, LeaderReport } from './election/leader';
+export type { AgentAt, BreakerAt, FleetCut, FleetReach, TaskAt, UnreadAt } from './deployment/fleet';
 export type { CutSignals, SignalCount } from '../core/log/fleet';
 export type { AgentsStatus, CadreStatus, OpenBreakerStatus, StatusOptions } from './status/cadre-status';
 export type { Attention, OpenStatus, OpenTask } from './status/open-tasks';
@@ -52,18 +57,18 @@ export type { LockHolder, LockState } from '../core/lock';
 export { readSagaFile } from './saga/saga-file';
 export type { SagaFileProblem } from './saga/saga-text';
 export type { SagaInput, SagaStep } from '../core/task/saga-input';
-export type { SweepReport, SweptExecution } from './resume';
+export type { SweepReport, SweptExecution } from './task/resume';
 export type { Announcement, PastTerm, TermEnd } from '../core/election/election';
 export type { Ballot, CastBallot, Quorum, Tally, Vote, VoteOutcome } from '../core/task/vote';
-export type { CallsOptions, StepCall } from './step-calls';
+export type { CallsOptions, StepCall } from './task/step-calls';
 export type { PromptMessage, PromptPart } from '../core/prompt-log/prompt-message';
 export type { TimelineSpan } from '../core/timeline/span';
-export type { AgentQuestion, ApprovalQuestion, StepQuestion } from './step-question';
-export type { PendingStep, TaskDescription } from './task-description';
-export { TaskFailedError } from './task-failed-error';
-export type { SendOptions, SentMessage } from './send-message';
-export { type AnswerOptions, TaskHandle } from './task-handle';
-export type { InboxItem } from './inbox';
+export type { AgentQuestion, ApprovalQuestion, StepQuestion } from './task/step-question';
+export type { PendingStep, TaskDescription } from './task/task-description';
+export { TaskFailedError } from './task/task-failed-error';
+export type { SendOptions, SentMessage } from './task/send-message';
+export { type AnswerOptions, TaskHandle } from './task/task-handle';
+export type { InboxItem } from './task/inbox';
 export { type ArtifactStore, FileArtifactStore } from '../storage/artifact-store';
 export { openArtifacts } from '../storage/open-artifacts';
 export {
@@ -98,10 +103,10 @@ export { BreakerProjection } from '../core/breaker/breaker-projection';
 export { ElectionProjection } from '../core/election/projection';
 export type { HistoryFact } from '../core/history-facts';
 export { TaskProjection } from '../core/task/projection';
-export type { TaskLineage } from './task-lineage';
+export type { TaskLineage } from './task/task-lineage';
 export type * from './deprecated-names';
 export { firstParting } from './deprecated-names';
-export type { ForkOptions, Forked } from './fork';
+export type { ForkOptions, Forked } from './task/fork';
 export type { ForkOverrides } from '../core/log/fork';
 export type { Point, TaskMoment } from '../core/log/point';
 export {
@@ -114,7 +119,7 @@ export {
 } from '../core/log/diff';
 export { type Reason, whyOf } from '../core/log/why';
 export { type FactSource, type FollowOptions, type LogDiff, TaskLog } from './history/task-log';
-export type { StreamedText } from './task-stream';
+export type { StreamedText } from './streams/task-stream';
 export type { PartsOptions } from './streams/task-parts';
 export type { TaskPart } from '../core/streams/part';
 export {

@@ -1,4 +1,4 @@
-import { reporting } from './lost-server';
+import { reporting } from './connection/lost-server';
 
 type Method = (...args: never[]) => unknown;
 

@@ -19,9 +19,9 @@ import {
   scheduleWarning,
 } from '../core/schedule';
 import { type TaskInput, goalOf, parseTaskInput } from '../core/task/input';
-import { hasAttentionAttribute } from './attention-attribute';
-import { GRPC_STATUS, hasStatus } from './grpc-status';
-import { reportLostServer } from './lost-server';
+import { hasAttentionAttribute } from './task/attention-attribute';
+import { GRPC_STATUS, hasStatus } from './connection/grpc-status';
+import { reportLostServer } from './connection/lost-server';
 import { mapConcurrently } from './map-concurrently';
 import { fairnessOf } from '../core/context/task-scope';
 import { opaquePriority } from '../core/opaque-names';

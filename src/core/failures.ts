@@ -1,5 +1,5 @@
 import type { Shortfall } from './budget/account';
-import { shortfallFix } from './budget/words';
+import { shortfallFix } from './budget/format';
 import type { Decision } from './decision';
 import { shownJson } from './json';
 import type { ModelUsage } from './usage';

@@ -1,5 +1,5 @@
 /**
- * Locks. A lock gives one saga at a time the exclusive use of a key, such as `order-42`. `client/locks.ts`
+ * Locks. A lock gives one saga at a time the exclusive use of a key, such as `order-42`. `client/saga/locks.ts`
  * checks whether a holder has ended.
  *
  * 1. A lock is an open workflow whose id contains the key. The server allows only one, so a key has one

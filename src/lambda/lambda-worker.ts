@@ -11,7 +11,7 @@ import type { Duration } from '@temporalio/common';
 import { NativeConnection } from '@temporalio/worker';
 import type { CadreConfig } from '../activities/define-config';
 import { durationMs } from '../activities/policy-fields';
-import { resolveConnection, withConnectionPlugins } from '../client/connection';
+import { resolveConnection, withConnectionPlugins } from '../client/connection/connection';
 import { CadreError } from '../core/failures';
 import { LOCAL_FUNCTIONS } from '../core/names';
 import type { Role } from '../core/roles';

@@ -9,13 +9,13 @@ import type {
   LanguageModelV3Message,
 } from '@ai-sdk/provider';
 import { isRecord } from '../core/json';
-import { type Ask, withAnswerTool } from './answer-tool';
-import { finished } from './finish-reason';
-import { withPromptCaching } from './prompt-caching';
-import { restoreDetails, withDetails } from './reasoning-details';
-import { refusalIn, refusalAnswer } from './refusal';
+import { type Ask, withAnswerTool } from './output/answer-tool';
+import { finished } from './output/finish-reason';
+import { withPromptCaching } from './providers/prompt-caching';
+import { restoreDetails, withDetails } from './providers/reasoning-details';
+import { refusalIn, refusalAnswer } from './output/refusal';
 import { type OnPiece, isNotStreamed, refusesToStream, streamed } from './streamed';
-import { withWholeSchemas } from './tool-schema';
+import { withWholeSchemas } from './tools/tool-schema';
 
 /**
  * Returns a function that sends requests to `model`. `name` is its `provider/model`. With `onPiece`, answers

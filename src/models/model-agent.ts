@@ -26,16 +26,20 @@ import {
 import { withHandedFiles } from './files/handed-files';
 import { openMcpTools } from './mcp/mcp-tools';
 import { type McpServers, checkServers } from './mcp/mcp-server';
-import { type AnyTools, type ModelTools, aiTools, checkAllRights, checkTools } from './model-tools';
-import { MODEL_OBJECTS, isModelObject, languageModel } from './model-object';
+import { type AnyTools, type ModelTools, aiTools, checkAllRights, checkTools } from './tools/model-tools';
+import { MODEL_OBJECTS, isModelObject, languageModel } from './providers/model-object';
 import { modelPolicy } from './policy';
 import { buildPrompt } from './prompt';
 import { type PromptFunction, PromptFunctions } from './prompt-functions';
-import { type ProviderOptions, checkProviderOptions, mergeProviderOptions } from './provider-options';
-import { checkModelName, chosenModel, requireModel } from './providers';
-import { REASONING_EFFORTS, type ReasoningEffort, effortOptions } from './reasoning-effort';
-import { structured } from './structured';
-import { type ToolRights, ToolRun } from './tool-run';
+import {
+  type ProviderOptions,
+  checkProviderOptions,
+  mergeProviderOptions,
+} from './providers/provider-options';
+import { checkModelName, chosenModel, requireModel } from './providers/providers';
+import { REASONING_EFFORTS, type ReasoningEffort, effortOptions } from './providers/reasoning-effort';
+import { structured } from './output/structured';
+import { type ToolRights, ToolRun } from './tools/tool-run';
 import { omitUndefined } from '../core/omit-undefined';
 import { withModel } from './agent-model';
 import { Delegation } from './delegation/delegation';
@@ -44,7 +48,7 @@ import { markParsed } from '../activities/parsed-values';
 import type { OutputOf } from '../activities/tasks/step';
 import { markModelAgent } from '../activities/model-agent-mark';
 import { Turn } from './thread/turn';
-import { holdsUntrusted } from './untrusted';
+import { holdsUntrusted } from './tools/untrusted';
 
 /** Fields that both kinds of model agents have in addition to those of `defineAgent`. */
 interface Common<Input, Output>

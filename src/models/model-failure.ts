@@ -8,7 +8,7 @@ import { isRecord } from '../core/json';
 import { oneLine } from '../core/one-line';
 import { NOT_SENT, isUnpaid, outcomeOf } from '../core/outcome';
 import { SECRET_NAME, Secrets } from '../core/secrets';
-import { retryHeader } from './retry-after';
+import { retryHeader } from './providers/retry-after';
 import { omitUndefined } from '../core/omit-undefined';
 
 /** The error that a provider returned, or the reason why there was no response. */

@@ -4,8 +4,8 @@
  */
 import { resolve } from 'node:path';
 import type { Amount, ModelUsage } from '../core/usage';
-import { baseModel } from './base-model';
-import { type Price, type Prices, type Rates, readPrices } from './price-file';
+import { baseModel } from './providers/base-model';
+import { type Price, type Prices, type Rates, readPrices } from './cost/price-file';
 import builtIn from './prices.json';
 
 /** Token usage of a call, as reported by the provider. */

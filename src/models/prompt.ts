@@ -6,7 +6,7 @@ import { WORKFLOW_CODE } from '../core/task/step-inputs';
 import { withFileContents } from './files/file-parts';
 import { type PromptFunction, PromptFunctions } from './prompt-functions';
 import { load } from '../storage/stored-values';
-import { untrusted } from './untrusted';
+import { untrusted } from './tools/untrusted';
 
 const HANDED_OVER = 'The conversation above has been handed to you. Continue it.';
 

@@ -12,8 +12,8 @@ import type {
 } from '@ai-sdk/provider';
 import { isRecord } from '../core/json';
 import type { TextKind } from '../core/streams/entry';
-import { answerToolOf } from './answer-tool';
-import { refusalIn, refusalAnswer } from './refusal';
+import { answerToolOf } from './output/answer-tool';
+import { refusalIn, refusalAnswer } from './output/refusal';
 import { omitUndefined } from '../core/omit-undefined';
 
 /** Receives a piece of an answer's text or reasoning. */

@@ -10,7 +10,7 @@ import type { IncomingHttpHeaders, IncomingMessage, Server, ServerResponse } fro
 import { buffer } from 'node:stream/consumers';
 import { inputInvalid } from '../core/failures';
 import { canonicalJson, isRecord } from '../core/json';
-import { type ProviderAccess, providerAccess } from '../models/providers';
+import { type ProviderAccess, providerAccess } from '../models/providers/providers';
 import {
   CASSETTE_PROVIDERS,
   type CassetteProvider,

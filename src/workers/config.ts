@@ -15,7 +15,7 @@ import { CadreError } from '../core/failures';
 import { isRecord } from '../core/json';
 import { DEFAULT_CADRE, validName } from '../core/names';
 import { builtFunction } from '../storage/built-function';
-import { chosenModel } from '../models/providers';
+import { chosenModel } from '../models/providers/providers';
 import type * as models from '../research/model-team';
 import type * as planners from '../research/model-team/planner';
 import type { CadreWorkerOptions } from './cadre-worker';

@@ -5,7 +5,7 @@
 import { hostname } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
-import { describeQueue, parseIdentity } from '../client/queue';
+import { describeQueue, parseIdentity } from '../client/deployment/queue';
 import { CadreError } from '../core/failures';
 import type { EffectLedger } from '../storage/effect-ledger';
 import { FileLedger } from '../storage/file-ledger';

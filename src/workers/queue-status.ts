@@ -1,6 +1,6 @@
 import type { Client } from '@temporalio/client';
 import type { QueueStatus } from '../activities/leadership/roster';
-import { describeQueue } from '../client/queue';
+import { describeQueue } from '../client/deployment/queue';
 import { omitUndefined } from '../core/omit-undefined';
 
 /** Time for which a queue's status is cached, in ms. */

@@ -1,6 +1,6 @@
 import type { Client } from '@temporalio/client';
 import { Runtime } from '@temporalio/worker';
-import { type SweepReport, sweepExecutions } from '../client/resume';
+import { type SweepReport, sweepExecutions } from '../client/task/resume';
 import { failureInfo } from '../core/failure-info';
 
 /**

@@ -1,6 +1,6 @@
 import { type Client, Connection } from '@temporalio/client';
-import { isCloud } from '../client/cloud';
-import { type ConnectionFlags, resolveConnection } from '../client/connection';
+import { isCloud } from '../client/connection/cloud';
+import { type ConnectionFlags, resolveConnection } from '../client/connection/connection';
 
 /**
  * Returns the namespace of a worker, and whether its server is Temporal Cloud. A `NativeConnection` exposes

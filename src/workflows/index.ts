@@ -8,11 +8,11 @@ export {
   sweep as cadreSweep,
   thread as cadreThread,
 } from './versions';
-export { cadreBatch } from './batch';
+export { cadreBatch } from './batch/batch';
 export { cadreHook } from './hooks/hook';
-export { saga } from './saga';
-export { task } from './task';
-export { Saga } from './saga-api';
+export { saga } from './saga/saga';
+export { task } from './task/task';
+export { Saga } from './saga/saga-api';
 export type {
   CompensationContext,
   SagaCompensation,
@@ -23,4 +23,4 @@ export type {
   SagaStep as OwnStep,
   /** @deprecated Use `CompensationContext`. */
   CompensationContext as OwnUndo,
-} from './saga-step';
+} from './saga/saga-step';

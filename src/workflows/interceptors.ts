@@ -6,9 +6,9 @@ import {
   workflowInfo,
 } from '@temporalio/workflow';
 import { BUILT_IN_WORKFLOWS, TASK_WORKFLOW } from '../core/names';
-import { guard, inHandler } from './saga-guard';
+import { guard, inHandler } from './saga/saga-guard';
 import { applySettings, passSettings, startState } from './apply-settings';
-import { startByName } from './start-by-name';
+import { startByName } from './task/start-by-name';
 import type { StoredOutcome } from '../core/hooks/hook-request';
 import { outcomeOfError, outcomeOfValue, startEndHook } from './hooks/end-hook';
 import { failureOf } from './failure-of';

@@ -1,6 +1,6 @@
 import { workflowInfo } from '@temporalio/workflow';
 import { taskRoot } from '../core/task/start-events';
-import { startedAt } from './time-limit';
+import { startedAt } from './task/time-limit';
 
 /** Returns the root and the start (ms since 1970) of a task that begins in this run. */
 export function thisRun(): { root: string; at: number } {

@@ -5,12 +5,12 @@
  */
 import type { WorkflowDefinitionOptions } from '@temporalio/common';
 import { setWorkflowOptions, workflowInfo } from '@temporalio/workflow';
-import { agent } from './agent';
-import { breaker } from './breaker';
-import { budget } from './budget';
-import { election } from './election';
-import { lock } from './lock';
-import { sweep } from './sweep';
+import { agent } from './knowledge/agent';
+import { breaker } from './breaker/breaker';
+import { budget } from './budget/budget';
+import { election } from './election/election';
+import { lock } from './saga/lock';
+import { sweep } from './saga/sweep';
 import { thread } from './thread/thread';
 
 /** The server refuses a versioning behavior from a worker that has only a build id and no deployment. */

@@ -1,10 +1,10 @@
 // Checks whether replicas agree after a run, with simulated replicas.
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import type { KnowledgeCheck } from '../../src/client/knowledge-check';
+import type { KnowledgeCheck } from '../../src/client/knowledge/knowledge-check';
 import type { CadreClient } from '../../src/client/cadre-client';
-import type { TaskHandle } from '../../src/client/task-handle';
-import { type Agreement, agreementAfter, writeAgreement } from '../../src/cli/agreement';
+import type { TaskHandle } from '../../src/client/task/task-handle';
+import { type Agreement, agreementAfter, writeAgreement } from '../../src/cli/knowledge/agreement';
 import { Output } from '../../src/cli/output';
 import type { Session } from '../../src/cli/session';
 import { memberOf, replicaIndex } from '../../src/core/agent/members';

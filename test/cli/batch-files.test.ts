@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { z } from 'zod';
 import { defineTask } from '../../src/activities/tasks/define-task';
-import { checkFields } from '../../src/cli/batch-fields';
-import { ResultsFile, checkResultsPath, checkWritable } from '../../src/cli/results-file';
+import { checkFields } from '../../src/cli/batch/batch-fields';
+import { ResultsFile, checkResultsPath, checkWritable } from '../../src/cli/batch/results-file';
 import { TemporaryFolder } from '../support/temporary-folder';
 
 const folder = new TemporaryFolder();

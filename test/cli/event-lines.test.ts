@@ -1,8 +1,8 @@
-import { EventLines } from '../../src/cli/event-lines';
+import { EventLines } from '../../src/cli/task/event-lines';
 import { Output } from '../../src/cli/output';
 import type { Decision } from '../../src/core/decision';
 import type { LoggedTaskEvent } from '../../src/core/task/projection';
-import { EventWords } from '../../src/words/event-words';
+import { EventWords } from '../../src/format/event';
 
 const planned = (decisions: readonly Decision[]): LoggedTaskEvent =>
   ({

@@ -1,6 +1,6 @@
 // Runs `cadre state --fleet` against a real server, with real worker processes.
 import type { CadreClient } from '../../src/client/cadre-client';
-import type { FleetCut } from '../../src/client/fleet';
+import type { FleetCut } from '../../src/client/deployment/fleet';
 import { pickPort } from '../../src/workers/server';
 import { step } from '../support/agents';
 import { type Ended, json, sane, until } from '../support/cli';

@@ -1,6 +1,6 @@
 // Tests what a command prints about the server that it started.
 import { EXIT } from '../../src/cli/exit';
-import { withTeam } from '../../src/cli/follow';
+import { withTeam } from '../../src/cli/task/follow';
 import { Output } from '../../src/cli/output';
 
 const stop = jest.fn(() => Promise.resolve());

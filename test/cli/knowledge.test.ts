@@ -1,7 +1,7 @@
 // Runs `cadre knowledge` and `cadre run` against a real server, with real worker processes.
-import { TemporalReplicas } from '../../src/client/temporal-replicas';
-import type { KnowledgeCheck } from '../../src/client/knowledge-check';
-import type { KnowledgeStatus } from '../../src/client/knowledge-status';
+import { TemporalReplicas } from '../../src/client/knowledge/temporal-replicas';
+import type { KnowledgeCheck } from '../../src/client/knowledge/knowledge-check';
+import type { KnowledgeStatus } from '../../src/client/knowledge/knowledge-status';
 import type { CadreClient } from '../../src/client/cadre-client';
 import { MESSAGE_VERSION } from '../../src/core/agent/agent-messages';
 import { Replica } from '../../src/knowledge/replica';

@@ -1,6 +1,6 @@
 import { Output } from '../../src/cli/output';
-import { StreamLines } from '../../src/cli/stream-lines';
-import type { StreamedText } from '../../src/client/task-stream';
+import { StreamLines } from '../../src/cli/task/stream-lines';
+import type { StreamedText } from '../../src/client/streams/task-stream';
 import type { LoggedTaskEvent } from '../../src/core/task/projection';
 
 let written: string[];

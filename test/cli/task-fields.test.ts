@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { defineTask } from '../../src/activities/tasks/define-task';
 import { step } from '../../src/activities/tasks/step';
 import { runCommand } from '../../src/cli/commands/run';
-import { RUN_OPTIONS, choiceLines, fieldsUsage, readFields } from '../../src/cli/task-fields';
+import { RUN_OPTIONS, choiceLines, fieldsUsage, readFields } from '../../src/cli/task/task-fields';
 import { agent } from '../support/agents';
 import { TemporaryFolder } from '../support/temporary-folder';
 

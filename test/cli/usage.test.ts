@@ -117,7 +117,7 @@ test.each<[string[], string[]]>([
 });
 
 test('the help starts with the everyday commands, puts each command in a group, and ends with an example', async () => {
-  const { stdout } = await cli.run(['--help'], { bare: true });
+  const { stdout } = await cli.run(['--help']);
   const [, everyday = ''] = /\n\nEveryday commands:\n(.*?)\n\n/s.exec(stdout) ?? [];
   expect(everyday.match(/(?<=^ {2})\w+/gm)).toEqual(['init', 'dev', 'run', 'ui', 'list', 'show']);
   expect(stdout.match(/^\S.*:$/gm)?.slice(0, 2)).toEqual(['Options:', 'Everyday commands:']);

@@ -27,7 +27,7 @@ test('cadre dev watches imported files anywhere, and reloads .env', async () => 
   const watcher = cli.spawn(process.execPath, [
     '-e',
     program,
-    join(ROOT, 'dist/cli/watch-project.js'),
+    join(ROOT, 'dist/cli/dev/watch-project.js'),
     workflows,
   ]);
   // The watcher does not report when it is ready, so write until it notices.

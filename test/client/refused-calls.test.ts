@@ -3,8 +3,8 @@
 import { type AddressInfo } from 'node:net';
 import { type Http2Server, createServer } from 'node:http2';
 import { setTimeout as delay } from 'node:timers/promises';
-import { connect } from '../../src/client/connection';
-import { GRPC_STATUS, hasStatus } from '../../src/client/grpc-status';
+import { connect } from '../../src/client/connection/connection';
+import { GRPC_STATUS, hasStatus } from '../../src/client/connection/grpc-status';
 import { longTest } from '../support/long';
 
 const UNAVAILABLE = 14;

@@ -1,6 +1,6 @@
 // Tests the status of a team if the server answers late, partly or not at all.
 import { CadreClient } from '../../src/client/cadre-client';
-import { connect } from '../../src/client/connection';
+import { connect } from '../../src/client/connection/connection';
 import type { CadreStatus } from '../../src/client/status/cadre-status';
 import { until } from '../support/cli';
 import { type DevServer, startDevServer } from '../support/dev-server';

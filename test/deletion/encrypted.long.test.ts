@@ -4,7 +4,7 @@ import { createClient } from '@redis/client';
 import type { PayloadCodec } from '@temporalio/common';
 import { hasRedis, startRedis } from '../../scripts/redis-server';
 import { CadreClient } from '../../src/client/cadre-client';
-import { TemporalLocks } from '../../src/client/locks';
+import { TemporalLocks } from '../../src/client/saga/locks';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { FileLedger } from '../../src/storage/file-ledger';
 import { until } from '../support/cli';

@@ -8,7 +8,7 @@ import { step } from '../../src/activities/tasks/step';
 import { markModelAgent } from '../../src/activities/model-agent-mark';
 import { person } from '../../src/activities/person';
 import { CadreClient } from '../../src/client/cadre-client';
-import { connect } from '../../src/client/connection';
+import { connect } from '../../src/client/connection/connection';
 import { describeRun, listRuns } from '../../src/client/deletion/catalog';
 import type { DeletingStore } from '../../src/client/deletion/stored-owners';
 import type { EffectLedger } from '../../src/storage/effect-ledger';

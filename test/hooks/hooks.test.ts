@@ -5,7 +5,7 @@ import { person } from '../../src/activities/person';
 import { reportFailedHooks } from '../../src/cli/failed-hooks';
 import { Output } from '../../src/cli/output';
 import { failedHooksOf } from '../../src/client/hooks/failed-hooks';
-import type { TaskHandle } from '../../src/client/task-handle';
+import type { TaskHandle } from '../../src/client/task/task-handle';
 import { TestCadre } from '../../src/testing/test-cadre';
 import { resolveConfig } from '../../src/workers/config';
 import { agent } from '../support/agents';

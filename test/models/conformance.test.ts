@@ -5,7 +5,7 @@ import { outcomeOf } from '../../src/core/outcome';
 import { createAsk } from '../../src/models/ask-model';
 import { modelAgent } from '../../src/models/model-agent';
 import { modelFailure } from '../../src/models/model-failure';
-import { openModel } from '../../src/models/providers';
+import { openModel } from '../../src/models/providers/providers';
 import type { Script, ScriptedReply } from '../../src/testing/scripted-model';
 import { callScripted, modelOfFile } from './scripted';
 

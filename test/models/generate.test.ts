@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { defineAgent } from '../../src/activities/define-agent';
 import { generate } from '../../src/models/generate';
-import { untrusted } from '../../src/models/untrusted';
+import { untrusted } from '../../src/models/tools/untrusted';
 import { callScripted, modelOfFile } from './scripted';
 
 const model = modelOfFile();

@@ -1,7 +1,7 @@
 import type { LanguageModelV3, LanguageModelV3CallOptions } from '@ai-sdk/provider';
 import type { Call } from '../../src/activities/calls/call';
 import type { ModelUsage } from '../../src/core/usage';
-import { outputTokensFor } from '../../src/models/output-tokens';
+import { outputTokensFor } from '../../src/models/cost/output-tokens';
 import { recordedModel } from '../../src/models/recorded-model';
 
 export interface ObservedCall extends Pick<Call<unknown>, 'request' | 'reserves'> {

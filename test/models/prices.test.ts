@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { CadreError } from '../../src/core/failures';
-import type { Price } from '../../src/models/price-file';
+import type { Price } from '../../src/models/cost/price-file';
 import { loadPrices, priceOf, reserveFor, usageOf } from '../../src/models/prices';
 import { TemporaryFolder } from '../support/temporary-folder';
 

@@ -6,7 +6,7 @@ import type { AnyAgent } from '../../src/activities/define-agent';
 import { generate } from '../../src/models/generate';
 import { type ModelAgentDefinition, modelAgent } from '../../src/models/model-agent';
 import type { Prompt } from '../../src/models/prompt-functions';
-import { UNTRUSTED_RULE, untrusted } from '../../src/models/untrusted';
+import { UNTRUSTED_RULE, untrusted } from '../../src/models/tools/untrusted';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import type { Script, ScriptedRequest } from '../../src/testing/scripted-model';
 import { teamHash } from '../../src/workers/team-hash';

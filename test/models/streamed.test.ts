@@ -8,7 +8,7 @@ import { convertArrayToReadableStream } from 'ai/test';
 import { z } from 'zod';
 import type { Call } from '../../src/activities/calls/call';
 import { modelAgent } from '../../src/models/model-agent';
-import { openModel } from '../../src/models/providers';
+import { openModel } from '../../src/models/providers/providers';
 import { recordedModel } from '../../src/models/recorded-model';
 import { streamed } from '../../src/models/streamed';
 import { Cassette, type ScriptedReply } from '../../src/testing';

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { Output, ToolLoopAgent, hasToolCall, stepCountIs, tool } from 'ai';
 import { modelAgent } from '../../src/models/model-agent';
-import { openModel } from '../../src/models/providers';
+import { openModel } from '../../src/models/providers/providers';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { TemporaryFolder } from '../support/temporary-folder';
 import { callScripted, modelOfFile } from './scripted';

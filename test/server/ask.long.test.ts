@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CadreClient } from '../../src/client/cadre-client';
-import type { TaskHandle } from '../../src/client/task-handle';
+import type { TaskHandle } from '../../src/client/task/task-handle';
 import type { AgentContext } from '../../src/activities/agent-context';
 import { stepState } from '../../src/core/task/state';
 import type { LoggedTaskEvent } from '../../src/core/task/projection';

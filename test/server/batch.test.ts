@@ -5,7 +5,7 @@ import { defineAgent } from '../../src/activities/define-agent';
 import { defineTask } from '../../src/activities/tasks/define-task';
 import { step } from '../../src/activities/tasks/step';
 import type { BatchHandle, RowResult } from '../../src/client/batch';
-import type { TaskSummary } from '../../src/client/list-tasks';
+import type { TaskSummary } from '../../src/client/task/list-tasks';
 import { agent } from '../support/agents';
 import { until } from '../support/cli';
 import { ONE_CALL } from '../support/usage';

@@ -1,8 +1,8 @@
 // Behaviour that matters on Temporal Cloud. All connections go to a local server.
 import { msToTs } from '@temporalio/common/lib/time';
-import { TemporalBudgets } from '../../src/client/budgets';
+import { TemporalBudgets } from '../../src/client/budget/budgets';
 import { CadreClient } from '../../src/client/cadre-client';
-import { connect } from '../../src/client/connection';
+import { connect } from '../../src/client/connection/connection';
 import { NOTHING_SPENT } from '../../src/core/budget/account';
 import { budgetId } from '../../src/core/names';
 import { TeamApi } from '../../src/ui/server/team-api';

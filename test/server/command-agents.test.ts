@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CadreClient } from '../../src/client/cadre-client';
-import type { TaskHandle } from '../../src/client/task-handle';
+import type { TaskHandle } from '../../src/client/task/task-handle';
 import { step } from '../support/agents';
 import { type CliProcess, ROOT, sane, until } from '../support/cli';
 import { CliStage } from '../support/cli-stage';

@@ -1,9 +1,9 @@
 // Reads the costs of model calls on a real server: from the memos of ended tasks, and from the histories of
 // running ones.
 import type { AgentContext } from '../../src/activities/agent-context';
-import type { TaskCost } from '../../src/client/task-cost';
+import type { TaskCost } from '../../src/client/task/task-cost';
 import { CadreClient } from '../../src/client/cadre-client';
-import type { TaskHandle } from '../../src/client/task-handle';
+import type { TaskHandle } from '../../src/client/task/task-handle';
 import type { CostKey } from '../../src/core/cost';
 import { USAGE_MEMO } from '../../src/core/names';
 import type { Plan } from '../../src/core/task/plan';

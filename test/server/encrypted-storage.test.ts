@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { defineTask } from '../../src/activities/tasks/define-task';
 import { step } from '../../src/activities/tasks/step';
 import { CadreClient } from '../../src/client/cadre-client';
-import { connect } from '../../src/client/connection';
+import { connect } from '../../src/client/connection/connection';
 import { modelAgent } from '../../src/models/model-agent';
 import { type EncryptionKeys, openKeyring } from '../../src/storage/encryption/keyring';
 import { FileLedger } from '../../src/storage/file-ledger';

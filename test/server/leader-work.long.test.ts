@@ -1,7 +1,7 @@
 // Requests of a task to its leader, on a real server. The test plays the leader, so that it can fail.
 import { ApplicationFailure } from '@temporalio/common';
 import type { AnyAgent } from '../../src/activities/define-agent';
-import { TaskFailedError } from '../../src/client/task-failed-error';
+import { TaskFailedError } from '../../src/client/task/task-failed-error';
 import { type LeaderWork, MAIN } from '../../src/core/names';
 import type { Plan, Step } from '../../src/core/task/plan';
 import type { TaskEvent } from '../../src/core/task/event';

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { Client, type WorkflowHandle } from '@temporalio/client';
 import { NativeConnection, Runtime, Worker, bundleWorkflowCode } from '@temporalio/worker';
 import { lockActivity } from '../../src/activities/lock';
-import { connect } from '../../src/client/connection';
-import { TemporalLocks, staleLocks } from '../../src/client/locks';
+import { connect } from '../../src/client/connection/connection';
+import { TemporalLocks, staleLocks } from '../../src/client/saga/locks';
 import type { LockHolder } from '../../src/core/lock';
 import { LOCK_ACTIVITY, lockId, longLockId, resumeId } from '../../src/core/names';
 import { taskRoot } from '../../src/core/task/start-events';
@@ -413,7 +413,7 @@ function killedWorker(): string {
   return `
 const { NativeConnection, Worker } = require(${module('node_modules', '@temporalio', 'worker')});
 const { Client } = require(${module('node_modules', '@temporalio', 'client')});
-const { TemporalLocks } = require(${module('dist', 'client', 'locks.js')});
+const { TemporalLocks } = require(${module('dist', 'client', 'saga', 'locks.js')});
 void (async () => {
   const connection = await NativeConnection.connect({ address: process.env.TEMPORAL_ADDRESS });
   const cadre = process.argv[2];

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CadreClient } from '../../src/client/cadre-client';
-import type { TaskHandle } from '../../src/client/task-handle';
+import type { TaskHandle } from '../../src/client/task/task-handle';
 import { stepState } from '../../src/core/task/state';
 import { usageOf } from '../../src/core/task/usage';
 import { type Script, ScriptedModel } from '../../src/testing/scripted-model';

@@ -2,8 +2,8 @@
 import { temporal } from '@temporalio/proto';
 import { z } from 'zod';
 import { defineAgent, modelAgent } from '../../src';
-import type { StreamedText } from '../../src/client/task-stream';
-import type { TaskHandle } from '../../src/client/task-handle';
+import type { StreamedText } from '../../src/client/streams/task-stream';
+import type { TaskHandle } from '../../src/client/task/task-handle';
 import type { Script, ScriptedModel } from '../../src/testing/scripted-model';
 import { startModel } from '../models/scripted';
 import { step } from '../support/agents';

@@ -2,7 +2,7 @@
 // well.
 import { join } from 'node:path';
 import type { CadreClient } from '../../src/client/cadre-client';
-import type { TaskHandle } from '../../src/client/task-handle';
+import type { TaskHandle } from '../../src/client/task/task-handle';
 import type { CadreError } from '../../src/core/failures';
 import { valueAt } from '../../src/core/json';
 import { usageOf } from '../../src/core/task/usage';

@@ -4,7 +4,7 @@ import { WorkflowFailedError } from '@temporalio/client';
 import { ApplicationFailure, RawValue } from '@temporalio/common';
 import { failureInfo } from '../../src/core/failure-info';
 import { FAILURES } from '../../src/core/failures';
-import type { TaskFailedError } from '../../src/client/task-failed-error';
+import type { TaskFailedError } from '../../src/client/task/task-failed-error';
 import type { Plan, Step } from '../../src/core/task/plan';
 import { agent, step } from '../support/agents';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';

@@ -3,7 +3,7 @@
 // effects.
 import type { AgentContext } from '../../src/activities/agent-context';
 import type { Undo } from '../../src/activities/define-agent';
-import type { TaskHandle } from '../../src/client/task-handle';
+import type { TaskHandle } from '../../src/client/task/task-handle';
 import { CadreClient } from '../../src/client/cadre-client';
 import { resumeId } from '../../src/core/names';
 import { taskRoot } from '../../src/core/task/start-events';

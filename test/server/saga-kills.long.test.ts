@@ -3,7 +3,7 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CadreClient } from '../../src/client/cadre-client';
-import type { TaskHandle } from '../../src/client/task-handle';
+import type { TaskHandle } from '../../src/client/task/task-handle';
 import type { SagaInput } from '../../src/core/task/saga-input';
 import type { TaskState } from '../../src/core/task/state';
 import { step } from '../support/agents';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
 import { temporal } from '@temporalio/proto';
 import { Worker } from '@temporalio/worker';
-import { hasAttentionAttribute } from '../../src/client/attention-attribute';
+import { hasAttentionAttribute } from '../../src/client/task/attention-attribute';
 import { CadreClient } from '../../src/client/cadre-client';
 import { NEEDS_ATTENTION, NEEDS_ATTENTION_ATTRIBUTE, SAGA_WORKFLOW } from '../../src/core/names';
 import type { SagaInput } from '../../src/core/task/saga-input';

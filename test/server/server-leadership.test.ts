@@ -2,7 +2,7 @@
 import { ApplicationFailure } from '@temporalio/common';
 import { NativeConnection } from '@temporalio/worker';
 import { CadreClient } from '../../src/client/cadre-client';
-import type { TaskHandle } from '../../src/client/task-handle';
+import type { TaskHandle } from '../../src/client/task/task-handle';
 import type { LoggedTaskEvent } from '../../src/core/task/projection';
 import { electionId } from '../../src/core/names';
 import { FileArtifactStore } from '../../src/storage/artifact-store';

@@ -2,8 +2,8 @@
 import { randomUUID } from 'node:crypto';
 import { Client } from '@temporalio/client';
 import { CadreClient } from '../../src/client/cadre-client';
-import { TemporalLocks } from '../../src/client/locks';
-import type { SweepReport, SweptExecution } from '../../src/client/resume';
+import { TemporalLocks } from '../../src/client/saga/locks';
+import type { SweepReport, SweptExecution } from '../../src/client/task/resume';
 import { taskRoot } from '../../src/core/task/start-events';
 import { CadreWorker, type CadreWorkerOptions } from '../../src/workers/cadre-worker';
 import { StartingSweep } from '../../src/workers/sweep';

@@ -1,4 +1,4 @@
-import type { TaskHandle } from '../../src/client/task-handle';
+import type { TaskHandle } from '../../src/client/task/task-handle';
 import { failureInfo } from '../../src/core/failure-info';
 import { isParked } from '../../src/core/task/human-input';
 import { type TaskState, isOpen, stepState } from '../../src/core/task/state';

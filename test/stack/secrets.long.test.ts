@@ -1,5 +1,5 @@
 // Plants secrets in tasks, a batch and a thread on the real stack, and searches for them with and without a key.
-import { connect, resolveConnection } from '../../src/client/connection';
+import { connect, resolveConnection } from '../../src/client/connection/connection';
 import { until } from '../support/cli';
 import type { Findings } from '../support/stack/find-secrets';
 import { CAN_INSTALL, INSTALL_TIMEOUT } from '../support/stack/install';

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { temporal } from '@temporalio/proto';
-import type { KnowledgeCheck } from '../../src/client/knowledge-check';
-import { TemporalReplicas } from '../../src/client/temporal-replicas';
+import type { KnowledgeCheck } from '../../src/client/knowledge/knowledge-check';
+import { TemporalReplicas } from '../../src/client/knowledge/temporal-replicas';
 import { CadreClient } from '../../src/client/cadre-client';
-import { connect } from '../../src/client/connection';
-import { isNotFound } from '../../src/client/grpc-status';
+import { connect } from '../../src/client/connection/connection';
+import { isNotFound } from '../../src/client/connection/grpc-status';
 import { PRESENT_RUN, readFacts } from '../../src/client/history/history-reader';
 import { type Remember, MESSAGE_VERSION } from '../../src/core/agent/agent-messages';
 import { AgentProjection } from '../../src/core/agent/agent-projection';

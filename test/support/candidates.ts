@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Client, Connection } from '@temporalio/client';
 import { NativeConnection, Worker } from '@temporalio/worker';
-import { connect } from '../../src/client/connection';
+import { connect } from '../../src/client/connection/connection';
 import { candidatesQueue, taskQueue } from '../../src/core/names';
 import { PREBUILT_BUNDLE } from '../../src/workers/build-id';
 import { Candidate, type CandidateOptions } from '../../src/workers/leadership/candidate';

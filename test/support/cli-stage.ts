@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { CadreClient } from '../../src/client/cadre-client';
-import { connect } from '../../src/client/connection';
+import { connect } from '../../src/client/connection/connection';
 import { DEFAULT_CADRE } from '../../src/core/names';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { HostedCli } from './hosted-cli';

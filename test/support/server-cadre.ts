@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { NativeConnection } from '@temporalio/worker';
 import type { AnyAgent } from '../../src/activities/define-agent';
 import { CadreClient } from '../../src/client/cadre-client';
-import { connect } from '../../src/client/connection';
+import { connect } from '../../src/client/connection/connection';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { CadreWorker, type CadreWorkerOptions } from '../../src/workers/cadre-worker';
 import { installRuntime } from '../../src/workers/runtime';

@@ -8,7 +8,7 @@ import { z } from 'zod';
 import { isRecord } from '../../src/core/json';
 import { createAsk } from '../../src/models/ask-model';
 import { modelAgent } from '../../src/models/model-agent';
-import { openModel } from '../../src/models/providers';
+import { openModel } from '../../src/models/providers/providers';
 import { callAgent } from '../../src/testing/call-agent';
 import { Cassette, type CassetteOptions } from '../../src/testing/cassette';
 import { type Script, ScriptedModel, type ScriptedReply } from '../../src/testing/scripted-model';

@@ -9,7 +9,7 @@ import { file } from '../../src/activities/files/file';
 import { defineTask } from '../../src/activities/tasks/define-task';
 import { step as planned } from '../../src/activities/tasks/step';
 import type { StartOptions } from '../../src/client/cadre-client';
-import type { TaskHandle } from '../../src/client/task-handle';
+import type { TaskHandle } from '../../src/client/task/task-handle';
 import type { Budget } from '../../src/core/budget/budget';
 import type { Step } from '../../src/core/task/plan';
 import { Replica } from '../../src/knowledge';

@@ -6,7 +6,7 @@ import type { Locator, Page } from 'playwright-core';
 import { z } from 'zod';
 import { defineTask } from '../../src/activities/tasks/define-task';
 import { step as planned } from '../../src/activities/tasks/step';
-import { ResultsFile } from '../../src/cli/results-file';
+import { ResultsFile } from '../../src/cli/batch/results-file';
 import type { BatchHandle, BatchOptions } from '../../src/client/batch';
 import { storedEvaluations } from '../../src/client/evaluation/read-evaluation';
 import type { RowsRequest } from '../../src/ui/api';

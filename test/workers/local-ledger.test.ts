@@ -1,6 +1,6 @@
 // Workers on two machines. One of them has its ledger in a local file.
 import { NativeConnection } from '@temporalio/worker';
-import { connect } from '../../src/client/connection';
+import { connect } from '../../src/client/connection/connection';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { FileLedger } from '../../src/storage/file-ledger';
 import { MemoryLedger } from '../../src/storage/memory-ledger';

@@ -1,5 +1,5 @@
 import type { Client } from '@temporalio/client';
-import { GRPC_STATUS } from '../../src/client/grpc-status';
+import { GRPC_STATUS } from '../../src/client/connection/grpc-status';
 import { queueStatus } from '../../src/workers/queue-status';
 
 const now = jest.spyOn(performance, 'now');

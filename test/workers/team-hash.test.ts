@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { defineAgent } from '../../src/activities/define-agent';
-import { parseIdentity } from '../../src/client/queue';
+import { parseIdentity } from '../../src/client/deployment/queue';
 import { defineTask, step } from '../../src';
 import type { PlannedStep } from '../../src/activities/tasks/step';
 import { modelAgent } from '../../src/models/model-agent';

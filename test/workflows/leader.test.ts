@@ -2,7 +2,7 @@
 import { ApplicationFailure } from '@temporalio/common';
 import fc from 'fast-check';
 import { readFacts } from '../../src/client/history/history-reader';
-import { TaskFailedError } from '../../src/client/task-failed-error';
+import { TaskFailedError } from '../../src/client/task/task-failed-error';
 import { MAIN } from '../../src/core/names';
 import type { Step } from '../../src/core/task/plan';
 import type { TaskState } from '../../src/core/task/state';

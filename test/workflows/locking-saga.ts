@@ -2,7 +2,7 @@
 import { condition, continueAsNew, defineSignal, setHandler, workflowInfo } from '@temporalio/workflow';
 import { ApplicationFailure } from '@temporalio/common';
 import { taskRoot } from '../../src/core/task/start-events';
-import { acquireLock, releaseLock } from '../../src/workflows/locking';
+import { acquireLock, releaseLock } from '../../src/workflows/saga/locking';
 
 export * from '../../src/workflows';
 

@@ -2,7 +2,7 @@
 // server fails if an activity is cancelled as it completes.
 import { ApplicationFailure } from '@temporalio/common';
 import { readFacts } from '../../src/client/history/history-reader';
-import type { TaskHandle } from '../../src/client/task-handle';
+import type { TaskHandle } from '../../src/client/task/task-handle';
 import type { HistoryFact } from '../../src/core/history-facts';
 import { MAIN } from '../../src/core/names';
 import type { Step } from '../../src/core/task/plan';

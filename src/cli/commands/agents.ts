@@ -1,19 +1,19 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { Argument, type Command } from 'commander';
-import type { AgentStatus } from '../../client/agents';
+import type { AgentStatus } from '../../client/knowledge/agents';
 import type { DatedDecision } from '../../core/agent/agent-state';
 import { inputInvalid } from '../../core/failures';
 import { agentId, validName } from '../../core/names';
 import { oneLine } from '../../core/one-line';
-import { noReplicaText, readIfKnown } from '../agent-lookup';
-import { concern, knownEntries, plain, replicaFacts } from '../../words/agent-words';
-import { type CommonFlags, withCommonOptions } from '../connection-options';
+import { noReplicaText, readIfKnown } from '../knowledge/agent-lookup';
+import { concern, knownEntries, plain, replicaFacts } from '../../format/agent';
+import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { webUiLink } from '../links';
 import { type Output, count, size, stamp, table } from '../output';
 import { type Session, openSession } from '../session';
-import { parseWhen } from '../when';
+import { parseWhen } from '../log/when';
 import { omitUndefined } from '../../core/omit-undefined';
 
 /** Number of decisions shown. `cadre agent NAME decisions` shows all. */

@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
-import type { AgentQuestion, ApprovalQuestion, StepQuestion } from '../../client/step-question';
+import type { AgentQuestion, ApprovalQuestion, StepQuestion } from '../../client/task/step-question';
 import { CadreError, inputInvalid } from '../../core/failures';
 import { ANSWERS, matchingOption } from '../../core/task/approval';
 import { answerCommand as commandFor } from '../../core/task/details';
-import { type CommonFlags, withCommonOptions } from '../connection-options';
+import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { type Output, stamp } from '../output';

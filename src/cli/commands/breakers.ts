@@ -1,6 +1,6 @@
 import { Argument, type Command } from 'commander';
 import type { AnyAgent } from '../../activities/define-agent';
-import { type BreakerStatus, checkCommand } from '../../client/breakers';
+import { type BreakerStatus, checkCommand } from '../../client/breaker/breakers';
 import { BREAKER_COMMANDS, type BreakerCommandKind } from '../../core/breaker/report';
 import type { BreakerSettings } from '../../core/breaker/settings';
 import { CadreError, inputInvalid, isCadreError } from '../../core/failures';
@@ -13,8 +13,8 @@ import {
   probeWords,
   stateWord,
   whyLine,
-} from '../../words/breaker-words';
-import { type CommonFlags, withCommonOptions } from '../connection-options';
+} from '../../format/breaker';
+import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { webUiLink } from '../links';

@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
-import type { AccountStatus } from '../../client/budgets';
+import type { AccountStatus } from '../../client/budget/budgets';
 import { taskAccount } from '../../core/budget/budget';
-import { accountWords, amountWords } from '../../core/budget/words';
+import { accountWords, amountWords } from '../../core/budget/format';
 import { isAccount } from '../../core/budget/budget';
-import { type CommonFlags, withCommonOptions } from '../connection-options';
+import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { webUiLink } from '../links';

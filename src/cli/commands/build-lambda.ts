@@ -1,6 +1,6 @@
 import { relative, resolve } from 'node:path';
 import { type Command, Option } from 'commander';
-import { PROVIDERS } from '../../models/providers';
+import { PROVIDERS } from '../../models/providers/providers';
 import { ARCHITECTURES, type Architecture, buildFunction } from '../../workers/function/build-function';
 import { megabytes } from '../../workers/function/function-size';
 import { installRuntime } from '../../workers/runtime';
@@ -8,7 +8,7 @@ import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { type StackFlags, stackSettings } from '../lambda-stack/stack-settings';
 import { type WrittenStack, writeStack } from '../lambda-stack/write-stack';
-import { logLevel } from '../log-level';
+import { logLevel } from '../options/log-level';
 import type { Output } from '../output';
 
 interface BuildLambdaFlags extends StackFlags {

@@ -1,11 +1,11 @@
 import type { Command } from 'commander';
 import { phaseWords } from '../../core/task/details';
 import { isOpen } from '../../core/task/state';
-import { cancelBatch } from '../batch-cancel';
-import { type CommonFlags, withCommonOptions } from '../connection-options';
+import { cancelBatch } from '../batch/batch-cancel';
+import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
-import { warnOfFlag } from '../ignored-flags';
+import { warnOfFlag } from '../options/ignored-flags';
 import type { Output } from '../output';
 import { hasWorker, warnWithoutWorker } from '../with-worker';
 import { openSession } from '../session';

@@ -2,15 +2,15 @@ import { randomUUID } from 'node:crypto';
 import type { Command } from 'commander';
 import { inputInvalid } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';
-import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../budget-flag';
+import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../options/budget-flag';
 import { Keyboard } from '../chat/keyboard';
 import { followTurn } from '../chat/follow-turn';
-import { type CommonFlags, withCommonOptions } from '../connection-options';
+import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
-import { withTeam } from '../follow';
+import { withTeam } from '../task/follow';
 import type { Output } from '../output';
-import { CONTEXT_OPTION, type ScopeFlags, TENANT_OPTION, scopeOfFlags } from '../scope-flags';
+import { CONTEXT_OPTION, type ScopeFlags, TENANT_OPTION, scopeOfFlags } from '../options/scope-flags';
 import { configOf } from '../session';
 
 interface ChatFlags extends CommonFlags, ScopeFlags {

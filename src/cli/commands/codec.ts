@@ -4,13 +4,13 @@ import { converterFor, keyringFor } from '../../client/extensions/extend-client'
 import { CadreError, inputInvalid } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';
 import { serveCodec } from '../codec/codec-server';
-import type { CommonFlags } from '../connection-options';
+import type { CommonFlags } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { onInterrupt, untilAborted } from '../interrupt';
 import type { Output } from '../output';
 import { configOf } from '../session';
-import { wholeNumber } from '../whole-number';
+import { wholeNumber } from '../options/whole-number';
 
 interface CodecFlags extends CommonFlags {
   readonly port: number;

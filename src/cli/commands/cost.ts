@@ -1,15 +1,15 @@
 import { type Command, Option } from 'commander';
-import type { CadreCost } from '../../client/cadre-cost';
-import type { CostChain, TaskCost } from '../../client/task-cost';
+import type { CadreCost } from '../../client/budget/cadre-cost';
+import type { CostChain, TaskCost } from '../../client/task/task-cost';
 import { COST_KEYS, type Cost, type CostKey, totalCost } from '../../core/cost';
 import { inputInvalid } from '../../core/failures';
-import { type CommonFlags, withCommonOptions } from '../connection-options';
+import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { type Output, count, stamp } from '../output';
 import { openSession } from '../session';
-import { dollars } from '../../words/usage-words';
-import { parseWhen } from '../when';
+import { dollars } from '../../format/usage';
+import { parseWhen } from '../log/when';
 import { omitUndefined } from '../../core/omit-undefined';
 
 interface CostFlags extends CommonFlags {

@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import type { DeleteOptions, Deletion, KeptData, PruneOptions } from '../../client/deletion/report';
 import { omitUndefined } from '../../core/omit-undefined';
-import { type CommonFlags, withCommonOptions } from '../connection-options';
+import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { type Output, count, stamp } from '../output';

@@ -1,14 +1,14 @@
 import type { Command } from 'commander';
 import { embeddedAgents } from '../../research/agents';
 import type { AnyAgent } from '../../activities/define-agent';
-import { type FunctionSettings, readFunctionSettings } from '../../client/function-settings';
-import { type FunctionOptions, deployFunction, functionVersion } from '../../client/functions';
+import { type FunctionSettings, readFunctionSettings } from '../../client/deployment/function-settings';
+import { type FunctionOptions, deployFunction, functionVersion } from '../../client/deployment/functions';
 import { CadreError } from '../../core/failures';
 import { LOCAL_FUNCTIONS } from '../../core/names';
 import { openArtifacts } from '../../storage/open-artifacts';
 import { openLedger } from '../../storage/open-ledger';
 import { checkBuckets } from '../../storage/s3-check';
-import { type CommonFlags, withCommonOptions } from '../connection-options';
+import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { type Output, duration } from '../output';

@@ -1,17 +1,17 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import { resolveConnection } from '../../client/connection';
+import { resolveConnection } from '../../client/connection/connection';
 import type { TemporalServer } from '../../workers/server';
-import { connectionFlags, withCommonOptions } from '../connection-options';
+import { connectionFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
-import { serverLine } from '../follow';
+import { serverLine } from '../task/follow';
 import { onInterrupt } from '../interrupt';
 import type { Output } from '../output';
 import { startServer } from '../session';
-import { type WatchFlags, watchProject } from '../watch-project';
-import { wholeNumber } from '../whole-number';
+import { type WatchFlags, watchProject } from '../dev/watch-project';
+import { wholeNumber } from '../options/whole-number';
 
 interface DevFlags extends WatchFlags {
   readonly serverless?: boolean;

@@ -3,13 +3,13 @@ import { isRecord } from '../../core/json';
 import type { Difference, Divergence } from '../../core/log/diff';
 import { truncate } from '../../core/one-line';
 import type { LoggedTaskEvent } from '../../core/task/projection';
-import { type CommonFlags, withCommonOptions } from '../connection-options';
+import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
-import { openLog, writeProblems } from '../log-source';
-import { eventWords, valueWords } from '../log-words';
+import { openLog, writeProblems } from '../log/log-source';
+import { eventWords, valueWords } from '../log/log-format';
 import { type Output, count } from '../output';
-import { parsePoint } from '../point';
+import { parsePoint } from '../log/point';
 import { omitUndefined } from '../../core/omit-undefined';
 
 const CELL_MAXIMUM_LENGTH = 60;

@@ -1,15 +1,15 @@
 /** Implements `cadre state --fleet`, which shows the whole cadre at one time. */
-import type { AgentAt, BreakerAt, FleetCut, TaskAt } from '../../client/fleet';
+import type { AgentAt, BreakerAt, FleetCut, TaskAt } from '../../client/deployment/fleet';
 import { BREAKER_WORDS, whyWords } from '../../core/breaker/details';
 import { inputInvalid } from '../../core/failures';
 import type { SignalCount } from '../../core/log/fleet';
 import { oneLine } from '../../core/one-line';
 import { statusWords } from '../../core/task/details';
-import type { CommonFlags } from '../connection-options';
+import type { CommonFlags } from '../options/connection-options';
 import { EXIT } from '../exit';
 import { type Output, count, stamp } from '../output';
 import { openSession } from '../session';
-import { parseWhen } from '../when';
+import { parseWhen } from '../log/when';
 import { progressOf } from '../../core/task/progress';
 
 export interface FleetFlags extends CommonFlags {

@@ -1,16 +1,16 @@
 import type { Command } from 'commander';
-import type { Forked } from '../../client/fork';
-import { TaskFailedError } from '../../client/task-failed-error';
+import type { Forked } from '../../client/task/fork';
+import { TaskFailedError } from '../../client/task/task-failed-error';
 import { inputInvalid } from '../../core/failures';
-import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../budget-flag';
-import { type CommonFlags, withCommonOptions } from '../connection-options';
+import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../options/budget-flag';
+import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
-import { follow, withTeam, writeTask } from '../follow';
+import { follow, withTeam, writeTask } from '../task/follow';
 import { webUiLink } from '../links';
-import { logFrom, writeProblems } from '../log-source';
+import { logFrom, writeProblems } from '../log/log-source';
 import { type Output, count } from '../output';
-import { parsePoint } from '../point';
+import { parsePoint } from '../log/point';
 import { reportError } from '../report-error';
 import type { Session } from '../session';
 

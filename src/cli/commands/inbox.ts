@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
-import type { InboxItem } from '../../client/inbox';
+import type { InboxItem } from '../../client/task/inbox';
 import { questionWords } from '../../core/task/details';
-import { type CommonFlags, withCommonOptions } from '../connection-options';
+import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { type Output, count, duration, stamp } from '../output';

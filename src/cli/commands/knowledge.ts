@@ -1,10 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Command } from 'commander';
-import type { CrdtStatus, EntryStatus, KnowledgeStatus } from '../../client/knowledge-status';
+import type { CrdtStatus, EntryStatus, KnowledgeStatus } from '../../client/knowledge/knowledge-status';
 import type { CadreClient } from '../../client/cadre-client';
 import { inputInvalid, isCadreError } from '../../core/failures';
 import { agentId, validName } from '../../core/names';
-import { noReplicaText, readIfKnown } from '../agent-lookup';
+import { noReplicaText, readIfKnown } from '../knowledge/agent-lookup';
 import {
   agreementLine,
   byWords,
@@ -16,8 +16,8 @@ import {
   lackWords,
   newestOf,
   plain,
-} from '../../words/agent-words';
-import { type CommonFlags, withCommonOptions } from '../connection-options';
+} from '../../format/agent';
+import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { webUiLink } from '../links';

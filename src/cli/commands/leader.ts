@@ -1,15 +1,15 @@
 import type { Command } from 'commander';
 import type { CadreClient } from '../../client/cadre-client';
-import type { Candidacy, LeaderReport } from '../../client/leader';
+import type { Candidacy, LeaderReport } from '../../client/election/leader';
 import type { PastTerm } from '../../core/election/election';
 import { termEndWords } from '../../core/election/details';
-import { type CommonFlags, withCommonOptions } from '../connection-options';
+import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { webUiLink } from '../links';
 import { type Output, duration, stamp } from '../output';
 import { type Session, openSession } from '../session';
-import { decidersText } from '../status-words';
+import { decidersText } from '../status-format';
 import { instant, watchUntilInterrupted } from '../watch';
 import { omitUndefined } from '../../core/omit-undefined';
 

@@ -1,13 +1,13 @@
 import type { Command } from 'commander';
-import type { TaskSummary } from '../../client/list-tasks';
-import { rowsWords } from '../../words/rows-words';
+import type { TaskSummary } from '../../client/task/list-tasks';
+import { rowsWords } from '../../format/rows';
 import { resumeId } from '../../core/names';
-import { type CommonFlags, withCommonOptions } from '../connection-options';
+import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { type Output, duration, stamp, table } from '../output';
 import { openSession } from '../session';
-import { wholeNumber } from '../whole-number';
+import { wholeNumber } from '../options/whole-number';
 
 interface ListFlags extends CommonFlags {
   readonly limit: number;

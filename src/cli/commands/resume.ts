@@ -1,13 +1,13 @@
 import type { Command } from 'commander';
 import type { Budget } from '../../core/budget/budget';
-import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../budget-flag';
-import { type CommonFlags, withCommonOptions } from '../connection-options';
+import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../options/budget-flag';
+import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
-import { withTeam, writeTask } from '../follow';
+import { withTeam, writeTask } from '../task/follow';
 import { webUiLink } from '../links';
 import type { Output } from '../output';
 import type { Session } from '../session';
-import { followToEnd } from '../task-end';
+import { followToEnd } from '../task/task-end';
 
 interface ResumeFlags extends CommonFlags {
   readonly budget?: string;

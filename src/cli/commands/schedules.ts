@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { CadreError } from '../../core/failures';
 import { type ScheduleStatus, scheduleWarning } from '../../core/schedule';
-import { type CommonFlags, withCommonOptions } from '../connection-options';
+import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { type Output, stamp } from '../output';

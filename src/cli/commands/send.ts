@@ -1,13 +1,13 @@
 import type { Command } from 'commander';
 import { inputInvalid } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';
-import { type CommonFlags, withCommonOptions } from '../connection-options';
+import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import type { Output } from '../output';
 import { openSession } from '../session';
 import { hasWorker, warnWithoutWorker } from '../with-worker';
-import { warnOfFlag } from '../ignored-flags';
+import { warnOfFlag } from '../options/ignored-flags';
 
 interface SendFlags extends CommonFlags {
   readonly id?: string;

@@ -1,18 +1,18 @@
 import type { Command } from 'commander';
-import { type ResolvedConnection, resolveConnection } from '../../client/connection';
+import { type ResolvedConnection, resolveConnection } from '../../client/connection/connection';
 import { CadreError, inputInvalid } from '../../core/failures';
 import { cacheFolder } from '../../storage/folders';
 import { type TemporalServer, fetchServerBinary, fetchTestServerBinary } from '../../workers/server';
-import { type CommonFlags, connectionFlags, withCommonOptions } from '../connection-options';
+import { type CommonFlags, connectionFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { onInterrupt } from '../interrupt';
 import { localPort, portIn } from '../local-port';
 import type { Output } from '../output';
 import { startServer } from '../session';
-import { wholeNumber } from '../whole-number';
+import { wholeNumber } from '../options/whole-number';
 import { omitUndefined } from '../../core/omit-undefined';
-import { warnOfFlag } from '../ignored-flags';
+import { warnOfFlag } from '../options/ignored-flags';
 
 interface ServerFlags extends CommonFlags {
   readonly port?: number;

@@ -1,12 +1,12 @@
 import type { Command } from 'commander';
 import type { CadreStatus, StatusOptions } from '../../client/status/cadre-status';
-import { type CommonFlags, withCommonOptions } from '../connection-options';
+import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { type Output, stamp, table } from '../output';
 import { type Session, configOf, openSession } from '../session';
-import { isGone } from '../../client/queue';
-import { type Section, sectionsOf } from '../status-words';
+import { isGone } from '../../client/deployment/queue';
+import { type Section, sectionsOf } from '../status-format';
 import { instant, watchUntilInterrupted } from '../watch';
 
 interface StatusFlags extends CommonFlags {

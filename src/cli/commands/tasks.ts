@@ -1,11 +1,11 @@
 import type { Command } from 'commander';
 import { jsonSchemaOf } from '../../activities/json-schema';
-import { type CommonFlags, withCommonOptions } from '../connection-options';
+import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import type { Output } from '../output';
 import { configOf } from '../session';
-import { choiceLines, fieldsUsage } from '../task-fields';
+import { choiceLines, fieldsUsage } from '../task/task-fields';
 import { omitUndefined } from '../../core/omit-undefined';
 
 export function tasksCommand(program: Command, execute: Execute): void {

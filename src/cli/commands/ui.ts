@@ -1,14 +1,14 @@
 import type { Command } from 'commander';
 import type { TemporalServer } from '../../workers/server';
-import { type CommonFlags, withCommonOptions } from '../connection-options';
+import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
-import { serverLine } from '../follow';
+import { serverLine } from '../task/follow';
 import { onInterrupt, untilAborted } from '../interrupt';
 import type { Output } from '../output';
 import { openPage } from '../page';
 import { openSessionWithServer } from '../session';
-import { wholeNumber } from '../whole-number';
+import { wholeNumber } from '../options/whole-number';
 import { hasWorker } from '../with-worker';
 
 interface UiFlags extends CommonFlags {

@@ -6,12 +6,12 @@ import { oneLine } from '../../core/one-line';
 import type { ResumeOrigin } from '../../core/resume';
 import type { Stored } from '../../core/stored';
 import type { LoggedTaskEvent } from '../../core/task/projection';
-import { type CommonFlags, withCommonOptions } from '../connection-options';
-import { whoOf } from '../../words/event-words';
+import { type CommonFlags, withCommonOptions } from '../options/connection-options';
+import { whoOf } from '../../format/event';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
-import { openLog, writeProblems } from '../log-source';
-import { type Loaded, artifactsOf, eventWords, loaded, loadedWords, valueWords } from '../log-words';
+import { openLog, writeProblems } from '../log/log-source';
+import { type Loaded, artifactsOf, eventWords, loaded, loadedWords, valueWords } from '../log/log-format';
 import type { Output } from '../output';
 
 const LINE_MAXIMUM_LENGTH = 160;

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { BatchHandle, BatchStart } from '../../client/batch';
-import { writeProgress } from '../batch-words';
+import { writeProgress } from '../batch/batch-format';
 import { type Output, count } from '../output';
 
 const KINDS = { new: 'new', continued: 'continued', done: 'already done' } as const;

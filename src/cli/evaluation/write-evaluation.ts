@@ -3,7 +3,7 @@ import type { ChangedRow, Comparison } from '../../client/evaluation/compare-eva
 import type { EvaluationResult } from '../../client/evaluation/evaluate';
 import type { Evaluation, ScoredRow } from '../../client/evaluation/read-evaluation';
 import { oneLine } from '../../core/one-line';
-import { usageWords } from '../../words/usage-words';
+import { usageWords } from '../../format/usage';
 import { type Output, count, duration, table } from '../output';
 
 const WORST_SHOWN = 5;

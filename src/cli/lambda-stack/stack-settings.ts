@@ -1,7 +1,7 @@
 /** Resolves the flags of `cadre build lambda` to the settings of a CloudFormation stack. */
 import { basename } from 'node:path';
 import { CadreError, inputInvalid } from '../../core/failures';
-import { PROVIDERS, chosenModel } from '../../models/providers';
+import { PROVIDERS, chosenModel } from '../../models/providers/providers';
 import type { Environment } from '../../storage/folders';
 
 export interface StackFlags {

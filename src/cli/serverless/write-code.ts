@@ -11,7 +11,7 @@ import { HANDLER_FILE } from '../../workers/function/bundle-function';
 import { THIS_PLATFORM } from '../../workers/function/copy-packages';
 import { DIST } from '../../workers/function/external-packages';
 import { writeFunction } from '../../workers/function/write-function';
-import type { CommonFlags } from '../connection-options';
+import type { CommonFlags } from '../options/connection-options';
 import { type FunctionCode, MANIFEST } from './function-code';
 import type { ConfigSummary, Inspection } from './inspect-config';
 import { functionWorkflows } from '../../workers/function/function-workflows';

@@ -1,6 +1,6 @@
 import type { BatchTotals } from '../../core/batch';
 import { addCosts, totalCost } from '../../core/cost';
-import { type TaskCost, costOfTask } from '../task-cost';
+import { type TaskCost, costOfTask } from '../task/task-cost';
 import { type BatchSource, readRow } from './read-row';
 import { openBatch } from './start-batch';
 

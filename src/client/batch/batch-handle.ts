@@ -21,7 +21,7 @@ import { omitUndefined } from '../../core/omit-undefined';
 import type { ModelUsage } from '../../core/usage';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { load } from '../../storage/stored-values';
-import { type ExecutionStatus, executionStatus } from '../execution-status';
+import { type ExecutionStatus, executionStatus } from '../listing/execution-status';
 import { BatchReader, type EndedRow, type HalfDoneRow } from './batch-reader';
 import { errorOfRun, startRun } from './batch-workflow';
 import { type PausedBatch, estimateRest, isPause } from './batch-pause';
@@ -30,7 +30,7 @@ import { RowFollower } from './follow-rows';
 import { RowOrder } from './row-order';
 import { StoredRows } from './stored-rows';
 import { type UndoReport, undoReport } from './undo-report';
-import { contextOfPending, lastFailureOf } from '../pending-steps';
+import { contextOfPending, lastFailureOf } from '../task/pending-steps';
 
 /** The result of one row. */
 export type RowResult = {

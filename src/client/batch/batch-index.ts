@@ -7,7 +7,7 @@ import { BATCH_MEMO } from '../../core/names';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { ownerOfRoot, teamNote } from '../../storage/owner-folder';
 import { toRecord } from '../../storage/record-list';
-import { unlessNotFound } from '../grpc-status';
+import { unlessNotFound } from '../connection/grpc-status';
 
 export const BATCH_INDEX_FOLDER = 'batches/index';
 

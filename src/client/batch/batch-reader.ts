@@ -22,7 +22,7 @@ import { usageOf } from '../../core/task/usage';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { type RangeHistory, readHistory } from '../../storage/range-history';
 import { StoredRange, readInputs, readRanges } from '../../storage/stored-range';
-import { isNotFound, unlessNotFound } from '../grpc-status';
+import { isNotFound, unlessNotFound } from '../connection/grpc-status';
 import { mapConcurrently } from '../map-concurrently';
 import { lastState } from './temporal-row-tasks';
 

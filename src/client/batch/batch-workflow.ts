@@ -9,7 +9,7 @@ import { ActivityFailure } from '@temporalio/common';
 import type { BatchInput, BatchProgress } from '../../core/batch';
 import { failureInfo } from '../../core/failure-info';
 import { BATCH_MEMO, BATCH_WORKFLOW } from '../../core/names';
-import { unlessNotFound } from '../grpc-status';
+import { unlessNotFound } from '../connection/grpc-status';
 import { fairnessOf } from '../../core/context/task-scope';
 import { traceMemo } from '../../core/telemetry/task-trace';
 import { callerSpan } from '../telemetry/caller-span';

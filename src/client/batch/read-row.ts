@@ -1,7 +1,7 @@
 import type { Client } from '@temporalio/client';
 import { batchRoot, parseRowId } from '../../core/batch';
 import type { ArtifactStore } from '../../storage/artifact-store';
-import { unlessNotFound } from '../grpc-status';
+import { unlessNotFound } from '../connection/grpc-status';
 import { BatchReader, type StoredRow } from './batch-reader';
 import { inputOfRun } from './batch-workflow';
 

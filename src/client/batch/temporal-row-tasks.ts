@@ -21,12 +21,12 @@ import type { Resume } from '../../core/resume';
 import { TaskProjection } from '../../core/task/projection';
 import type { TaskState } from '../../core/task/state';
 import type { ArtifactStore } from '../../storage/artifact-store';
-import { startFindable } from '../attention-attribute';
-import { executionStatus } from '../execution-status';
-import { unlessNotFound } from '../grpc-status';
+import { startFindable } from '../task/attention-attribute';
+import { executionStatus } from '../listing/execution-status';
+import { unlessNotFound } from '../connection/grpc-status';
 import { PRESENT_RUN, readFacts } from '../history/history-reader';
-import { resumeExecution } from '../resume';
-import { knownUsage } from '../task-cost';
+import { resumeExecution } from '../task/resume';
+import { knownUsage } from '../task/task-cost';
 import { fairnessOf } from '../../core/context/task-scope';
 
 const MEMO_GOAL_MAXIMUM_LENGTH = 200;

@@ -2,7 +2,7 @@
 import type { Client } from '@temporalio/client';
 import type { temporal } from '@temporalio/proto';
 import { taskQueue } from '../../core/names';
-import { unlessNotFound } from '../grpc-status';
+import { unlessNotFound } from '../connection/grpc-status';
 
 export interface Run {
   readonly id: string;

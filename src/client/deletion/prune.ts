@@ -9,7 +9,7 @@ import { OWNERS_FOLDER } from '../../storage/owner-folder';
 import { THREADS_FOLDER, Transcript, TurnRecords } from '../../storage/thread/thread-store';
 import { warnOfUnknown } from '../../storage/warn-of-options';
 import type { BatchClient } from '../batch/batch-index';
-import { orLostServer } from '../lost-server';
+import { orLostServer } from '../connection/lost-server';
 import { mapConcurrently } from '../map-concurrently';
 import { type Run, listRuns } from './catalog';
 import { holdsQueue, isHold } from './hold';

@@ -17,7 +17,7 @@ import { RecordStreamStore } from '../../storage/streams/record-stream-store';
 import { streamName } from '../../storage/streams/stream-name';
 import { STREAMS_FOLDER, type StreamStore } from '../../storage/streams/stream-store';
 import type { BatchClient } from '../batch/batch-index';
-import { unlessNotFound } from '../grpc-status';
+import { unlessNotFound } from '../connection/grpc-status';
 import { mapConcurrently } from '../map-concurrently';
 import { type Run, describeRun } from './catalog';
 import { takeHold } from './hold';

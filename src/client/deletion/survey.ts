@@ -14,7 +14,7 @@ import { isTurn } from '../../core/thread/turn-of-task';
 import { type OwnerNote, idFolder, ownerOfRoot, teamNote } from '../../storage/owner-folder';
 import { Transcript, transcriptFolder, turnFolder } from '../../storage/thread/thread-store';
 import { type BatchClient, BatchIndex } from '../batch/batch-index';
-import { unlessNotFound } from '../grpc-status';
+import { unlessNotFound } from '../connection/grpc-status';
 import { findRuns } from '../history/history-reader';
 import { mapConcurrently } from '../map-concurrently';
 import { readOtherInputs, readRows } from './batch-data';

@@ -10,8 +10,8 @@ import { type BatchClient, BatchIndex, type KnownBatch } from '../batch/batch-in
 import type { BatchOptions } from '../batch/batch-options';
 import { type FoundBatch, givenRanges } from '../batch/find-batch';
 import type { GivenRows } from '../batch/given-rows';
-import { unlessNotFound } from '../grpc-status';
-import { livePollers, parseIdentity } from '../queue';
+import { unlessNotFound } from '../connection/grpc-status';
+import { livePollers, parseIdentity } from '../deployment/queue';
 import { judgeBatches } from './judge-batches';
 import { readEvaluation } from './read-evaluation';
 

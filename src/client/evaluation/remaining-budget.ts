@@ -1,8 +1,8 @@
 import { type Budget, taskAccount } from '../../core/budget/budget';
-import { accountRows } from '../../core/budget/words';
+import { accountRows } from '../../core/budget/format';
 import { MICRO, type ModelUsage, totalOf } from '../../core/usage';
 import type { BatchClient } from '../batch/batch-index';
-import { TemporalBudgets } from '../budgets';
+import { TemporalBudgets } from '../budget/budgets';
 
 /** The shortest `wallTime` of a budget, in ms. */
 const WALL_TIME_MINIMUM = 1000;

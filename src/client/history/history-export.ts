@@ -9,7 +9,7 @@ import { CadreError } from '../../core/failures';
 import { EXPORT_FORMAT, type ExportHeader, ExportLines } from '../../core/log/export-format';
 import { HashChain } from '../../core/log/hash-chain';
 import { logProjection } from '../../core/log/logged-types';
-import { isNotFound } from '../grpc-status';
+import { isNotFound } from '../connection/grpc-status';
 import { type HistoryEvent, factsOf } from './history-decoder';
 import { findRuns, readRun } from './history-reader';
 import { SerializationContexts } from './serialization-contexts';

@@ -9,7 +9,7 @@ import type { temporal } from '@temporalio/proto';
 import { CadreError } from '../../core/failures';
 import type { HistoryFact } from '../../core/history-facts';
 import { orAborted } from '../../core/or-aborted';
-import { isNotFound } from '../grpc-status';
+import { isNotFound } from '../connection/grpc-status';
 import { type HistoryEvent, factsOf } from './history-decoder';
 import { SerializationContexts } from './serialization-contexts';
 

@@ -1,11 +1,11 @@
 import type { Client } from '@temporalio/client';
 import type { BreakerState } from '../../core/breaker/breaker';
 import { breakerId } from '../../core/names';
-import { SharedKnowledge } from '../shared-knowledge';
-import { agentOf } from '../temporal-replicas';
-import type { KnowledgeCheck } from '../knowledge-check';
-import { TemporalBreakers } from '../breakers';
-import { type LeaderReport, readLeader } from '../leader';
+import { SharedKnowledge } from '../knowledge/shared-knowledge';
+import { agentOf } from '../knowledge/temporal-replicas';
+import type { KnowledgeCheck } from '../knowledge/knowledge-check';
+import { TemporalBreakers } from '../breaker/breakers';
+import { type LeaderReport, readLeader } from '../election/leader';
 import { type WatchOptions, watchChanges } from '../watch';
 import { omitUndefined } from '../../core/omit-undefined';
 import {
@@ -20,7 +20,7 @@ import { type Part, resultBy, readPart } from './part';
 import { compareBy } from '../compare-by';
 import { type WorkersStatus, readWorkers } from './workers';
 import { progressOf } from '../../core/task/progress';
-import { idleWords } from '../../core/delegation/call-words';
+import { idleWords } from '../../core/delegation/call-format';
 
 /** Status of a cadre. Times are in ms since 1970. */
 export interface CadreStatus {

@@ -2,9 +2,9 @@ import type { Client, WorkflowExecutionInfo } from '@temporalio/client';
 import { BUDGET_WORKFLOW, NEEDS_ATTENTION, SAGA_WORKFLOW, TASK_WORKFLOW, taskQueue } from '../../core/names';
 import { TaskProjection } from '../../core/task/projection';
 import type { TaskState } from '../../core/task/state';
-import { MAY_NEED_ATTENTION, hasAttentionAttribute } from '../attention-attribute';
+import { MAY_NEED_ATTENTION, hasAttentionAttribute } from '../task/attention-attribute';
 import { PRESENT_RUN, readFacts } from '../history/history-reader';
-import { cached, listRunning } from '../list-running';
+import { cached, listRunning } from '../listing/list-running';
 import { resultBy } from './part';
 import { compareBy } from '../compare-by';
 

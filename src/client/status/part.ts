@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
 import { CadreError, isCadreError } from '../../core/failures';
-import { GRPC_STATUS, hasStatus } from '../grpc-status';
+import { GRPC_STATUS, hasStatus } from '../connection/grpc-status';
 
 /** A part of a status: its value, or the reason why it could not be read. */
 export type Part<Value> =

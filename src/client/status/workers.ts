@@ -1,7 +1,7 @@
 import type { Client } from '@temporalio/client';
 import { breakersQueue, candidatesQueue, leaderQueue, poolQueue, taskQueue } from '../../core/names';
-import { isServerless } from '../awake';
-import { describeQueue, workerOf } from '../queue';
+import { isServerless } from '../deployment/awake';
+import { describeQueue, workerOf } from '../deployment/queue';
 import { compareBy } from '../compare-by';
 
 export interface WorkersStatus {

@@ -16,8 +16,8 @@ import { StepInbox, saidIdRecord } from '../../storage/step-inbox';
 import { SaidTexts } from '../../storage/thread/said-texts';
 import { warnOfUnknown } from '../../storage/warn-of-options';
 import { type BatchSource, readRow } from '../batch/read-row';
-import { isNotFound } from '../grpc-status';
-import { type TaskDescription, describeTask } from '../task-description';
+import { isNotFound } from '../connection/grpc-status';
+import { type TaskDescription, describeTask } from '../task/task-description';
 
 /** Options of `task.say`. */
 export interface SayOptions {

@@ -2,7 +2,7 @@ import { isRecord } from '../../core/json';
 import { omitUndefined } from '../../core/omit-undefined';
 import { type StreamItem, splitMark } from '../../core/streams/entry';
 import { type AnswerContent, answerItems, resultItem } from '../../core/streams/items';
-import type { StepCall } from '../step-calls';
+import type { StepCall } from '../task/step-calls';
 
 interface RecordedTool {
   readonly output?: unknown;

@@ -11,7 +11,7 @@ import type { LoggedTaskEvent } from '../../core/task/projection';
 import { agentOf, mustComplete, planStep } from '../../core/task/state';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { load } from '../../storage/stored-values';
-import { type StepCall, readMarkedCalls } from '../step-calls';
+import { type StepCall, readMarkedCalls } from '../task/step-calls';
 import { lastAnswerText, recordedItems } from './recorded-items';
 import { type PartBody, StepOutput } from './step-output';
 

@@ -3,9 +3,9 @@ import { type Client, WithStartWorkflowOperation, WorkflowUpdateFailedError } fr
 import { failureInfo } from '../../core/failure-info';
 import { DEQUEUE_SIGNAL, ENQUEUE_UPDATE, THREAD_MEMO, THREAD_WORKFLOW, taskQueue } from '../../core/names';
 import { type QueuedTurn, type ThreadMemo, type ThreadStart, threadWorkflowId } from '../../core/thread/turn';
-import { GRPC_STATUS, hasStatus, isNotFound, unlessNotFound } from '../grpc-status';
-import { noAnswerError } from '../no-worker';
-import { refusedUpdate } from '../refused-update';
+import { GRPC_STATUS, hasStatus, isNotFound, unlessNotFound } from '../connection/grpc-status';
+import { noAnswerError } from '../deployment/no-worker';
+import { refusedUpdate } from '../task/refused-update';
 import { omitUndefined } from '../../core/omit-undefined';
 import { callerSpan } from '../telemetry/caller-span';
 

@@ -14,9 +14,9 @@ import type { ArtifactStore } from '../../storage/artifact-store';
 import { storeFiles } from '../../storage/files/store-file';
 import { Transcript, TurnRecords } from '../../storage/thread/thread-store';
 import { warnOfUnknown } from '../../storage/warn-of-options';
-import { reportLostServer } from '../lost-server';
+import { reportLostServer } from '../connection/lost-server';
 import { mapConcurrently } from '../map-concurrently';
-import type { TaskHandle } from '../task-handle';
+import type { TaskHandle } from '../task/task-handle';
 import { ThreadQueue } from './thread-queue';
 import { TurnHandle } from './turn-handle';
 

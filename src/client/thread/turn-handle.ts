@@ -7,10 +7,10 @@ import type { TurnOutcome } from '../../core/thread/records';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { load } from '../../storage/stored-values';
 import { TurnRecords } from '../../storage/thread/thread-store';
-import { unlessNotFound } from '../grpc-status';
-import { reportLostServer } from '../lost-server';
-import { TaskFailedError } from '../task-failed-error';
-import { TaskHandle } from '../task-handle';
+import { unlessNotFound } from '../connection/grpc-status';
+import { reportLostServer } from '../connection/lost-server';
+import { TaskFailedError } from '../task/task-failed-error';
+import { TaskHandle } from '../task/task-handle';
 import type { ThreadQueue } from './thread-queue';
 
 const POLL_MINIMUM = 10;

@@ -2,7 +2,7 @@ import type { LoggedTaskEvent } from '../../core/task/projection';
 import { type TimelineCall, buildTimeline } from '../../core/timeline/build-timeline';
 import type { TimelineSpan } from '../../core/timeline/span';
 import { mapConcurrently } from '../map-concurrently';
-import type { StepCall } from '../step-calls';
+import type { StepCall } from '../task/step-calls';
 import { agentOf, stepState } from '../../core/task/state';
 
 const STEPS_AT_ONCE = 8;

@@ -10,7 +10,7 @@ import { CadreError, inputInvalid } from '../failures';
 import { type FieldProblem, isRecord } from '../json';
 import { MICRO } from '../usage';
 import type { Limits, Shortfall } from './account';
-import { shortfallMessage } from './words';
+import { shortfallMessage } from './format';
 import { omitUndefined } from '../omit-undefined';
 import { type TaskScope, isTenant, readScope } from '../context/task-scope';
 

@@ -26,7 +26,7 @@ import {
   openWaits,
   sendCommand,
   waitWords,
-} from '../delegation/call-words';
+} from '../delegation/call-format';
 import { progressWords } from './progress';
 import { hasEnded } from '../delegation/call-tree';
 

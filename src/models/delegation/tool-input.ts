@@ -4,7 +4,7 @@ import type { AnyAgent } from '../../activities/define-agent';
 import { type JsonSchema, jsonSchemaOf } from '../../activities/json-schema';
 import { isRecord } from '../../core/json';
 import { aiSdk } from '../ai-sdk';
-import { checked } from '../model-tools';
+import { checked } from '../tools/model-tools';
 
 const REQUEST = { type: 'string', description: 'The request, with all facts that the agent needs' };
 

@@ -1,5 +1,5 @@
 /** Upper bounds for the input tokens of an image, by the rules that the providers publish. */
-import { baseModel } from '../base-model';
+import { baseModel } from '../providers/base-model';
 import type { ImageSize } from './image-header';
 
 /** Size that is assumed if the real one is unknown. It reaches the limit of every rule. */

@@ -6,10 +6,10 @@ import { CadreError } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';
 import { compatibleSdk } from '../ai-sdk';
 import { modelFailure } from '../model-failure';
-import { MODEL_OBJECTS, isModelObject } from '../model-object';
+import { MODEL_OBJECTS, isModelObject } from '../providers/model-object';
 import { priceOf, reserveFor, usageOf } from '../prices';
-import { providerFetch } from '../provider-fetch';
-import { type PROVIDERS, checkModelName, providerAccess } from '../providers';
+import { providerFetch } from '../providers/provider-fetch';
+import { type PROVIDERS, checkModelName, providerAccess } from '../providers/providers';
 import { guardedCalls, requestSignal } from './guarded-calls';
 import type { OpenCalls } from './open-calls';
 

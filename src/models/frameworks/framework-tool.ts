@@ -3,8 +3,8 @@ import type { RecordedToolOptions } from '../../activities/model-access/model-ac
 import { CadreError, isCadreError } from '../../core/failures';
 import { shownJson } from '../../core/json';
 import { warnOfUnknown } from '../../storage/warn-of-options';
-import { isInsideTool } from '../tool-questions';
-import type { ToolContext, ToolRun } from '../tool-run';
+import { isInsideTool } from '../tools/tool-questions';
+import type { ToolContext, ToolRun } from '../tools/tool-run';
 import type { OpenCalls } from './open-calls';
 
 const NAME = /^[\w.-]{1,64}$/;

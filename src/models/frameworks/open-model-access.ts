@@ -1,5 +1,5 @@
 import type { ContextModels, ModelScope } from '../../activities/model-access/attempt-models';
-import { ToolRun } from '../tool-run';
+import { ToolRun } from '../tools/tool-run';
 import { frameworkEmbeddingModel } from './framework-embedding-model';
 import { frameworkModel } from './framework-model';
 import { frameworkTool } from './framework-tool';

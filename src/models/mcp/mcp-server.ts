@@ -5,8 +5,8 @@ import { invalid } from '../../activities/agent-fields';
 import { durationMs, refuseUnknown } from '../../activities/policy-fields';
 import { isRecord } from '../../core/json';
 import { RESULT_BYTES } from '../cut-bytes';
-import { checkRights } from '../model-tools';
-import type { ToolRights } from '../tool-run';
+import { checkRights } from '../tools/model-tools';
+import type { ToolRights } from '../tools/tool-run';
 
 /**
  * Rights of an MCP tool. Claims of the server about its tools are ignored, and results are always untrusted

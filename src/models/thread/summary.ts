@@ -8,8 +8,8 @@ import { aiSdk } from '../ai-sdk';
 import { isOverflow } from '../context-overflow';
 import { type LoopSettings, converse } from '../conversation';
 import { transcript } from '../delegation/transcript';
-import { ToolRun } from '../tool-run';
-import { untrusted } from '../untrusted';
+import { ToolRun } from '../tools/tool-run';
+import { untrusted } from '../tools/untrusted';
 
 export interface EarlierTurns {
   readonly summary?: string | undefined;

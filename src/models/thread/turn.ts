@@ -21,8 +21,8 @@ import { withFileContents } from '../files/file-parts';
 import { withHandedFiles } from '../files/handed-files';
 import { buildPrompt, withOpening } from '../prompt';
 import { type PromptFunction, PromptFunctions } from '../prompt-functions';
-import type { ToolRights, ToolRun } from '../tool-run';
-import { untrusted } from '../untrusted';
+import type { ToolRights, ToolRun } from '../tools/tool-run';
+import { untrusted } from '../tools/untrusted';
 import { earlierMessages, partsOf } from './earlier-turns';
 import { type EarlierTurns, HISTORY_MAXIMUM_BYTES, sizeOf, summarise } from './summary';
 

@@ -14,7 +14,7 @@ import { warnOfUnknown } from '../../storage/warn-of-options';
 import { CadreError } from '../../core/failures';
 import { shownJson, utf8Bytes } from '../../core/json';
 import { decodeText } from '../../storage/text-file';
-import type { ModelTool } from '../model-tools';
+import type { ModelTool } from './model-tools';
 import {
   type ResolvedPath,
   checkOpened,

@@ -5,7 +5,7 @@ import { type PassageStatistics, conceptWeights, score, sumStatistics } from '..
 import type { Candidate } from '../threads/candidate';
 import type { Quote } from '../threads/find-differences';
 import type { ShardFindings } from '../threads/find-passages';
-import { untrusted } from '../../models/untrusted';
+import { untrusted } from '../../models/tools/untrusted';
 
 /** Text for a prompt, and the passages or quotes by their id. */
 export interface Shown<Thing> {

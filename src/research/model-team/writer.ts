@@ -6,7 +6,7 @@ import { defineAgent } from '../../activities/define-agent';
 import type { Quote } from '../threads/find-differences';
 import { generate } from '../../models/generate';
 import { modelPolicy } from '../../models/policy';
-import { untrusted } from '../../models/untrusted';
+import { untrusted } from '../../models/tools/untrusted';
 import { showQuotes } from './passages';
 import { weighedSchema, type Weighed } from './schemas';
 import { addDropped, type Dropped, describeDropped, NOTHING_DROPPED, supportedOf } from './support';

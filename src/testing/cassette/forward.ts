@@ -3,7 +3,7 @@
  * recording.
  */
 import type { IncomingHttpHeaders, ServerResponse } from 'node:http';
-import type { ProviderAccess } from '../../models/providers';
+import type { ProviderAccess } from '../../models/providers/providers';
 import { type RecordedReply, keptHeaders, replyBody } from './exchange';
 import { secretsOf, withoutSecrets } from './secrets';
 

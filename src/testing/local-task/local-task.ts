@@ -16,7 +16,7 @@ import type { FunctionCache } from '../../activities/run/function-cache';
 import { functionPlan } from '../../activities/run/function-plan';
 import { planOf } from '../../activities/tasks/define-task';
 import { taskNamed, tasksByName } from '../../activities/tasks/tasks-by-name';
-import { makeMessage } from '../../client/send-message';
+import { makeMessage } from '../../client/task/send-message';
 import { type Budget, readBudget } from '../../core/budget/budget';
 import { readScope } from '../../core/context/task-scope';
 import { CadreError, inputInvalid, isCadreError } from '../../core/failures';

@@ -1,5 +1,5 @@
 import type { LocalOutcome } from '../../activities/local-run/local-run';
-import { TaskFailedError } from '../../client/task-failed-error';
+import { TaskFailedError } from '../../client/task/task-failed-error';
 import { stepFailure, timeLimitReached } from '../../core/engine/ending';
 import { failureInfo } from '../../core/failure-info';
 import { CadreError } from '../../core/failures';

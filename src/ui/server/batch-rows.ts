@@ -10,7 +10,7 @@ import { CadreError } from '../../core/failures';
 import { totalOf } from '../../core/usage';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { readInputs } from '../../storage/stored-range';
-import { cellOf, fieldsOf, textOf } from '../../words/field-words';
+import { cellOf, fieldsOf, textOf } from '../../format/field';
 import type { RowPage, RowsRequest, TableRow } from '../api';
 import { type ScoreOf, readScores } from './row-scores';
 import { storedValue } from './stored-value';

@@ -1,5 +1,5 @@
-import { orLostServer } from '../../client/lost-server';
-import { TaskFailedError } from '../../client/task-failed-error';
+import { orLostServer } from '../../client/connection/lost-server';
+import { TaskFailedError } from '../../client/task/task-failed-error';
 import { fixFor, isCadreError } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';
 import { isRecord } from '../../core/json';

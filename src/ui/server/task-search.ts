@@ -1,5 +1,5 @@
 import type { CadreClient } from '../../client/cadre-client';
-import type { TaskSummary } from '../../client/list-tasks';
+import type { TaskSummary } from '../../client/task/list-tasks';
 import type { TaskPage } from '../api';
 
 /** Maximum number of tasks that a search reads. Running tasks come first, then those that ended last. */

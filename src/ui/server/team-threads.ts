@@ -1,7 +1,7 @@
 /** Reads the threads of a team. The page names a thread by its key, because its id may be any text. */
 import type { CadreClient } from '../../client/cadre-client';
-import { unlessNotFound } from '../../client/grpc-status';
-import { listed } from '../../client/listed';
+import { unlessNotFound } from '../../client/connection/grpc-status';
+import { listed } from '../../client/listing/listed';
 import { mapConcurrently } from '../../client/map-concurrently';
 import { ThreadQueue } from '../../client/thread/thread-queue';
 import { addCosts, totalCost } from '../../core/cost';
@@ -11,7 +11,7 @@ import { omitUndefined } from '../../core/omit-undefined';
 import { threadKey, threadWorkflowId } from '../../core/thread/turn';
 import { turnOfTask } from '../../core/thread/turn-of-task';
 import { Transcript, TurnRecords } from '../../storage/thread/thread-store';
-import { cellOf } from '../../words/field-words';
+import { cellOf } from '../../format/field';
 import type { ThreadChat, ThreadName, ThreadPage, ThreadSummary } from '../api';
 
 /** Maximum number of workflow runs that the list reads. A thread has up to one run per turn. */

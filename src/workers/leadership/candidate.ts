@@ -14,7 +14,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { Context, type Info, heartbeat } from '@temporalio/activity';
 import { type Client, isGrpcServiceError } from '@temporalio/client';
 import { type NativeConnection, Worker } from '@temporalio/worker';
-import { GRPC_STATUS } from '../../client/grpc-status';
+import { GRPC_STATUS } from '../../client/connection/grpc-status';
 import {
   type Announcement,
   type HigherTerm,

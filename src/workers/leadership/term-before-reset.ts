@@ -1,5 +1,5 @@
 import type { Client } from '@temporalio/client';
-import { isNotFound } from '../../client/grpc-status';
+import { isNotFound } from '../../client/connection/grpc-status';
 import { readFacts, readRun } from '../../client/history/history-reader';
 import { ElectionProjection } from '../../core/election/projection';
 

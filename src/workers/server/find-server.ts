@@ -2,7 +2,7 @@ import { rmSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { type ResolvedConnection, connect } from '../../client/connection';
+import { type ResolvedConnection, connect } from '../../client/connection/connection';
 import { isCadreError } from '../../core/failures';
 import { type EmbeddedServer, startEmbeddedServer } from './embedded-server';
 import { withFileLock } from './file-lock';

@@ -2,7 +2,7 @@
 import { log } from '@temporalio/activity';
 import { checkedInput } from '../../activities/agent-activity';
 import type { AnyAgent } from '../../activities/define-agent';
-import { unlessNotFound } from '../../client/grpc-status';
+import { unlessNotFound } from '../../client/connection/grpc-status';
 import type { Spent } from '../../core/budget/account';
 import { type Budget, limitsOf, taskAccount } from '../../core/budget/budget';
 import { scopeOf } from '../../core/context/task-scope';

@@ -1,7 +1,7 @@
 /** Adds an ended turn to the transcript. The history of its task decides the outcome. */
-import { unlessNotFound } from '../../client/grpc-status';
-import { knownUsage } from '../../client/task-cost';
-import { describeTask } from '../../client/task-description';
+import { unlessNotFound } from '../../client/connection/grpc-status';
+import { knownUsage } from '../../client/task/task-cost';
+import { describeTask } from '../../client/task/task-description';
 import { usageByAgent } from '../../core/cost';
 import { CadreError } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';

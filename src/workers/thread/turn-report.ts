@@ -1,5 +1,5 @@
 /** Describes an ended turn for people and for the models of later turns. */
-import { readStepCalls } from '../../client/step-calls';
+import { readStepCalls } from '../../client/task/step-calls';
 import { mapConcurrently } from '../../client/map-concurrently';
 import { idempotencyKey } from '../../core/envelope';
 import type { FailureInfo } from '../../core/failures';
@@ -22,7 +22,7 @@ import { ANSWER_STEP } from '../../core/thread/turn';
 import { userMessage } from '../../core/thread/user-message';
 import { RESULT_BYTES, truncateBytes } from '../../models/cut-bytes';
 import { earlierParts } from '../../models/thread/earlier-parts';
-import { untrusted } from '../../models/untrusted';
+import { untrusted } from '../../models/tools/untrusted';
 import { load } from '../../storage/stored-values';
 import type { SaidInTurn } from '../../storage/thread/said-texts';
 import type { TurnRecords } from '../../storage/thread/thread-store';

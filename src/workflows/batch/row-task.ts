@@ -19,9 +19,9 @@ import { failureInfo } from '../../core/failure-info';
 import { CadreError } from '../../core/failures';
 import { NEEDS_SLOT_MEMO, WAITS_MEMO } from '../../core/names';
 import { type RowAddress, mustComplete } from '../../core/task/state';
-import type { HumanInput } from '../human-input';
+import type { HumanInput } from '../task/human-input';
 import { batchStoppedSignal, rowChangedSignal, slotGrantedSignal } from '../messages';
-import type { TaskRecord } from '../task-record';
+import type { TaskRecord } from '../task/task-record';
 
 export class RowTask {
   /** Number of waits for a person that had ended when the row last got a slot. */

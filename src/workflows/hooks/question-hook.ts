@@ -3,7 +3,7 @@ import type { QuestionCall } from '../../core/hooks/hook-request';
 import { type Question, openQuestions } from '../../core/task/details';
 import { type TaskState, actorOf, planStep, resolutionsOf, undoStep } from '../../core/task/state';
 import { approvalSubject } from '../../core/task/step-inputs';
-import type { TaskRecord } from '../task-record';
+import type { TaskRecord } from '../task/task-record';
 import { hasHook, startHook } from './start-hook';
 
 /** Starts `onQuestion` once for each wait for a person. */

@@ -11,7 +11,7 @@ import { failureInfo } from '../../core/failure-info';
 import { PASS_ACTIVITY } from '../../core/names';
 import type { AgentStep } from '../../core/task/plan';
 import { inOrder } from '../local-order';
-import type { TaskRecord } from '../task-record';
+import type { TaskRecord } from '../task/task-record';
 
 type Activities = { [PASS_ACTIVITY](request: PassRequest): Promise<PassOutcome> };
 

@@ -3,8 +3,8 @@ import { CancellationScope, condition, sleep } from '@temporalio/workflow';
 import { backoff } from '../../core/backoff';
 import { callTimerEvents, isWaiting, recheckTimer, waitTimer } from '../../core/delegation/waits';
 import type { Step } from '../../core/task/plan';
-import type { TaskRecord } from '../task-record';
-import { isDraining } from '../draining';
+import type { TaskRecord } from '../task/task-record';
+import { isDraining } from '../task/draining';
 
 /** First and longest time in ms between two checks whether the code has been rolled back. */
 const RECHECK_INTERVALS = [5000, 60 * 60 * 1000] as const;

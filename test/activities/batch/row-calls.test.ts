@@ -8,7 +8,7 @@ import { type AnyAgent, defineAgent } from '../../../src/activities/define-agent
 import { FunctionCache } from '../../../src/activities/run/function-cache';
 import { defineTask } from '../../../src/activities/tasks/define-task';
 import { step } from '../../../src/activities/tasks/step';
-import { callStoreOfRow, readStepCalls } from '../../../src/client/step-calls';
+import { callStoreOfRow, readStepCalls } from '../../../src/client/task/step-calls';
 import type { Replicas } from '../../../src/core/agent/replicas';
 import { type BatchInput, type RangeOutcome, batchRoot } from '../../../src/core/batch';
 import { RowState } from '../../../src/core/batch/row-state';

@@ -1,6 +1,6 @@
 /**
  * Simulation of a team's agents in one process, with their own clock and a network that delays, duplicates,
- * reorders and rejects messages. Each agent has the same loop as `src/workflows/agent-run.ts`, with the real
+ * reorders and rejects messages. Each agent has the same loop as `src/workflows/knowledge/agent-run.ts`, with the real
  * state and outbox.
  */
 import type { Gossip, Remember } from '../../../src/core/agent/agent-messages';

@@ -13,7 +13,7 @@ import {
   wouldFitAlone,
 } from '../../../src/core/budget/account';
 import { accountStart, readExchange } from '../../../src/core/budget/start';
-import { accountDetails, accountRows, shortfallFix, shortfallMessage } from '../../../src/core/budget/words';
+import { accountDetails, accountRows, shortfallFix, shortfallMessage } from '../../../src/core/budget/format';
 
 const T = Date.UTC(2026, 0, 31, 12);
 const HOUR = 60 * 60 * 1000;

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { CadreClient } from '../../../src/client/cadre-client';
-import { connect } from '../../../src/client/connection';
+import { connect } from '../../../src/client/connection/connection';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import type { ControllerOptions } from '../../../src/workers/server/settings';
 import type { Cli, CliProcess } from '../../support/cli';

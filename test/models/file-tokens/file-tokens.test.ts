@@ -8,7 +8,7 @@ import { imageHeader } from '../../../src/models/file-tokens/image-header';
 import { imageTokens } from '../../../src/models/file-tokens/image-tokens';
 import { pdfSize } from '../../../src/models/file-tokens/pdf-size';
 import { modelAgent } from '../../../src/models/model-agent';
-import { openModel } from '../../../src/models/providers';
+import { openModel } from '../../../src/models/providers/providers';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { recordsIn } from '../mcp/records-in';

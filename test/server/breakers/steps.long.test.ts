@@ -10,7 +10,7 @@ import { NativeConnection } from '@temporalio/worker';
 import type { AgentContext } from '../../../src/activities/agent-context';
 import type { AnyAgent, Undo } from '../../../src/activities/define-agent';
 import { CadreClient } from '../../../src/client/cadre-client';
-import type { TaskHandle } from '../../../src/client/task-handle';
+import type { TaskHandle } from '../../../src/client/task/task-handle';
 import { sagaTimeline } from '../../../src/core/task/saga-timeline';
 import type { TaskEventType } from '../../../src/core/task/event';
 import type { LoggedTaskEvent } from '../../../src/core/task/projection';

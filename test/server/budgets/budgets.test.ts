@@ -3,8 +3,8 @@
 import { randomUUID } from 'node:crypto';
 import { NativeConnection } from '@temporalio/worker';
 import type { AgentContext } from '../../../src/activities/agent-context';
-import { TemporalBudgets } from '../../../src/client/budgets';
-import type { TaskHandle } from '../../../src/client/task-handle';
+import { TemporalBudgets } from '../../../src/client/budget/budgets';
+import type { TaskHandle } from '../../../src/client/task/task-handle';
 import type { Spent } from '../../../src/core/budget/account';
 import { type Budget, agentAccount, taskAccount } from '../../../src/core/budget/budget';
 import { budgetId } from '../../../src/core/names';

@@ -2,8 +2,8 @@
 import { randomUUID } from 'node:crypto';
 import type { AgentContext } from '../../../src/activities/agent-context';
 import { CadreClient } from '../../../src/client/cadre-client';
-import type { LeaderReport } from '../../../src/client/leader';
-import type { TaskHandle } from '../../../src/client/task-handle';
+import type { LeaderReport } from '../../../src/client/election/leader';
+import type { TaskHandle } from '../../../src/client/task/task-handle';
 import { electionId } from '../../../src/core/names';
 import { CadreWorker } from '../../../src/workers/cadre-worker';
 import { agent, step } from '../../support/agents';

@@ -6,7 +6,7 @@ import { Client } from '@temporalio/client';
 import { z } from 'zod';
 import { defineAgent, defineTask, modelAgent } from '../../../src';
 import { CadreClient } from '../../../src/client/cadre-client';
-import type { TaskHandle } from '../../../src/client/task-handle';
+import type { TaskHandle } from '../../../src/client/task/task-handle';
 import { until } from '../../support/cli';
 import { Gates } from '../../support/gates';
 import { longTest } from '../../support/long';

@@ -1,8 +1,8 @@
 // A project whose configuration changes the workflow bundle, run by the command line and as a built function.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { connect } from '../../../src/client/connection';
-import { deployFunction } from '../../../src/client/functions';
+import { connect } from '../../../src/client/connection/connection';
+import { deployFunction } from '../../../src/client/deployment/functions';
 import { LambdaEmulator } from '../../../src/testing';
 import { Cli } from '../../support/cli';
 import { type DevServer, startDevServer } from '../../support/dev-server';

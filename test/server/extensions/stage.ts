@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { NativeConnection } from '@temporalio/worker';
 import { CadreClient } from '../../../src/client/cadre-client';
-import { connect } from '../../../src/client/connection';
+import { connect } from '../../../src/client/connection/connection';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { MemoryLedger } from '../../../src/storage/memory-ledger';
 import type { TemporalExtensions } from '../../../src/storage/temporal-extensions';

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
 import { type RunContext, defineAgent, defineTask, modelAgent } from '../../../src';
 import type { AnyAgent } from '../../../src/activities/define-agent';
-import type { ToolContext } from '../../../src/models/tool-run';
+import type { ToolContext } from '../../../src/models/tools/tool-run';
 import { type CrashTestOptions, crashTest } from '../../../src/testing/crash-test/crash-test';
 import { ScriptedModel } from '../../../src/testing/scripted-model';
 import { Bank, TRIP, common, configOf, confirm, payAgent } from './trip';

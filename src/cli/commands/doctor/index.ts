@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { checkSchedules } from './schedules';
-import { type CommonFlags, withCommonOptions } from '../../connection-options';
+import { type CommonFlags, withCommonOptions } from '../../options/connection-options';
 import type { Execute } from '../../execute';
 import { EXIT } from '../../exit';
 import { openKeyring } from '../../../storage/encryption/keyring';
@@ -14,7 +14,7 @@ import { checkAgentModels, checkModel, checkPrices } from './model';
 import { checkNativeConnection } from './native-connection';
 import { checkCadre, checkServer } from './server';
 import { checkArtifacts, checkLedger, checkStreams } from './storage';
-import { withConnectionPlugins } from '../../../client/connection';
+import { withConnectionPlugins } from '../../../client/connection/connection';
 import { extendClient } from '../../../client/extensions/extend-client';
 
 export function doctorCommand(program: Command, execute: Execute): void {

@@ -1,10 +1,10 @@
 /** Checks of `cadre doctor` on the model and its price. */
 import { FAILURES } from '../../../core/failures';
-import type { Prices } from '../../../models/price-file';
+import type { Prices } from '../../../models/cost/price-file';
 import { loadPrices, priceOf, usageOf } from '../../../models/prices';
-import { chosenModel, modelConfigError, requireModel } from '../../../models/providers';
+import { chosenModel, modelConfigError, requireModel } from '../../../models/providers/providers';
 import { duration } from '../../output';
-import { usageWords } from '../../../words/usage-words';
+import { usageWords } from '../../../format/usage';
 import { type Finding, attempt, ok } from './finding';
 import type { AnyAgent } from '../../../activities/define-agent';
 import { modelOf } from '../../../models/agent-model';
@@ -23,7 +23,7 @@ export function checkPrices(add: (finding: Finding) => void): Prices {
 export async function checkModel(prices: Prices | undefined, add: (finding: Finding) => void): Promise<void> {
   const name = chosenModel();
   if (name === undefined) return;
-  const { tryAbility, tryModel } = await import('../../../models/try-model.js');
+  const { tryAbility, tryModel } = await import('../../../models/providers/try-model.js');
   const { milliseconds, tokens } = await tryModel(name);
   const price = priceOf(name, prices ?? { models: {} });
   const words = usageWords([usageOf(name, tokens, price)]);

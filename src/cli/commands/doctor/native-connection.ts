@@ -1,5 +1,5 @@
 import { NativeConnection } from '@temporalio/worker';
-import type { ResolvedConnection } from '../../../client/connection';
+import type { ResolvedConnection } from '../../../client/connection/connection';
 import { type Finding, ok } from './finding';
 
 /** Connects as a worker does. Workers use the system's certificates, while clients use those of Node.js. */

@@ -1,21 +1,26 @@
 /** Checks of `cadre doctor` on the Temporal server and the workers. */
 import type { Client } from '@temporalio/client';
-import { isServerless } from '../../../client/awake';
-import { currentCommand, TASKS_SHOWN, type VersionReport, readVersions } from '../../../client/versions';
-import { hasAttentionAttribute } from '../../../client/attention-attribute';
-import { type ResolvedConnection, connect } from '../../../client/connection';
-import { GRPC_STATUS, hasStatus } from '../../../client/grpc-status';
+import { isServerless } from '../../../client/deployment/awake';
+import {
+  currentCommand,
+  TASKS_SHOWN,
+  type VersionReport,
+  readVersions,
+} from '../../../client/deployment/versions';
+import { hasAttentionAttribute } from '../../../client/task/attention-attribute';
+import { type ResolvedConnection, connect } from '../../../client/connection/connection';
+import { GRPC_STATUS, hasStatus } from '../../../client/connection/grpc-status';
 import { CadreError } from '../../../core/failures';
-import { type LeaderReport, readLeader } from '../../../client/leader';
+import { type LeaderReport, readLeader } from '../../../client/election/leader';
 import { heartbeatsPerMonth } from '../../../core/election/election';
 import { NEEDS_ATTENTION_ATTRIBUTE, agentQueue, taskQueue } from '../../../core/names';
 import { openLedger } from '../../../storage/open-ledger';
 import { buildId } from '../../../workers/build-id';
 import type { LoadedConfig } from '../../../workers/config';
 import { checkLedgerReach } from '../../../workers/local-ledger';
-import { describeQueue, livePollers, parseIdentity } from '../../../client/queue';
-import { electionPrice, isCloud } from '../../../client/cloud';
-import { decidersText } from '../../status-words';
+import { describeQueue, livePollers, parseIdentity } from '../../../client/deployment/queue';
+import { electionPrice, isCloud } from '../../../client/connection/cloud';
+import { decidersText } from '../../status-format';
 import { type Finding, attempt, ok } from './finding';
 
 export async function checkServer(at: ResolvedConnection, add: (finding: Finding) => void): Promise<Client> {

@@ -3,11 +3,11 @@ import type { AnyAgent } from '../../../activities/define-agent';
 import { loadSagaFile } from '../../../client/saga/saga-file';
 import { type Step, stepNeeds } from '../../../core/task/plan';
 import { type SagaInput, sagaPlan } from '../../../core/task/saga-input';
-import { type CommonFlags, withCommonOptions } from '../../connection-options';
+import { type CommonFlags, withCommonOptions } from '../../options/connection-options';
 import type { Execute } from '../../execute';
 import { EXIT } from '../../exit';
 import { type Output, limit } from '../../output';
-import { inputTypes, problemsFor, writeProblems, writeWarnings } from '../../saga-source';
+import { inputTypes, problemsFor, writeProblems, writeWarnings } from '../../saga/saga-source';
 import { configOf } from '../../session';
 import { omitUndefined } from '../../../core/omit-undefined';
 

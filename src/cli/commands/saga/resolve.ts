@@ -1,7 +1,7 @@
 import { Argument, type Command } from 'commander';
 import { CadreError } from '../../../core/failures';
 import { RESOLUTIONS, type Resolution } from '../../../core/task/compensation-stack';
-import { type CommonFlags, withCommonOptions } from '../../connection-options';
+import { type CommonFlags, withCommonOptions } from '../../options/connection-options';
 import type { Execute } from '../../execute';
 import { EXIT } from '../../exit';
 import type { Output } from '../../output';

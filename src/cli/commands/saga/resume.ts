@@ -1,17 +1,17 @@
 import type { Command } from 'commander';
-import { TaskFailedError } from '../../../client/task-failed-error';
-import type { TaskHandle } from '../../../client/task-handle';
+import { TaskFailedError } from '../../../client/task/task-failed-error';
+import type { TaskHandle } from '../../../client/task/task-handle';
 import type { FailureType } from '../../../core/failures';
 import { safeToResumeAt } from '../../../core/task/saga-resume';
-import { type CommonFlags, withCommonOptions } from '../../connection-options';
+import { type CommonFlags, withCommonOptions } from '../../options/connection-options';
 import type { Execute } from '../../execute';
 import { EXIT } from '../../exit';
-import { follow, withTeam, writeTask } from '../../follow';
+import { follow, withTeam, writeTask } from '../../task/follow';
 import { webUiLink } from '../../links';
 import { type Output, duration } from '../../output';
 import { reportError } from '../../report-error';
 import type { Session } from '../../session';
-import { undoneWords } from '../../undone';
+import { undoneWords } from '../../saga/undone';
 
 interface ResumeFlags extends CommonFlags {
   readonly detach?: boolean;

@@ -1,22 +1,22 @@
 import type { Command } from 'commander';
-import { TaskFailedError } from '../../../client/task-failed-error';
-import type { TaskHandle } from '../../../client/task-handle';
+import { TaskFailedError } from '../../../client/task/task-failed-error';
+import type { TaskHandle } from '../../../client/task/task-handle';
 import type { StartOptions } from '../../../client/cadre-client';
 import type { SagaInput } from '../../../core/task/saga-input';
-import { type CommonFlags, withCommonOptions } from '../../connection-options';
+import { type CommonFlags, withCommonOptions } from '../../options/connection-options';
 import type { Execute } from '../../execute';
 import { EXIT } from '../../exit';
-import { follow, withTeam, writeTask } from '../../follow';
+import { follow, withTeam, writeTask } from '../../task/follow';
 import { webUiLink } from '../../links';
 import { type Output, duration } from '../../output';
 import { reportError } from '../../report-error';
-import { resumeWords } from '../../resume-words';
-import { knownAgents, readSaga } from '../../saga-source';
+import { resumeWords } from '../../task/resume-format';
+import { knownAgents, readSaga } from '../../saga/saga-source';
 import type { Session } from '../../session';
-import { undoneWords } from '../../undone';
-import { BUDGET_FLAG, BUDGET_HELP } from '../../budget-flag';
-import { type StartFlags, startOptions } from '../../start-options';
-import { CONTEXT_OPTION, TENANT_OPTION } from '../../scope-flags';
+import { undoneWords } from '../../saga/undone';
+import { BUDGET_FLAG, BUDGET_HELP } from '../../options/budget-flag';
+import { type StartFlags, startOptions } from '../../task/start-options';
+import { CONTEXT_OPTION, TENANT_OPTION } from '../../options/scope-flags';
 
 interface RunFlags extends CommonFlags, StartFlags {
   readonly follow?: boolean;

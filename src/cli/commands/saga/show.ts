@@ -1,21 +1,21 @@
 import type { Command } from 'commander';
-import type { PendingStep, TaskDescription } from '../../../client/task-description';
+import type { PendingStep, TaskDescription } from '../../../client/task/task-description';
 import { oneLine } from '../../../core/one-line';
 import { type TimelineEntry, sagaTimeline } from '../../../core/task/saga-timeline';
 import { statusWords } from '../../../core/task/details';
 import { type TaskState, isOpen, planStep, stepState } from '../../../core/task/state';
 import type { LoggedTaskEvent } from '../../../core/task/projection';
-import { type CommonFlags, withCommonOptions } from '../../connection-options';
+import { type CommonFlags, withCommonOptions } from '../../options/connection-options';
 import type { Execute } from '../../execute';
 import { EXIT } from '../../exit';
 import { webUiLink } from '../../links';
 import { type Output, duration, limit, stamp } from '../../output';
-import { writeQuestions } from '../../questions';
-import { writeResume } from '../../resume-words';
+import { writeQuestions } from '../../task/questions';
+import { writeResume } from '../../task/resume-format';
 import { openSession } from '../../session';
 import { omitUndefined } from '../../../core/omit-undefined';
-import { callStateWords } from '../../../core/delegation/call-words';
-import { writeMessages } from '../../call-lines';
+import { callStateWords } from '../../../core/delegation/call-format';
+import { writeMessages } from '../../task/call-lines';
 
 const CELL_MAXIMUM_LENGTH = 60;
 const HEADINGS = ['STATE', 'ATTEMPTS', 'TIME', 'KEY'];

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import type { SweepReport } from '../../../client/resume';
-import { type CommonFlags, withCommonOptions } from '../../connection-options';
+import type { SweepReport } from '../../../client/task/resume';
+import { type CommonFlags, withCommonOptions } from '../../options/connection-options';
 import type { Execute } from '../../execute';
 import { EXIT } from '../../exit';
 import type { Output } from '../../output';

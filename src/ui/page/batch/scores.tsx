@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { totalOf } from '../../../core/usage';
-import { duration } from '../../../words/units';
-import { dollars } from '../../../words/usage-words';
+import { duration } from '../../../format/units';
+import { dollars } from '../../../format/usage';
 import type { EvaluationSummary } from '../../api';
 import { taskPath } from '../data/route';
 import { Link } from '../parts/link';

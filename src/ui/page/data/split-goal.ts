@@ -1,5 +1,5 @@
 import { isRecord } from '../../../core/json';
-import type { Field } from '../../../words/field-words';
+import type { Field } from '../../../format/field';
 import type { TaskForm } from '../../api';
 
 export interface Title {

@@ -1,11 +1,11 @@
 /** Everything that the page knows about a task. Its state at any event is computed here, without the server. */
-import type { StreamedText } from '../../../client/task-stream';
-import type { PendingStep } from '../../../client/task-description';
+import type { StreamedText } from '../../../client/streams/task-stream';
+import type { PendingStep } from '../../../client/task/task-description';
 import { TaskFold } from '../../../core/task/fold';
 import type { LoggedTaskEvent } from '../../../core/task/projection';
 import { INITIAL_TASK_STATE, type TaskState } from '../../../core/task/state';
-import { eventSentence } from '../../../words/event-sentences';
-import { whoOf } from '../../../words/event-words';
+import { eventSentence } from '../../../format/event-sentences';
+import { whoOf } from '../../../format/event';
 import type { FeedItem } from '../../api';
 import { PageError, feed } from './call';
 

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { countOf } from '../../../core/count-of';
 import type { PromptPart } from '../../../core/prompt-log/prompt-message';
-import { fileWords } from '../../../words/timeline-words';
+import { fileWords } from '../../../format/timeline';
 import { call } from '../data/call';
 import { usePolled } from '../data/use-polled';
 import { Failure } from './failure';

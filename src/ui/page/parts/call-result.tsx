@@ -1,6 +1,6 @@
 /** The result of a recorded call: what a model answered and which tools it asked for, or what a tool returned. */
 import type { JSX } from 'preact';
-import type { StepCall } from '../../../client/step-calls';
+import type { StepCall } from '../../../client/task/step-calls';
 import { isRecord } from '../../../core/json';
 import { jsonOrText } from '../data/schema-fields';
 import { Value } from './value';

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import type { ForkPreview } from '../../../client/fork';
+import type { ForkPreview } from '../../../client/task/fork';
 import { countOf } from '../../../core/count-of';
 
 const NAMES_SHOWN = 20;

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { rowTaskId } from '../../../core/batch';
-import { halfDoneWords, needsUndo } from '../../../words/rows-words';
+import { halfDoneWords, needsUndo } from '../../../format/rows';
 import { call } from '../data/call';
 import { taskPath } from '../data/route';
 import { usePolled } from '../data/use-polled';

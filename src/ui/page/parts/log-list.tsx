@@ -2,8 +2,8 @@
 import type { JSX, RefObject } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { LoggedTaskEvent } from '../../../core/task/projection';
-import { duration } from '../../../words/units';
-import { addsCall, whoOf } from '../../../words/event-words';
+import { duration } from '../../../format/units';
+import { addsCall, whoOf } from '../../../format/event';
 
 const ROW_HEIGHT = 30;
 /** Rows above and below the visible ones, so that fast scrolling shows no gaps. */

@@ -4,7 +4,7 @@ import { fixFor } from '../../../core/failures';
 import { type TaskState, resultOf } from '../../../core/task/state';
 import { usageRows } from '../../../core/task/usage';
 import { addRows, totalCost } from '../../../core/cost';
-import { dollars } from '../../../words/usage-words';
+import { dollars } from '../../../format/usage';
 import type { TaskModel } from '../data/task-model';
 import { Failure } from './failure';
 import { Saying, sourceOfTask } from './step-panel';

@@ -1,7 +1,7 @@
 /** Everything about one step: what its agent says, its output, its calls, its attempts and its decisions. */
 import type { JSX } from 'preact';
-import type { StepCall } from '../../../client/step-calls';
-import type { PendingStep } from '../../../client/task-description';
+import type { StepCall } from '../../../client/task/step-calls';
+import type { PendingStep } from '../../../client/task/task-description';
 import type { Decision } from '../../../core/decision';
 import { fixFor } from '../../../core/failures';
 import { isRecord } from '../../../core/json';
@@ -10,7 +10,7 @@ import type { AgentStep, Step } from '../../../core/task/plan';
 import { type TaskState, actorOf, planStep, stepState } from '../../../core/task/state';
 import { usageRows } from '../../../core/task/usage';
 import { addUsage } from '../../../core/usage';
-import { usageWords } from '../../../words/usage-words';
+import { usageWords } from '../../../format/usage';
 import { call } from '../data/call';
 import type { TaskModel } from '../data/task-model';
 import { usePolled } from '../data/use-polled';
@@ -27,7 +27,7 @@ import { SayForm } from './say-form';
 import { useState } from 'preact/hooks';
 import { causingStep } from '../../../core/source/causing-step';
 import { lastSource } from '../../../core/source/error-source';
-import { duration } from '../../../words/units';
+import { duration } from '../../../format/units';
 import { CallMessages } from './call-messages';
 
 interface StepPanelProps {

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import type { ArtifactReference, Stored } from '../../../core/stored';
-import { size } from '../../../words/units';
+import { size } from '../../../format/units';
 import { call } from '../data/call';
 import { usePolled } from '../data/use-polled';
 import { Failure } from './failure';

@@ -1,9 +1,9 @@
 import type { JSX } from 'preact';
-import type { TaskSummary } from '../../../client/list-tasks';
+import type { TaskSummary } from '../../../client/task/list-tasks';
 import { totalOf } from '../../../core/usage';
-import { rowsWords } from '../../../words/rows-words';
-import { duration } from '../../../words/units';
-import { dollars } from '../../../words/usage-words';
+import { rowsWords } from '../../../format/rows';
+import { duration } from '../../../format/units';
+import { dollars } from '../../../format/usage';
 import { taskPath } from '../data/route';
 import { GoalTitle } from './task-title';
 import { Link } from './link';

@@ -4,7 +4,7 @@ import { useContext, useMemo } from 'preact/hooks';
 import { parseRowId } from '../../../core/batch';
 import { isRecord } from '../../../core/json';
 import type { TaskGoal } from '../../../core/task/goal';
-import { type Field, fieldsOf } from '../../../words/field-words';
+import { type Field, fieldsOf } from '../../../format/field';
 import { call } from '../data/call';
 import { splitGoal } from '../data/split-goal';
 import { Team } from '../data/team';

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import type { LoggedTaskEvent } from '../../../core/task/projection';
-import { duration } from '../../../words/units';
+import { duration } from '../../../format/units';
 
 interface TimeBarProps {
   readonly events: readonly LoggedTaskEvent[];

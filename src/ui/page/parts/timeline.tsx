@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { truncate } from '../../../core/one-line';
 import { type TimelineSpan, flatSpans } from '../../../core/timeline/span';
-import { spanCost, spanDuration, spanLength, spanName, spanOutcome } from '../../../words/timeline-words';
+import { spanCost, spanDuration, spanLength, spanName, spanOutcome } from '../../../format/timeline';
 import { call } from '../data/call';
 import type { TaskModel } from '../data/task-model';
 import { useNow } from '../data/use-now';

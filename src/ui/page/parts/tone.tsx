@@ -1,8 +1,8 @@
 /** The look of a state: a colour and a sign, so that nobody needs to tell colours apart. */
 import type { JSX } from 'preact';
-import type { TaskSummary } from '../../../client/list-tasks';
+import type { TaskSummary } from '../../../client/task/list-tasks';
 import { type StepState, type TaskPhase, type TaskState, planStep } from '../../../core/task/state';
-import { callStateWords, idleWords } from '../../../core/delegation/call-words';
+import { callStateWords, idleWords } from '../../../core/delegation/call-format';
 import { callStep } from '../../../core/delegation/call-tree';
 import { localTime } from '../data/local-time';
 

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import type { LoggedTaskEvent } from '../../../core/task/projection';
 import { type TimelineEntry, sagaTimeline } from '../../../core/task/saga-timeline';
 import { countOf } from '../../../core/count-of';
-import { duration } from '../../../words/units';
+import { duration } from '../../../format/units';
 import { Badge, type Tone } from './tone';
 
 const LOOKS = {

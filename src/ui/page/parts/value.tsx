@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { isStoredFile } from '../../../core/files/stored-file';
 import { isDeeperThan } from '../../../core/json';
-import { size } from '../../../words/units';
+import { size } from '../../../format/units';
 import { exactText, visibleText } from '../data/visible-text';
 import { Markdown } from './markdown';
 

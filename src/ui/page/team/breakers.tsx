@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
-import type { BreakerStatus } from '../../../client/breakers';
+import type { BreakerStatus } from '../../../client/breaker/breakers';
 import type { BreakerCommandKind } from '../../../core/breaker/report';
-import { NEXT, probeWords, stateWord, whyLine } from '../../../words/breaker-words';
+import { NEXT, probeWords, stateWord, whyLine } from '../../../format/breaker';
 import { call } from '../data/call';
 import { usePolled } from '../data/use-polled';
 import { Action } from '../parts/action';

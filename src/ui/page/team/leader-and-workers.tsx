@@ -2,7 +2,7 @@ import type { ComponentChildren, JSX } from 'preact';
 import type { Part } from '../../../client/status/part';
 import { termEndWords } from '../../../core/election/details';
 import type { PastTerm } from '../../../core/election/election';
-import { duration } from '../../../words/units';
+import { duration } from '../../../format/units';
 import { call } from '../data/call';
 import { usePolled } from '../data/use-polled';
 import { Commands } from '../parts/commands';

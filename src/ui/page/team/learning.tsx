@@ -1,8 +1,8 @@
 /** The knowledge that agents share. */
 import type { JSX } from 'preact';
-import type { CrdtStatus, Written } from '../../../client/knowledge-status';
+import type { CrdtStatus, Written } from '../../../client/knowledge/knowledge-status';
 import { countOf } from '../../../core/count-of';
-import { agreementLine, byWords, conflictsOf, crdtWords, isCollection } from '../../../words/agent-words';
+import { agreementLine, byWords, conflictsOf, crdtWords, isCollection } from '../../../format/agent';
 import { call } from '../data/call';
 import { usePolled } from '../data/use-polled';
 import { Failure } from '../parts/failure';

@@ -1,8 +1,8 @@
 /** The budgets in use, and the cost of all calls of models. */
 import type { JSX } from 'preact';
 import { isDaily } from '../../../core/budget/account';
-import { amountWords } from '../../../core/budget/words';
-import { dollars } from '../../../words/usage-words';
+import { amountWords } from '../../../core/budget/format';
+import { dollars } from '../../../format/usage';
 import { call } from '../data/call';
 import { usePolled } from '../data/use-polled';
 import { Failure } from '../parts/failure';

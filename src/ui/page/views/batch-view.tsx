@@ -2,9 +2,9 @@
 import type { JSX } from 'preact';
 import { totalOf } from '../../../core/usage';
 import { rowTaskId } from '../../../core/batch';
-import { PAUSE_ADVICE, changesWords, restWords } from '../../../words/batch-start-words';
-import { continueAdvice } from '../../../words/rows-words';
-import { dollars } from '../../../words/usage-words';
+import { PAUSE_ADVICE, changesWords, restWords } from '../../../format/batch-start';
+import { continueAdvice } from '../../../format/rows';
+import { dollars } from '../../../format/usage';
 import type { TaskFacts } from '../../api';
 import { DownloadButtons } from '../batch/download-buttons';
 import { Fact } from '../batch/fact';

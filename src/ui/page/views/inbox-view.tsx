@@ -1,6 +1,6 @@
 /** Everything that has waited a person, over all tasks. The longest wait comes first. */
 import type { JSX } from 'preact';
-import { duration } from '../../../words/units';
+import { duration } from '../../../format/units';
 import { call } from '../data/call';
 import { taskPath } from '../data/route';
 import { usePolled } from '../data/use-polled';

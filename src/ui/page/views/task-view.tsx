@@ -1,14 +1,14 @@
 /** One task: its plan, its log, and what it needs from a person, at any moment. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { TaskLineage } from '../../../client/task-lineage';
+import type { TaskLineage } from '../../../client/task/task-lineage';
 import { countOf } from '../../../core/count-of';
 import { openQuestions } from '../../../core/task/details';
 import { needsResume } from '../../../core/task/saga-resume';
 import { type TaskState, isOpen, mayBeCancelled } from '../../../core/task/state';
 import { usageOf } from '../../../core/task/usage';
-import { duration } from '../../../words/units';
-import { usageWords } from '../../../words/usage-words';
+import { duration } from '../../../format/units';
+import { usageWords } from '../../../format/usage';
 import type { TaskFacts } from '../../api';
 import { call } from '../data/call';
 import { go, taskPath } from '../data/route';
@@ -31,7 +31,7 @@ import { TimeBar } from '../parts/time-bar';
 import { Badge, taskLook } from '../parts/tone';
 import { Trail } from '../parts/trail';
 import { UndoList } from '../parts/undo-list';
-import { openWaits } from '../../../core/delegation/call-words';
+import { openWaits } from '../../../core/delegation/call-format';
 import { MessageCard } from '../parts/message-card';
 import { Timeline } from '../parts/timeline';
 

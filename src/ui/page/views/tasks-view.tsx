@@ -1,7 +1,7 @@
 /** All tasks: running ones first, then those that ended last. */
 import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import type { TaskSummary } from '../../../client/list-tasks';
+import type { TaskSummary } from '../../../client/task/list-tasks';
 import { call } from '../data/call';
 import { usePolled } from '../data/use-polled';
 import { useSettled } from '../data/use-settled';

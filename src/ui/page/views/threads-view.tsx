@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { countOf } from '../../../core/count-of';
-import { dollars } from '../../../words/usage-words';
+import { dollars } from '../../../format/usage';
 import type { ThreadSummary } from '../../api';
 import { call } from '../data/call';
 import { threadPath } from '../data/route';

@@ -1,0 +1,40 @@
+/** Formats the calls and messages of a task for `show`, `state` and `saga show`. */
+import { callersOf } from '../../core/delegation/call-tree';
+import {
+  callStateWords,
+  inCallOrder,
+  openWaits,
+  sendCommand,
+  someOf,
+  waitWords,
+} from '../../core/delegation/call-format';
+import { oneLine } from '../../core/one-line';
+import { type TaskState, actorOf } from '../../core/task/state';
+import type { Output } from '../output';
+
+const INSTRUCTION_MAXIMUM_LENGTH = 60;
+
+/** Returns the table of steps, with calls indented below their caller. `stateOf` describes a step that is not suspended. */
+export function stepTable(state: TaskState, stateOf: (step: string) => string): string[][] {
+  const rows = inCallOrder(state).map((step) => [
+    `${'  '.repeat(callersOf(state, step.id).length)}${step.id}`,
+    actorOf(state, step),
+    callStateWords(state, step) ?? stateOf(step.id),
+    oneLine(step.instruction, INSTRUCTION_MAXIMUM_LENGTH),
+  ]);
+  return [['STEP', 'AGENT', 'STATE', 'INSTRUCTION'], ...rows];
+}
+
+/** Writes the awaited messages, each with the command that sends it, and the unread ones. */
+export function writeMessages(id: string, state: TaskState, output: Output): void {
+  const { unread = [] } = state.mailbox ?? {};
+  for (const wait of openWaits(state)) {
+    if (wait.message === undefined || unread.some(({ name }) => name === wait.message)) continue;
+    output.line();
+    output.line(`${output.paint('yellow', '!')} The task ${waitWords(wait)}`);
+    output.line(`  → ${sendCommand(id, wait.message)}`);
+  }
+  if (unread.length === 0) return;
+  output.line();
+  output.line(`  unread messages: ${someOf(unread.map(({ name }) => name))}`);
+}

@@ -1,0 +1,31 @@
+/** Fields of a task that take files, which the command line names by path. */
+import type { Task } from '../../activities/tasks/define-task';
+import { inputSchemaOf } from '../../activities/tasks/input-schema';
+import { fileFieldOf } from '../../core/files/file-field';
+import { isRecord } from '../../core/json';
+import { type FileStore, storePath } from '../../storage/files/store-file';
+
+/** Stores the files whose paths are in the task's file fields, at any depth. Throws InputInvalid and InputTooLarge. */
+export function withStoredFiles(task: Task, input: unknown, artifacts: () => FileStore): Promise<unknown> {
+  const stored = async (schema: unknown, value: unknown): Promise<unknown> => {
+    if (!isRecord(schema)) return value;
+    if (typeof value === 'string')
+      return fileFieldOf(schema)?.isList === false ? storePath(artifacts(), value) : value;
+    const { items, properties } = withoutNull(schema);
+    if (Array.isArray(value)) return Promise.all(value.map((item) => stored(items, item)));
+    if (!isRecord(value) || !isRecord(properties)) return value;
+    const fields = Object.entries(value).map(async ([name, field]) => [
+      name,
+      await stored(properties[name], field),
+    ]);
+    return Object.fromEntries(await Promise.all(fields));
+  };
+  return stored(inputSchemaOf(task), input);
+}
+
+/** Returns the inner schema of a nullable one. */
+function withoutNull(schema: Record<string, unknown>): Record<string, unknown> {
+  const { anyOf } = schema;
+  const members = Array.isArray(anyOf) ? anyOf.filter(isRecord).filter(({ type }) => type !== 'null') : [];
+  return members.length === 1 ? (members[0] ?? schema) : schema;
+}

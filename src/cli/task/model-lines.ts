@@ -1,0 +1,26 @@
+import { chosenModel, modelConfigError } from '../../models/providers/providers';
+import type { LoadedConfig } from '../../workers/config';
+import type { Output } from '../output';
+import { withEnvFileHint } from '../../storage/env-file';
+
+/** Writes which model the embedded agents use. Writes nothing if the team does not contain them. */
+export function writeModel({ embedded }: LoadedConfig, output: Output): void {
+  if (!embedded) return;
+  const model = chosenModel();
+  output.line(
+    model === undefined
+      ? withEnvFileHint('Embedded agents (no model); set CADRE_MODEL=provider/model to use one')
+      : `Model ${model}`,
+  );
+}
+
+/** Warns if the configuration of that model is incomplete. */
+export function warnModelConfig({ embedded }: LoadedConfig, output: Output): void {
+  const model = embedded ? chosenModel() : undefined;
+  const problem = model === undefined ? undefined : modelConfigError(model);
+  if (problem === undefined) return;
+  output.line(
+    `${output.paint('yellow', '!')} ${model} cannot be used: ${problem.message}. The embedded agents work without it.`,
+  );
+  output.line(`  → ${problem.fix}`);
+}

@@ -1,0 +1,21 @@
+import type { StartOptions } from '../../client/cadre-client';
+import { validTaskId } from '../../core/names';
+import { budgetOf } from '../options/budget-flag';
+import { type ScopeFlags, scopeOfFlags } from '../options/scope-flags';
+
+/** Options of the commands that start a task or saga. */
+export interface StartFlags extends ScopeFlags {
+  readonly id?: string;
+  readonly upgrade?: boolean;
+  readonly budget?: string;
+}
+
+/** Checks the flags and returns them as options of the client. Throws InputInvalid. */
+export function startOptions({ id, upgrade, budget, ...scope }: StartFlags): StartOptions {
+  return {
+    ...(id === undefined ? {} : { id: validTaskId(id) }),
+    ...(upgrade ? { upgrade } : {}),
+    ...(budget === undefined ? {} : { budget: budgetOf(budget) }),
+    ...scopeOfFlags(scope),
+  };
+}

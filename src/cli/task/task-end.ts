@@ -1,0 +1,89 @@
+/** Follows a task to its end, and writes its result. */
+import { TaskFailedError } from '../../client/task/task-failed-error';
+import type { TaskHandle } from '../../client/task/task-handle';
+import { isRecord } from '../../core/json';
+import { agreementAfter, agreementValue, writeAgreement } from '../knowledge/agreement';
+import { EXIT } from '../exit';
+import { follow } from './follow';
+import { type Output, duration } from '../output';
+import { reportError } from '../report-error';
+import { reportOf, writeReport } from './report-file';
+import { writeResume } from './resume-format';
+import type { Session } from '../session';
+import { omitUndefined } from '../../core/omit-undefined';
+
+/** Context in which a task is followed. */
+export interface Following {
+  readonly session: Session;
+  readonly flags: { readonly follow?: boolean; readonly detach?: boolean; readonly reports: string };
+  readonly output: Output;
+  readonly link: string | undefined;
+  readonly signal: AbortSignal;
+  /** Start of the task in ms since 1970. */
+  readonly began: number;
+}
+
+const REPORT_LINES = 14;
+
+/** Follows a task to its end, and writes its report if there is one. Returns the exit code. */
+export async function followToEnd(task: TaskHandle<unknown>, following: Following): Promise<number> {
+  const { flags, output, link, signal } = following;
+  const left = await follow(task, flags, link, output, signal);
+  if (left !== undefined) return left;
+  try {
+    await finish(task, await task.result(), following);
+    return EXIT.done;
+  } catch (error) {
+    if (!(error instanceof TaskFailedError)) throw error;
+    const status = error.type === 'Cancelled' ? 'cancelled' : 'failed';
+    const code = reportError(error, output, { task: task.id, status });
+    writeResume(await task.describe(), output);
+    return code;
+  }
+}
+
+async function finish(
+  task: TaskHandle<unknown>,
+  outputs: unknown,
+  { session, flags, output, link, signal, began }: Following,
+): Promise<void> {
+  const elapsed = Date.now() - began;
+  const report = reportOf({ ...(isRecord(outputs) ? outputs : {}), result: outputs });
+  let path: string | undefined;
+  let problem: string | undefined;
+  try {
+    if (report !== undefined) path = await writeReport(flags.reports, task.id, report);
+  } catch (error) {
+    problem = error instanceof Error ? error.message : String(error);
+  }
+  output.line(
+    `${output.paint('green', '✓')} done in ${duration(elapsed)}${path === undefined ? '' : `: ${path}`}`,
+  );
+  output.line();
+  if (report === undefined) {
+    const text = typeof outputs === 'string' ? outputs : JSON.stringify(outputs ?? null, null, 2);
+    for (const line of text.split('\n')) output.line(`  ${line}`);
+  } else if (problem === undefined) printHead(report, output);
+  else {
+    for (const line of report.split('\n')) output.line(line === '' ? '' : `  ${line}`);
+    output.line();
+    output.line(`${output.paint('yellow', '!')} The report could not be written: ${problem}`);
+    output.line('  → Choose another folder with --reports FOLDER.');
+  }
+  const agreement = await agreementAfter(task, session, signal);
+  if (agreement !== undefined) writeAgreement(agreement, output);
+  output.value({
+    task: task.id,
+    status: 'completed',
+    elapsed,
+    ...omitUndefined({ report: path, webUi: link }),
+    ...(agreement === undefined ? {} : { knowledge: agreementValue(agreement) }),
+    outputs,
+  });
+}
+
+function printHead(report: string, output: Output): void {
+  const lines = report.split('\n');
+  for (const line of lines.slice(0, REPORT_LINES)) output.line(line === '' ? '' : `  ${line}`);
+  if (lines.length > REPORT_LINES) output.line(`  … ${lines.length - REPORT_LINES} more lines`);
+}

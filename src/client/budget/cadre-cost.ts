@@ -1,0 +1,222 @@
+/**
+ * The cost of all model calls of a cadre. Ended tasks have their usage in their memo. For running and
+ * terminated tasks, it is read from the history.
+ *
+ * 1. Each call counts once. A task that resumes another one also has the usage of that task, so this is
+ *    subtracted.
+ * 2. The result names the tasks that were not read.
+ */
+import type { Client, WorkflowExecutionInfo } from '@temporalio/client';
+import {
+  type Cost,
+  type CostKey,
+  type TaskUsage,
+  type UsageByAgent,
+  addCosts,
+  readUsageMemo,
+  totalCost,
+  subtractUsage,
+  usageByAgent,
+} from '../../core/cost';
+import type { BatchInput } from '../../core/batch';
+import { totalOf } from '../../core/usage';
+import {
+  BATCH_MEMO,
+  HAND_OVER_MEMO,
+  SERVICE_WORKFLOWS,
+  TENANT_MEMO,
+  USAGE_MEMO,
+  resumeId,
+  taskQueue,
+} from '../../core/names';
+import { TaskProjection } from '../../core/task/projection';
+import { executionStatus } from '../listing/execution-status';
+import { isNotFound } from '../connection/grpc-status';
+import { PRESENT_RUN, readFacts } from '../history/history-reader';
+import { mapConcurrently } from '../map-concurrently';
+import { omitUndefined } from '../../core/omit-undefined';
+import { isTenant } from '../../core/context/task-scope';
+
+/** Programs that were written for version 0.1.0 know only these values of `by`. */
+type ReleasedKey = Exclude<CostKey, 'task' | 'tenant'>;
+
+/** Cost of a cadre's model calls. */
+export interface CadreCost<By extends CostKey = ReleasedKey> {
+  readonly by: By;
+  /** Start of the period in ms since 1970. Absent: all tasks that the server still has. */
+  readonly since?: number;
+  /** Costs sorted by key. */
+  readonly costs: readonly Cost[];
+  readonly total: Cost;
+  /** Number of tasks that called models. */
+  readonly tasks: number;
+  /**
+   * Ids of running or terminated tasks that are missing in the costs. At most {@link HISTORIES_MAXIMUM}
+   * histories are read.
+   */
+  readonly unread: readonly string[];
+}
+
+export interface CostOptions<By extends CostKey = CostKey> {
+  /**
+   * Grouping of the costs. Default `agent`. The day is the date in UTC on which a task ended, or today for
+   * running tasks. Tasks without a tenant have the key `(none)`.
+   */
+  readonly by?: By;
+  /** Start of the period in ms since 1970. Default: all tasks. */
+  readonly since?: number;
+}
+
+/**
+ * Maximum number of histories that are read. If there are more tasks without usage in their memo, only the
+ * latest count.
+ */
+const HISTORIES_MAXIMUM = 200;
+const READ_AT_ONCE = 8;
+const DAY_LENGTH = 'yyyy-mm-dd'.length;
+
+/** Returns the cost of the model calls of a cadre's tasks. Needs no worker. About a second behind. */
+export async function readCost(
+  client: Client,
+  cadre: string,
+  { by = 'agent', since }: CostOptions = {},
+): Promise<CadreCost<CostKey>> {
+  const { withMemo, withoutMemo } = await find(client, cadre, since);
+  const tasks = [
+    ...(await mapConcurrently(withMemo, READ_AT_ONCE, (one) => ofMemo(client, one))),
+    ...(await mapConcurrently(withoutMemo.slice(0, HISTORIES_MAXIMUM), READ_AT_ONCE, (one) =>
+      ofHistory(client, one),
+    )),
+  ].filter(({ usage }) => usage.size > 0);
+  const costs = addCosts(tasks, by);
+  return {
+    by,
+    ...omitUndefined({ since }),
+    costs,
+    total: totalCost(costs),
+    tasks: tasks.length,
+    unread: withoutMemo.slice(HISTORIES_MAXIMUM).map(({ workflowId }) => workflowId),
+  };
+}
+
+interface Found {
+  /** Executions with their usage in the memo. */
+  readonly withMemo: readonly WorkflowExecutionInfo[];
+  /** Executions whose usage must be read from the history. */
+  readonly withoutMemo: readonly WorkflowExecutionInfo[];
+}
+
+async function find(client: Client, cadre: string, since: number | undefined): Promise<Found> {
+  const withMemo: WorkflowExecutionInfo[] = [];
+  const withoutMemo: WorkflowExecutionInfo[] = [];
+  const resumes = new Set<string>();
+  for await (const execution of client.workflow.list({ query: queryOf(cadre, since) })) {
+    const { workflowId } = execution;
+    // A batch counts the calls of its rows.
+    if (execution.memo?.[HAND_OVER_MEMO] !== undefined) continue;
+    if (workflowId.endsWith(RESUMED)) resumes.add(workflowId);
+    if (memoOf(execution) !== undefined) withMemo.push(execution);
+    // An execution that ended by itself has its usage in the memo. Without a memo, it called no models.
+    else if (executionStatus(execution) === 'running' || isCutOff(execution)) withoutMemo.push(execution);
+  }
+  const isResumed = (one: WorkflowExecutionInfo) => isCutOff(one) && resumes.has(resumeId(one.workflowId));
+  return {
+    withMemo: withoutRepeatedBatches(withMemo),
+    withoutMemo: withoutMemo.filter((one) => !isResumed(one)),
+  };
+}
+
+/** A batch that continues after a stop counts its earlier calls again, so keep only its run with the most calls. */
+function withoutRepeatedBatches(executions: readonly WorkflowExecutionInfo[]): WorkflowExecutionInfo[] {
+  const calls = (one: WorkflowExecutionInfo): number =>
+    totalOf([...(memoOf(one)?.values() ?? [])].flat()).calls;
+  const kept = new Map<string, WorkflowExecutionInfo>();
+  for (const one of executions) {
+    const batch = one.memo?.[BATCH_MEMO] as BatchInput | undefined;
+    const key = `${one.workflowId} ${batch === undefined ? one.runId : (batch.retries ?? 0)}`;
+    const other = kept.get(key);
+    if (other === undefined || calls(one) > calls(other)) kept.set(key, one);
+  }
+  return [...kept.values()];
+}
+
+/**
+ * Returns the visibility query for all workflows of the cadre that may have steps: tasks, sagas and your own
+ * workflows.
+ */
+function queryOf(cadre: string, since: number | undefined): string {
+  const ended = since === undefined ? [] : [`CloseTime >= "${new Date(since).toISOString()}"`];
+  return [
+    `TaskQueue = "${taskQueue(cadre)}"`,
+    'ExecutionStatus != "ContinuedAsNew"',
+    ...SERVICE_WORKFLOWS.map((type) => `WorkflowType != "${type}"`),
+    ...ended.map((one) => `(ExecutionStatus = "Running" OR ${one})`),
+  ].join(' AND ');
+}
+
+function memoOf({ memo }: { readonly memo?: Record<string, unknown> }): UsageByAgent | undefined {
+  return readUsageMemo(memo?.[USAGE_MEMO]);
+}
+
+function isCutOff(execution: WorkflowExecutionInfo): boolean {
+  const status = executionStatus(execution);
+  return status === 'terminated' || status === 'timedOut';
+}
+
+async function ofMemo(client: Client, execution: WorkflowExecutionInfo): Promise<TaskUsage> {
+  const { memo = {} } = execution;
+  const tenant = (memo[BATCH_MEMO] as BatchInput | undefined)?.tenant ?? memo[TENANT_MEMO];
+  const usage = await newUsage(client, execution, memoOf(execution) ?? new Map());
+  return isTenant(tenant) ? { ...usage, tenant } : usage;
+}
+
+/** Reads the last run, which starts with the usage of all earlier runs. */
+async function ofHistory(client: Client, execution: WorkflowExecutionInfo): Promise<TaskUsage> {
+  const { workflowId, runId } = execution;
+  const runs = isCutOff(execution) ? { firstRunId: runId, lastRunId: runId } : { firstRunId: PRESENT_RUN };
+  const projection = new TaskProjection();
+  try {
+    for await (const fact of readFacts(client, workflowId, runs)) projection.next(fact);
+  } catch (error) {
+    // The execution has passed its retention since it was listed.
+    if (!isNotFound(error)) throw error;
+  }
+  const { state } = projection;
+  return { ...(await newUsage(client, execution, usageByAgent(state))), tenant: state.tenant };
+}
+
+async function newUsage(
+  client: Client,
+  { workflowId, closeTime }: WorkflowExecutionInfo,
+  usage: UsageByAgent,
+): Promise<TaskUsage> {
+  const day = (closeTime ?? new Date()).toISOString().slice(0, DAY_LENGTH);
+  const before = usage.size === 0 ? undefined : await usageBefore(client, workflowId);
+  return { task: workflowId, day, usage: before === undefined ? usage : subtractUsage(usage, before) };
+}
+
+/**
+ * A resumed task starts with the usage of the task before it. Returns that usage if it already counts for the
+ * earlier task, otherwise undefined. A terminated task does not count by itself, so the search continues with
+ * the task before it.
+ */
+async function usageBefore(client: Client, id: string): Promise<UsageByAgent | undefined> {
+  for (let before = id; before.endsWith(RESUMED); ) {
+    before = before.slice(0, -RESUMED.length);
+    const withMemo = await memoOfTask(client, before);
+    if (withMemo !== undefined) return withMemo;
+  }
+  return undefined;
+}
+
+/** Returns undefined also if the task is past its retention. */
+async function memoOfTask(client: Client, id: string): Promise<UsageByAgent | undefined> {
+  try {
+    return memoOf(await client.workflow.getHandle(id).describe());
+  } catch (error) {
+    if (isNotFound(error)) return undefined;
+    throw error;
+  }
+}
+
+const RESUMED = resumeId('');

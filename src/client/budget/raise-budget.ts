@@ -1,0 +1,276 @@
+/**
+ * Resumes a task that has reached its budget, with higher limits. This file decides which tasks can be
+ * resumed and under which id. `core/budget/raise.ts` computes the new state.
+ */
+import { randomUUID } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
+import {
+  type Client,
+  WorkflowExecutionAlreadyStartedError,
+  type WorkflowExecutionDescription,
+} from '@temporalio/client';
+import { type AccountState, type Limits, neededFor, shownAmount } from '../../core/budget/account';
+import { type Budget, type TaskBudget, readBudget, taskAccount } from '../../core/budget/budget';
+import { raisedBudget, raisedState } from '../../core/budget/raise';
+import { amountWords } from '../../core/budget/format';
+import { CadreError, inputInvalid } from '../../core/failures';
+import { BATCH_WORKFLOW, SERVICE_WORKFLOWS, resumeId } from '../../core/names';
+import { oneLine } from '../../core/one-line';
+import { TaskProjection } from '../../core/task/projection';
+import { type TaskState, isOpen } from '../../core/task/state';
+import { isTurn } from '../../core/thread/turn-of-task';
+import { startFindable } from '../task/attention-attribute';
+import { answerBy } from '../deployment/awake';
+import { ACCOUNT_TIME_LIMIT, TemporalBudgets } from './budgets';
+import { isNotFound } from '../connection/grpc-status';
+import { readFacts } from '../history/history-reader';
+import { noAnswerError } from '../deployment/no-worker';
+import { RESUMES } from '../task/resume';
+import { withoutUndoneByOriginal } from '../saga/undone';
+import { omitUndefined } from '../../core/omit-undefined';
+import { resumeArguments } from '../task/resume-arguments';
+import { fairnessOf } from '../../core/context/task-scope';
+
+const GOAL_MAXIMUM_LENGTH = 200;
+/** Time in ms for a refusal to reach the task. If the task does not fail by then, its code has handled it. */
+const REFUSAL_TIME_LIMIT = 5000;
+/** Time in ms for a failing task to stop its other steps. */
+const ENDING_TIME_LIMIT = 60_000;
+const POLL_INTERVAL = 250;
+
+/** A task with its current state and budget. */
+interface BudgetedTask {
+  readonly execution: WorkflowExecutionDescription;
+  readonly state: TaskState;
+  readonly account: AccountState;
+  /** Number of changes of the limits. */
+  readonly revision: number;
+  /** Current limits: those from the start of the task, with all later changes. */
+  readonly present: Budget;
+}
+
+/**
+ * Resumes a task that failed with BudgetReached, with the new total limits in `more`. All other limits stay
+ * the same. If the task was resumed before, resumes the last task of the chain. If that task still runs, only
+ * raises its limits. If several callers do this at the same time, one new task starts, and the highest limits
+ * apply. Returns the id of the task that runs then. Throws NothingToResume, InputInvalid, NoWorker,
+ * TaskNotFound.
+ */
+export async function raiseBudget(client: Client, id: string, more: Budget = {}): Promise<string> {
+  if (isTurn(id)) {
+    throw new CadreError(
+      'NothingToResume',
+      `${id} is a turn of a thread, and cannot be resumed: send a new message with a larger \`budget\``,
+    );
+  }
+  const raise = readBudget(more);
+  const task = await readTask(client, id);
+  if (isOpen(task.state.phase)) return raiseRunning(client, task, raise);
+  refuseUnlessMore(task, raise);
+  const now = Date.now();
+  const budget = raised(task, raise, now);
+  const shared = await withoutUndoneByOriginal(client, task.execution.workflowId, task.state);
+  const snapshot = raisedState(shared, budget, now);
+  const { workflowId, runId } = task.execution;
+  const origin = { kind: 'raised', workflowId, runId, at: now } as const;
+  const args = await resumeArguments(client, task.execution, { snapshot, origin, overrides: {} });
+  await sendLimits(client, task, budget);
+  const resumed = resumeId(workflowId);
+  return (await start(client, task.execution, snapshot, args))
+    ? resumed
+    : raiseStarted(client, resumed, raise);
+}
+
+/**
+ * Raises the limits of a running task. Throws InputInvalid if they are not higher, or if the task's account
+ * does not check them. New limits do not revoke a refusal, so a task that fails because of one is resumed.
+ */
+async function raiseRunning(client: Client, task: BudgetedTask, raise: Budget): Promise<string> {
+  refuseUnlessWatched(task, raise);
+  await sendLimits(client, task, raised(task, raise, Date.now()));
+  const id = task.execution.workflowId;
+  const { phase } = await stateAfterRefusal(client, task);
+  const short = phase.kind === 'failed' || phase.kind === 'compensated' ? phase.failure.short : undefined;
+  const isRaised =
+    short?.account === taskAccount(task.state.root) && Number(raise[short.limit]) > short.allowed;
+  return isRaised ? raiseBudget(client, id, raise) : id;
+}
+
+/**
+ * Returns the state of a task whose limits were just raised, after an earlier refusal has taken effect. Throws
+ * NothingToResume if the task is failing, but does not end in time.
+ */
+async function stateAfterRefusal(client: Client, before: BudgetedTask): Promise<TaskState> {
+  const { workflowId: id, taskQueue } = before.execution;
+  const { refused } = await new TemporalBudgets(client, taskQueue).state(taskAccount(before.state.root));
+  const wasRefused = before.account.short !== undefined || refused > before.account.refused;
+  const began = Date.now();
+  for (;;) {
+    const state = await stateOf(client, id);
+    const waited = Date.now() - began;
+    const mayFail = wasRefused && waited < REFUSAL_TIME_LIMIT;
+    if (!isOpen(state.phase) || !(mayFail || isFailingOnBudget(state))) return state;
+    if (waited > ENDING_TIME_LIMIT) {
+      throw new CadreError(
+        'NothingToResume',
+        `${id} reached its budget before the limits were raised, and is still stopping its steps: resume it again after it has ended`,
+      );
+    }
+    await delay(POLL_INTERVAL);
+  }
+}
+
+/** Workflow code may catch the failure of a step, and a person may retry it. Such a task is not failing. */
+function isFailingOnBudget({ own, phase, steps }: TaskState): boolean {
+  if (phase.kind === 'needsAttention' || (own && phase.kind !== 'compensating')) return false;
+  return Object.values(steps).some((step) => step.kind === 'failed' && step.failure.type === 'BudgetReached');
+}
+
+/** Raises the limits of `id`, which another caller has started at the same time. */
+async function raiseStarted(client: Client, id: string, raise: Budget): Promise<string> {
+  const task = await readTask(client, id);
+  const { phase } = task.state;
+  if (phase.kind === 'failed' && phase.failure.short !== undefined) return raiseBudget(client, id, raise);
+  const present = new Map(Object.entries(task.present));
+  const other = Object.entries(raise).filter(([field, value]) => value !== present.get(field));
+  if (!isOpen(phase) || other.length === 0) return task.execution.workflowId;
+  return raiseRunning(client, task, Object.fromEntries(other));
+}
+
+/** Returns the state of the task, or of the last task that resumed it. */
+async function readTask(client: Client, id: string): Promise<BudgetedTask> {
+  const execution = await lastOf(client, id);
+  const state = await stateOf(client, execution.workflowId);
+  const account = await new TemporalBudgets(client, execution.taskQueue).state(taskAccount(state.root));
+  const { given = {}, revision = 0 } = state.budget ?? {};
+  const told = account.revision >= revision ? amountsOf(account.limits) : {};
+  return {
+    execution,
+    state,
+    account,
+    revision: Math.max(account.revision, revision),
+    present: { ...given, ...told },
+  };
+}
+
+function amountsOf({ tokens, microUsd, calls, steps }: Limits): Budget {
+  return {
+    ...omitUndefined({ tokens }),
+    ...(microUsd === undefined ? {} : { money: shownAmount('microUsd', microUsd) }),
+    ...omitUndefined({ calls, steps }),
+  };
+}
+
+function raised({ state, present, revision }: BudgetedTask, raise: Budget, now: number): TaskBudget {
+  return raisedBudget(state, { ...present, ...raise }, revision + 1, now);
+}
+
+/** Returns the task, or the last task that resumed it. */
+async function lastOf(client: Client, id: string): Promise<WorkflowExecutionDescription> {
+  let last = await describe(client, id);
+  if (last === undefined) throw new CadreError('TaskNotFound', `There is no task "${id}"`);
+  if (last.type === BATCH_WORKFLOW || SERVICE_WORKFLOWS.includes(last.type)) {
+    throw new CadreError('NothingToResume', `${id} is not a task, so it has no budget`);
+  }
+  for (;;) {
+    const next = await describe(client, resumeId(last.workflowId));
+    if (next === undefined) return last;
+    last = next;
+  }
+}
+
+async function describe(client: Client, id: string): Promise<WorkflowExecutionDescription | undefined> {
+  try {
+    return await client.workflow.getHandle(id).describe();
+  } catch (error) {
+    if (isNotFound(error)) return undefined;
+    throw error;
+  }
+}
+
+/** Reads the state from the last run, which starts with the state of the earlier runs. */
+async function stateOf(client: Client, id: string): Promise<TaskState> {
+  const projection = new TaskProjection();
+  for await (const fact of readFacts(client, id)) projection.next(fact);
+  return projection.state;
+}
+
+/**
+ * Throws InputInvalid unless `raise` has only higher limits that the account checks. A running task accepts
+ * no other change.
+ */
+function refuseUnlessWatched({ execution: { workflowId }, present }: BudgetedTask, raise: Budget): void {
+  const fields = Object.keys(raise) as (keyof Budget)[];
+  if (fields.length === 0 || !fields.every((field) => WATCHED.has(field) && present[field] !== undefined)) {
+    const expected = `higher limits for tokens, money, calls or steps that ${workflowId} already has, because it still runs`;
+    throw inputInvalid('`budget`', expected, raise);
+  }
+  const less = fields.find((field) => Number(raise[field]) < Number(present[field]));
+  if (less === undefined) return;
+  const expected = `at least ${present[less]}, the current limit of ${workflowId}`;
+  throw inputInvalid(`\`budget.${less}\``, expected, raise[less]);
+}
+
+const WATCHED: ReadonlySet<keyof Budget> = new Set(['tokens', 'money', 'calls', 'steps'] as const);
+
+/**
+ * Throws InputInvalid if the task has reached a limit of its account, and `raise` does not exceed that limit.
+ */
+function refuseUnlessMore({ state: { phase, root }, present }: BudgetedTask, raise: Budget): void {
+  const short = phase.kind === 'failed' ? phase.failure.short : undefined;
+  if (short === undefined || short.limit === 'wallTime' || short.account !== taskAccount(root)) return;
+  const { limit, allowed, used, asked } = short;
+  const given = { ...present, ...raise }[limit];
+  if (Number(given) > allowed) return;
+  const words = (amount: number): string => amountWords(limit, amount);
+  const expected = `more than ${words(allowed)}, the limit that the task has reached (it used ${words(used)} and needs ${words(asked)} more: use \`--budget ${limit}=${neededFor(short)}\`)`;
+  throw inputInvalid(`\`budget.${limit}\``, expected, raise[limit]);
+}
+
+/** Sends the new limits to the task's own account. Throws NoWorker, ServerUnreachable. */
+async function sendLimits(
+  client: Client,
+  { execution, state }: BudgetedTask,
+  { lines }: TaskBudget,
+): Promise<void> {
+  const own = lines.find(({ account }) => account === taskAccount(state.root));
+  if (own === undefined) return;
+  const { account, limits, revision } = own;
+  const message = { worker: randomUUID(), turn: 1, limits, revision, operations: [] };
+  try {
+    const by = await answerBy(client, execution.taskQueue, ACCOUNT_TIME_LIMIT);
+    await new TemporalBudgets(client, execution.taskQueue).exchange(account, message, by);
+  } catch (error) {
+    throw await noAnswerError(
+      error,
+      client,
+      `the budget "${account}"`,
+      '; the new limits may still apply once one does',
+    );
+  }
+}
+
+/** Returns false if the task had already been started. */
+async function start(
+  client: Client,
+  { workflowId, runId, taskQueue, type, memo }: WorkflowExecutionDescription,
+  snapshot: TaskState,
+  args: unknown[],
+): Promise<boolean> {
+  const title = typeof memo?.['goal'] === 'string' ? memo['goal'] : snapshot.goal;
+  const goal = oneLine(title, GOAL_MAXIMUM_LENGTH) || workflowId;
+  try {
+    await startFindable(client, type, {
+      workflowId: resumeId(workflowId),
+      taskQueue,
+      args,
+      memo: { goal, [RESUMES]: runId },
+      staticSummary: goal,
+      ...fairnessOf(snapshot),
+    });
+    return true;
+  } catch (error) {
+    if (error instanceof WorkflowExecutionAlreadyStartedError) return false;
+    throw error;
+  }
+}

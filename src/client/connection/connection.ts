@@ -1,0 +1,174 @@
+import {
+  Client,
+  Connection,
+  type ConnectionOptions,
+  defaultGrpcRetryOptions,
+  makeGrpcRetryInterceptor,
+} from '@temporalio/client';
+import { CadreError } from '../../core/failures';
+import { endClosedCalls } from './closed-calls';
+import { GRPC_STATUS, hasStatus } from './grpc-status';
+import { LOOPBACK, type ProxyConnection, proxyTo } from './proxy';
+import { type TemporalConfig, readTemporalConfig } from './temporal-config';
+import { omitUndefined } from '../../core/omit-undefined';
+import type { TemporalExtensions, TemporalPlugin } from '../../storage/temporal-extensions';
+
+/** Default address of the Temporal server. */
+const DEFAULT_ADDRESS = '127.0.0.1:7233';
+const DEFAULT_NAMESPACE = 'default';
+
+/**
+ * Settings of the connection to Temporal. Missing fields come from `TEMPORAL_*` variables, then from
+ * `temporal.toml`, then from the defaults.
+ */
+export interface ConnectionFlags {
+  /** Address as `host:port`. */
+  readonly address?: string;
+  readonly namespace?: string;
+  /** Name of a profile in `temporal.toml`. */
+  readonly profile?: string;
+}
+
+export interface ResolvedConnection {
+  readonly address: string;
+  readonly namespace: string;
+  /** True if a flag, a variable or a profile sets the address. Cadre then uses no other server. */
+  readonly configured: boolean;
+  readonly tls?: NonNullable<ConnectionOptions['tls']>;
+  readonly apiKey?: string;
+  readonly metadata?: Readonly<Record<string, string>>;
+  /** HTTP proxy from the environment. `NativeConnection` does not read it by itself. */
+  readonly proxy?: ProxyConnection;
+  /** See {@link withConnectionPlugins}. */
+  readonly plugins?: TemporalPlugin[];
+}
+
+/** Adds the hooks of plugins that configure connections. Workers and clients apply the other hooks. */
+export function withConnectionPlugins<To extends ResolvedConnection>(
+  to: To,
+  { plugins }: TemporalExtensions,
+): To {
+  if (plugins === undefined) return to;
+  const hooks = plugins.map((plugin) => ({
+    name: plugin.name,
+    ...omitUndefined({
+      configureConnection: plugin.configureConnection?.bind(plugin),
+      configureNativeConnection: plugin.configureNativeConnection?.bind(plugin),
+    }),
+  }));
+  return { ...to, plugins: hooks };
+}
+
+/**
+ * Returns the connection settings by the same rules as Temporal's own CLI. Throws ConfigInvalid for an
+ * unknown profile or an unreadable `temporal.toml`.
+ */
+export function resolveConnection(flags: ConnectionFlags = {}): ResolvedConnection {
+  const { namespace, tls, apiKey, metadata, ...config } = readConfig(flags.profile);
+  const configured = flags.address ?? config.address;
+  const address = configured ?? DEFAULT_ADDRESS;
+  const proxy = proxyTo(address);
+  return {
+    address,
+    namespace: flags.namespace ?? namespace ?? DEFAULT_NAMESPACE,
+    configured: configured !== undefined,
+    // Pass on `false` too: without it, the SDK turns TLS on if there is an API key.
+    ...(tls === undefined || tls === null ? {} : { tls }),
+    ...omitUndefined({ apiKey, metadata, proxy }),
+  };
+}
+
+function readConfig(profile: string | undefined): TemporalConfig {
+  try {
+    return readTemporalConfig(profile);
+  } catch (cause) {
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    throw new CadreError('ConfigInvalid', `Cannot read the connection settings for Temporal: ${reason}`, {
+      cause,
+    });
+  }
+}
+
+/**
+ * Connects to Temporal. Waits up to `timeout` ms (default 5,000) for the server. Throws ServerUnreachable, or
+ * AccessDenied if the server rejects the credentials.
+ */
+export async function connect(to: ResolvedConnection, timeout = 5000): Promise<Client> {
+  const { address, namespace, tls, apiKey, metadata, plugins } = to;
+  let connection: Connection | undefined;
+  try {
+    connection = Connection.lazy({
+      address,
+      connectTimeout: timeout,
+      interceptors: [repeatFailedCalls, endClosedCalls],
+      ...omitUndefined({ tls, apiKey, metadata, plugins }),
+      channelArgs: {
+        'grpc.max_receive_message_length': RECEIVED_MAXIMUM_BYTES,
+        // A proxy cannot reach the ports of this machine.
+        ...(LOOPBACK.test(address) ? { 'grpc.enable_http_proxy': 0 } : {}),
+      },
+    });
+    await connection.ensureConnected();
+    return new Client({ connection, namespace });
+  } catch (cause) {
+    // Without this, the channel would keep trying to connect.
+    await connection?.close();
+    if (hasStatus(cause, GRPC_STATUS.unauthenticated) || hasStatus(cause, GRPC_STATUS.permissionDenied)) {
+      throw new CadreError('AccessDenied', `The Temporal server at ${address} rejects the credentials`, {
+        cause,
+      });
+    }
+    throw new CadreError('ServerUnreachable', `No Temporal server answers at ${address}`, { cause });
+  }
+}
+
+/**
+ * Maximum size of a response. The server limits a page of a history by the number of events, and each event
+ * may have a payload of 2 MB.
+ */
+const RECEIVED_MAXIMUM_BYTES = 256 * 1024 * 1024;
+
+/**
+ * Retries failed calls. Calls that wait for the events of a task get more attempts, so that they survive a
+ * longer outage.
+ */
+const repeatFailedCalls: NonNullable<ConnectionOptions['interceptors']>[number] = (options, nextCall) => {
+  const isWait = options.method_definition.path.endsWith('/GetWorkflowExecutionHistory');
+  return (isWait ? repeatWait : repeatCall)(options, nextCall);
+};
+
+/**
+ * Returns the retry options for calls. The SDK's own default waits a second after a call that was rejected
+ * for load. A continue-as-new rejects calls for a few milliseconds, so that default would delay every sender.
+ * We wait 5 ms at first, and retry for 40 s if the server stays busy.
+ */
+function retryOptions(attempts: number): ReturnType<typeof defaultGrpcRetryOptions> {
+  const options = defaultGrpcRetryOptions({
+    initialIntervalMs: ({ code }) => (code === GRPC_STATUS.resourceExhausted ? 5 : 100),
+    maxAttempts: BUSY_ATTEMPTS,
+  });
+  return {
+    delayFunction: (attempt, status) =>
+      Math.min(options.delayFunction(attempt, status), isBusy(status) ? BUSY_PAUSE : Infinity),
+    retryableDecider: (attempt, status) =>
+      (isBusy(status) || attempt < attempts) && options.retryableDecider(attempt, status),
+  };
+}
+
+/** Attempts of a failing call, which take about 10 s. */
+const CALL_ATTEMPTS = 8;
+/** Attempts of a failing call that waits for events, which take about 30 s. */
+const WAIT_ATTEMPTS = 12;
+/**
+ * Attempts of a call that is rejected for load, and the longest pause between them in ms. They take about 40
+ * s.
+ */
+const BUSY_ATTEMPTS = 48;
+const BUSY_PAUSE = 1000;
+
+function isBusy({ code }: { readonly code: number }): boolean {
+  return code === GRPC_STATUS.resourceExhausted;
+}
+
+const repeatCall = makeGrpcRetryInterceptor(retryOptions(CALL_ATTEMPTS));
+const repeatWait = makeGrpcRetryInterceptor(retryOptions(WAIT_ATTEMPTS));

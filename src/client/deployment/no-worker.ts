@@ -1,0 +1,115 @@
+/**
+ * Calls that only a worker can answer. If there is no worker, the server keeps the call and reports no error.
+ * This file decides when no worker is there.
+ *
+ * 1. No call is sent while there is no worker.
+ * 2. A worker that polls may take any time to answer, unless the workflow keeps failing on it.
+ */
+import { setMaxListeners } from 'node:events';
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Client } from '@temporalio/client';
+import { CadreError, isCadreError } from '../../core/failures';
+import { isServerless } from './awake';
+import { answers } from '../connection/grpc-status';
+import { livePollers } from './queue';
+import { throwIfStuck } from '../task/stuck-workflow';
+
+/** Interval between two checks for workers, in ms. */
+const LOOK_INTERVAL = 1000;
+/** Time in ms within which a worker must answer a test query. A worker that restarts is back by then. */
+const ANSWER_TIME_LIMIT = 3000;
+const SENT = 'the request may still take effect once the workflow recovers';
+
+/** A workflow, and the queue that its workers poll. */
+export interface Addressee {
+  readonly id: string;
+  readonly queue: string;
+}
+
+/**
+ * Returns the result of `send`, which needs a worker that runs the workflow `to`. Throws NoWorker if there is
+ * no worker, or if the last worker stops. Also throws WorkflowStuck and the errors of `send`.
+ */
+export async function answeredByWorker<Answer>(
+  client: Client,
+  to: Addressee,
+  send: () => Promise<Answer>,
+): Promise<Answer> {
+  if (await hasNoWorker(client, to)) {
+    throw new CadreError('NoWorker', `No worker runs the workflows of "${to.queue}", so nothing was sent`);
+  }
+  await throwIfStuck(client, to.id, 'nothing was sent');
+  const over = new AbortController();
+  const { signal } = over;
+  // The SDK adds a listener for each call that waits and removes none.
+  setMaxListeners(0, signal);
+  try {
+    return await Promise.race([client.withAbortSignal(signal, send), untilNoWorker(client, to, signal)]);
+  } catch (error) {
+    // The server may notice first, and rejects the call without the reason.
+    if (!isCadreError(error)) await throwIfStuck(client, to.id, SENT);
+    throw error;
+  } finally {
+    over.abort();
+  }
+}
+
+/** Rejects when there is no worker any more, when the workflow is stuck, or when `signal` aborts. */
+async function untilNoWorker(client: Client, to: Addressee, signal: AbortSignal): Promise<never> {
+  do {
+    await delay(LOOK_INTERVAL, undefined, { signal });
+    await throwIfStuck(client, to.id, SENT);
+  } while (!(await hasNoWorker(client, to)));
+  throw new CadreError(
+    'NoWorker',
+    `The last worker that runs the workflows of "${to.queue}" has stopped; the request may still take effect once a worker starts`,
+  );
+}
+
+/**
+ * Returns true if no worker runs the workflow `to`. The server may list no pollers for a queue with several
+ * partitions, so a worker that answers a query also counts. Functions always count, because Temporal invokes
+ * one for the call.
+ */
+async function hasNoWorker(client: Client, to: Addressee): Promise<boolean> {
+  if (await isPolled(client, to)) return false;
+  return !(await isServerless(client, to.queue)) && !(await isAnswered(client, to));
+}
+
+/**
+ * Returns true if a worker polls the queue, or if the server does not list pollers. A worker that was killed
+ * on another machine counts for up to 70 s, because it looks the same as a slow one.
+ */
+async function isPolled(client: Client, { queue }: Addressee): Promise<boolean> {
+  return livePollers(client, queue).then(
+    (pollers) => pollers.length > 0,
+    () => true,
+  );
+}
+
+/** Sends a query that every worker of the SDK answers. It has no effect on the workflow. */
+async function isAnswered(client: Client, { id }: Addressee): Promise<boolean> {
+  const ask = (): Promise<unknown> => client.workflow.getHandle(id).query('__temporal_workflow_metadata');
+  return client.withDeadline(Date.now() + ANSWER_TIME_LIMIT, ask).then(
+    () => true,
+    () => false,
+  );
+}
+
+/**
+ * Returns the error for a call that got no answer in time. `what` names the receiver, such as
+ * `the budget "cadre"`.
+ */
+export async function noAnswerError(
+  error: unknown,
+  client: Client,
+  what: string,
+  more = '',
+): Promise<unknown> {
+  if (isCadreError(error)) return error;
+  if (!(await answers(client))) {
+    return new CadreError('ServerUnreachable', 'Lost the Temporal server', { cause: error });
+  }
+  const message = `No worker that runs workflows answers for ${what}${more}`;
+  return new CadreError('NoWorker', message, { cause: error });
+}

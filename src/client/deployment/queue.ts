@@ -1,0 +1,102 @@
+import { hostname } from 'node:os';
+import type { Client } from '@temporalio/client';
+import { tsToMs } from '@temporalio/common/lib/time';
+import { temporal } from '@temporalio/proto';
+import { omitUndefined } from '../../core/omit-undefined';
+
+/** Maximum time in ms since the last poll of a running worker. A long poll lasts a minute. */
+const POLLER_MAXIMUM_AGE = 70_000;
+
+/** A worker that polls a queue. */
+export interface Poller {
+  readonly identity: string;
+  /** Milliseconds since its last poll. */
+  readonly age: number;
+  /** Build id of the worker's deployment. Absent if it has none. */
+  readonly version?: string;
+}
+
+/**
+ * Returns the workers that polled `queue` within the last 70 s, and the number of waiting tasks. Rejects if
+ * the server does not report them.
+ */
+export async function describeQueue(
+  client: Client,
+  queue: string,
+  kind: 'workflow' | 'activity',
+): Promise<{ pollers: Poller[]; backlog?: number }> {
+  const { TaskQueueType } = temporal.api.enums.v1;
+  const response = await client.workflowService.describeTaskQueue({
+    namespace: client.options.namespace,
+    taskQueue: { name: queue },
+    taskQueueType:
+      kind === 'workflow' ? TaskQueueType.TASK_QUEUE_TYPE_WORKFLOW : TaskQueueType.TASK_QUEUE_TYPE_ACTIVITY,
+    reportStats: true,
+  });
+  const now = Date.now();
+  const pollers = (response.pollers ?? [])
+    .map(({ identity, lastAccessTime, deploymentOptions }) => ({
+      identity: identity ?? '',
+      age: Math.max(0, now - tsToMs(lastAccessTime)),
+      ...(isVersioned(deploymentOptions) ? { version: deploymentOptions?.buildId ?? '' } : {}),
+    }))
+    .filter(({ age }) => age <= POLLER_MAXIMUM_AGE);
+  const backlog = response.stats?.approximateBacklogCount;
+  return { pollers, ...(backlog === undefined || backlog === null ? {} : { backlog: Number(backlog) }) };
+}
+
+function isVersioned(
+  options: temporal.api.deployment.v1.IWorkerDeploymentOptions | null | undefined,
+): boolean {
+  const { WORKER_VERSIONING_MODE_VERSIONED } = temporal.api.enums.v1.WorkerVersioningMode;
+  return options?.workerVersioningMode === WORKER_VERSIONING_MODE_VERSIONED;
+}
+
+/**
+ * Returns the workers that poll `queue` for workflows. Leaves out workers on this machine whose process has
+ * ended.
+ */
+export async function livePollers(client: Client, queue: string): Promise<Poller[]> {
+  const { pollers } = await describeQueue(client, queue, 'workflow');
+  return pollers.filter(({ identity }) => !isGone(identity));
+}
+
+/** Returns true for a worker on this machine whose process has ended. */
+export function isGone(identity: string): boolean {
+  const parsed = parseIdentity(identity);
+  return parsed !== undefined && parsed.host === hostname() && !isAlive(parsed.pid);
+}
+
+/** Suffix of a worker's identity on the leader's queue, if the worker makes decisions without an election. */
+export const DECIDER = ' (decides)';
+
+/** Returns the worker's identity without the suffix {@link DECIDER}. */
+export function workerOf({ identity }: Pick<Poller, 'identity'>): string {
+  return identity.endsWith(DECIDER) ? identity.slice(0, -DECIDER.length) : identity;
+}
+
+/** The parts of a Cadre worker's identity. */
+interface WorkerIdentity {
+  readonly pid: number;
+  readonly host: string;
+  readonly build: string;
+  /** Hash of the worker's agents. Absent for workers of version 0.1.0. */
+  readonly team?: string;
+}
+
+/** Parses the identity of a Cadre worker, `pid@host/build/team`. Returns undefined for other workers. */
+export function parseIdentity(identity: string): WorkerIdentity | undefined {
+  const [, pid, host, build, team] = /^(\d+)@([^/]*)\/([^/]+)(?:\/(.+))?$/.exec(identity) ?? [];
+  if (pid === undefined || host === undefined || build === undefined) return undefined;
+  return { pid: Number(pid), host, build, ...omitUndefined({ team }) };
+}
+
+function isAlive(pid: number): boolean {
+  try {
+    process.kill(pid, 0);
+    return true;
+  } catch (error) {
+    // EPERM: the process exists, but belongs to another user.
+    return (error as NodeJS.ErrnoException).code === 'EPERM';
+  }
+}

@@ -1,0 +1,88 @@
+/** Lists everything that waits for a person, over all tasks of a cadre. */
+import type { Client } from '@temporalio/client';
+import { type Question, openQuestions } from '../../core/task/details';
+import type { TaskEvent, TaskEventType } from '../../core/task/event';
+import { TaskProjection } from '../../core/task/projection';
+import { actorOf, isOpen, planStep } from '../../core/task/state';
+import { isNotFound } from '../connection/grpc-status';
+import { readFacts } from '../history/history-reader';
+import { mapConcurrently } from '../map-concurrently';
+import { omitUndefined } from '../../core/omit-undefined';
+
+/**
+ * A step that waits for a person: for an approval, for the answer to its agent's question, or for a decision
+ * after a failure.
+ */
+export type InboxItem = Question & {
+  readonly task: string;
+  readonly goal: string;
+  /** Name of the step's agent. */
+  readonly agent: string;
+  readonly instruction: string;
+  /** Id of the step that called this one. Absent for a step of the plan. */
+  readonly calledBy?: string;
+  /** Start of the wait in ms since 1970. */
+  readonly since: number;
+};
+
+/** A task from a list of tasks. */
+type ListedTask = { readonly id: string; readonly goal: string };
+
+const TASKS_AT_ONCE = 10;
+
+/**
+ * Returns the steps of `tasks` that wait for a person, longest wait first. Reads the whole history of each
+ * task. Needs no worker.
+ */
+export async function readInbox(client: Client, tasks: AsyncIterable<ListedTask>): Promise<InboxItem[]> {
+  const waiting: ListedTask[] = [];
+  for await (const task of tasks) waiting.push(task);
+  const items = await mapConcurrently(waiting, TASKS_AT_ONCE, (task) => itemsOf(client, task));
+  return items.flat().sort((a, b) => a.since - b.since);
+}
+
+async function itemsOf(client: Client, { id, goal }: ListedTask): Promise<InboxItem[]> {
+  const projection = new TaskProjection();
+  const since = new Map<string, number>();
+  /** Parked callers that try their code again. If they are parked again, the same wait continues. */
+  const rechecked = new Set<string>();
+  try {
+    for await (const fact of readFacts(client, id)) {
+      for (const event of projection.next(fact)) {
+        if (event.type === 'stepRechecked') rechecked.add(event.step);
+        if (event.type === 'stepSuspended') rechecked.delete(event.step);
+        if (asks(event) && !(rechecked.delete(event.step) && event.type === 'stepParked'))
+          since.set(event.step, event.time);
+      }
+    }
+  } catch (error) {
+    // The task was deleted after it was listed.
+    if (isNotFound(error)) return [];
+    throw error;
+  }
+  const { state } = projection;
+  if (!isOpen(state.phase)) return [];
+  return openQuestions(state).map((question): InboxItem => {
+    const step = planStep(state, question.step);
+    return {
+      ...question,
+      task: id,
+      goal,
+      agent: step === undefined ? '' : actorOf(state, step),
+      instruction: step?.instruction ?? '',
+      ...omitUndefined({ calledBy: step?.call?.by }),
+      since: since.get(question.step) ?? 0,
+    };
+  });
+}
+
+const ASKING = [
+  'approvalRequested',
+  'questionAsked',
+  'stepParked',
+  'compensationFailed',
+] as const satisfies readonly TaskEventType[];
+
+function asks(event: TaskEvent): event is Extract<TaskEvent, { type: (typeof ASKING)[number] }> {
+  return ASKING.some((type) => type === event.type);
+}

@@ -1,0 +1,129 @@
+import type { Client, WorkflowExecutionInfo } from '@temporalio/client';
+import {
+  BATCH_WORKFLOW,
+  BUDGET_WORKFLOW,
+  NEEDS_ATTENTION,
+  PROGRESS_MEMO,
+  SAGA_WORKFLOW,
+  TASK_WORKFLOW,
+  USAGE_MEMO,
+  taskQueue,
+} from '../../core/names';
+import { type BatchTotals, NO_ROWS } from '../../core/batch';
+import { readUsageMemo } from '../../core/cost';
+import { isRecord } from '../../core/json';
+import { type ModelUsage, addUsage } from '../../core/usage';
+import { MAY_NEED_ATTENTION, hasAttentionAttribute } from './attention-attribute';
+import { type ExecutionStatus, executionStatus } from '../listing/execution-status';
+import { firstStarts } from '../listing/first-starts';
+import { NOT_A_SERVICE } from '../listing/listed';
+
+/** A task or saga in a list. */
+export interface TaskSummary {
+  readonly id: string;
+  readonly runId: string;
+  readonly kind: 'task' | 'saga' | 'batch' | 'workflow';
+  /** Empty if the task was started without Cadre's client. */
+  readonly goal: string;
+  /** Id of a step that waits for a person. Absent if there is none. */
+  readonly needsAttention?: string;
+  readonly status: ExecutionStatus;
+  /** Start of the first run, in ms since 1970. */
+  readonly startedAt: number;
+  readonly endedAt?: number;
+  /** Usage of models. Absent if there was none, and for a running task. */
+  readonly usage?: readonly ModelUsage[];
+  /**
+   * Rows of a batch that have ended. About 500 rows are counted together. Absent for other kinds, and until the first rows are
+   * counted.
+   */
+  readonly rows?: Pick<BatchTotals, 'completed' | 'failed' | 'tasks'>;
+}
+
+export interface ListOptions {
+  /** Maximum number of tasks. Default 20. */
+  readonly limit?: number;
+  /** True: only tasks, sagas and other workflows that wait for a person. */
+  readonly needsAttention?: boolean;
+}
+
+/**
+ * Lists the running tasks and sagas of a cadre first, then those that ended last. Only the latest run of a batch is listed. About a
+ * second behind.
+ */
+export async function* listTasks(
+  client: Client,
+  cadre: string,
+  { limit = 20, needsAttention = false }: ListOptions,
+): AsyncGenerator<TaskSummary> {
+  let left = limit;
+  const which = needsAttention
+    ? `ExecutionStatus = "Running" AND WorkflowType != "${BUDGET_WORKFLOW}"${(await hasAttentionAttribute(client)) ? MAY_NEED_ATTENTION : ''}`
+    : `${NOT_A_SERVICE} AND ExecutionStatus != "ContinuedAsNew"`;
+  const query = `TaskQueue = "${taskQueue(cadre)}" AND ${which}`;
+  const pageSize = Math.min(Math.max(left, 1), 200);
+  let page: WorkflowExecutionInfo[] = [];
+  const batches = new Set<string>();
+  for await (const execution of client.workflow.list({ query, pageSize })) {
+    if (!isListed(toSummary(execution), needsAttention)) continue;
+    if (execution.type === BATCH_WORKFLOW) {
+      // A batch whose failed rows ran again has several runs. The latest is listed first.
+      if (batches.has(execution.workflowId)) continue;
+      batches.add(execution.workflowId);
+    }
+    if (left-- <= 0) break;
+    page.push(execution);
+    if (page.length < pageSize) continue;
+    yield* await summaries(client, page);
+    page = [];
+  }
+  yield* await summaries(client, page);
+}
+
+/** Your own workflow is a task if Cadre's client has started it, which gives it a goal. */
+function isListed({ kind, goal, needsAttention }: TaskSummary, onlyWaiting: boolean): boolean {
+  return onlyWaiting ? needsAttention !== undefined : kind !== 'workflow' || goal !== '';
+}
+
+async function summaries(
+  client: Client,
+  executions: readonly WorkflowExecutionInfo[],
+): Promise<TaskSummary[]> {
+  const starts = await firstStarts(client, executions);
+  return executions.map((execution) => {
+    const summary = toSummary(execution);
+    return { ...summary, startedAt: starts.get(execution.runId) ?? summary.startedAt };
+  });
+}
+
+function toSummary(execution: WorkflowExecutionInfo): TaskSummary {
+  const { closeTime, memo } = execution;
+  const status = executionStatus(execution);
+  const waits = memo?.[NEEDS_ATTENTION];
+  const usage = readUsageMemo(memo?.[USAGE_MEMO]);
+  const progress = memo?.[PROGRESS_MEMO];
+  return {
+    id: execution.workflowId,
+    runId: execution.runId,
+    kind: KINDS[execution.type] ?? 'workflow',
+    goal: typeof memo?.['goal'] === 'string' ? memo['goal'] : '',
+    // A task that was terminated while it waited still has this memo.
+    ...(typeof waits === 'string' && status === 'running' ? { needsAttention: waits } : {}),
+    status,
+    startedAt: execution.startTime.getTime(),
+    ...(closeTime === undefined ? {} : { endedAt: closeTime.getTime() }),
+    ...(usage === undefined ? {} : { usage: addUsage(...usage.values()) }),
+    ...(isRecord(progress) ? { rows: rowsOf(progress) } : {}),
+  };
+}
+
+function rowsOf(progress: Partial<BatchTotals>): NonNullable<TaskSummary['rows']> {
+  const { completed, failed, tasks } = { ...NO_ROWS, ...progress };
+  return { completed, failed, tasks };
+}
+
+const KINDS: Readonly<Record<string, TaskSummary['kind']>> = {
+  [TASK_WORKFLOW]: 'task',
+  [SAGA_WORKFLOW]: 'saga',
+  [BATCH_WORKFLOW]: 'batch',
+};

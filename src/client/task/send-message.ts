@@ -1,0 +1,120 @@
+/** Sends messages to tasks. A workflow cannot reject a signal, so the client checks the task's history first. */
+import { randomUUID } from 'node:crypto';
+import type { Client } from '@temporalio/client';
+import { hasEnded } from '../../core/delegation/call-tree';
+import { RUN_STEP, type TaskMessage } from '../../core/delegation/types';
+import {
+  MESSAGES_MAXIMUM,
+  MESSAGE_ID,
+  MESSAGE_INLINE_BYTES,
+  MESSAGE_NAME,
+} from '../../core/delegation/waits';
+import { CadreError, inputInvalid, isCadreError } from '../../core/failures';
+import { isRecord } from '../../core/json';
+import { MESSAGE_SIGNAL } from '../../core/names';
+import type { Stored } from '../../core/stored';
+import { phaseWords } from '../../core/task/details';
+import { TaskProjection } from '../../core/task/projection';
+import { type TaskState, isOpen, planStep } from '../../core/task/state';
+import type { ArtifactStore } from '../../storage/artifact-store';
+import { storeFiles } from '../../storage/files/store-file';
+import { store } from '../../storage/stored-values';
+import { type BatchSource, readRow } from '../batch/read-row';
+import { isNotFound } from '../connection/grpc-status';
+import { readFacts } from '../history/history-reader';
+
+/** Options of `task.send`. */
+export interface SendOptions {
+  /** Messages with the same id count once. 1 to 100 printable ASCII characters. Default: a new id. */
+  readonly id?: string;
+}
+
+/** The result of `task.send`. */
+export interface SentMessage {
+  readonly id: string;
+  /** True if the task already had a message with this id. Concurrent senders of one id may all get false. */
+  readonly repeated: boolean;
+}
+
+/** Checks a message and stores large data. Throws InputInvalid. */
+export async function makeMessage(
+  artifacts: ArtifactStore,
+  name: string,
+  data: unknown,
+  { id = randomUUID() }: SendOptions,
+): Promise<TaskMessage> {
+  if (typeof name !== 'string' || !MESSAGE_NAME.test(name))
+    throw inputInvalid('`name`', 'up to 63 letters, digits, ".", ":", "_" or "-"', name);
+  if (typeof id !== 'string' || !MESSAGE_ID.test(id))
+    throw inputInvalid('`id`', '1 to 100 printable ASCII characters', id);
+  const value = await storeFiles(artifacts, data ?? null);
+  return { id, name, data: await storeData(artifacts, value), sentAt: Date.now() };
+}
+
+async function storeData(artifacts: ArtifactStore, data: unknown): Promise<Stored> {
+  try {
+    return await store(artifacts, data, MESSAGE_INLINE_BYTES, 'The `data` of the message');
+  } catch (cause) {
+    const isInvalid = isCadreError(cause) && ['AgentOutputInvalid', 'OutputTooLarge'].includes(cause.type);
+    throw isInvalid ? new CadreError('InputInvalid', cause.message, { cause }) : cause;
+  }
+}
+
+/** Sends a message unless the task already has it. Throws MessageRefused, or the server's error for an unknown task. */
+export async function sendMessage(
+  source: BatchSource,
+  task: string,
+  message: TaskMessage,
+): Promise<SentMessage> {
+  const { id, name } = message;
+  const refused = (reason: string): CadreError =>
+    new CadreError('MessageRefused', `Cannot send the message "${name}" to ${task}: ${reason}`, {
+      details: { task },
+    });
+  const recipient = await readRecipient(source.temporal, task).catch(async (error: unknown) => {
+    const isRow = isNotFound(error) && (await readRow(source, task)) !== undefined;
+    throw isRow ? refused('a row of a batch accepts messages only while it waits') : error;
+  });
+  // The first delivery may have ended the task, and its retry must still succeed.
+  if (recipient.state.mailbox?.ids.includes(id)) return { id, repeated: true };
+  const reason = refusalReason(recipient);
+  if (reason !== undefined) throw refused(reason);
+  try {
+    await source.temporal.workflow.getHandle(task).signal(MESSAGE_SIGNAL, message);
+  } catch (error) {
+    if (!isNotFound(error)) throw error;
+    const { state } = await readRecipient(source.temporal, task);
+    if (state.mailbox?.ids.includes(id)) return { id, repeated: true };
+    throw refused('the task has ended');
+  }
+  return { id, repeated: false };
+}
+
+interface Recipient {
+  readonly state: TaskState;
+  /** True if the task was started by its name. Until it has a plan, only workers know whether it has `run`. */
+  readonly isNamed: boolean;
+}
+
+/** Reads only the latest run, which starts with the state of the earlier ones. */
+async function readRecipient(client: Client, task: string): Promise<Recipient> {
+  const { runId } = await client.workflow.getHandle(task).describe();
+  const projection = new TaskProjection();
+  let isNamed = false;
+  for await (const fact of readFacts(client, task, { firstRunId: runId })) {
+    if (fact.kind === 'workflowStarted') isNamed = isRecord(fact.input) && fact.input['task'] !== undefined;
+    projection.next(fact);
+  }
+  return { state: projection.state, isNamed };
+}
+
+/** Returns the reason why the task would never read a new message, or undefined if it may. */
+export function refusalReason({ state, isNamed }: Recipient): string | undefined {
+  const { phase, plan, own, mailbox } = state;
+  if (!isOpen(phase)) return `the task has ended (${phaseWords(phase)})`;
+  const mayHaveRun = plan === undefined ? isNamed && !own : planStep(state, RUN_STEP)?.run !== undefined;
+  if (!mayHaveRun) return 'only a task with a function `run` can receive messages';
+  if (hasEnded(state, RUN_STEP)) return 'its function `run` has ended';
+  if ((mailbox?.ids.length ?? 0) < MESSAGES_MAXIMUM) return undefined;
+  return `the task has reached its limit of ${MESSAGES_MAXIMUM} messages. Start a new task, and put several items into one message`;
+}

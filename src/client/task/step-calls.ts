@@ -1,0 +1,92 @@
+/** Reads the calls of models and tools that a step has made. */
+import type { RowState } from '../../core/batch/row-state';
+import { idempotencyKey } from '../../core/envelope';
+import { omitUndefined } from '../../core/omit-undefined';
+import { splitMark } from '../../core/streams/entry';
+import { type TaskState, agentOf, planStep, rootOfStep } from '../../core/task/state';
+import type { ModelUsage } from '../../core/usage';
+import { CallJournal, type CallStore } from '../../storage/call-journal';
+import { mapConcurrently } from '../map-concurrently';
+import type { PromptMessage } from '../../core/prompt-log/prompt-message';
+import { readPrompts } from '../../core/prompt-log/sent-prompts';
+
+/** A call of a model or a tool. */
+export interface StepCall {
+  readonly kind: 'model' | 'tool';
+  /** Name of the model or the tool. */
+  readonly name: string;
+  /** Number of this try of the call, from 1. */
+  readonly try: number;
+  /** The answer of the model, or the `output` or `error` of the tool. Absent if the call has not succeeded. */
+  readonly result?: unknown;
+  readonly usage?: ModelUsage;
+  /** Number of the attempt that made the call. Earlier versions recorded neither this nor the following fields. */
+  readonly attempt?: number;
+  /** The worker's clock, in ms since 1970. */
+  readonly startedAt?: number;
+  /** In ms. Absent if the call has no result. */
+  readonly duration?: number;
+  /** The messages that the model was sent. Present only with the option `messages`. */
+  readonly messages?: readonly PromptMessage[];
+}
+
+export interface CallsOptions {
+  /** Adds `messages` to the calls of models. Default false. */
+  readonly messages?: boolean;
+}
+
+/** `agent`: an earlier agent of the step. Default: its current agent. */
+export type ReadOptions = CallsOptions & { readonly agent?: string };
+
+const READ_AT_ONCE = 8;
+
+/** Returns the store that has the records of a row's calls. */
+export function callStoreOfRow({ facts, calls }: RowState, artifacts: CallStore): CallStore {
+  if (!facts.journalsCalls) return artifacts;
+  return {
+    record: () => Promise.reject(new Error('Only the worker of a range writes to its journal')),
+    recall: async (name) => (calls[name] === undefined ? undefined : Buffer.from(calls[name])),
+  };
+}
+
+/** Returns the calls of `step` by its current agent, in the order of their starts. Empty if it made none. */
+export async function readStepCalls(
+  state: TaskState,
+  step: string,
+  artifacts: CallStore,
+  options: ReadOptions = {},
+): Promise<StepCall[]> {
+  const calls = await readMarkedCalls(state, step, artifacts, options);
+  return calls.map((call) => ('result' in call ? { ...call, result: splitMark(call.result).result } : call));
+}
+
+/** Returns the same calls with the marks that link their results to the task's stream. */
+export async function readMarkedCalls(
+  state: TaskState,
+  step: string,
+  artifacts: CallStore,
+  options: ReadOptions = {},
+): Promise<StepCall[]> {
+  const planned = planStep(state, step);
+  const agent = options.agent ?? (planned && agentOf(state, planned));
+  if (agent === undefined) return [];
+  const journal = new CallJournal(
+    artifacts,
+    idempotencyKey({ root: rootOfStep(state, step), step, kind: 'act' }),
+    agent,
+  );
+  await journal.open();
+  const prompts = options.messages ? readPrompts(journal.begun) : [];
+  return mapConcurrently([...journal.begun.entries()], READ_AT_ONCE, async ([index, entry]) => {
+    const { call, kind, name, try: number, attempt, at: startedAt } = entry;
+    const record = await journal.recall(call);
+    const { result, usage, ms: duration } = record?.try === number ? record : {};
+    const messages = prompts[index];
+    return {
+      kind,
+      name,
+      try: number,
+      ...omitUndefined({ result, usage, attempt, startedAt, duration, messages }),
+    };
+  });
+}

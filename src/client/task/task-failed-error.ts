@@ -1,0 +1,38 @@
+import { ApplicationFailure, CancelledFailure, TerminatedFailure, TimeoutFailure } from '@temporalio/common';
+import { failureInfo } from '../../core/failure-info';
+import type { FailureInfo } from '../../core/failures';
+
+/** Error for a task that ended without a result. `type` and `message` are those of the task's failure. */
+export class TaskFailedError extends Error {
+  override readonly name = 'TaskFailedError';
+  readonly type: string;
+  /**
+   * Details of the failure. For `StepFailed`: `{ failed, finished, cancelled, notStarted }` with step ids.
+   */
+  readonly details: unknown;
+
+  constructor(failure: FailureInfo, details: unknown, cause: unknown) {
+    super(failure.message, { cause });
+    this.type = failure.type;
+    this.details = details;
+  }
+}
+
+/** Returns the error for a failed workflow. `cause` is the failure that Temporal reports. */
+export function taskFailed(cause: Error | undefined, error: Error): TaskFailedError {
+  if (cause instanceof CancelledFailure) {
+    return new TaskFailedError({ type: 'Cancelled', message: 'The task was cancelled' }, undefined, error);
+  }
+  if (cause instanceof TerminatedFailure) {
+    return new TaskFailedError({ type: 'Terminated', message: 'The task was terminated' }, undefined, error);
+  }
+  if (cause instanceof TimeoutFailure) {
+    return new TaskFailedError(
+      { type: 'TimedOut', message: 'The task exceeded its time limit' },
+      undefined,
+      error,
+    );
+  }
+  const details = cause instanceof ApplicationFailure ? cause.details?.[0] : undefined;
+  return new TaskFailedError(failureInfo(cause), details, error);
+}

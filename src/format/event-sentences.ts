@@ -1,0 +1,197 @@
+/** Describes the events of a task in full sentences, for the page. The command line has the shorter `EventWords`. */
+import { REFUSAL_WORDS, waitsFor, whyWaiting } from '../core/breaker/refusal';
+import { countOf } from '../core/count-of';
+import { someOf, waitWords } from '../core/delegation/call-format';
+import { assertNever } from '../core/json';
+import type { Suspension } from '../core/task/activity-payloads';
+import type { Resolution } from '../core/task/compensation-stack';
+import type { LoggedTaskEvent } from '../core/task/projection';
+import { IGNORED, RETURNED, UNDECIDED, callsOf, choiceText, isStandIn, notesOf, planWords } from './event';
+import { duration } from './units';
+
+const RESOLVED = {
+  retry: 'to try the step again',
+  skip: 'to skip the step',
+  fail: 'to let the step fail',
+} as const satisfies Record<Resolution, string>;
+
+const UNDO_RESOLVED = {
+  retry: 'to try the undo again',
+  skip: 'to skip the undo',
+  fail: 'to give up the undo',
+} as const satisfies Record<Resolution, string>;
+
+/** Returns the text of an event, with the usage of models that it reports. */
+export function eventSentence(event: LoggedTaskEvent): string {
+  const text = `${statementOf(event)}${notesOf(event)}`;
+  return /[.?!…]$/.test(text) ? text : `${text}.`;
+}
+
+function statementOf(event: LoggedTaskEvent): string {
+  switch (event.type) {
+    case 'taskStarted':
+      return 'The task started';
+    case 'taskResumed':
+      return 'The task continued from an earlier state';
+    case 'planRequested':
+      return 'The task asked the leader for a plan';
+    case 'planned':
+      return event.plan.steps[0]?.run === undefined
+        ? `The plan has ${planWords(event)}`
+        : "The task's function decides the steps";
+    case 'planFailed':
+      return `Planning failed: ${event.failure.message}`;
+    case 'pinned':
+      return 'The policies of the agents were recorded';
+    case 'stepAdded':
+      return 'The workflow added the step';
+    case 'stepScheduled':
+      return `The step was scheduled for ${event.agent}`;
+    case 'stepStarted':
+      return `Attempt ${event.attempt} started on ${processOf(event.worker)}`;
+    case 'stepRetried':
+      return `${countOf(event.attempts, 'earlier attempt')} failed${detail(event.failure?.message)}`;
+    case 'decisionsRecorded':
+      return 'value' in event.decisions
+        ? `The agent recorded ${countOf(event.decisions.value.length, 'decision')}${detail(event.decisions.value.map(({ rationale }) => rationale).join('; '))}`
+        : 'The agent recorded its decisions in the artifact store';
+    case 'stepCompleted':
+      return 'The step completed';
+    case 'stepFailed':
+      return `The step failed: ${event.failure.message}`;
+    case 'stepParked':
+      return `The step needs a person's decision: ${event.failure.message}`;
+    case 'stepResolved':
+      return `A person chose ${RESOLVED[event.how]}${detail(event.note)}`;
+    case 'stepCancelled':
+      return 'The step was cancelled';
+    case 'stepRefused':
+    case 'ballotRefused':
+      return `The agent ${event.agent} waits ${duration(event.retryAfter)} for ${waitsFor(event)}: ${whyWaiting(event)}`;
+    case 'stepFellBack':
+      return `The step went to ${event.agent}, because the breaker ${event.breaker} refused ${event.from}: ${REFUSAL_WORDS[event.why]}`;
+    case 'stepHandedBack':
+      return 'A stopping worker handed the step back, so another worker continues it';
+    case 'stepSuspended':
+      return suspensionStatement(event);
+    case 'stepRechecked':
+      return 'The step runs again to check whether its code was rolled back';
+    case 'messageArrived':
+      return `The message "${event.name}" arrived with the id ${event.id}`;
+    case 'messageIgnored':
+      return `${event.name === '' ? 'A message' : `The message "${event.name}"`} was ignored, because ${IGNORED[event.why]}`;
+    case 'messageRead':
+      return `The step read the message "${event.name}" with the id ${event.id}`;
+    case 'messageRejected':
+      return `The step rejected a message and still waits: ${event.problem}`;
+    case 'lockRequested':
+      return `The task asked for the lock ${event.key}`;
+    case 'lockAcquired':
+      return `The task got the lock ${event.key}`;
+    case 'lockRefused':
+      return `The task did not get the lock ${event.key}: ${event.failure.message}`;
+    case 'approvalRequested':
+      return 'The step asked for approval of its input';
+    case 'approvalAnswered':
+      return `The approval was ${event.answer === 'yes' ? 'given' : 'refused'}${by(event.by)}${detail(event.note)}`;
+    case 'approvalTimedOut':
+      return 'The approval was not given in time';
+    case 'approvalWithdrawn':
+      return 'The step no longer needs the approval';
+    case 'questionAsked':
+      return `The agent asked: ${event.question}`;
+    case 'questionAnswered':
+      return `The question was answered${by(event.by)}: ${event.answer}${event.note === '' ? '' : ` (${event.note})`}`;
+    case 'questionExpired':
+      return 'The question was not answered in time';
+    case 'questionWithdrawn':
+      return 'The step no longer needs the answer';
+    case 'leaderWorkReturned':
+      return `The request to ${event.work} is repeated${event.retryAfter === undefined ? '' : ` in ${duration(event.retryAfter)}`}, because ${RETURNED[event.why]}`;
+    case 'assignRequested':
+      return 'The task asked the leader for another agent';
+    case 'assigned':
+      return `The leader gave the step to ${event.agent}${isStandIn(event.agent) ? ', which uses no model' : ''}${detail(event.reason)}`;
+    case 'notAssigned':
+      return `The step was not reassigned${detail(event.reason)}`;
+    case 'assignFailed':
+      return `The choice of another agent failed: ${event.failure.message}`;
+    case 'ballotRequested':
+      return `The agent ${event.agent} was asked to vote`;
+    case 'ballotCast':
+      return `The agent ${event.agent} voted ${event.late ? 'too late ' : ''}for ${choiceText(event.choice)}${detail(event.reason)}`;
+    case 'ballotSpoiled':
+      return `The agent ${event.agent} cast no valid vote: ${event.failure.message}`;
+    case 'ballotWithdrawn':
+      return `The vote ended before ${event.agent} answered`;
+    case 'voteTimedOut':
+      return 'The time to vote ran out';
+    case 'arbitrationRequested':
+      return `The vote ended with ${UNDECIDED[event.why]}, so the leader decides`;
+    case 'arbitrationFailed':
+      return `The leader could not decide the vote: ${event.failure.message}`;
+    case 'voteDecided':
+      return event.outcome.by === 'quorum'
+        ? `A quorum chose ${choiceText(event.outcome.choice)}`
+        : `The leader chose ${choiceText(event.outcome.choice)}${detail(event.outcome.reason)}`;
+    case 'aggregateRequested':
+      return 'The task asked the leader to collect the result';
+    case 'aggregated':
+      return `The result was collected${by(event.by)}`;
+    case 'aggregateFailed':
+      return `Collecting the result failed: ${event.failure.message}`;
+    case 'compensationScheduled':
+      return `The undo was scheduled${event.outcome === 'completed' ? '' : ', because the step may have had its effect'}`;
+    case 'compensationStarted':
+      return `Attempt ${event.attempt} of the undo started on ${processOf(event.worker)}`;
+    case 'compensated':
+      return 'The step was undone';
+    case 'compensationFailed':
+      return `The undo failed and needs a person's decision: ${event.failure.message}`;
+    case 'compensationResolved':
+      return `A person chose ${UNDO_RESOLVED[event.how]}${detail(event.note)}`;
+    case 'remembered':
+      return 'The agents saved their decisions and knowledge';
+    case 'rememberFailed':
+      return `The agents could not save their decisions and knowledge: ${event.failure.message}`;
+    case 'cancelRequested':
+      return 'The task was asked to cancel';
+    case 'timeLimitReached':
+      return 'The task reached its time limit';
+    case 'continuedAsNew':
+      return 'The task continued in a new run, to keep its history short';
+    case 'taskCompleted':
+      return 'The task completed';
+    case 'taskFailed':
+      return `The task failed with ${event.failure.type}: ${event.failure.message}`;
+    case 'taskCancelled':
+      return 'The task was cancelled';
+    case 'taskTerminated':
+      return event.how === 'timedOut' ? 'The task timed out' : 'The task was terminated';
+    default:
+      return assertNever(event);
+  }
+}
+
+function suspensionStatement({ calls, delivered }: Suspension): string {
+  const called = callsOf(calls);
+  const parts = [
+    delivered.length > 0 ? `got the result of ${someOf(delivered.map(({ step }) => step))}` : '',
+    called.length > 0 ? `called ${someOf(called)}` : '',
+    someOf(calls.flatMap(({ wait }) => (wait === undefined ? [] : [waitWords(wait)]))),
+  ];
+  return `The step ${parts.filter((part) => part !== '').join(' and ') || 'waits for its calls'}`;
+}
+
+/** Returns the identity of a worker without its versions. */
+function processOf(worker: string): string {
+  return worker.replace(/\/.*/, '');
+}
+
+function detail(text = ''): string {
+  return text === '' ? '' : `: ${text}`;
+}
+
+function by(name = ''): string {
+  return name === '' ? '' : ` by ${name}`;
+}

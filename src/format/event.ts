@@ -1,0 +1,331 @@
+/** Describes the events of a task in one line each, for the command line. */
+import { REFUSAL_WORDS, waitsFor, whyWaiting } from '../core/breaker/refusal';
+import { countOf } from '../core/count-of';
+import { CALL_REPEATED, type Decision, FELL_BACK, TIME_EXPECTED } from '../core/decision';
+import type { FailureInfo } from '../core/failures';
+import { assertNever } from '../core/json';
+import { EMBEDDED_PREFIX } from '../core/names';
+import { oneLine } from '../core/one-line';
+import type { Stored } from '../core/stored';
+import { ANSWERS } from '../core/task/approval';
+import { ONWARD, choiceWords, isCodeChanged, shortHash } from '../core/task/details';
+import type { Suspension } from '../core/task/activity-payloads';
+import { stepActor } from '../core/task/plan';
+import type { ReturnReason } from '../core/task/event';
+import type { LoggedTaskEvent } from '../core/task/projection';
+import { usageIn } from '../core/task/usage';
+import type { Undecided } from '../core/task/vote';
+import { duration } from './units';
+import { usageWords } from './usage';
+import { someOf, waitWords } from '../core/delegation/call-format';
+import { RUN_STEP } from '../core/delegation/types';
+import { MESSAGES_MAXIMUM } from '../core/delegation/waits';
+
+const LINE_MAXIMUM_LENGTH = 160;
+export const RETURNED = {
+  handedBack: 'the leader resigned',
+  heartbeatLost: 'the leader was lost',
+  staleTerm: 'the result came from a replaced leader',
+  refused: "the breaker of the leader's agent is not closed",
+} as const satisfies Record<ReturnReason, string>;
+
+export const UNDECIDED = {
+  tie: 'a tie',
+  noQuorum: 'no quorum',
+  noBallots: 'no valid vote',
+  timeLimit: 'no quorum in time',
+} as const satisfies Record<Undecided, string>;
+
+export const IGNORED = {
+  repeated: 'its id was sent before',
+  tooMany: `the task already has ${MESSAGES_MAXIMUM} messages`,
+  invalid: 'its format is invalid',
+} as const;
+
+/** Emphasises a text, for example with a colour. */
+export type Paint = (style: 'yellow' | 'red', text: string) => string;
+
+export class EventWords {
+  private readonly decisions = new Map<string, Stored<readonly Decision[]>>();
+  /** Steps whose outcome was reported with the vote. */
+  private readonly votes = new Set<string>();
+
+  /** `every`: describe each event, not only progress. */
+  constructor(
+    private readonly every: boolean,
+    private readonly paint: Paint = (_style, text) => text,
+  ) {}
+
+  /**
+   * Returns the text for an event, which may depend on earlier events. Returns undefined if the event needs
+   * no line.
+   */
+  of(event: LoggedTaskEvent): string | undefined {
+    if (event.type === 'voteDecided') this.votes.add(event.step);
+    if (event.type === 'decisionsRecorded') this.decisions.set(event.step, event.decisions);
+    const text = this.every ? this.full(event) : this.brief(event);
+    return text === undefined ? undefined : `${text}${notesOf(event)}`;
+  }
+
+  private brief(event: LoggedTaskEvent): string | undefined {
+    switch (event.type) {
+      case 'planned':
+        if (event.plan.steps[0]?.run === undefined) return planWords(event);
+        return this.every ? 'its function decides the steps' : undefined;
+      case 'stepCompleted':
+        return this.votes.has(event.step) ? undefined : (this.rationale(event.step) ?? 'done');
+      case 'stepRetried': {
+        const times = event.attempts === 1 ? 'once' : `${event.attempts} times`;
+        return this.paint('yellow', `tried ${times} before: ${event.failure?.message ?? 'no reason given'}`);
+      }
+      case 'stepFailed':
+      case 'planFailed':
+      case 'assignFailed':
+      case 'arbitrationFailed':
+      case 'aggregateFailed':
+        return this.paint('red', `failed: ${this.failureWords(event.failure)}`);
+      case 'leaderWorkReturned':
+        return event.retryAfter === undefined
+          ? `${RETURNED[event.why]}; passed to the next leader (${event.work})`
+          : `${RETURNED[event.why]}; tried again in ${duration(event.retryAfter)} (${event.work})`;
+      case 'assigned':
+        return `goes to ${event.agent}${isStandIn(event.agent) ? ', which uses no model' : ''}: ${event.reason} (term ${event.term})`;
+      case 'notAssigned':
+        // In the short form, the line of the failure is enough.
+        return this.every ? `not reassigned: ${event.reason}` : undefined;
+      case 'ballotCast':
+        return `${event.late ? 'too late: ' : ''}${event.agent} votes ${choiceText(event.choice)}${event.reason === undefined ? '' : `: ${oneLine(event.reason, LINE_MAXIMUM_LENGTH)}`}`;
+      case 'ballotSpoiled':
+        return this.paint('yellow', `no vote from ${event.agent}: ${event.failure.message}`);
+      case 'voteTimedOut':
+        return 'the time to vote is over';
+      case 'arbitrationRequested':
+        return `${UNDECIDED[event.why]}: the leader decides`;
+      case 'voteDecided':
+        return `${choiceText(event.outcome.choice)}, ${event.outcome.by === 'quorum' ? 'by quorum' : `by the leader: ${event.outcome.reason ?? ''}`} (term ${event.outcome.term})`;
+      case 'stepCancelled':
+      case 'taskCancelled':
+        return 'cancelled';
+      case 'stepRefused':
+      case 'ballotRefused': {
+        const who = event.type === 'ballotRefused' ? `${event.agent} ` : '';
+        const { retryAfter } = event;
+        const text = `${who}waits ${duration(retryAfter)} for ${waitsFor(event)}: ${whyWaiting(event)}`;
+        return this.paint('yellow', text);
+      }
+      case 'stepFellBack':
+        return `goes to ${event.agent}, the fallback of ${event.from}: of its breaker ${event.breaker}, ${REFUSAL_WORDS[event.why]}`;
+      case 'stepHandedBack':
+        return 'handed back by a worker that stops; continues on another';
+      case 'compensationScheduled':
+        return event.outcome === 'completed' ? 'is being undone' : 'is being undone; its outcome is unknown';
+      case 'compensated':
+        return 'undone';
+      case 'compensationFailed':
+        return this.paint(
+          'red',
+          `cannot be undone: ${event.failure.message}; needs attention${choiceWords(ONWARD)}`,
+        );
+      case 'stepResolved':
+      case 'compensationResolved':
+        return `${event.how}${noteText(event.note)}`;
+      case 'approvalRequested':
+        return this.paint(
+          'yellow',
+          `asks for approval of its input ${shortHash(event.hash)}${choiceWords(ANSWERS)}`,
+        );
+      case 'approvalAnswered':
+        return `${event.answer === 'yes' ? 'approved' : 'refused'}${byText(event.by)}${noteText(event.note)}`;
+      case 'questionAsked':
+        return this.paint(
+          'yellow',
+          `asks: ${oneLine(event.question, LINE_MAXIMUM_LENGTH)}${choiceWords(event.options)}`,
+        );
+      case 'questionAnswered': {
+        const answer = oneLine(event.answer, LINE_MAXIMUM_LENGTH);
+        return `answered${byText(event.by)}: ${answer}${event.note === '' ? '' : ` (${oneLine(event.note, LINE_MAXIMUM_LENGTH)})`}`;
+      }
+      case 'approvalTimedOut':
+      case 'questionExpired':
+        return this.paint('yellow', 'no answer in time');
+      case 'approvalWithdrawn':
+      case 'questionWithdrawn':
+        return 'withdrawn';
+      case 'stepParked': {
+        const { step, actor, failure } = event;
+        if (isCodeChanged(failure)) return this.paint('red', `${failure.message}; needs attention`);
+        // The choices for a task's function depend on the state of the task.
+        const choices = step === RUN_STEP && actor === 'task' ? '' : choiceWords(ONWARD);
+        return this.paint('red', `failed: ${failure.message}; needs attention${choices}`);
+      }
+      case 'stepSuspended':
+        return suspensionWords(event, this.every);
+      case 'messageArrived':
+        return `the message "${event.name}" arrived${this.every ? ` (id ${event.id})` : ''}`;
+      case 'messageIgnored':
+        return this.paint(
+          'yellow',
+          `ignored ${event.name === '' ? 'a message' : `the message "${event.name}"`}: ${IGNORED[event.why]}`,
+        );
+      case 'messageRead':
+        return this.every ? `read the message "${event.name}" (id ${event.id})` : undefined;
+      case 'messageRejected':
+        return this.paint('yellow', `still waits: ${oneLine(event.problem, LINE_MAXIMUM_LENGTH)}`);
+      case 'lockAcquired':
+        return `holds the lock ${event.key}`;
+      case 'lockRefused':
+        return this.paint('red', event.failure.message);
+      case 'rememberFailed':
+        return this.paint('yellow', `its agents cannot remember it: ${event.failure.message}`);
+      case 'timeLimitReached':
+        return this.paint('yellow', 'the time limit is over');
+      case 'cancelRequested':
+        return 'cancel requested';
+      case 'continuedAsNew':
+        return 'continues in a new run, to keep the history short';
+      case 'taskTerminated':
+        return this.paint('red', event.how === 'timedOut' ? 'timed out' : 'terminated');
+      case 'taskStarted':
+      case 'taskResumed':
+      case 'pinned':
+      case 'stepRechecked':
+      case 'stepAdded':
+      case 'lockRequested':
+      case 'compensationStarted':
+      case 'planRequested':
+      case 'assignRequested':
+      case 'ballotRequested':
+      case 'ballotWithdrawn':
+      case 'aggregateRequested':
+      case 'aggregated':
+      case 'stepScheduled':
+      case 'stepStarted':
+      case 'decisionsRecorded':
+      case 'remembered':
+      case 'taskCompleted':
+      case 'taskFailed':
+        return undefined;
+      default:
+        return assertNever(event);
+    }
+  }
+
+  /**
+   * The line at the end of the task has the amounts of a budget that was reached, so this one does not repeat
+   * them.
+   */
+  private failureWords({ message, short }: FailureInfo): string {
+    return short === undefined || this.every ? message : 'it would exceed its budget';
+  }
+
+  private full(event: LoggedTaskEvent): string {
+    const { type } = event;
+    if (type === 'stepStarted' || type === 'compensationStarted')
+      return `${type} attempt ${event.attempt} on ${event.worker}`;
+    if (type === 'decisionsRecorded') return `${type} ${describeDecisions(event.decisions)}`;
+    if (type === 'taskFailed') return `${type} ${event.failure.type}: ${event.failure.message}`;
+    if (type === 'ballotRequested' || type === 'ballotWithdrawn') return `${type} of ${event.agent}`;
+    if (type === 'aggregated') return `${type} by ${event.by} (term ${event.term})`;
+    const brief = this.brief(event);
+    return brief === undefined ? type : `${type} ${brief}`;
+  }
+
+  private rationale(step: string): string | undefined {
+    const decisions = this.decisions.get(step);
+    return decisions !== undefined && 'value' in decisions ? decisions.value.at(-1)?.rationale : undefined;
+  }
+}
+
+/** Returns text such as `3 steps: 2 research, 1 writer (term 7)`. */
+export function planWords({ plan, term, decisions }: LoggedTaskEvent & { readonly type: 'planned' }): string {
+  const agents = new Map<string, number>();
+  for (const agent of plan.steps.flatMap(({ agent: name = 'vote' }) => name))
+    agents.set(agent, (agents.get(agent) ?? 0) + 1);
+  const parts = [...agents].map(([agent, count]) => `${count} ${agent}`);
+  return `${countOf(plan.steps.length, 'step')}: ${parts.join(', ')}${term === 0 ? '' : ` (term ${term})`}${toldOf(decisions)}`;
+}
+
+/** Returns the usage and the repeated calls of an event, as text to append. */
+export function notesOf(event: LoggedTaskEvent): string {
+  const usage = usageIn(event);
+  return `${usage === undefined ? '' : ` (${usageWords(usage)})`}${repeatedWords(event)}`;
+}
+
+/** Names the calls that are not waits. */
+export function callsOf(calls: Suspension['calls']): string[] {
+  return calls
+    .filter(({ wait }) => wait === undefined)
+    .map((step) => (step.id.includes(stepActor(step)) ? step.id : `${step.id} (${stepActor(step)})`));
+}
+
+/** Describes the new calls and waits of a caller. `withResults`: also name the results that it has received. */
+function suspensionWords({ calls, delivered }: Suspension, withResults: boolean): string | undefined {
+  const called = callsOf(calls);
+  const parts = [
+    withResults && delivered.length > 0
+      ? `got the result of ${someOf(delivered.map(({ step }) => step))}`
+      : '',
+    called.length > 0 ? `calls ${someOf(called)}` : '',
+    someOf(calls.flatMap(({ wait }) => (wait === undefined ? [] : [waitWords(wait)]))),
+  ];
+  return parts.filter((part) => part !== '').join('; ') || undefined;
+}
+
+/** Returns true if the event adds `step` as a call. */
+export function addsCall(event: LoggedTaskEvent, step: string): boolean {
+  return event.type === 'stepSuspended' && event.calls.some(({ id }) => id === step);
+}
+
+export function choiceText(choice: unknown): string {
+  return oneLine(typeof choice === 'string' ? choice : JSON.stringify(choice), LINE_MAXIMUM_LENGTH);
+}
+
+function describeDecisions(decisions: Stored<readonly Decision[]>): string {
+  if (!('value' in decisions)) return `${decisions.bytes} bytes in the artifact store`;
+  return decisions.value.map(({ type, rationale }) => `${type}: ${rationale}`).join('; ');
+}
+
+function noteText(note: string): string {
+  return note === '' ? '' : `: ${oneLine(note, LINE_MAXIMUM_LENGTH)}`;
+}
+
+function byText(by = ''): string {
+  return by === '' ? '' : ` by ${oneLine(by, LINE_MAXIMUM_LENGTH)}`;
+}
+
+/** Returns the decisions, or an empty list if they are in the artifact store. */
+function madeOf(decisions: Stored<readonly Decision[]> | undefined): readonly Decision[] {
+  return decisions !== undefined && 'value' in decisions ? decisions.value : [];
+}
+
+/**
+ * Returns notes on calls that were paid again, or may have been. For the output of a step, the decisions have
+ * these notes.
+ */
+function repeatedWords(event: LoggedTaskEvent): string {
+  const made = 'decisions' in event && event.type !== 'decisionsRecorded' ? madeOf(event.decisions) : [];
+  const failed = 'failure' in event && event.type !== 'taskFailed' ? event.failure?.repeated : undefined;
+  return [...made, ...(failed ?? [])]
+    .filter(({ type }) => type === CALL_REPEATED)
+    .map(({ rationale }) => `; ${rationale}`)
+    .join('');
+}
+
+/** Returns notes on a plan: its expected duration, and whether another agent made it. */
+function toldOf(decisions: Stored<readonly Decision[]> | undefined): string {
+  return madeOf(decisions)
+    .filter(({ type }) => type === TIME_EXPECTED || type === FELL_BACK)
+    .map(({ rationale }) => `; ${oneLine(rationale, LINE_MAXIMUM_LENGTH)}`)
+    .join('');
+}
+
+/** Returns the subject of an event: a step, the planner or `task`. */
+export function whoOf(event: LoggedTaskEvent): string {
+  if ('step' in event) return typeof event.step === 'string' ? event.step : event.step.id;
+  return event.type === 'planned' ? event.by : event.type === 'planFailed' ? event.actor : 'task';
+}
+
+/** Returns true for an embedded agent that replaces one with a model. */
+export function isStandIn(agent: string): boolean {
+  return agent.startsWith(EMBEDDED_PREFIX);
+}

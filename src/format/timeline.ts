@@ -1,0 +1,49 @@
+/** Describes the spans of a timeline and the messages of a prompt, for the command line and the page. */
+import type { PromptPart } from '../core/prompt-log/prompt-message';
+import type { TimelineSpan } from '../core/timeline/span';
+import { totalOf } from '../core/usage';
+import { duration, size } from './units';
+import { dollars } from './usage';
+
+export function spanName({ kind, name, step, agent }: TimelineSpan): string {
+  if (kind === 'model' || kind === 'tool') return `${kind} ${name}`;
+  return agent === undefined || agent === name || (kind === 'attempt' && agent === step)
+    ? name
+    : `${name} (${agent})`;
+}
+
+/** Returns the duration of a span. `now`: in ms since 1970. */
+export function spanDuration(span: TimelineSpan, now: number): string {
+  const length = spanLength(span, now);
+  return length === undefined ? '–' : duration(length);
+}
+
+/** Returns the duration in ms, up to `now` for a running span. Undefined if it is unknown. */
+export function spanLength(
+  { outcome, startedAt, duration: ms }: TimelineSpan,
+  now: number,
+): number | undefined {
+  return outcome === 'running' && startedAt !== undefined ? Math.max(0, now - startedAt) : ms;
+}
+
+export function spanCost({ usage }: TimelineSpan): string {
+  if (usage === undefined) return '';
+  const { tokens, microUsd } = totalOf(usage);
+  const unpriced = usage.filter((row) => row.unpriced).length;
+  const price = unpriced === usage.length ? '' : `, ${unpriced === 0 ? '' : '≥ '}${dollars(microUsd)}`;
+  return `${tokens.toLocaleString('en-US')} tokens${price}`;
+}
+
+/** Returns how a span has ended. Empty if it completed. Leaves out an error that a nested span shows. */
+export function spanOutcome(span: TimelineSpan): string {
+  const { kind, outcome, error, source, children } = span;
+  if (outcome === 'completed') return '';
+  if (outcome === 'unfinished' && (kind === 'model' || kind === 'tool')) return 'no result';
+  if (error === undefined || children.some((child) => child.error && error.endsWith(child.error)))
+    return outcome;
+  return source === undefined ? `failed: ${error}` : `failed at ${source}: ${error}`;
+}
+
+export function fileWords({ name, url, mediaType, bytes }: PromptPart & { readonly type: 'file' }): string {
+  return `${name ?? url ?? 'file'} (${mediaType}${bytes === undefined ? '' : `, ${size(bytes)}`})`;
+}

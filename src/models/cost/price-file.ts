@@ -1,0 +1,109 @@
+import { CadreError } from '../../core/failures';
+import { isRecord, shownJson } from '../../core/json';
+import { readJsonFile } from '../../storage/text-file';
+
+/** Prices in US dollars per million tokens, each from 0 to 1,000,000. */
+export interface Rates {
+  readonly input: number;
+  /** Price of input that is read from the provider's cache. Default: as `input`. */
+  readonly cachedInput?: number;
+  /** Price of input that is written to the provider's cache. Default: as `input`. */
+  readonly cacheWrite?: number;
+  /** Price of input that is cached for one hour. Default: twice `input`, as at Anthropic. */
+  readonly cacheWrite1h?: number;
+  readonly output: number;
+}
+
+/** Prices of a model. */
+export interface Price extends Rates {
+  /** Prices for all tokens of a call with more than `over` input tokens. Default: the same prices. */
+  readonly long?: Rates & { readonly over: number };
+}
+
+/** Price list, as in the file that `CADRE_PRICES` names. */
+export interface Prices {
+  /** Date of the prices, such as `2026-11-22`. Optional. */
+  readonly date?: string;
+  /** Source of the prices. Optional. */
+  readonly source?: string;
+  /** Prices by `provider/model`. `provider/*` applies to all other models of a provider. */
+  readonly models: Readonly<Record<string, Price>>;
+}
+
+/**
+ * Reads the prices from `file`, the value of `CADRE_PRICES`. Throws ConfigInvalid with the expected and the
+ * actual value.
+ */
+export function readPrices(file: string): Prices {
+  return parsePrices(readJson(file), file);
+}
+
+function readJson(file: string): unknown {
+  try {
+    return readJsonFile(file);
+  } catch (cause) {
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    throw new CadreError(
+      'ConfigInvalid',
+      `Cannot read the prices of the worker's CADRE_PRICES, ${file}: ${reason}`,
+      {
+        cause,
+      },
+    );
+  }
+}
+
+function parsePrices(value: unknown, file: string): Prices {
+  const check = (holds: boolean, field: string, expected: string, got: unknown): void => {
+    if (holds) return;
+    const problem = `Expected ${field} of the worker's CADRE_PRICES, ${file}, to be ${expected}, got ${shownJson(got)}`;
+    throw new CadreError('ConfigInvalid', problem);
+  };
+  check(isRecord(value) && isRecord(value['models']), 'the prices', 'an object with `models`', value);
+  const { date, source, models, ...rest } = value as {
+    date?: unknown;
+    source?: unknown;
+    models: Record<string, unknown>;
+  };
+  check(Object.keys(rest).length === 0, 'the prices', 'only `date`, `source` and `models`', rest);
+  check(source === undefined || typeof source === 'string', '`source`', 'a string', source);
+  check(date === undefined || isDay(date), '`date`', 'a day such as "2026-11-22"', date);
+  for (const [model, price] of Object.entries(models)) {
+    check(MODEL.test(model), 'each name', '`provider/model` or `provider/*`', model);
+    checkPrice(price, `\`models["${model}"]\``, check);
+  }
+  return value as Prices;
+}
+
+type Check = (holds: boolean, field: string, expected: string, got: unknown) => void;
+
+const MODEL = /^[a-z][a-z0-9-]*\/\S+$/;
+const RATES = ['input', 'cachedInput', 'cacheWrite', 'cacheWrite1h', 'output'] as const;
+const MAXIMUM_RATE = 1_000_000;
+
+function checkPrice(price: unknown, field: string, check: Check): void {
+  check(isRecord(price), field, 'an object with `input` and `output`', price);
+  const { long, ...rates } = price as Record<string, unknown>;
+  checkRates(rates, field, check);
+  if (long === undefined) return;
+  check(isRecord(long), `\`long\` in ${field}`, 'an object with `over`, `input` and `output`', long);
+  const { over, ...longRates } = long as Record<string, unknown>;
+  check(Number.isInteger(over) && Number(over) > 0, `\`long.over\` in ${field}`, 'a number of tokens', over);
+  checkRates(longRates, `\`long\` in ${field}`, check);
+}
+
+function checkRates(rates: Record<string, unknown>, field: string, check: Check): void {
+  const unknown = Object.keys(rates).filter((name) => !RATES.some((rate) => rate === name));
+  check(unknown.length === 0, field, `prices of ${RATES.join(', ')}`, unknown[0]);
+  for (const name of RATES) {
+    const rate = rates[name];
+    const mayBeLeftOut = name !== 'input' && name !== 'output';
+    if (rate === undefined && mayBeLeftOut) continue;
+    const holds = typeof rate === 'number' && rate >= 0 && rate <= MAXIMUM_RATE;
+    check(holds, `\`${name}\` in ${field}`, 'US dollars per million tokens, from 0 to 1,000,000', rate);
+  }
+}
+
+function isDay(value: unknown): boolean {
+  return typeof value === 'string' && /^\d{4}-\d\d-\d\d$/.test(value) && !Number.isNaN(Date.parse(value));
+}

@@ -1,0 +1,85 @@
+/**
+ * Requests answers as JSON and validates them against a schema. The provider's own validation is not trusted.
+ */
+import type { StandardSchemaV1 } from '@standard-schema/spec';
+import type { OutputInterface as Output } from 'ai';
+import type { AgentContext } from '../../activities/agent-context';
+import { jsonSchemaOf } from '../../activities/json-schema';
+import { markParsed } from '../../activities/parsed-values';
+import { validate } from '../../activities/validate';
+import { failureInfo } from '../../core/failure-info';
+import type { Reading } from '../conversation';
+import { omitUndefined } from '../../core/omit-undefined';
+
+/** How to request and read a JSON answer. */
+export interface Structured<Value> {
+  readonly output: Output;
+  /**
+   * Paragraphs for the system prompt. They contain the schema, since not every provider shows it to the
+   * model.
+   */
+  readonly paragraphs: readonly string[];
+  readonly read: (text: string) => Promise<Reading<Value>>;
+}
+
+/**
+ * Creates the request for an answer that matches `schema`. `check` looks for other problems in a matching
+ * value, and returns undefined if there are none.
+ */
+export function structured<Value>(
+  context: AgentContext,
+  schema: StandardSchemaV1<unknown, Value>,
+  check: (value: Value) => string | undefined | Promise<string | undefined> = () => undefined,
+): Structured<Value> {
+  const json = jsonSchemaOf(schema);
+  return {
+    output: jsonOutput(json),
+    paragraphs: [
+      'Answer with JSON alone: no other text, and no fence around it.',
+      ...(json === undefined ? [] : [`It must match this JSON schema:\n${JSON.stringify(json)}`]),
+    ],
+    read: async (text) => {
+      const parsed = parse(text);
+      const valid = 'problem' in parsed ? parsed : await matching(schema, parsed.value);
+      if ('problem' in valid) return valid;
+      markParsed(context, schema, valid.value);
+      const problem = await check(valid.value);
+      return problem === undefined ? valid : { problem };
+    },
+  };
+}
+
+async function matching<Value>(
+  schema: StandardSchemaV1<unknown, Value>,
+  value: unknown,
+): Promise<Reading<Value>> {
+  try {
+    return { value: await validate(schema, value, 'ModelOutputInvalid', 'it') };
+  } catch (error) {
+    return { problem: failureInfo(error).message };
+  }
+}
+
+/** Creates an output that requests JSON from the AI SDK but leaves parsing to `read`. */
+function jsonOutput(schema: ReturnType<typeof jsonSchemaOf>): Output {
+  return {
+    name: 'object',
+    responseFormat: Promise.resolve({ type: 'json', ...omitUndefined({ schema }) }),
+    parseCompleteOutput: ({ text }) => Promise.resolve(text),
+    parsePartialOutput: () => Promise.resolve(undefined),
+    createElementStreamTransform: () => undefined,
+  };
+}
+
+/** Matches a Markdown code fence, which some models put around the JSON despite the instructions. */
+const FENCED = /^```(?:json)?\s*\n([\s\S]*?)\n?```$/;
+
+function parse(text: string): Reading<unknown> {
+  const trimmed = text.trim();
+  if (trimmed === '') return { problem: 'it was empty' };
+  try {
+    return { value: JSON.parse(FENCED.exec(trimmed)?.[1] ?? trimmed) as unknown };
+  } catch (error) {
+    return { problem: `it is not JSON: ${failureInfo(error).message}` };
+  }
+}

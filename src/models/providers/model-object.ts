@@ -1,0 +1,133 @@
+/** Supports model objects of the AI SDK. Models of `ai` 7 are adapted to the interface of `ai` 6. */
+import type {
+  LanguageModelV3,
+  LanguageModelV3CallOptions,
+  LanguageModelV3GenerateResult,
+  LanguageModelV3Message,
+  LanguageModelV3StreamPart,
+} from '@ai-sdk/provider';
+import { isRecord } from '../../core/json';
+import { withStrictSchemas } from './openai-model';
+
+/** The part of the model interface of `ai` 7 that is used here. The package is not a dependency. */
+export interface LanguageModelV4 {
+  readonly specificationVersion: 'v4';
+  readonly provider: string;
+  readonly modelId: string;
+  readonly supportedUrls: LanguageModelV3['supportedUrls'];
+  // oxlint-disable-next-line typescript/no-explicit-any -- its options and results are typed by a package that is not installed.
+  doGenerate(options: any): PromiseLike<any>;
+  // oxlint-disable-next-line typescript/no-explicit-any -- as above.
+  doStream(options: any): PromiseLike<any>;
+}
+
+export type ModelObject = LanguageModelV3 | LanguageModelV4;
+
+/** Description of the values that {@link isModelObject} accepts, for error messages. */
+export const MODEL_OBJECTS = 'a model of AI SDK 6 or 7';
+
+export function isModelObject(model: unknown): model is ModelObject {
+  return (
+    isRecord(model) && (model['specificationVersion'] === 'v3' || model['specificationVersion'] === 'v4')
+  );
+}
+
+/** Returns `model` with the interface of `ai` 6. Returns names unchanged. */
+export function languageModel<Name extends string>(model: Name | ModelObject): Name | LanguageModelV3 {
+  return typeof model === 'object' && model.specificationVersion === 'v4' ? asVersion3(model) : model;
+}
+
+/** Returns `model` with JSON schemas converted to a form that its provider accepts. */
+export function openModelObject(model: ModelObject): LanguageModelV3 {
+  return withStrictSchemas(languageModel<never>(model));
+}
+
+function asVersion3(model: LanguageModelV4): LanguageModelV3 {
+  return {
+    specificationVersion: 'v3',
+    provider: model.provider,
+    modelId: model.modelId,
+    supportedUrls: model.supportedUrls,
+    doGenerate: async (options) => {
+      const answer = (await model.doGenerate(optionsOf(options))) as LanguageModelV3GenerateResult;
+      return {
+        ...answer,
+        content: answer.content.filter(isKnown).map(withPlainData),
+        finishReason: finishReasonOf(answer.finishReason),
+      };
+    },
+    doStream: async (options) => {
+      const answer = (await model.doStream(optionsOf(options))) as Awaited<
+        ReturnType<LanguageModelV3['doStream']>
+      >;
+      const parts = new TransformStream<LanguageModelV3StreamPart, LanguageModelV3StreamPart>({
+        transform(part, controller) {
+          if (!isKnown(part)) return;
+          const finish =
+            part.type === 'finish' ? { ...part, finishReason: finishReasonOf(part.finishReason) } : part;
+          controller.enqueue(withPlainData(finish));
+        },
+      });
+      return { ...answer, stream: answer.stream.pipeThrough(parts) };
+    },
+  };
+}
+
+/** Returns false for parts that exist only in version 4 of the interface. */
+function isKnown({ type }: { readonly type: string }): boolean {
+  return !['custom', 'reasoning-file', 'ping'].includes(type);
+}
+
+/** Converts the finish reason. Only version 4 has `interrupted`, for a stream that ended without a reason. */
+function finishReasonOf({
+  unified,
+  raw,
+}: {
+  readonly unified: string;
+  readonly raw: string | undefined;
+}): LanguageModelV3GenerateResult['finishReason'] {
+  if (unified === 'interrupted') return { unified: 'error', raw: raw ?? unified };
+  return { unified: unified as LanguageModelV3GenerateResult['finishReason']['unified'], raw };
+}
+
+/** Converts the data of a file. Version 4 wraps it in an object with its type. */
+function withPlainData<Part extends { readonly type: string }>(part: Part): Part {
+  const { data } = part as { data?: unknown };
+  if (part.type !== 'file' || !isRecord(data) || typeof data['type'] !== 'string') return part;
+  return { ...part, data: data['data'] ?? String(data['url']) };
+}
+
+function optionsOf({ prompt, ...options }: LanguageModelV3CallOptions): unknown {
+  return { ...options, prompt: prompt.map(messageOf) };
+}
+
+function messageOf(message: LanguageModelV3Message): unknown {
+  if (message.role === 'system') return message;
+  return { ...message, content: message.content.map(partOf) };
+}
+
+function partOf(part: Exclude<LanguageModelV3Message['content'], string>[number]): unknown {
+  if (part.type === 'file') return { ...part, data: dataOf(part.data) };
+  if (part.type !== 'tool-result' || part.output.type !== 'content') return part;
+  const value = part.output.value.map((one) => {
+    switch (one.type) {
+      case 'file-data':
+      case 'image-data':
+        return { ...one, type: 'file', data: dataOf(one.data) };
+      case 'file-url':
+      case 'image-url':
+        return { type: 'file', data: dataOf(new URL(one.url)), mediaType: mediaTypeOf(one) };
+      default:
+        return one;
+    }
+  });
+  return { ...part, output: { ...part.output, value } };
+}
+
+function mediaTypeOf(part: { readonly type: string; readonly mediaType?: string | undefined }): string {
+  return part.mediaType ?? (part.type === 'image-url' ? 'image' : 'application/octet-stream');
+}
+
+function dataOf(data: string | Uint8Array | URL): unknown {
+  return data instanceof URL ? { type: 'url', url: data } : { type: 'data', data };
+}

@@ -1,0 +1,153 @@
+/**
+ * Adapts OpenAI models. They use the Responses API, or Chat Completions if a server at another address does
+ * not support the Responses API.
+ */
+import type {
+  LanguageModelV3,
+  LanguageModelV3CallOptions,
+  LanguageModelV3StreamPart,
+} from '@ai-sdk/provider';
+import { isRecord } from '../../core/json';
+import { withRequests } from './change-request';
+import { strictSchema } from '../output/strict-schema';
+
+/**
+ * Keeps the provider from storing responses. Reasoning then comes encrypted and is sent back with the tool
+ * results.
+ */
+const UNSTORED = { store: false } as const;
+
+/**
+ * Returns `model` of the Responses API with requests that do not depend on stored responses. So a step can
+ * continue on any worker at any time.
+ */
+export function withoutStorage(model: LanguageModelV3): LanguageModelV3 {
+  return withRequests(model, (options) => withOptions(options, UNSTORED));
+}
+
+/**
+ * Returns the model with JSON schemas that OpenAI accepts. The AI SDK marks all schemas as strict, but OpenAI
+ * refuses those that do not fit its strict mode. Such schemas are sent as not strict. Anthropic models need
+ * no change.
+ */
+export function withStrictSchemas(model: LanguageModelV3): LanguageModelV3 {
+  const { provider } = model;
+  if (/\banthropic\b/.test(provider)) return model;
+  return withRequests(model, (options) => {
+    const { responseFormat } = options;
+    const changed = provider.endsWith('.responses') ? withLooseTools(options) : options;
+    if (responseFormat?.type !== 'json' || responseFormat.schema === undefined) return changed;
+    const schema = strictSchema(responseFormat.schema);
+    if (schema !== undefined) return { ...changed, responseFormat: { ...responseFormat, schema } };
+    const [name = ''] = provider.split('.');
+    return withOptions(changed, { strictJsonSchema: false }, name);
+  });
+}
+
+/** Marks tools as not strict by default. Otherwise the Responses API requires all fields of their input. */
+function withLooseTools(options: LanguageModelV3CallOptions): LanguageModelV3CallOptions {
+  if (options.tools === undefined) return options;
+  const tools = options.tools.map((tool) => (tool.type === 'function' ? { strict: false, ...tool } : tool));
+  return { ...options, tools };
+}
+
+type OpenaiOptions = Record<string, boolean>;
+
+/**
+ * Adds default options for OpenAI, and for the provider `name` if it reads its own key. Options of the caller
+ * take precedence.
+ */
+function withOptions(
+  options: LanguageModelV3CallOptions,
+  defaults: OpenaiOptions,
+  name = 'openai',
+): LanguageModelV3CallOptions {
+  const { providerOptions = {} } = options;
+  const names = [...new Set(['openai', name])];
+  const changed = names.map((one) => [one, { ...defaults, ...providerOptions[one] }]);
+  return { ...options, providerOptions: { ...providerOptions, ...Object.fromEntries(changed) } };
+}
+
+/** Addresses of servers that do not support the Responses API. */
+const WITHOUT_RESPONSES = new Set<string>();
+
+/** Uses `responses`, and switches to `chat` if the server at `address` supports only Chat Completions. */
+export function withChatFallback(
+  responses: LanguageModelV3,
+  chat: LanguageModelV3,
+  address: string,
+): LanguageModelV3 {
+  const asked = async <Result>(ask: (model: LanguageModelV3) => PromiseLike<Result>): Promise<Result> => {
+    if (WITHOUT_RESPONSES.has(address)) return ask(chat);
+    try {
+      return await ask(responses);
+    } catch (error) {
+      if (!lacksResponses(error)) throw error;
+      const answer = await ask(chat);
+      WITHOUT_RESPONSES.add(address);
+      return answer;
+    }
+  };
+  return {
+    specificationVersion: 'v3',
+    provider: responses.provider,
+    modelId: responses.modelId,
+    supportedUrls: responses.supportedUrls,
+    doGenerate: (options) => asked((model) => model.doGenerate(options)),
+    doStream: (options) =>
+      asked(async (model) => {
+        const answer = await model.doStream(options);
+        return model === chat ? answer : { ...answer, stream: await afterFirstEvent(answer.stream) };
+      }),
+  };
+}
+
+/**
+ * Waits for the first event and returns the whole stream. Throws if the server answered with Chat
+ * Completions.
+ */
+async function afterFirstEvent(
+  parts: ReadableStream<LanguageModelV3StreamPart>,
+): Promise<ReadableStream<LanguageModelV3StreamPart>> {
+  const reader = parts.getReader();
+  const first: LanguageModelV3StreamPart[] = [];
+  for (;;) {
+    const { done, value } = await reader.read();
+    if (done) break;
+    if (value.type === 'error' && lacksResponses(value.error)) {
+      await reader.cancel();
+      throw value.error;
+    }
+    first.push(value);
+    if (value.type !== 'stream-start' && value.type !== 'raw') break;
+  }
+  return new ReadableStream<LanguageModelV3StreamPart>({
+    start: (controller) => first.forEach((part) => controller.enqueue(part)),
+    pull: async (controller) => {
+      const { done, value } = await reader.read();
+      if (done) controller.close();
+      else controller.enqueue(value);
+    },
+    cancel: (reason) => reader.cancel(reason),
+  });
+}
+
+/**
+ * Matches a Chat Completions response to a Responses API request. Some servers answer all paths in the same
+ * way.
+ */
+const CHAT = /Chat Completions stream|"object":\s*"chat\.completion/;
+
+/**
+ * Returns true if the server does not have the Responses API. An unknown model also returns 404, but with an
+ * error type or code.
+ */
+function lacksResponses(error: unknown): boolean {
+  if (!isRecord(error)) return false;
+  const { statusCode, message, data, responseBody } = error;
+  if (CHAT.test(`${String(message)} ${String(responseBody)}`)) return true;
+  if (statusCode === 405 || statusCode === 501) return true;
+  if (statusCode !== 404) return false;
+  const { type, code } = isRecord(data) && isRecord(data['error']) ? data['error'] : {};
+  return (!type && !code) || /\/responses|\burl\b|endpoint|route/i.test(String(message));
+}

@@ -1,0 +1,105 @@
+/** Asks a person before a tool runs. */
+import type { AgentContext } from '../../activities/agent-context';
+import { CadreError } from '../../core/failures';
+import { shownJson } from '../../core/json';
+
+/** Rule for the calls of a tool that need approval: all, none, or those for which a function returns true. */
+export type ToolApproval<Input = unknown> =
+  | boolean
+  // The type of a method keeps a tool with a specific input assignable to `ModelTool`.
+  | { check(input: Input): boolean | PromiseLike<boolean> }['check'];
+
+/** The `about` of the question with which a person approves a tool call. */
+export interface ToolApprovalRequest {
+  readonly tool: string;
+  /** The provider's id of the call. */
+  readonly toolCallId: string;
+  /** The parsed input, as the tool gets it. */
+  readonly input: unknown;
+}
+
+/**
+ * Returns true if one of `rules` requires an approval. The result of functions is recorded. Otherwise a
+ * function that returns false in the next attempt would run a call that the person has refused.
+ */
+export async function needsApproval(
+  { calls }: Pick<AgentContext, 'calls'>,
+  { tool, input }: ToolApprovalRequest,
+  rules: readonly ToolApproval[],
+): Promise<boolean> {
+  if (rules.includes(true)) return true;
+  const checks = rules.filter((rule) => typeof rule === 'function');
+  if (checks.length === 0) return false;
+  const run = async (): Promise<boolean> => {
+    for (const check of checks) {
+      const needed: unknown = await check(input);
+      if (needed === true) return true;
+      if (needed === false) continue;
+      throw new CadreError(
+        'ConfigInvalid',
+        `Expected the approval function of the tool ${tool} to return true or false, got ${shownJson(needed)}`,
+      );
+    }
+    return false;
+  };
+  return calls.run({
+    kind: 'tool',
+    name: `${tool}: approval`,
+    request: { input },
+    run,
+    unpaid: () => true,
+    trace: false,
+  });
+}
+
+/** Asks a person to approve one call. Returns the refusal for the model, or undefined after an approval. */
+export function approveCall(
+  context: Pick<AgentContext, 'ask' | 'decide'>,
+  request: ToolApprovalRequest,
+  afterUntrusted: boolean,
+): Promise<string | undefined> {
+  const warning = afterUntrusted ? ' The model has read untrusted text.' : '';
+  return refusalOf(context, request.tool, warning, request);
+}
+
+/**
+ * Asks a person before a write tool without `approval` runs. Throws an error for the model if the person
+ * refuses. `sent`: the input as the model sent it. Steps may be waiting for this question, so its text and
+ * `about` must not change.
+ */
+export async function approveWrite(
+  context: Pick<AgentContext, 'ask' | 'decide'>,
+  tool: string,
+  sent: unknown,
+): Promise<void> {
+  const warning = ' The model has read untrusted text from another step.';
+  const refusal = await refusalOf(context, tool, warning, parsed(sent));
+  if (refusal !== undefined) throw new Error(refusal);
+}
+
+async function refusalOf(
+  { ask, decide }: Pick<AgentContext, 'ask' | 'decide'>,
+  tool: string,
+  warning: string,
+  about: unknown,
+): Promise<string | undefined> {
+  const { answer, note } = await ask({
+    name: 'approval',
+    question: `May the tool ${tool} run with this input?${warning}`,
+    options: ['yes', 'no'],
+    about,
+  });
+  if (answer === 'yes') return undefined;
+  const rationale = `A person refused this call of the tool ${tool}${note === '' ? '' : `: ${note}`}`;
+  decide({ type: 'toolRefused', rationale });
+  return rationale;
+}
+
+function parsed(sent: unknown): unknown {
+  try {
+    return typeof sent === 'string' ? JSON.parse(sent) : sent;
+  } catch {
+    // A hook of the agent may have repaired the call.
+    return sent;
+  }
+}

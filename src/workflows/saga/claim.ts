@@ -1,0 +1,28 @@
+import { isCancellation } from '@temporalio/workflow';
+import { failureInfo } from '../../core/failure-info';
+import { acquireLock, releaseLock } from './locking';
+import type { TaskRecord } from '../task/task-record';
+
+/**
+ * Acquires the lock that the task's options name, unless the task already has it. Fails as LockHeld if
+ * another task holds the lock.
+ */
+export async function claimLock(task: TaskRecord): Promise<void> {
+  const { options, locked } = task.state;
+  const key = options?.lock;
+  if (key === undefined || locked) return;
+  task.record({ type: 'lockRequested', key });
+  try {
+    await acquireLock(task.envelope('lock', 'lock'), key);
+    task.record({ type: 'lockAcquired', key });
+  } catch (error) {
+    if (!isCancellation(error)) task.record({ type: 'lockRefused', key, failure: failureInfo(error) });
+    throw error;
+  }
+}
+
+/** Releases the task's lock, if it has one. */
+export async function giveLockBack({ state }: TaskRecord): Promise<void> {
+  const { options, locked, root } = state;
+  if (options?.lock !== undefined && locked) await releaseLock(options.lock, root);
+}

@@ -1,0 +1,13 @@
+import type { Resume } from '../../core/resume';
+import type { SagaInput } from '../../core/task/saga-input';
+import type { TaskResult, TaskState } from '../../core/task/state';
+import { runTask } from '../task/task';
+
+/**
+ * Runs the steps that its input declares, without a leader. Returns the outputs that no other step uses. If
+ * the saga fails or is cancelled, its completed steps are undone. Fails as a typed ApplicationFailure (see
+ * FAILURES in `core/failures.ts`).
+ */
+export function saga(start: SagaInput | Resume<TaskState>): Promise<TaskResult> {
+  return runTask(start, false);
+}

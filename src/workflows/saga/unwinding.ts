@@ -1,0 +1,201 @@
+/**
+ * Undoes the steps of a task in the reverse order of their starts. Cancellations do not stop it. A
+ * compensation that runs out of attempts waits for a person.
+ */
+import {
+  ActivityCancellationType,
+  CancellationScope,
+  proxyActivities,
+  workflowInfo,
+} from '@temporalio/workflow';
+import { discardReason } from '../../core/engine/ending';
+import { undoAction } from '../../core/engine/next-actions';
+import {
+  type StepToUndo,
+  compensateRequest,
+  stepToUndo,
+  undoInstruction,
+  undoRequest,
+} from '../../core/engine/requests';
+import type { Envelope } from '../../core/envelope';
+import { failureInfo } from '../../core/failure-info';
+import { type FailureInfo, isHandedBack } from '../../core/failures';
+import { agentQueue, compensateActivityName } from '../../core/names';
+import { jsonBytes } from '../../core/json';
+import type { Step } from '../../core/task/plan';
+import { type StackEntry, UndoOrder } from '../../core/task/compensation-stack';
+import {
+  type CompensateRequest,
+  type UndoOutcome,
+  type UndoneStep,
+  stepSummary,
+} from '../../core/task/activity-payloads';
+import { compensatedEvent } from '../../core/task/step-events';
+import { policyOf, undoStep } from '../../core/task/state';
+import { callAgent } from '../task/agent-call';
+import type { HumanInput } from '../task/human-input';
+import { retryPolicy } from '../task/retry-policy';
+import type { TaskRecord } from '../task/task-record';
+import { isDiscarded } from '../../core/delegation/call-tree';
+import { storedActivityId } from '../opaque-ids';
+
+type CompensateActivities = Record<
+  string,
+  (envelope: Envelope, request: CompensateRequest) => Promise<UndoOutcome>
+>;
+
+/**
+ * Computes the input of a compensation in workflow code, if another agent runs it. Never rejects with a
+ * failure that would end the workflow.
+ */
+export type InputOfUndoing = (step: Step, undoes: UndoneStep) => Promise<unknown>;
+
+/** The steps to undo, and why. */
+interface Unwinding {
+  readonly includes: (entry: StackEntry) => boolean;
+  readonly reasonOf: (step: string) => FailureInfo;
+  readonly inputOf: InputOfUndoing | undefined;
+}
+
+/**
+ * Maximum number of parallel compensations. It keeps the response to a workflow task under Temporal's 4 MB.
+ */
+const COMPENSATIONS_IN_FLIGHT = 100;
+/** Limit for the inputs that workflow code computes, per batch. */
+const INPUTS_MAXIMUM_BYTES = 1024 * 1024;
+
+/**
+ * Runs all compensations on the stack. Resolves when each one is done or skipped. Rejects if `inputOf`
+ * rejects.
+ */
+export async function unwind(
+  task: TaskRecord,
+  humanInput: HumanInput,
+  reason: FailureInfo,
+  inputOf?: InputOfUndoing,
+): Promise<void> {
+  await runCompensations(task, humanInput, { includes: () => true, reasonOf: () => reason, inputOf });
+}
+
+/**
+ * Undoes failed and cancelled steps that the workflow continued without, and their calls. Called before the workflow
+ * completes.
+ */
+export async function undoGivenUp(
+  task: TaskRecord,
+  humanInput: HumanInput,
+  inputOf?: InputOfUndoing,
+): Promise<void> {
+  // No step is running any more, so this includes steps that were cancelled while they waited.
+  const includes = ({ step }: StackEntry) => isDiscarded(task.state, step);
+  const reasonOf = (step: string): FailureInfo => discardReason(task.state, step);
+  if (task.state.stack?.some(includes))
+    await runCompensations(task, humanInput, { includes, reasonOf, inputOf });
+}
+
+async function runCompensations(
+  task: TaskRecord,
+  humanInput: HumanInput,
+  unwinding: Unwinding,
+): Promise<void> {
+  await CancellationScope.nonCancellable(async () => {
+    const order = new UndoOrder((task.state.stack ?? []).filter(unwinding.includes));
+    for (;;) {
+      const action = undoAction(task.state, order);
+      if (action === undefined) return;
+      if (action.kind === 'undo') {
+        const batch = await prepared(task, action.entries.slice(0, COMPENSATIONS_IN_FLIGHT), unwinding);
+        const [only] = batch;
+        // Most sagas undo one step at a time, so avoid `Promise.all`: each promise costs 0.1 ms of the
+        // worker's CPU.
+        await (only !== undefined && batch.length === 1
+          ? undo(task, only)
+          : Promise.all(batch.map((one) => undo(task, one))));
+      } else await Promise.race(action.steps.map((step) => humanInput.resolution(step)));
+    }
+  });
+}
+
+/** A compensation that is ready to start. */
+interface Prepared extends StepToUndo {
+  /** Input for the other agent that undoes the step, if there is one. */
+  readonly input: unknown;
+  /** True if workflow code computed `input`. */
+  readonly madeByCode: boolean;
+}
+
+/**
+ * Prepares the first of `entries` whose inputs together fit one workflow task, at least one. Rejects if
+ * `inputOf` rejects.
+ */
+async function prepared(
+  task: TaskRecord,
+  entries: readonly StackEntry[],
+  unwinding: Unwinding,
+): Promise<Prepared[]> {
+  const batch: Prepared[] = [];
+  let bytes = 0;
+  for (const entry of entries) {
+    const { planned, undoes } = stepToUndo(task.state, entry, unwinding.reasonOf(entry.step));
+    const { compensate } = planned;
+    // An error in this code is a bug in the workflow. History has no event of this compensation yet, so the
+    // task can be retried.
+    const made = compensate && unwinding.inputOf ? await unwinding.inputOf(planned, undoes) : undefined;
+    const input = made ?? (compensate ? compensate.input : undefined);
+    bytes += jsonBytes(input);
+    if (batch.length > 0 && bytes > INPUTS_MAXIMUM_BYTES) break;
+    const madeByCode = unwinding.inputOf !== undefined && input !== undefined;
+    batch.push({ planned, undoes, input, madeByCode });
+  }
+  return batch;
+}
+
+/** Runs one compensation and records its outcome. Never rejects. */
+async function undo(task: TaskRecord, one: Prepared): Promise<void> {
+  const { planned, undoes } = one;
+  const { agent, outcome } = undoes;
+  const { id: step, compensate } = planned;
+  task.record({ type: 'compensationScheduled', step, agent, outcome });
+  try {
+    const done = await (compensate
+      ? undoByOtherAgent(task, compensate.agent, one)
+      : undoByOwnAgent(task, one));
+    task.record(compensatedEvent({ step, agent }, done));
+  } catch (error) {
+    const failure = failureInfo(error);
+    if (!isHandedBack(failure)) task.record({ type: 'compensationFailed', step, agent, failure });
+  }
+}
+
+/** Runs the `compensate` function of the agent that did the step. */
+function undoByOwnAgent(task: TaskRecord, one: StepToUndo): Promise<UndoOutcome> | undefined {
+  const { planned: step } = one;
+  const { agent } = one.undoes;
+  const policy = policyOf(task.state, agent);
+  if (policy?.compensation === undefined) return undefined;
+  const { startToClose, heartbeatTimeout, retry } = policy.compensation;
+  const name = compensateActivityName(agent);
+  const activities = proxyActivities<CompensateActivities>({
+    taskQueue: agentQueue(workflowInfo().taskQueue, policy),
+    activityId: storedActivityId(undoStep(step.id)),
+    startToCloseTimeout: startToClose,
+    heartbeatTimeout,
+    retry: retryPolicy(retry),
+    cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
+    summary: stepSummary({ id: step.id, instruction: undoInstruction(step) }),
+  });
+  const request = compensateRequest(task.state, one);
+  return (activities[name] as CompensateActivities[string])(task.envelope(step.id, 'undo'), request);
+}
+
+/** Calls the other agent that undoes the step. */
+function undoByOtherAgent(task: TaskRecord, agent: string, one: Prepared): Promise<unknown> {
+  const { planned: step, input, madeByCode } = one;
+  return callAgent(task.state, step, {
+    agent,
+    envelope: task.envelope(step.id, 'undo'),
+    activityId: undoStep(step.id),
+    instruction: undoInstruction(step),
+    request: { ...undoRequest(task.state, one, input), ...(madeByCode ? { madeByCode } : {}) },
+  });
+}

@@ -1,0 +1,78 @@
+/** Calls an agent from a workflow: builds the activity's arguments and options. */
+import {
+  ActivityCancellationType,
+  type ActivityOptions,
+  type LocalActivityOptions,
+  proxyActivities,
+  proxyLocalActivities,
+  workflowInfo,
+} from '@temporalio/workflow';
+import type { Envelope } from '../../core/envelope';
+import { CadreError } from '../../core/failures';
+import { agentQueue } from '../../core/names';
+import type { Step } from '../../core/task/plan';
+import { type ResolvedPolicy, policyOfStep } from '../../core/policy';
+import { type ActOutcome, type ActRequest, stepSummary } from '../../core/task/activity-payloads';
+import { type TaskState, policyOf } from '../../core/task/state';
+import { inOrder, ordersResults } from '../local-order';
+import { retryPolicy } from './retry-policy';
+import { omitUndefined } from '../../core/omit-undefined';
+import { storedActivityId } from '../opaque-ids';
+
+type AgentActivities = Record<string, (envelope: Envelope, request: ActRequest) => Promise<ActOutcome>>;
+
+export interface AgentCall {
+  readonly agent: string;
+  readonly envelope: Envelope;
+  readonly activityId: string;
+  /** Text shown after the step's id in the activity's summary. */
+  readonly instruction: string;
+  readonly request: ActRequest;
+}
+
+/**
+ * Calls an agent with its policy from `state`, as changed by `step`. Throws AgentUnknown if there is no
+ * policy.
+ */
+export function callAgent(state: TaskState, step: Step, call: AgentCall): Promise<ActOutcome> {
+  const { agent, envelope, activityId, instruction, request } = call;
+  const pinned = policyOf(state, agent);
+  if (pinned === undefined)
+    throw new CadreError('AgentUnknown', `The task has no policy for the agent "${agent}"`);
+  const policy = envelope.kind === 'act' ? policyOfStep(pinned, step.policy) : pinned;
+  const summary = stepSummary({
+    id: envelope.step,
+    instruction: step.call ? `${instruction} (called by ${step.call.by})`.trim() : instruction,
+  });
+  const attemptsUsed = request.handedBack?.attemptsUsed ?? 0;
+  // History has no trace of a local activity that is running when the workflow is terminated. So a step that
+  // must be recorded (a pivot, or a step that can be undone) is never a local activity.
+  const local = policy.local && envelope.kind === 'act' && step.kind !== 'pivot' && !request.undoable;
+  const agents = local
+    ? proxyLocalActivities<AgentActivities>({ ...localOptions(policy, attemptsUsed), summary })
+    : proxyActivities<AgentActivities>({
+        ...activityOptions(policy, attemptsUsed),
+        activityId: storedActivityId(activityId),
+        summary,
+      });
+  const outcome = (agents[agent] as AgentActivities[string])(envelope, request);
+  return local && (state.calls !== undefined || ordersResults()) ? inOrder(outcome) : outcome;
+}
+
+function activityOptions(policy: ResolvedPolicy, attemptsUsed: number): ActivityOptions {
+  return {
+    ...(policy.pool === undefined ? {} : { taskQueue: agentQueue(workflowInfo().taskQueue, policy) }),
+    ...localOptions(policy, attemptsUsed),
+    heartbeatTimeout: policy.heartbeatTimeout,
+    ...omitUndefined({ scheduleToStartTimeout: policy.scheduleToStart }),
+  };
+}
+
+function localOptions(policy: ResolvedPolicy, attemptsUsed: number): LocalActivityOptions {
+  return {
+    startToCloseTimeout: policy.startToClose,
+    ...omitUndefined({ scheduleToCloseTimeout: policy.scheduleToClose }),
+    retry: retryPolicy(policy.retry, attemptsUsed),
+    cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
+  };
+}

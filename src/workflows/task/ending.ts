@@ -1,0 +1,37 @@
+/** Builds the failure with which a task or saga ends. */
+import { ApplicationFailure } from '@temporalio/common';
+import { isCancellation } from '@temporalio/workflow';
+import { toApplicationFailure, failureDetails, failureInfo } from '../../core/failure-info';
+import { isRecord } from '../../core/json';
+import type { TaskState } from '../../core/task/state';
+import type { TaskRecord } from './task-record';
+
+/**
+ * Records that the task ended with `error`. Returns the failure to throw, with the outcome of each
+ * compensation in its details. `cancelled`: whether the whole workflow was cancelled (default: true). If it
+ * was not, Temporal treats a cancellation as a failure, so it is recorded as one.
+ */
+export function endOf(task: TaskRecord, error: unknown, cancelled = true): unknown {
+  if (isCancellation(error) && cancelled) {
+    task.record({ type: 'taskCancelled' });
+    return error;
+  }
+  const thrown = withCompensations(toApplicationFailure(error), task.state);
+  task.record({ type: 'taskFailed', failure: failureInfo(thrown) });
+  return thrown;
+}
+
+function withCompensations(thrown: unknown, { compensations }: TaskState): unknown {
+  if (compensations === undefined || !(thrown instanceof ApplicationFailure)) return thrown;
+  const { type, message, nonRetryable, cause, stack } = thrown;
+  const details = failureDetails(thrown);
+  const failure = ApplicationFailure.create({
+    message,
+    ...(type ? { type } : {}),
+    ...(nonRetryable ? { nonRetryable } : {}),
+    ...(cause ? { cause } : {}),
+    details: [{ ...(isRecord(details) ? details : {}), compensations }],
+  });
+  if (stack !== undefined) failure.stack = stack;
+  return toApplicationFailure(failure);
+}

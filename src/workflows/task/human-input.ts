@@ -1,0 +1,204 @@
+/**
+ * Questions that a task asks people. An open question is in the state and in the memo, where clients find it.
+ * It is also in the search attribute if the task was started with that attribute. An answer is a workflow
+ * update.
+ */
+import {
+  CancellationScope,
+  condition,
+  sleep,
+  upsertMemo,
+  upsertSearchAttributes,
+  workflowInfo,
+} from '@temporalio/workflow';
+import { type HumanAnswer, readHumanAnswer } from '../../core/task/approval';
+import { withApplicationFailure } from '../../core/failure-info';
+import { CadreError, inputInvalid } from '../../core/failures';
+import { canonicalJson } from '../../core/json';
+import { HAS_ATTRIBUTE, NEEDS_ATTENTION, NEEDS_ATTENTION_ATTRIBUTE } from '../../core/names';
+import { openQuestions } from '../../core/task/details';
+import { type TaskPhase, isUnwinding, pivotPassed, stepState, planStep } from '../../core/task/state';
+import {
+  ASKED_MEMO,
+  type AttemptWithQuestion,
+  type HumanDecision,
+  answerEvents,
+  answerTimer,
+  askedMemo,
+  checkAnswer,
+  isParked,
+  questionAskedEvent,
+  readHumanDecision,
+  resolvedEvent,
+  timerEvents,
+  withdrawnEvent,
+} from '../../core/task/human-input';
+import type { TaskRecord } from './task-record';
+import { QuestionHook } from '../hooks/question-hook';
+
+export class HumanInput {
+  /** Number of waits for a person, a timer or a message that have ended in this run. */
+  waitsEnded = 0;
+  readonly hook: QuestionHook;
+  /** Deadlines of the open questions, by step, in ms since 1970. */
+  private readonly deadlines = new Map<string, number>();
+
+  /**
+   * `own`: true for a saga in workflow code. Its log does not know a step before it starts, so the question
+   * describes the step.
+   */
+  constructor(
+    private readonly task: TaskRecord,
+    private readonly options: { readonly own?: boolean } = {},
+  ) {
+    this.hook = new QuestionHook(task);
+  }
+
+  /** Resolves when a person has resolved the parked step or compensation. */
+  async resolution(step: string): Promise<void> {
+    this.show();
+    try {
+      await condition(() => !isParked(this.task.state, step));
+    } finally {
+      this.waitsEnded += 1;
+      this.show();
+    }
+  }
+
+  /**
+   * Asks for approval of `step` with the input that has this `hash`. Resolves to true if a person approves.
+   * Withdraws the question if the wait is cancelled.
+   */
+  approval(step: string, hash: string, answerWithin: number | undefined): Promise<boolean> {
+    this.task.record({ type: 'approvalRequested', step, hash });
+    return this.answered(step, untilOf(answerWithin));
+  }
+
+  /** Records the question that the agent of `step` asks a person. */
+  ask(step: string, ended: AttemptWithQuestion): void {
+    this.task.record(questionAskedEvent(step, ended, untilOf(ended.asked.answerWithin)));
+    this.show();
+  }
+
+  /**
+   * Waits until the question of `step` is answered or `until` (in ms since 1970) has passed. Resolves to true
+   * if the step may run. Resolves to false as soon as `later` returns true, and leaves the question open.
+   * Withdraws the question if the wait is cancelled.
+   */
+  async answered(step: string, until: number | undefined, later = (): boolean => false): Promise<boolean> {
+    this.show();
+    const { kind: asks } = stepState(this.task.state, step);
+    const asking = (): boolean => stepState(this.task.state, step).kind === asks;
+    const timer = new CancellationScope();
+    if (until !== undefined) {
+      this.deadlines.set(step, until);
+      void timer.run(() => this.limit(step, until)).catch(() => undefined);
+    }
+    try {
+      await condition(() => !asking() || later());
+    } catch (error) {
+      if (asking()) this.task.record(withdrawnEvent(this.task.state, step));
+      throw error;
+    } finally {
+      this.waitsEnded += 1;
+      timer.cancel();
+      this.deadlines.delete(step);
+      this.show();
+    }
+    return stepState(this.task.state, step).kind === 'waiting';
+  }
+
+  /**
+   * Throws InputInvalid if `candidate` is not a resolution, and NotParked if its step does not wait for one.
+   */
+  checkResolving(candidate: unknown): HumanDecision {
+    return withApplicationFailure(() => {
+      const resolving = readHumanDecision(candidate);
+      const { state } = this.task;
+      const { step, how } = resolving;
+      if (!isParked(state, step)) {
+        const parked = openQuestions(state).filter(({ kind }) => kind === 'parked');
+        const others =
+          parked.length === 0 ? 'no step does' : `${parked.map((one) => one.step).join(', ')} does`;
+        throw new CadreError('NotParked', `The step "${step}" does not wait for a person; ${others}`);
+      }
+      if (how === 'fail' && (isUnwinding(state) || pivotPassed(state))) {
+        throw inputInvalid('`how`', 'retry or skip, since the task can no longer fail', how);
+      }
+      if (how === 'skip' && planStep(state, step)?.run !== undefined && !pivotPassed(state)) {
+        throw inputInvalid('`how`', 'retry or fail, since the task would end without its result', how);
+      }
+      return resolving;
+    });
+  }
+
+  /** Resolves a parked step or compensation. */
+  resolve(candidate: unknown): HumanDecision {
+    const resolving = this.checkResolving(candidate);
+    this.task.record(resolvedEvent(this.task.state, resolving));
+    return resolving;
+  }
+
+  /**
+   * Throws InputInvalid if `candidate` is not a valid answer, and NotAsked if it does not answer the current
+   * question.
+   */
+  checkAnswering(candidate: unknown): HumanAnswer {
+    return withApplicationFailure(() => {
+      const answering = readHumanAnswer(candidate);
+      const { step } = answering;
+      // If the timer has fired, its event comes first in history. A question from an earlier run may not have
+      // a timer yet, so the deadline is checked here too.
+      const asks = stepState(this.task.state, step);
+      const until = this.deadlines.get(step) ?? (asks.kind === 'asking' ? asks.until : undefined);
+      if (until !== undefined && Date.now() >= until) {
+        throw new CadreError('NotAsked', `The question of step "${step}" has expired`);
+      }
+      checkAnswer(this.task.state, answering);
+      return answering;
+    });
+  }
+
+  /** Answers the open question of a step. */
+  answer(candidate: unknown): HumanAnswer {
+    const answering = this.checkAnswering(candidate);
+    for (const event of answerEvents(this.task.state, answering, Date.now())) this.task.record(event);
+    return answering;
+  }
+
+  private async limit(step: string, until: number): Promise<void> {
+    const summary = answerTimer(step);
+    await sleep(Math.max(0, until - Date.now()), { summary });
+    for (const event of timerEvents(this.task.state, summary)) this.task.record(event);
+  }
+
+  /** Updates the memo and the search attribute, and starts `onQuestion`, if the open questions have changed. */
+  private show(): void {
+    this.hook.update();
+    const { phase } = this.task.state;
+    const waits = isWaiting(phase) ? phase.step : null;
+    const asked = askedMemo(this.task.state, this.options);
+    const { memo = {} } = workflowInfo();
+    const changes = {
+      ...((memo[NEEDS_ATTENTION] ?? null) === waits ? {} : { [NEEDS_ATTENTION]: waits }),
+      ...(canonicalJson(memo[ASKED_MEMO] ?? {}) === canonicalJson(asked) ? {} : { [ASKED_MEMO]: asked }),
+    };
+    if (Object.keys(changes).length === 0) return;
+    upsertMemo(changes);
+    if (memo[HAS_ATTRIBUTE] !== true) return;
+    const value = isWaiting(phase) ? phase.kind : 'no';
+    upsertSearchAttributes([{ key: NEEDS_ATTENTION_ATTRIBUTE, value }]);
+  }
+}
+
+/** Returns the deadline for an answer, in ms since 1970. */
+function untilOf(within: number | undefined): number | undefined {
+  return within === undefined ? undefined : Date.now() + within;
+}
+
+/** True if a step waits for a person. */
+function isWaiting(phase: TaskPhase): phase is Extract<TaskPhase, { kind: (typeof WAITING)[number] }> {
+  return WAITING.some((kind) => kind === phase.kind);
+}
+
+const WAITING = ['needsAttention', 'awaitingApproval', 'awaitingAnswer'] as const;

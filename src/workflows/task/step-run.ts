@@ -1,0 +1,277 @@
+/**
+ * Runs one step of an agent to its end: asks for approval, calls the agent, and waits for a person if the
+ * agent asks a question or the step is parked. Every change is recorded as an event, at the point where
+ * history records the same fact.
+ */
+import { CancellationScope, condition, isCancellation, sleep, workflowInfo } from '@temporalio/workflow';
+import { APPROVAL_VALID_FOR, inputHash } from '../../core/task/approval';
+import { isQuestionFailure, readQuestionFailure } from '../../core/task/questions';
+import { actRequest } from '../../core/engine/requests';
+import { stepAction, isShielded } from '../../core/engine/step-action';
+import { type Refusal, afterRefusal, isRefusal, refusalTimer } from '../../core/breaker/refusal';
+import { failureDetails, failureInfo } from '../../core/failure-info';
+import { type FailureInfo, isHandedBack, type FailureType } from '../../core/failures';
+import type { AgentStep } from '../../core/task/plan';
+import { approvalSubject } from '../../core/task/step-inputs';
+import type { ActOutcome, ActRequest } from '../../core/task/activity-payloads';
+import { outcomeEvents, failureEvent, refusalEvents } from '../../core/task/step-events';
+import { type HandedBack, readHandedBack } from '../../core/handed-back';
+import { type TaskState, agentOf, mustComplete, planStep, stepState } from '../../core/task/state';
+import { usageField } from '../../core/usage';
+import { callAgent } from './agent-call';
+import type { HumanInput } from './human-input';
+import type { TaskRecord } from './task-record';
+import { withRecheck } from '../run/timers';
+import { isDraining } from './draining';
+
+/** Slots for steps in flight. A step that waits for a breaker frees its slot. */
+export interface StepSlots {
+  free(): void;
+  /** Takes a slot if one is free. */
+  tryTake(): boolean;
+  /** Takes a slot without waiting, even above the limit. Only for a step that starts no more activities. */
+  take(): void;
+  /** Waits until the batch of a row has a slot for it. Returns undefined if there is nothing to wait for. */
+  ofBatch(): Promise<void> | undefined;
+}
+
+export class StepRun {
+  /** The output, if the state has only a reference to it and the agent was asked to return the value too. */
+  returned: unknown;
+  /** The last approval: hash of the approved input, and when the approval expires. */
+  private approved: { hash: string; until: number } | undefined;
+  /** Data to pass to the next attempt, such as the checkpoint of a worker that stopped. */
+  private handedBack: HandedBack | undefined;
+  /** The last refusal for which the step has waited. */
+  private heldBy: Refusal | undefined;
+
+  /** Outputs larger than `inlineMaximum` bytes are kept in the artifact store. */
+  constructor(
+    private readonly task: TaskRecord,
+    private readonly humanInput: HumanInput,
+    private readonly step: AgentStep,
+    private readonly inlineMaximum: number,
+    /** Extra request fields for a step of workflow code, which is in no plan. */
+    private readonly inWorkflowCode?: Pick<ActRequest, 'added' | 'returnMaximum' | 'madeByCode'>,
+    /** Absent if the number of parallel steps has no limit. */
+    private readonly slots?: StepSlots,
+    /**
+     * Assigns the step to another agent after a failure. Returns false if there is none. Default: no
+     * reassignment.
+     */
+    private readonly reassign?: (failure: FailureInfo) => Promise<boolean>,
+  ) {
+    // A refusal from an earlier run: try again at once, because the breaker knows how much of the wait is
+    // left.
+    const now = this.now();
+    if (now.kind === 'refused') this.heldUntilNow(now);
+  }
+
+  /**
+   * Runs the step. Resolves to undefined if it has completed, is suspended or was cancelled, and to the failure if it has
+   * run out of attempts. Rejects with the cancellation if the step had not begun.
+   */
+  async execute(): Promise<FailureInfo | undefined> {
+    for (;;) {
+      const now = this.now();
+      const action = stepAction(this.task.state, this.step, this.reassign !== undefined);
+      if (now.kind === 'failed') {
+        if (!(await (action?.kind === 'reassign' && this.reassign?.(now.failure)))) return now.failure;
+        continue;
+      }
+      if (action === undefined || action.kind === 'pass') return undefined;
+      if ('handedBack' in now) this.handedBack = now.handedBack;
+      if (action.kind === 'waitForResolution') {
+        await this.shieldPastPivot(() => this.resolution());
+        // Rechecks of a caller may continue for a long time.
+        if (this.task.state.calls !== undefined && this.continuesInNextRun()) return undefined;
+      } else if (action.kind === 'waitForAnswer') {
+        // The next run resumes here.
+        if (!(await this.uncancellable(() => this.answered(action.until)))) return undefined;
+      } else if (action.kind === 'waitForBreaker' && this.heldBy !== action.refusal) {
+        await this.uncancellable(() => this.hold(action.refusal));
+        // The next run resumes here.
+        if (this.continuesInNextRun()) return undefined;
+      } else if (this.step.approval === undefined || (await this.mayRun())) {
+        const slot = this.slots?.ofBatch();
+        if (slot !== undefined) {
+          // The approval may expire during the wait, so check it again.
+          await slot;
+          continue;
+        }
+        // The attempt of a pivot ignores cancellations. So check here for one that arrived while another
+        // agent was being assigned.
+        if (this.isCancelled()) await CancellationScope.current().cancelRequested;
+        const { before, historyLength } = this.begin();
+        try {
+          this.succeeded(await this.shieldPastPivot(() => this.call()));
+          if (this.now().kind === 'suspended') return undefined;
+        } catch (error) {
+          this.ended(error, before, historyLength);
+        }
+      }
+    }
+  }
+
+  /** Waits for a person. A caller that its code has parked also continues after a deployment. */
+  private resolution(): Promise<void> {
+    const now = this.now();
+    const wait = (): Promise<void> => this.humanInput.resolution(this.step.id);
+    const hasChanged = now.kind === 'parked' && now.failure.type === ('CodeChanged' satisfies FailureType);
+    return hasChanged || this.step.run ? withRecheck(this.task, this.step, wait) : wait();
+  }
+
+  private now() {
+    return stepState(this.task.state, this.step.id);
+  }
+
+  /**
+   * Runs `work` uncancellable if the step is a pivot or comes after one. An interrupted pivot could be
+   * neither undone nor completed safely.
+   */
+  private shieldPastPivot<Result>(work: () => Promise<Result>): Promise<Result> {
+    const forward = isShielded(this.task.state, this.step);
+    return forward ? CancellationScope.nonCancellable(work) : work();
+  }
+
+  private mayRun(): Promise<boolean> {
+    return this.uncancellable(() => this.isApproved());
+  }
+
+  /** Runs `work` uncancellable once the pivot may have taken effect. */
+  private uncancellable<Result>(work: () => Promise<Result>): Promise<Result> {
+    return mustComplete(this.task.state) ? CancellationScope.nonCancellable(work) : work();
+  }
+
+  private isCancelled(): boolean {
+    return CancellationScope.current().consideredCancelled && !mustComplete(this.task.state);
+  }
+
+  /** Waits until the breaker may allow the step again, or until the task must continue as new. */
+  private async hold(refused: Refusal): Promise<void> {
+    this.heldUntilNow(refused);
+    // A waiting step with a checkpoint keeps its slot. This limits the number of checkpoints in the state.
+    const slots = refused.checkpoint === undefined ? this.slots : undefined;
+    slots?.free();
+    let entered = false;
+    const timer = new CancellationScope();
+    const summary = refusalTimer(this.step.id, refused);
+    try {
+      await timer.run(() =>
+        Promise.race([sleep(refused.retryAfter, { summary }), condition(() => this.continuesInNextRun())]),
+      );
+      timer.cancel();
+      if (slots !== undefined && !this.continuesInNextRun()) {
+        await condition(() => (entered = slots.tryTake()));
+      }
+    } finally {
+      if (!entered) slots?.take();
+    }
+  }
+
+  /**
+   * Marks the refusal as waited for, and keeps its data for the next attempt. An approval may be asked for in
+   * between.
+   */
+  private heldUntilNow(refused: Refusal): void {
+    this.heldBy = refused;
+    this.handedBack = afterRefusal(refused);
+  }
+
+  /** Waits for the answer to the agent's question, or until the task must continue as new. */
+  private answered(until: number | undefined): Promise<boolean> {
+    return this.humanInput.answered(this.step.id, until, () => this.continuesInNextRun());
+  }
+
+  private continuesInNextRun(): boolean {
+    return this.inWorkflowCode === undefined && isDraining(this.task.state);
+  }
+
+  /** Asks for approval, unless the step needs none or has one that is still valid. */
+  private async isApproved(): Promise<boolean> {
+    const { id, approval } = this.step;
+    if (approval === undefined) return true;
+    this.addToPlan();
+    const hash = inputHash(approvalSubject(this.task.state, this.step));
+    if (this.approved?.hash === hash && Date.now() < this.approved.until) return true;
+    // A suspended caller has started with an approval, and only continues.
+    const continues = this.now().kind === 'suspended';
+    if (!continues && !(await this.humanInput.approval(id, hash, approval.answerWithin))) return false;
+    this.approved = { hash, until: Date.now() + (approval.validFor ?? APPROVAL_VALID_FOR) };
+    return true;
+  }
+
+  private agent(): string {
+    return agentOf(this.task.state, this.step) ?? this.step.agent;
+  }
+
+  /** Adds the step to the plan if it is not there yet, so that the log contains its definition. */
+  private addToPlan(): void {
+    if (planStep(this.task.state, this.step.id) === undefined) {
+      this.task.record({ type: 'stepAdded', step: this.step });
+    }
+  }
+
+  /** Records the start of an attempt. Returns the previous state and the length of the history. */
+  private begin(): { before: TaskState; historyLength: number } {
+    const before = this.task.before(this.step.id);
+    this.addToPlan();
+    this.task.record({
+      type: 'stepScheduled',
+      step: this.step.id,
+      agent: this.agent(),
+      term: this.task.state.term,
+    });
+    return { before, historyLength: workflowInfo().historyLength };
+  }
+
+  private call(): Promise<ActOutcome> {
+    const { id, instruction } = this.step;
+    const agent = this.agent();
+    return callAgent(this.task.state, this.step, {
+      agent,
+      envelope: this.task.envelope(id, 'act'),
+      activityId: id,
+      instruction,
+      request: this.request(),
+    });
+  }
+
+  private succeeded(outcome: ActOutcome): void {
+    this.returned = outcome.returned;
+    for (const event of outcomeEvents(this.task.state, this.step.id, outcome)) this.task.record(event);
+  }
+
+  /** Records why an attempt ended without an output. Throws the cancellation if the attempt never began. */
+  private ended(error: unknown, before: TaskState, historyLength: number): void {
+    const { id } = this.step;
+    const failure = failureInfo(error);
+    const asked = isQuestionFailure(failure) ? readQuestionFailure(failureDetails(error)) : undefined;
+    if (asked !== undefined) this.humanInput.ask(id, { agent: this.agent(), asked, ...usageField(failure) });
+    else if (isHandedBack(failure)) {
+      this.task.record({ type: 'stepHandedBack', step: id });
+      this.handedBack = readHandedBack(failureDetails(error));
+    } else if (isRefusal(failure)) {
+      const details = failureDetails(error);
+      for (const event of refusalEvents(this.task.state, id, this.agent(), failure, details)) {
+        this.task.record(event);
+      }
+    } else if (!isCancellation(error)) {
+      this.task.record(failureEvent(this.task.state, id, failure));
+    } else if (workflowInfo().historyLength === historyLength) {
+      // The step was cancelled in the workflow task that scheduled it. It was never sent to Temporal, so
+      // remove it from the state.
+      this.task.restore(id, before);
+      throw error;
+    } else this.task.record({ type: 'stepCancelled', step: id });
+  }
+
+  private request(): ActRequest {
+    const { handedBack } = this;
+    this.handedBack = undefined;
+    return {
+      ...actRequest(this.task.state, this.step, this.inlineMaximum, handedBack, this.reassign !== undefined),
+      ...this.inWorkflowCode,
+    };
+  }
+}

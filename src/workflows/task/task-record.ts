@@ -1,0 +1,67 @@
+import { upsertMemo, workflowInfo } from '@temporalio/workflow';
+import { usageMemo } from '../../core/cost';
+import { envelopeOf } from '../../core/engine/requests';
+import type { Envelope } from '../../core/envelope';
+import { TENANT_MEMO, USAGE_MEMO } from '../../core/names';
+import { taskDetails } from '../../core/task/details';
+import type { TaskEvent } from '../../core/task/event';
+import { TaskFold, restoreStep } from '../../core/task/fold';
+import { type TaskState, isOpen, stepState } from '../../core/task/state';
+import { showDetails } from '../show-details';
+import { omitUndefined } from '../../core/omit-undefined';
+import { telemetrySink } from '../telemetry/sinks';
+
+/** The state of a task in one run, computed from the events that the run records. */
+export class TaskRecord {
+  private fold = new TaskFold();
+  private readonly show = showDetails(() => taskDetails(this.state, workflowInfo().workflowId));
+
+  /** The current state. The next event may change it in place. To keep a state, take a {@link snapshot}. */
+  get state(): TaskState {
+    return this.fold.passing;
+  }
+
+  /**
+   * Returns the current state as a value that later events do not change. This is expensive, because the next
+   * event must copy all steps.
+   */
+  snapshot(): TaskState {
+    return this.fold.state;
+  }
+
+  record(event: TaskEvent): void {
+    this.fold.next(event);
+    this.show();
+    if (event.type === 'compensationFailed') telemetrySink()?.compensationFailed(event.agent);
+    if (this.state.usage !== undefined && !isOpen(this.state.phase)) this.publishUsage();
+  }
+
+  /** Returns the state with only the step `step`, as an argument for {@link restore}. */
+  before(step: string): TaskState {
+    return { ...this.state, steps: { [step]: stepState(this.state, step) } };
+  }
+
+  /**
+   * Resets a step to its state in `before`. Used if the commands of its later events were never sent to
+   * Temporal.
+   */
+  restore(step: string, before: TaskState): void {
+    if (!Object.hasOwn(this.state.steps, step)) return;
+    this.fold = new TaskFold(restoreStep(this.state, step, before));
+  }
+
+  envelope(step: string, kind: Envelope['kind']): Envelope {
+    return envelopeOf(this.state, step, kind);
+  }
+
+  /**
+   * Writes the usage to the memo, so that costs of ended tasks can be added up without reading their
+   * histories.
+   */
+  private publishUsage(): void {
+    upsertMemo({
+      [USAGE_MEMO]: usageMemo(this.state),
+      ...omitUndefined({ [TENANT_MEMO]: this.state.tenant }),
+    });
+  }
+}

@@ -1,0 +1,281 @@
+/**
+ * One run of a task or saga: the plan, its steps, then the result. `step-scheduler.ts` runs the steps.
+ * `core/task/event.ts` defines the events.
+ *
+ * 1. Every change of state is an event, recorded at the point where history records the same fact.
+ * 2. After the pivot, neither a failure nor a cancellation stops the task.
+ * 3. The leader plans, assigns steps, decides votes and makes the result (see `on-leader.ts`). A saga has no
+ *    leader. A turn and a task from `defineTask` avoid the leader's queue if they can (see `decide-locally.ts`).
+ */
+import {
+  CancellationScope,
+  isCancellation,
+  makeContinueAsNewFunc,
+  patched,
+  setHandler,
+  sleep,
+  workflowInfo,
+} from '@temporalio/workflow';
+import { failureInfo } from '../../core/failure-info';
+import { CadreError } from '../../core/failures';
+import { type Stop, timeLimitReached } from '../../core/engine/ending';
+import { endingIn, nextActions } from '../../core/engine/next-actions';
+import {
+  type AggregateOutcome,
+  type AggregateRequest,
+  type PlanOutcome,
+  type PlanRequest,
+  aggregateEvents,
+  planEvents,
+} from '../../core/task/leader-requests';
+import { AGGREGATE_STEP, LONG_WORKFLOW_TASK_TIMEOUT, PLAN_STEP } from '../../core/names';
+import { agentsOf, kindProblem } from '../../core/task/plan';
+import type { Resume } from '../../core/resume';
+import { parseSagaInput } from '../../core/task/saga-input';
+import { safeToResumeAt } from '../../core/task/saga-resume';
+import {
+  type TaskResult,
+  type TaskState,
+  isGivenUp,
+  policyOf,
+  finalOutputs,
+  mustComplete,
+  resultOf,
+} from '../../core/task/state';
+import { type TaskInput, parseTaskInput } from '../../core/task/input';
+import { startEvents, taskRoot } from '../../core/task/start-events';
+import { readResume } from '../../core/task/resume';
+import { RowTask } from '../batch/row-task';
+import { HumanInput } from './human-input';
+import { claimLock, giveLockBack } from '../saga/claim';
+import { resultEvents } from '../../core/task/local-decisions';
+import { decidesLocally } from './decide-locally';
+import { endOf } from './ending';
+import { onLeader } from './on-leader';
+import { pinPolicies } from './pin';
+import { remember } from '../knowledge/remembering';
+import { TaskRecord } from './task-record';
+import { startedAt, startTimeLimit } from './time-limit';
+import { undoGivenUp, unwind } from '../saga/unwinding';
+import { omitUndefined } from '../../core/omit-undefined';
+import { StepScheduler, errorOf, shieldPastPivot } from './step-scheduler';
+import { messageSignal } from '../messages';
+import { messageEvent } from '../../core/delegation/waits';
+import { isClosed } from '../../core/delegation/call-tree';
+import { outcomeOfError, startEndHook } from '../hooks/end-hook';
+import type { StoredOutcome } from '../../core/hooks/hook-request';
+
+/** The fields of a task's input from which its plan is made. */
+type GivenPlan = Pick<TaskInput, 'plan' | 'task' | 'input'>;
+
+/** Patch for histories of f890a82, which could complete with a failed step, or one that had cancelled itself. */
+const ENDS_FAILED = 'ends-with-failed-step';
+
+export class TaskRun {
+  private readonly task = new TaskRecord();
+  readonly humanInput = new HumanInput(this.task);
+  /** Scope of all work except the compensations. */
+  private readonly forward = new CancellationScope();
+  /** Present if the task continues a row of a batch. */
+  private row: RowTask | undefined;
+  /** True if the time limit was reached while the pivot of a function kept the task from stopping. */
+  private isOverdue = false;
+  private scheduler: StepScheduler | undefined;
+
+  /** `led`: true if a leader plans and makes the result; false if the input has all steps. */
+  constructor(private readonly led: boolean) {}
+
+  get state(): TaskState {
+    return this.task.state;
+  }
+
+  /**
+   * Runs the task to its end. Returns its result, continues as new, or throws the failure that ends the
+   * workflow.
+   */
+  async execute(start: unknown): Promise<TaskResult> {
+    let stopTimer: (() => void) | undefined;
+    try {
+      const given = this.begin(start);
+      stopTimer = startTimeLimit(this.task, () => this.timeIsOver());
+      await this.forward.run(() => this.goForward(start, given));
+    } catch (error) {
+      if (this.row?.returnsToBatch(error)) throw endOf(this.task, await this.row.returnToBatch());
+      const isOverdue = (this.isOverdue || this.state.cancellation === 'timeLimit') && isCancellation(error);
+      const reason = isOverdue ? timeLimitReached(this.state) : error;
+      await unwind(this.task, this.humanInput, failureInfo(reason));
+      if (this.state.locked) await giveLockBack(this.task);
+      await this.report();
+      const failure = endOf(this.task, reason);
+      await this.endHook(() => outcomeOfError(failure));
+      throw failure;
+    } finally {
+      stopTimer?.();
+    }
+    if (this.unfinished()) return this.continueAsNew();
+    // Awaits nothing if there is nothing to do: each promise costs a workflow about 0.1 ms.
+    if (this.state.stack !== undefined) await undoGivenUp(this.task, this.humanInput);
+    if (this.state.locked) await giveLockBack(this.task);
+    const reporting = this.report();
+    if (reporting !== undefined) await reporting;
+    for (const event of resultEvents(this.state)) this.task.record(event);
+    this.task.record({ type: 'taskCompleted' });
+    const result = resultOf(this.state);
+    const starting = this.endHook(() => ({ kind: 'completed', ...result }));
+    if (starting !== undefined) await starting;
+    return result;
+  }
+
+  /** Starts `onEnd`. A batch does that once for all its rows. */
+  private endHook(outcome: () => StoredOutcome): Promise<void> | undefined {
+    return this.row === undefined ? startEndHook(this.state, outcome) : undefined;
+  }
+
+  /** Sends the agents what they have learned. A row notifies its batch, which does that for all its rows. */
+  private report(): Promise<void> | undefined {
+    return this.row === undefined ? remember(this.task) : this.row.reportEnd();
+  }
+
+  /** Records the start of the task. Returns the fields of its input from which the leader makes the plan. */
+  private begin(start: unknown): GivenPlan {
+    CancellationScope.current().cancelRequested.catch(() => this.task.record({ type: 'cancelRequested' }));
+    const { workflowId, firstExecutionRunId, continuedFromExecutionRunId } = workflowInfo();
+    const root = taskRoot(workflowId, firstExecutionRunId, continuedFromExecutionRunId);
+    for (const event of startEvents(start, root, startedAt())) this.task.record(event);
+    if (continuedFromExecutionRunId !== undefined) this.humanInput.hook.skipOpen();
+    setHandler(messageSignal, (message) => this.receive(message), {
+      description: 'Gives the task a message for `receive`',
+    });
+    const { row } = this.state;
+    if (row !== undefined) this.row = new RowTask(row, this.task, this.humanInput, this.forward);
+    if (readResume(start) !== undefined) return {};
+    if (this.led) return parseTaskInput(start);
+    parseSagaInput(start);
+    return {};
+  }
+
+  private receive(message: unknown): void {
+    this.task.record(messageEvent(this.state, message));
+    this.scheduler?.notify();
+  }
+
+  private async goForward(start: unknown, given: GivenPlan): Promise<void> {
+    const resume = readResume(start);
+    if (resume?.origin.kind === 'terminated') await this.afterTerminate(resume);
+    if (this.state.options?.lock !== undefined) await claimLock(this.task);
+    if (!this.led || resume?.origin.kind === 'forked') await this.pin();
+    else if (this.state.plan === undefined) await this.makePlan(given);
+    this.scheduler = new StepScheduler(this.task, this.humanInput, { reassigns: this.led, row: this.row });
+    if (this.state.plan !== undefined) await this.scheduler.runSteps(this.state.plan);
+    // The next run takes the open questions as reported.
+    const { hook } = this.humanInput;
+    if (this.unfinished() && hook.isStarting()) await shieldPastPivot(this.state, () => hook.started());
+    if (this.aggregates()) await shieldPastPivot(this.state, () => this.aggregate());
+    const stop = this.finalStop();
+    if (stop !== undefined && patched(ENDS_FAILED)) throw errorOf(this.state, stop);
+  }
+
+  /**
+   * Waits until no activity of the terminated execution can still be running. Throws if its steps must be
+   * undone.
+   */
+  private async afterTerminate(resume: Resume<TaskState>): Promise<void> {
+    const wait = safeToResumeAt(resume) - Date.now();
+    const summary = 'time limit of what was running at the terminate';
+    if (wait > 0) await CancellationScope.nonCancellable(() => sleep(wait, { summary }));
+    if (mustComplete(resume.snapshot)) return;
+    const { workflowId } = resume.origin;
+    throw new CadreError(
+      'TerminatedBefore',
+      `${workflowId} was terminated; its completed steps have been undone`,
+    );
+  }
+
+  /** Records the policies of the plan's agents. */
+  private async pin(): Promise<void> {
+    const { plan } = this.state;
+    const names = new Set((plan?.steps ?? []).flatMap(agentsOf));
+    const agents = [...names].filter((agent) => policyOf(this.state, agent) === undefined);
+    if (agents.length > 0) await pinPolicies(this.task, { agents });
+    const problem = kindProblem(plan, this.state.policies);
+    if (problem !== undefined) throw new CadreError('PlanInvalid', problem.message, { details: [problem] });
+  }
+
+  private timeIsOver(): void {
+    // A function may continue after its pivot has failed. Its scheduler keeps the cancellation until then.
+    this.isOverdue = this.state.plan?.steps[0]?.run !== undefined && mustComplete(this.state);
+    if (this.isOverdue || this.state.cancellation === 'timeLimit') this.forward.cancel();
+  }
+
+  private async makePlan({ plan, task, input }: GivenPlan): Promise<void> {
+    const { goal, docs, generatedGoal } = this.state;
+    // Only a turn has both a given plan and a generated goal. The id cannot decide, because a replay may change it.
+    const turn = plan?.result === undefined ? undefined : generatedGoal;
+    const request: PlanRequest = {
+      goal,
+      ...omitUndefined({ docs, plan, task, input, turn }),
+    };
+    await onLeader<PlanRequest, PlanOutcome>(this.task, {
+      work: 'plan',
+      step: PLAN_STEP,
+      activityId: PLAN_STEP,
+      summary: plan === undefined ? `${task ?? 'planner'}: ${goal}` : 'check the given plan',
+      request,
+      local: task === undefined && !turn ? undefined : { kind: 'plan', request },
+      requested: (term) => ({ type: 'planRequested', term }),
+      succeeded: planEvents,
+      failed: (failure) => ({ type: 'planFailed', failure }),
+    });
+  }
+
+  /** Returns true if the leader must make the result now. */
+  private aggregates(): boolean {
+    if (!this.led || this.row !== undefined || this.unfinished()) return false;
+    return !(this.state.defined && decidesLocally());
+  }
+
+  private async aggregate(): Promise<void> {
+    const { goal, plan } = this.state;
+    await onLeader<AggregateRequest, AggregateOutcome>(this.task, {
+      work: 'aggregate',
+      step: AGGREGATE_STEP,
+      activityId: AGGREGATE_STEP,
+      summary: 'make the result',
+      request: {
+        goal,
+        outputs: finalOutputs(this.state),
+        ...(plan?.result === undefined ? {} : { final: true }),
+      },
+      requested: (term) => ({ type: 'aggregateRequested', term }),
+      succeeded: aggregateEvents,
+      failed: (failure) => ({ type: 'aggregateFailed', failure }),
+    });
+  }
+
+  /** Returns the failed step that keeps the task from completing, if there is one. */
+  private finalStop(): Stop | undefined {
+    const ending = endingIn(nextActions(this.state, { running: new Set(), reassigns: false })[0]);
+    return ending?.kind === 'failed' ? ending : undefined;
+  }
+
+  private unfinished(): boolean {
+    const { steps } = this.state;
+    return Object.entries(steps).some(
+      ([id, { kind }]) => kind !== 'completed' && !isGivenUp(this.state, id) && !isClosed(this.state, id),
+    );
+  }
+
+  private continueAsNew(): Promise<never> {
+    const { workflowId, runId } = workflowInfo();
+    this.task.record({ type: 'continuedAsNew' });
+    const resume: Resume<TaskState> = {
+      snapshot: this.task.snapshot(),
+      origin: { kind: 'continuedAsNew', workflowId, runId },
+      overrides: {},
+    };
+    const continueAsNew = makeContinueAsNewFunc<(start: Resume<TaskState>) => Promise<TaskResult>>({
+      workflowTaskTimeout: LONG_WORKFLOW_TASK_TIMEOUT,
+    });
+    return continueAsNew(resume);
+  }
+}

@@ -1,0 +1,64 @@
+// Tests models that a program passes as objects of the AI SDK.
+import { createOpenAI } from '@ai-sdk/openai';
+import { z } from 'zod';
+import { modelAgent } from '../../../src/models/model-agent';
+import type { LanguageModelV4 } from '../../../src/models/providers/model-object';
+import { callScripted, modelOfFile } from '../scripted';
+
+const model = modelOfFile();
+const described = { name: 'asker', description: 'an agent', instructions: 'Do what the step says.' } as const;
+const order = {
+  description: 'Finds an order',
+  input: z.object({ id: z.string() }),
+  effect: 'read',
+  trusted: true,
+  run: () => 'shipped',
+} as const;
+
+describe.each(['responses', 'chat'] as const)("OpenAI's %s", (kind) => {
+  const openai = () => {
+    const { OPENAI_BASE_URL: baseURL = '', OPENAI_API_KEY: apiKey = '' } = process.env;
+    return createOpenAI({ baseURL, apiKey })[kind]('gpt-5-mini');
+  };
+
+  test.each([
+    ['all fields required', z.object({ state: z.string() }), true],
+    ['optional fields', z.object({ state: z.string(), note: z.string().optional() }), false],
+  ])('takes an output with %s', async (_what, output, strict) => {
+    const agent = modelAgent({ ...described, model: openai(), output, tools: { order } });
+    const called = await callScripted(model, agent, {}, ({ turn }) =>
+      turn === 1
+        ? { kind: 'answer', reasoning: 'I look.', toolCalls: [{ name: 'order', input: { id: 'A' } }] }
+        : { kind: 'answer', output: { state: 'shipped' } },
+    );
+    expect(called.output).toEqual({ state: 'shipped' });
+    expect(JSON.stringify(model.calls[0]?.request.body)).toContain(`"strict":${strict}`);
+  });
+});
+
+test('a model of AI SDK 7 is called like one of version 6', async () => {
+  const asked: unknown[] = [];
+  const own: LanguageModelV4 = {
+    specificationVersion: 'v4',
+    provider: 'own.chat',
+    modelId: 'seven',
+    supportedUrls: {},
+    doGenerate: (options) => {
+      asked.push(options);
+      return Promise.resolve({
+        content: [
+          { type: 'custom', kind: 'own.any' },
+          { type: 'text', text: 'It rains.' },
+        ],
+        finishReason: { unified: 'stop', raw: 'stop' },
+        usage: { inputTokens: { total: 3 }, outputTokens: { total: 2 } },
+        warnings: [],
+      });
+    },
+    doStream: () => Promise.reject(new Error('not asked for')),
+  };
+  const { output, usage } = await callScripted(model, modelAgent({ ...described, model: own }), {}, () => '');
+  expect(output).toBe('It rains.');
+  expect(usage).toMatchObject([{ model: 'own/seven', inputTokens: 3, outputTokens: 2 }]);
+  expect(asked).toHaveLength(1);
+});
