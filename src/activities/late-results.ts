@@ -42,7 +42,7 @@ export async function withLateResult<Value>(
       delay(EARLIER_ATTEMPT_WAIT, undefined, { ref: false }),
     ]);
     if (earlier !== undefined) {
-      log.warn(blockedWords(name, earlier), { heartbeatTimeout: limit });
+      log.warn(formatBlocked(name, earlier), { heartbeatTimeout: limit });
       return earlier.value as Value;
     }
   }
@@ -64,7 +64,7 @@ export async function withLateAnswer(
   const earlier = await Promise.race([results.get(key), Promise.resolve(undefined)]);
   results.delete(key);
   if (earlier !== undefined) {
-    log.warn(`${blockedWords(name, earlier)}. The worker had lost the lead.`);
+    log.warn(`${formatBlocked(name, earlier)}. The worker had lost the lead.`);
     return earlier.value;
   }
   const answer = await keepIfLate(key, LEASE_DURATION, ask);
@@ -88,7 +88,7 @@ async function keepIfLate<Value>(key: string, limit: number, run: () => Promise<
   return running;
 }
 
-function blockedWords(name: string, { blocked }: Result): string {
+function formatBlocked(name: string, { blocked }: Result): string {
   return `The agent "${name}" blocked the event loop of its worker for ${(blocked / 1000).toFixed(1)} s: move long computations to a worker thread or a program`;
 }
 

@@ -2,7 +2,7 @@
 import type { TaskHandle } from '../client/task/task-handle';
 import { countOf } from '../core/count-of';
 import { type PromptMessage, type PromptPart, sharedLength } from '../core/prompt-log/prompt-message';
-import { fileWords } from '../format/timeline';
+import { formatFile } from '../format/timeline';
 import type { Output } from './output';
 
 /** Writes the messages of each model call, without those that the call before also began with. */
@@ -27,7 +27,7 @@ export async function showMessages(task: TaskHandle, step: string, output: Outpu
 }
 
 function partText(part: PromptPart): string {
-  if (part.type === 'file') return fileWords(part);
+  if (part.type === 'file') return formatFile(part);
   if (part.type === 'tool-call') return `calls ${part.tool}: ${textOf(part.input)}`;
   if (part.type === 'tool-result')
     return `${part.tool} ${part.failed ? 'failed' : 'returned'}: ${textOf(part.output)}`;

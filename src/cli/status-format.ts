@@ -5,13 +5,13 @@ import type { Part } from '../client/status/part';
 import type { QueueUse, WorkerStatus, WorkersStatus } from '../client/status/workers';
 import type { LeaderReport } from '../client/election/leader';
 import { isGone } from '../client/deployment/queue';
-import { BREAKER_WORDS, nextProbeAt, whyWords } from '../core/breaker/details';
+import { BREAKER_WORDS, nextProbeAt, formatWhy } from '../core/breaker/details';
 import { oneLine } from '../core/one-line';
-import { openQuestions, questionWords, statusWords } from '../core/task/details';
+import { openQuestions, formatQuestion, formatStatus } from '../core/task/details';
 import { agreementLine } from '../format/agent';
 import { breakerCommandLine } from '../format/breaker';
 import { count, duration, stamp } from './output';
-import { progressWords } from '../core/task/progress';
+import { formatProgress } from '../core/task/progress';
 
 /** One section of a status. Ages have their own fields, because a watch must not report them as changes. */
 export interface Section {
@@ -153,7 +153,7 @@ function breakerRow({ key, kind, state }: OpenBreakerStatus, now: number): Row {
   const next = nextProbeAt(state, now);
   const probe =
     next === undefined ? '' : next > now ? `next probe in ${duration(next - now)}` : 'next call probes';
-  const why = `${BREAKER_WORDS[kind]} since ${stamp(state.phase.since)}: ${oneLine(whyWords(state, now), WHY_MAXIMUM_LENGTH)}`;
+  const why = `${BREAKER_WORDS[kind]} since ${stamp(state.phase.since)}: ${oneLine(formatWhy(state, now), WHY_MAXIMUM_LENGTH)}`;
   return { key, cells: [key, why], ...(probe === '' ? {} : { age: probe }) };
 }
 
@@ -172,9 +172,9 @@ function openSection({ tasks, sagas, latest }: OpenStatus, now: number): Omit<Se
 }
 
 function taskRow({ id, type, goal, startedAt, state }: OpenTask, now: number): Row {
-  const progress = state && progressWords(state);
+  const progress = state && formatProgress(state);
   const steps = progress === undefined ? '' : `, ${progress}`;
-  const stands = state === undefined ? `${type}, not read in time` : `${statusWords(state)}${steps}`;
+  const stands = state === undefined ? `${type}, not read in time` : `${formatStatus(state)}${steps}`;
   return {
     key: id,
     cells: [id, stands, oneLine(goal, GOAL_MAXIMUM_LENGTH)],
@@ -210,7 +210,7 @@ function attentionRows({ id, step, state }: Attention): Row[] {
     return [{ key: `${id} ${step}`, cells: [id, `${step} waits`, `→ npx --no-install cadre show ${id}`] }];
   }
   return questions.map((question): Row => {
-    const { text, command } = questionWords(id, question);
+    const { text, command } = formatQuestion(id, question);
     const cells = [id, oneLine(text, WHY_MAXIMUM_LENGTH), `→ ${command}`];
     return { key: `${id} ${question.step}`, cells };
   });

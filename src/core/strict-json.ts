@@ -30,7 +30,7 @@ export function strictJson(value: unknown): string | undefined {
     const loss = lossOf(item, isInList);
     if (loss !== undefined) {
       const where = path === '' ? 'it' : path;
-      throw new TypeError(`${where} ${lossWords(loss)}`);
+      throw new TypeError(`${where} ${formatLoss(loss)}`);
     }
     if (typeof item === 'object' && item !== null) parents.push({ value: item, path });
     return item;
@@ -44,7 +44,7 @@ function pathTo(parent: string | undefined, key: string, isInList: boolean): str
 }
 
 /** Returns the problem as a text that follows the name of the value. */
-export function lossWords({ is, instead }: Loss): string {
+export function formatLoss({ is, instead }: Loss): string {
   return `is ${is}, which JSON cannot hold: use ${instead}`;
 }
 

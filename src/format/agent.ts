@@ -37,7 +37,7 @@ export function replicaFacts(replica: ReplicaStatus): [string, string][] {
     ['version vector', `${vector.length === 0 ? 'empty' : vector.join(', ')}${gaps}`],
     ['members', members.length === 0 ? 'none' : members.join(', ')],
     ...refusalFacts(replica),
-    ['unread', unreadWords(replica)],
+    ['unread', formatUnread(replica)],
     ['history', `${count(historyLength, 'event')} in this run`],
   ];
 }
@@ -64,7 +64,7 @@ function refusalFacts({ refused, refusals }: ReplicaStatus): [string, string][] 
 
 const WHY_MAXIMUM_LENGTH = 160;
 
-function unreadWords({ unread }: ReplicaStatus): string {
+function formatUnread({ unread }: ReplicaStatus): string {
   return unread === 0
     ? 'none'
     : `${count(unread, 'message')} from a newer version, kept until a worker of that version runs workflows`;
@@ -116,7 +116,7 @@ function keepsAll(type: CrdtName): boolean {
  * Returns the value of a CRDT in short: the size of a collection, the sum of a counter, or all values of a
  * register.
  */
-export function crdtWords(crdt: CrdtStatus): string {
+export function formatCrdt(crdt: CrdtStatus): string {
   const { type, value, entries } = crdt;
   if (isCollection(type)) return count(entries.length, 'entry', 'entries');
   if (type !== 'mvRegister') return valueText(value);
@@ -138,7 +138,7 @@ export function entryRows(type: CrdtName, entry: EntryStatus): [string, string, 
   const text = (value: unknown, more = ''): string =>
     isMap ? plain(`${entry.key}: ${JSON.stringify(value)}${more}`) : `${valueText(value)}${more}`;
   if (type === 'gCounter' || type === 'pnCounter') {
-    return [[counterShare(entry), byWords(entry), stamp(entry.at)]];
+    return [[counterShare(entry), formatBy(entry), stamp(entry.at)]];
   }
   if (type === 'gSet' || type === 'orSet') {
     const writers = [...new Set([entry.by, ...entry.conflicts.map(({ by }) => by)])];
@@ -146,10 +146,10 @@ export function entryRows(type: CrdtName, entry: EntryStatus): [string, string, 
   }
   const also = keepsAll(type) ? ' (concurrent)' : ' (concurrent, did not win)';
   return [
-    [text(entry.value), byWords(entry), stamp(entry.at)],
+    [text(entry.value), formatBy(entry), stamp(entry.at)],
     ...entry.conflicts.map((one): [string, string, string] => [
       `${text(one.value)}${also}`,
-      byWords(one),
+      formatBy(one),
       stamp(one.at),
     ]),
   ];
@@ -163,7 +163,7 @@ function counterShare({ value }: EntryStatus): string {
 }
 
 /** Returns the writer of a value. Adds the term if a leader wrote it. */
-export function byWords({ by, term }: Written): string {
+export function formatBy({ by, term }: Written): string {
   return term === undefined ? plain(by) : `${plain(by)} (term ${term})`;
 }
 
@@ -195,11 +195,11 @@ export function agreementLine(
 }
 
 function shortValue(crdt: CrdtStatus): string {
-  return isCollection(crdt.type) ? String(crdt.entries.length) : crdtWords(crdt);
+  return isCollection(crdt.type) ? String(crdt.entries.length) : formatCrdt(crdt);
 }
 
 /** Returns what a replica lacks, by writer. Returns undefined if it lacks nothing. */
-export function lackWords({ lacks, differs, busy }: KnowledgeCheck['replicas'][number]): string | undefined {
+export function formatLack({ lacks, differs, busy }: KnowledgeCheck['replicas'][number]): string | undefined {
   const parts = Object.entries(lacks).map(
     ([writer, operations]) => `${count(operations, 'operation')} of ${writer}`,
   );

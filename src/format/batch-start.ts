@@ -8,12 +8,12 @@ export const PAUSE_ADVICE =
   'To run the rest, repeat the `cadre batch` command without --limit. Finished rows do not run again.';
 
 /** Returns text such as `2 added, 1 changed`. */
-export function changesWords(changes: RowChanges): string {
+export function formatChanges(changes: RowChanges): string {
   const kinds = (['added', 'changed', 'outdated', 'removed'] as const).filter((kind) => changes[kind] > 0);
   return kinds.map((kind) => `${changes[kind]} ${kind}`).join(', ') || 'no new or changed rows';
 }
 
-export function restWords({ remaining, estimate }: PausedBatch): string {
+export function formatRest({ remaining, estimate }: PausedBatch): string {
   const rest = countOf(remaining, 'remaining row');
   if (estimate === undefined) return `No row has completed, so there is no estimate for the ${rest}.`;
   const { sample, tokens, microUsd, milliseconds } = estimate;

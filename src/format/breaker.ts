@@ -30,7 +30,7 @@ function rateOf(phase: BreakerPhase): number | undefined {
 }
 
 /** Returns the time of the next probe in short. */
-export function probeWords({ kind, nextProbeAt = 0 }: BreakerStatus): string {
+export function formatProbe({ kind, nextProbeAt = 0 }: BreakerStatus): string {
   switch (kind) {
     case 'closed':
       return '–';

@@ -1,12 +1,12 @@
-/** Describes the events of a task in full sentences, for the page. The command line has the shorter `EventWords`. */
+/** Describes the events of a task in full sentences, for the page. The command line has the shorter `EventFormatter`. */
 import { REFUSAL_WORDS, waitsFor, whyWaiting } from '../core/breaker/refusal';
 import { countOf } from '../core/count-of';
-import { someOf, waitWords } from '../core/delegation/call-format';
+import { someOf, formatWait } from '../core/delegation/call-format';
 import { assertNever } from '../core/json';
 import type { Suspension } from '../core/task/activity-payloads';
 import type { Resolution } from '../core/task/compensation-stack';
 import type { LoggedTaskEvent } from '../core/task/projection';
-import { IGNORED, RETURNED, UNDECIDED, callsOf, choiceText, isStandIn, notesOf, planWords } from './event';
+import { IGNORED, RETURNED, UNDECIDED, callsOf, choiceText, isStandIn, notesOf, formatPlan } from './event';
 import { duration } from './units';
 
 const RESOLVED = {
@@ -37,7 +37,7 @@ function statementOf(event: LoggedTaskEvent): string {
       return 'The task asked the leader for a plan';
     case 'planned':
       return event.plan.steps[0]?.run === undefined
-        ? `The plan has ${planWords(event)}`
+        ? `The plan has ${formatPlan(event)}`
         : "The task's function decides the steps";
     case 'planFailed':
       return `Planning failed: ${event.failure.message}`;
@@ -178,7 +178,7 @@ function suspensionStatement({ calls, delivered }: Suspension): string {
   const parts = [
     delivered.length > 0 ? `got the result of ${someOf(delivered.map(({ step }) => step))}` : '',
     called.length > 0 ? `called ${someOf(called)}` : '',
-    someOf(calls.flatMap(({ wait }) => (wait === undefined ? [] : [waitWords(wait)]))),
+    someOf(calls.flatMap(({ wait }) => (wait === undefined ? [] : [formatWait(wait)]))),
   ];
   return `The step ${parts.filter((part) => part !== '').join(' and ') || 'waits for its calls'}`;
 }

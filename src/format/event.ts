@@ -8,7 +8,7 @@ import { EMBEDDED_PREFIX } from '../core/names';
 import { oneLine } from '../core/one-line';
 import type { Stored } from '../core/stored';
 import { ANSWERS } from '../core/task/approval';
-import { ONWARD, choiceWords, isCodeChanged, shortHash } from '../core/task/details';
+import { ONWARD, formatChoice, isCodeChanged, shortHash } from '../core/task/details';
 import type { Suspension } from '../core/task/activity-payloads';
 import { stepActor } from '../core/task/plan';
 import type { ReturnReason } from '../core/task/event';
@@ -16,8 +16,8 @@ import type { LoggedTaskEvent } from '../core/task/projection';
 import { usageIn } from '../core/task/usage';
 import type { Undecided } from '../core/task/vote';
 import { duration } from './units';
-import { usageWords } from './usage';
-import { someOf, waitWords } from '../core/delegation/call-format';
+import { formatUsage } from './usage';
+import { someOf, formatWait } from '../core/delegation/call-format';
 import { RUN_STEP } from '../core/delegation/types';
 import { MESSAGES_MAXIMUM } from '../core/delegation/waits';
 
@@ -45,7 +45,7 @@ export const IGNORED = {
 /** Emphasises a text, for example with a colour. */
 export type Paint = (style: 'yellow' | 'red', text: string) => string;
 
-export class EventWords {
+export class EventFormatter {
   private readonly decisions = new Map<string, Stored<readonly Decision[]>>();
   /** Steps whose outcome was reported with the vote. */
   private readonly votes = new Set<string>();
@@ -70,7 +70,7 @@ export class EventWords {
   private brief(event: LoggedTaskEvent): string | undefined {
     switch (event.type) {
       case 'planned':
-        if (event.plan.steps[0]?.run === undefined) return planWords(event);
+        if (event.plan.steps[0]?.run === undefined) return formatPlan(event);
         return this.every ? 'its function decides the steps' : undefined;
       case 'stepCompleted':
         return this.votes.has(event.step) ? undefined : (this.rationale(event.step) ?? 'done');
@@ -124,7 +124,7 @@ export class EventWords {
       case 'compensationFailed':
         return this.paint(
           'red',
-          `cannot be undone: ${event.failure.message}; needs attention${choiceWords(ONWARD)}`,
+          `cannot be undone: ${event.failure.message}; needs attention${formatChoice(ONWARD)}`,
         );
       case 'stepResolved':
       case 'compensationResolved':
@@ -132,14 +132,14 @@ export class EventWords {
       case 'approvalRequested':
         return this.paint(
           'yellow',
-          `asks for approval of its input ${shortHash(event.hash)}${choiceWords(ANSWERS)}`,
+          `asks for approval of its input ${shortHash(event.hash)}${formatChoice(ANSWERS)}`,
         );
       case 'approvalAnswered':
         return `${event.answer === 'yes' ? 'approved' : 'refused'}${byText(event.by)}${noteText(event.note)}`;
       case 'questionAsked':
         return this.paint(
           'yellow',
-          `asks: ${oneLine(event.question, LINE_MAXIMUM_LENGTH)}${choiceWords(event.options)}`,
+          `asks: ${oneLine(event.question, LINE_MAXIMUM_LENGTH)}${formatChoice(event.options)}`,
         );
       case 'questionAnswered': {
         const answer = oneLine(event.answer, LINE_MAXIMUM_LENGTH);
@@ -155,11 +155,11 @@ export class EventWords {
         const { step, actor, failure } = event;
         if (isCodeChanged(failure)) return this.paint('red', `${failure.message}; needs attention`);
         // The choices for a task's function depend on the state of the task.
-        const choices = step === RUN_STEP && actor === 'task' ? '' : choiceWords(ONWARD);
+        const choices = step === RUN_STEP && actor === 'task' ? '' : formatChoice(ONWARD);
         return this.paint('red', `failed: ${failure.message}; needs attention${choices}`);
       }
       case 'stepSuspended':
-        return suspensionWords(event, this.every);
+        return formatSuspension(event, this.every);
       case 'messageArrived':
         return `the message "${event.name}" arrived${this.every ? ` (id ${event.id})` : ''}`;
       case 'messageIgnored':
@@ -237,7 +237,11 @@ export class EventWords {
 }
 
 /** Returns text such as `3 steps: 2 research, 1 writer (term 7)`. */
-export function planWords({ plan, term, decisions }: LoggedTaskEvent & { readonly type: 'planned' }): string {
+export function formatPlan({
+  plan,
+  term,
+  decisions,
+}: LoggedTaskEvent & { readonly type: 'planned' }): string {
   const agents = new Map<string, number>();
   for (const agent of plan.steps.flatMap(({ agent: name = 'vote' }) => name))
     agents.set(agent, (agents.get(agent) ?? 0) + 1);
@@ -248,7 +252,7 @@ export function planWords({ plan, term, decisions }: LoggedTaskEvent & { readonl
 /** Returns the usage and the repeated calls of an event, as text to append. */
 export function notesOf(event: LoggedTaskEvent): string {
   const usage = usageIn(event);
-  return `${usage === undefined ? '' : ` (${usageWords(usage)})`}${repeatedWords(event)}`;
+  return `${usage === undefined ? '' : ` (${formatUsage(usage)})`}${formatRepeated(event)}`;
 }
 
 /** Names the calls that are not waits. */
@@ -259,14 +263,14 @@ export function callsOf(calls: Suspension['calls']): string[] {
 }
 
 /** Describes the new calls and waits of a caller. `withResults`: also name the results that it has received. */
-function suspensionWords({ calls, delivered }: Suspension, withResults: boolean): string | undefined {
+function formatSuspension({ calls, delivered }: Suspension, withResults: boolean): string | undefined {
   const called = callsOf(calls);
   const parts = [
     withResults && delivered.length > 0
       ? `got the result of ${someOf(delivered.map(({ step }) => step))}`
       : '',
     called.length > 0 ? `calls ${someOf(called)}` : '',
-    someOf(calls.flatMap(({ wait }) => (wait === undefined ? [] : [waitWords(wait)]))),
+    someOf(calls.flatMap(({ wait }) => (wait === undefined ? [] : [formatWait(wait)]))),
   ];
   return parts.filter((part) => part !== '').join('; ') || undefined;
 }
@@ -302,7 +306,7 @@ function madeOf(decisions: Stored<readonly Decision[]> | undefined): readonly De
  * Returns notes on calls that were paid again, or may have been. For the output of a step, the decisions have
  * these notes.
  */
-function repeatedWords(event: LoggedTaskEvent): string {
+function formatRepeated(event: LoggedTaskEvent): string {
   const made = 'decisions' in event && event.type !== 'decisionsRecorded' ? madeOf(event.decisions) : [];
   const failed = 'failure' in event && event.type !== 'taskFailed' ? event.failure?.repeated : undefined;
   return [...made, ...(failed ?? [])]

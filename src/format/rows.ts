@@ -3,23 +3,23 @@ import type { BatchTotals } from '../core/batch';
 import { type FailureInfo, fixFor } from '../core/failures';
 
 /** Returns text such as `1,933 completed, 67 failed`. */
-export function rowsWords({
+export function formatRows({
   completed,
   failed,
   tasks,
 }: Pick<BatchTotals, 'completed' | 'failed' | 'tasks'>): string {
   const number = (rows: number) => rows.toLocaleString('en-US');
-  const others = tasks === 0 ? '' : `, ${number(tasks)} ${continueWords(tasks)}`;
+  const others = tasks === 0 ? '' : `, ${number(tasks)} ${formatContinue(tasks)}`;
   return `${number(completed)} completed, ${number(failed)} failed${others}`;
 }
 
 /** Returns the words after the number of rows that continue as tasks. */
-export function continueWords(rows: number): string {
+export function formatContinue(rows: number): string {
   return rows === 1 ? 'continues as a task' : 'continue as tasks';
 }
 
 /** Returns text such as `completed: hold, price; to undo: hold`. */
-export function halfDoneWords({ completed, undoable, pastPivot, inTask }: HalfDoneRow): string {
+export function formatHalfDone({ completed, undoable, pastPivot, inTask }: HalfDoneRow): string {
   if (inTask) return 'continues as a task';
   const undo = undoable.length === 0 ? 'nothing to undo' : `to undo: ${undoable.join(', ')}`;
   const rest = pastPivot ? 'past its pivot, can only be completed' : undo;

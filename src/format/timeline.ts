@@ -44,6 +44,6 @@ export function spanOutcome(span: TimelineSpan): string {
   return source === undefined ? `failed: ${error}` : `failed at ${source}: ${error}`;
 }
 
-export function fileWords({ name, url, mediaType, bytes }: PromptPart & { readonly type: 'file' }): string {
+export function formatFile({ name, url, mediaType, bytes }: PromptPart & { readonly type: 'file' }): string {
   return `${name ?? url ?? 'file'} (${mediaType}${bytes === undefined ? '' : `, ${size(bytes)}`})`;
 }

@@ -5,18 +5,18 @@ import { countOf } from '../core/count-of';
  * Formats the usage of models: `3 calls, 1,234 tokens, $0.0123`. Adds the number of calls with an unknown
  * outcome.
  */
-export function usageWords(usage: readonly ModelUsage[]): string {
+export function formatUsage(usage: readonly ModelUsage[]): string {
   const { calls, tokens } = totalOf(usage);
   const unseen = usage.reduce((sum, row) => sum + row.unseen, 0);
   return [
     countOf(calls, 'call'),
     `${tokens.toLocaleString('en-US')} ${tokens === 1 ? 'token' : 'tokens'}`,
-    priceWords(usage),
+    formatPrice(usage),
     ...(unseen === 0 ? [] : [`${unseen} with unknown outcome`]),
   ].join(', ');
 }
 
-function priceWords(usage: readonly ModelUsage[]): string {
+function formatPrice(usage: readonly ModelUsage[]): string {
   const unpriced = usage.filter((row) => row.unpriced === true).length;
   if (unpriced === usage.length) return 'price unknown';
   const { microUsd } = totalOf(usage);

@@ -2,7 +2,7 @@
  * Reads and writes large JSON values in parts. The event loop runs between the parts, so that a worker can
  * send its heartbeats.
  */
-import { lossOf, lossWords } from '../core/strict-json';
+import { lossOf, formatLoss } from '../core/strict-json';
 import { Pauses } from './pauses';
 
 /** Size of a part in characters or bytes. It takes about 10 ms. */
@@ -119,7 +119,7 @@ function* jsonParts(root: unknown, size: number): Generator<string> {
     const { toJSON } = (typeof value === 'number' ? {} : (value ?? {})) as { toJSON?: unknown };
     const given: unknown = typeof toJSON === 'function' ? toJSON.call(value, key) : value;
     const loss = lossOf(given, isInList);
-    if (loss !== undefined) fail(lossWords(loss));
+    if (loss !== undefined) fail(formatLoss(loss));
     if (typeof given === 'bigint') fail('is a bigint, which JSON cannot hold: use a text');
     if (BOXED.includes(Object.prototype.toString.call(given))) return (given as object).valueOf();
     return typeof given === 'function' || typeof given === 'symbol' ? undefined : given;

@@ -2,7 +2,7 @@ import { EventLines } from '../../src/cli/task/event-lines';
 import { Output } from '../../src/cli/output';
 import type { Decision } from '../../src/core/decision';
 import type { LoggedTaskEvent } from '../../src/core/task/projection';
-import { EventWords } from '../../src/format/event';
+import { EventFormatter } from '../../src/format/event';
 
 const planned = (decisions: readonly Decision[]): LoggedTaskEvent =>
   ({
@@ -18,7 +18,7 @@ const planned = (decisions: readonly Decision[]): LoggedTaskEvent =>
 
 /** Returns the line for an event of the step `a`. */
 const line = (event: object, every: boolean): string | undefined =>
-  new EventWords(every).of({
+  new EventFormatter(every).of({
     number: 1,
     time: 0,
     step: 'a',
@@ -26,7 +26,7 @@ const line = (event: object, every: boolean): string | undefined =>
   } as LoggedTaskEvent);
 
 const words = (decisions: readonly Decision[]): string | undefined =>
-  new EventWords(false).of(planned(decisions));
+  new EventFormatter(false).of(planned(decisions));
 
 test("the line of a plan has the planner's estimate of the duration", () => {
   expect(
@@ -107,7 +107,7 @@ describe('a call that may have been paid twice is shown at the end of its work:'
     ['the choice of another agent', { type: 'assigned', agent: 'two', reason: 'able', term: 1, decisions }],
   ])('%s', (_what, event) => {
     for (const every of [false, true]) {
-      const lines = new EventWords(every);
+      const lines = new EventFormatter(every);
       expect(lines.of({ number: 1, time: 0, step: 'a', ...event } as LoggedTaskEvent)).toContain(
         `; ${rationale}`,
       );
@@ -115,7 +115,7 @@ describe('a call that may have been paid twice is shown at the end of its work:'
   });
 
   test('but not if the task ends with the failure of the step', () => {
-    const lines = new EventWords(true);
+    const lines = new EventFormatter(true);
     const ended = { number: 2, time: 0, type: 'taskFailed', failure } as unknown as LoggedTaskEvent;
     expect(lines.of(ended)).not.toContain(rationale);
   });

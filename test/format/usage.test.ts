@@ -1,4 +1,4 @@
-import { dollars, usageWords } from '../../src/format/usage';
+import { dollars, formatUsage } from '../../src/format/usage';
 import type { ModelUsage } from '../../src/core/usage';
 
 const row = (more: Partial<ModelUsage> = {}): ModelUsage => ({
@@ -20,7 +20,7 @@ test.each<[string, ModelUsage[]]>([
   ['1 call, 1 token, price unknown', [row({ microUsd: 0, unpriced: true })]],
   ['1 call, 1 token, $0.000012, 1 with unknown outcome', [row({ unseen: 1 })]],
 ])('%s', (words, usage) => {
-  expect(usageWords(usage)).toBe(words);
+  expect(formatUsage(usage)).toBe(words);
 });
 
 test.each([

@@ -1,7 +1,7 @@
 /** Circuit breakers of a worker's agents. There is one breaker per key, and agents can share a key. */
 import { randomUUID } from 'node:crypto';
 import type { BreakerView } from '../../core/breaker/breaker';
-import { BREAKER_WORDS, reasonWords } from '../../core/breaker/details';
+import { BREAKER_WORDS, formatReason } from '../../core/breaker/details';
 import type { BreakerReply, BreakerReport } from '../../core/breaker/report';
 import { BREAKER_DEFAULTS, type BreakerSettings } from '../../core/breaker/settings';
 import type { Envelope } from '../../core/envelope';
@@ -61,7 +61,7 @@ export class Breakers {
   private add(key: string, settings: BreakerSettings): LocalBreaker {
     const tell = (report: BreakerReport): Promise<BreakerReply> => this.shared.report(key, report);
     const changed = ({ kind, retryAfter, why }: BreakerView): void => {
-      const because = why === undefined ? '' : `: ${reasonWords(why)}`;
+      const because = why === undefined ? '' : `: ${formatReason(why)}`;
       const again = kind === 'open' ? `; next probe in ${Math.ceil(retryAfter / 1000)} s` : '';
       telemetry.metrics?.breakerSeen(key, kind !== 'closed');
       this.onChange(`The breaker "${key}" is ${BREAKER_WORDS[kind]}${because}${again}`);

@@ -1,7 +1,7 @@
 /** Runs an agent's call through its circuit breaker: asks for admission first, and reports the outcome. */
 import type { Context } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
-import { reasonWords } from '../../core/breaker/details';
+import { formatReason } from '../../core/breaker/details';
 import { REFUSAL_WORDS, type Refusal, isRefusal } from '../../core/breaker/refusal';
 import { failureInfo } from '../../core/failure-info';
 import { CadreError, isCadreError } from '../../core/failures';
@@ -164,7 +164,7 @@ function refused(
   const kept = attempt.kept();
   const began = cause !== undefined || kept.attemptsUsed > 0 ? { began: true as const } : {};
   const details: Refusal = { breaker, why, retryAfter: Math.ceil(retryAfter), ...kept, ...began };
-  const reason = because === undefined ? '' : ` (${reasonWords(because)})`;
+  const reason = because === undefined ? '' : ` (${formatReason(because)})`;
   const message = `The breaker "${breaker}" refuses the call: ${REFUSAL_WORDS[why]}${reason}; next try in ${durationText(retryAfter)}`;
   return new CadreError(why === 'paced' ? 'Paced' : 'BreakerOpen', message, { details, cause });
 }

@@ -1,7 +1,7 @@
 /** `cadre cancel` for a batch. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { BatchHandle, BatchStatus, UndoReport } from '../../client/batch';
-import { rowsWords } from '../../format/rows';
+import { formatRows } from '../../format/rows';
 import { hasStopped, writeHalfDone, writeStop } from './batch-stop';
 import { rowNumbers } from './batch-format';
 import { EXIT } from '../exit';
@@ -41,7 +41,7 @@ export async function cancelBatch(
     writeUndo(report, output);
     status = await batch.status();
   } else if (!cancelRequested) {
-    output.line(`${id} has ended already: ${status.status}, ${rowsWords(status)}.`);
+    output.line(`${id} has ended already: ${status.status}, ${formatRows(status)}.`);
     if (undo) warnOfFlag('--undo', 'on a completed batch: finished rows are never undone');
   } else if (await hasWorker(session)) status = await waitForStop(batch);
   else warnWithoutWorker(session.config.cadre, output);
@@ -50,7 +50,7 @@ export async function cancelBatch(
   else if (status.status === 'running') {
     output.line(`The batch has not stopped yet, so its rows may still change: see \`cadre show ${id}\`.`);
     writeHalfDone(id, halfDone, output);
-  } else if (cancelRequested) output.line(`The batch has completed: ${rowsWords(status)}.`);
+  } else if (cancelRequested) output.line(`The batch has completed: ${formatRows(status)}.`);
   output.value({ batch: id, cancelRequested, ...status, halfDone, undo: report });
   return report !== undefined && report.waiting.length + report.failed.length > 0 ? EXIT.failed : EXIT.done;
 }

@@ -4,12 +4,12 @@ import type { Budget } from '../../core/budget/budget';
 import { oneLine } from '../../core/one-line';
 import { MICRO, totalOf } from '../../core/usage';
 import { hasStopped, writeStop } from './batch-stop';
-import { scoreWords } from '../evaluation/write-evaluation';
+import { formatScore } from '../evaluation/write-evaluation';
 import { webUiLink } from '../links';
 import { type Output, count, duration, table } from '../output';
 import type { Session } from '../session';
-import { continueWords } from '../../format/rows';
-import { dollars, usageWords } from '../../format/usage';
+import { formatContinue } from '../../format/rows';
+import { dollars, formatUsage } from '../../format/usage';
 import { reportFailedHooks } from '../failed-hooks';
 
 /** Failed rows that are grouped by message. */
@@ -37,14 +37,14 @@ export async function showBatch(
     ],
     ...(batch.tenant === undefined ? [] : [['tenant', batch.tenant]]),
     ['failed', String(status.failed)],
-    ...(evaluation === undefined ? [] : [['score', scoreWords(evaluation)]]),
+    ...(evaluation === undefined ? [] : [['score', formatScore(evaluation)]]),
     ...(status.lastFailure === undefined
       ? []
       : [['problem', oneLine(status.lastFailure, MESSAGE_MAXIMUM_LENGTH)]]),
     ...(status.tasks === 0
       ? []
-      : [['tasks', `${count(status.tasks, 'row')} ${continueWords(status.tasks)} (cadre inbox)`]]),
-    ...(usage.length === 0 ? [] : [['models', usageWords(usage)]]),
+      : [['tasks', `${count(status.tasks, 'row')} ${formatContinue(status.tasks)} (cadre inbox)`]]),
+    ...(usage.length === 0 ? [] : [['models', formatUsage(usage)]]),
     ...(link === undefined ? [] : [['Web UI', link]]),
   ];
   for (const line of table(facts)) output.line(`  ${line}`);
@@ -130,7 +130,7 @@ class BatchProgressLine {
       `${done.toLocaleString('en-US')} of ${status.rows.toLocaleString('en-US')}`,
       ...(perSecond >= 0.1 ? [`${perSecond.toFixed(perSecond < 10 ? 1 : 0)}/s`] : []),
       ...(status.failed === 0 ? [] : [`${status.failed} failed`]),
-      ...(status.tasks === 0 ? [] : [`${status.tasks} ${continueWords(status.tasks)} (cadre inbox)`]),
+      ...(status.tasks === 0 ? [] : [`${status.tasks} ${formatContinue(status.tasks)} (cadre inbox)`]),
       ...(microUsd === 0 && allowed === '' ? [] : [`${dollars(microUsd)}${allowed}`]),
       ...(perSecond >= 0.1 && done < status.rows
         ? [`${duration(((status.rows - done) * 1000) / perSecond)} left`]

@@ -6,7 +6,7 @@ import type { BatchSource, FoundRow } from '../../client/batch/read-row';
 import { type RowEvents, rowTaskId } from '../../core/batch';
 import { CadreError } from '../../core/failures';
 import { oneLine } from '../../core/one-line';
-import { halfDoneWords } from '../../format/rows';
+import { formatHalfDone } from '../../format/rows';
 import { EXIT } from '../exit';
 import { type Output, stamp } from '../output';
 import { isStepFailure } from '../../core/source/error-source';
@@ -23,7 +23,7 @@ export async function showRow(source: BatchSource, found: FoundRow, output: Outp
     `${output.paint('bold', rowTaskId(batch, row))}  ${result?.kind ?? (halfDone ? 'half done' : open)}`,
   );
   output.line(`  input  ${oneLine(JSON.stringify(input), INPUT_MAXIMUM_LENGTH)}`);
-  if (halfDone !== undefined) output.line(`  steps  ${halfDoneWords(halfDone)}`);
+  if (halfDone !== undefined) output.line(`  steps  ${formatHalfDone(halfDone)}`);
   output.table(
     events.flatMap(({ at, events: all }) =>
       all.map((event) => [

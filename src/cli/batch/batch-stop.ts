@@ -1,7 +1,7 @@
 /** Output of a batch that has stopped before its end. */
 import type { BatchStatus, HalfDoneRow } from '../../client/batch';
 import { rowTaskId } from '../../core/batch';
-import { continueAdvice, halfDoneWords, needsUndo, rowsWords } from '../../format/rows';
+import { continueAdvice, formatHalfDone, needsUndo, formatRows } from '../../format/rows';
 import { type Output, count, table } from '../output';
 
 const ROWS_SHOWN = 10;
@@ -23,7 +23,7 @@ export function writeStop(
       ? `${output.paint('yellow', '!')} The batch was ${status}.`
       : `${output.paint('red', '✗')} The batch has stopped. ${failure.type}: ${failure.message}`,
   );
-  output.line(`  ${count(rows, 'row')}: ${rowsWords(batch)}`);
+  output.line(`  ${count(rows, 'row')}: ${formatRows(batch)}`);
   writeHalfDone(id, halfDone, output);
   output.line(`  → ${continueAdvice(failure)}`);
 }
@@ -33,7 +33,7 @@ export function writeHalfDone(id: string, rows: readonly HalfDoneRow[], output: 
   if (rows.length === 0) return;
   output.line(`  ${count(rows.length, 'row is', 'rows are')} half done:`);
   const shown = rows.toSorted((a, b) => Number(needsUndo(b)) - Number(needsUndo(a))).slice(0, ROWS_SHOWN);
-  for (const line of table(shown.map((one) => [rowTaskId(id, one.row), halfDoneWords(one)])))
+  for (const line of table(shown.map((one) => [rowTaskId(id, one.row), formatHalfDone(one)])))
     output.line(`    ${line}`);
   if (rows.length > ROWS_SHOWN) output.line(`    ${rows.length - ROWS_SHOWN} more: add --json to print all`);
   if (rows.some(({ inTask }) => inTask))

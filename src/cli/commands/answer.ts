@@ -62,7 +62,7 @@ async function answerStep(
     await task.answer(step, answer, { hash, note: flags.note, ...by });
     output.line();
     output.line(
-      `${output.paint('green', '✓')} ${step} ${answeredWords(question, answer)} See cadre show ${id}.`,
+      `${output.paint('green', '✓')} ${step} ${formatAnswered(question, answer)} See cadre show ${id}.`,
     );
     output.value({ task: id, ...question, answer, note: flags.note, ...by });
     return EXIT.done;
@@ -71,7 +71,7 @@ async function answerStep(
   }
 }
 
-function answeredWords({ kind }: StepQuestion, answer: string): string {
+function formatAnswered({ kind }: StepQuestion, answer: string): string {
   if (kind === 'question') return 'has its answer.';
   return answer === 'yes' ? 'may run on this input.' : 'does not run.';
 }

@@ -10,7 +10,7 @@ import { type FoundBatch, findBatch } from '../../client/batch/find-batch';
 import { type StartContext, startFound, stopForUpdate } from '../../client/batch/start-batch';
 import { failureInfo } from '../../core/failure-info';
 import { omitUndefined } from '../../core/omit-undefined';
-import { PAUSE_ADVICE, restWords } from '../../format/batch-start';
+import { PAUSE_ADVICE, formatRest } from '../../format/batch-start';
 import { continueAdvice } from '../../format/rows';
 import { checkRows, refuseWorkflow, viewOfTask } from '../../workers/check-batch';
 import { teamHash } from '../../workers/team-hash';
@@ -268,7 +268,7 @@ async function summarize(batch: BatchHandle, results: ResultsFile, output: Outpu
     output.line(
       '  → To run them again, add --retry-failed to the command. You can correct them in the file first.',
     );
-  if (paused) output.line(`  ${restWords(paused)}\n  → ${PAUSE_ADVICE}`);
+  if (paused) output.line(`  ${formatRest(paused)}\n  → ${PAUSE_ADVICE}`);
   output.value({ batch: batch.id, rows: results.rows, failed, out: results.path, causes, paused });
   return failed === 0 ? EXIT.done : EXIT.failed;
 }

@@ -10,7 +10,7 @@ import {
   clock,
   facts,
   meaning,
-  probeWords,
+  formatProbe,
   stateWord,
   whyLine,
 } from '../../format/breaker';
@@ -119,7 +119,7 @@ function writeTable(statuses: readonly BreakerStatus[], session: Session, output
 
 function row(status: BreakerStatus): string[] {
   const { key, since, refused } = status;
-  return [key, stateWord(status), stamp(since), probeWords(status), String(refused), whyLine(status)];
+  return [key, stateWord(status), stamp(since), formatProbe(status), String(refused), whyLine(status)];
 }
 
 /** Lists the breakers of the configuration that are not in use. */
@@ -141,11 +141,11 @@ function watch(flags: CommonFlags, output: Output): Promise<number> {
       output.value({ breakers: statuses });
       for (const line of changeLines.next(statuses)) output.line(line);
     },
-    noAnswerText: awayWords,
+    noAnswerText: formatAway,
   });
 }
 
-function awayWords(error: unknown): string {
+function formatAway(error: unknown): string {
   return isCadreError(error) && error.type === 'NoWorker'
     ? 'no worker answers for the breakers'
     : 'the server does not answer';

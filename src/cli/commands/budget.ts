@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { AccountStatus } from '../../client/budget/budgets';
 import { taskAccount } from '../../core/budget/budget';
-import { accountWords, amountWords } from '../../core/budget/format';
+import { formatAccount, formatAmount } from '../../core/budget/format';
 import { isAccount } from '../../core/budget/budget';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
@@ -64,7 +64,7 @@ function rows({ account, task, rows: units, refused }: AccountStatus): string[][
 
 /** Returns an amount without its unit, which has its own column. */
 function shown(unit: AccountStatus['rows'][number]['unit'], amount: number): string {
-  const [number = ''] = amountWords(unit, amount).split(' ');
+  const [number = ''] = formatAmount(unit, amount).split(' ');
   return number;
 }
 
@@ -81,7 +81,7 @@ async function show(name: string, flags: CommonFlags, output: Output): Promise<n
     const status = linked(await session.client.budgets.read(account), session);
     output.value(status);
     const { short, webUi, day, task } = status;
-    const whose = task === undefined ? accountWords(account) : `The budget of the task ${task.id}`;
+    const whose = task === undefined ? formatAccount(account) : `The budget of the task ${task.id}`;
     output.line(`${output.paint('bold', whose)}${day === undefined ? '' : `: ${day}`}`);
     if (status.rows.length === 0) output.line('  Nothing has been used yet.');
     else output.table([HEAD, ...rows(status)]);

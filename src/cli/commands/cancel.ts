@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { phaseWords } from '../../core/task/details';
+import { formatPhase } from '../../core/task/details';
 import { isOpen } from '../../core/task/state';
 import { cancelBatch } from '../batch/batch-cancel';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
@@ -33,7 +33,7 @@ async function cancel(id: string, flags: CancelFlags, output: Output): Promise<n
     const { state } = await task.describe();
     if (!isOpen(state.phase)) {
       if (flags.undo) warnOfFlag('--undo', 'on a task that has ended');
-      output.line(`${id} has ended already: ${phaseWords(state.phase)}.`);
+      output.line(`${id} has ended already: ${formatPhase(state.phase)}.`);
       output.value({ task: id, cancelRequested: false, phase: state.phase });
       return EXIT.done;
     }

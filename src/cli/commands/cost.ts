@@ -158,10 +158,10 @@ function grouped(value: number): string {
 }
 
 function words(total: Cost): string {
-  return [count(total.calls, 'call'), tokenWords(total.tokens), money(total)].join(', ');
+  return [count(total.calls, 'call'), formatToken(total.tokens), money(total)].join(', ');
 }
 
-function tokenWords(tokens: number): string {
+function formatToken(tokens: number): string {
   return `${grouped(tokens)} ${tokens === 1 ? 'token' : 'tokens'}`;
 }
 
@@ -182,7 +182,7 @@ function writeNotes(total: Cost, models: readonly string[], output: Output): voi
 function unseenNote({ unseen, tokens, inputTokens, outputTokens }: Cost): string {
   const neither = tokens - inputTokens - outputTokens;
   const counts = unseen === 1 ? 'it counts' : 'they count';
-  const where = neither > 0 ? `, with ${tokenWords(neither)} that are in neither INPUT nor OUTPUT` : '';
+  const where = neither > 0 ? `, with ${formatToken(neither)} that are in neither INPUT nor OUTPUT` : '';
   return `${count(unseen, 'call')} of unknown outcome: ${counts} with the maximum cost${where}.`;
 }
 

@@ -7,7 +7,7 @@ import { type CommonFlags, withCommonOptions } from '../options/connection-optio
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { openLog, writeProblems } from '../log/log-source';
-import { eventWords, valueWords } from '../log/log-format';
+import { formatEvent, formatValue } from '../log/log-format';
 import { type Output, count } from '../output';
 import { parsePoint } from '../log/point';
 import { omitUndefined } from '../../core/omit-undefined';
@@ -102,7 +102,7 @@ function writeParting(parting: Divergence | undefined, ids: readonly [string, st
 }
 
 function partingRow(id: string, event: LoggedTaskEvent | undefined): string[] {
-  return event === undefined ? [id, '–', 'no event'] : [id, `#${event.number}`, eventWords(event)];
+  return event === undefined ? [id, '–', 'no event'] : [id, `#${event.number}`, formatEvent(event)];
 }
 
 function writeDifferences(
@@ -113,18 +113,18 @@ function writeDifferences(
   if (differences.length === 0) return;
   const rows = differences.map(({ path, before, after }) => [
     path.join('.'),
-    sideWords(before),
-    sideWords(after),
+    formatSide(before),
+    formatSide(after),
   ]);
   output.table([['FIELD', ...names], ...rows]);
 }
 
 /** Formats the value on one side of a difference. If it has a `kind`, that comes first. */
-function sideWords(value: unknown): string {
-  if (!isRecord(value) || typeof value['kind'] !== 'string') return valueWords(value, CELL_MAXIMUM_LENGTH);
+function formatSide(value: unknown): string {
+  if (!isRecord(value) || typeof value['kind'] !== 'string') return formatValue(value, CELL_MAXIMUM_LENGTH);
   const { kind, ...rest } = value;
   return truncate(
-    Object.keys(rest).length === 0 ? kind : `${kind} ${valueWords(rest, CELL_MAXIMUM_LENGTH)}`,
+    Object.keys(rest).length === 0 ? kind : `${kind} ${formatValue(rest, CELL_MAXIMUM_LENGTH)}`,
     CELL_MAXIMUM_LENGTH,
   );
 }

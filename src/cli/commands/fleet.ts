@@ -1,10 +1,10 @@
 /** Implements `cadre state --fleet`, which shows the whole cadre at one time. */
 import type { AgentAt, BreakerAt, FleetCut, TaskAt } from '../../client/deployment/fleet';
-import { BREAKER_WORDS, whyWords } from '../../core/breaker/details';
+import { BREAKER_WORDS, formatWhy } from '../../core/breaker/details';
 import { inputInvalid } from '../../core/failures';
 import type { SignalCount } from '../../core/log/fleet';
 import { oneLine } from '../../core/one-line';
-import { statusWords } from '../../core/task/details';
+import { formatStatus } from '../../core/task/details';
 import type { CommonFlags } from '../options/connection-options';
 import { EXIT } from '../exit';
 import { type Output, count, stamp } from '../output';
@@ -49,7 +49,7 @@ function timeOf(at: string): number | undefined {
 function write(cut: FleetCut, output: Output): void {
   const { cadre, time, election, agents, breakers, tasks } = cut;
   output.line(`${output.paint('bold', cadre)} at ${new Date(time).toISOString().replace('Z', ' UTC')}`);
-  output.line(`  leader    ${leaderWords(election)}`);
+  output.line(`  leader    ${formatLeader(election)}`);
   output.line(
     `  open      ${tasks.length === 0 ? 'nothing' : count(tasks.length, 'task or saga', 'tasks and sagas')}`,
   );
@@ -69,7 +69,7 @@ function write(cut: FleetCut, output: Output): void {
   writeReach(cut, output);
 }
 
-function leaderWords(election: FleetCut['election']): string {
+function formatLeader(election: FleetCut['election']): string {
   if (election === undefined) return 'none: there was no election';
   const { leader, term } = election;
   return leader === undefined
@@ -81,7 +81,7 @@ function taskRow({ id, number, time, state }: TaskAt): string[] {
   const { done, total: steps } = progressOf(state);
   return [
     id,
-    statusWords(state),
+    formatStatus(state),
     steps === 0 ? '–' : `${done} of ${steps}`,
     `${number}, ${stamp(time)}`,
     oneLine(state.goal, CELL_MAXIMUM_LENGTH),
@@ -104,7 +104,7 @@ function agentRow({ report, busy }: AgentAt): string[] {
 function breakerRow({ key, state }: BreakerAt, time: number): string[] {
   const { phase } = state;
   const since = phase.since === 0 ? undefined : phase.since;
-  return [key, BREAKER_WORDS[phase.kind], stamp(since), oneLine(whyWords(state, time), CELL_MAXIMUM_LENGTH)];
+  return [key, BREAKER_WORDS[phase.kind], stamp(since), oneLine(formatWhy(state, time), CELL_MAXIMUM_LENGTH)];
 }
 
 function writeSignals({ notCausal, inFlight, unknown }: FleetCut, output: Output): void {

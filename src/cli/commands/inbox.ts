@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { InboxItem } from '../../client/task/inbox';
-import { questionWords } from '../../core/task/details';
+import { formatQuestion } from '../../core/task/details';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
@@ -32,7 +32,7 @@ async function inbox(flags: CommonFlags, output: Output): Promise<number> {
 
 function writeItem(item: InboxItem, output: Output): void {
   const { task, since } = item;
-  const { text, command } = questionWords(task, item);
+  const { text, command } = formatQuestion(task, item);
   const details = [
     `for ${duration(Math.max(0, Date.now() - since))}`,
     ...(item.calledBy === undefined ? [] : [`called by ${item.calledBy}`]),

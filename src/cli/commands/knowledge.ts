@@ -7,13 +7,13 @@ import { agentId, validName } from '../../core/names';
 import { noReplicaText, readIfKnown } from '../knowledge/agent-lookup';
 import {
   agreementLine,
-  byWords,
+  formatBy,
   conflictsOf,
-  crdtWords,
+  formatCrdt,
   entryRows,
   isCollection,
   isRegister,
-  lackWords,
+  formatLack,
   newestOf,
   plain,
 } from '../../format/agent';
@@ -147,7 +147,7 @@ function rows(crdt: CrdtStatus, all: boolean): string[][] {
   const { type, entries } = crdt;
   const newest = newestOf(crdt);
   const head = [type, plain(crdt.name)];
-  if (newest === undefined) return [[...head, crdtWords(crdt), '', '']];
+  if (newest === undefined) return [[...head, formatCrdt(crdt), '', '']];
   if (isRegister(type)) {
     const [won, ...conflicts] = entryRows(type, newest);
     return [[...head, ...(won ?? [])], ...conflicts.map((row) => ['', '', ...row])];
@@ -159,7 +159,7 @@ function rows(crdt: CrdtStatus, all: boolean): string[][] {
     .slice(0, shown)
     .flatMap((entry) => entryRows(type, entry));
   return [
-    [...head, crdtWords(crdt), byWords(newest), stamp(newest.at)],
+    [...head, formatCrdt(crdt), formatBy(newest), stamp(newest.at)],
     ...listed.map(([value, by, at]) => ['', '', `  ${value}`, by, at]),
     ...(more > 0 ? [['', '', `  … ${more} more: --all`, '', '']] : []),
   ];
@@ -181,7 +181,7 @@ async function check(flags: CommonFlags, output: Output): Promise<number> {
     }
     output.line(`${output.paint('yellow', '!')} ${agreementLine(checked)}`);
     const lacking = checked.replicas.flatMap((replica) => {
-      const words = lackWords(replica);
+      const words = formatLack(replica);
       return words === undefined ? [] : [[replica.member, words]];
     });
     output.table([['REPLICA', 'LACKS'], ...lacking]);
@@ -237,7 +237,7 @@ class ChangeLines {
   next(status: KnowledgeStatus | undefined): string[] {
     const before = this.last ?? new Map<string, CrdtStatus>();
     const isFirst = this.last === undefined;
-    const now = new Map((status?.crdts ?? []).map((crdt) => [placeWords(crdt), crdt]));
+    const now = new Map((status?.crdts ?? []).map((crdt) => [formatPlace(crdt), crdt]));
     this.last = now;
     if (now.size === 0 && (isFirst || before.size > 0)) {
       this.words.clear();
@@ -266,19 +266,19 @@ function change(before: CrdtStatus | undefined, now: CrdtStatus): string | undef
   const known = new Map((before?.entries ?? []).map((entry) => [entry.key, JSON.stringify(entry)]));
   const written = now.entries.filter((entry) => known.get(entry.key) !== JSON.stringify(entry));
   const gone = known.size - now.entries.filter(({ key }) => known.has(key)).length;
-  return [...changeWords(now, written.at(-1)), ...(gone === 0 ? [] : [`${gone} gone`])].join(', ');
+  return [...formatChange(now, written.at(-1)), ...(gone === 0 ? [] : [`${gone} gone`])].join(', ');
 }
 
 /** Describes the new value of a CRDT. `last` is the entry that was written last. */
-function changeWords(crdt: CrdtStatus, last: EntryStatus | undefined): string[] {
-  if (last === undefined) return [crdtWords(crdt)];
+function formatChange(crdt: CrdtStatus, last: EntryStatus | undefined): string[] {
+  if (last === undefined) return [formatCrdt(crdt)];
   const written = entryRows(crdt.type, last)
     .map(([value, by]) => `${value} by ${by}`)
     .join('; ');
-  if (isCollection(crdt.type)) return [crdtWords(crdt), `the newest ${written}`];
-  return isRegister(crdt.type) ? [written] : [crdtWords(crdt), `by ${byWords(last)}`];
+  if (isCollection(crdt.type)) return [formatCrdt(crdt), `the newest ${written}`];
+  return isRegister(crdt.type) ? [written] : [formatCrdt(crdt), `by ${formatBy(last)}`];
 }
 
-function placeWords({ type, name }: CrdtStatus): string {
+function formatPlace({ type, name }: CrdtStatus): string {
   return `${plain(name)} (${type})`;
 }

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import type { CadreClient } from '../../client/cadre-client';
 import type { Candidacy, LeaderReport } from '../../client/election/leader';
 import type { PastTerm } from '../../core/election/election';
-import { termEndWords } from '../../core/election/details';
+import { formatTermEnd } from '../../core/election/details';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
@@ -102,7 +102,7 @@ function termRow(past: PastTerm): string[] {
     past.leader ?? '–',
     past.from === undefined ? '–' : duration(past.to - past.from),
     stamp(past.to),
-    termEndWords(past),
+    formatTermEnd(past),
   ];
 }
 
@@ -139,7 +139,7 @@ class ChangeLines {
 }
 
 function endLine(past: PastTerm): string {
-  return `term ${past.term} ended: ${past.leader === undefined ? '' : `${past.leader} `}${termEndWords(past)}`;
+  return `term ${past.term} ended: ${past.leader === undefined ? '' : `${past.leader} `}${formatTermEnd(past)}`;
 }
 
 function watchLine({ cadre, term, leader, past, status, deciders }: LeaderReport): string {

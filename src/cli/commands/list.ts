@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { TaskSummary } from '../../client/task/list-tasks';
-import { rowsWords } from '../../format/rows';
+import { formatRows } from '../../format/rows';
 import { resumeId } from '../../core/names';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
@@ -37,7 +37,7 @@ async function list(flags: ListFlags, output: Output): Promise<number> {
       tasks.push(task);
       const took = duration((task.endedAt ?? Date.now()) - task.startedAt);
       const status = task.needsAttention === undefined ? task.status : `waits: ${task.needsAttention}`;
-      rows.push([task.id, status, stamp(task.startedAt), took, goalWords(task)]);
+      rows.push([task.id, status, stamp(task.startedAt), took, formatGoal(task)]);
     }
     if (rows.length === 0) {
       const which = flags.needsAttention ? 'No task waits for a person' : 'No tasks';
@@ -57,8 +57,8 @@ async function list(flags: ListFlags, output: Output): Promise<number> {
 }
 
 /** Returns the goal, and for a batch the rows that have ended. */
-function goalWords({ goal, rows }: TaskSummary): string {
-  return rows === undefined ? goal : `${goal} (${rowsWords(rows)})`;
+function formatGoal({ goal, rows }: TaskSummary): string {
+  return rows === undefined ? goal : `${goal} (${formatRows(rows)})`;
 }
 
 /** Returns true if a task was cut off, and none of `tasks` has resumed it. */

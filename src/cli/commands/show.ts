@@ -7,7 +7,7 @@ import { CadreError, fixFor } from '../../core/failures';
 import { assertNever } from '../../core/json';
 import { waitsFor, whyWaiting } from '../../core/breaker/refusal';
 import { oneLine, truncate } from '../../core/one-line';
-import { shortHash, statusWords } from '../../core/task/details';
+import { shortHash, formatStatus } from '../../core/task/details';
 import { type StepState, type TaskState, isOpen, isUnwinding, stepState } from '../../core/task/state';
 import { usageOf } from '../../core/task/usage';
 import { showRow, showRowResult } from '../batch/batch-row';
@@ -22,7 +22,7 @@ import { type Output, count, duration, size, stamp, table } from '../output';
 import { writeResume } from '../task/resume-format';
 import { writeQuestions } from '../task/questions';
 import { type Session, openSession } from '../session';
-import { usageWords } from '../../format/usage';
+import { formatUsage } from '../../format/usage';
 import { FAILING_ATTEMPTS } from '../../client/task/stuck-workflow';
 import { stepTable, writeMessages } from '../task/call-lines';
 import { uncaughtCall } from '../../core/delegation/call-results';
@@ -116,7 +116,7 @@ async function showCalls(task: TaskHandle, step: string, output: Output): Promis
     kind,
     name,
     number === 1 ? '' : `try ${number}`,
-    usage === undefined ? '' : usageWords([usage]),
+    usage === undefined ? '' : formatUsage([usage]),
     result === undefined ? 'no result' : oneLine(JSON.stringify(result), RESULT_LINE_LENGTH),
   ]);
   for (const line of table(rows)) output.line(line);
@@ -125,7 +125,7 @@ async function showCalls(task: TaskHandle, step: string, output: Output): Promis
 async function showResult(task: TaskHandle, output: Output): Promise<void> {
   const { state } = await task.describe();
   if (isOpen(state.phase)) {
-    throw new CadreError('InputInvalid', `The task ${task.id} has no result yet: ${statusWords(state)}`);
+    throw new CadreError('InputInvalid', `The task ${task.id} has no result yet: ${formatStatus(state)}`);
   }
   const result: unknown = await task.result();
   output.value({ task: task.id, result });
@@ -162,7 +162,7 @@ async function showTask(session: Session, task: TaskHandle, output: Output): Pro
     return output.value({ ...description, ...(await reportFailedHooks(session.client, task.id, output)) });
   const { state, startedAt, endedAt, history } = description;
   const link = webUiLink(session.at, task.id);
-  output.line(`${output.paint('bold', task.id)}  ${statusWords(state)}`);
+  output.line(`${output.paint('bold', task.id)}  ${formatStatus(state)}`);
   const facts = [
     ['goal', state.goal],
     ...(state.docs === undefined ? [] : [['docs', state.docs]]),
@@ -173,7 +173,7 @@ async function showTask(session: Session, task: TaskHandle, output: Output): Pro
       'history',
       `${count(history.events, 'event')}, ${size(history.bytes)}; ${description.events} in the log`,
     ],
-    ...(state.usage === undefined ? [] : [['models', usageWords(usageOf(state))]]),
+    ...(state.usage === undefined ? [] : [['models', formatUsage(usageOf(state))]]),
     ...(link === undefined ? [] : [['Web UI', link]]),
   ];
   for (const line of table(facts)) output.line(`  ${line}`);
@@ -254,7 +254,7 @@ function stepLines({
   const waiting = new Map(pending.map((step) => [step.step, step]));
   if (state.plan === undefined) {
     const planning = waiting.get('plan');
-    if (planning !== undefined) return [`plan: ${leaderWords(planning)}`];
+    if (planning !== undefined) return [`plan: ${formatLeader(planning)}`];
     if (!isOpen(state.phase)) return ['no plan'];
     if (workflowTaskAttempts >= FAILING_ATTEMPTS) return ['no plan yet'];
     // The first event is the start of the task. Any further event comes from a worker.
@@ -265,32 +265,32 @@ function stepLines({
   const rows = stepTable(state, (id) => {
     const now = stepState(state, id);
     return now.kind === 'refused' && isOpen(state.phase)
-      ? refusedWords(now, refusedUntil[id])
-      : `${stepWords(now, id, waiting)}${atWords(waiting.get(id)?.source ?? (Object.hasOwn(sources, id) ? sources[id] : undefined))}`;
+      ? formatRefused(now, refusedUntil[id])
+      : `${formatStep(now, id, waiting)}${formatAt(waiting.get(id)?.source ?? (Object.hasOwn(sources, id) ? sources[id] : undefined))}`;
   });
   const aggregating = waiting.get('aggregate');
-  return [...table(rows), ...(aggregating === undefined ? [] : [`result: ${leaderWords(aggregating)}`])];
+  return [...table(rows), ...(aggregating === undefined ? [] : [`result: ${formatLeader(aggregating)}`])];
 }
 
-function atWords(source: string | undefined): string {
+function formatAt(source: string | undefined): string {
   return source === undefined ? '' : ` (${source})`;
 }
 
-function stepWords(step: StepState, id: string, waiting: ReadonlyMap<string, PendingStep>): string {
+function formatStep(step: StepState, id: string, waiting: ReadonlyMap<string, PendingStep>): string {
   const leader = waiting.get(`${id}/assign`) ?? waiting.get(`${id}/arbitrate`);
-  if (leader !== undefined) return `${stateWords(step)}; ${leaderWords(leader)}`;
+  if (leader !== undefined) return `${formatState(step)}; ${formatLeader(leader)}`;
   const pending = waiting.get(id);
-  return pending === undefined ? stateWords(step) : pendingWords(pending);
+  return pending === undefined ? formatState(step) : formatPending(pending);
 }
 
 /** Returns why the breaker refuses the step, and how long the step waits. */
-function refusedWords(refused: StepState & { kind: 'refused' }, until = Date.now()): string {
+function formatRefused(refused: StepState & { kind: 'refused' }, until = Date.now()): string {
   const left = duration(Math.max(0, until - Date.now()));
   return `waits ${left} for ${waitsFor(refused)}: ${whyWaiting(refused)}`;
 }
 
 /** Returns who does a piece of the leader's work, or that it waits for a leader. */
-function leaderWords({ kind, worker, since }: PendingStep): string {
+function formatLeader({ kind, worker, since }: PendingStep): string {
   const age = duration(Math.max(0, Date.now() - since));
   return kind === 'started'
     ? `with the leader ${worker ?? ''} for ${age}`
@@ -298,7 +298,7 @@ function leaderWords({ kind, worker, since }: PendingStep): string {
 }
 
 /** Returns the state of a step in a form that fits a table. */
-export function stateWords(step: StepState): string {
+export function formatState(step: StepState): string {
   switch (step.kind) {
     case 'completed':
       return `completed, ${size('value' in step.output ? JSON.stringify(step.output.value).length : step.output.bytes)}`;
@@ -327,7 +327,7 @@ export function stateWords(step: StepState): string {
   }
 }
 
-function pendingWords({ kind, attempt, worker, since, lastFailure }: PendingStep): string {
+function formatPending({ kind, attempt, worker, since, lastFailure }: PendingStep): string {
   const age = duration(Math.max(0, Date.now() - since));
   const again =
     attempt > 1

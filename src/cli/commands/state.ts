@@ -6,17 +6,17 @@ import type { TaskMoment } from '../../core/log/point';
 import { oneLine } from '../../core/one-line';
 import type { Compensation } from '../../core/task/compensation-stack';
 import type { Stored } from '../../core/stored';
-import { statusWords } from '../../core/task/details';
+import { formatStatus } from '../../core/task/details';
 import { type TaskState, stepState } from '../../core/task/state';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { type OpenLog, openLog, writeProblems } from '../log/log-source';
-import { type Loaded, artifactsOf, loaded, loadedWords } from '../log/log-format';
+import { type Loaded, artifactsOf, loaded, formatLoaded } from '../log/log-format';
 import { type Output, count, stamp, table } from '../output';
 import { parsePoint } from '../log/point';
 import { fleetState } from './fleet';
-import { stateWords } from './show';
+import { formatState } from './show';
 import { omitUndefined } from '../../core/omit-undefined';
 import { stepTable } from '../task/call-lines';
 import { progressOf } from '../../core/task/progress';
@@ -149,12 +149,12 @@ function writeState({ id, moment, outputs, decisions, leader }: Shown, output: O
     output.line(`${output.paint('bold', id)}  had not started`);
     return;
   }
-  output.line(`${output.paint('bold', id)}  ${statusWords(state)}`);
+  output.line(`${output.paint('bold', id)}  ${formatStatus(state)}`);
   for (const line of table(factsOf(state, { number, time, leader }))) output.line(`  ${line}`);
   const { plan } = state;
   if (plan === undefined) output.line('  no plan yet');
-  else output.table(stepTable(state, (step) => stateWords(stepState(state, step))));
-  const outputRows = [...outputs].map(([step, value]) => [step, loadedWords(value, CELL_MAXIMUM_LENGTH)]);
+  else output.table(stepTable(state, (step) => formatState(stepState(state, step))));
+  const outputRows = [...outputs].map(([step, value]) => [step, formatLoaded(value, CELL_MAXIMUM_LENGTH)]);
   if (outputRows.length > 0) output.table([['STEP', 'OUTPUT'], ...outputRows]);
   const decided = [...decisions].flatMap(([of, value]) => decisionRows(of, value));
   if (decided.length > 0) output.table([['DECIDED', 'WHAT', 'WHY'], ...decided]);
@@ -184,7 +184,7 @@ function factsOf(
 }
 
 function decisionRows(of: string, value: Loaded): string[][] {
-  if (value.kind === 'missing') return [[of, '–', loadedWords(value, CELL_MAXIMUM_LENGTH)]];
+  if (value.kind === 'missing') return [[of, '–', formatLoaded(value, CELL_MAXIMUM_LENGTH)]];
   return (value.value as readonly Decision[]).map(({ type, rationale }) => [
     of,
     type,
@@ -194,11 +194,11 @@ function decisionRows(of: string, value: Loaded): string[][] {
 
 function writeUndone({ compensations }: TaskState, output: Output): void {
   if (compensations === undefined) return;
-  const rows = compensations.map((one) => [one.step, one.agent, one.outcome, undoneWords(one)]);
+  const rows = compensations.map((one) => [one.step, one.agent, one.outcome, formatUndone(one)]);
   output.table([['UNDONE', 'AGENT', 'OUTCOME', 'STATE'], ...rows]);
 }
 
-function undoneWords(one: Compensation): string {
+function formatUndone(one: Compensation): string {
   if (one.kind === 'failed') return `failed: ${oneLine(one.failure.message, 60)}`;
   return one.kind === 'skipped' ? `skipped: ${oneLine(one.note, 60)}` : one.kind;
 }

@@ -11,7 +11,7 @@ import { whoOf } from '../../format/event';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { openLog, writeProblems } from '../log/log-source';
-import { type Loaded, artifactsOf, eventWords, loaded, loadedWords, valueWords } from '../log/log-format';
+import { type Loaded, artifactsOf, formatEvent, loaded, formatLoaded, formatValue } from '../log/log-format';
 import type { Output } from '../output';
 
 const LINE_MAXIMUM_LENGTH = 160;
@@ -61,36 +61,36 @@ function storedIn(event: LoggedTaskEvent): Stored | undefined {
 function writeReason({ event, because, depth }: Reason, value: Loaded | undefined, output: Output): void {
   const indent = '  '.repeat(Math.min(depth, INDENTED_MAXIMUM));
   const from = because.length === 0 ? '' : ` ← ${because.map((number) => `#${number}`).join(', ')}`;
-  const text = oneLine(reasonWords(event, value), LINE_MAXIMUM_LENGTH);
+  const text = oneLine(formatReason(event, value), LINE_MAXIMUM_LENGTH);
   output.line(`${indent}#${event.number}${output.paint('dim', from)}  ${whoOf(event)}  ${text}`);
   for (const line of decisionLines(event, value)) output.line(`${indent}      ${line}`);
 }
 
-function reasonWords(event: LoggedTaskEvent, value: Loaded | undefined): string {
+function formatReason(event: LoggedTaskEvent, value: Loaded | undefined): string {
   const { type } = event;
   if (type === 'taskStarted')
     return event.goal === '' ? 'started by workflow code' : `the goal: ${event.goal}`;
-  if (type === 'taskResumed') return originWords(event.origin);
+  if (type === 'taskResumed') return formatOrigin(event.origin);
   if (type === 'stepScheduled') {
     return `given to ${event.agent}${event.term === 0 ? '' : ` (term ${event.term})`}`;
   }
   if (type === 'decisionsRecorded') return `${event.actor} decided:`;
   if (type === 'stepCompleted' && value !== undefined) {
-    return `output ${loadedWords(value, LINE_MAXIMUM_LENGTH)}`;
+    return `output ${formatLoaded(value, LINE_MAXIMUM_LENGTH)}`;
   }
-  return eventWords(event);
+  return formatEvent(event);
 }
 
 function decisionLines(event: LoggedTaskEvent, value: Loaded | undefined): string[] {
   if (value === undefined || event.type === 'stepCompleted') return [];
-  if (value.kind === 'missing') return [loadedWords(value, LINE_MAXIMUM_LENGTH)];
+  if (value.kind === 'missing') return [formatLoaded(value, LINE_MAXIMUM_LENGTH)];
   return (value.value as readonly Decision[]).flatMap(({ type, rationale, evidence }) => [
     `${type}: ${oneLine(rationale, LINE_MAXIMUM_LENGTH)}`,
-    ...(evidence === undefined ? [] : [`  evidence ${valueWords(evidence, LINE_MAXIMUM_LENGTH)}`]),
+    ...(evidence === undefined ? [] : [`  evidence ${formatValue(evidence, LINE_MAXIMUM_LENGTH)}`]),
   ]);
 }
 
-function originWords(origin: ResumeOrigin): string {
+function formatOrigin(origin: ResumeOrigin): string {
   switch (origin.kind) {
     case 'continuedAsNew':
       return `continues run ${origin.runId}, which is not in this log`;

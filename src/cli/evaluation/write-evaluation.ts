@@ -3,7 +3,7 @@ import type { ChangedRow, Comparison } from '../../client/evaluation/compare-eva
 import type { EvaluationResult } from '../../client/evaluation/evaluate';
 import type { Evaluation, ScoredRow } from '../../client/evaluation/read-evaluation';
 import { oneLine } from '../../core/one-line';
-import { usageWords } from '../../format/usage';
+import { formatUsage } from '../../format/usage';
 import { type Output, count, duration, table } from '../output';
 
 const WORST_SHOWN = 5;
@@ -13,28 +13,28 @@ const REASON_LENGTH = 160;
 
 export function writeEvaluation(evaluation: EvaluationResult, output: Output): void {
   const { id, rows, usage, judge, latency, comparison, passed } = evaluation;
-  const ofJudge = judge?.usage.length ? ` (judge: ${usageWords(judge.usage)})` : '';
+  const ofJudge = judge?.usage.length ? ` (judge: ${formatUsage(judge.usage)})` : '';
   const times = Object.entries(latency ?? {}).map(([name, time]) => `${name} ${duration(time)}`);
   output.table([
-    ['score', scoreWords(evaluation)],
+    ['score', formatScore(evaluation)],
     [
       'rows',
       `${rows.length.toLocaleString('en-US')}, ${evaluation.failed} failed, ${evaluation.unscored} unscored`,
     ],
-    ['cost', usage.length === 0 ? 'no model calls' : usageWords(usage) + ofJudge],
+    ['cost', usage.length === 0 ? 'no model calls' : formatUsage(usage) + ofJudge],
     ...(latency === undefined ? [] : [['latency', times.join(', ')]]),
   ]);
   writeWorst(rows, output);
   if (comparison !== undefined) writeComparison(comparison, evaluation, output);
   output.line();
   output.line(
-    `${passed ? output.paint('green', '✓') : output.paint('red', '✗')} ${verdictWords(evaluation)}`,
+    `${passed ? output.paint('green', '✓') : output.paint('red', '✗')} ${formatVerdict(evaluation)}`,
   );
   output.line(`  → To compare a later run with this one, add --compare ${id}`);
 }
 
 /** Returns text such as `0.900 (95% interval: 0.595 to 0.982), exact`. */
-export function scoreWords({ score, interval: [low, high], scorer }: Evaluation): string {
+export function formatScore({ score, interval: [low, high], scorer }: Evaluation): string {
   return `${figure(score)} (95% interval: ${figure(low)} to ${figure(high)}), ${scorer}`;
 }
 
@@ -43,7 +43,7 @@ function figure(score: number): string {
   return (Math.floor(score * 1000 + 1e-7) / 1000).toFixed(3);
 }
 
-function verdictWords({ score, min, failed, unscored, passed, judge }: Evaluation): string {
+function formatVerdict({ score, min, failed, unscored, passed, judge }: Evaluation): string {
   if (unscored > 0) return `The ${judge ? 'judge' : 'scorer'} has failed for ${count(unscored, 'row')}.`;
   if (min !== undefined)
     return `The score ${figure(score)} ${passed ? 'reaches' : 'is below'} the minimum ${min}.`;

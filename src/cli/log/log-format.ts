@@ -6,7 +6,7 @@ import { TASK_EVENT_TYPES } from '../../core/log/diff';
 import { oneLine } from '../../core/one-line';
 import { type Stored, isArtifactReference } from '../../core/stored';
 import type { LoggedTaskEvent } from '../../core/task/projection';
-import { EventWords, addsCall, whoOf } from '../../format/event';
+import { EventFormatter, addsCall, whoOf } from '../../format/event';
 import type { OpenLog } from './log-source';
 import { type Output, count, size } from '../output';
 
@@ -64,11 +64,11 @@ const COLUMNS = { number: 5, time: 23, cause: 5, event: 5, actor: 12, who: 12 } 
 
 /** Writes events as a table with headings, as they arrive. */
 class LogLines {
-  private readonly words: EventWords;
+  private readonly words: EventFormatter;
   private runId: string | undefined;
 
   constructor(private readonly output: Output) {
-    this.words = new EventWords(true, (style, text) => output.paint(style, text));
+    this.words = new EventFormatter(true, (style, text) => output.paint(style, text));
   }
 
   /** Takes note of an event without writing it, because later lines may depend on it. */
@@ -134,15 +134,15 @@ export async function loaded(artifacts: ArtifactStore, stored: Stored): Promise<
 }
 
 /** Formats a stored value on one line. */
-export function loadedWords(value: Loaded, maximum: number): string {
+export function formatLoaded(value: Loaded, maximum: number): string {
   if (value.kind === 'missing') {
     return `not in the artifact store here: ${value.artifact.slice(0, ARTIFACT_SHOWN)}… (${size(value.bytes)})`;
   }
-  return valueWords(value.value, maximum);
+  return formatValue(value.value, maximum);
 }
 
 /** Formats a value as JSON on one line. */
-export function valueWords(value: unknown, maximum: number): string {
+export function formatValue(value: unknown, maximum: number): string {
   return value === undefined ? '–' : oneLine(JSON.stringify(value), maximum);
 }
 
@@ -153,6 +153,6 @@ export function valueWords(value: unknown, maximum: number): string {
 const ARTIFACT_SHOWN = 19;
 
 /** Describes an event without colours, and without information from earlier events. */
-export function eventWords(event: LoggedTaskEvent): string {
-  return new EventWords(true).of(event) ?? event.type;
+export function formatEvent(event: LoggedTaskEvent): string {
+  return new EventFormatter(true).of(event) ?? event.type;
 }

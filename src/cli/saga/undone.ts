@@ -1,7 +1,7 @@
 import type { Compensation } from '../../core/task/compensation-stack';
 
 /** Returns the undone steps of a saga, as a sentence without its full stop. */
-export function undoneWords(compensations: readonly Compensation[]): string {
+export function formatUndone(compensations: readonly Compensation[]): string {
   const of = (wanted: Compensation['kind']): string[] =>
     compensations.filter(({ kind }) => kind === wanted).map(({ step }) => step);
   const [undone, left] = [of('undone'), of('skipped')];

@@ -1,12 +1,12 @@
 /** Formats the calls and messages of a task for `show`, `state` and `saga show`. */
 import { callersOf } from '../../core/delegation/call-tree';
 import {
-  callStateWords,
+  formatCallState,
   inCallOrder,
   openWaits,
   sendCommand,
   someOf,
-  waitWords,
+  formatWait,
 } from '../../core/delegation/call-format';
 import { oneLine } from '../../core/one-line';
 import { type TaskState, actorOf } from '../../core/task/state';
@@ -19,7 +19,7 @@ export function stepTable(state: TaskState, stateOf: (step: string) => string): 
   const rows = inCallOrder(state).map((step) => [
     `${'  '.repeat(callersOf(state, step.id).length)}${step.id}`,
     actorOf(state, step),
-    callStateWords(state, step) ?? stateOf(step.id),
+    formatCallState(state, step) ?? stateOf(step.id),
     oneLine(step.instruction, INSTRUCTION_MAXIMUM_LENGTH),
   ]);
   return [['STEP', 'AGENT', 'STATE', 'INSTRUCTION'], ...rows];
@@ -31,7 +31,7 @@ export function writeMessages(id: string, state: TaskState, output: Output): voi
   for (const wait of openWaits(state)) {
     if (wait.message === undefined || unread.some(({ name }) => name === wait.message)) continue;
     output.line();
-    output.line(`${output.paint('yellow', '!')} The task ${waitWords(wait)}`);
+    output.line(`${output.paint('yellow', '!')} The task ${formatWait(wait)}`);
     output.line(`  → ${sendCommand(id, wait.message)}`);
   }
   if (unread.length === 0) return;

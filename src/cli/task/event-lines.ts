@@ -3,7 +3,7 @@ import { LEADER_WORK } from '../../core/names';
 import { oneLine } from '../../core/one-line';
 import { answerCommand, isCodeChanged, resolveCommand } from '../../core/task/details';
 import type { LoggedTaskEvent } from '../../core/task/projection';
-import { EventWords, whoOf } from '../../format/event';
+import { EventFormatter, whoOf } from '../../format/event';
 import { type Output, duration } from '../output';
 import { sendCommand } from '../../core/delegation/call-format';
 import { fixFor } from '../../core/failures';
@@ -28,7 +28,7 @@ export class EventLines {
   private startedAt: number | undefined;
   /** Start times of the waits that were reported. */
   private readonly waits = new Set<number>();
-  private readonly words: EventWords;
+  private readonly words: EventFormatter;
   /** Last reported attempt by step. */
   private readonly attempts = new Map<string, number>();
   /** Advice about waits that was written. A loop would repeat it. */
@@ -47,7 +47,7 @@ export class EventLines {
     private readonly every: boolean,
     private readonly id?: string,
   ) {
-    this.words = new EventWords(every, (style, text) => output.paint(style, text));
+    this.words = new EventFormatter(every, (style, text) => output.paint(style, text));
   }
 
   /** Reports attempts that have failed since the last call, if their steps are tried again. */

@@ -1,4 +1,4 @@
-import { isCodeChanged, openQuestions, questionWords } from '../../core/task/details';
+import { isCodeChanged, openQuestions, formatQuestion } from '../../core/task/details';
 import { type TaskState, isOpen } from '../../core/task/state';
 import type { Output } from '../output';
 import { fixFor } from '../../core/failures';
@@ -7,7 +7,7 @@ import { fixFor } from '../../core/failures';
 export function writeQuestions(id: string, state: TaskState, output: Output): void {
   if (!isOpen(state.phase)) return;
   for (const question of openQuestions(state)) {
-    const { text, command } = questionWords(id, question);
+    const { text, command } = formatQuestion(id, question);
     output.line();
     output.line(`${output.paint('yellow', '!')} ${text}`);
     if (question.kind === 'parked' && isCodeChanged(question.failure))

@@ -6,7 +6,7 @@ import type { Output } from '../output';
  * Returns advice for a task that was cut off before its steps were undone. Returns undefined if there is
  * nothing to do.
  */
-export function resumeWords({
+export function formatResume({
   id,
   state,
   resumedAs,
@@ -21,7 +21,7 @@ export function writeResume(
   description: Pick<TaskDescription, 'id' | 'state' | 'resumedAs'>,
   output: Output,
 ): void {
-  const words = resumeWords(description);
+  const words = formatResume(description);
   if (words === undefined) return;
   output.line();
   output.line(`  → ${words}`);

@@ -2,7 +2,7 @@
 import { type Client, WithStartWorkflowOperation } from '@temporalio/client';
 import { type BreakerPhase, type BreakerState, evolveBreaker, newBreaker } from '../../core/breaker/breaker';
 import { BreakerProjection } from '../../core/breaker/breaker-projection';
-import { nextProbeAt, whyWords } from '../../core/breaker/details';
+import { nextProbeAt, formatWhy } from '../../core/breaker/details';
 import {
   type BreakerCommand,
   type BreakerCommandKind,
@@ -241,7 +241,7 @@ export class TemporalBreakers {
       key,
       asOf,
       kind: phase.kind,
-      why: whyWords(state, now),
+      why: formatWhy(state, now),
       ...(phase.since === 0 ? {} : { since: Math.ceil(phase.since) }),
       ...(next === undefined ? {} : { nextProbeAt: Math.ceil(next) }),
       ...(pacedUntil > now ? { pacedUntil } : {}),

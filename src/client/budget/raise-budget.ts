@@ -12,7 +12,7 @@ import {
 import { type AccountState, type Limits, neededFor, shownAmount } from '../../core/budget/account';
 import { type Budget, type TaskBudget, readBudget, taskAccount } from '../../core/budget/budget';
 import { raisedBudget, raisedState } from '../../core/budget/raise';
-import { amountWords } from '../../core/budget/format';
+import { formatAmount } from '../../core/budget/format';
 import { CadreError, inputInvalid } from '../../core/failures';
 import { BATCH_WORKFLOW, SERVICE_WORKFLOWS, resumeId } from '../../core/names';
 import { oneLine } from '../../core/one-line';
@@ -222,7 +222,7 @@ function refuseUnlessMore({ state: { phase, root }, present }: BudgetedTask, rai
   const { limit, allowed, used, asked } = short;
   const given = { ...present, ...raise }[limit];
   if (Number(given) > allowed) return;
-  const words = (amount: number): string => amountWords(limit, amount);
+  const words = (amount: number): string => formatAmount(limit, amount);
   const expected = `more than ${words(allowed)}, the limit that the task has reached (it used ${words(used)} and needs ${words(asked)} more: use \`--budget ${limit}=${neededFor(short)}\`)`;
   throw inputInvalid(`\`budget.${limit}\``, expected, raise[limit]);
 }

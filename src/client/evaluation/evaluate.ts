@@ -124,7 +124,7 @@ class EvaluationRun {
     const evaluation: Evaluation = {
       id: batch.id,
       task: options.task,
-      scorer: scorerWords(scorer),
+      scorer: formatScorer(scorer),
       ...summarize(rows, options.min),
       usage: addUsage(usage, judge?.usage ?? []),
       ...omitUndefined({ judge }),
@@ -248,7 +248,7 @@ function hasFieldColumns({ columns }: Case): boolean {
   return columns.size > 0 && !columns.has('');
 }
 
-function scorerWords(scorer: Scorer): string {
+function formatScorer(scorer: Scorer): string {
   if (typeof scorer === 'string') return scorer;
   if (typeof scorer === 'function') return 'function';
   return 'judge' in scorer ? `judge ${scorer.judge}` : `fields ${scorer.fields.join(', ')}`;

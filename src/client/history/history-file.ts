@@ -125,12 +125,12 @@ class ExportFile implements HistoryFile {
       // The rest of the file contains no events of the history.
       if (this.complete && parser.end === 'cutAfterEvents') return;
     }
-    const words = endWords(parser.end, line, last);
+    const words = formatEnd(parser.end, line, last);
     if (words !== undefined) problems.cutOff(line, words);
   }
 }
 
-function endWords(end: ExportEnd, line: number, last: string): string | undefined {
+function formatEnd(end: ExportEnd, line: number, last: string): string | undefined {
   if (end === 'complete') return undefined;
   const where = `the file is cut off at line ${line}`;
   return end === 'cutAfterEvents'

@@ -20,7 +20,7 @@ import { type Part, resultBy, readPart } from './part';
 import { compareBy } from '../compare-by';
 import { type WorkersStatus, readWorkers } from './workers';
 import { progressOf } from '../../core/task/progress';
-import { idleWords } from '../../core/delegation/call-format';
+import { formatIdle } from '../../core/delegation/call-format';
 
 /** Status of a cadre. Times are in ms since 1970. */
 export interface CadreStatus {
@@ -124,7 +124,7 @@ function seen({ leader, workers, breakers, agents, open, attention }: CadreStatu
 }
 
 function progress({ id, state }: OpenTask): unknown[] {
-  return [id, state && [state.phase.kind, progressOf(state), idleWords(state)]];
+  return [id, state && [state.phase.kind, progressOf(state), formatIdle(state)]];
 }
 
 function picked<Value>(part: Part<Value>, pick: (value: Value) => unknown): unknown {

@@ -13,7 +13,7 @@ import { CadreError, inputInvalid, isCadreError } from '../../core/failures';
 import { isRecord } from '../../core/json';
 import { MESSAGE_SIGNAL } from '../../core/names';
 import type { Stored } from '../../core/stored';
-import { phaseWords } from '../../core/task/details';
+import { formatPhase } from '../../core/task/details';
 import { TaskProjection } from '../../core/task/projection';
 import { type TaskState, isOpen, planStep } from '../../core/task/state';
 import type { ArtifactStore } from '../../storage/artifact-store';
@@ -111,7 +111,7 @@ async function readRecipient(client: Client, task: string): Promise<Recipient> {
 /** Returns the reason why the task would never read a new message, or undefined if it may. */
 export function refusalReason({ state, isNamed }: Recipient): string | undefined {
   const { phase, plan, own, mailbox } = state;
-  if (!isOpen(phase)) return `the task has ended (${phaseWords(phase)})`;
+  if (!isOpen(phase)) return `the task has ended (${formatPhase(phase)})`;
   const mayHaveRun = plan === undefined ? isNamed && !own : planStep(state, RUN_STEP)?.run !== undefined;
   if (!mayHaveRun) return 'only a task with a function `run` can receive messages';
   if (hasEnded(state, RUN_STEP)) return 'its function `run` has ended';

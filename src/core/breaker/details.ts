@@ -18,7 +18,7 @@ export const BREAKER_WORDS = {
  * Returns a short reason why the breaker is not closed. For a closed breaker, returns the calls in its
  * window.
  */
-export function whyWords({ phase, settings, limit, lastError }: BreakerState, at: number): string {
+export function formatWhy({ phase, settings, limit, lastError }: BreakerState, at: number): string {
   switch (phase.kind) {
     case 'closed': {
       const { calls, failures, slow } = currentWindow(phase.window, settings.window, at);
@@ -35,16 +35,16 @@ export function whyWords({ phase, settings, limit, lastError }: BreakerState, at
       const since = failedProbes === 0 ? '' : `; ${countOf(failedProbes, 'failed probe')}`;
       const told = lastError !== undefined && (phase.why.by === 'failures' || failedProbes > 0);
       const last = told ? `, last: ${oneLine(lastError, 120)}` : '';
-      return `${reasonWords(phase.why)}${since}${last}`;
+      return `${formatReason(phase.why)}${since}${last}`;
     }
     case 'isolated':
-      return reasonWords({ by: 'hand', note: phase.note });
+      return formatReason({ by: 'hand', note: phase.note });
     default:
       return assertNever(phase);
   }
 }
 
-export function reasonWords(why: BreakerReason): string {
+export function formatReason(why: BreakerReason): string {
   if (why.by === 'hand') return why.note === '' ? 'by hand' : `by hand: ${oneLine(why.note, 120)}`;
   const { by, calls, failures, slow } = why;
   return by === 'failures'
@@ -55,7 +55,7 @@ export function reasonWords(why: BreakerReason): string {
 /** Returns a breaker's state as short Markdown for the Web UI's current details. */
 export function breakerDetails(key: string, state: BreakerState, at: number): string {
   const { phase, settings, opened, refused, pacedUntil = 0 } = state;
-  const lines = [`**${escaped(key)}** is **${BREAKER_WORDS[phase.kind]}**: ${escaped(whyWords(state, at))}`];
+  const lines = [`**${escaped(key)}** is **${BREAKER_WORDS[phase.kind]}**: ${escaped(formatWhy(state, at))}`];
   if (phase.since > 0) lines.push('', `since ${utc(phase.since)}`);
   if (phase.kind === 'open') lines.push('', `next probe at ${utc(phase.until)}`);
   if (phase.kind === 'halfOpen') {

@@ -13,7 +13,7 @@ const UNIT_WORDS = {
 } as const satisfies Record<keyof Spent, Shortfall['limit']>;
 
 /** Formats an amount, such as `20,000 tokens` or `$0.5`. */
-export function amountWords(limit: Shortfall['limit'], amount: number): string {
+export function formatAmount(limit: Shortfall['limit'], amount: number): string {
   switch (limit) {
     case 'money':
       return `$${amount}`;
@@ -35,7 +35,7 @@ function grouped(amount: number): string {
 }
 
 /** Returns a description of an account. */
-export function accountWords(account: string): string {
+export function formatAccount(account: string): string {
   if (account === 'cadre') return 'The budget of the cadre for the day (UTC)';
   const [, kind, name] = /^(agent|tenant)\.(.+)$/.exec(account) ?? [];
   return kind === undefined
@@ -45,10 +45,10 @@ export function accountWords(account: string): string {
 
 /** Returns a message that explains why a call or step exceeds a budget. */
 export function shortfallMessage({ account, limit, allowed, used, reserved, asked }: Shortfall): string {
-  const whose = accountWords(account);
+  const whose = formatAccount(account);
   if (limit === 'wallTime') return `${whose} has no time left`;
   if (limit === 'depth') return `${whose} allows no more levels of child tasks`;
-  const unit = (amount: number): string => amountWords(limit, amount);
+  const unit = (amount: number): string => formatAmount(limit, amount);
   return `${whose} allows ${unit(allowed)}: ${unit(used)} used, ${unit(reserved)} reserved, ${unit(asked)} more requested`;
 }
 

@@ -18,18 +18,18 @@ export function someOf(names: readonly string[]): string {
 }
 
 /** Returns the subject and the end of a wait. */
-export function waitWords({ message, until }: Wait, format: FormatTime = utc): string {
+export function formatWait({ message, until }: Wait, format: FormatTime = utc): string {
   const what = message === undefined ? 'sleeps' : `waits for the message "${message}"`;
   return until === undefined ? what : `${what} until ${format(until)}`;
 }
 
 /** Describes a suspended step, or a call that a fork has not repeated. Returns undefined for any other step. */
-export function callStateWords(state: TaskState, step: Step, format?: FormatTime): string | undefined {
+export function formatCallState(state: TaskState, step: Step, format?: FormatTime): string | undefined {
   const { kind } = stepState(state, step.id);
   if (step.call?.spare) return `${kind === 'completed' ? 'completed, ' : ''}not called again`;
   if (kind !== 'suspended') return undefined;
   if (!isOpen(state.phase)) return 'was waiting';
-  if (step.wait !== undefined) return waitWords(step.wait, format);
+  if (step.wait !== undefined) return formatWait(step.wait, format);
   const open = openCalls(state, step.id).filter(({ id }) => !hasEnded(state, id));
   return open.length === 0 ? 'ready to continue' : `waits for ${someOf(open.map(({ id }) => id))}`;
 }
@@ -48,11 +48,11 @@ export function openWaits(state: TaskState): Wait[] {
 }
 
 /** Describes the waits of a task in which no agent has work. Returns undefined for any other task. */
-export function idleWords(state: TaskState, format?: FormatTime): string | undefined {
+export function formatIdle(state: TaskState, format?: FormatTime): string | undefined {
   if (state.phase.kind !== 'running') return undefined;
   const waits = openWaits(state);
   const isIdle = Object.values(state.steps).every(({ kind }) => IDLE.includes(kind));
-  return isIdle && waits.length > 0 ? someOf(waits.map((wait) => waitWords(wait, format))) : undefined;
+  return isIdle && waits.length > 0 ? someOf(waits.map((wait) => formatWait(wait, format))) : undefined;
 }
 
 const IDLE: readonly string[] = ['suspended', 'completed', 'failed', 'cancelled'];

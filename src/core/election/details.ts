@@ -12,13 +12,13 @@ export function electionDetails({ term, leader, past }: ElectionState): string {
   const lines = [present];
   if (past.length > 0) lines.push('', '| term | leader | until | ended |', '|---|---|---|---|');
   for (const ended of past.slice(0, ROWS_MAXIMUM)) {
-    lines.push(`| ${ended.term} | ${ended.leader ?? '–'} | ${utc(ended.to)} | ${termEndWords(ended)} |`);
+    lines.push(`| ${ended.term} | ${ended.leader ?? '–'} | ${utc(ended.to)} | ${formatTermEnd(ended)} |`);
   }
   return [...lines, WEB_UI_END].join('\n');
 }
 
 /** Returns how a term ended, as a short text for a table. */
-export function termEndWords({ how, reason }: Pick<PastTerm, 'how' | 'reason'>): string {
+export function formatTermEnd({ how, reason }: Pick<PastTerm, 'how' | 'reason'>): string {
   return reason === undefined ? HOW[how] : `${HOW[how]}: ${reason.replace(/[\s|]+/g, ' ')}`;
 }
 

@@ -1,11 +1,11 @@
 /** Selects the steps that can read a text of `task.say`. */
 import { callersOf, callsOf, isClosed } from '../delegation/call-tree';
-import { phaseWords } from '../task/details';
+import { formatPhase } from '../task/details';
 import { type TaskState, agentOf, isOpen, isUnwinding, planStep, policyOf, stepState } from '../task/state';
 
 /** Returns the reason why no step of the task can read a text, or undefined if one may. */
 export function taskRefusal(state: TaskState): string | undefined {
-  if (!isOpen(state.phase)) return `the task has ended (${phaseWords(state.phase)})`;
+  if (!isOpen(state.phase)) return `the task has ended (${formatPhase(state.phase)})`;
   return state.phase.kind === 'cancelling' || isUnwinding(state) ? 'the task is stopping' : undefined;
 }
 

@@ -20,14 +20,14 @@ import {
   stepState,
 } from './state';
 import {
-  callStateWords,
-  idleWords,
+  formatCallState,
+  formatIdle,
   inCallOrder,
   openWaits,
   sendCommand,
-  waitWords,
+  formatWait,
 } from '../delegation/call-format';
-import { progressWords } from './progress';
+import { formatProgress } from './progress';
 import { hasEnded } from '../delegation/call-tree';
 
 const ROWS_MAXIMUM = 20;
@@ -42,13 +42,13 @@ const HASH_SHOWN = 12;
  */
 export function taskDetails(state: TaskState, id: string = idOf(state)): string {
   const steps = inCallOrder(state);
-  const progress = progressWords(state);
-  const status = `${statusWords(state)}${leaderWords(state)}${progress === undefined ? '' : ` · ${progress}`}`;
+  const progress = formatProgress(state);
+  const status = `${formatStatus(state)}${formatLeader(state)}${progress === undefined ? '' : ` · ${progress}`}`;
   const lines = [`**${cell(state.goal)}**`, '', status];
   if (steps.length > 0) lines.push('', '| step | agent | instruction | state |', '|---|---|---|---|');
   for (const step of shownSteps(state, steps)) {
     const name = step.call === undefined ? step.id : `${step.call.by} → ${step.id}`;
-    const words = `${callStateWords(state, step) ?? stepWords(stepState(state, step.id))}${kindWords(step)}`;
+    const words = `${formatCallState(state, step) ?? formatStep(stepState(state, step.id))}${formatKind(step)}`;
     lines.push(`| ${name} | ${actorOf(state, step)} | ${cell(step.instruction)} | ${words} |`);
   }
   if (steps.length > ROWS_MAXIMUM) lines.push('', `and ${steps.length - ROWS_MAXIMUM} more steps`);
@@ -66,7 +66,9 @@ function shownSteps(state: TaskState, steps: readonly Step[]): Step[] {
 
 function messageLines(state: TaskState, id: string): string[] {
   const lines = openWaits(state).flatMap((wait) =>
-    wait.message === undefined ? [] : [`- ${escaped(waitWords(wait))}: \`${sendCommand(id, wait.message)}\``],
+    wait.message === undefined
+      ? []
+      : [`- ${escaped(formatWait(wait))}: \`${sendCommand(id, wait.message)}\``],
   );
   return lines.length === 0 ? [] : ['', ...lines.slice(0, ROWS_MAXIMUM)];
 }
@@ -128,7 +130,7 @@ export function isCodeChanged({ type }: FailureInfo): boolean {
   return type === ('CodeChanged' satisfies FailureType);
 }
 
-function parkedWords(failure: FailureInfo): string {
+function formatParked(failure: FailureInfo): string {
   return isCodeChanged(failure) ? 'waits for a rollback of its code' : 'failed for good';
 }
 
@@ -136,25 +138,25 @@ function parkedWords(failure: FailureInfo): string {
  * Returns the text of a question with its possible answers, and the command that answers it. `id` is the
  * task's id.
  */
-export function questionWords(id: string, question: Question): { text: string; command: string } {
+export function formatQuestion(id: string, question: Question): { text: string; command: string } {
   const { step } = question;
   if (question.kind === 'approval') {
-    const text = `${step} asks for approval of its input ${shortHash(question.hash)}${choiceWords(ANSWERS)}`;
+    const text = `${step} asks for approval of its input ${shortHash(question.hash)}${formatChoice(ANSWERS)}`;
     return { text, command: answerCommand(id, question) };
   }
   if (question.kind === 'question') {
-    const text = `${step} asks: ${oneLine(question.question, QUESTION_SHOWN)}${choiceWords(question.options)}`;
+    const text = `${step} asks: ${oneLine(question.question, QUESTION_SHOWN)}${formatChoice(question.options)}`;
     return { text, command: answerCommand(id, question) };
   }
-  const what = question.undoing ? 'cannot be undone' : parkedWords(question.failure);
+  const what = question.undoing ? 'cannot be undone' : formatParked(question.failure);
   return {
-    text: `${step} ${what}: ${question.failure.message}${choiceWords(question.answers)}`,
+    text: `${step} ${what}: ${question.failure.message}${formatChoice(question.answers)}`,
     command: resolveCommand(id, step),
   };
 }
 
 /** Returns the possible answers as text to add to a question, or an empty text if any answer is possible. */
-export function choiceWords(options: readonly string[] = []): string {
+export function formatChoice(options: readonly string[] = []): string {
   return options.length === 0 ? '' : ` (${oneLine(options.join(' / '), QUESTION_SHOWN)})`;
 }
 
@@ -163,7 +165,7 @@ function askingLines(state: TaskState, id: string): string[] {
   if (asked.length === 0) return [];
   const more = asked.length - ROWS_MAXIMUM;
   const lines = asked.slice(0, ROWS_MAXIMUM).map((question) => {
-    const { text, command } = questionWords(id, question);
+    const { text, command } = formatQuestion(id, question);
     return `- ${cell(text)}: \`${command}\``;
   });
   return ['', ...lines, ...(more > 0 ? [`- and ${more} more`] : [])];
@@ -204,20 +206,20 @@ function idOf({ root }: TaskState): string {
 }
 
 /** Returns whether the task waits for the leader, or the leader's term. */
-function leaderWords({ phase, term }: TaskState): string {
+function formatLeader({ phase, term }: TaskState): string {
   if (phase.kind === 'planning' || phase.kind === 'aggregating') return ' · with the leader';
   return term === 0 ? '' : ` · term ${term}`;
 }
 
 /** Returns the task's status as a short text for a table. */
-export function statusWords(state: TaskState): string {
+export function formatStatus(state: TaskState): string {
   const { phase } = state;
-  if (phase.kind !== 'needsAttention') return idleWords(state) ?? phaseWords(phase);
-  return `needs attention: ${isUnwinding(state) ? `cannot undo ${phase.step}` : `${phase.step} ${parkedWords(phase.failure)}`}`;
+  if (phase.kind !== 'needsAttention') return formatIdle(state) ?? formatPhase(phase);
+  return `needs attention: ${isUnwinding(state) ? `cannot undo ${phase.step}` : `${phase.step} ${formatParked(phase.failure)}`}`;
 }
 
 /** Returns the phase as a short text for a table. */
-export function phaseWords(phase: TaskPhase): string {
+export function formatPhase(phase: TaskPhase): string {
   switch (phase.kind) {
     case 'failed':
       return `failed: ${phase.failure.type}`;
@@ -244,11 +246,11 @@ export function phaseWords(phase: TaskPhase): string {
   }
 }
 
-function kindWords({ kind }: Step): string {
+function formatKind({ kind }: Step): string {
   return kind === undefined ? '' : ` (${kind})`;
 }
 
-function stepWords(step: StepState): string {
+function formatStep(step: StepState): string {
   switch (step.kind) {
     case 'failed':
     case 'parked':

@@ -9,7 +9,7 @@ export function progressOf(state: TaskState): { readonly done: number; readonly 
 }
 
 /** Returns a text such as `2 of 3 steps`, or undefined if the task has no steps. */
-export function progressWords(state: TaskState): string | undefined {
+export function formatProgress(state: TaskState): string | undefined {
   const { done, total } = progressOf(state);
   const mayGrow = state.calls !== undefined && isOpen(state.phase);
   return total === 0 ? undefined : `${done} of ${countOf(total, 'step')}${mayGrow ? ' so far' : ''}`;

@@ -11,7 +11,7 @@ export function retryHeader(error: unknown, now: number): { readonly 'retry-afte
   const body = typeof responseBody === 'string' ? responseBody : '';
   const wait =
     infoIn(body) ??
-    waitInWords(`${typeof message === 'string' ? message : ''} ${body}`) ??
+    formatWaitIn(`${typeof message === 'string' ? message : ''} ${body}`) ??
     resetIn(isRecord(responseHeaders) ? responseHeaders : {}, now);
   return wait === undefined || wait < 0 ? {} : { 'retry-after-ms': String(Math.ceil(wait)) };
 }
@@ -23,7 +23,7 @@ function infoIn(body: string): number | undefined {
 }
 
 /** Reads messages such as "Please try again in 1m2.5s" or "retry after 20 seconds". */
-function waitInWords(text: string): number | undefined {
+function formatWaitIn(text: string): number | undefined {
   const [, amount = '', unit = ''] =
     /\b(?:try again in|retry (?:after|in))\s+((?:[\d.]+(?:ms|[dhms]))+|[\d.]+)(\s*(?:milli)?seconds?|\s*minutes?)?/i.exec(
       text,

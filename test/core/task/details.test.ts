@@ -1,5 +1,5 @@
 // Unit tests of the details that the Web UI and the commands show about a task.
-import { openQuestions, questionWords, statusWords, taskDetails } from '../../../src/core/task/details';
+import { openQuestions, formatQuestion, formatStatus, taskDetails } from '../../../src/core/task/details';
 import type { TaskEvent } from '../../../src/core/task/event';
 import { foldTask } from '../../../src/core/task/fold';
 import type { TaskState } from '../../../src/core/task/state';
@@ -29,7 +29,8 @@ const state = (...events: TaskEvent[]): TaskState =>
 const completed = (id: string): TaskEvent => ({ type: 'stepCompleted', step: id, output: { value: 1 } });
 const parked = (id: string): TaskEvent => ({ type: 'stepParked', step: id, failure });
 
-const wordsOf = (now: TaskState) => openQuestions(now).map((question) => questionWords('order-42', question));
+const wordsOf = (now: TaskState) =>
+  openQuestions(now).map((question) => formatQuestion('order-42', question));
 
 test('a step that needs approval is shown with its hash and the command to type', () => {
   const asking = state({ type: 'approvalRequested', step: 'pay', hash: HASH });
@@ -39,7 +40,7 @@ test('a step that needs approval is shown with its hash and the command to type'
       command: 'npx --no-install cadre answer order-42 pay ANSWER --hash 0123456789ab',
     },
   ]);
-  expect(statusWords(asking)).toBe('awaits approval of pay');
+  expect(formatStatus(asking)).toBe('awaits approval of pay');
   const lines = taskDetails(asking).split('\n');
   expect(lines).toContain('| pay | payer | do pay | waits for approval (pivot) |');
   expect(lines).toContain(
@@ -49,7 +50,7 @@ test('a step that needs approval is shown with its hash and the command to type'
 
 test('a failed step that waits can be retried or skipped, and failed if it is before the pivot', () => {
   const before = state(parked('pay'));
-  expect(statusWords(before)).toBe('needs attention: pay failed for good');
+  expect(formatStatus(before)).toBe('needs attention: pay failed for good');
   expect(wordsOf(before)).toEqual([
     {
       text: 'pay failed for good: no | answer (retry / skip / fail)',
@@ -70,7 +71,7 @@ test('only failed compensations are asked about, and no step that waited before'
     { type: 'compensationScheduled', outcome: 'completed', ...undoing },
     { type: 'compensationFailed', ...undoing, failure },
   );
-  expect(statusWords(stuck)).toBe('needs attention: cannot undo reserve');
+  expect(formatStatus(stuck)).toBe('needs attention: cannot undo reserve');
   expect(wordsOf(stuck)).toEqual([
     {
       text: 'reserve cannot be undone: no | answer (retry / skip)',

@@ -3,7 +3,7 @@ import {
   questionHash,
   readQuestionFailure,
 } from '../../../src/core/task/questions';
-import { openQuestions, questionWords, taskDetails } from '../../../src/core/task/details';
+import { openQuestions, formatQuestion, taskDetails } from '../../../src/core/task/details';
 import type { TaskEvent } from '../../../src/core/task/event';
 import { evolve, foldTask } from '../../../src/core/task/fold';
 import {
@@ -80,12 +80,12 @@ describe('a question', () => {
     const [open] = openQuestions(asking);
     expect(open).toEqual({ kind: 'question', step: 'pay', ...question, hash, until: 5000 });
     if (open === undefined) throw new Error('Nothing is asked');
-    expect(questionWords('task', open)).toEqual({
+    expect(formatQuestion('task', open)).toEqual({
       text: 'pay asks: May I refund 40 €? (yes / no)',
       command: `npx --no-install cadre answer task pay ANSWER --hash ${hash.slice(0, 12)} --as NAME`,
     });
     const { options: _options, ...free } = open as typeof open & { options?: unknown };
-    expect(questionWords('task', free).text).toBe('pay asks: May I refund 40 €?');
+    expect(formatQuestion('task', free).text).toBe('pay asks: May I refund 40 €?');
     expect(taskDetails(asking)).toContain('asks: May I refund 40 €?');
     expect(taskDetails(asking)).toContain('npx --no-install cadre answer task pay ANSWER');
   });

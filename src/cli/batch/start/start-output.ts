@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { BatchStart } from '../../../client/batch';
-import { changesWords } from '../../../format/batch-start';
+import { formatChanges } from '../../../format/batch-start';
 import type { BatchCheck } from '../../../workers/check-batch';
 import { Output, count } from '../../output';
 
@@ -34,7 +34,7 @@ export class StartOutput extends Output {
     const mark = this.paint('yellow', '!');
     this.facts = { start, check };
     this.release(
-      `  batch   ${id}: ${count(rows, 'row')}, ${KINDS[kind]}${changes ? ` (${changesWords(changes)})` : ''}${agentsWords(start)}`,
+      `  batch   ${id}: ${count(rows, 'row')}, ${KINDS[kind]}${changes ? ` (${formatChanges(changes)})` : ''}${formatAgents(start)}`,
     );
     if (agentsChanged)
       this.line(
@@ -52,7 +52,7 @@ export class StartOutput extends Output {
   }
 }
 
-function agentsWords({ kind, agentsChanged }: BatchStart): string {
+function formatAgents({ kind, agentsChanged }: BatchStart): string {
   if (kind === 'new') return '';
   if (agentsChanged === undefined) return '; the agents cannot be compared';
   return agentsChanged ? '; the agents or tasks have changed since it started' : '; same agents';

@@ -4,7 +4,7 @@ import type { Prices } from '../../../models/cost/price-file';
 import { loadPrices, priceOf, usageOf } from '../../../models/prices';
 import { chosenModel, modelConfigError, requireModel } from '../../../models/providers/providers';
 import { duration } from '../../output';
-import { usageWords } from '../../../format/usage';
+import { formatUsage } from '../../../format/usage';
 import { type Finding, attempt, ok } from './finding';
 import type { AnyAgent } from '../../../activities/define-agent';
 import { modelOf } from '../../../models/agent-model';
@@ -26,7 +26,7 @@ export async function checkModel(prices: Prices | undefined, add: (finding: Find
   const { tryAbility, tryModel } = await import('../../../models/providers/try-model.js');
   const { milliseconds, tokens } = await tryModel(name);
   const price = priceOf(name, prices ?? { models: {} });
-  const words = usageWords([usageOf(name, tokens, price)]);
+  const words = formatUsage([usageOf(name, tokens, price)]);
   const message = `${name} answered in ${duration(milliseconds)} (${words})`;
   if (price !== undefined) add(ok('model', message));
   else add({ check: 'model', kind: 'warning', message, fix: FAILURES.PriceUnknown.fix });

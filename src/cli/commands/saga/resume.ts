@@ -11,7 +11,7 @@ import { webUiLink } from '../../links';
 import { type Output, duration } from '../../output';
 import { reportError } from '../../report-error';
 import type { Session } from '../../session';
-import { undoneWords } from '../../saga/undone';
+import { formatUndone } from '../../saga/undone';
 
 interface ResumeFlags extends CommonFlags {
   readonly detach?: boolean;
@@ -68,7 +68,7 @@ async function run(id: string, session: Session, { flags, output, signal }: Run)
     }
     const { compensations = [] } = (await task.describe()).state;
     output.line(
-      `${output.paint('green', '✓')} ${id}: ${undoneWords(compensations)} (cadre saga show ${task.id})`,
+      `${output.paint('green', '✓')} ${id}: ${formatUndone(compensations)} (cadre saga show ${task.id})`,
     );
     output.value({ task: task.id, resumed: id, status: 'undone', compensations, ...webUi });
     return EXIT.done;

@@ -10,10 +10,10 @@ import { follow, withTeam, writeTask } from '../../task/follow';
 import { webUiLink } from '../../links';
 import { type Output, duration } from '../../output';
 import { reportError } from '../../report-error';
-import { resumeWords } from '../../task/resume-format';
+import { formatResume } from '../../task/resume-format';
 import { knownAgents, readSaga } from '../../saga/saga-source';
 import type { Session } from '../../session';
-import { undoneWords } from '../../saga/undone';
+import { formatUndone } from '../../saga/undone';
 import { BUDGET_FLAG, BUDGET_HELP } from '../../options/budget-flag';
 import { type StartFlags, startOptions } from '../../task/start-options';
 import { CONTEXT_OPTION, TENANT_OPTION } from '../../options/scope-flags';
@@ -89,6 +89,6 @@ async function reportFailure(saga: TaskHandle, error: TaskFailedError, output: O
   const description = await saga.describe();
   const { phase, compensations = [] } = description.state;
   const code = reportError(error, output, { task: saga.id, status: phase.kind, compensations });
-  output.line(`  ${resumeWords(description) ?? undoneWords(compensations)} (cadre saga show ${saga.id})`);
+  output.line(`  ${formatResume(description) ?? formatUndone(compensations)} (cadre saga show ${saga.id})`);
   return code;
 }

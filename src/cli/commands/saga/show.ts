@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import type { PendingStep, TaskDescription } from '../../../client/task/task-description';
 import { oneLine } from '../../../core/one-line';
 import { type TimelineEntry, sagaTimeline } from '../../../core/task/saga-timeline';
-import { statusWords } from '../../../core/task/details';
+import { formatStatus } from '../../../core/task/details';
 import { type TaskState, isOpen, planStep, stepState } from '../../../core/task/state';
 import type { LoggedTaskEvent } from '../../../core/task/projection';
 import { type CommonFlags, withCommonOptions } from '../../options/connection-options';
@@ -14,7 +14,7 @@ import { writeQuestions } from '../../task/questions';
 import { writeResume } from '../../task/resume-format';
 import { openSession } from '../../session';
 import { omitUndefined } from '../../../core/omit-undefined';
-import { callStateWords } from '../../../core/delegation/call-format';
+import { formatCallState } from '../../../core/delegation/call-format';
 import { writeMessages } from '../../task/call-lines';
 
 const CELL_MAXIMUM_LENGTH = 60;
@@ -67,7 +67,7 @@ function writeTimeline(
   output: Output,
 ): void {
   const { id, state } = description;
-  output.line(`${output.paint('bold', id)}  ${statusWords(state)}`);
+  output.line(`${output.paint('bold', id)}  ${formatStatus(state)}`);
   for (const [what, text] of factsOf(state)) output.line(`  ${what.padEnd(10)}  ${text}`);
   const rows = (wanted: TimelineEntry['direction']): string[][] =>
     timeline.filter(({ direction }) => direction === wanted).map((entry) => rowOf(entry, state));
@@ -121,14 +121,14 @@ function rowOf(entry: TimelineEntry, state: TaskState): string[] {
     `${direction === 'up' ? '↑' : '↓'} ${calledBy === undefined ? '' : `${calledBy} → `}${step}`,
     agent,
     ...(direction === 'up' ? [kind === 'pivot' ? 'PIVOT' : (kind ?? '-')] : []),
-    (planned && callStateWords(state, planned)) ?? stateWords(entry),
+    (planned && formatCallState(state, planned)) ?? formatState(entry),
     attempts === 0 ? '-' : String(attempts),
     time === '' ? '-' : time,
     key ?? '-',
   ];
 }
 
-function stateWords({ state, outcome, failure, note }: TimelineEntry): string {
+function formatState({ state, outcome, failure, note }: TimelineEntry): string {
   if (state === 'skipped') return `skipped: ${oneLine(note ?? '', CELL_MAXIMUM_LENGTH)}`;
   if (state === 'awaitingApproval') return 'waits for approval';
   if (state === 'asking') return 'asks a person';

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { countOf } from '../../../core/count-of';
 import type { PromptPart } from '../../../core/prompt-log/prompt-message';
-import { fileWords } from '../../../format/timeline';
+import { formatFile } from '../../../format/timeline';
 import { call } from '../data/call';
 import { usePolled } from '../data/use-polled';
 import { Failure } from './failure';
@@ -51,7 +51,7 @@ export function CallMessages({ id, step, index }: CallMessagesProps): JSX.Elemen
 }
 
 function Part({ part }: { readonly part: PromptPart }): JSX.Element {
-  if (part.type === 'file') return <p class="literal">{fileWords(part)}</p>;
+  if (part.type === 'file') return <p class="literal">{formatFile(part)}</p>;
   if (part.type === 'tool-call') return <Labelled label={`calls ${part.tool}`} value={part.input} />;
   if (part.type === 'tool-result')
     return <Labelled label={`${part.tool} ${part.failed ? 'failed' : 'returned'}`} value={part.output} />;

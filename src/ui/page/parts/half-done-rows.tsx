@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { rowTaskId } from '../../../core/batch';
-import { halfDoneWords, needsUndo } from '../../../format/rows';
+import { formatHalfDone, needsUndo } from '../../../format/rows';
 import { call } from '../data/call';
 import { taskPath } from '../data/route';
 import { usePolled } from '../data/use-polled';
@@ -53,7 +53,7 @@ export function HalfDoneRows({
               <li key={one.row}>
                 <Link to={taskPath(rowTaskId(id, one.row))} class="task-row">
                   <Badge tone="stopped" text="half done" />
-                  <span class="goal">{halfDoneWords(one)}</span>
+                  <span class="goal">{formatHalfDone(one)}</span>
                   <span class="faint id">row {one.row}</span>
                 </Link>
               </li>

@@ -10,7 +10,7 @@ import type { AgentStep, Step } from '../../../core/task/plan';
 import { type TaskState, actorOf, planStep, stepState } from '../../../core/task/state';
 import { usageRows } from '../../../core/task/usage';
 import { addUsage } from '../../../core/usage';
-import { usageWords } from '../../../format/usage';
+import { formatUsage } from '../../../format/usage';
 import { call } from '../data/call';
 import type { TaskModel } from '../data/task-model';
 import { usePolled } from '../data/use-polled';
@@ -63,8 +63,8 @@ export function StepPanel({ model, state, step, live, onSelect, onClose }: StepP
       </header>
       {planned !== undefined && <p class="instruction">{planned.instruction}</p>}
       <p class="faint">
-        {planned !== undefined && `${actorOf(state, planned)}${kindWords(planned)}`}
-        {usage.length > 0 && ` · ${usageWords(usage)}`}
+        {planned !== undefined && `${actorOf(state, planned)}${formatKind(planned)}`}
+        {usage.length > 0 && ` · ${formatUsage(usage)}`}
       </p>
       {pending !== undefined && <Attempt pending={pending} />}
       {said !== undefined && <Saying text={said.text} agent={said.agent} />}
@@ -119,7 +119,7 @@ export function sourceOfTask(model: TaskModel, state: TaskState): string | undef
   return step === undefined ? undefined : lastSource(model.events, step);
 }
 
-function kindWords(planned: Step): string {
+function formatKind(planned: Step): string {
   const { kind } = planned as Partial<AgentStep>;
   return kind === undefined ? '' : ` · ${kind}`;
 }
@@ -216,7 +216,7 @@ function CallDetails({ made, ...place }: CallDetailsProps): JSX.Element {
       <summary>
         {isModel ? '' : 'tool '}
         <strong>{made.name}</strong>
-        <span class="faint">{callWords(made)}</span>
+        <span class="faint">{formatCall(made)}</span>
       </summary>
       {isModel && isOpen && <CallMessages {...place} />}
       {isModel && made.result !== undefined && <h4>Answer</h4>}
@@ -225,12 +225,12 @@ function CallDetails({ made, ...place }: CallDetailsProps): JSX.Element {
   );
 }
 
-function callWords({ try: number, result, usage, duration: ms }: StepCall): string {
+function formatCall({ try: number, result, usage, duration: ms }: StepCall): string {
   const failed = isRecord(result) && result['error'] !== undefined;
   return [
     ...(number > 1 ? [`try ${number}`] : []),
     ...(result === undefined ? ['no result'] : failed ? ['failed'] : []),
-    ...(usage === undefined ? [] : [usageWords([usage])]),
+    ...(usage === undefined ? [] : [formatUsage([usage])]),
     ...(ms === undefined ? [] : [duration(ms)]),
   ]
     .map((text) => ` · ${text}`)

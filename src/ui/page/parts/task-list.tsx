@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import type { TaskSummary } from '../../../client/task/list-tasks';
 import { totalOf } from '../../../core/usage';
-import { rowsWords } from '../../../format/rows';
+import { formatRows } from '../../../format/rows';
 import { duration } from '../../../format/units';
 import { dollars } from '../../../format/usage';
 import { taskPath } from '../data/route';
@@ -33,7 +33,7 @@ function TaskRow({ task }: { readonly task: TaskSummary }): JSX.Element {
       <span class="faint id">
         {kind === 'task' ? '' : `${kind} · `}
         {id}
-        {rows !== undefined && ` · ${rowsWords(rows)}`}
+        {rows !== undefined && ` · ${formatRows(rows)}`}
       </span>
       <span class="faint cost">{microUsd === 0 ? '' : dollars(microUsd)}</span>
       <span class="faint took">{duration((endedAt ?? Date.now()) - startedAt)}</span>

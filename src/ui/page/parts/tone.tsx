@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import type { TaskSummary } from '../../../client/task/list-tasks';
 import { type StepState, type TaskPhase, type TaskState, planStep } from '../../../core/task/state';
-import { callStateWords, idleWords } from '../../../core/delegation/call-format';
+import { formatCallState, formatIdle } from '../../../core/delegation/call-format';
 import { callStep } from '../../../core/delegation/call-tree';
 import { localTime } from '../data/local-time';
 
@@ -59,7 +59,7 @@ export function phaseLook({ kind }: TaskPhase): { tone: Tone; text: string } {
 
 /** Returns the look of a task: its waits if no agent has work, otherwise its phase. */
 export function taskLook(state: TaskState): { tone: Tone; text: string } {
-  const text = idleWords(state, localTime);
+  const text = formatIdle(state, localTime);
   return text === undefined ? phaseLook(state.phase) : { tone: 'idle', text };
 }
 
@@ -107,5 +107,5 @@ export function stepLook(state: TaskState, step: string): { tone: Tone; text: st
   if (now.kind === 'completed' && now.skipped !== undefined) return { tone: 'stopped', text: 'skipped' };
   const [tone, text] = STEPS[now.kind];
   const planned = callStep(state, step) ?? (now.kind === 'suspended' ? planStep(state, step) : undefined);
-  return { tone, text: (planned && callStateWords(state, planned, localTime)) ?? text };
+  return { tone, text: (planned && formatCallState(state, planned, localTime)) ?? text };
 }

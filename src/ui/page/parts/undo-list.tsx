@@ -54,7 +54,7 @@ function Column({ title, entries, empty, onSelect }: ColumnProps): JSX.Element {
               <button type="button" class="row" onClick={() => onSelect(entry.step)}>
                 <strong>{entry.step}</strong>
                 <Badge tone={tone} text={text} />
-                <span class="faint">{aboutWords(entry)}</span>
+                <span class="faint">{formatAbout(entry)}</span>
                 {entry.failure !== undefined && <span class="why">{entry.failure.message}</span>}
                 {entry.note !== undefined && <span class="why">{entry.note}</span>}
               </button>
@@ -66,7 +66,15 @@ function Column({ title, entries, empty, onSelect }: ColumnProps): JSX.Element {
   );
 }
 
-function aboutWords({ agent, calledBy, kind, attempts, startedAt, endedAt, outcome }: TimelineEntry): string {
+function formatAbout({
+  agent,
+  calledBy,
+  kind,
+  attempts,
+  startedAt,
+  endedAt,
+  outcome,
+}: TimelineEntry): string {
   return [
     agent,
     ...(calledBy === undefined ? [] : [`called by ${calledBy}`]),

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import type { BreakerStatus } from '../../../client/breaker/breakers';
 import type { BreakerCommandKind } from '../../../core/breaker/report';
-import { NEXT, probeWords, stateWord, whyLine } from '../../../format/breaker';
+import { NEXT, formatProbe, stateWord, whyLine } from '../../../format/breaker';
 import { call } from '../data/call';
 import { usePolled } from '../data/use-polled';
 import { Action } from '../parts/action';
@@ -39,7 +39,7 @@ export function Breakers(): JSX.Element {
               <p>
                 {whyLine(breaker)}
                 <span class="faint">
-                  {kind === 'closed' ? '' : ` · next probe: ${probeWords(breaker)}`}
+                  {kind === 'closed' ? '' : ` · next probe: ${formatProbe(breaker)}`}
                   {refused > 0 && ` · ${refused} refused`}
                 </span>
               </p>

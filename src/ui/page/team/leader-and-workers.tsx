@@ -1,6 +1,6 @@
 import type { ComponentChildren, JSX } from 'preact';
 import type { Part } from '../../../client/status/part';
-import { termEndWords } from '../../../core/election/details';
+import { formatTermEnd } from '../../../core/election/details';
 import type { PastTerm } from '../../../core/election/election';
 import { duration } from '../../../format/units';
 import { call } from '../data/call';
@@ -72,7 +72,7 @@ function Terms({ past }: { readonly past: readonly PastTerm[] }): JSX.Element {
               <th>Term {term.term}</th>
               <td>{term.leader ?? 'no leader'}</td>
               <td>{term.from === undefined ? '' : duration(term.to - term.from)}</td>
-              <td>{termEndWords(term)}</td>
+              <td>{formatTermEnd(term)}</td>
             </tr>
           ))}
         </tbody>

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import type { CrdtStatus, Written } from '../../../client/knowledge/knowledge-status';
 import { countOf } from '../../../core/count-of';
-import { agreementLine, byWords, conflictsOf, crdtWords, isCollection } from '../../../format/agent';
+import { agreementLine, formatBy, conflictsOf, formatCrdt, isCollection } from '../../../format/agent';
 import { call } from '../data/call';
 import { usePolled } from '../data/use-polled';
 import { Failure } from '../parts/failure';
@@ -37,7 +37,7 @@ function Known({ crdt }: { readonly crdt: CrdtStatus }): JSX.Element {
   return (
     <details>
       <summary>
-        <strong>{name}</strong> <span class="faint">{crdtWords(crdt)}</span>
+        <strong>{name}</strong> <span class="faint">{formatCrdt(crdt)}</span>
         {conflicts > 0 && <Badge tone="asks" text={countOf(conflicts, 'open conflict')} />}
       </summary>
       <ul class="known">
@@ -67,7 +67,7 @@ function Known({ crdt }: { readonly crdt: CrdtStatus }): JSX.Element {
 function Author({ written }: { readonly written: Written }): JSX.Element {
   return (
     <span class="faint">
-      {byWords(written)} · {new Date(written.at).toLocaleString()}
+      {formatBy(written)} · {new Date(written.at).toLocaleString()}
     </span>
   );
 }

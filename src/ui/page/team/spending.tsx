@@ -1,7 +1,7 @@
 /** The budgets in use, and the cost of all calls of models. */
 import type { JSX } from 'preact';
 import { isDaily } from '../../../core/budget/account';
-import { amountWords } from '../../../core/budget/format';
+import { formatAmount } from '../../../core/budget/format';
 import { dollars } from '../../../format/usage';
 import { call } from '../data/call';
 import { usePolled } from '../data/use-polled';
@@ -38,9 +38,9 @@ export function Budgets(): JSX.Element {
                 />
               )}
               <span class="faint">
-                {amountWords(unit, used)}
-                {allowed === undefined ? ' used' : ` of ${amountWords(unit, allowed)} used`}
-                {reserved > 0 && `, ${amountWords(unit, reserved)} reserved`}
+                {formatAmount(unit, used)}
+                {allowed === undefined ? ' used' : ` of ${formatAmount(unit, allowed)} used`}
+                {reserved > 0 && `, ${formatAmount(unit, reserved)} reserved`}
               </span>
             </div>
           ))}

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { totalOf } from '../../../core/usage';
 import { rowTaskId } from '../../../core/batch';
-import { PAUSE_ADVICE, changesWords, restWords } from '../../../format/batch-start';
+import { PAUSE_ADVICE, formatChanges, formatRest } from '../../../format/batch-start';
 import { continueAdvice } from '../../../format/rows';
 import { dollars } from '../../../format/usage';
 import type { TaskFacts } from '../../api';
@@ -72,8 +72,8 @@ export function BatchView({ id, facts, onChange }: BatchViewProps): JSX.Element 
       {batch.lastFailure !== undefined && (
         <Failure failure={{ type: 'Tried again', message: batch.lastFailure }} />
       )}
-      {paused ? <p>{restWords(paused)}</p> : batch.failure && <Failure failure={batch.failure} />}
-      {changes && <p>Last update: {changesWords(changes)}.</p>}
+      {paused ? <p>{formatRest(paused)}</p> : batch.failure && <Failure failure={batch.failure} />}
+      {changes && <p>Last update: {formatChanges(changes)}.</p>}
       {stopped && (
         <p>
           <Commands text={paused ? PAUSE_ADVICE : continueAdvice(batch.failure)} />

@@ -8,7 +8,7 @@ import { needsResume } from '../../../core/task/saga-resume';
 import { type TaskState, isOpen, mayBeCancelled } from '../../../core/task/state';
 import { usageOf } from '../../../core/task/usage';
 import { duration } from '../../../format/units';
-import { usageWords } from '../../../format/usage';
+import { formatUsage } from '../../../format/usage';
 import type { TaskFacts } from '../../api';
 import { call } from '../data/call';
 import { go, taskPath } from '../data/route';
@@ -173,7 +173,7 @@ function Head({ id, model, state, facts, at, selected, live }: HeadProps): JSX.E
         )}
         <span class="faint">
           {duration(Math.max(0, until - began))}
-          {usage.length > 0 && ` · ${usageWords(usage)}`}
+          {usage.length > 0 && ` · ${formatUsage(usage)}`}
           {state.tenant !== undefined && ` · tenant ${state.tenant}`}
         </span>
         {facts.webUi !== undefined && (
