@@ -18,7 +18,7 @@ import { builtFunction } from '../storage/built-function';
 import { chosenModel } from '../models/providers/providers';
 import type * as models from '../research/model-team';
 import type * as planners from '../research/model-team/planner';
-import type { CadreWorkerOptions } from './cadre-worker';
+import type { CadreWorkerOptions } from './worker-options';
 import { importModule, requireModule } from './load-module';
 import { omitUndefined } from '../core/omit-undefined';
 import { loadEnvFile, withEnvFileHint } from '../storage/env-file';

@@ -1,6 +1,7 @@
 /** The package entry point `cadre/worker`: runs a cadre's agents and workflows in your own process. */
 import './check-sdk';
-export { CadreWorker, type CadreWorkerOptions } from './cadre-worker';
+export { CadreWorker } from './cadre-worker';
+export type { CadreWorkerOptions } from './worker-options';
 export { MAIN } from '../core/names';
 export { type LoadedConfig, importConfig, loadConfig } from './config';
 export { embeddedAgents } from '../research/agents';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { CadreClient } from '../../src/client/cadre-client';
 import type { TaskHandle } from '../../src/client/task/task-handle';
-import type { CadreWorkerOptions } from '../../src/workers/cadre-worker';
+import type { CadreWorkerOptions } from '../../src/workers/worker-options';
 import type { ElectionState } from '../../src/core/election/election';
 import type { LoggedTaskEvent } from '../../src/core/task/projection';
 import { type CliProcess, jsonLines, until } from './cli';

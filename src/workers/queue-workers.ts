@@ -1,0 +1,209 @@
+/** Decides which Temporal worker polls which task queue, with which activities and workflows. */
+import type { WorkerOptions, WorkflowBundleOption } from '@temporalio/worker';
+import { agentsByName } from '../activities/agents-by-name';
+import { withJudgeTask } from '../activities/evaluation/with-judge-task';
+import { rangeActivity } from '../activities/batch/range-activity';
+import { createActivities } from '../activities/create-activities';
+import { tasksByName } from '../activities/tasks/tasks-by-name';
+import { isCancelRequested } from '../client/batch/batch-workflow';
+import { TemporalRowTasks } from '../client/batch/temporal-row-tasks';
+import type { AnyAgent } from '../activities/define-agent';
+import { openModelAccess } from '../models/frameworks/open-model-access';
+import { TemporalLocks } from '../client/saga/locks';
+import { CadreError } from '../core/failures';
+import {
+  DECIDE_ACTIVITY,
+  MAIN,
+  RANGE_ACTIVITY,
+  RESOLVE_TASK_ACTIVITY,
+  SWEEP_WORKFLOW,
+  breakersQueue,
+  poolQueue,
+  taskQueue,
+  PASS_ACTIVITY,
+} from '../core/names';
+import { builtFunction } from '../storage/built-function';
+import type { Role } from '../core/roles';
+import { PREBUILT_BUNDLE } from './build-id';
+import type { TemporalExtensions } from '../storage/temporal-extensions';
+import { changesBundle } from './extensions/bundle-extensions';
+import { ownActivities } from './own-activities';
+import { ownWorkflowBundle } from './own-bundle';
+import { workflowBundle } from './workflow-bundle';
+import { versioned } from './deployment';
+import { decideLocallyActivity } from '../activities/leadership/decide-locally';
+import { turnActivities } from './thread/turn-activities';
+import { sweep } from './sweep';
+import { resolveTaskActivity } from '../activities/tasks/resolve-task';
+import { passActivity } from '../activities/run/pass-activity';
+import { hookActivities } from '../activities/hooks/hook-activities';
+import { type CadreWorkerOptions, type Settled, CONCURRENCY } from './worker-options';
+
+export type Server = WorkerOptions & { readonly taskQueue: string };
+
+/**
+ * Maximum number of parallel steps that start eagerly on the worker of their workflow. Other workers poll for
+ * the rest.
+ */
+const EAGER_MAXIMUM = 10;
+
+/**
+ * Returns the pools that a worker serves: `wanted`, or by default `main` and all pools of the agents. Throws
+ * ConfigInvalid if a wanted pool has no agents.
+ */
+export function servedPools(agents: readonly AnyAgent[], wanted?: readonly string[]): readonly string[] {
+  const pools = new Set(agents.flatMap(({ pool }) => pool ?? []));
+  for (const pool of wanted ?? []) {
+    if (pool === MAIN || pools.has(pool)) continue;
+    const known = [...pools].join(', ') || 'none';
+    throw new CadreError(
+      'ConfigInvalid',
+      `No agent is in the pool "${pool}" (pools of the agents: ${known})`,
+    );
+  }
+  return wanted ?? [MAIN, ...pools];
+}
+
+/**
+ * Returns the options of one Temporal worker per task queue. Workflows and the agents without a pool share a
+ * queue, so that steps can start eagerly.
+ */
+export function serverOptions(options: Settled & Bundled & { readonly roles: readonly Role[] }): Server[] {
+  const { agents, artifacts, cadre, roles, breakers, budgets, replicas, streams, ledger } = options;
+  const servers: Server[] = [];
+  const serve = roles.includes('agents') ? servedPools(agents, options.serve) : [];
+  const locks = serve.includes(MAIN) ? new TemporalLocks(options.client, cadre) : undefined;
+  const activities = createActivities({
+    agents,
+    artifacts,
+    ledger,
+    locks,
+    breakers,
+    budgets,
+    replicas,
+    streams,
+    models: openModelAccess,
+    lifetime: options.lifetime,
+  });
+  const own = ownActivities(options.activities, activities);
+  const team = { agents: agentsByName(agents), tasks: tasksByName(options.tasks ?? []) };
+  const batchTasks = withJudgeTask(team.tasks);
+  const all = {
+    ...own,
+    ...activities,
+    ...hookActivities(options, artifacts),
+    ...turnActivities({ temporal: options.client, cadre, artifacts, agents: team.agents }),
+    [SWEEP_WORKFLOW]: () => sweep(options.client, cadre),
+    [RESOLVE_TASK_ACTIVITY]: resolveTaskActivity(options.tasks ?? []),
+    [DECIDE_ACTIVITY]: decideLocallyActivity({ ...options, ...team, term: () => options.present.term }),
+    [PASS_ACTIVITY]: passActivity({ ...team, tasks: batchTasks, artifacts }),
+    [RANGE_ACTIVITY]: rangeActivity({
+      ...team,
+      tasks: batchTasks,
+      rowTasks: new TemporalRowTasks(options.client, cadre, artifacts),
+      cadre,
+      queueStatus: options.queueStatus,
+      artifacts,
+      ledger,
+      breakers,
+      budgets,
+      replicas,
+      models: openModelAccess,
+      lifetime: options.lifetime,
+      stopping: options.stopping,
+      isCancelled: (batch) => isCancelRequested(options.client, batch),
+    }),
+  };
+  const code = options.ownBundle ?? { codePath: options.bundle ?? PREBUILT_BUNDLE };
+  const workflows = roles.includes('workflows');
+  if (workflows || serve.includes(MAIN)) {
+    servers.push({
+      ...commonOptions(options, taskQueue(cadre)),
+      // Local activities run on the worker of their workflow, so every workflow worker needs all agents.
+      activities: all,
+      enableNonLocalActivities: serve.includes(MAIN),
+      ...(workflows ? workflowOptions(code, options) : {}),
+    });
+  }
+  // Any agent can get a breaker by calling `context.model`.
+  if (workflows) {
+    servers.push({
+      ...commonOptions(options, breakersQueue(cadre)),
+      ...workflowOptions(code, options),
+      // Workers with the same activities share one workflow thread.
+      activities: all,
+      enableNonLocalActivities: false,
+      workflowThreadPoolSize: 1,
+      maxCachedWorkflows: BREAKERS_CACHED,
+    });
+  }
+  for (const pool of serve) {
+    if (pool !== MAIN) servers.push({ ...commonOptions(options, poolQueue(cadre, pool)), activities });
+  }
+  return servers;
+}
+
+function commonOptions(options: Settled, queue: string): Server {
+  const { connection, namespace, identity } = options;
+  return {
+    connection,
+    namespace,
+    taskQueue: queue,
+    identity,
+    ...versioned(options.deployment),
+    maxConcurrentActivityTaskExecutions: options.concurrency ?? CONCURRENCY,
+    // Parallel steps up to this number start on the worker of their workflow, without passing through the
+    // server's queue. The SDK's default is 3.
+    maxEagerActivityReservationsPerWorkflowTask: EAGER_MAXIMUM,
+    // Heartbeats also carry cancellations to the agent. By default the SDK
+    // sends them only after 0.8 of the heartbeat timeout.
+    maxHeartbeatThrottleInterval: HEARTBEAT_INTERVAL,
+    shutdownGraceTime: options.shutdownGrace ?? 10_000,
+  };
+}
+
+const HEARTBEAT_INTERVAL = 500;
+
+const FUNCTION_POLLS = { type: 'simple-maximum', maximum: 10 } as const;
+
+/** Breaker workflows are small, and there is one per provider. */
+const BREAKERS_CACHED = 100;
+
+/** The workflow code. Empty if the worker runs no workflows. */
+export interface Bundled {
+  /** File with Cadre's workflows. */
+  readonly bundle?: string;
+  /** Code of Cadre's workflows together with the project's own, if it has any. */
+  readonly ownBundle?: { readonly code: string };
+}
+
+export async function bundles(
+  workflowsPath: string | undefined,
+  extensions: TemporalExtensions,
+): Promise<Bundled> {
+  const bundle = await workflowBundle();
+  // In a serverless function, the file already contains both.
+  return (workflowsPath === undefined && !changesBundle(extensions)) || builtFunction !== undefined
+    ? { bundle }
+    : { bundle, ownBundle: { code: await ownWorkflowBundle(workflowsPath, extensions) } };
+}
+
+function workflowOptions(
+  code: WorkflowBundleOption,
+  { lifetime }: Pick<CadreWorkerOptions, 'lifetime'>,
+): Partial<WorkerOptions> {
+  return {
+    workflowBundle: code,
+    // After a worker has died, its cached workflows wait this long for it. The default of 10 s would be most
+    // of a failover.
+    stickyQueueScheduleToStartTimeout: 1000,
+    // Each open poll of a frozen process can delay a workflow task by its full timeout. So use only two: one
+    // sticky poll and one other.
+    workflowTaskPollerBehavior: { type: 'simple-maximum', maximum: 2 },
+    // Temporal invokes another function if a workflow task finds no open poll, and the replicas of a task's
+    // agents start together. So a function polls more.
+    ...(lifetime === undefined
+      ? {}
+      : { workflowTaskPollerBehavior: FUNCTION_POLLS, nonStickyToStickyPollRatio: 0.8 }),
+  };
+}

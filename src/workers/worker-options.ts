@@ -1,0 +1,191 @@
+/** The options of a worker, and warnings about those without effect. */
+import type { Client } from '@temporalio/client';
+import { NativeConnection } from '@temporalio/worker';
+import type { AnyAgent } from '../activities/define-agent';
+import type { Leadership } from '../activities/define-config';
+import type { Task } from '../activities/tasks/define-task';
+import { Breakers } from '../activities/breaker/breakers';
+import { Budgets } from '../activities/budget/budgets';
+import { TemporalReplicas } from '../client/knowledge/temporal-replicas';
+import { PartWriters } from '../activities/streams/part-writers';
+import type { DailyBudget } from '../core/budget/budget';
+import type { ArtifactStore } from '../storage/artifact-store';
+import type { EffectLedger } from '../storage/effect-ledger';
+import type { Role } from '../core/roles';
+import { EXTENSION_FIELDS, type TemporalExtensions } from '../storage/temporal-extensions';
+import type { Deployment } from './deployment';
+import type { PresentTerm } from './leadership/leader-worker';
+import type { QueueStatus } from '../activities/leadership/roster';
+import { electionPrice } from '../client/connection/cloud';
+import { warnOfIgnored, warnOfUnknown } from '../storage/warn-of-options';
+import type { TenantBudget } from '../activities/budget/tenant-budget';
+import type { Hooks } from '../activities/hooks/hooks';
+
+export interface CadreWorkerOptions extends Hooks, TemporalExtensions {
+  readonly connection: NativeConnection;
+  /** Default: the namespace of `client`, then `TEMPORAL_NAMESPACE` or `temporal.toml`, then `default`. */
+  readonly namespace?: string;
+  /**
+   * Client for leader elections, circuit breakers and replicas of the agents' knowledge. Default: a new
+   * client over `connection`. After a temporary server error it waits a second before it retries, while a
+   * client from `connect` waits 5 ms.
+   */
+  readonly client?: Client;
+  /** Name of the cadre. Default: `cadre`. */
+  readonly cadre?: string;
+  /** All agents of the cadre. Every worker must register the same agents. */
+  readonly agents: readonly AnyAgent[];
+  /** Tasks that clients can start by name. Every worker must register the same tasks. Default: none. */
+  readonly tasks?: readonly Task[];
+  readonly artifacts: ArtifactStore;
+  /** Budget per day (UTC) for all agents of the cadre together. Default: no limit. */
+  readonly budget?: DailyBudget;
+  /** Daily budget (UTC) of each tenant, or a function of the tenant that returns it. Default: no limit. */
+  readonly tenantBudget?: TenantBudget;
+  /**
+   * Records the effects of agents and the compensated steps. All workers of a cadre must use the same ledger.
+   * Default: the result of `openLedger`. Workers on several machines share it only if it is in a
+   * bucket.
+   */
+  readonly ledger?: EffectLedger;
+  /**
+   * True: accept a ledger in a local file even if workers on other machines run the same agents. An effect
+   * that is retried on another machine then happens twice. Default: false.
+   */
+  readonly localLedger?: boolean;
+  /**
+   * Deployment version of this worker. Tasks stay on the version on which they started, and new tasks start
+   * on the current version. Default: `TEMPORAL_DEPLOYMENT_NAME` and `TEMPORAL_WORKER_BUILD_ID`, or no
+   * version.
+   */
+  readonly deployment?: Deployment;
+  /**
+   * `elected`: one worker at a time is the leader. `server`: there is no election, and Temporal distributes
+   * the leader's work among all workers with the role `leader`. See `CadreConfig.leadership`. Default:
+   * `elected`, or `server` with a deployment, because an elected leader would also decide for tasks of other
+   * versions.
+   */
+  readonly leadership?: Leadership;
+  /** Time in ms after which a lost leader can be replaced. Default: 1,500. Maximum: 10 minutes. */
+  readonly lease?: number;
+  /** Roles of this worker: candidate for leader, workflows, agents. Default: all three. */
+  readonly roles?: readonly Role[];
+  /**
+   * Pools whose agents this worker runs. `main` contains the agents without a pool. Default: `main` and all
+   * pools of the agents.
+   */
+  readonly serve?: readonly string[];
+  /**
+   * Makes this worker the leader of this term without an election. For servers that cannot hold one, such as
+   * a time-skipping test server. Use it for at most one worker of a cadre. Default: none.
+   */
+  readonly term?: number;
+  /** Called when this worker starts or stops being the leader of a term. */
+  readonly onTerm?: (term: number, leads: boolean) => void;
+  /**
+   * Identity that Temporal shows for the worker. Default: `pid@host/build/team`, where `team` is a hash of
+   * the agents.
+   */
+  readonly identity?: string;
+  /**
+   * Path of the module that exports your own workflows. They run next to Cadre's workflows, on the cadre's
+   * task queue.
+   */
+  readonly workflowsPath?: string;
+  /**
+   * Your own activities by name, such as `import * as activities from './activities'`. They run on the
+   * cadre's task queue if `serve` includes `main`. A worker that only runs workflows runs them as local
+   * activities.
+   */
+  readonly activities?: object;
+  /** Maximum number of agents that run at once, per task queue. Default: 100. From 1 to 1,000. */
+  readonly concurrency?: number;
+  /**
+   * False: do not look for terminated tasks and stale locks when the worker starts, because something else
+   * does. Default: true.
+   */
+  readonly sweep?: boolean;
+  /**
+   * Maximum lifetime of this worker in ms, such as the time limit of a serverless function. An attempt that
+   * used all of it without recording anything fails as `OutOfTime`. Otherwise it would start again forever.
+   * Default: no limit.
+   */
+  readonly lifetime?: number;
+  /**
+   * Time in ms that agents have to finish after {@link CadreWorker.shutdown}. Unfinished steps are then
+   * handed back to Temporal for another worker. Default: 10,000.
+   */
+  readonly shutdownGrace?: number;
+  /**
+   * `PORT` or `HOST:PORT` on which the worker serves `/metrics`, `/healthz` and `/readyz`. Call
+   * `installTelemetry` first. Default: none.
+   */
+  readonly metrics?: number | string;
+}
+
+/** The options with their defaults, and the services that the worker's parts share. */
+export type Settled = CadreWorkerOptions & {
+  readonly cadre: string;
+  readonly identity: string;
+  readonly client: Client;
+  readonly breakers: Breakers;
+  readonly budgets: Budgets;
+  readonly replicas: TemporalReplicas;
+  readonly streams: PartWriters;
+  readonly ledger: EffectLedger;
+  readonly namespace: string;
+  readonly queueStatus: QueueStatus;
+  readonly stopping: AbortSignal;
+  readonly present: PresentTerm;
+};
+
+export const CONCURRENCY = 100;
+
+export function warnOfElectionPrice({ roles, leadership, term, lease }: Settled): void {
+  if (!roles?.includes('leader') || leadership === 'server' || term !== undefined) return;
+  const { message, fix } = electionPrice(lease);
+  process.emitWarning(`${message}. ${fix}`, { code: 'CADRE_ELECTION_PRICE' });
+}
+
+/** Options of a role that this worker lacks cause no warning if all workers share them, such as `workflowsPath`. */
+export function warnOfOptions(
+  options: CadreWorkerOptions,
+  { roles, leadership }: Required<Pick<CadreWorkerOptions, 'roles' | 'leadership'>>,
+): void {
+  warnOfUnknown('CadreWorker.create', options, {
+    connection: true,
+    namespace: true,
+    client: true,
+    cadre: true,
+    agents: true,
+    tasks: true,
+    artifacts: true,
+    budget: true,
+    tenantBudget: true,
+    ledger: true,
+    localLedger: true,
+    deployment: true,
+    leadership: true,
+    lease: true,
+    roles: true,
+    serve: true,
+    term: true,
+    onTerm: true,
+    onQuestion: true,
+    onEnd: true,
+    identity: true,
+    workflowsPath: true,
+    activities: true,
+    concurrency: true,
+    sweep: true,
+    lifetime: true,
+    shutdownGrace: true,
+    metrics: true,
+    ...EXTENSION_FIELDS,
+  });
+  if (!roles.includes('agents')) warnOfIgnored('the worker', options, ['serve'], 'add the role `agents`');
+  if (leadership === 'server')
+    warnOfIgnored('the worker', options, ['lease', 'term'], "the leadership 'server' has no election");
+  else if (options.term !== undefined)
+    warnOfIgnored('the worker', options, ['lease', 'onTerm'], 'a fixed `term` replaces the election');
+}
