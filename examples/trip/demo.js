@@ -31,7 +31,7 @@ async function start(...args) {
 
 /** Starts the booking service. It waits for `onBooked` before it confirms a new booking. */
 async function startService(bookings, onBooked) {
-  const server = createServer(async (request, response) => {
+  const answer = async (request, response) => {
     if (request.method === 'DELETE') return response.end(String(bookings.delete(request.url)));
     const { what, city } = await json(request);
     if (what === 'car') return response.writeHead(409).end(`${city} has no cars`);
@@ -39,7 +39,8 @@ async function startService(bookings, onBooked) {
     bookings.set(request.url, what);
     if (isNew) await onBooked(what);
     return response.end(`booked: ${what} in ${city}`);
-  });
+  };
+  const server = createServer((request, response) => void answer(request, response));
   await once(server.listen(0, '127.0.0.1').unref(), 'listening');
   return `http://127.0.0.1:${server.address().port}`;
 }

@@ -1,5 +1,5 @@
 import type { Worker } from '@temporalio/worker';
-import { Breakers } from '../activities/breaker/breakers';
+import type { Breakers } from '../activities/breaker/breakers';
 import { Memory } from '../activities/knowledge/memory';
 import { DECIDER } from '../client/deployment/queue';
 import { Candidate } from './leadership/candidate';
