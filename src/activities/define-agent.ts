@@ -137,6 +137,16 @@ export interface AgentSchemas<Name extends string, Input, Given, Put> {
  * Throws NameInvalid for an invalid name or pool, PolicyInvalid for a value that is out of range, and
  * ConfigInvalid for any other invalid field. The message names the field, the expected value and the value
  * that it got.
+ *
+ * @example
+ * const hotel = defineAgent({
+ *   name: 'hotel',
+ *   description: 'Books a room',
+ *   input: z.object({ city: z.string() }),
+ *   output: z.string(),
+ *   act: ({ city }, { idempotencyKey }) => rooms.book(city, idempotencyKey),
+ *   compensate: ({ action }) => rooms.cancel(action),
+ * });
  */
 export function defineAgent<
   Input,

@@ -54,7 +54,12 @@ export interface CadreConfig extends TemporalExtensions {
   activities?: object;
 }
 
-/** Returns `config` unchanged. Gives editors its type. */
+/**
+ * Returns `config` unchanged. Gives editors its type.
+ *
+ * @example
+ * export default defineConfig({ cadre: 'travel', agents: [flight, hotel], tasks: [trip] });
+ */
 export function defineConfig(config: CadreConfig): CadreConfig {
   return config;
 }

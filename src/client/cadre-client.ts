@@ -143,6 +143,12 @@ export class CadreClient extends DeprecatedMethods {
   /**
    * Connects with `options`, `TEMPORAL_*` variables or `temporal.toml`. Close the client after use. Throws
    * ServerUnreachable, ConfigInvalid.
+   *
+   * @example
+   * const client = await CadreClient.connect({ cadre: 'travel' });
+   * const task = await client.start<typeof trip>('trip', { city: 'Oslo' });
+   * console.log(await task.result());
+   * await client.close();
    */
   static async connect(options: CadreClientOptions = {}): Promise<CadreClient> {
     const { cadre, ids, artifacts } = options;

@@ -132,6 +132,15 @@ export interface WrappedAgentDefinition<Input, Output> extends Common<Input, Out
  *
  * Throws the errors of `defineAgent`, ModelUnknown for an invalid model, and ConfigInvalid for another
  * invalid field.
+ *
+ * @example
+ * const clerk = modelAgent({
+ *   name: 'clerk',
+ *   description: 'Answers letters',
+ *   model: 'openai/gpt-5-mini',
+ *   instructions: 'Answer the letter politely.',
+ *   budget: { money: 1 },
+ * });
  */
 export function modelAgent<
   Input = unknown,

@@ -1,6 +1,6 @@
 /** The options of a worker, and warnings about those without effect. */
 import type { Client } from '@temporalio/client';
-import { NativeConnection } from '@temporalio/worker';
+import type { NativeConnection } from '@temporalio/worker';
 import type { AnyAgent } from '../activities/define-agent';
 import type { Leadership } from '../activities/define-config';
 import type { Task } from '../activities/tasks/define-task';

@@ -74,7 +74,17 @@ export interface Task<Input = unknown, Result = unknown, Name extends string = s
 /** Output of a step. If branches of a plan return different steps, the union of their outputs. */
 type ResultOf<Returned extends PlannedStep> = Returned extends PlannedStep<infer Result> ? Result : never;
 
-/** Defines a task that is an async function. Throws CadreError NameInvalid or ConfigInvalid. */
+/**
+ * Defines a task that is an async function. Throws CadreError NameInvalid or ConfigInvalid.
+ *
+ * @example
+ * const trip = defineTask({
+ *   name: 'trip',
+ *   description: 'Books a flight and a room',
+ *   input: z.object({ city: z.string() }),
+ *   run: (input, { call }) => Promise.all([call(flight, input), call(hotel, input)]),
+ * });
+ */
 export function defineTask<Schema extends StandardSchemaV1, Result, const Name extends string>(
   definition: RunTaskDefinition<Schema, Result, Name>,
 ): Task<StandardSchemaV1.InferInput<Schema>, Awaited<Result>, Name>;
