@@ -14,7 +14,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
 
 const EXAMPLE = `
 Example:
-  cadre init my-team                  then, in that folder: npm install
+  cadre init my-team                  writes a project, and names the next steps
   cadre run article --topic tides     runs the project's task "article"
   cadre ui                            shows the task on a page
 
