@@ -25,7 +25,7 @@ import { withWholeSchemas } from './tools/tool-schema';
 export function createAsk(model: LanguageModelV3, name: string, onPiece?: OnPiece | 'ifRequired'): Ask {
   const ask =
     onPiece === 'ifRequired'
-      ? preferringWhole(model, name)
+      ? preferringWhole(model)
       : onPiece === undefined
         ? wholeAnswers(model)
         : streaming(model, name, onPiece);
@@ -113,21 +113,21 @@ function streaming(model: LanguageModelV3, name: string, onPiece: OnPiece): Ask 
   };
 }
 
-/** Names of the models that answer only as a stream. */
-const onlyStreams = new Set<string>();
+/** Models that answer only as a stream. The same name at another address, such as a cassette's, is another model. */
+const onlyStreams = new WeakSet<LanguageModelV3>();
 
 /** Requests whole answers, unless the provider has refused that. */
-function preferringWhole(model: LanguageModelV3, name: string): Ask {
+function preferringWhole(model: LanguageModelV3): Ask {
   const asStream: Ask = (params) => streamed(model, params, () => undefined);
   return async (params) => {
-    if (onlyStreams.has(name)) return asStream(params);
+    if (onlyStreams.has(model)) return asStream(params);
     try {
       return await wholeAnswers(model)(params);
     } catch (error) {
       // Both refusals are recognised by the word "stream".
       if (!refusesToStream(error)) throw error;
       const answer = await asStream(params);
-      onlyStreams.add(name);
+      onlyStreams.add(model);
       return answer;
     }
   };
