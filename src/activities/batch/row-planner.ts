@@ -1,4 +1,5 @@
 import { type BatchInput, rowRoot } from '../../core/batch';
+import { JUDGE_TASK } from '../../core/evaluation/judge-task';
 import { CadreError } from '../../core/failures';
 import type { TaskEvent } from '../../core/task/event';
 import { goalOf } from '../../core/task/input';
@@ -55,10 +56,11 @@ export class RowPlanner {
       task.workflow === undefined ? [task.name] : [],
     );
     if (planned.includes(name)) return undefined;
+    const own = planned.filter((one) => one !== JUDGE_TASK);
     const got = this.tasks.has(name) ? 'is workflow code' : 'the worker does not have';
     return new CadreError(
       'InputInvalid',
-      `Expected \`task\` to be a task with \`run\` or \`plan\` (${planned.join(', ') || 'there is none'}), got "${name}", which ${got}`,
+      `Expected \`task\` to be a task with \`run\` or \`plan\` (${own.join(', ') || 'there is none'}), got "${name}", which ${got}`,
     );
   }
 }
