@@ -47,7 +47,7 @@ export interface RangeRows {
   readonly isFinished: boolean;
   /** The results so far, in the order of the rows. */
   readonly records: readonly RowRecord[];
-  /** The rows in the journal, by number. Empty if the range is finished. */
+  /** The rows in the journal, by number, without their calls. Empty if the range is finished. */
   readonly states: ReadonlyMap<number, RowState>;
 }
 
@@ -103,13 +103,13 @@ export class BatchReader {
     // A worker deletes the journal when it has finished the range.
     const meanwhile = await this.finished(range);
     if (meanwhile !== undefined) return meanwhile;
-    const states = new Map([...journal].map(([row, entries]) => [row, new RowState(entries)]));
+    const states = new Map([...journal].map(([row, entries]) => [row, stateWithoutCalls(entries)]));
     const rows = (await this.ranges())[range] as RowRange;
     const { results, entries } = await readHistory(stored.earlier());
     const isInherited = (row: number): boolean => !states.has(row) && !isRemoved(rows, row);
     for (const [row, before] of entries) {
       if (results.has(row) || !isInherited(row)) continue;
-      const halfDone = new RowState(before);
+      const halfDone = stateWithoutCalls(before);
       halfDone.apply({ facts: { counted: halfDone.usage } });
       states.set(row, halfDone);
     }
@@ -210,6 +210,11 @@ export class BatchReader {
       }
     });
   }
+}
+
+/** An overview holds the rows of all unfinished ranges at once. Their prompts and answers may not fit in memory. */
+function stateWithoutCalls(entries: readonly RowEntry[]): RowState {
+  return new RowState(entries.map(({ calls: _calls, ...entry }) => entry));
 }
 
 export function halfDoneRow(
