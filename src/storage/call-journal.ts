@@ -89,6 +89,18 @@ export function flatCallsFolder(action: string, agent: string): string {
   return `calls/${createHash('sha256').update(`${action}\n${agent}`).digest('hex')}`;
 }
 
+const ENTRY_NAME = /begun-\d+$/;
+
+/** Returns true if the record `name` is an entry, which begins a call. */
+export function isEntryName(name: string): boolean {
+  return ENTRY_NAME.test(name);
+}
+
+/** Returns the name of the result of the call that the record `name` begins. Undefined if it is not an entry. */
+export function resultNameOf(name: string, json: string): string | undefined {
+  return isEntryName(name) ? name.replace(ENTRY_NAME, (JSON.parse(json) as CallEntry).call) : undefined;
+}
+
 export class CallJournal {
   private readonly entries: CallEntry[] = [];
   private readonly triesBy = new Map<string, number>();

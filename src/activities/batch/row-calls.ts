@@ -6,11 +6,13 @@
  *    decides. Rows that an earlier version has begun lack it.
  * 3. The records move to the store before the row continues as a task, and when they get too large. They never
  *    move back.
+ * 4. A late result, which the journal can no longer take, is saved in the store under a separate name. It becomes a
+ *    record only if a later attempt finds none in the journal, so it never replaces a result that was used.
  */
 import { Buffer, isUtf8 } from 'node:buffer';
 import type { RowChange, RowState } from '../../core/batch/row-state';
 import { CadreError } from '../../core/failures';
-import type { CallStore } from '../../storage/call-journal';
+import { type CallStore, isEntryName, resultNameOf } from '../../storage/call-journal';
 import { usesEarlierLayout } from '../../storage/owner-folder';
 import type { AttemptCallStore } from '../calls/call-stores';
 import type { RowJournal } from './row-journal';
@@ -42,20 +44,24 @@ export class RowCalls implements AttemptCallStore {
   async recall(name: string): Promise<Uint8Array | undefined> {
     if (!this.usesJournal) return this.afterMove(() => this.store.recall(name));
     const text = this.log.calls[name];
-    if (text === undefined) return undefined;
-    await this.log.durable();
-    return Buffer.from(text);
+    if (text !== undefined) {
+      await this.log.durable();
+      return Buffer.from(text);
+    }
+    // Only retries ask for a missing result, so other rows never read the store.
+    const late = isEntryName(name) ? undefined : await this.store.recall(lateName(name));
+    return late && this.write(name, late);
   }
 
   async record(name: string, content: Uint8Array): Promise<Uint8Array> {
-    const { log } = this;
-    if (!this.usesJournal) return this.afterMove(() => this.store.record(name, content));
-    if (log.calls[name] !== undefined) return (await this.recall(name)) as Uint8Array;
-    this.throwIfRangeIsOver();
-    if (!this.fits(content)) return this.moveToStore().then(() => this.store.record(name, content));
-    log.record({ calls: { [name]: Buffer.from(content).toString('utf8') } });
-    await log.durable();
-    return content;
+    const isJournaled = this.log.facts.journalsCalls === true;
+    try {
+      return await this.write(name, content);
+    } catch (error) {
+      if (isJournaled && !isEntryName(name))
+        await this.store.record(lateName(name), content).catch(() => undefined);
+      throw error;
+    }
   }
 
   /** Copies the records to the store, which then gets all later ones. Can be repeated after a failure. */
@@ -67,6 +73,17 @@ export class RowCalls implements AttemptCallStore {
       });
     }
     await this.moving;
+  }
+
+  private async write(name: string, content: Uint8Array): Promise<Uint8Array> {
+    const { log } = this;
+    if (!this.usesJournal) return this.afterMove(() => this.store.record(name, content));
+    if (log.calls[name] !== undefined) return (await this.recall(name)) as Uint8Array;
+    this.throwIfRangeIsOver();
+    if (!this.fits(content)) return this.moveToStore().then(() => this.store.record(name, content));
+    log.record({ calls: { [name]: Buffer.from(content).toString('utf8') } });
+    await log.durable();
+    return content;
   }
 
   private get usesJournal(): boolean {
@@ -95,9 +112,24 @@ export class RowCalls implements AttemptCallStore {
     const { log, store } = this;
     // A replaced worker must not publish records that its successor does not know.
     await log.durable();
-    await Promise.all(Object.entries(log.calls).map(([name, text]) => store.record(name, Buffer.from(text))));
+    const records = Object.entries(log.calls);
+    await Promise.all(records.map(([name, text]) => store.record(name, Buffer.from(text))));
     this.throwIfRangeIsOver();
     log.record({ facts: { journalsCalls: null } });
     await log.durable();
+    const stored = new Set(records.map(([name]) => name));
+    const missing = records
+      .flatMap(([name, text]) => resultNameOf(name, text) ?? [])
+      .filter((one) => !stored.has(one));
+    await Promise.allSettled(missing.map((name) => this.copyLateResult(name)));
   }
+
+  private async copyLateResult(name: string): Promise<void> {
+    const late = await this.store.recall(lateName(name));
+    if (late !== undefined) await this.store.record(name, late);
+  }
+}
+
+function lateName(name: string): string {
+  return `${name}.late`;
 }

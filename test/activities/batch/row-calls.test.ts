@@ -1,13 +1,16 @@
 import { type Context, asyncLocalStorage } from '@temporalio/activity';
+import type { Client } from '@temporalio/client';
 import { noopMetricMeter } from '@temporalio/common';
 import { z } from 'zod';
 import type { AgentContext } from '../../../src/activities/agent-context';
 import { rangeActivity } from '../../../src/activities/batch/range-activity';
 import { JOURNALED_MAXIMUM_BYTES } from '../../../src/activities/batch/row-calls';
 import { type AnyAgent, defineAgent } from '../../../src/activities/define-agent';
+import { withJudgeTask } from '../../../src/activities/evaluation/with-judge-task';
 import { FunctionCache } from '../../../src/activities/run/function-cache';
 import { defineTask } from '../../../src/activities/tasks/define-task';
 import { step } from '../../../src/activities/tasks/step';
+import { BatchReader } from '../../../src/client/batch/batch-reader';
 import { callStoreOfRow, readStepCalls } from '../../../src/client/task/step-calls';
 import type { Replicas } from '../../../src/core/agent/replicas';
 import { type BatchInput, type RangeOutcome, batchRoot } from '../../../src/core/batch';
@@ -35,16 +38,22 @@ let store: ArtifactStore;
 let paid: string[];
 /** Ends the heartbeats of killed workers. */
 let timers: jest.SpyInstance;
+/** Ends the time limits of their attempts, which would keep Jest running for minutes. */
+let timeouts: jest.SpyInstance;
 
 beforeEach(() => {
   store = new FileArtifactStore(folder.path);
   paid = [];
   timers = jest.spyOn(globalThis, 'setInterval');
+  timeouts = jest.spyOn(globalThis, 'setTimeout');
 });
 
 afterEach(() => {
   for (const { value } of timers.mock.results) clearInterval(value as NodeJS.Timeout);
   timers.mockRestore();
+  for (const [index, [, ms]] of timeouts.mock.calls.entries())
+    if (ms >= 60_000) clearTimeout(timeouts.mock.results[index]?.value as NodeJS.Timeout);
+  timeouts.mockRestore();
   delete process.env['CADRE_FLAT_CALLS'];
 });
 
@@ -118,7 +127,7 @@ function runRange(
   });
   const activity = rangeActivity({
     cadre: 'rows',
-    tasks: new Map([['ask', task]]),
+    tasks: withJudgeTask(new Map([['ask', task]])),
     agents: new Map([[agent.name, agent]]),
     functions: new FunctionCache(0),
     artifacts,
@@ -231,6 +240,31 @@ test.each([
   }
 });
 
+test('a server that requires streams does not affect the same model at another address', async () => {
+  const agent = modelAgent({
+    name: 'asks',
+    description: 'Asks.',
+    model: 'compatible/moves',
+    instructions: 'Classify.',
+  });
+  const servers = await Promise.all(
+    [true, false].map((streams) =>
+      ScriptedModel.start(({ stream }) =>
+        stream === streams ? 'billing' : { kind: 'error', status: 400, message: 'Wrong value of stream' },
+      ),
+    ),
+  );
+  try {
+    for (const [index, { url }] of servers.entries()) {
+      process.env['CADRE_MODEL_URL'] = url;
+      expect(await runRange(await upload(index + 1), agent)).toMatchObject({ completed: index + 1 });
+    }
+  } finally {
+    delete process.env['CADRE_MODEL_URL'];
+    await Promise.all(servers.map((server) => server.close()));
+  }
+});
+
 test('a result is not used before its write has ended, and the next worker does not pay for it again', async () => {
   const used: string[] = [];
   const agent = agentOf(async (context) => {
@@ -315,22 +349,132 @@ test('large records move the calls of their row to the store, where a retry find
   expect(await shownResults({ ...batch, retries: 1 })).toEqual(['answer to a', large, 'answer to c']);
 });
 
-test('a call that ends after its range does not start another journal', async () => {
+/** Runs a range whose row fails while its call `a` is under way. Returns a function that ends the call. */
+async function failDuringCall(batch: BatchInput): Promise<(result: string) => Promise<void>> {
   let answer: (result: string) => void = ignore;
   let late: Promise<string> = never();
-  const agent = agentOf(async (context) => {
-    await new Promise<void>((sent) => {
-      late = pay(context, 'a', () => {
-        sent();
-        return new Promise((resolve) => (answer = resolve));
+  const agent = agentOf(
+    async (context) => {
+      await new Promise<void>((sent) => {
+        late = pay(context, 'a', () => {
+          sent();
+          return new Promise((resolve) => (answer = resolve));
+        });
       });
-    });
-    return 'done';
+      throw new CadreError('AgentOutputInvalid', 'The agent fails during its call');
+    },
+    { policy: { retry: { maximumAttempts: 1 } } },
+  );
+  expect(await runRange(batch, agent)).toMatchObject({ failed: 1 });
+  return async (result) => {
+    answer(result);
+    await expect(late).rejects.toMatchObject({ type: 'ArtifactsUnavailable' });
+  };
+}
+
+test.each([
+  ['small', 'late'],
+  ['large', 'x'.repeat(JOURNALED_MAXIMUM_BYTES)],
+])('a %s result that arrives after its range starts no journal, and a retry uses it', async (_, result) => {
+  const batch = await upload();
+  await (await failDuringCall(batch))(result);
+  expect(filesIn(folder.path).filter((name) => name.includes('journal'))).toEqual([]);
+  const retry = { ...batch, retries: 1 };
+  expect(
+    await runRange(
+      retry,
+      agentOf((context) => pay(context, 'a')),
+    ),
+  ).toMatchObject({ completed: 1 });
+  expect([paid, await shownResults(retry)]).toEqual([['a'], [result]]);
+});
+
+test('a late result moves to the store with the other calls of its row', async () => {
+  const batch = await upload();
+  await (await failDuringCall(batch))('late');
+  const agent = agentOf(async (context) => {
+    await pay(context, 'b', () => 'x'.repeat(JOURNALED_MAXIMUM_BYTES));
+    return pay(context, 'a');
   });
-  await runRange(await upload(), agent);
-  answer('late');
-  await expect(late).rejects.toMatchObject({ type: 'ArtifactsUnavailable' });
-  expect(filesIn(folder.path)).toHaveLength(4);
+  expect(await runRange({ ...batch, retries: 1 }, agent)).toMatchObject({ completed: 1 });
+  expect(paid).toEqual(['a', 'b']);
+});
+
+test('a late result never replaces a result that a retry has used', async () => {
+  const batch = await upload();
+  const answer = await failDuringCall(batch);
+  await runRange(
+    { ...batch, retries: 1 },
+    failing((context) => pay(context, 'a')),
+  );
+  await answer('late');
+  let used = '';
+  const agent = agentOf(async (context) => {
+    await pay(context, 'b', () => 'x'.repeat(JOURNALED_MAXIMUM_BYTES));
+    return (used = await pay(context, 'a'));
+  });
+  await runRange({ ...batch, retries: 2 }, agent);
+  expect([paid, used]).toEqual([['a', 'a', 'b'], 'answer to a']);
+});
+
+test('a worker that has lost its journal saves the result of its call for the next worker', async () => {
+  const batch = await upload();
+  const replaced = agentOf((context) =>
+    pay(context, 'a', async () => {
+      const { journal } = new StoredRange(store, batchRoot('batch', batch), 0);
+      await journal.claim();
+      await journal.append(JSON.stringify({ version: 2, row: 1, at: 0, events: [] }));
+      await journal.close();
+      return 'first';
+    }),
+  );
+  await expect(runRange(batch, replaced)).rejects.toThrow('taken over');
+  expect(
+    await runRange(
+      batch,
+      agentOf((context) => pay(context, 'a')),
+    ),
+  ).toMatchObject({ completed: 1 });
+  expect([paid, await shownResults(batch)]).toEqual([['a'], ['first']]);
+});
+
+test('a worker that dies while it moves the calls of a row loses no recorded call', async () => {
+  const batch = await upload();
+  const agent = agentOf(async (context) => {
+    await pay(context, 'a');
+    return pay(context, 'b', () => 'x'.repeat(JOURNALED_MAXIMUM_BYTES));
+  });
+  await new Promise<void>((killed, failed) => {
+    const artifacts = asBucket(async (name, content) => {
+      if (!name.includes('calls/')) return store.record(name, content);
+      if (!name.endsWith('begun-000002')) return never();
+      await store.record(name, content);
+      killed();
+      return never();
+    });
+    runRange(batch, agent, { artifacts }).then(failed, failed);
+  });
+  expect(await runRange(batch, agent, { artifacts: asBucket() })).toMatchObject({ completed: 1 });
+  expect(paid).toEqual(['a', 'b', 'b']);
+  expect(await shownResults(batch, asBucket())).toEqual(['answer to a', undefined, expect.any(String)]);
+});
+
+test('the overview of an unfinished batch keeps no calls in memory', async () => {
+  const batch = await upload();
+  await killAfterWrite(
+    batch,
+    agentOf((context) => pay(context, 'a')),
+    'answer to a',
+  );
+  const reader = new BatchReader({} as Client, asBucket(), batchRoot('batch', batch), batch);
+  const [range] = await reader.overview();
+  expect(range?.states.get(1)?.calls).toEqual({});
+  expect(JSON.stringify((await reader.row(1))?.run.calls)).toContain('answer to a');
+});
+
+test('the error for an unknown task lists only the tasks of the configuration', async () => {
+  const batch = await upload(1, { task: 'typo' });
+  await expect(runRange(batch, agentOf(never))).rejects.toThrow('`run` or `plan` (ask), got "typo"');
 });
 
 test('the records in a journal are encrypted', async () => {
