@@ -1,6 +1,6 @@
 import { TIMER_MAXIMUM } from '../../activities/local-run/work';
 import { resultOutput } from '../../core/engine/ending';
-import { inputInvalid } from '../../core/failures';
+import { CadreError, inputInvalid } from '../../core/failures';
 import type { InputOfTask, TypedTask } from '../../core/typed-task';
 import { load } from '../../storage/stored-values';
 import { warnOfUnknown } from '../../storage/warn-of-options';
@@ -12,7 +12,15 @@ import { ModelAnswers } from './model-answers';
 import { type Schedule, Schedules, parseSchedule, scheduleName } from './schedule';
 import { ScheduleRun } from './schedule-run';
 import { tellStory } from './tell-story';
-import { FIX_ENDLESS, FIX_FIRST_RUN, FIX_RESET, explainWait, usualFix } from './usual-fix';
+import {
+  FIX_ENDLESS,
+  FIX_FIRST_RUN,
+  FIX_PATH,
+  FIX_RESET,
+  explainWait,
+  recoveryFix,
+  usualFix,
+} from './usual-fix';
 
 /** The end of one schedule, for `check`. `error`: the error with which `task.result()` would reject. */
 export type CrashTestEnd<Result = unknown> = { readonly schedule: string } & (
@@ -107,6 +115,8 @@ class CrashTest<Result> {
       if (failure === undefined) schedules.extend(schedule, run.points);
       else throw (failure.cause !== undefined && (await this.resetFailure(schedule))) || failure;
     }
+    if (this.unreached.length > 0 && this.passed + this.waiting.length === 1)
+      throw new CadreError('InputInvalid', `The crash test of "${this.name}" reached no fault. ${FIX_PATH}`);
     return this.report();
   }
 
@@ -179,6 +189,9 @@ class CrashTest<Result> {
     } catch (error) {
       return failure(ENDINGS[end.outcome], usualFix(run), error);
     }
+    // `check` usually accepts a task that has failed and was undone.
+    if (end.outcome === 'failed' && expectedOutcome === 'completed' && run.mustRecover)
+      return failure(ENDINGS.failed, recoveryFix(run), end.error);
     if (run.hasAllFaults) this.passed += 1;
     return undefined;
   }
@@ -189,6 +202,10 @@ class CrashTest<Result> {
     if (first !== undefined) {
       const count = `${waiting.length} of ${passed + waiting.length} schedules of "${this.name}"`;
       const message = `${count} end with a wait and were not checked. For example, ${first.description}. ${first.advice}`;
+      process.emitWarning(message, { code: 'CADRE_CRASH_TEST' });
+    }
+    if (unreached.length > 0) {
+      const message = `The crash test of "${this.name}" did not reach the faults of ${unreached.length} schedules, such as '${unreached[0]}'. ${FIX_PATH}`;
       process.emitWarning(message, { code: 'CADRE_CRASH_TEST' });
     }
     return { passed, waiting, unreached, modelRequests: this.answers.requests };

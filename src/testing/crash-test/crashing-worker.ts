@@ -40,6 +40,8 @@ export interface Surroundings extends AgentStores {
   onPoint(name: string, place: Place): void;
   /** Called when an agent starts. */
   onStart(place: Place, attempt: number): void;
+  /** Called when an agent or its compensation throws. */
+  onError(place: Place, error: unknown): void;
   /** Called when the attempt of an agent has ended on a live worker. */
   onEnd(place: Place): void;
 }
@@ -161,7 +163,12 @@ export class CrashingWorker {
       const { place } = this.code;
       return this.points.write(place?.undoes === undefined ? 'act' : 'undo', () => {
         if (place !== undefined) this.around.onStart(place, context.attempt);
-        return this.points.request(async () => run(this.context(context, agent.name)));
+        return this.points
+          .request(async () => run(this.context(context, agent.name)))
+          .catch((error: unknown) => {
+            if (place !== undefined && !this.points.isDead) this.around.onError(place, error);
+            throw error;
+          });
       });
     };
     const act: AnyAgent['act'] = (input, context) => started(context, (own) => agent.act(input, own));

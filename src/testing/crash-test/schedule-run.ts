@@ -1,7 +1,9 @@
 /** Runs one schedule: starts a worker, applies the faults, and replaces each worker that crashes. */
 import { ApplicationFailure } from '@temporalio/common';
 import type { LocalOutcome } from '../../activities/local-run/local-run';
-import { CadreError } from '../../core/failures';
+import { failureInfo } from '../../core/failure-info';
+import { CadreError, type FailureInfo } from '../../core/failures';
+import type { TaskEvent } from '../../core/task/event';
 import { MemoryLedger } from '../../storage/memory-ledger';
 import { MemoryArtifacts } from '../faults/memory-artifacts';
 import type { LocalTask } from '../local-task/local-task';
@@ -20,6 +22,8 @@ export type Happening =
 
 /** Retries have no pauses, so unlimited attempts would block the process. */
 const ATTEMPTS_MAXIMUM = 100;
+/** A crash uses up an attempt and the reservation of a call, so a correct team can fail with these types. */
+const LIMITS: readonly string[] = ['WorkerLost', 'BudgetReached', 'TimeLimitReached'];
 
 export class ScheduleRun implements Surroundings {
   readonly log: MemoryRecord;
@@ -29,6 +33,9 @@ export class ScheduleRun implements Surroundings {
   readonly story: Happening[] = [];
   /** The points after the last fault. */
   readonly points: Point[] = [];
+  /** The first error of each compensation, by step. */
+  readonly undoErrors = new Map<string, FailureInfo>();
+  private hasReachedLimit = false;
   private readonly giveUp = new AbortController();
   readonly signal: AbortSignal = this.giveUp.signal;
   private readonly counts = new Map<string, number>();
@@ -46,13 +53,19 @@ export class ScheduleRun implements Surroundings {
     readonly answers: ModelAnswers,
     inputs: MemoryArtifacts,
   ) {
-    this.log = task.newRecord();
+    this.log = task.newRecord((event) => this.onEvent(event));
     for (const [name, content] of inputs.contents) this.artifacts.contents.set(name, content);
   }
 
   /** False if the task took a path without the point of a fault. */
   get hasAllFaults(): boolean {
     return this.applied === this.schedule.length;
+  }
+
+  /** True if the only fault was a crash, and the task has reached none of its limits. */
+  get mustRecover(): boolean {
+    const isCrash = this.schedule[0]?.kind === 'crash' && this.schedule.length === 1;
+    return isCrash && this.hasAllFaults && !this.hasReachedLimit;
   }
 
   /** Resolves to undefined if the task does not end. The reason of {@link signal} then says why. */
@@ -102,6 +115,15 @@ export class ScheduleRun implements Surroundings {
 
   onEnd(place: Place): void {
     this.open.delete(keyOf(place));
+  }
+
+  onError({ step, undoes }: Place, error: unknown): void {
+    if (undoes !== undefined && !this.undoErrors.has(step)) this.undoErrors.set(step, failureInfo(error));
+  }
+
+  private onEvent(event: TaskEvent): void {
+    const type = 'failure' in event ? event.failure?.type : undefined;
+    if (event.type === 'timeLimitReached' || LIMITS.includes(type ?? '')) this.hasReachedLimit = true;
   }
 }
 

@@ -1,6 +1,6 @@
 /** Chooses the advice for a schedule that failed, or that waits for a person. */
 import type { FailureInfo } from '../../core/failures';
-import { type TaskState, stepState } from '../../core/task/state';
+import { stepState } from '../../core/task/state';
 import type { Place } from './schedule';
 import type { Happening, ScheduleRun } from './schedule-run';
 import { actorOf } from './tell-story';
@@ -19,31 +19,41 @@ export const FIX_RESET =
   'The run without faults passed the first time only. Make `reset` clear everything that the agents change.';
 export const FIX_ENDLESS =
   'Limit the attempts, end the work when `signal` aborts, and release locks in `reset`. For a slow task, raise `timeLimit`.';
+export const FIX_PATH =
+  'Each run must have the same steps. Use no clock or random number in the id of a step, and make `reset` clear everything that the agents change.';
 const FIX_CLOCK =
   '`run` and agents that call others must repeat their calls after a restart. In `run`, use `now()` and `random()` from its context instead of `Date` and `Math.random()`, or get the value from an agent.';
+const FIX_REPLAY = '`run` starts again from its first line after a crash. Move its effects into agents.';
 const ADD_RECONCILE =
   'Add `reconcile` to this call of `once`, so that the next attempt can find out whether the effect happened.';
 
 /** Explains why a blocked task waits. `error`: the error with which `callTask` would reject. */
-export function explainWait({ log: { state }, story }: ScheduleRun, error: Error): Wait {
-  const waits = parkedWork(state).map(({ place, failure }) => waitAfter(place, failure, story));
+export function explainWait(run: ScheduleRun, error: Error): Wait {
+  const waits = parkedWork(run).map(({ place, failure }) => waitAfter(place, failure, run));
   const advice = error.message;
   const unanswered = { ending: 'the task waits for an answer', advice, isMistake: false, isAvoidable: true };
   return waits.find(({ isMistake }) => isMistake) ?? waits[0] ?? unanswered;
 }
 
-function parkedWork(state: TaskState): { readonly place: Place; readonly failure: FailureInfo }[] {
+function parkedWork({
+  log: { state },
+  undoErrors,
+}: ScheduleRun): { readonly place: Place; readonly failure: FailureInfo }[] {
   const steps = (state.plan?.steps ?? []).flatMap(({ id }) => {
     const now = stepState(state, id);
     return now.kind === 'parked' ? [{ place: { step: id }, failure: now.failure }] : [];
   });
-  const compensations = (state.compensations ?? []).flatMap((one) =>
-    one.kind === 'failed' ? [{ place: { step: one.step, undoes: '' }, failure: one.failure }] : [],
-  );
+  const compensations = (state.compensations ?? []).flatMap((one) => {
+    if (one.kind !== 'failed') return [];
+    // An effect that throws inside `once` makes the next attempt fail with OutcomeUnknown.
+    const cause = one.failure.type === 'OutcomeUnknown' ? undoErrors.get(one.step) : undefined;
+    return [{ place: { step: one.step, undoes: '' }, failure: cause ?? one.failure }];
+  });
   return [...steps, ...compensations];
 }
 
-function waitAfter(place: Place, { type, message }: FailureInfo, story: readonly Happening[]): Wait {
+function waitAfter(place: Place, { type, message }: FailureInfo, run: ScheduleRun): Wait {
+  const { story } = run;
   const actor = actorOf(place);
   if (type === 'CodeChanged')
     return {
@@ -56,6 +66,13 @@ function waitAfter(place: Place, { type, message }: FailureInfo, story: readonly
     const ending = `${actor} waits for a person, because the outcome of its effect is unknown`;
     return { ending, advice: ADD_RECONCILE, isMistake: false, isAvoidable: true };
   }
+  if (place.undoes === undefined && run.mustRecover)
+    return {
+      ending: `${actor} failed: ${message}`,
+      advice: recoveryFix(run),
+      isMistake: true,
+      isAvoidable: true,
+    };
   if (place.undoes === undefined || type === 'WorkerLost') {
     const advice = 'A step that cannot be undone waits for a person after its last attempt.';
     return { ending: `${actor} waits for a person`, advice, isMistake: false, isAvoidable: false };
@@ -71,7 +88,14 @@ export function usualFix({ story }: ScheduleRun): string {
   const fault = story[position];
   if (fault === undefined || !('point' in fault)) return FIX_FIRST_RUN;
   const { point } = fault;
+  if (story.length === 1 && fault.kind === 'crash') return FIX_REPLAY;
   return repeatFix(story.slice(position), point) ?? undoFix(story, point.step);
+}
+
+/** Returns the usual fix if a crash alone has made a step fail. */
+export function recoveryFix({ story }: ScheduleRun): string {
+  const [crash] = story;
+  return repeatFix(story, crash && 'point' in crash ? crash.point : undefined) ?? FIX_CLOCK;
 }
 
 function repeatFix(

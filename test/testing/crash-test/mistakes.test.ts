@@ -109,6 +109,15 @@ test.each([
   expect(Date).toBe(realDate);
 });
 
+test('an effect in `run` is not blamed on a step', async () => {
+  const config = trip('run', bank, { clock: () => bank.charge('in run') });
+  const check: CrashTestOptions['check'] = () => bank.charges.length === 2;
+  await expect(crashTest('trip', 'Oslo', { config, ...bank.expects(2), check })).rejects.toMatchObject({
+    schedule: 'crash@pay/act:before',
+    fix: expect.stringContaining('Move its effects into agents'),
+  });
+});
+
 test('a missing `reset` is not blamed on the team', async () => {
   const own = new Bank();
   const { check } = own.expects(1);

@@ -41,12 +41,22 @@ test('code of a crashed attempt ends before the next worker starts, and its `fin
     log.push(name);
     return name;
   };
-  const slow = defineAgent({ ...common, name: 'slow', act: (_text, { attempt }) => work(`slow ${attempt}`) });
+  let onSlow = (): void => undefined;
+  const slowStarted = new Promise<void>((resolve) => (onSlow = resolve));
+  const slow = defineAgent({
+    ...common,
+    name: 'slow',
+    act(_text, { attempt }) {
+      onSlow();
+      return work(`slow ${attempt}`);
+    },
+  });
   const fast = defineAgent({
     ...common,
     name: 'fast',
     async act(text, { once, attempt }) {
       log.push(`start ${attempt}`);
+      await slowStarted;
       try {
         await Promise.all([work(`side ${attempt}`), once('effect', () => text)]);
         return text;
@@ -57,7 +67,12 @@ test('code of a crashed attempt ends before the next worker starts, and its `fin
   });
   const options = { only: 'crash@fast/ledger.settle:after', check: () => true };
   await testRun(({ call }) => Promise.all([call(slow, ''), call(fast, '')]), [slow, fast], options);
-  expect(log.slice(0, log.indexOf('start 2')).sort()).toEqual(['side 1', 'slow 1', 'start 1']);
+  // The second attempts of the two agents have no order.
+  const first = log.slice(
+    0,
+    log.findIndex((entry) => entry.endsWith('2')),
+  );
+  expect(first.sort()).toEqual(['side 1', 'slow 1', 'start 1']);
   expect(log).not.toContain('finally 1');
   log.length = 0;
   await testRun(({ call }) => call(fast, ''), [fast], options);
