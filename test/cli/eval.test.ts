@@ -65,6 +65,17 @@ test('a score below --min fails, and --compare shows the effect of a changed mod
   expect((await cli.run(['show', id])).stdout).toMatch(/score +0\.666/);
 }, 120_000);
 
+test('results of another CADRE_MODEL are not scored again', async () => {
+  // A team with several agents gets a planner, whose settings have the model.
+  cli.folder.write('one.config.ts', CONFIG.replace('[rules, model, grader]', '[rules]'));
+  const line = 'cases.csv --task classify --field team --id by-model --config one.config.ts --cadre one';
+  expect(await run(line, { CADRE_MODEL: 'openai/gpt-5-mini' })).toMatchObject({ code: 0 });
+  expect(await run(line, { CADRE_MODEL: 'openai/gpt-5' })).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining('has run with other agents'),
+  });
+});
+
 test.each([
   ['--min 90', 'from 0 to 1'],
   ['--judge nobody', 'an agent of the configuration'],

@@ -122,6 +122,18 @@ test('a wrong `compare` or a row without `expected` costs nothing', async () => 
   expect(paid).toEqual([]);
 });
 
+test('a misnamed column of answers causes a warning, because the task gets it', async () => {
+  const warnings: string[] = [];
+  for (const row of [{ expected_answer: 'S' }, { expected: 'S', 'expected date': 'today' }]) {
+    await runEvaluation(cadre.client, optionsOf('', { rows: [{ text: 's', ...row }], scorer: () => true }), {
+      team: undefined,
+      starts: (start) => void warnings.push(...start.warnings),
+      ignored() {},
+    });
+  }
+  expect(warnings).toEqual([expect.stringContaining('The task gets the column "expected_answer"')]);
+});
+
 test('a judge counts as cost, and its failure is no pass', async () => {
   const rows = [...rowsOf('fail i crash words'), { text: 'j', expected: { $output: 'data' } }];
   const result = await evaluate('', { rows, scorer: { judge: 'grader' }, min: 0 });

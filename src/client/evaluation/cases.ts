@@ -56,6 +56,15 @@ function caseOf(entries: readonly [string, unknown][], place: () => string): Cas
   return { columns, expected: isWhole ? values.get('') : Object.fromEntries(values) };
 }
 
+/** Returns a warning if the rows have no expected values, but a column such as `expected_answer`. */
+export function warningsOfColumns(cases: readonly Case[], columns: readonly string[]): string[] {
+  const similar = columns.find((column) => folded(column).startsWith('expected'));
+  if (similar === undefined || cases.some((one) => one.columns.size > 0)) return [];
+  return [
+    `The task gets the column "${oneLine(similar, 80)}", and the scorer gets no \`expected\`. If it has the right answers, name it "expected".`,
+  ];
+}
+
 /** Returns a hash of an input. It ignores the order and spelling of columns, and whether a number is a text. */
 export function keyOf(input: unknown): string {
   // pandas numbers the rows in a first column without a header.

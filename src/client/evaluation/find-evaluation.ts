@@ -53,7 +53,7 @@ function checkSame(
   const difference = [
     workKey(input) !== workKey(options) && 'another task, context or tenant',
     (input.updated !== undefined || givenRanges(input) !== givenRanges(given.rows)) && 'other rows',
-    hasOtherTeam(known, team) === true && 'other agents, tasks or source files',
+    hasOtherTeam(known, team) === true && 'other agents, models, tasks or source files',
   ].find(Boolean);
   if (difference) throw new CadreError('TaskExists', `The evaluation "${id}" has run with ${difference}`);
 }
