@@ -19,26 +19,22 @@ afterAll(async () => {
 
 const read = (...path: string[]): string => readFileSync(join(folder.path, ...path), 'utf8');
 
-test.each([[[]], [['--model']]])(
-  'cadre init %j writes a project whose tests pass at once',
-  async (flags) => {
-    const name = `team${flags.join('')}`;
-    const ended = await cli.run(['init', name, ...flags]);
-    expect(ended.stdout).toContain(`cd ${name}\n`);
-    // Cadre is found in the parent folder, which has no types of Node.
-    expect(ended.stdout).toContain('npm install --save-dev typescript @types/node');
-    expect(existsSync(join(folder.path, name, 'package.json'))).toBe(false);
-    const { CADRE_MODEL: _model, NODE_OPTIONS: _options, ...env } = process.env;
-    const tested = spawnSync(process.execPath, ['--test'], {
-      cwd: join(folder.path, name),
-      env,
-      encoding: 'utf8',
-    });
-    expect(`${tested.stdout}${tested.stderr}`).toContain('# pass 2\n# fail 0');
-    expect(tested.status).toBe(0);
-  },
-  30_000,
-);
+test.each([[[]], [['--model']]])('cadre init %j writes a project whose tests pass at once', async (flags) => {
+  const name = `team${flags.join('')}`;
+  const ended = await cli.run(['init', name, ...flags]);
+  expect(ended.stdout).toContain(`cd ${name}\n`);
+  // Cadre is found in the parent folder, which has no types of Node.
+  expect(ended.stdout).toContain('npm install --save-dev typescript @types/node');
+  expect(existsSync(join(folder.path, name, 'package.json'))).toBe(false);
+  const { CADRE_MODEL: _model, NODE_OPTIONS: _options, ...env } = process.env;
+  const tested = spawnSync(process.execPath, ['--test'], {
+    cwd: join(folder.path, name),
+    env,
+    encoding: 'utf8',
+  });
+  expect(`${tested.stdout}${tested.stderr}`).toContain('# pass 2\n# fail 0');
+  expect(tested.status).toBe(0);
+});
 
 test('cadre init overwrites no file, and names the files that it kept', async () => {
   folder.write('own/agents.ts', 'mine');
