@@ -138,8 +138,18 @@ describe('in a browser', () => {
       const page = await open(server.link(batch.id));
       await row(page, /^2 completed .* Zoë\[U\+202E\] <b> is answered/).waitFor();
       expect(await page.locator('tbody tr').count()).toBe(50);
-      await checkAccessible(page);
+      // The table must stay readable while it waits for the next rows.
+      const rows = api.rows;
+      const held = jest.spyOn(api, 'rows').mockImplementation(async (...request) => {
+        await gates.pass('next rows');
+        return rows(...request);
+      });
       await press(page, 'Next');
+      await page.locator('[aria-busy="true"] > .results').waitFor();
+      await checkAccessible(page).finally(() => {
+        held.mockRestore();
+        gates.open('next rows');
+      });
       await row(page, /^55 completed/).waitFor();
       await press(page, 'Previous');
       await row(page, /^1 completed/).waitFor();
@@ -215,6 +225,7 @@ describe('in a browser', () => {
       .click();
     await row(page, /^3 completed .* not scored yet/).waitFor();
     await page.getByText('These scores are from before a retry').waitFor();
+    await page.getByRole('button', { name: 'Score below 1 (1)', exact: true }).waitFor();
     expect(ran).toEqual(['third']);
     expect(await cadre.client.openBatch(batch.id)).toMatchObject({ budget: { steps: 50 }, tenant: 'acme' });
   });
@@ -229,7 +240,7 @@ describe('in a browser', () => {
     await thread.send('one more');
     await until(async () => ran.includes('slow question'));
     const page = await open(server.link());
-    await page.getByRole('link', { name: 'Threads' }).click();
+    await page.getByRole('link', { name: 'Threads', exact: true }).click();
     await page.locator('.task-row', { hasText: id }).click();
     const chat = page.getByRole('list', { name: 'Messages' });
     await chat.getByText('a refund was declined').waitFor();
@@ -283,7 +294,7 @@ describe('in a browser', () => {
         const { y = 0, height = 0 } = (await page.locator(part).boundingBox()) ?? {};
         expect(Math.abs((bar?.y ?? 0) - y - height)).toBeLessThan(30);
       }
-      await page.getByRole('link', { name: 'Tasks' }).first().click();
+      await page.getByRole('navigation').getByRole('link', { name: 'Tasks', exact: true }).click();
       await page
         .locator('.task-row', { hasText: task.id })
         .getByText('text a lamp, a chair', { exact: true })
@@ -294,8 +305,14 @@ describe('in a browser', () => {
   browserTest('the team view lists agents that never ran, and links each task to its form', async () => {
     const page = await open(server.link());
     await page.getByRole('link', { name: 'Team', exact: true }).click();
-    await page.getByRole('region', { name: 'Agents' }).getByText('idler', { exact: true }).first().waitFor();
-    await page.getByRole('region', { name: 'Tasks' }).getByRole('link', { name: 'tickets' }).click();
+    await page
+      .getByRole('region', { name: 'Agents', exact: true })
+      .locator('strong', { hasText: 'idler' })
+      .waitFor();
+    await page
+      .getByRole('region', { name: 'Tasks', exact: true })
+      .getByRole('link', { name: 'tickets', exact: true })
+      .click();
     await page.getByLabel('note').waitFor();
     expect(await page.getByRole('combobox').inputValue()).toBe('tickets');
   });

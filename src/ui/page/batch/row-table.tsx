@@ -5,7 +5,7 @@ import type { BatchStatus } from '../../../client/batch';
 import { rowTaskId } from '../../../core/batch';
 import { FIELDS_MAXIMUM, type Field } from '../../../format/field';
 import { dollars } from '../../../format/usage';
-import type { RowsRequest, TableRow } from '../../api';
+import type { EvaluationSummary, RowsRequest, TableRow } from '../../api';
 import { call } from '../data/call';
 import { taskPath } from '../data/route';
 import { usePolled } from '../data/use-polled';
@@ -30,12 +30,14 @@ const STATES = {
 interface RowTableProps {
   readonly id: string;
   readonly batch: BatchStatus;
-  /** Number of rows with a score below 1. Undefined if the batch has no scores. */
-  readonly missed: number | undefined;
+  /** Undefined if the batch has no scores. */
+  readonly evaluation: EvaluationSummary | undefined;
 }
 
-export function RowTable({ id, batch, missed }: RowTableProps): JSX.Element {
+export function RowTable({ id, batch, evaluation }: RowTableProps): JSX.Element {
   const { rows, completed, failed, status } = batch;
+  // A failed row loses its score when a retry completes it.
+  const missed = evaluation && evaluation.missed - Math.max(0, evaluation.failed - failed);
   const [typed, setTyped] = useState('');
   const [typedRow, setTypedRow] = useState('');
   const [shown, setShown] = useState<Shown>('all');
@@ -50,7 +52,7 @@ export function RowTable({ id, batch, missed }: RowTableProps): JSX.Element {
   const isRunning = status === 'running';
   const { value: latest, error } = usePolled(
     (signal) => call('rows', { id, from, shown, search }, signal),
-    `${from} ${filter} ${isRunning ? '' : `${completed} ${failed} ${missed}`}`,
+    `${from} ${filter} ${isRunning ? '' : `${completed} ${failed} ${JSON.stringify(evaluation)}`}`,
     isRunning ? INTERVAL : undefined,
   );
   // The rows stay while the next ones are read.

@@ -37,7 +37,8 @@ export function Scores({ evaluation, failed }: ScoresProps): JSX.Element {
       {judge && <Link to={taskPath(judge.batch)}>Open the judge's batch</Link>}
       {failed !== evaluation.failed && (
         <p class="warning">
-          These scores are from before a retry. Run <code>cadre eval</code> again for new ones.
+          These scores are from before a retry. To score the new results, run <code>cadre eval</code> again
+          with <code>--id {evaluation.id}</code>.
         </p>
       )}
     </section>

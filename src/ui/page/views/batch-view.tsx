@@ -91,7 +91,7 @@ export function BatchView({ id, facts, onChange }: BatchViewProps): JSX.Element 
       </dl>
       <HalfDoneRows id={id} stopped={stopped} />
       {tasks > 0 && <RowTasks id={id} />}
-      <RowTable id={id} batch={batch} missed={evaluation?.missed} />
+      <RowTable id={id} batch={batch} evaluation={evaluation ?? undefined} />
     </main>
   );
 }
