@@ -150,7 +150,7 @@ test('a step that another agent takes over keeps the calls of both', () => {
     ' a (y) 10+50 3×',
     '  attempt 1 (x) 10+20 1× failed: sold out',
     '   model m 15+5 1×',
-    '  find another agent 30+10 1×',
+    '  look for another agent 30+10 1×',
     '  attempt 1 (y) 40+20 1×',
     '   model m 45+5 1×',
   ]);

@@ -104,6 +104,7 @@ beforeAll(async () => {
   const info = { version: '1.2.3', user: 'ada' };
   server = await servePage(
     new TeamApi(client, { info, tasks: [], checkGoal: async () => undefined, webUi: () => undefined }),
+    { port: 0 },
   );
   const task = await client.start('journey', { city: 'Oslo' }, { id: 'oslo' });
   await task.result().catch(() => undefined);
@@ -211,7 +212,8 @@ test('a row of a batch has a timeline, messages and the line of its error', asyn
     rows: [{ city: 'Bergen' }],
     id: 'rows',
   });
-  for await (const result of batch.results()) expect(result.kind).toBe('failed');
+  await client.temporal.workflow.getHandle(batch.id).result();
+  expect(await batch.status()).toMatchObject({ rows: 1, failed: 1 });
   const row = client.task('rows.row-1');
   expect(outline(await row.timeline())).toEqual([
     'task failed',
@@ -233,8 +235,9 @@ test('the timeline of a row that has become a task starts with its earlier steps
       () => false,
     ),
   );
+  await until(async () => outline(await row.timeline()).includes('  wait for the message "go" running'));
   await row.send('go');
-  await row.result().catch(() => undefined);
+  await client.temporal.workflow.getHandle('waits').result();
   expect(outline(await row.timeline())).toEqual(
     JOURNEY.map((line) => line.replace('sleep for 10 ms', 'wait for the message "go"')),
   );
@@ -252,7 +255,12 @@ describe('the page', () => {
     await page.getByRole('region', { name: 'Step cars' }).getByText(at('agent')).waitFor();
     await timeline.getByRole('button', { name: /^tool weather/ }).click();
     const panel = page.getByRole('region', { name: 'Step guide' });
-    await panel.getByText('try 2').click();
+    await panel.locator('details[open]').getByText(at('tool')).waitFor();
+    await timeline
+      .getByRole('button', { name: /^model/ })
+      .last()
+      .click();
+    await panel.locator('details[open] > summary', { hasText: 'try 2' }).waitFor();
     const sent = panel.getByRole('list', { name: 'Messages sent' });
     await sent.getByText('Advise <b>travellers</b>.').waitFor();
     await sent.getByText('weather failed').waitFor();

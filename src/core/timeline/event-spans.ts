@@ -269,7 +269,7 @@ type ByType<Value> = Partial<Record<LoggedTaskEvent['type'], Value>>;
 
 const LEADER_STARTS: ByType<string> = {
   planRequested: 'plan',
-  assignRequested: 'find another agent',
+  assignRequested: 'look for another agent',
   arbitrationRequested: 'decide the vote',
   aggregateRequested: 'collect the result',
 };

@@ -9,6 +9,7 @@ import type { Stored } from '../../../core/stored';
 import type { AgentStep, Step } from '../../../core/task/plan';
 import { type TaskState, actorOf, planStep, stepState } from '../../../core/task/state';
 import { usageRows } from '../../../core/task/usage';
+import type { TimelineSpan } from '../../../core/timeline/span';
 import { addUsage } from '../../../core/usage';
 import { formatUsage } from '../../../format/usage';
 import { call } from '../data/call';
@@ -24,7 +25,7 @@ import { callersOf, callsOf } from '../../../core/delegation/call-tree';
 import { StepLinks } from './step-links';
 import { stepRefusal, taskRefusal } from '../../../core/steering/listeners';
 import { SayForm } from './say-form';
-import { useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { causingStep } from '../../../core/source/causing-step';
 import { lastSource } from '../../../core/source/error-source';
 import { duration } from '../../../format/units';
@@ -34,13 +35,23 @@ interface StepPanelProps {
   readonly model: TaskModel;
   readonly state: TaskState;
   readonly step: string;
+  /** The span that was chosen in the timeline. If it is a call, the panel opens that call. */
+  readonly span: TimelineSpan | undefined;
   /** True while the page follows the task. Text and attempts of earlier moments are not known. */
   readonly live: boolean;
   readonly onSelect: (step: string) => void;
   readonly onClose: () => void;
 }
 
-export function StepPanel({ model, state, step, live, onSelect, onClose }: StepPanelProps): JSX.Element {
+export function StepPanel({
+  model,
+  state,
+  step,
+  span,
+  live,
+  onSelect,
+  onClose,
+}: StepPanelProps): JSX.Element {
   const planned = planStep(state, step);
   const input = planned?.wait ? undefined : planned && inputOfCall(planned);
   const now = stepState(state, step);
@@ -107,7 +118,7 @@ export function StepPanel({ model, state, step, live, onSelect, onClose }: StepP
       <StepLinks title="Called steps" state={state} steps={callsOf(state, step)} onSelect={onSelect} />
       {decisions !== undefined && <Decisions decisions={decisions} />}
       {live && (planned?.vote ?? planned?.wait ?? planned?.run) === undefined && (
-        <Calls id={model.id} step={step} round={`${now.kind} ${pending?.attempt ?? 0}`} />
+        <Calls id={model.id} step={step} span={span} round={`${now.kind} ${pending?.attempt ?? 0}`} />
       )}
     </section>
   );
@@ -181,11 +192,12 @@ function Decisions({ decisions }: { readonly decisions: Stored<readonly Decision
 interface CallsProps {
   readonly id: string;
   readonly step: string;
+  readonly span: TimelineSpan | undefined;
   /** The calls are read again when this changes. */
   readonly round: string;
 }
 
-function Calls({ id, step, round }: CallsProps): JSX.Element | null {
+function Calls({ id, step, span, round }: CallsProps): JSX.Element | null {
   const { value: calls = [] } = usePolled(() => call('calls', { id, step }), `${id} ${step} ${round}`);
   if (calls.length === 0) return null;
   return (
@@ -194,7 +206,7 @@ function Calls({ id, step, round }: CallsProps): JSX.Element | null {
       <ol class="calls">
         {calls.map((one, index) => (
           <li key={index}>
-            <CallDetails id={id} step={step} index={index} made={one} />
+            <CallDetails id={id} step={step} span={span} index={index} made={one} />
           </li>
         ))}
       </ol>
@@ -208,11 +220,18 @@ interface CallDetailsProps extends Omit<CallsProps, 'round'> {
 }
 
 /** Reads the messages of a call only when it is opened, because prompts can be large. */
-function CallDetails({ made, ...place }: CallDetailsProps): JSX.Element {
+function CallDetails({ made, span, ...place }: CallDetailsProps): JSX.Element {
   const [isOpen, setOpen] = useState(false);
   const isModel = made.kind === 'model';
+  const details = useRef<HTMLDetailsElement>(null);
+  useEffect(() => {
+    if (span === undefined || details.current === null) return;
+    const isChosen = span.kind === made.kind && span.name === made.name && span.startedAt === made.startedAt;
+    details.current.open = isChosen;
+    if (isChosen) details.current.scrollIntoView({ block: 'nearest' });
+  }, [span]);
   return (
-    <details onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
+    <details ref={details} onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
       <summary>
         {isModel ? '' : 'tool '}
         <strong>{made.name}</strong>

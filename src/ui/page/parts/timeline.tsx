@@ -30,7 +30,7 @@ interface TimelineProps {
   /** Number of the last event of the chosen moment. Spans that began later are faint. */
   readonly at: number;
   readonly selected: string | undefined;
-  readonly onSelect: (step: string) => void;
+  readonly onSelect: (span: TimelineSpan) => void;
 }
 
 export function Timeline({ model, at, selected, onSelect }: TimelineProps): JSX.Element {
@@ -60,7 +60,7 @@ export function Timeline({ model, at, selected, onSelect }: TimelineProps): JSX.
               {step === undefined ? (
                 <div class="span">{row}</div>
               ) : (
-                <button type="button" class="span" onClick={() => onSelect(step)}>
+                <button type="button" class="span" onClick={() => onSelect(span)}>
                   {row}
                 </button>
               )}
@@ -105,7 +105,7 @@ function Row({ span, depth, scale: { began, length, now } }: RowProps): JSX.Elem
       <span class="took">{spanDuration(span, now)}</span>
       <span class="spent">{spanCost(span)}</span>
       {note !== '' && (
-        <span class={note.includes(':') ? 'why' : 'spoken'} style={indent}>
+        <span class={note === outcome ? 'spoken' : 'why'} style={indent}>
           {truncate(note, OUTCOME_MAXIMUM_LENGTH)}
         </span>
       )}

@@ -7,6 +7,7 @@ import { openQuestions } from '../../../core/task/details';
 import { needsResume } from '../../../core/task/saga-resume';
 import { type TaskState, isOpen, mayBeCancelled } from '../../../core/task/state';
 import { usageOf } from '../../../core/task/usage';
+import type { TimelineSpan } from '../../../core/timeline/span';
 import { duration } from '../../../format/units';
 import { formatUsage } from '../../../format/usage';
 import type { TaskFacts } from '../../api';
@@ -47,6 +48,11 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
   const model = useTask(id);
   const [at, setAt] = useState<number>();
   const [selected, setSelected] = useState<string>();
+  const [span, setSpan] = useState<TimelineSpan>();
+  const selectSpan = (chosen: TimelineSpan): void => {
+    setSpan(chosen);
+    setSelected(chosen.step);
+  };
   const [tab, setTab] = useState<Tab>('log');
   const shown = Math.min(at ?? model.events.length, model.events.length);
   const live = at === undefined;
@@ -105,7 +111,7 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
               />
             )}
             {tab === 'timeline' && (
-              <Timeline model={model} at={shown} selected={selected} onSelect={setSelected} />
+              <Timeline model={model} at={shown} selected={selected} onSelect={selectSpan} />
             )}
             {tab === 'undo' && <UndoList events={model.events.slice(0, shown)} onSelect={setSelected} />}
             {tab === 'compare' && <ComparePanel model={model} at={shown} relatives={relatives} />}
@@ -120,6 +126,7 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
               model={model}
               state={state}
               step={selected}
+              span={span?.step === selected ? span : undefined}
               live={live}
               onSelect={setSelected}
               onClose={() => setSelected(undefined)}
