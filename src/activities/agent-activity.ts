@@ -20,8 +20,7 @@ import type { PartWriters } from './streams/part-writers';
 import { asAgentError } from './agent-error';
 import type { OpenModelAccess } from './model-access/attempt-models';
 import type { Breakers } from './breaker/breakers';
-import { BATCH_WORKFLOW } from '../core/names';
-import type { BlockUse, Budgets } from './budget/budgets';
+import type { Budgets } from './budget/budgets';
 import { runGuarded } from './breaker/guard';
 import type { AnyAgent, Undo } from './define-agent';
 import type { Learning } from './knowledge/learning';
@@ -211,7 +210,7 @@ async function runNewAttempt<Result>(
   // separately.
   const actor = start.undoes === undefined ? agent.name : `${agent.name}/${start.undoes.agent}`;
   const activity = Context.current();
-  const charge = budgets?.chargeOf(agent, envelope, activity.cancellationSignal, blockUseOf(activity));
+  const charge = budgets?.chargeOf(agent, envelope, activity.cancellationSignal);
   const effects = { agent: actor, ledger };
   const attempt = new Attempt(activity, envelope, {
     ...start,
@@ -237,15 +236,9 @@ async function runNewAttempt<Result>(
   } catch (error) {
     throw await attempt.failure(error);
   } finally {
-    await Promise.all([attempt.flushStream(), charge?.end()]);
+    await attempt.flushStream();
     attempt.stop();
   }
-}
-
-function blockUseOf({ info }: Context): BlockUse {
-  // A local activity must not wait for the blocks of others, because it blocks the workflow task.
-  if (info.isLocal) return 'none';
-  return info.workflowType === BATCH_WORKFLOW ? 'row' : 'step';
 }
 
 /**

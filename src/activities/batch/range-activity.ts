@@ -115,7 +115,7 @@ class RangeAttempt {
     } finally {
       clearInterval(timer);
       clearTimeout(this.wallTimer);
-      await Promise.all([stored.journal.close(), this.dependencies.budgets?.settled()]);
+      await stored.journal.close();
     }
   }
 

@@ -1,7 +1,7 @@
 /** Budget accounts that a worker asks before agents make calls or start steps. */
 import { createHash, randomUUID } from 'node:crypto';
 import {
-  BLOCK_WAIT_MAXIMUM,
+  type AccountOperation,
   type MaximumCost,
   NOTHING_SPENT,
   type Shortfall,
@@ -21,8 +21,7 @@ import { type Amount, NOTHING } from '../../core/usage';
 import type { Charge } from '../calls/charge';
 import type { AnyAgent } from '../define-agent';
 import { orAborted } from '../../core/or-aborted';
-import { BlockAccounts } from './block-accounts';
-import type { AccountDependencies, SendToAccount } from './local-account';
+import { type AccountDependencies, LocalAccount, type SendToAccount } from './local-account';
 import { type TenantBudget, tenantLine } from './tenant-budget';
 
 /** Time in ms after which an attempt fails with NoWorker because an account does not answer. */
@@ -32,8 +31,6 @@ const ANSWER_TIME_LIMIT = 30_000;
  * costs.
  */
 const SETTLING_MAXIMUM = 2000;
-/** Interval in ms at which a call that waits for blocks asks again. */
-const BLOCK_POLL_INTERVAL = 1000;
 
 /**
  * Makes the dependencies of accounts with a new worker id. An account ignores messages of a worker that
@@ -52,34 +49,19 @@ function newDependencies(): AccountDependencies {
 export interface StepCharge extends Charge {
   /** Counts the step once over all its attempts. Throws the errors of {@link reserve}. */
   begin(): Promise<void>;
-  /** Returns the unused part of the blocks. Must be called when an attempt with blocks ends. Never rejects. */
-  end(): Promise<void>;
-}
-
-/**
- * Use of blocks by an attempt. A `step` returns them when it ends. A `row` leaves them to the next rows for up
- * to a second. With `none`, each call has its own reservation.
- */
-export type BlockUse = 'step' | 'row' | 'none';
-
-/** The attempt that reserves an amount. */
-interface Asker {
-  readonly signal: AbortSignal;
-  readonly usesBlocks: boolean;
 }
 
 export class Budgets {
-  private readonly accounts: BlockAccounts;
+  private readonly accounts = new Map<string, LocalAccount>();
+  private readonly settling = new Set<Promise<unknown>>();
 
   constructor(
-    tell: SendToAccount,
+    private readonly tell: SendToAccount,
     /** Daily budget of the whole team. */
     private readonly cadre: DailyBudget | undefined,
     private readonly dependencies: AccountDependencies = newDependencies(),
     private readonly tenants?: TenantBudget,
-  ) {
-    this.accounts = new BlockAccounts(tell, dependencies);
-  }
+  ) {}
 
   /**
    * Returns the accounts that pay for an attempt of `agent`, in the order in which they are asked: those of
@@ -91,7 +73,6 @@ export class Budgets {
     agent: Pick<AnyAgent, 'name' | 'budget'>,
     envelope: Envelope,
     signal: AbortSignal,
-    blocks: BlockUse = 'none',
   ): StepCharge | undefined {
     const { lines = [] } = envelope.kind === 'undo' ? {} : (envelope.budget ?? {});
     const tenant = envelope.kind === 'undo' ? undefined : tenantLine(this.tenants, envelope.tenant);
@@ -104,37 +85,28 @@ export class Budgets {
     if (all.length === 0) return undefined;
     const step = hash(idempotencyKey(envelope));
     const calls = hash(`${step}/${agent.name}`);
-    const asker: Asker = { signal, usesBlocks: blocks !== 'none' };
-    const users = asker.usesBlocks ? all.map((line) => this.accounts.of(line).enter()) : [];
-    const reserved = new Map<string, Spent>();
     return {
       begin: async () => {
         if (envelope.kind !== 'act') return;
         const counting = all.filter(({ limits }) => limits.steps !== undefined);
         // This is never given back, because another attempt of the same step may be under way.
-        await this.reserve(counting, `${step}/step`, { ...NOTHING_SPENT, steps: 1 }, asker, () => undefined);
-      },
-      end: async () => {
-        const returned = users.splice(0).flatMap((leave) => leave(blocks === 'row') ?? []);
-        if (returned.length > 0) await within(Promise.all(returned), SETTLING_MAXIMUM);
+        await this.reserve(counting, `${step}/step`, { ...NOTHING_SPENT, steps: 1 }, signal, () => undefined);
       },
       reserve: async (id, { unpriced, ...amount }: MaximumCost, name = 'its model') => {
         const limiting = unpriced ? all.find(({ limits }) => limits.microUsd !== undefined) : undefined;
         if (limiting !== undefined) throw priceUnknown(agent, name, limiting);
         const own = `${calls}/${id}`;
-        const maximum = { ...amount, steps: 0 };
-        reserved.set(id, maximum);
-        await this.reserve(all, own, maximum, asker, (asked) => {
+        await this.reserve(all, own, { ...amount, steps: 0 }, signal, (asked) => {
           void this.settle(asked, own, NOTHING);
         });
       },
-      settle: (id, used) => this.settle(all, `${calls}/${id}`, used, reserved.get(id)),
+      settle: (id, used) => this.settle(all, `${calls}/${id}`, used),
     };
   }
 
-  /** Returns all blocks. Resolves when the accounts have received the latest costs, or after 2 s. */
+  /** Resolves when the accounts have received the latest costs, or after 2 s. */
   async settled(): Promise<void> {
-    await within(this.accounts.flush(), SETTLING_MAXIMUM);
+    await within(Promise.all(this.settling), SETTLING_MAXIMUM);
   }
 
   /**
@@ -145,12 +117,12 @@ export class Budgets {
     lines: readonly BudgetLine[],
     id: string,
     amount: Spent,
-    asker: Asker,
+    signal: AbortSignal,
     giveBack: (lines: readonly BudgetLine[]) => void,
   ): Promise<void> {
     for (const [index, line] of lines.entries()) {
-      if (this.accounts.of(line).draw(line, id, amount)) continue;
-      const short = await this.ask(line, id, amount, asker).catch((error: unknown) => {
+      const answer = answerInTime(line, this.ask(line, { do: 'reserve', id, amount }), signal);
+      const short = await answer.catch((error: unknown) => {
         // The account handles messages in order, so this also cancels a reservation that it has not handled
         // yet.
         giveBack(lines.slice(0, index + 1));
@@ -166,26 +138,22 @@ export class Budgets {
     lines: readonly BudgetLine[],
     id: string,
     { tokens, microUsd, calls }: Amount,
-    reserved?: Spent,
   ): Promise<void> {
     const amount = { tokens, microUsd, calls, steps: 0 };
-    const told = lines.flatMap((line) => this.accounts.of(line).settle(line, id, amount, reserved) ?? []);
-    if (told.length > 0) await within(Promise.all(told), SETTLING_MAXIMUM);
+    const told = Promise.allSettled(lines.map((line) => this.ask(line, { do: 'settle', id, amount })));
+    this.settling.add(told);
+    void told.finally(() => this.settling.delete(told));
+    await within(told, SETTLING_MAXIMUM);
   }
 
-  /** Asks an account for a reservation. If it does not fit, waits until other workers have returned their blocks. */
-  private async ask(
-    line: BudgetLine,
-    id: string,
-    amount: Spent,
-    { signal, usesBlocks }: Asker,
-  ): Promise<Shortfall | undefined> {
-    for (let waited = 0; ; waited += BLOCK_POLL_INTERVAL) {
-      const answer = this.accounts.of(line).reserve(line, id, amount, usesBlocks && waited === 0);
-      const short = await answerInTime(line, answer, signal);
-      if (short?.blocks === undefined || !usesBlocks || waited >= BLOCK_WAIT_MAXIMUM) return short;
-      await orAborted(this.dependencies.wait(BLOCK_POLL_INTERVAL), signal);
+  private ask(line: BudgetLine, operation: AccountOperation): Promise<Shortfall | undefined> {
+    const { account } = line;
+    let local = this.accounts.get(account);
+    if (local === undefined) {
+      local = new LocalAccount(line, this.tell, this.dependencies, () => this.accounts.delete(account));
+      this.accounts.set(account, local);
     }
+    return local.ask(line, operation);
   }
 }
 

@@ -7,7 +7,6 @@ import {
   type AccountExchange,
   type AccountOperation,
   type AccountReply,
-  type Limits,
   OPERATIONS_MAXIMUM,
   type Shortfall,
 } from '../../core/budget/account';
@@ -31,16 +30,8 @@ export interface AccountDependencies {
   readonly wait: (milliseconds: number) => Promise<void>;
 }
 
-export interface AccountListener {
-  /** Called with each answer, before the callers get it. `left`: the amounts that still fit. */
-  readonly onAnswer: (left: Limits | undefined) => void;
-  /** Called when there is nothing left to send. */
-  readonly onIdle: () => void;
-}
-
 interface Waiting {
-  /** Operations that go into the same message. */
-  readonly operations: readonly AccountOperation[];
+  readonly operation: AccountOperation;
   readonly answer: (short: Shortfall | undefined) => void;
   readonly fail: (error: unknown) => void;
 }
@@ -50,33 +41,29 @@ const RETRY_INITIAL = 50;
 const RETRY_MAXIMUM = 2000;
 
 export class LocalAccount {
-  private readonly waiting: Waiting[] = [];
+  private waiting: Waiting[] = [];
   private busy = false;
 
   constructor(
     private line: BudgetLine,
     private readonly tell: SendToAccount,
     private readonly dependencies: AccountDependencies,
-    private readonly listener: AccountListener,
+    /** Called when there is nothing left to send. */
+    private readonly idle: () => void,
   ) {}
 
-  get isBusy(): boolean {
-    return this.busy;
-  }
-
   /**
-   * Sends up to {@link OPERATIONS_MAXIMUM} operations in one message. Resolves to undefined when they are done,
-   * or to the shortfall if the first one does not fit. Rejects if the account rejects the message.
+   * Resolves to undefined when the operation is done, or to the shortfall if the amount does not fit. Rejects
+   * if the account rejects the message.
    */
-  ask(line: BudgetLine, ...operations: AccountOperation[]): Promise<Shortfall | undefined> {
+  ask(line: BudgetLine, operation: AccountOperation): Promise<Shortfall | undefined> {
     // The account would reject the whole message, including operations of other tasks.
-    const invalid = operations.find((operation): boolean => !isOperation(operation));
-    if (invalid !== undefined) {
-      return Promise.reject(inputInvalid('the charged amounts', 'whole numbers, 0 or more', invalid));
+    if (!isOperation(operation)) {
+      return Promise.reject(inputInvalid('the charged amounts', 'whole numbers, 0 or more', operation));
     }
     if (line.revision >= this.line.revision) this.line = line;
     const answered = new Promise<Shortfall | undefined>((answer, fail) => {
-      this.waiting.push({ operations, answer, fail });
+      this.waiting.push({ operation, answer, fail });
     });
     if (!this.busy) void this.exchange();
     return answered;
@@ -87,31 +74,24 @@ export class LocalAccount {
     this.busy = true;
     // Operations that are requested at the same time go into one message.
     await Promise.resolve();
-    while (this.waiting.length > 0) await this.send(this.takeBatch());
+    while (this.waiting.length > 0) {
+      const batch = this.waiting.slice(0, OPERATIONS_MAXIMUM);
+      this.waiting = this.waiting.slice(OPERATIONS_MAXIMUM);
+      await this.send(batch);
+    }
     this.busy = false;
-    this.listener.onIdle();
-  }
-
-  private takeBatch(): Waiting[] {
-    let count = 0;
-    const end = this.waiting.findIndex(({ operations }) => (count += operations.length) > OPERATIONS_MAXIMUM);
-    return this.waiting.splice(0, end < 0 ? this.waiting.length : end);
+    this.idle();
   }
 
   private async send(batch: readonly Waiting[]): Promise<void> {
     const { account, limits, revision } = this.line;
     const { worker, turn, wait } = this.dependencies;
-    const operations = batch.flatMap((one) => one.operations);
+    const operations = batch.map(({ operation }) => operation);
     const message: AccountExchange = { worker, turn: turn(), limits, revision, operations };
     for (let failures = 1; ; failures += 1) {
       try {
-        const { short, left } = await this.tell(account, message);
-        this.listener.onAnswer(left);
-        let index = 0;
-        for (const one of batch) {
-          one.answer(short[index]);
-          index += one.operations.length;
-        }
+        const { short } = await this.tell(account, message);
+        for (const [index, { answer }] of batch.entries()) answer(short[index]);
         return;
       } catch (error) {
         if (isCadreError(error) && error.type === 'InputInvalid') {

@@ -12,8 +12,6 @@
  *    Reservations belong to the day on which they were made.
  * 6. If an amount does not fit only because of other reservations, it is not refused. The worker asks again
  *    until the other reservations are settled, or are so old that their calls are assumed to be lost.
- * 7. A block is one reservation from which a worker pays for several calls (`activities/budget/block-account.ts`).
- *    A block that does not fit is not counted as refused.
  */
 import { isRecord } from '../json';
 import { type Amount, MICRO } from '../usage';
@@ -85,8 +83,6 @@ export interface Shortfall {
    * reservation does not count as refused.
    */
   readonly later?: true;
-  /** Present with {@link later} if workers hold blocks. They return the unused parts soon. */
-  readonly blocks?: true;
 }
 
 /** Returns the fields of a {@link Shortfall} in `value`, or undefined if `value` is not one. */
@@ -134,12 +130,7 @@ const LIMIT_NAMES = [
  * before the first `/` belong to the same action.
  */
 export type AccountOperation = { readonly id: string } & (
-  | {
-      readonly do: 'reserve';
-      readonly amount: Spent;
-      /** Present if the call has started within a block that this message settles. It is never refused. */
-      readonly covered?: true;
-    }
+  | { readonly do: 'reserve'; readonly amount: Spent }
   | { readonly do: 'settle'; readonly amount: Spent }
 );
 
@@ -157,25 +148,17 @@ export interface AccountExchange {
 /** The account's answer: the refused operations, by index. All others succeeded. */
 export interface AccountReply {
   readonly short: Readonly<Record<string, Shortfall>>;
-  /** Amounts that still fit, by limited unit. Absent if a worker of an earlier version has answered. */
-  readonly left?: Limits;
 }
 
 export const OPERATIONS_MAXIMUM = 500;
 export const NOTHING_SPENT: Spent = { tokens: 0, microUsd: 0, calls: 0, steps: 0 };
-export const UNITS = ['tokens', 'microUsd', 'calls', 'steps'] as const satisfies (keyof Spent)[];
+const UNITS = ['tokens', 'microUsd', 'calls', 'steps'] as const satisfies (keyof Spent)[];
 const DAY = 24 * 60 * 60 * 1000;
 /**
  * Age in ms up to which calls wait for a reservation to be settled. The call of an older reservation has
  * probably been lost.
  */
 export const RESERVATION_WAIT_MAXIMUM = 10 * 60 * 1000;
-/** Start of the id of a block. */
-export const BLOCK_PREFIX = 'block.';
-/** Time in ms after which a worker returns a block at the latest. */
-export const BLOCK_LIFETIME = 30_000;
-/** Age in ms up to which calls wait for a block to be returned. */
-export const BLOCK_WAIT_MAXIMUM = BLOCK_LIFETIME + 5000;
 
 /** Returns an account that has received no messages yet. */
 export function newAccount(account: string): AccountState {
@@ -207,19 +190,18 @@ export function exchange(
   const state = current(before, now);
   const known = state.workers[message.worker];
   if (known !== undefined && known.turn >= message.turn) {
-    return [state, { short: (known.turn === message.turn && known.short) || {}, left: amountsLeft(state) }];
+    return [state, { short: (known.turn === message.turn && known.short) || {} }];
   }
   const draft = draftOf(configured(state, message));
   const short: Record<string, Shortfall> = {};
   for (const [index, operation] of message.operations.entries()) {
-    const isChecked = operation.do === 'reserve' && operation.covered !== true;
-    const problem = isChecked ? shortfall(draft, operation, now) : undefined;
+    const problem = operation.do === 'reserve' ? shortfall(draft, operation, now) : undefined;
     if (problem === undefined) {
       applyOperation(draft, operation, now);
       continue;
     }
     short[index] = problem;
-    if (problem.later || isBlock(operation.id)) continue;
+    if (problem.later) continue;
     draft.refused += 1;
     draft.short = { ...problem, at: now };
   }
@@ -229,8 +211,7 @@ export function exchange(
     ...(Object.keys(short).length === 0 ? {} : { short }),
   };
   const workers = { ...state.workers, [message.worker]: heard };
-  const after = { ...draft, reservations: { ...draft.reservations }, workers };
-  return [after, { short, left: amountsLeft(after) }];
+  return [{ ...draft, reservations: { ...draft.reservations }, workers }, { short }];
 }
 
 /**
@@ -318,7 +299,6 @@ function shortfall(
     reserved: shown(state.reserved[unit]),
     asked: shown(amount[unit]),
     ...(final === undefined ? { later: true } : {}),
-    ...(final === undefined && hasLiveBlock(state, now) ? { blocks: true } : {}),
   };
 }
 
@@ -377,25 +357,6 @@ function applyOperation(draft: Draft, { do: what, id, amount }: AccountOperation
   }
 }
 
-/** Returns the amounts that still fit into the limited units. */
-function amountsLeft(state: AccountState): Limits {
-  return Object.fromEntries(
-    UNITS.flatMap((unit) => {
-      const limit = state.limits[unit];
-      return limit === undefined ? [] : [[unit, Math.max(0, limit - amountTowardsLimit(state, unit))]];
-    }),
-  );
-}
-
-/** Returns true if the account has a block that a running worker would still return. */
-function hasLiveBlock({ reservations }: AccountState, now: number): boolean {
-  return Object.entries(reservations).some(([id, { at }]) => isBlock(id) && at > now - BLOCK_WAIT_MAXIMUM);
-}
-
-function isBlock(id: string): boolean {
-  return id.startsWith(BLOCK_PREFIX);
-}
-
 function onlySpent({ tokens, microUsd, calls, steps }: Spent): Spent {
   return { tokens, microUsd, calls, steps };
 }
@@ -409,7 +370,7 @@ export function plus(a: Spent, b: Spent): Spent {
   };
 }
 
-export function minus(a: Spent, b: Spent): Spent {
+function minus(a: Spent, b: Spent): Spent {
   return {
     tokens: a.tokens - b.tokens,
     microUsd: a.microUsd - b.microUsd,

@@ -261,7 +261,6 @@ describe('a call that waits for reservations of other attempts', () => {
   const budgets = {
     chargeOf: () => ({
       begin: () => Promise.resolve(),
-      end: () => Promise.resolve(),
       reserve: () => {
         asked.push(Date.now());
         return asked.length > refusals

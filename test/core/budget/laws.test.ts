@@ -135,7 +135,7 @@ test('a message that arrives after a later one of the same worker changes nothin
     if (last === undefined || late === undefined) return;
     const [after, reply] = exchange(last.after, late.message, last.now);
     expect(after).toEqual(last.after);
-    expect(reply.short).toEqual({});
+    expect(reply).toEqual({ short: {} });
   });
 });
 
@@ -168,7 +168,7 @@ test('a request that can be repeated later fits when all reservations are releas
         if (message.operations.slice(Number(index)).some((one) => one.do === 'settle')) continue;
         const { limits, revision } = message;
         const again = { worker: 'three', turn: 1, limits, revision, operations: [...giveBack, operation] };
-        expect(exchange(after, again, now)[1].short).toEqual({});
+        expect(exchange(after, again, now)[1]).toEqual({ short: {} });
       }
     }
   });

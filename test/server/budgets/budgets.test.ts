@@ -466,7 +466,7 @@ longTest(
         revision: 0,
         operations: [{ do: 'reserve', id: String(turn), amount }],
       });
-    for (let turn = 1; turn <= 249; turn += 1) expect((await tell(turn)).short).toEqual({});
+    for (let turn = 1; turn <= 249; turn += 1) expect(await tell(turn)).toEqual({ short: {} });
     expect((await tell(250)).short).toMatchObject({ 0: { limit: 'calls', reserved: 249 } });
     const { runId } = await cadre.client.temporal.workflow.getHandle(budgetId('cadre', account)).describe();
     const [first] = await runsOf(budgetId('cadre', account));

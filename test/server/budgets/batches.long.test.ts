@@ -1,9 +1,9 @@
-// Batches whose workers reserve budget in blocks, with real processes. A file lists the calls that were paid.
+// Budgets of batches, with real processes. A file lists the calls that were paid.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { BatchHandle, BatchOptions } from '../../../src/client/batch';
 import type { CadreClient } from '../../../src/client/cadre-client';
-import { type AccountState, BLOCK_PREFIX } from '../../../src/core/budget/account';
+import type { AccountState } from '../../../src/core/budget/account';
 import { type CliProcess, ROOT, until } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';
 
@@ -63,10 +63,6 @@ async function account(): Promise<AccountState> {
   return state as AccountState;
 }
 
-function blocksOf({ reservations }: AccountState): string[] {
-  return Object.keys(reservations).filter((id) => id.startsWith(BLOCK_PREFIX));
-}
-
 function batchOf(
   length: number,
   options: Partial<BatchOptions>,
@@ -82,41 +78,35 @@ async function completed(batch: BatchHandle): Promise<number> {
   return count;
 }
 
-/** Starts 200 rows, and returns when 100 have ended and the next 10 are in their calls. */
+/**
+ * Starts 200 rows, and returns when 100 have ended and the next 10 are in their calls. The budget has no room for
+ * more than a repetition of those 10.
+ */
 async function halfDone(): Promise<BatchHandle> {
   startWorker();
-  const batch = await batchOf(200, { budget: { tokens: 1e6 } }, 100)();
+  const batch = await batchOf(200, { budget: { calls: 210 } }, 100)();
   await until(() => paid() === 110);
   return batch;
 }
 
-test('after a kill, the account covers every call, and at most one block more', async () => {
-  const batch = await halfDone();
-  workers[0]?.kill('SIGKILL');
-  await workers[0]?.ended;
-  cli.folder.write('open', '');
-  startWorker();
-  expect(await completed(batch)).toBe(200);
-  const state = await account();
-  expect(paid()).toBe(210);
-  expect(state.used.calls).toBeLessThanOrEqual(200);
-  expect(state.used.calls + state.reserved.calls).toBeGreaterThanOrEqual(210);
-  expect(state.used.tokens + state.reserved.tokens).toBeGreaterThanOrEqual(200 * 10 + 10 * 100);
-  expect(blocksOf(state).length).toBeLessThanOrEqual(1);
-});
+test.each(['SIGKILL', 'SIGTERM'] as const)(
+  'after %s, only interrupted calls stay reserved, and a budget that just fits is enough',
+  async (signal) => {
+    const batch = await halfDone();
+    workers[0]?.kill(signal);
+    await workers[0]?.ended;
+    cli.folder.write('open', '');
+    startWorker();
+    expect(await completed(batch)).toBe(200);
+    expect(paid()).toBe(210);
+    expect(await account()).toMatchObject({
+      used: { calls: 200, tokens: 2000 },
+      reserved: { calls: 10, tokens: 1000 },
+    });
+  },
+);
 
-test('a worker that stops returns its block, and only interrupted calls stay reserved', async () => {
-  const batch = await halfDone();
-  workers[0]?.kill('SIGTERM');
-  await workers[0]?.ended;
-  cli.folder.write('open', '');
-  startWorker();
-  expect(await completed(batch)).toBe(200);
-  expect(paid()).toBe(210);
-  expect(await account()).toMatchObject({ used: { calls: 200, tokens: 2000 }, reserved: { calls: 10 } });
-});
-
-test('a cancelled batch returns its block, and only interrupted calls stay reserved', async () => {
+test('after a batch is cancelled, only interrupted calls stay reserved', async () => {
   const batch = await halfDone();
   await batch.cancel();
   await until(async () => (await batch.status()).status !== 'running');
