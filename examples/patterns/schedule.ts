@@ -1,4 +1,4 @@
-// A task starts every weekday at 8:00. See docs/schedules.md.
+// A task starts every weekday at 8:00. See docs/guides/schedules.md.
 import { defineConfig, defineTask, modelAgent } from 'cadre';
 import { z } from 'zod';
 

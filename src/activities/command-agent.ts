@@ -41,7 +41,7 @@ export interface CommandAgentDefinition<Input, Output>
   readonly args?: readonly string[] | ((input: Input, context: CommandContext) => readonly string[]);
   /** Returns the text that the program reads from stdin. Default: the input as JSON. */
   readonly stdin?: (input: Input, context: CommandContext) => string;
-  /** Folder that must contain `cwd`. The program can still access files outside of it: see docs/tools.md. */
+  /** Folder that must contain `cwd`. The program can still access other files: see docs/guides/tools.md. */
   readonly root: string;
   /**
    * Working directory of the program, relative to `root`. Symbolic links must not lead out of `root`.

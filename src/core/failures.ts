@@ -140,7 +140,7 @@ export const FAILURES = {
   },
   ModelUnknown: {
     retryable: false,
-    fix: 'Set CADRE_MODEL to provider/model, such as openai/gpt-5-mini or ollama/llama3.2. See docs/models.md.',
+    fix: 'Set CADRE_MODEL to provider/model, such as openai/gpt-5-mini or ollama/llama3.2. See docs/guides/models.md.',
   },
   ModelKeyMissing: {
     retryable: false,
@@ -269,7 +269,7 @@ export const FAILURES = {
   },
   WorkflowStuck: {
     retryable: true,
-    fix: 'Run workers whose code matches the task, then try again. See "A deployment broke replay" in docs/troubleshooting.md.',
+    fix: 'Run workers whose code matches the task, then try again. See "A deployment broke replay" in docs/reference/troubleshooting.md.',
   },
   ServerUnreachable: {
     retryable: true,

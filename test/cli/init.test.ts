@@ -63,7 +63,7 @@ test('cadre init writes a self-contained project if Cadre is not installed', asy
     const packed = spawnSync('tar', ['-tzf', tarballName()], { cwd: project, encoding: 'utf8' }).stdout;
     expect(packed).toContain('package/dist/workflow-bundle.js\n');
     expect(packed).toContain('package/examples/first-team/.dockerignore\n');
-    expect(readFileSync('docs/production.md', 'utf8')).toContain(
+    expect(readFileSync('docs/guides/production.md', 'utf8')).toContain(
       readFileSync(join(project, 'Dockerfile'), 'utf8'),
     );
     expect(readFileSync(join(project, '.dockerignore'), 'utf8')).toContain('**/.env\n');

@@ -1,5 +1,5 @@
 // Unit tests of the parser for saga files in YAML and JSON, and of its error messages.
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { parse } from 'yaml';
@@ -432,7 +432,7 @@ describe('the schema for editors', () => {
   const ofSchema = z.fromJSONSchema(schema);
   const fits = (value: unknown): boolean => ofSchema.safeParse(value).success;
 
-  const pages = ['docs/sagas.md', 'docs/cli.md'].map((page) => join(ROOT, page)).filter(existsSync);
+  const pages = ['docs/guides/sagas.md', 'docs/reference/cli.md'].map((page) => join(ROOT, page));
   const blocks = pages.flatMap((page) =>
     [...readFileSync(page, 'utf8').matchAll(/```ya?ml\n(.*?)```/gs)].map(([, text = '']) => text),
   );

@@ -16,27 +16,29 @@ const found = (text: string, pattern: RegExp): string[] => [
   ...new Set([...text.matchAll(pattern)].map(([, group = '']) => group)),
 ];
 
-test('docs/cli.md names every flag', () => {
+test('docs/reference/cli.md names every flag', () => {
   const flags = found(sources('src/cli'), /'(--[a-z][a-z-]*)[ ']/g);
   expect(flags.length).toBeGreaterThan(40);
-  expect(flags.filter((flag) => !read('docs/cli.md').includes(flag))).toEqual([]);
+  expect(flags.filter((flag) => !read('docs/reference/cli.md').includes(flag))).toEqual([]);
 });
 
-test('docs/client.md names every event of a task', () => {
+test('docs/reference/client.md names every event of a task', () => {
   const events = found(read('src/core/task/event.ts'), /type: '(\w+)'/g);
   expect(events.length).toBeGreaterThan(50);
-  expect(events.filter((event) => !read('docs/client.md').includes(`\`${event}\``))).toEqual([]);
+  expect(events.filter((event) => !read('docs/reference/client.md').includes(`\`${event}\``))).toEqual([]);
 });
 
-test('docs/configuration.md names every field of the configuration', () => {
+test('docs/reference/configuration.md names every field of the configuration', () => {
   const [, fields = ''] =
     /interface CadreConfig [^{]*\{(.*?)^\}/ms.exec(read('src/activities/define-config.ts')) ?? [];
   const names = found(fields, /^ {2}(\w+)\?:/gm);
   expect(names).toContain('agents');
-  expect(names.filter((name) => !read('docs/configuration.md').includes(`| \`${name}\` |`))).toEqual([]);
+  expect(
+    names.filter((name) => !read('docs/reference/configuration.md').includes(`| \`${name}\` |`)),
+  ).toEqual([]);
 });
 
-test('docs/configuration.md names every environment variable', () => {
+test('docs/reference/configuration.md names every environment variable', () => {
   const variables = found(
     sources('src'),
     /(?:process\.env|environment|env)\['((?:CADRE|TEMPORAL)_[A-Z_]+)'\]/g,
@@ -44,12 +46,14 @@ test('docs/configuration.md names every environment variable', () => {
   expect(variables).toContain('CADRE_ARTIFACTS');
   // Variables that Cadre sets for its own processes.
   const internal = ['CADRE_COMPILE'];
-  const missing = variables.filter((name) => !read('docs/configuration.md').includes(`\`${name}\``));
+  const missing = variables.filter(
+    (name) => !read('docs/reference/configuration.md').includes(`\`${name}\``),
+  );
   expect(missing.filter((name) => !internal.includes(name))).toEqual([]);
 });
 
-test('docs/configuration.md names every reserved name', () => {
-  const page = read('docs/configuration.md');
+test('docs/reference/configuration.md names every reserved name', () => {
+  const page = read('docs/reference/configuration.md');
   expect(
     [...RESERVED_ACTIVITIES, ...BUILT_IN_WORKFLOWS].filter((name) => !page.includes(`\`${name}\``)),
   ).toEqual([]);

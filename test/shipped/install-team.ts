@@ -22,7 +22,7 @@ export default defineConfig({
 });
 `;
 
-/** The function of docs/serverless.md. */
+/** The function of docs/guides/serverless.md. */
 const LAMBDA = `import { lambdaWorker } from 'cadre/lambda';
 import config from './cadre.config';
 

@@ -78,7 +78,7 @@ test('a loop of ten calls costs less than a third of its price without caching',
   expect(lastBody()).not.toContain('cache_control');
   const after = await loop(10, 1);
   expect(before).toMatchObject({ calls: 10, cachedTokens: 0, microUsd: before.inputTokens * 3 });
-  // The figures in docs/costs.md.
+  // The figures in docs/guides/costs.md.
   expect([before, after].map(({ microUsd }) => (microUsd / 1e6).toFixed(2))).toEqual(['0.42', '0.12']);
   expect(after.microUsd).toBeLessThan(before.microUsd / 3);
 });

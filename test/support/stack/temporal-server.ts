@@ -117,7 +117,7 @@ async function configOf(port: number, postgres: Postgres, certificates: Certific
   };
 }
 
-/** Creates the namespace `default` and the search attribute, as docs/production.md tells an operator to. */
+/** Creates the namespace `default` and the search attribute, as docs/guides/production.md tells an operator to. */
 async function prepareNamespace(
   server: ServerProcess,
   address: string,
