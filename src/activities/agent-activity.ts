@@ -21,6 +21,7 @@ import { asAgentError } from './agent-error';
 import type { OpenModelAccess } from './model-access/attempt-models';
 import type { Breakers } from './breaker/breakers';
 import type { Budgets } from './budget/budgets';
+import { callStores } from './calls/call-stores';
 import { runGuarded } from './breaker/guard';
 import type { AnyAgent, Undo } from './define-agent';
 import type { Learning } from './knowledge/learning';
@@ -210,7 +211,12 @@ async function runNewAttempt<Result>(
   // separately.
   const actor = start.undoes === undefined ? agent.name : `${agent.name}/${start.undoes.agent}`;
   const activity = Context.current();
-  const charge = budgets?.chargeOf(agent, envelope, activity.cancellationSignal);
+  const charge = budgets?.chargeOf(
+    agent,
+    envelope,
+    activity.cancellationSignal,
+    callStores.get(activity)?.draws,
+  );
   const effects = { agent: actor, ledger };
   const attempt = new Attempt(activity, envelope, {
     ...start,

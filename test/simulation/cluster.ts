@@ -9,12 +9,20 @@ import { FunctionCache } from '../../src/activities/run/function-cache';
 import type { Replicas } from '../../src/core/agent/replicas';
 import type { RangeOutcome, RangeRequest } from '../../src/core/batch';
 import type { RowTasks } from '../../src/core/batch/row-tasks';
+import {
+  type AccountExchange,
+  type AccountReply,
+  exchange,
+  newAccount,
+  plus,
+} from '../../src/core/budget/account';
+import { taskAccount } from '../../src/core/budget/budget';
+import { readExchange } from '../../src/core/budget/start';
 import type { Operation } from '../../src/core/crdt/replica';
 import { failureInfo } from '../../src/core/failure-info';
 import type { TaskState } from '../../src/core/task/state';
 import type { ArtifactStore } from '../../src/storage/artifact-store';
 import { MemoryLedger } from '../../src/storage/memory-ledger';
-import { memoryAccounts } from '../../src/testing/local-task/memory-accounts';
 import type { Random } from '../support/random';
 import { FaultPoints } from '../../src/testing/faults/fault-points';
 import type { Scenario } from './scenario';
@@ -44,8 +52,9 @@ export class Cluster {
   readonly learned = new Map<string, readonly Operation[]>();
   /** The activities of replaced workers. */
   readonly zombies: Promise<unknown>[] = [];
+  /** The batch's account. */
+  account = newAccount(taskAccount(BATCH_ID));
   private readonly ledger = new MemoryLedger();
-  private readonly accounts = memoryAccounts();
   private stop: 'cancelled' | 'budgetReached' | undefined;
   private cancelActivity: () => void = ignore;
 
@@ -142,9 +151,19 @@ export class Cluster {
       agents: new Map(scriptedAgents(() => this.world, points).map((agent) => [agent.name, agent])),
       artifacts: points.artifacts(this.artifacts),
       ledger: points.ledger(this.ledger),
-      budgets: new Budgets((...given) => points.write('budget', () => this.accounts(...given)), undefined),
+      budgets: new Budgets((_, message) => points.write('budget', () => this.charge(message)), undefined),
       queueStatus: async () => ({}),
     };
+  }
+
+  private charge(message: AccountExchange): AccountReply {
+    const [after, reply] = exchange(this.account, readExchange(message), Date.now());
+    this.account = after;
+    const { calls } = plus(after.used, after.reserved);
+    this.world.charged = calls;
+    this.world.checkCharged();
+    this.world.blocks += message.operations.filter((one) => one.do === 'reserve' && one.isBlock).length;
+    return reply;
   }
 
   private replicas(points: FaultPoints): Replicas {

@@ -36,8 +36,8 @@ export interface Scenario {
   /** False if each pass replays the function from its start. */
   readonly caches: boolean;
   readonly atOnce: number;
-  /** The budget allows one call or step at first, and one more after each stop. */
-  readonly budget: 'none' | 'calls' | 'steps';
+  /** The budget allows one call or step at first, and one more after each stop. `blocks`: it has room for blocks. */
+  readonly budget: 'none' | 'calls' | 'steps' | 'blocks';
   /** The batch is cancelled at the fault point with this number, and later continued. */
   readonly cancel: { readonly at: number; readonly undo: boolean } | undefined;
   readonly retriesFailed: boolean;
@@ -46,8 +46,12 @@ export interface Scenario {
 /** Each level of delegation adds a letter to the id, so this allows two levels. */
 const ID_LENGTH = 4;
 
+/** Scenarios from this number on make enough calls for budget blocks. */
+export const BLOCK_SCENARIOS = 1_000_000;
+
 export function randomScenario(seed: number): Scenario {
   const random = new Random(seed);
+  if (seed >= BLOCK_SCENARIOS) return blockScenario(random);
   const cancel = { at: Math.floor(random.between(0, 24)), undo: chance(random, 0.6) };
   const task = random.oneOf(['planned', 'called'] as const);
   return {
@@ -58,6 +62,21 @@ export function randomScenario(seed: number): Scenario {
     ),
     atOnce: random.oneOf([1, 2]),
     budget: random.oneOf(['none', 'none', 'none', 'calls', 'steps'] as const),
+    cancel: chance(random, 0.3) ? cancel : undefined,
+    retriesFailed: chance(random, 0.5),
+  };
+}
+
+function blockScenario(random: Random): Scenario {
+  const cancel = { at: Math.floor(random.between(40, 200)), undo: chance(random, 0.5) };
+  return {
+    task: 'planned',
+    caches: true,
+    rows: Array.from({ length: 9 }, (_, row) =>
+      randomRow(random, row + 1, false).map((step) => ({ ...step, calls: true })),
+    ),
+    atOnce: 4,
+    budget: 'blocks',
     cancel: chance(random, 0.3) ? cancel : undefined,
     retriesFailed: chance(random, 0.5),
   };

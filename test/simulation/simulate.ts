@@ -9,6 +9,8 @@ import { VirtualClock } from './virtual-clock';
 export interface Report {
   schedules: number;
   scenarios: number;
+  /** Number of schedules with a budget block. */
+  withBlocks: number;
   /** Number of crashes by fault point. */
   readonly crashes: Record<string, number>;
   /** The first violation in each scenario. `after`: the number of schedules so far. */
@@ -39,7 +41,7 @@ export async function simulate(print: (line: string) => void): Promise<boolean> 
 }
 
 async function explore(from: number, count: number): Promise<Report> {
-  const report: Report = { schedules: 0, scenarios: 0, crashes: {}, violations: [] };
+  const report: Report = { schedules: 0, scenarios: 0, withBlocks: 0, crashes: {}, violations: [] };
   for (; report.schedules < count; report.scenarios += 1) {
     const scenario = from + report.scenarios;
     const seeds = [`${scenario}`];
@@ -47,6 +49,7 @@ async function explore(from: number, count: number): Promise<Report> {
     for (const seed of seeds) {
       const { world, cluster } = await runSchedule(seed);
       report.schedules += 1;
+      if (world.blocks > 0) report.withBlocks += 1;
       if (seeds.length === 1) seeds.push(...faultySeeds(scenario, cluster.passed.length));
       for (const [number, fault] of parseSeed(seed).faults) {
         const point = cluster.passed[number];

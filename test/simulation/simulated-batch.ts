@@ -35,7 +35,8 @@ export class SimulatedBatch {
   ) {
     this.world = new World((id) => this.isRecorded(id), trace);
     this.cluster = new Cluster(this.world, this.artifacts, new Random(seed), faults, scenario);
-    if (scenario.budget !== 'none') this.world.limits[scenario.budget] = 1;
+    if (scenario.budget === 'blocks') this.world.limits.calls = seed % 2 === 0 ? 1000 : 110;
+    else if (scenario.budget !== 'none') this.world.limits[scenario.budget] = 1;
   }
 
   async execute(): Promise<void> {
@@ -85,7 +86,7 @@ export class SimulatedBatch {
   }
 
   private budget(): Pick<BatchInput, 'budget'> {
-    const { budget: unit } = this.scenario;
+    const unit = this.scenario.budget === 'blocks' ? 'calls' : this.scenario.budget;
     if (unit === 'none') return {};
     const limit = this.world.limits[unit];
     const limits = { [unit]: limit };
@@ -145,7 +146,19 @@ export class SimulatedBatch {
     const isRight = world.hasLostWork ? calls >= recorded : calls === world.payments.length;
     // A replaced worker may record a call after its row has ended.
     world.check(isRight || world.hasZombie, `Wrong cost: ${calls} calls reported, ${recorded} recorded`);
+    if (scenario.budget === 'blocks') this.checkAccount();
     return results;
+  }
+
+  /** Checks that no block is left, and that only faults leave calls reserved. */
+  private checkAccount(): void {
+    const { world } = this;
+    const { used, reserved, reservations, refused } = this.cluster.account;
+    world.check(refused === 0, 'A block counts as refused');
+    const blocks = Object.values(reservations).filter(({ calls }) => calls > 1);
+    world.check(blocks.length === 0, `A block is left: ${JSON.stringify(blocks)}`);
+    const isRight = world.hasLostWork || (used.calls === world.payments.length && reserved.calls === 0);
+    world.check(isRight, `Wrong account: ${used.calls} used, ${reserved.calls} reserved`);
   }
 
   private counter(name: string): number {

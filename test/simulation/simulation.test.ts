@@ -1,8 +1,10 @@
 import { rounds } from '../support/long';
 import { runSimulation } from './run-simulation';
+import { BLOCK_SCENARIOS } from './scenario';
 import type { Report } from './simulate';
 
 const SCHEDULES = rounds(1000, 100_000);
+const BLOCK_SCHEDULES = rounds(80, 5000);
 const WRITES = [
   'journal',
   'results',
@@ -23,6 +25,17 @@ test(
     expect(Object.keys(report.crashes)).toEqual(expect.arrayContaining(points));
   },
   SCHEDULES * 600,
+);
+
+test(
+  `budget blocks cover each call and are settled in ${BLOCK_SCHEDULES} schedules with faults`,
+  async () => {
+    const flags = ['--from', `${BLOCK_SCENARIOS + 1}`, '--schedules', `${BLOCK_SCHEDULES}`];
+    const report = JSON.parse(await runSimulation(...flags)) as Report;
+    expect(report.violations).toEqual([]);
+    expect(report.withBlocks).toBeGreaterThan(BLOCK_SCHEDULES / 3);
+  },
+  BLOCK_SCHEDULES * 3000,
 );
 
 test('a seed reproduces its schedule', async () => {

@@ -10,7 +10,7 @@ interface Timer {
   unref(): Timer;
 }
 
-const START = Date.UTC(2026, 0, 1);
+const START = Date.UTC(2026, 0, 1, 12);
 /** A schedule that needs more timers than this counts as endless. */
 const TIMERS_MAXIMUM = 10_000;
 

@@ -27,6 +27,10 @@ export class World {
   readonly approved = new Set<string>();
   readonly payments: string[] = [];
   readonly limits = { calls: Infinity, steps: Infinity };
+  /** Number of calls that the account has as used or reserved. Undefined if it has had no message. */
+  charged: number | undefined;
+  /** Number of budget blocks that workers have asked for. */
+  blocks = 0;
   /** True once the user has fixed the causes of all failures. */
   isRepaired = false;
   /** True after a fault that can lose an attempt or its checkpoint. */
@@ -74,6 +78,12 @@ export class World {
   pay(id: string): void {
     this.trace(`pay ${id}`);
     this.check(this.payments.push(id) <= this.limits.calls, `Budget of calls exceeded: ${id}`);
+    this.checkCharged();
+  }
+
+  checkCharged(): void {
+    const { charged = Infinity, payments } = this;
+    this.check(charged >= payments.length, `${payments.length} calls paid, but ${charged} charged`);
   }
 
   /**

@@ -22,6 +22,7 @@ import { toApplicationFailure } from '../../core/failure-info';
 import { CadreError, type FailureType } from '../../core/failures';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { StoredRange, readInputs, readRanges } from '../../storage/stored-range';
+import { RangeBlocks } from '../budget/range-blocks';
 import { Memory } from '../knowledge/memory';
 import { type LocalTeam, type LocalTeamOptions, localTeam } from '../local-run/local-team';
 import type { Task } from '../tasks/define-task';
@@ -121,14 +122,15 @@ class RangeAttempt {
 
   private async runRows(): Promise<RangeOutcome> {
     const { activity: host, batchId, team, stop, stored, dependencies } = this;
-    const { artifacts, agents, tasks, rowTasks } = dependencies;
+    const { artifacts, agents, budgets, tasks, rowTasks } = dependencies;
     // A task that an earlier attempt was watching does not report its end.
     const { changed: _changed, ...forAll } = this.request;
     const request = host.info.attempt > 1 ? forAll : this.request;
     const [range] = await Promise.all([rangeOf(artifacts, request), this.checkCancelled()]);
     const planner = new RowPlanner(request.batch, this.root, agents, tasks, this.dependencies.artifacts);
     const isOver = (): boolean => this.isOver;
-    const shared = { host, batchId, request, team, planner, rowTasks, stop, artifacts, isOver };
+    const blocks = budgets && new RangeBlocks(budgets, request.atOnce, stop.signal);
+    const shared = { host, batchId, request, team, planner, rowTasks, stop, artifacts, blocks, isOver };
     const rows = await claimRows(stored, await readInputs(artifacts, range), range, shared);
     // An earlier attempt may have finished the range and deleted its journal just before the claim.
     const finished = await stored.totals();
@@ -139,9 +141,9 @@ class RangeAttempt {
     await new RangeRun(due, request, stop).execute();
     this.isOver = true;
     const logs = rows.runs.map(({ log }) => log);
-    const failed = (await Promise.allSettled(logs.map((log) => log.durable()))).find(
-      (one) => one.status === 'rejected',
-    );
+    const closed = await Promise.allSettled([blocks?.end()]);
+    const written = await Promise.allSettled(logs.map((log) => log.durable()));
+    const failed = [...written, ...closed].find((one) => one.status === 'rejected');
     if (failed !== undefined) throw failed.reason;
     await shareKnowledge(logs, batchId, dependencies);
     const withTasks = request.retryFollows === true && stop.stopped === undefined;

@@ -7,6 +7,7 @@ import type { RowTasks } from '../../core/batch/row-tasks';
 import { rememberRequest } from '../../core/task/memory';
 import { readHistory } from '../../storage/range-history';
 import type { StoredRange } from '../../storage/stored-range';
+import { abandonedBlocks } from './abandoned-blocks';
 import { RowJournal } from './row-journal';
 import { type RowDependencies, RowRun } from './row-run';
 
@@ -21,7 +22,7 @@ export interface RangeRows {
   readonly lines: readonly string[];
 }
 
-/** Claims the journal of the range and returns its rows. */
+/** Claims the journal of the range, settles its open budget blocks, and returns its rows. */
 export async function claimRows(
   stored: StoredRange,
   inputs: readonly unknown[],
@@ -29,7 +30,11 @@ export async function claimRows(
   dependencies: RowDependencies,
 ): Promise<RangeRows> {
   const history = await readHistory(stored.earlier());
-  const journal = entriesByRow((await stored.journal.claim()) as RowEntry[]);
+  const claimed = (await stored.journal.claim()) as RowEntry[];
+  const journal = entriesByRow(claimed);
+  await dependencies.blocks?.recover(
+    await abandonedBlocks(stored, claimed, [...history.entries.values()].flat()),
+  );
   const kept: RowRecord[] = [];
   const removed: RowRecord[] = [];
   const runs: RowRun[] = [];

@@ -14,6 +14,8 @@ import type { RowChange, RowState } from '../../core/batch/row-state';
 import { CadreError } from '../../core/failures';
 import { type CallStore, isEntryName, resultNameOf } from '../../storage/call-journal';
 import { usesEarlierLayout } from '../../storage/owner-folder';
+import type { Draws } from '../budget/budgets';
+import type { RangeBlocks } from '../budget/range-blocks';
 import type { AttemptCallStore } from '../calls/call-stores';
 import type { RowJournal } from './row-journal';
 
@@ -28,13 +30,18 @@ export function inheritedCalls(earlier: RowState | undefined): RowChange {
 }
 
 export class RowCalls implements AttemptCallStore {
+  readonly draws: Draws | undefined;
   private moving: Promise<void> | undefined;
 
   constructor(
     private readonly log: RowJournal,
     private readonly store: CallStore,
     private readonly isRangeOver: () => boolean,
-  ) {}
+    blocks?: RangeBlocks,
+  ) {
+    // A call starts after its entry is durable, and the journal writes the draw before that entry.
+    this.draws = blocks?.drawsOf(log, () => this.usesJournal);
+  }
 
   /** Only tasks accept texts, and a row whose calls are in the journal has never been a task. */
   get isSteerable(): boolean {

@@ -50,5 +50,6 @@ function merged(a: RowChange, b: RowChange): RowChange {
     ...((attempts ?? b.attempts) ? { attempts: { ...attempts, ...b.attempts } } : {}),
     ...((a.facts ?? b.facts) ? { facts: { ...a.facts, ...b.facts } } : {}),
     ...((a.calls ?? b.calls) ? { calls: { ...a.calls, ...b.calls } } : {}),
+    ...((a.blocks ?? b.blocks) ? { blocks: { ...a.blocks, ...b.blocks } } : {}),
   };
 }

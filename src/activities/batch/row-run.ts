@@ -31,6 +31,7 @@ import { type Plan, inlineMaximumBytes, planProblems, declaredPlan } from '../..
 import type { TaskState } from '../../core/task/state';
 import { addUsage } from '../../core/usage';
 import type { ArtifactStore } from '../../storage/artifact-store';
+import type { RangeBlocks } from '../budget/range-blocks';
 import { type LocalOutcome, LocalRun } from '../local-run/local-run';
 import type { LocalTeam } from '../local-run/local-team';
 import type { HostActivity } from '../local-run/work';
@@ -51,6 +52,7 @@ export interface RowDependencies {
   readonly rowTasks: RowTasks;
   readonly stop: RangeStop;
   readonly artifacts: ArtifactStore;
+  readonly blocks: RangeBlocks | undefined;
   /** Returns true once no row of the range runs any more. */
   readonly isOver: () => boolean;
 }
@@ -82,7 +84,7 @@ export class RowRun {
     private readonly dependencies: RowDependencies,
   ) {
     this.id = rowTaskId(dependencies.batchId, log.row);
-    this.calls = new RowCalls(log, dependencies.artifacts, dependencies.isOver);
+    this.calls = new RowCalls(log, dependencies.artifacts, dependencies.isOver, dependencies.blocks);
   }
 
   /** Runs the row until it ends or waits for a person. Rejects if the range must stop. */

@@ -7,6 +7,7 @@ import {
   type Shortfall,
   type Spent,
 } from '../../core/budget/account';
+import type { BlockBalance } from '../../core/budget/block-notes';
 import {
   type BudgetLine,
   CADRE_ACCOUNT,
@@ -20,17 +21,9 @@ import { CadreError } from '../../core/failures';
 import { type Amount, NOTHING } from '../../core/usage';
 import type { Charge } from '../calls/charge';
 import type { AnyAgent } from '../define-agent';
-import { orAborted } from '../../core/or-aborted';
+import { answerInTime, settlesSoon } from './answer-in-time';
 import { type AccountDependencies, LocalAccount, type SendToAccount } from './local-account';
 import { type TenantBudget, tenantLine } from './tenant-budget';
-
-/** Time in ms after which an attempt fails with NoWorker because an account does not answer. */
-const ANSWER_TIME_LIMIT = 30_000;
-/**
- * Maximum time in ms that a call, or a stopping worker, waits until the accounts have received the latest
- * costs.
- */
-const SETTLING_MAXIMUM = 2000;
 
 /**
  * Makes the dependencies of accounts with a new worker id. An account ignores messages of a worker that
@@ -49,6 +42,14 @@ function newDependencies(): AccountDependencies {
 export interface StepCharge extends Charge {
   /** Counts the step once over all its attempts. Throws the errors of {@link reserve}. */
   begin(): Promise<void>;
+}
+
+/** Blocks from which the calls of a batch row can draw their cost. */
+export interface Draws {
+  /** Returns false if the call must make an ordinary reservation. */
+  draw(lines: readonly BudgetLine[], call: string, amount: Spent, signal: AbortSignal): Promise<boolean>;
+  /** Replaces a draw with the cost of its call. Returns false if no open block has the draw. */
+  use(call: string, amount: Spent): boolean;
 }
 
 export class Budgets {
@@ -73,6 +74,7 @@ export class Budgets {
     agent: Pick<AnyAgent, 'name' | 'budget'>,
     envelope: Envelope,
     signal: AbortSignal,
+    draws?: Draws,
   ): StepCharge | undefined {
     const { lines = [] } = envelope.kind === 'undo' ? {} : (envelope.budget ?? {});
     const tenant = envelope.kind === 'undo' ? undefined : tenantLine(this.tenants, envelope.tenant);
@@ -96,17 +98,39 @@ export class Budgets {
         const limiting = unpriced ? all.find(({ limits }) => limits.microUsd !== undefined) : undefined;
         if (limiting !== undefined) throw priceUnknown(agent, name, limiting);
         const own = `${calls}/${id}`;
-        await this.reserve(all, own, { ...amount, steps: 0 }, signal, (asked) => {
+        const maximum = { ...amount, steps: 0 };
+        if (draws !== undefined && (await draws.draw(all, own, maximum, signal))) return;
+        await this.reserve(all, own, maximum, signal, (asked) => {
           void this.settle(asked, own, NOTHING);
         });
       },
-      settle: (id, used) => this.settle(all, `${calls}/${id}`, used),
+      settle: async (id, used) => {
+        const own = `${calls}/${id}`;
+        if (!draws?.use(own, spentOf(used))) await this.settle(all, own, used);
+      },
     };
+  }
+
+  /** Reserves a block in all its accounts. Returns false if one refuses. The caller must settle the block in any case. */
+  async reserveBlock(
+    { id, lines, size }: BlockBalance & { readonly size: Spent },
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    for (const line of lines) {
+      const answer = this.ask(line, { do: 'reserve', id, amount: size, isBlock: true });
+      if ((await answerInTime(line.account, answer, signal)) !== undefined) return false;
+    }
+    return true;
+  }
+
+  /** Resolves when all accounts have settled the block. Never rejects. */
+  async settleBlock({ id, lines, used, drawn }: BlockBalance): Promise<void> {
+    await this.send(lines, { do: 'settle', id, amount: used, keeps: Object.fromEntries(drawn) });
   }
 
   /** Resolves when the accounts have received the latest costs, or after 2 s. */
   async settled(): Promise<void> {
-    await within(Promise.all(this.settling), SETTLING_MAXIMUM);
+    await settlesSoon(Promise.all(this.settling));
   }
 
   /**
@@ -121,7 +145,7 @@ export class Budgets {
     giveBack: (lines: readonly BudgetLine[]) => void,
   ): Promise<void> {
     for (const [index, line] of lines.entries()) {
-      const answer = answerInTime(line, this.ask(line, { do: 'reserve', id, amount }), signal);
+      const answer = answerInTime(line.account, this.ask(line, { do: 'reserve', id, amount }), signal);
       const short = await answer.catch((error: unknown) => {
         // The account handles messages in order, so this also cancels a reservation that it has not handled
         // yet.
@@ -134,16 +158,15 @@ export class Budgets {
     }
   }
 
-  private async settle(
-    lines: readonly BudgetLine[],
-    id: string,
-    { tokens, microUsd, calls }: Amount,
-  ): Promise<void> {
-    const amount = { tokens, microUsd, calls, steps: 0 };
-    const told = Promise.allSettled(lines.map((line) => this.ask(line, { do: 'settle', id, amount })));
+  private async settle(lines: readonly BudgetLine[], id: string, used: Amount): Promise<void> {
+    await settlesSoon(this.send(lines, { do: 'settle', id, amount: spentOf(used) }));
+  }
+
+  private send(lines: readonly BudgetLine[], settlement: AccountOperation): Promise<unknown> {
+    const told = Promise.allSettled(lines.map((line) => this.ask(line, settlement)));
     this.settling.add(told);
     void told.finally(() => this.settling.delete(told));
-    await within(told, SETTLING_MAXIMUM);
+    return told;
   }
 
   private ask(line: BudgetLine, operation: AccountOperation): Promise<Shortfall | undefined> {
@@ -157,31 +180,8 @@ export class Budgets {
   }
 }
 
-/** Returns the answer of an account. Throws if the attempt ends first or the answer takes too long. */
-async function answerInTime(
-  { account }: BudgetLine,
-  answer: Promise<Shortfall | undefined>,
-  signal: AbortSignal,
-): Promise<Shortfall | undefined> {
-  const first = await within(orAborted(answer, signal), ANSWER_TIME_LIMIT);
-  if (first !== LATE) return first;
-  throw new CadreError(
-    'NoWorker',
-    `The budget "${account}" does not answer, because no worker runs workflows`,
-  );
-}
-
-const LATE = Symbol('late');
-
-/** Returns the result of `work`, or {@link LATE} if that takes longer than `limit` ms. */
-async function within<Result>(work: Promise<Result>, limit: number): Promise<Result | typeof LATE> {
-  let timer: NodeJS.Timeout | undefined;
-  work.catch(() => undefined);
-  const late = new Promise<typeof LATE>((resolve) => {
-    timer = setTimeout(() => resolve(LATE), limit);
-    timer.unref();
-  });
-  return Promise.race([work, late]).finally(() => clearTimeout(timer));
+function spentOf({ tokens, microUsd, calls }: Amount): Spent {
+  return { tokens, microUsd, calls, steps: 0 };
 }
 
 function hash(text: string): string {

@@ -7,6 +7,7 @@ import {
   addByAgent,
   subtractByAgent,
 } from '../batch';
+import type { BlockNotes } from '../budget/block-notes';
 import { usageMemo } from '../cost';
 import { type RunChange, RunState } from '../engine/run-state';
 import { mustComplete } from '../task/state';
@@ -40,6 +41,8 @@ export interface RowChange extends RunChange {
   readonly facts?: RowFacts;
   /** New records of calls, by the names that they would have in the artifact store. */
   readonly calls?: Readonly<Record<string, string>>;
+  /** New notes about budget blocks. They belong to the range, and do not change the state of the row. */
+  readonly blocks?: BlockNotes;
 }
 
 /** One line of a journal. */

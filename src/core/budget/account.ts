@@ -12,6 +12,7 @@
  *    Reservations belong to the day on which they were made.
  * 6. If an amount does not fit only because of other reservations, it is not refused. The worker asks again
  *    until the other reservations are settled, or are so old that their calls are assumed to be lost.
+ * 7. A block takes at most a quarter of what is left. A block that does not fit does not count as refused.
  */
 import { isRecord } from '../json';
 import { type Amount, MICRO } from '../usage';
@@ -130,8 +131,18 @@ const LIMIT_NAMES = [
  * before the first `/` belong to the same action.
  */
 export type AccountOperation = { readonly id: string } & (
-  | { readonly do: 'reserve'; readonly amount: Spent }
-  | { readonly do: 'settle'; readonly amount: Spent }
+  | {
+      readonly do: 'reserve';
+      readonly amount: Spent;
+      /** Present if the reservation is a block for many calls. */
+      readonly isBlock?: true;
+    }
+  | {
+      readonly do: 'settle';
+      readonly amount: Spent;
+      /** Parts of a block that become separate reservations, by id. */
+      readonly keeps?: Readonly<Record<string, Spent>>;
+    }
 );
 
 /** A message from a worker to an account. */
@@ -153,6 +164,8 @@ export interface AccountReply {
 export const OPERATIONS_MAXIMUM = 500;
 export const NOTHING_SPENT: Spent = { tokens: 0, microUsd: 0, calls: 0, steps: 0 };
 const UNITS = ['tokens', 'microUsd', 'calls', 'steps'] as const satisfies (keyof Spent)[];
+/** An account grants a block only if this many such blocks would fit. */
+const BLOCKS_FITTING = 4;
 const DAY = 24 * 60 * 60 * 1000;
 /**
  * Age in ms up to which calls wait for a reservation to be settled. The call of an older reservation has
@@ -195,7 +208,7 @@ export function exchange(
   const draft = draftOf(configured(state, message));
   const short: Record<string, Shortfall> = {};
   for (const [index, operation] of message.operations.entries()) {
-    const problem = operation.do === 'reserve' ? shortfall(draft, operation, now) : undefined;
+    const problem = problemOf(draft, operation, now);
     if (problem === undefined) {
       applyOperation(draft, operation, now);
       continue;
@@ -267,6 +280,13 @@ function configured(state: AccountState, { limits: told, revision }: AccountExch
 function larger(one: Limits, other: Limits): Limits {
   const limits = UNITS.map((unit) => [unit, Math.max(one[unit] ?? -1, other[unit] ?? -1)] as const);
   return Object.fromEntries(limits.filter(([, limit]) => limit >= 0));
+}
+
+function problemOf(state: AccountState, operation: AccountOperation, now: number): Shortfall | undefined {
+  if (operation.do === 'settle') return undefined;
+  if (!operation.isBlock) return shortfall(state, operation, now);
+  const short = shortfall(state, { ...operation, amount: times(operation.amount, BLOCKS_FITTING) }, now);
+  return short && { ...short, later: true };
 }
 
 /** Returns why a reservation does not fit, or undefined if it fits. An existing reservation always fits. */
@@ -343,7 +363,8 @@ function draftOf(state: AccountState): Draft {
   return { ...state, reservations: Object.assign(reservations, state.reservations) };
 }
 
-function applyOperation(draft: Draft, { do: what, id, amount }: AccountOperation, now: number): void {
+function applyOperation(draft: Draft, operation: AccountOperation, now: number): void {
+  const { do: what, id, amount } = operation;
   const there = draft.reservations[id];
   if (what === 'reserve' && there === undefined) {
     draft.reservations[id] = { ...onlySpent(amount), at: now };
@@ -354,6 +375,9 @@ function applyOperation(draft: Draft, { do: what, id, amount }: AccountOperation
     delete draft.reservations[id];
     draft.reserved = minus(draft.reserved, there);
     draft.used = plus(draft.used, amount);
+    // The calls keep the age of their block, so that other calls do not wait longer for a lost one.
+    for (const [call, drawn] of Object.entries(operation.keeps ?? {}))
+      applyOperation(draft, { do: 'reserve', id: call, amount: drawn }, there.at);
   }
 }
 
@@ -370,7 +394,16 @@ export function plus(a: Spent, b: Spent): Spent {
   };
 }
 
-function minus(a: Spent, b: Spent): Spent {
+export function times({ tokens, microUsd, calls, steps }: Spent, factor: number): Spent {
+  return {
+    tokens: tokens * factor,
+    microUsd: microUsd * factor,
+    calls: calls * factor,
+    steps: steps * factor,
+  };
+}
+
+export function minus(a: Spent, b: Spent): Spent {
   return {
     tokens: a.tokens - b.tokens,
     microUsd: a.microUsd - b.microUsd,

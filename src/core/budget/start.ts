@@ -65,7 +65,10 @@ export function readExchange(candidate: unknown): AccountExchange {
 export function isOperation(value: unknown): value is AccountOperation {
   if (!isRecord(value)) return false;
   const known = value['do'] === 'reserve' || value['do'] === 'settle';
-  return known && isText(value['id']) && isSpent(value['amount']);
+  const { keeps = {} } = value;
+  const hasValidParts =
+    isRecord(keeps) && Object.entries(keeps).every(([id, part]) => isText(id) && isSpent(part));
+  return known && isText(value['id']) && isSpent(value['amount']) && hasValidParts;
 }
 
 function isAccountState(value: Record<string, unknown>): value is Record<string, unknown> & AccountState {
