@@ -79,20 +79,25 @@ async function completed(batch: BatchHandle): Promise<number> {
 }
 
 /**
- * Starts 200 rows, and returns when 100 have ended and the next 10 are in their calls. The budget has no room for
- * more than a repetition of those 10.
+ * Starts 200 rows, and returns when 100 have ended and the next 10 are in their calls. The default budget has no
+ * room for more than a repetition of those 10. With 10,000 calls, those 10 have drawn from a block.
  */
-async function halfDone(): Promise<BatchHandle> {
+async function halfDone(calls = 210): Promise<BatchHandle> {
   startWorker();
-  const batch = await batchOf(200, { budget: { calls: 210 } }, 100)();
+  const batch = await batchOf(200, { budget: { calls } }, 100)();
   await until(() => paid() === 110);
   return batch;
 }
 
-test.each(['SIGKILL', 'SIGTERM'] as const)(
-  'after %s, only interrupted calls stay reserved, and a budget that just fits is enough',
-  async (signal) => {
-    const batch = await halfDone();
+test.each([
+  ['SIGKILL', 210],
+  ['SIGTERM', 210],
+  ['SIGKILL', 10_000],
+  ['SIGTERM', 10_000],
+] as const)(
+  'after %s, only interrupted calls stay reserved, and a budget of %i calls is enough',
+  async (signal, calls) => {
+    const batch = await halfDone(calls);
     workers[0]?.kill(signal);
     await workers[0]?.ended;
     cli.folder.write('open', '');
@@ -106,12 +111,17 @@ test.each(['SIGKILL', 'SIGTERM'] as const)(
   },
 );
 
-test('after a batch is cancelled, only interrupted calls stay reserved', async () => {
-  const batch = await halfDone();
-  await batch.cancel();
-  await until(async () => (await batch.status()).status !== 'running');
-  expect(await account()).toMatchObject({ used: { calls: 100, tokens: 1000 }, reserved: { calls: 10 } });
-});
+test.each([false, true])(
+  'after a batch is cancelled, only interrupted calls stay reserved (killed: %s)',
+  async (kills) => {
+    const batch = await halfDone(10_000);
+    if (kills) workers[0]?.kill('SIGKILL');
+    await batch.cancel();
+    if (kills) startWorker();
+    await until(async () => (await batch.status()).status !== 'running');
+    expect(await account()).toMatchObject({ used: { calls: 100, tokens: 1000 }, reserved: { calls: 10 } });
+  },
+);
 
 test('the calls of a row that continues as a task count once', async () => {
   startWorker();
