@@ -10,6 +10,7 @@ import { isRecord } from '../core/json';
 import { WORKFLOWS_FILE, builtFunction } from '../storage/built-function';
 import { cacheFolder } from '../storage/folders';
 import { PREBUILT_BUNDLE, buildId } from './build-id';
+import { withoutStackTraces } from './stack-traces';
 import { sdkVersion } from '../client/sdk';
 
 const dist = dirname(PREBUILT_BUNDLE);
@@ -80,7 +81,7 @@ async function writeBundle(file: string): Promise<void> {
       optimization: { ...config.optimization, sideEffects: false },
     }),
   });
-  await replaceFile(file, code);
+  await replaceFile(file, withoutStackTraces(code));
 }
 
 /** Writes a file atomically, so that a worker that is starting never reads half of it. */

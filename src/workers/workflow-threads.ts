@@ -15,6 +15,7 @@ import { type Logger, Worker, type WorkerOptions } from '@temporalio/worker';
 import type { CompiledWorkerOptions } from '@temporalio/worker/lib/worker-options';
 import type { Workflow, WorkflowCreator } from '@temporalio/worker/lib/workflow/interface';
 import type { WorkflowBundleWithSourceMapAndFilename as Bundle } from '@temporalio/worker/lib/workflow/workflow-worker-thread/input';
+import { withStackTracesIfDebugging } from './stack-traces';
 import { createInstrumented } from './telemetry/instrument';
 
 interface SharedThread {
@@ -97,7 +98,7 @@ const BASE64 = 'base64,';
 
 /** Reads a bundle that the SDK's bundler made: code followed by its source map. */
 async function readBundle(filename: string): Promise<Bundle> {
-  const code = await readFile(filename, 'utf8');
+  const code = withStackTracesIfDebugging(await readFile(filename, 'utf8'));
   const map = code.indexOf(BASE64, code.lastIndexOf(SOURCE_MAP)) + BASE64.length;
   const sourceMap = JSON.parse(Buffer.from(code.slice(map), 'base64').toString()) as Bundle['sourceMap'];
   return { code, sourceMap, filename };

@@ -56,6 +56,25 @@ test('workers with the same workflow code share a thread, which ends with the la
   await exited;
 });
 
+test.each([
+  ['', false],
+  ['1', true],
+])('with CADRE_DEBUG=%p, a workflow of Cadre has a call stack: %p', async (value, hasStack) => {
+  const environment = jest.replaceProperty(process, 'env', { ...process.env, CADRE_DEBUG: value });
+  const taskQueue = `stack-${hasStack}`;
+  const worker = await new WorkflowThreads().create(options(taskQueue)).finally(() => environment.restore());
+  const stack = await worker.runUntil(async () => {
+    const { workflow } = new Client({ connection });
+    const handle = await workflow.start('budget', {
+      taskQueue,
+      workflowId: taskQueue,
+      args: [{ account: 'cadre' }],
+    });
+    return handle.query<string>('__stack_trace');
+  });
+  expect(/at .*budget-run/.test(stack)).toBe(hasStack);
+});
+
 test('a thread can be kept for later workers, until it is closed', async () => {
   const threads = new WorkflowThreads(true);
   for (const queue of ['c', 'd']) {
