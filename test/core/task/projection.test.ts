@@ -1,5 +1,5 @@
 // Unit tests of a task's events, from facts as the history reader returns them.
-// test/server/task-projection.test.ts uses real histories.
+// test/server/task/task-projection.test.ts uses real histories.
 import type { HistoryFact } from '../../../src/core/history-facts';
 import { TaskProjection } from '../../../src/core/task/projection';
 import { step } from '../../support/agents';

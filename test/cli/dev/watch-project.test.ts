@@ -1,0 +1,40 @@
+import { symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { Cli, ROOT, until } from '../../support/cli';
+import { TemporaryFolder } from '../../support/temporary-folder';
+
+const folder = TemporaryFolder.ofEachTest();
+const cli = new Cli(folder, {});
+afterEach(() => cli.stop());
+
+test('cadre dev watches imported files anywhere, and reloads .env', async () => {
+  const files = ['app/prompts.json', 'app/.hidden/a.ts', 'aliased/a.ts', 'linked/index.js', 'flows/a.ts'];
+  for (const file of files) folder.write(file, '0');
+  folder.install();
+  symlinkSync(join(folder.path, 'linked'), join(folder.path, 'node_modules', 'linked'));
+  folder.write('app/tsconfig.json', '{ "compilerOptions": { "paths": { "@/*": ["../aliased/*"] } } }');
+  folder.write(
+    'app/cadre.config.ts',
+    ['./prompts.json', './.hidden/a', '@/a', 'linked', '../missing']
+      .map((path) => `import '${path}';`)
+      .join(''),
+  );
+  folder.write('app/.cadrerc', '{ "envFile": ".env" }');
+  folder.write('app/.env', 'WORD=old');
+  const workflows = folder.write('app/workflows.ts', "import '../flows/a';");
+  const program = `process.chdir('app');
+    require(process.argv[1]).watchProject({}, (file) => console.log(require('path').resolve(file), process.env.WORD))([process.argv[2]]);`;
+  const watcher = cli.spawn(process.execPath, [
+    '-e',
+    program,
+    join(ROOT, 'dist/cli/dev/watch-project.js'),
+    workflows,
+  ]);
+  // The watcher does not report when it is ready, so write until it notices.
+  for (const file of [...files, 'missing.ts']) {
+    await until(() => watcher.stdout.includes(`${file} old`) || !folder.write(file, '1'));
+  }
+  folder.write('app/.env', 'WORD=new');
+  await watcher.says(/ new\n/);
+  expect(watcher.stderr).toBe('');
+});

@@ -1,0 +1,187 @@
+// Runs `cadre answer` against a real server.
+import { join } from 'node:path';
+import { inputHash } from '../../../src/core/task/approval';
+import { type CliProcess, ROOT, json, sane, until } from '../../support/cli';
+import { CliStage } from '../../support/cli-stage';
+import { longTest } from '../../support/long';
+
+let cli: CliStage;
+
+const SOURCE = `
+const { defineAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
+const make = (name, act, more = {}) =>
+  defineAgent({ name, description: name, input: anything, output: anything, act, ...more });
+module.exports = defineConfig({
+  embedded: false,
+  agents: [
+    make('draft', () => ({ amount: 42 }), { compensate: () => undefined }),
+    make('bulk', () => 'x'.repeat(50_000)),
+    make('pay', (input) => ({ paid: input })),
+  ],
+});
+`;
+
+beforeAll(async () => {
+  cli = await CliStage.start();
+  cli.folder.write('cadre.config.js', SOURCE);
+  cli.folder.write(
+    'payment.yaml',
+    `
+name: a payment
+steps:
+  - { id: draft, agent: draft }
+  - id: pay
+    agent: pay
+    instruction: pay the invoice
+    kind: pivot
+    approval: { answerWithin: 1 hour }
+    input: { to: ACME, order: { $output: draft } }
+`,
+  );
+  await cli.worker();
+}, 60_000);
+
+afterAll(() => cli.close());
+
+/** Starts the payment, and returns the hash of its question. */
+async function asking(id: string): Promise<{ hash: string; run: CliProcess }> {
+  const run = cli.follow(['saga', 'run', 'payment.yaml', '--id', id]);
+  await run.says(
+    new RegExp(
+      `pay +asks for approval of its input [0-9a-f]{12} \\(yes / no\\)\\n +→ npx --no-install cadre answer ${id} pay ANSWER --hash`,
+    ),
+  );
+  const shown = json(await cli.run(['answer', id, 'pay', '--json']));
+  return { hash: String(shown['hash']), run };
+}
+
+test('the input is shown for approval, and runs after a yes', async () => {
+  const { hash, run } = await asking('paid');
+  const looked = await cli.run(['answer', 'paid', 'pay']);
+  sane(looked);
+  expect(looked.code).toBe(0);
+  expect(looked.stdout).toMatch(
+    /^pay {2}needs approval\. The agent pay would do this:\n {2}pay the invoice\n/,
+  );
+  expect(looked.stdout).toMatch(/"to": "ACME",\n +"order": \{\n +"amount": 42/);
+  expect(looked.stdout).toContain(`hash  ${hash}`);
+  expect(looked.stdout).toContain(
+    `→ npx --no-install cadre answer paid pay ANSWER --hash ${hash.slice(0, 12)}`,
+  );
+  const outputs = { draft: { value: { amount: 42 } } };
+  const instruction = 'pay the invoice';
+  const input = { to: 'ACME', order: { $output: 'draft' } };
+  expect(hash).toBe(inputHash({ agent: 'pay', goal: 'a payment', instruction, input, outputs }));
+  expect((await cli.run(['saga', 'show', 'paid'])).stdout).toMatch(/↑ pay +pay +PIVOT +waits for approval/);
+  expect((await cli.run(['show', 'paid'])).stdout).toMatch(/^paid {2}awaits approval of pay\n/);
+  const answered = await cli.run([
+    'answer',
+    'paid',
+    'pay',
+    'yes',
+    '--hash',
+    hash.slice(0, 12),
+    '--note',
+    'checked',
+  ]);
+  sane(answered);
+  expect(answered.stdout).toMatch(/✓ pay may run on this input\. See cadre show paid\.\n$/);
+  const ended = await run.ended;
+  sane(ended);
+  expect([ended.code, ended.stdout]).toEqual([0, expect.stringMatching(/pay +approved: checked\n/)]);
+});
+
+test('a no rejects the step, and earlier steps are undone', async () => {
+  const { hash, run } = await asking('refused');
+  const answered = json(await cli.run(['answer', 'refused', 'pay', 'No', '--note', 'too dear', '--json']));
+  expect(answered).toMatchObject({ task: 'refused', step: 'pay', answer: 'no', hash, input: { to: 'ACME' } });
+  const ended = await run.ended;
+  sane(ended);
+  expect(ended.code).toBe(1);
+  expect(ended.stdout).toMatch(/pay +refused: too dear\n/);
+  expect(ended.stdout).toMatch(/→ The step did not run\. .*\n {2}Undone: draft\b/);
+  const again = await cli.run(['answer', 'refused', 'pay', 'yes']);
+  sane(again);
+  expect([again.code, again.stdout]).toEqual([
+    1,
+    expect.stringMatching(/"pay" of refused has no open question: /),
+  ]);
+});
+
+test('an answer holds only for the input that it names', async () => {
+  const { hash, run } = await asking('other');
+  const other = `${hash.startsWith('0') ? '1' : '0'}${hash.slice(1)}`;
+  const refused = await cli.run(['answer', 'other', 'pay', 'yes', '--hash', other]);
+  sane(refused);
+  expect([refused.code, refused.stdout]).toEqual([1, expect.stringMatching(/asks about the input .*, not /)]);
+  const short = await cli.run(['answer', 'other', 'pay', 'yes', '--hash', hash.slice(0, 11)]);
+  expect([short.code, short.stdout]).toEqual([
+    2,
+    expect.stringMatching(/--hash to be at least 12 hex digits/),
+  ]);
+  expect((await cli.run(['answer', 'other', 'pay', 'perhaps'])).code).toBe(2);
+  expect((await cli.run(['answer', 'other', 'draft', 'yes'])).stdout).toMatch(
+    /has no open question: completed/,
+  );
+  expect((await cli.run(['answer', 'other', 'nothing', 'yes'])).stdout).toMatch(
+    /there is no such step \(steps that wait for an answer: pay\)/,
+  );
+  expect((await cli.run(['answer', 'nowhere', 'pay', 'yes'])).stdout).toMatch(/There is no task "nowhere"/);
+  expect((await cli.run(['answer', 'other', 'pay', 'yes', '--hash', hash.toUpperCase()])).code).toBe(0);
+  expect((await run.ended).code).toBe(0);
+});
+
+test('an input in the artifact store is shown as the agent gets it', async () => {
+  cli.folder.write(
+    'bulk.yaml',
+    'name: bulk\nsteps:\n  - { id: bulk, agent: bulk }\n  - { id: pay, agent: pay, approval: true, input: { all: { $output: bulk } } }\n',
+  );
+  const run = cli.follow(['saga', 'run', 'bulk.yaml', '--id', 'bulk']);
+  await run.says(/asks for approval/);
+  const { input } = json(await cli.run(['answer', 'bulk', 'pay', 'yes', '--json'])) as {
+    input: { all: string };
+  };
+  expect(input.all).toHaveLength(50_000);
+  expect((await run.ended).code).toBe(0);
+});
+
+longTest(
+  'an answer to a task that cannot replay fails with the reason',
+  async () => {
+    const config = SOURCE.replace(
+      'embedded: false',
+      "embedded: false, cadre: 'changed', workflows: './flows.js'",
+    );
+    const flags = ['--config', cli.folder.write('changed.js', config)];
+    const deploy = async (first: string): Promise<CliProcess> => {
+      cli.folder.write(
+        'flows.js',
+        `const { Saga } = require(${JSON.stringify(join(ROOT, 'dist', 'workflows'))});
+      exports.flow = async () => { ${first}; return new Saga().step('pay', { agent: 'pay', input: 1, approval: { answerWithin: 3600000 } }); };`,
+      );
+      const worker = cli.start(['worker', ...flags]);
+      await until(() => worker.stdout.includes('worker ready'), 90_000);
+      return worker;
+    };
+    const old = await deploy('await new Promise((done) => setTimeout(done, 1))');
+    const client = await cli.client('changed');
+    await client.temporal.workflow.start('flow', { workflowId: 'changed', taskQueue: 'changed' });
+    await until(() =>
+      client
+        .task('changed')
+        .question('pay')
+        .then(Boolean, () => false),
+    );
+    old.kill('SIGINT');
+    await old.ended;
+    await deploy('');
+    for (const outcome of ['may still take effect', 'nothing was sent']) {
+      const message: unknown = expect.stringMatching(`${outcome}.*Nondeterminism`);
+      expect(await cli.json(['answer', 'changed', 'pay', 'yes', ...flags])).toMatchObject({
+        error: { type: 'WorkflowStuck', message },
+      });
+    }
+  },
+  240_000,
+);

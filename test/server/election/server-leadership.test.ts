@@ -1,0 +1,128 @@
+// Decisions that Temporal gives to any worker, without an election.
+import { ApplicationFailure } from '@temporalio/common';
+import { NativeConnection } from '@temporalio/worker';
+import { CadreClient } from '../../../src/client/cadre-client';
+import type { TaskHandle } from '../../../src/client/task/task-handle';
+import type { LoggedTaskEvent } from '../../../src/core/task/projection';
+import { electionId } from '../../../src/core/names';
+import { FileArtifactStore } from '../../../src/storage/artifact-store';
+import { MemoryLedger } from '../../../src/storage/memory-ledger';
+import { CadreWorker } from '../../../src/workers/cadre-worker';
+import type { CadreWorkerOptions } from '../../../src/workers/worker-options';
+import { installRuntime } from '../../../src/workers/runtime';
+import { agent, step } from '../../support/agents';
+import { until } from '../../support/cli';
+import { type DevServer, startDevServer } from '../../support/dev-server';
+import { TemporaryFolder } from '../../support/temporary-folder';
+
+const fails = (): never => {
+  throw ApplicationFailure.nonRetryable('cannot', 'Broken');
+};
+const AGENTS = [
+  agent('clumsy', fails, { skills: ['mend'] }),
+  agent('mender', (_input, { term }) => `mended in ${term}`, { skills: ['mend'] }),
+  agent('yes', () => ({ choice: 'yes' })),
+  agent('no', () => ({ choice: 'no' })),
+];
+const folder = new TemporaryFolder();
+let server: DevServer;
+let client: CadreClient;
+
+beforeAll(async () => {
+  installRuntime('ERROR');
+  server = await startDevServer();
+  const { address, namespace } = server;
+  client = await CadreClient.connect({ address, namespace, artifacts: new FileArtifactStore(folder.path) });
+});
+
+afterAll(async () => {
+  await client.close();
+  await server.stop();
+  folder.remove();
+});
+
+/** Runs a worker during `work`. */
+async function withWorker<Result>(
+  leadership: NonNullable<CadreWorkerOptions['leadership']>,
+  work: () => Promise<Result>,
+): Promise<Result> {
+  const connection = await NativeConnection.connect({ address: server.address });
+  try {
+    const worker = await CadreWorker.create({
+      connection,
+      agents: AGENTS,
+      artifacts: client.artifacts,
+      ledger: new MemoryLedger(),
+      leadership,
+    });
+    return await worker.runUntil(work);
+  } finally {
+    await connection.close();
+  }
+}
+
+async function eventsOf(task: TaskHandle): Promise<LoggedTaskEvent[]> {
+  const events: LoggedTaskEvent[] = [];
+  for await (const event of task.events()) events.push(event);
+  return events;
+}
+
+const termsOf = (events: readonly LoggedTaskEvent[]): unknown[] =>
+  events.flatMap((event) =>
+    ['planned', 'assigned', 'aggregated'].includes(event.type) && 'term' in event
+      ? [[event.type, event.term]]
+      : [],
+  );
+
+test('a task with two concurrent reassignments and an undecided vote needs no election', async () => {
+  await withWorker('server', async () => {
+    const steps = [
+      step('a', 'clumsy'),
+      step('b', 'clumsy'),
+      {
+        id: 'vote',
+        instruction: 'vote',
+        needs: [],
+        vote: { agents: ['yes', 'no'], quorum: 'unanimous' as const },
+      },
+    ];
+    const task = await client.start({ goal: 'a goal', plan: { steps } });
+    expect(await task.result()).toMatchObject({ a: 'mended in 0', b: 'mended in 0', vote: { by: 'leader' } });
+    expect(termsOf(await eventsOf(task))).toEqual([
+      ['planned', 0],
+      ['assigned', 0],
+      ['assigned', 0],
+      ['aggregated', 0],
+    ]);
+    await until(async () => (await client.leader()).deciders?.length === 1);
+    expect(await client.leader()).toMatchObject({ status: 'none', term: 0, candidates: [] });
+    await expect(client.temporal.workflow.getHandle(electionId('cadre')).describe()).rejects.toThrow(
+      /not found/,
+    );
+  });
+});
+
+test('a task continues when `leadership` changes, and when it changes back', async () => {
+  const asks = (id: string, needs: string[]) => ({ ...step(id, 'clumsy', { needs }), approval: {} });
+  const plan = { steps: [asks('a', []), asks('b', ['a']), asks('c', ['b'])] };
+  const task = await client.start({ goal: 'a goal', plan });
+  // The next agent that gets the step needs an approval, too.
+  const approve = (id: string): Promise<void> =>
+    until(async () => {
+      const { kind } = (await task.describe()).state.steps[id] ?? {};
+      if (kind === 'awaitingApproval') await task.answer(id, 'yes', await task.question(id));
+      return kind === 'completed';
+    });
+  await withWorker('elected', () => approve('a'));
+  await withWorker('server', () => approve('b'));
+  const { c } = await withWorker('elected', async () => {
+    await approve('c');
+    return task.result();
+  });
+  const terms = termsOf(await eventsOf(task)) as [string, number][];
+  const [planned, first, second, third, made] = terms.map(([, term]) => term);
+  expect(terms.map(([type]) => type)).toEqual(['planned', 'assigned', 'assigned', 'assigned', 'aggregated']);
+  expect([planned, first, second]).toEqual([planned, planned, planned]);
+  expect(third).toBeGreaterThan(planned as number);
+  expect([c, made]).toEqual([`mended in ${third}`, third]);
+});
