@@ -11,10 +11,8 @@
  */
 import { readFile } from 'node:fs/promises';
 import { url as debuggerUrl } from 'node:inspector';
-import { type Logger, Worker, type WorkerOptions } from '@temporalio/worker';
-import type { CompiledWorkerOptions } from '@temporalio/worker/lib/worker-options';
-import type { Workflow, WorkflowCreator } from '@temporalio/worker/lib/workflow/interface';
-import type { WorkflowBundleWithSourceMapAndFilename as Bundle } from '@temporalio/worker/lib/workflow/workflow-worker-thread/input';
+import { type CompiledWorkerOptions, type Logger, Worker, type WorkerOptions } from '@temporalio/worker';
+import type { Bundle, Workflow, WorkflowCreator } from './sdk-workflows';
 import { withStackTracesIfDebugging } from './stack-traces';
 import { createInstrumented } from './telemetry/instrument';
 

@@ -7,8 +7,8 @@ import {
   setDefaultUpdateHandler,
 } from '@temporalio/workflow';
 // SDK 1.24 has no public function that calls a handler.
-import { getActivator } from '@temporalio/workflow/lib/global-attributes';
 import type { EarlySignal } from '../core/task/workflow-settings';
+import { getActivator } from './sdk-activator';
 
 /** Removes the signals that have no handler yet, and returns them. */
 export function takeSignals(): EarlySignal[] {

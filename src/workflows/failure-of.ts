@@ -1,6 +1,6 @@
 import { TemporalFailure, ensureApplicationFailure } from '@temporalio/common';
 import { ContinueAsNew } from '@temporalio/workflow';
-import { maybeGetActivator } from '@temporalio/workflow/lib/global-attributes';
+import { maybeGetActivator } from './sdk-activator';
 
 /** Returns the failure with which `error` ends the workflow, or undefined if it does not end it. */
 export function failureOf(error: unknown): unknown {

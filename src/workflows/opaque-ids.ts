@@ -1,6 +1,6 @@
 import { patched, workflowInfo } from '@temporalio/workflow';
-import { maybeGetActivator } from '@temporalio/workflow/lib/global-attributes';
 import { OPAQUE_IDS, opaqueActivityId } from '../core/opaque-names';
+import { maybeGetActivator } from './sdk-activator';
 
 /**
  * Returns true if ids must not contain user text, because a worker of this run encrypts. A patch marker

@@ -7,7 +7,6 @@
  * 3. An attempt that is interrupted on purpose does not count, and leaves its checkpoint.
  */
 import { ApplicationFailure } from '@temporalio/common';
-import { msToNumber } from '@temporalio/common/lib/time';
 import type { Attempts } from '../../core/engine/run-state';
 import { failureInfo } from '../../core/failure-info';
 import { CadreError, isHandedBack } from '../../core/failures';
@@ -15,6 +14,7 @@ import { type HandedBack, handedBackOf } from '../../core/handed-back';
 import { isRecord } from '../../core/json';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { ResolvedPolicy, ResolvedRetry } from '../../core/policy';
+import { msToNumber } from '../../core/sdk-time';
 import { type ModelUsage, usageField } from '../../core/usage';
 import type { Isolation } from './isolation';
 import type { RunRecord } from './run-record';

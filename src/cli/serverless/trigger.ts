@@ -3,9 +3,9 @@
  * the events just before.
  */
 import type { Client } from '@temporalio/client';
-import { tsToMs } from '@temporalio/common/lib/time';
 import type { temporal } from '@temporalio/proto';
 import { ANSWER_UPDATE, taskQueue } from '../../core/names';
+import { tsToMs } from '../../core/sdk-time';
 
 type HistoryEvent = temporal.api.history.v1.IHistoryEvent;
 

@@ -1,5 +1,4 @@
 import type { Client, WorkflowHandle } from '@temporalio/client';
-import { decodeArrayFromPayloads } from '@temporalio/common/lib/internal-non-workflow/index';
 import { temporal as proto } from '@temporalio/proto';
 import {
   type BatchInput,
@@ -21,6 +20,7 @@ import { omitUndefined } from '../../core/omit-undefined';
 import type { ModelUsage } from '../../core/usage';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { load } from '../../storage/stored-values';
+import { decodeArrayFromPayloads } from '../extensions/sdk-payloads';
 import { type ExecutionStatus, executionStatus } from '../listing/execution-status';
 import { BatchReader, type EndedRow, type HalfDoneRow } from './batch-reader';
 import { errorOfRun, startRun } from './batch-workflow';

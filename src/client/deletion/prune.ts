@@ -1,8 +1,8 @@
 /** Finds the tasks, batches and threads that have been inactive for some time, and deletes each like `delete`. */
-import { msToNumber } from '@temporalio/common/lib/time';
 import { failureInfo } from '../../core/failure-info';
 import { inputInvalid } from '../../core/failures';
 import { BATCH_WORKFLOW, SAGA_WORKFLOW, TASK_WORKFLOW } from '../../core/names';
+import { msToNumber } from '../../core/sdk-time';
 import { threadKey, threadWorkflowId } from '../../core/thread/turn';
 import { isTurn } from '../../core/thread/turn-of-task';
 import { OWNERS_FOLDER } from '../../storage/owner-folder';

@@ -8,12 +8,12 @@ import {
   WorkflowUpdateRPCTimeoutOrCancelledError,
 } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
-import { tsToMs } from '@temporalio/common/lib/time';
 import { temporal } from '@temporalio/proto';
 import type { Announcement, ElectionState, PastTerm, Resignation } from '../../core/election/election';
 import { ElectionProjection } from '../../core/election/projection';
 import { CadreError, isCadreError } from '../../core/failures';
 import { LEAD_ACTIVITY, RESIGN_UPDATE, candidatesQueue, electionId, leaderQueue } from '../../core/names';
+import { tsToMs } from '../../core/sdk-time';
 import { isServerless } from '../deployment/awake';
 import { GRPC_STATUS, answers } from '../connection/grpc-status';
 import { readFacts } from '../history/history-reader';

@@ -6,12 +6,12 @@ import type {
   ProtoFailure,
   SerializationContext,
 } from '@temporalio/common';
-import { isLoadedDataConverter, loadDataConverter } from '@temporalio/common/lib/internal-non-workflow/index';
 import { CadreError } from '../../core/failures';
 import { isRecord } from '../../core/json';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { Keyring } from '../../storage/encryption/keyring';
 import { CadreCodec } from './payload-codec';
+import { isLoadedDataConverter, loadDataConverter } from './sdk-payloads';
 
 /** Exports of the converter modules that a configuration has loaded, by path. They can be TypeScript. */
 export const CONVERTER_MODULES = new Map<string, unknown>();

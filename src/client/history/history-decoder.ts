@@ -9,10 +9,6 @@ import {
   arrayFromPayloads,
   defaultPayloadConverter,
 } from '@temporalio/common';
-import {
-  decodeArrayFromPayloads,
-  decodeOptionalFailureToOptionalError,
-} from '@temporalio/common/lib/internal-non-workflow/index';
 import { historyFromJSON } from '@temporalio/common/lib/proto-utils';
 import { temporal } from '@temporalio/proto';
 import { isQuestionFailure } from '../../core/task/questions';
@@ -22,6 +18,7 @@ import { type FailureInfo, isTermTooLow } from '../../core/failures';
 import type { HistoryFact } from '../../core/history-facts';
 import { isRecord } from '../../core/json';
 import { splitSettings } from '../../core/task/workflow-settings';
+import { decodeArrayFromPayloads, decodeOptionalFailureToOptionalError } from '../extensions/sdk-payloads';
 import { unreadablePayload } from '../extensions/unreadable-payload';
 import type { SerializationContexts } from './serialization-contexts';
 import { type SourceField, sourceOfFailure } from '../../core/source/error-source';

@@ -1,15 +1,15 @@
 /** Reads a workflow's history from Temporal page by page, over all its runs. */
 import type { Client } from '@temporalio/client';
-import {
-  extstoreInboundOptions,
-  visit,
-  walkGetWorkflowExecutionHistoryResponse,
-} from '@temporalio/common/lib/internal-non-workflow/index';
 import type { temporal } from '@temporalio/proto';
 import { CadreError } from '../../core/failures';
 import type { HistoryFact } from '../../core/history-facts';
 import { orAborted } from '../../core/or-aborted';
 import { isNotFound } from '../connection/grpc-status';
+import {
+  extstoreInboundOptions,
+  visit,
+  walkGetWorkflowExecutionHistoryResponse,
+} from '../extensions/sdk-payloads';
 import { type HistoryEvent, factsOf } from './history-decoder';
 import { SerializationContexts } from './serialization-contexts';
 

@@ -1,6 +1,7 @@
-import { type Duration, msToNumber } from '@temporalio/common/lib/time';
+import type { Duration } from '@temporalio/common';
 import { isRecord } from '../../core/json';
 import { POLICY_FIELDS } from '../../core/policy';
+import { msToNumber } from '../../core/sdk-time';
 import type { Path } from './json-text';
 
 const ANY = '*';

@@ -1,12 +1,12 @@
 /** Reads the activities that run or wait for a worker. */
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
 import type { ActivitySerializationContext } from '@temporalio/common';
-import { tsToMs } from '@temporalio/common/lib/time';
-import { decodeOptionalFailureToOptionalError } from '@temporalio/common/lib/internal-non-workflow/index';
 import type { temporal } from '@temporalio/proto';
 import { isEnvelope } from '../../core/envelope';
 import { LOCK_ACTIVITY } from '../../core/names';
 import { isOpaqueName, opaqueName } from '../../core/opaque-names';
+import { tsToMs } from '../../core/sdk-time';
+import { decodeOptionalFailureToOptionalError } from '../extensions/sdk-payloads';
 import { readFacts } from '../history/history-reader';
 import { type SourceField, sourceInStack } from '../../core/source/error-source';
 

@@ -3,7 +3,6 @@
  * its last run, and its completed steps return their recorded outputs.
  */
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
-import { decodeArrayFromPayloads } from '@temporalio/common/lib/internal-non-workflow/index';
 import { isEnvelope } from '../../core/envelope';
 import { CadreError } from '../../core/failures';
 import type { HistoryFact } from '../../core/history-facts';
@@ -19,6 +18,7 @@ import { omitUndefined } from '../../core/omit-undefined';
 import type { Resume } from '../../core/resume';
 import type { TaskState } from '../../core/task/state';
 import { splitSettings, withSettings } from '../../core/task/workflow-settings';
+import { decodeArrayFromPayloads } from '../extensions/sdk-payloads';
 import { factsOf } from '../history/history-decoder';
 import { readRun } from '../history/history-reader';
 import { SerializationContexts } from '../history/serialization-contexts';

@@ -1,7 +1,7 @@
 import type { Client } from '@temporalio/client';
-import { decodeOptionalFailureToOptionalError } from '@temporalio/common/lib/internal-non-workflow/index';
 import { CadreError } from '../../core/failures';
 import { oneLine } from '../../core/one-line';
+import { decodeOptionalFailureToOptionalError } from '../extensions/sdk-payloads';
 
 /** Attempt of a workflow task from which the workflow counts as stuck. A lost worker causes only one more. */
 export const FAILING_ATTEMPTS = 3;

@@ -5,9 +5,9 @@
 import type { LoadedDataConverter, ProtoFailure, SerializationContext } from '@temporalio/common';
 import type { coresdk } from '@temporalio/proto';
 import type { Worker } from '@temporalio/worker';
-import type { WorkflowCreator } from '@temporalio/worker/lib/workflow/interface';
 import { hideMessages } from '../../client/extensions/load-converter';
 import { opaquePriority } from '../../core/opaque-names';
+import type { WorkflowCreator } from '../sdk-workflows';
 import type { UnreadableActivities } from './unreadable-activities';
 
 /** Call this before the worker runs. Returns false if this version of the SDK does not allow it. */

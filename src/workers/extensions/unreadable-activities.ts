@@ -17,10 +17,10 @@ import {
   type ProtoFailure,
   type SerializationContext,
 } from '@temporalio/common';
-import { visit, walkWorkflowActivation } from '@temporalio/common/lib/internal-non-workflow/index';
 import type { coresdk } from '@temporalio/proto';
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
 import { EXEMPT_PAYLOADS, hasEncoding } from '../../client/extensions/payload-codec';
+import { visit, walkWorkflowActivation } from '../../client/extensions/sdk-payloads';
 import { backoff } from '../../core/backoff';
 import { CadreError, type FailureType, isCadreError } from '../../core/failures';
 import { type HandedBackUnread, handedBackIn } from '../../core/handed-back';

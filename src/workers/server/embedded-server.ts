@@ -5,10 +5,10 @@ import type { Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Connection } from '@temporalio/client';
-import { msToTs } from '@temporalio/common/lib/time';
 import { temporal } from '@temporalio/proto';
 import { CadreError } from '../../core/failures';
 import { NEEDS_ATTENTION_ATTRIBUTE } from '../../core/names';
+import { msToTs } from '../../core/sdk-time';
 import { listens, withLoopback } from './probe';
 import { killGroup } from './run-command';
 import {

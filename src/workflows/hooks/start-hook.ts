@@ -7,11 +7,11 @@ import {
   uuid4,
   workflowInfo,
 } from '@temporalio/workflow';
-import { maybeGetActivator } from '@temporalio/workflow/lib/global-attributes';
 import { type TaskScope, scopeOf } from '../../core/context/task-scope';
 import { failureInfo } from '../../core/failure-info';
 import type { EndCall, HookRequest, QuestionCall } from '../../core/hooks/hook-request';
 import { HOOK_ACTIVITIES, HOOK_WORKFLOW, type HookName } from '../../core/hooks/names';
+import { maybeGetActivator } from '../sdk-activator';
 
 /**
  * Returns true if the worker has the hook. A patch marker records a positive answer, so a replay does not depend on

@@ -1,6 +1,6 @@
 import { proxySinks } from '@temporalio/workflow';
-import { maybeGetActivator } from '@temporalio/workflow/lib/global-attributes';
 import { TELEMETRY_ACTIVITY, type TelemetrySinks } from '../../core/telemetry/task-trace';
+import { maybeGetActivator } from '../sdk-activator';
 
 const { cadreTelemetry } = proxySinks<TelemetrySinks>();
 

@@ -1,0 +1,11 @@
+/** The Temporal SDK's functions that load converters and decode payloads. They have no public form. */
+export {
+  decodeArrayFromPayloads,
+  decodeOptionalFailureToOptionalError,
+  extstoreInboundOptions,
+  isLoadedDataConverter,
+  loadDataConverter,
+  visit,
+  walkGetWorkflowExecutionHistoryResponse,
+  walkWorkflowActivation,
+} from '@temporalio/common/lib/internal-non-workflow/index';
