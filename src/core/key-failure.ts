@@ -1,4 +1,5 @@
-import type { FailureType } from './failures';
+/** Recognizes the errors of data that cannot be decrypted. */
+import { type CadreError, type FailureType, isCadreError } from './failures';
 import { isRecord } from './json';
 
 /** Failures that end when the process gets the key. */
@@ -8,14 +9,21 @@ const KEY_FAILURES: readonly unknown[] = [
 ] satisfies FailureType[];
 const CAUSES_MAXIMUM = 8;
 
-/** Returns `error` or its cause, if it reports that an encryption key is missing, wrong or cannot be fetched. */
+/** Returns `error` and its causes, from the outside in. */
+export function errorChain(error: unknown): Record<string, unknown>[] {
+  const chain: Record<string, unknown>[] = [];
+  for (let one = error; chain.length < CAUSES_MAXIMUM && isRecord(one); one = one['cause']) chain.push(one);
+  return chain;
+}
+
+/** Returns true for a `CadreError` which reports that an encryption key is missing, wrong or cannot be fetched. */
+export function isKeyError(error: unknown): error is CadreError {
+  return isCadreError(error) && KEY_FAILURES.includes(error.type);
+}
+
+/** Returns `error` or its cause, if it has the type of a key error. It may be a failure of Temporal. */
 export function keyFailureOf(error: unknown): Error | undefined {
-  let one = error;
-  for (let level = 0; level < CAUSES_MAXIMUM && isRecord(one); level += 1) {
-    if (KEY_FAILURES.includes(one['type'])) return one as unknown as Error;
-    one = one['cause'];
-  }
-  return undefined;
+  return errorChain(error).find((one) => KEY_FAILURES.includes(one['type'])) as Error | undefined;
 }
 
 /** Returns true if data cannot be decrypted. Readers must report that, because waiting does not help. */

@@ -22,8 +22,9 @@ import type { ActivityInterceptorsFactory } from '@temporalio/worker';
 import { EXEMPT_PAYLOADS, hasEncoding } from '../../client/extensions/payload-codec';
 import { visit, walkWorkflowActivation } from '../../client/extensions/sdk-payloads';
 import { backoff } from '../../core/backoff';
-import { CadreError, type FailureType, isCadreError } from '../../core/failures';
+import { CadreError, type FailureType } from '../../core/failures';
 import { type HandedBackUnread, handedBackIn } from '../../core/handed-back';
+import { isKeyError } from '../../core/key-failure';
 import { LEADER_WORK, compensateActivityName } from '../../core/names';
 import { omitUndefined } from '../../core/omit-undefined';
 
@@ -106,7 +107,7 @@ export class UnreadableActivities {
       encode: (payloads, context) => codec.encode(payloads, context),
       decode: (payloads, context) =>
         codec.decode(payloads, context).catch((error: unknown) => {
-          if (!lacksKey(error) || context?.type !== 'activity' || context.isLocal) throw error;
+          if (!isKeyError(error) || context?.type !== 'activity' || context.isLocal) throw error;
           this.hasDeferred = true;
           return payloads.map((payload) => {
             const placeholder = {
@@ -164,7 +165,7 @@ export class UnreadableActivities {
     converter: PayloadConverter,
     context: SerializationContext | undefined,
   ): ProtoFailure | undefined {
-    if (lacksKey(error)) return { message: error.message, applicationFailureInfo: { type: error.type } };
+    if (isKeyError(error)) return { message: error.message, applicationFailureInfo: { type: error.type } };
     const details = error instanceof ApplicationFailure ? this.returned.get(error) : undefined;
     if (details === undefined) return undefined;
     const { message, type = null, nonRetryable = null } = error as ApplicationFailure;
@@ -180,10 +181,4 @@ export class UnreadableActivities {
 
 function isUnreadable(value: unknown): value is Unreadable {
   return value instanceof Unreadable;
-}
-
-function lacksKey(error: unknown): error is CadreError {
-  return (
-    isCadreError(error) && (error.type === 'EncryptionKeyMissing' || error.type === 'KeyServiceUnavailable')
-  );
 }
