@@ -9,6 +9,13 @@ type Style = Parameters<typeof styleText>[0];
 /** Styles, which stay, and all control characters but tabs and ends of lines. */
 // oxlint-disable-next-line no-control-regex -- styles begin with a control character.
 const CONTROL = /(\u001b\[[\d;]*m)|[^\P{Cc}\n\t]/gu;
+/** Bidirectional embeddings, overrides and isolates. They change the order in which a terminal shows text. */
+const BIDI_CONTROL = /[\u202a-\u202e\u2066-\u2069]/gu;
+
+/** Returns `text` with a code such as `[U+202E]` in place of each bidirectional control character, as on the page. */
+function escapeBidi(text: string): string {
+  return text.replace(BIDI_CONTROL, (found) => `[U+${found.charCodeAt(0).toString(16).toUpperCase()}]`);
+}
 
 /** Writes results to standard output. With `--json`, standard output only contains JSON. */
 export class Output {
@@ -16,16 +23,16 @@ export class Output {
 
   /**
    * Writes a line for a person. With `--json`, it goes to standard error. The text may come from untrusted
-   * sources, so control characters are removed, except for styles.
+   * sources, so control characters are removed, except for styles. Bidirectional ones are shown as codes.
    */
   line(text = ''): void {
-    const shown = text.replace(CONTROL, (_found, style: string | undefined) => style ?? '');
+    const shown = escapeBidi(text).replace(CONTROL, (_found, style: string | undefined) => style ?? '');
     (this.json ? process.stderr : process.stdout).write(`${shown}\n`);
   }
 
   /** Writes untrusted text without styles, and does not end the line. */
   text(text: string): void {
-    (this.json ? process.stderr : process.stdout).write(text.replace(CONTROL, ''));
+    (this.json ? process.stderr : process.stdout).write(escapeBidi(text).replace(CONTROL, ''));
   }
 
   /** Writes an empty line, then rows in aligned and indented columns. */
@@ -48,11 +55,12 @@ export class Output {
 
 /** Aligns rows in columns. The last column is not padded. */
 export function table(rows: readonly (readonly string[])[]): string[] {
+  const shown = rows.map((row) => row.map(escapeBidi));
   const widths: number[] = [];
-  for (const row of rows) {
+  for (const row of shown) {
     for (const [column, text] of row.entries()) widths[column] = Math.max(widths[column] ?? 0, text.length);
   }
-  return rows.map((row) =>
+  return shown.map((row) =>
     row
       .map((text, column) => (column === row.length - 1 ? text : text.padEnd(widths[column] ?? 0)))
       .join('  ')

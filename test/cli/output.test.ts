@@ -1,19 +1,21 @@
 import { Output, duration } from '../../src/cli/output';
 
-/** Returns the text that a line writes to stdout. */
-function written(text: string): string {
+/** Returns the text that `use` writes to stdout. */
+function captured(use: (output: Output) => void): string {
   let all = '';
   const write = jest.spyOn(process.stdout, 'write').mockImplementation((chunk) => {
     all += String(chunk);
     return true;
   });
   try {
-    new Output(false).line(text);
+    use(new Output(false));
   } finally {
     write.mockRestore();
   }
   return all;
 }
+
+const written = (text: string): string => captured((output) => output.line(text));
 
 test.each([
   ['clears the screen', 'May I?\u001b[2J\u001b[1;1HYes', 'May I?[2J[1;1HYes'],
@@ -28,7 +30,24 @@ test.each([
   expect(written(text)).toBe(`${shown}\n`);
 });
 
-test.each(['two\nlines\tand a tab', '\u001b[31mred\u001b[39m', 'Grüße 語 😀'])(
+test.each(['202A', '202B', '202C', '202D', '202E', '2066', '2067', '2068', '2069'])(
+  'the bidirectional control character U+%s is shown as its code',
+  (code) => {
+    const text = `pay ${String.fromCodePoint(Number.parseInt(code, 16))}001`;
+    expect(written(text)).toBe(`pay [U+${code}]001\n`);
+    expect(captured((output) => output.text(text))).toBe(`pay [U+${code}]001`);
+  },
+);
+
+test('a table stays aligned if a cell has a bidirectional control character', () => {
+  const rows = [
+    ['INPUT', 'OUTPUT'],
+    ['a\u202eb', 'yes'],
+  ];
+  expect(captured((output) => output.table(rows))).toBe('\n  INPUT       OUTPUT\n  a[U+202E]b  yes\n');
+});
+
+test.each(['two\nlines\tand a tab', '\u001b[31mred\u001b[39m', 'Grüße 語 😀', 'שלום\u200f 👩\u200d💻'])(
   '%j is written as it is',
   (text) => {
     expect(written(text)).toBe(`${text}\n`);
