@@ -89,9 +89,3 @@ export function isDiscarded(state: TaskState, id: string): boolean {
     call !== undefined && treeOf(state).steps.get(call.by)?.run === undefined && isDiscarded(state, call.by)
   );
 }
-
-/** Returns the calls whose results the caller had received when it added `step`. */
-export function earlierResults(state: TaskState, { call }: Step): string[] {
-  const { delivered = [] } = (call && callerState(state, call.by)) ?? {};
-  return delivered.slice(0, call?.after).map(({ step }) => step);
-}

@@ -1,9 +1,9 @@
 import type { CrdtType } from '../crdt-type';
-import { type LogAddition, appendLog } from './append-log';
-import { type Addition, gCounter, pnCounter } from './counters';
-import { type MapAssignment, lwwMap, orMap } from './maps';
-import { type Assignment, lwwRegister, mvRegister } from './registers';
-import { type SetAddition, gSet, orSet } from './sets';
+import { appendLog } from './append-log';
+import { gCounter, pnCounter } from './counters';
+import { lwwMap, orMap } from './maps';
+import { lwwRegister, mvRegister } from './registers';
+import { gSet, orSet } from './sets';
 
 /** All kinds of CRDTs in knowledge, by their names in messages and states. */
 export const CRDT_TYPES = {
@@ -32,5 +32,3 @@ export const CRDT_NAMES = Object.keys(CRDT_TYPES) as CrdtName[];
 export function isCrdtName(name: unknown): name is CrdtName {
   return typeof name === 'string' && Object.hasOwn(CRDT_TYPES, name);
 }
-
-export type { SetAddition, Addition, LogAddition, Assignment, MapAssignment };
