@@ -1,6 +1,6 @@
 import { orLostServer } from '../client/connection/lost-server';
 import { TaskFailedError } from '../client/task/task-failed-error';
-import { readShortfall } from '../core/budget/account';
+import { type Shortfall, readShortfall } from '../core/budget/account';
 import { type FailureType, fixFor, isCadreError } from '../core/failures';
 import { isRecord } from '../core/json';
 import { EXIT } from './exit';
@@ -29,11 +29,23 @@ const USAGE: ReadonlySet<string> = new Set<FailureType>([
   'PlanMissing',
 ]);
 
+/** Returns advice that replaces the general advice for a failure, or undefined to keep it. */
+export type Advise = (failure: {
+  readonly type: string;
+  readonly step?: string;
+  readonly short: Shortfall | undefined;
+}) => string | undefined;
+
 /**
  * Writes an error with its cause and advice, and returns the exit code. The stack is shown only if
  * `CADRE_DEBUG` is set. With `--json`, the fields of `also` are added to the error.
  */
-export function reportError(thrown: unknown, output: Output, also: Record<string, unknown> = {}): number {
+export function reportError(
+  thrown: unknown,
+  output: Output,
+  also: Record<string, unknown> = {},
+  advise?: Advise,
+): number {
   const error = orLostServer(thrown);
   const { type, message: reason } = describe(error);
   const message = withEnvFileHint(reason);
@@ -44,7 +56,10 @@ export function reportError(thrown: unknown, output: Output, also: Record<string
     short: shortOf(error),
     undone: isUndone(error),
   };
-  const fix = fixFor(cause.type ?? type, names) ?? fixFor(type, names);
+  const fix =
+    advise?.({ ...names, type: cause.type ?? type }) ??
+    fixFor(cause.type ?? type, names) ??
+    fixFor(type, names);
   output.line(`${output.paint('red', '✗')} ${message}`);
   if (fix !== undefined) output.line(`  → ${fix}`);
   const unexpected = fix === undefined && !(error instanceof TaskFailedError);

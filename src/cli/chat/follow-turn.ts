@@ -9,7 +9,7 @@ import { answerCommand } from '../../core/task/details';
 import { writeQuestion } from '../commands/answer';
 import { EXIT } from '../exit';
 import type { Output } from '../output';
-import { reportError } from '../report-error';
+import { type Advise, reportError } from '../report-error';
 import type { Keyboard } from './keyboard';
 import { TurnLines } from './turn-lines';
 
@@ -19,6 +19,7 @@ export async function followTurn(
   keyboard: Keyboard,
   output: Output,
   signal: AbortSignal,
+  advise: Advise,
 ): Promise<number> {
   const lines = new TurnLines(output);
   const cancel = (): void => {
@@ -44,8 +45,11 @@ export async function followTurn(
     lines.endLine();
     if (signal.aborted) return EXIT.interrupted;
     if (!(error instanceof TaskFailedError)) throw error;
-    if (error.type !== 'Cancelled')
-      return reportError(error, output, { turn: turn.id, task: turn.id, status: 'failed' });
+    if (error.type !== 'Cancelled') {
+      const code = reportError(error, output, { turn: turn.id, task: turn.id, status: 'failed' }, advise);
+      output.line();
+      return code;
+    }
     output.line('Stopped.\n');
     output.value({ turn: turn.id, status: 'cancelled' });
     return EXIT.done;

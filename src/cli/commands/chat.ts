@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { Command } from 'commander';
+import { isDaily } from '../../core/budget/account';
 import { inputInvalid } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';
 import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../options/budget-flag';
@@ -11,6 +12,7 @@ import { EXIT } from '../exit';
 import { withTeam } from '../task/follow';
 import type { Output } from '../output';
 import { CONTEXT_OPTION, type ScopeFlags, TENANT_OPTION, scopeOfFlags } from '../options/scope-flags';
+import type { Advise } from '../report-error';
 import { configOf } from '../session';
 
 interface ChatFlags extends CommonFlags, ScopeFlags {
@@ -33,6 +35,17 @@ export function chatCommand(program: Command, execute: Execute): void {
       .option(...TENANT_OPTION)
       .option('--no-worker', 'start no worker here, and use those that run elsewhere'),
   ).action((agent: string, flags: ChatFlags) => execute(flags, (output) => chat(agent, flags, output)));
+}
+
+/** Returns advice for failures whose general fix cannot be applied from a chat. */
+function chatAdvice(thread: string): Advise {
+  return ({ type, step, short }) => {
+    if (short !== undefined && !isDaily(short.account))
+      return `End the chat, and start it again with --thread ${thread} and a higher \`${short.limit}\` in --budget.`;
+    return type === 'AgentInputInvalid' && step === 'answer'
+      ? 'A chat sends text. Choose an agent whose input schema accepts a string.'
+      : undefined;
+  };
 }
 
 async function chat(agent: string, flags: ChatFlags, output: Output): Promise<number> {
@@ -61,12 +74,13 @@ async function chat(agent: string, flags: ChatFlags, output: Output): Promise<nu
             if (text === undefined) break;
             turn = await thread.send(text);
           }
-          code = (await followTurn(turn, keyboard, output, signal)) || code;
+          code = (await followTurn(turn, keyboard, output, signal, chatAdvice(id))) || code;
         }
       } finally {
         keyboard.close();
       }
       output.line(`To continue this conversation, add --thread ${id} to the command.`);
+      output.line(`To see its turns and their cost, run \`cadre cost ${id}\`.`);
       return signal.aborted ? EXIT.interrupted : code;
     },
     { leader: true, keepsLinks: false },

@@ -1,8 +1,11 @@
 import { type Command, Option } from 'commander';
 import type { CadreCost } from '../../client/budget/cadre-cost';
+import type { CadreClient } from '../../client/cadre-client';
+import { mapConcurrently } from '../../client/map-concurrently';
 import type { CostChain, TaskCost } from '../../client/task/task-cost';
 import { COST_KEYS, type Cost, type CostKey, totalCost } from '../../core/cost';
-import { inputInvalid } from '../../core/failures';
+import { inputInvalid, isCadreError } from '../../core/failures';
+import { oneLine } from '../../core/one-line';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
@@ -22,7 +25,10 @@ export function costCommand(program: Command, execute: Execute): void {
     program
       .command('cost')
       .description('show the cost of model calls, for one task or for all tasks')
-      .argument('[id]', 'id of a task, saga, batch or row (default: all tasks that the server still has)')
+      .argument(
+        '[id]',
+        'id of a task, saga, batch, row or thread (default: all tasks that the server still has)',
+      )
       .addOption(
         new Option('--by <what>', 'for all tasks: how to group the costs (default: agent)').choices(
           COST_KEYS,
@@ -46,9 +52,63 @@ async function showTask(id: string, { by, since, ...flags }: CostFlags, output: 
     output.value(cost);
     writeTask(cost, output);
     return EXIT.done;
+  } catch (error) {
+    if (isNotFound(error) && (await showThread(session.client, id, output))) return EXIT.done;
+    throw error;
   } finally {
     await session.close();
   }
+}
+
+/** Writes the cost of a thread and of its latest turns. Returns false if there is no such thread. */
+async function showThread(client: CadreClient, id: string, output: Output): Promise<boolean> {
+  const thread = client.thread(id);
+  const messages = await thread.messages({ limit: 2 * TASKS_MAXIMUM });
+  if (messages.length === 0) return false;
+  const total = await thread.cost();
+  const answers = messages.filter(({ role }) => role === 'assistant').slice(-TASKS_MAXIMUM);
+  const latest = await mapConcurrently(answers, READS_AT_ONCE, async ({ turn, failure }) => ({
+    turn,
+    status: failure === undefined ? 'completed' : failure.type === 'Cancelled' ? 'cancelled' : 'failed',
+    text: messages.find((one) => one.turn === turn && one.role === 'user')?.text ?? '',
+    cost: await turnCost(client, turn),
+  }));
+  output.value({ thread: id, ...total, latest });
+  output.line(`${output.paint('bold', id)}  ${count(total.turns, 'turn')}, ${words(total.total)}`);
+  if (latest.length > 0) {
+    output.table([
+      ['TURN', 'STATUS', 'MESSAGE', ...COLUMNS],
+      ...latest.map(({ turn, status, text, cost }) => [
+        turn,
+        status,
+        oneLine(text, MESSAGE_WIDTH),
+        ...(cost === undefined ? COLUMNS.map(() => '–') : cells(cost)),
+      ]),
+    ]);
+  }
+  if (latest.length < total.turns)
+    output.line(`  The total includes ${count(total.turns - latest.length, 'earlier turn')}.`);
+  writeNotes(total.total, unpricedModels(total.models), output);
+  if (messages.at(-1)?.role === 'user') output.line('  Unfinished turns are counted when they end.');
+  return true;
+}
+
+/** Returns undefined if the history of the turn has expired. */
+async function turnCost(client: CadreClient, turn: string): Promise<Cost | undefined> {
+  try {
+    return (await client.task(turn).cost()).total;
+  } catch (error) {
+    if (isNotFound(error)) return undefined;
+    throw error;
+  }
+}
+
+function isNotFound(error: unknown): boolean {
+  return isCadreError(error) && error.type === 'TaskNotFound';
+}
+
+function unpricedModels(models: readonly Cost[]): string[] {
+  return models.filter((model) => model.unpriced === true).map(({ key }) => key);
 }
 
 function writeTask(cost: TaskCost, output: Output): void {
@@ -74,8 +134,7 @@ function writeCalls({ id, running, steps, agents, models, total }: TaskCost, out
     ]);
   if (agents.length > 1 || !isItemized) writeCosts('AGENT', agents, output);
   if (models.length > 1 || !isItemized) writeCosts('MODEL', models, output);
-  const unpriced = models.filter((model) => model.unpriced === true).map(({ key }) => key);
-  writeNotes(total, unpriced, output);
+  writeNotes(total, unpricedModels(models), output);
   if (running) output.line('  The task still runs. The usage of its current steps is counted when they end.');
 }
 
@@ -119,8 +178,7 @@ function writeAll(
     if (shown.length < sorted.length) {
       output.line(`  ${count(sorted.length - shown.length, 'task')} more: add --json to print all.`);
     }
-    const unpriced = costs.filter((cost) => cost.unpriced === true).map(({ key }) => key);
-    writeNotes(total, by === 'model' ? unpriced : [], output);
+    writeNotes(total, by === 'model' ? unpricedModels(costs) : [], output);
   }
   if (unread.length > 0) {
     output.line(
@@ -131,6 +189,8 @@ function writeAll(
 
 /** Maximum number of tasks in the table. */
 const TASKS_MAXIMUM = 50;
+const MESSAGE_WIDTH = 30;
+const READS_AT_ONCE = 8;
 
 /** Sorts the highest cost first. Models without a price are sorted by their tokens. */
 function byCost(a: Cost, b: Cost): number {

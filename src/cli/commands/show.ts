@@ -27,6 +27,7 @@ import { FAILING_ATTEMPTS } from '../../client/task/stuck-workflow';
 import { stepTable, writeMessages } from '../task/call-lines';
 import { uncaughtCall } from '../../core/delegation/call-results';
 import { reportFailedHooks } from '../failed-hooks';
+import { isTurn } from '../../core/thread/turn-of-task';
 import { causingStep } from '../../core/source/causing-step';
 import { showMessages } from '../prompt-lines';
 import { showTimeline } from '../timeline-lines';
@@ -213,6 +214,8 @@ async function showTask(session: Session, task: TaskHandle, output: Output): Pro
 function forkFix(task: string, { own, row }: TaskState): string | undefined {
   if (row !== undefined)
     return 'Fix the cause, then run the `cadre batch` command again with --retry-failed.';
+  // A fork of a turn adds no answer to the thread.
+  if (isTurn(task)) return 'Fix the cause, then send the message again.';
   return own ? undefined : `Fix the cause, then run the remaining steps: \`cadre fork ${task}\`.`;
 }
 
