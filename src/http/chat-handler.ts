@@ -37,7 +37,7 @@ export interface ChatHandlerOptions {
     request: Request,
     chat: { readonly chatId: string },
   ) => ChatAccess | undefined | Promise<ChatAccess | undefined>;
-  /** Returns the client. It is called on first use, and again if it fails. Default: `CadreClient.connect()`. */
+  /** Returns the client. It is called on first use, and again if it fails. Default: connects to the team `cadre`. */
   readonly client?: () => CadreClient | Promise<CadreClient>;
   /** Size limit of the last message as JSON, with its files. Default 4 MiB. */
   readonly maxMessageBytes?: number;
@@ -86,6 +86,13 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
     return (await connecting).thread(id, settings);
   }
 
+  /** Adds the name of the team to NoWorker, because a client for another team is a common cause. */
+  async function rethrowWithTeam(error: unknown): Promise<never> {
+    if (!isCadreError(error) || error.type !== 'NoWorker') throw error;
+    const hint = `The handler uses the team "${(await connecting)?.cadre}". If your team has another name, set \`client\` of chatHandler`;
+    throw new CadreError('NoWorker', `${error.message}. ${hint}`, { details: error.details, cause: error });
+  }
+
   function refusalOf(error: unknown): Refusal {
     if (error instanceof Refusal) return error;
     onError(error);
@@ -99,7 +106,7 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
     const { thread: id, approver, ...settings } = access;
     const thread = await threadOf(id, settings);
     const approves = Boolean(approver);
-    if (asked.type === 'message') return send(thread, asked, approves);
+    if (asked.type === 'message') return send(thread, asked, approves).catch(rethrowWithTeam);
     if (asked.type === 'approval') return approve(thread, asked, approver);
     if (asked.type === 'resume') return resume(thread, approves);
     for (const turn of (await thread.openTurns()).toReversed()) await turn.cancel();

@@ -1,4 +1,5 @@
 import fc from 'fast-check';
+import { CadreError } from '../../src/core/failures';
 import { type ChatHandlerOptions, chatHandler } from '../../src/http';
 import { readBody } from '../../src/http/read-body';
 
@@ -103,4 +104,15 @@ test('a failed connection goes to onError, not to the browser, and the next requ
   }
   expect(client).toHaveBeenCalledTimes(2);
   expect(onError).toHaveBeenCalledWith(error);
+});
+
+test('onError names the team if no worker answers', async () => {
+  const send = () => Promise.reject(new CadreError('NoWorker', 'No worker answers'));
+  const client = { cadre: 'cadre', thread: () => ({ messages: () => Promise.resolve([]), send }) };
+  const onError = jest.fn();
+  const authorize = () => ({ thread: 't', agent: 'a' });
+  expect(await answerTo(post({}), { authorize, client: () => client as never, onError })).toMatch(/^500/);
+  expect(onError.mock.calls).toMatchObject([
+    [{ type: 'NoWorker', message: expect.stringMatching(/^No worker answers.*team "cadre".*`client`/) }],
+  ]);
 });
