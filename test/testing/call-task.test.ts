@@ -229,3 +229,10 @@ describe.each([false, true])('with full: %s', (full) => {
     await expect(run(({ call }) => call([book, lead], ''))).rejects.toThrow('needs TestCadre');
   });
 });
+
+test('the name of an agent is refused with the task that would call it', async () => {
+  await expect(callTask('book', 'hotel', { config: { agents: [book] } })).rejects.toMatchObject({
+    type: 'InputInvalid',
+    message: expect.stringMatching(/^"book" is an agent, not a task.*call\(agent, input\)/),
+  });
+});

@@ -93,7 +93,12 @@ export class LocalTask {
     warnOfIgnored(owner, config, ['onQuestion', 'onEnd'], 'use TestCadre to test hooks');
     const budget = options.budget && readBudget(options.budget);
     const agents = agentsByName(config.agents.map(withoutPool));
-    const defined = taskNamed(tasksByName(config.tasks ?? []), task);
+    const tasks = tasksByName(config.tasks ?? []);
+    if (!tasks.has(task) && agents.has(task)) {
+      const message = `"${task}" is an agent, not a task. To test it with ${owner}, add a task with \`run: (input, { call }) => call(agent, input)\` to the configuration`;
+      throw new CadreError('InputInvalid', message);
+    }
+    const defined = taskNamed(tasks, task);
     const input = await storeFiles(artifacts, given);
     const plan = await (defined.run ? functionPlan(defined, input, artifacts) : planOf(defined, input));
     const policies = defined.run ? {} : checkedPolicies(plan, agents);
