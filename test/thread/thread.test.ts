@@ -76,6 +76,7 @@ const support = modelAgent({
     },
   },
 });
+const careful = modelAgent({ ...common, name: 'careful', agents: [{ agent: booker, approval: true }] });
 const dated = modelAgent({
   ...common,
   name: 'dated',
@@ -103,7 +104,7 @@ function script({ messages, system }: ScriptedRequest): ScriptedReply {
 let cadre: ServerCadre;
 beforeAll(async () => {
   const hook = (event: QuestionEvent | EndEvent): number => hooked.push(event);
-  cadre = await startServerCadre([echo, support, dated, masked], {
+  cadre = await startServerCadre([echo, support, careful, dated, masked], {
     onQuestion: hook,
     onEnd: hook,
     // The server normally delays the deletion of a workflow that has just ended by up to a minute.
@@ -256,6 +257,16 @@ test('a failed turn undoes only its own steps, and the next prompt says so', asy
   expect(lastPrompt().at(-2)).toMatch(
     /^assistant: .*StepFailed.*undone and have no effect: booker\..*repeat them: pay\./,
   );
+});
+
+test('the next prompt says which call a person has refused', async () => {
+  const thread = open('careful');
+  const turn = await thread.send('call booker');
+  for await (const part of turn.parts())
+    if (part.type === 'question') await turn.answer(part.step, 'no', { hash: part.hash });
+  await say(thread, 'well');
+  expect(effects).toEqual([]);
+  expect(lastPrompt().at(-2)).toContain('A person refused these calls: booker.');
 });
 
 test('a queued turn streams only its own output, and is in the transcript when its stream ends', async () => {

@@ -5,7 +5,7 @@
 import { sha256 } from '@noble/hashes/sha2';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils';
 import type { Duration } from '@temporalio/common';
-import { msToNumber } from '@temporalio/common/lib/time';
+import { msToNumber } from '../sdk-time';
 import { CadreError, inputInvalid } from '../failures';
 import { type FieldProblem, isRecord } from '../json';
 import { MICRO } from '../usage';

@@ -185,10 +185,18 @@ async function failureNote(
       return tools.filter(({ result }) => isRecord(result) && 'output' in result).map(({ name }) => name);
     },
   );
+  const refused = steps.filter(({ id }) => {
+    const state = stepState(task, id);
+    return 'failure' in state && state.failure?.type === 'ApprovalRefused';
+  });
   const list = (label: string, names: readonly string[]): string[] =>
     names.length === 0 ? [] : [`${label}: ${[...new Set(names)].join(', ')}.`];
   const sentences = [
     `This turn ended without an answer (${type}).`,
+    ...list(
+      'A person refused these calls',
+      refused.map((step) => actorOf(task, step)),
+    ),
     ...list(
       'These calls were undone and have no effect',
       steps.filter(({ id }) => undone.has(id)).map((step) => actorOf(task, step)),
