@@ -61,7 +61,9 @@ export class LocalAccount {
     if (!isOperation(operation)) {
       return Promise.reject(inputInvalid('the charged amounts', 'whole numbers, 0 or more', operation));
     }
-    if (line.revision >= this.line.revision) this.line = line;
+    // The settlement of an old block has the limits of its time, and changes of daily limits have no revision.
+    const isSame = line.revision === this.line.revision;
+    if (isSame ? operation.do === 'reserve' : line.revision > this.line.revision) this.line = line;
     const answered = new Promise<Shortfall | undefined>((answer, fail) => {
       this.waiting.push({ operation, answer, fail });
     });

@@ -13,6 +13,7 @@
  * 6. If an amount does not fit only because of other reservations, it is not refused. The worker asks again
  *    until the other reservations are settled, or are so old that their calls are assumed to be lost.
  * 7. A block takes at most a quarter of what is left. A block that does not fit does not count as refused.
+ *    A block is never assumed to be lost, because its batch settles it when it continues.
  */
 import { isRecord } from '../json';
 import { type Amount, MICRO } from '../usage';
@@ -35,6 +36,7 @@ export type Limits = Partial<Spent>;
 export interface Reservation extends Spent {
   /** Time of the reservation, in ms since 1970. */
   readonly at: number;
+  readonly isBlock?: true;
 }
 
 /** The state of an account. */
@@ -237,7 +239,7 @@ export function current(state: AccountState, now: number): AccountState {
     return { ...rest, day, ...NOTHING_YET, refused: 0, workers: recent(state.workers, now) };
   }
   const old = Object.entries(state.reservations).filter(
-    ([, { at, steps }]) => at <= now - DAY && steps === 0,
+    ([, { at, steps, isBlock }]) => at <= now - DAY && steps === 0 && !isBlock,
   );
   if (old.length === 0) return state;
   const reservations = { ...state.reservations };
@@ -329,7 +331,8 @@ function shortfall(
 function runningReservations({ reservations }: AccountState, id: string, now: number): Spent {
   const action = actionOf(id);
   return Object.entries(reservations)
-    .filter(([other, { at }]) => at > now - RESERVATION_WAIT_MAXIMUM && actionOf(other) !== action)
+    .filter(([, { at, isBlock }]) => isBlock === true || at > now - RESERVATION_WAIT_MAXIMUM)
+    .filter(([other]) => actionOf(other) !== action)
     .reduce((sum, [, one]) => plus(sum, one), NOTHING_SPENT);
 }
 
@@ -367,7 +370,7 @@ function applyOperation(draft: Draft, operation: AccountOperation, now: number):
   const { do: what, id, amount } = operation;
   const there = draft.reservations[id];
   if (what === 'reserve' && there === undefined) {
-    draft.reservations[id] = { ...onlySpent(amount), at: now };
+    draft.reservations[id] = { ...onlySpent(amount), at: now, ...(operation.isBlock && { isBlock: true }) };
     draft.reserved = plus(draft.reserved, amount);
   }
   // A missing reservation was already settled, or belongs to an earlier day.

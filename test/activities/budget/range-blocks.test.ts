@@ -7,6 +7,7 @@ import { type BlockNotes, openBlocks } from '../../../src/core/budget/block-note
 import { type DailyBudget, taskAccount } from '../../../src/core/budget/budget';
 import { readExchange } from '../../../src/core/budget/start';
 
+const DAY = 24 * 60 * 60 * 1000;
 const BATCH = taskAccount('batch');
 const MAXIMUM = { tokens: 1000, microUsd: 500, calls: 1 };
 const COST = { tokens: 10, microUsd: 5, calls: 1 };
@@ -59,7 +60,7 @@ function range(limits: Limits, team?: DailyBudget) {
       await charge.settle('call', cost);
     }
   };
-  return { blocks, row, call };
+  return { budgets, blocks, row, call };
 }
 
 test('frequent calls send no messages, and all accounts get their exact cost', async () => {
@@ -172,4 +173,48 @@ test('closed blocks cost the next attempt no message', async () => {
   messages = 0;
   await range({ tokens: 1e6 }).blocks.recover(openBlocks(journal));
   expect(messages).toBe(0);
+});
+
+test('the block of a killed worker is settled exactly, even days later', async () => {
+  const killed = range({ tokens: 200_000 });
+  await killed.call(30);
+  await killed.row('interrupted').reserve('call', MAXIMUM);
+  jest.setSystemTime(Date.now() + 3 * DAY);
+
+  const next = range({ tokens: 200_000 });
+  await next.blocks.recover(openBlocks(journal));
+  await next.call(1);
+  expect(account()).toMatchObject({ used: { tokens: 310 }, unseen: MAXIMUM, reserved: { tokens: 0 } });
+});
+
+test.each([
+  [1000, 30, 'BudgetReached'],
+  [200, 1000, undefined],
+])(
+  'settling an old block does not bring back the daily limit of %i calls after a change to %i',
+  async (before, after, failure) => {
+    await range({ tokens: 1e6 }, { calls: before }).call(30);
+    const next = range({ tokens: 1e6 }, { calls: after });
+    const other = next.budgets.chargeOf(
+      { name: 'writer' },
+      { root: 'other', step: 'write', kind: 'act', term: 1, version: 1 },
+      signal,
+    ) as StepCharge;
+    const asked = other.reserve('call', { ...MAXIMUM, calls: 200 }).catch(({ type }) => type);
+    await next.blocks.recover(openBlocks(journal));
+    expect(await asked).toBe(failure);
+    expect(account('cadre').limits).toEqual({ calls: after });
+  },
+);
+
+test('a call waits for the block of a stopped worker, however old it is', async () => {
+  await range({ calls: 200 }).call(10);
+  jest.setSystemTime(Date.now() + DAY / 2);
+  const abandoned = openBlocks(journal);
+  const next = range({ calls: 200 });
+  await next.call(151);
+  await expect(next.call(1)).rejects.toMatchObject({ details: { later: true } });
+  await range({ calls: 200 }).blocks.recover(abandoned);
+  await next.call(39);
+  expect(account().refused).toBe(0);
 });
