@@ -9,6 +9,7 @@ import {
   type AccountReply,
   OPERATIONS_MAXIMUM,
   type Shortfall,
+  settlesBlock,
 } from '../../core/budget/account';
 import type { BudgetLine } from '../../core/budget/budget';
 import { isOperation } from '../../core/budget/start';
@@ -61,9 +62,7 @@ export class LocalAccount {
     if (!isOperation(operation)) {
       return Promise.reject(inputInvalid('the charged amounts', 'whole numbers, 0 or more', operation));
     }
-    // The settlement of an old block has the limits of its time, and changes of daily limits have no revision.
-    const isSame = line.revision === this.line.revision;
-    if (isSame ? operation.do === 'reserve' : line.revision > this.line.revision) this.line = line;
+    if (line.revision >= this.line.revision && !settlesBlock(operation)) this.line = line;
     const answered = new Promise<Shortfall | undefined>((answer, fail) => {
       this.waiting.push({ operation, answer, fail });
     });

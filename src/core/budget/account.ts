@@ -196,6 +196,11 @@ export function isDaily(account: string): boolean {
   return !account.startsWith('task.');
 }
 
+/** Returns true for the settlement of a block. It has the limits of the block's time, which may have changed since. */
+export function settlesBlock(operation: AccountOperation): boolean {
+  return operation.do === 'settle' && operation.keeps !== undefined;
+}
+
 /** Returns the account after a message at the time `now` (ms since 1970), and the answer. */
 export function exchange(
   before: AccountState,
@@ -207,7 +212,8 @@ export function exchange(
   if (known !== undefined && known.turn >= message.turn) {
     return [state, { short: (known.turn === message.turn && known.short) || {} }];
   }
-  const draft = draftOf(configured(state, message));
+  const hasOldLimits = message.operations.length > 0 && message.operations.every(settlesBlock);
+  const draft = draftOf(hasOldLimits ? state : configured(state, message));
   const short: Record<string, Shortfall> = {};
   for (const [index, operation] of message.operations.entries()) {
     const problem = problemOf(draft, operation, now);

@@ -218,3 +218,11 @@ test('a call waits for the block of a stopped worker, however old it is', async 
   await next.call(39);
   expect(account().refused).toBe(0);
 });
+
+test('an account keeps its daily limit if a message only settles an old block', async () => {
+  await range({ tokens: 1e6 }, { calls: 1000 }).call(30);
+  const next = range({ tokens: 1e6 }, { calls: 500 });
+  await next.call(1);
+  await next.blocks.recover(openBlocks(journal));
+  expect(account('cadre')).toMatchObject({ limits: { calls: 500 }, used: { calls: 31 } });
+});
