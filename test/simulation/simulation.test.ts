@@ -44,3 +44,12 @@ test('a seed reproduces its schedule', async () => {
   expect(trace).toMatch(/ stall\n[^]* crash\n[^]*result/);
   expect(await runSimulation('--seed', seed)).toBe(trace);
 });
+
+test.each(['1000106,stall@5', '1000105,crash@19,stall@27'])(
+  'the task of a row reuses a result that a replaced worker receives after the hand-over (%s)',
+  async (seed) => {
+    const trace = await runSimulation('--seed', seed);
+    expect(trace).toMatch(/ stall\n[^]*start task /);
+    expect(trace).not.toContain('VIOLATION');
+  },
+);

@@ -7,7 +7,7 @@
  * 3. The records move to the store before the row continues as a task, and when they get too large. They never
  *    move back.
  * 4. A late result, which the journal can no longer take, is saved in the store under a separate name. It becomes a
- *    record only if a later attempt finds none in the journal, so it never replaces a result that was used.
+ *    record only if a later attempt finds none, so it never replaces a result that was used.
  */
 import { Buffer, isUtf8 } from 'node:buffer';
 import type { RowChange, RowState } from '../../core/batch/row-state';
@@ -17,6 +17,7 @@ import { usesEarlierLayout } from '../../storage/owner-folder';
 import type { Draws } from '../budget/budgets';
 import type { RangeBlocks } from '../budget/range-blocks';
 import type { AttemptCallStore } from '../calls/call-stores';
+import { lateName, withLateResults } from '../calls/late-results';
 import type { RowJournal } from './row-journal';
 
 /** Largest size of a row's records in the journal. Workers and clients hold a whole range in memory. */
@@ -49,7 +50,7 @@ export class RowCalls implements AttemptCallStore {
   }
 
   async recall(name: string): Promise<Uint8Array | undefined> {
-    if (!this.usesJournal) return this.afterMove(() => this.store.recall(name));
+    if (!this.usesJournal) return this.afterMove(() => withLateResults(this.store).recall(name));
     const text = this.log.calls[name];
     if (text !== undefined) {
       await this.log.durable();
@@ -135,8 +136,4 @@ export class RowCalls implements AttemptCallStore {
     const late = await this.store.recall(lateName(name));
     if (late !== undefined) await this.store.record(name, late);
   }
-}
-
-function lateName(name: string): string {
-  return `${name}.late`;
 }

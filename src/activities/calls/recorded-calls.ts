@@ -29,8 +29,10 @@ import type { AgentLog } from '../agent-log';
 import type { Call, CallProgress, RecordedCalls } from './call';
 import { CallCharges } from './call-charges';
 import { CallKeys } from './call-keys';
+import { isAttemptCallStore } from './call-stores';
 import type { Charge } from './charge';
 import { ConcurrentCalls, type ConcurrentCallsOptions } from './concurrent-calls';
+import { withLateResults } from './late-results';
 import { changedDecision, repeatedDecisions } from './repeated-calls';
 import { packPrompt } from '../../core/prompt-log/sent-prompts';
 
@@ -80,7 +82,8 @@ export class AttemptCalls implements RecordedCalls {
 
   constructor(private readonly scope: CallScope) {
     const { artifacts, action, agent, charge, log, signal, onHeld } = scope;
-    this.journal = new CallJournal(artifacts, action, agent, currentTeam);
+    const store = isAttemptCallStore(artifacts) ? artifacts : withLateResults(artifacts);
+    this.journal = new CallJournal(store, action, agent, currentTeam);
     this.charges = new CallCharges(charge, log);
     this.concurrent = new ConcurrentCalls({
       reserve: (entry) => this.charges.reserve(entry),
