@@ -1,8 +1,10 @@
 import type { Command } from 'commander';
 import type { AccountStatus } from '../../client/budget/budgets';
-import { taskAccount } from '../../core/budget/budget';
+import { parseRowId } from '../../core/batch';
+import { isAccount, taskAccount } from '../../core/budget/budget';
 import { formatAccount, formatAmount } from '../../core/budget/format';
-import { isAccount } from '../../core/budget/budget';
+import { isCadreError } from '../../core/failures';
+import { threadKey, threadWorkflowId } from '../../core/thread/turn';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
@@ -18,7 +20,7 @@ export function budgetCommand(program: Command, execute: Execute): void {
       .description('show budget limits and usage')
       .argument(
         '[account]',
-        'cadre, agent.NAME, tenant.NAME, task.HASH, or the id of a task (default: all that are in use)',
+        'cadre, agent.NAME, tenant.NAME, task.HASH, or the id of a task, batch or thread (default: all that are in use)',
       ),
   ).action((account: string | undefined, flags: CommonFlags) =>
     execute(flags, (output) => (account === undefined ? list(flags, output) : show(account, flags, output))),
@@ -94,7 +96,16 @@ async function show(name: string, flags: CommonFlags, output: Output): Promise<n
   }
 }
 
-/** Returns the account of a task. Throws TaskNotFound. */
-async function accountOf(task: string, { client }: Session): Promise<string> {
-  return taskAccount((await client.task(task).describe()).state.root);
+/** Returns the nearest account that pays for a task, batch, row or thread. Throws TaskNotFound. */
+async function accountOf(id: string, { client, at }: Session): Promise<string> {
+  const batch = await client.openBatch(parseRowId(id)?.batch ?? id);
+  if (batch !== undefined) return taskAccount(batch.root);
+  try {
+    const { budget, root } = (await client.task(id).describe()).state;
+    return budget?.lines[0]?.account ?? taskAccount(root);
+  } catch (error) {
+    const isMissing = isCadreError(error) && error.type === 'TaskNotFound';
+    if (!isMissing || (await client.thread(id).messages({ limit: 1 })).length === 0) throw error;
+    return taskAccount(threadWorkflowId(client.cadre, threadKey(at.namespace, client.cadre, id)));
+  }
 }

@@ -118,6 +118,7 @@ longTest(
     expect(stopped).toMatch(/BudgetReached.*\n.*2 completed.*\n.*larger --budget/);
     expect(lines('paid.out')).toHaveLength(2);
     expect(await text('cost', 'paid')).toMatch(/paid {2}2 calls[^]*AGENT[^]*MODEL/);
+    for (const id of ['paid', 'paid.row-2']) expect(await text('budget', id)).toMatch(/calls +2 +2 /);
     expect(await json('cost', 'paid.row-2')).toMatchObject({
       total: { calls: 1 },
       steps: [{ step: 'call' }],

@@ -1,8 +1,8 @@
 // Checks that a person in `cadre chat` can find the cost of a turn, and gets advice that applies to a chat.
 import { join } from 'node:path';
-import { ScriptedModel } from '../../src/testing/scripted-model';
-import { ROOT, jsonLines } from '../support/cli';
-import { CliStage } from '../support/cli-stage';
+import { ScriptedModel } from '../../../src/testing/scripted-model';
+import { ROOT, jsonLines } from '../../support/cli';
+import { CliStage } from '../../support/cli-stage';
 
 let cli: CliStage;
 let model: ScriptedModel;
@@ -66,6 +66,8 @@ test('a reached budget names the flags that continue the chat', async () => {
   const { stdout } = await chat('Hi\nHi\n', 'clerk --thread short --budget calls=1');
   expect(stdout).toMatch(/→ .*--thread short and a higher `calls` in --budget.*\n\n/);
   expect((await chat('Hi\n', 'clerk --thread short --budget calls=2')).code).toBe(0);
+  const [turn = ''] = /turn-\w+/.exec((await cli.run(['cost', 'short'])).stdout) ?? [];
+  for (const id of ['short', turn]) expect((await cli.run(['budget', id])).stdout).toMatch(/calls +2 +2 /);
 }, 60_000);
 
 test('an agent that takes no text is explained', async () => {
