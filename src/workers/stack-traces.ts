@@ -3,14 +3,16 @@
  * the query `__stack_trace`, which slows every task. Failures of activities keep their stack traces.
  */
 
-const TURN_OFF = 'delete Error.stackTraceLimit;';
+const TURN_OFF = '\n;delete Error.stackTraceLimit;';
+const SOURCE_MAP = '\n//# sourceMappingURL=data:';
 
-/** Adds no line, so the source map stays valid. */
+/** Adds the statement after the code. Newer versions of the SDK expect their version at the start of a bundle. */
 export function withoutStackTraces(bundle: string): string {
-  return TURN_OFF + bundle;
+  const end = bundle.lastIndexOf(SOURCE_MAP);
+  return end < 0 ? bundle + TURN_OFF : bundle.slice(0, end) + TURN_OFF + bundle.slice(end);
 }
 
 /** Turns stack traces on again if `CADRE_DEBUG` is set. */
 export function withStackTracesIfDebugging(bundle: string): string {
-  return process.env['CADRE_DEBUG'] && bundle.startsWith(TURN_OFF) ? bundle.slice(TURN_OFF.length) : bundle;
+  return process.env['CADRE_DEBUG'] ? bundle.replace(TURN_OFF, '') : bundle;
 }
