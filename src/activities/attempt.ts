@@ -183,8 +183,9 @@ export class Attempt {
     await this.parts?.end();
   }
 
-  /** Stops the heartbeats. */
+  /** Stops the heartbeats, and sends deferred costs. */
   stop(): void {
+    this.start.charge?.flush?.();
     for (const unfollow of this.unfollow) unfollow();
     this.heartbeat.stop();
   }

@@ -73,8 +73,9 @@ export class Heartbeat {
   }
 
   callRecorded(call: string, usage: readonly ModelUsage[]): void {
+    const hasNewUsage = !isDeepStrictEqual(usage, this.details.lastCall?.usage ?? []);
     this.details = { ...this.details, lastCall: { call, usage } };
-    this.send();
+    if (hasNewUsage) this.send();
   }
 
   stop(): void {

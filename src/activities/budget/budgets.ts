@@ -104,9 +104,12 @@ export class Budgets {
           void this.settle(asked, own, NOTHING);
         });
       },
-      settle: async (id, used) => {
+      settle: async (id, used, isDeferred) => {
         const own = `${calls}/${id}`;
-        if (!draws?.use(own, spentOf(used))) await this.settle(all, own, used);
+        if (!draws?.use(own, spentOf(used))) await this.settle(all, own, used, isDeferred);
+      },
+      flush: () => {
+        for (const { account } of all) this.accounts.get(account)?.flush();
       },
     };
   }
@@ -130,6 +133,7 @@ export class Budgets {
 
   /** Resolves when the accounts have received the latest costs, or after 2 s. */
   async settled(): Promise<void> {
+    for (const account of this.accounts.values()) account.flush();
     await settlesSoon(Promise.all(this.settling));
   }
 
@@ -158,25 +162,38 @@ export class Budgets {
     }
   }
 
-  private async settle(lines: readonly BudgetLine[], id: string, used: Amount): Promise<void> {
-    await settlesSoon(this.send(lines, { do: 'settle', id, amount: spentOf(used) }));
+  private async settle(
+    lines: readonly BudgetLine[],
+    id: string,
+    used: Amount,
+    isDeferred = false,
+  ): Promise<void> {
+    await settlesSoon(this.send(lines, { do: 'settle', id, amount: spentOf(used) }, isDeferred));
   }
 
-  private send(lines: readonly BudgetLine[], settlement: AccountOperation): Promise<unknown> {
-    const told = Promise.allSettled(lines.map((line) => this.ask(line, settlement)));
+  private send(
+    lines: readonly BudgetLine[],
+    settlement: AccountOperation,
+    isDeferred = false,
+  ): Promise<unknown> {
+    const told = Promise.allSettled(lines.map((line) => this.ask(line, settlement, isDeferred)));
     this.settling.add(told);
     void told.finally(() => this.settling.delete(told));
     return told;
   }
 
-  private ask(line: BudgetLine, operation: AccountOperation): Promise<Shortfall | undefined> {
+  private ask(
+    line: BudgetLine,
+    operation: AccountOperation,
+    isDeferred = false,
+  ): Promise<Shortfall | undefined> {
     const { account } = line;
     let local = this.accounts.get(account);
     if (local === undefined) {
       local = new LocalAccount(line, this.tell, this.dependencies, () => this.accounts.delete(account));
       this.accounts.set(account, local);
     }
-    return local.ask(line, operation);
+    return local.ask(line, operation, isDeferred);
   }
 }
 

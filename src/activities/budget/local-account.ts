@@ -40,6 +40,8 @@ interface Waiting {
 /** First and maximum wait between retries in ms. */
 const RETRY_INITIAL = 50;
 const RETRY_MAXIMUM = 2000;
+/** Longest time in ms for which a deferred operation waits for another one. */
+const DEFERRAL = 1000;
 
 export class LocalAccount {
   private waiting: Waiting[] = [];
@@ -55,9 +57,9 @@ export class LocalAccount {
 
   /**
    * Resolves to undefined when the operation is done, or to the shortfall if the amount does not fit. Rejects
-   * if the account rejects the message.
+   * if the account rejects the message. A deferred operation waits briefly to share the message of a later one.
    */
-  ask(line: BudgetLine, operation: AccountOperation): Promise<Shortfall | undefined> {
+  ask(line: BudgetLine, operation: AccountOperation, isDeferred = false): Promise<Shortfall | undefined> {
     // The account would reject the whole message, including operations of other tasks.
     if (!isOperation(operation)) {
       return Promise.reject(inputInvalid('the charged amounts', 'whole numbers, 0 or more', operation));
@@ -66,8 +68,18 @@ export class LocalAccount {
     const answered = new Promise<Shortfall | undefined>((answer, fail) => {
       this.waiting.push({ operation, answer, fail });
     });
-    if (!this.busy) void this.exchange();
+    if (isDeferred) void this.dependencies.wait(DEFERRAL).then(() => this.flushIfWaiting(operation));
+    else this.flush();
     return answered;
+  }
+
+  /** Sends the deferred operations now. */
+  flush(): void {
+    if (!this.busy && this.waiting.length > 0) void this.exchange();
+  }
+
+  private flushIfWaiting(operation: AccountOperation): void {
+    if (this.waiting.some((one) => one.operation === operation)) this.flush();
   }
 
   /** Sends all waiting operations. Never rejects: callers of {@link ask} get the errors. */

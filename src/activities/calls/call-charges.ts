@@ -28,19 +28,27 @@ export class CallCharges {
 
   settle(entry: CallEntry, { tokens, microUsd, calls }: Amount): void {
     if (entry.reserves === undefined) return;
-    const settled = this.chargeOf(entry)?.settle(reservationOf(entry), { tokens, microUsd, calls });
+    const used = { tokens, microUsd, calls };
+    const settled = this.chargeOf(entry)?.settle(reservationOf(entry), used, mayDefer(used, entry.reserves));
     settled?.catch((error: unknown) => this.log.warn('The cost of a call could not be charged', { error }));
     if (settled !== undefined) this.settling.push(settled);
   }
 
   /** Resolves when the accounts have received all costs. */
   async settled(): Promise<void> {
+    for (const charge of [this.charge, ...this.payers.values()]) charge?.flush?.();
     await Promise.allSettled(this.settling);
   }
 
   private chargeOf({ payer }: CallEntry): Charge | undefined {
     return payer === undefined ? this.charge : this.payers.get(payer);
   }
+}
+
+/** Returns true if the reservation covers the cost of a paid call, so that a late report cannot cause overspending. */
+function mayDefer(used: Amount, reserved: Amount): boolean {
+  const units = ['tokens', 'microUsd', 'calls'] as const;
+  return units.some((unit) => used[unit] > 0) && units.every((unit) => used[unit] <= reserved[unit]);
 }
 
 /**

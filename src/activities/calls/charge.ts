@@ -20,7 +20,10 @@ export interface Charge {
   /**
    * Replaces the reservation with the actual cost, unless it was replaced before. Resolves when the accounts
    * have received the cost, or after 2 s while sending continues in the background. Never rejects. A
-   * reservation that is never replaced counts in full.
+   * reservation that is never replaced counts in full. A deferred cost waits up to a second, to share a message with
+   * the next reservation.
    */
-  settle(id: string, used: Amount): Promise<void>;
+  settle(id: string, used: Amount, isDeferred?: boolean): Promise<void>;
+  /** Sends the deferred costs now. */
+  flush?(): void;
 }

@@ -164,6 +164,19 @@ test('each heartbeat contains whether calls were made, the last call and the tot
   ]);
 });
 
+test('a call without usage sends no additional heartbeat', async () => {
+  const environment = worker({ heartbeatTimeoutMs: 600_000 });
+  let beats = 0;
+  environment.on('heartbeat', () => (beats += 1));
+  const looks = agent('looks', async (_input, context) => {
+    await ask(context, 'one');
+    const before = beats;
+    await context.calls.run({ kind: 'tool', name: 'look', request: {}, run: async () => 'seen' });
+    return beats - before;
+  });
+  expect(await end(looks, {}, environment)).toMatchObject({ output: { value: 0 } });
+});
+
 test('the last heartbeat of a timed-out step contains the usage', () => {
   const heard = { checkpoint: 1, lastCall: { call: '000000-ab', usage: [one] } };
   const failure = new TimeoutFailure(undefined, heard, TimeoutType.START_TO_CLOSE);
