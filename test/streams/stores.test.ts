@@ -70,6 +70,25 @@ test('a line that a crash has cut off does not damage the next one', async () =>
   await store.close();
 });
 
+test('a reader that keeps its file open gets each line, also after the file was replaced', async () => {
+  const [store, { signal }] = [inFolder(), new AbortController()];
+  let after: string | undefined;
+  const next = async (): Promise<readonly string[]> => {
+    const { lines, position } = await store.read('ab', { after, waitUntil: signal });
+    after = position;
+    return lines.length > 0 ? lines : next();
+  };
+  for (const line of ['one', 'two', 'three']) {
+    const [read] = await Promise.all([next(), store.append('ab', [line])]);
+    expect(read).toEqual([line]);
+  }
+  expect((await store.read('ab', { after: undefined, waitUntil: signal })).lines).toHaveLength(3);
+  await store.remove?.('ab');
+  await store.append('ab', ['new']);
+  expect(await next()).toEqual(['new']);
+  await store.close();
+});
+
 test('a writer removes expired streams from its folder', async () => {
   const [earlier, later] = [inFolder(), inFolder()];
   for (const stream of ['aa', 'bb']) await earlier.append(stream, ['one']);
