@@ -1,11 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { link, mkdir, open, readFile, readdir, rename, rm, rmdir, stat } from 'node:fs/promises';
+import { link, mkdir, open, readFile, readdir, rename, rm, rmdir, stat, unlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { CadreError } from '../core/failures';
 import type { ArtifactReference } from '../core/stored';
 import { artifactPath, recordPath, referenceOf } from './artifact-path';
+import { syncFolder } from './sync-folder';
 
 /**
  * Stores artifacts (values that are too large for history, addressed by the hash of their content) and
@@ -60,7 +61,9 @@ export class FileArtifactStore implements ArtifactStore {
   async put(content: Uint8Array): Promise<ArtifactReference> {
     const reference = await referenceOf(content);
     const path = this.pathOf(reference.artifact);
-    if (!(await hasSize(path, content.byteLength))) await writeDurably(path, content, rename);
+    if (await hasSize(path, content.byteLength)) return reference;
+    await mkdir(dirname(path), { recursive: true });
+    await writeDurably(path, content, rename);
     return reference;
   }
 
@@ -94,9 +97,9 @@ export class FileArtifactStore implements ArtifactStore {
     try {
       const made = await mkdir(dirname(path), { recursive: true });
       // Unlike `rename`, `link` never replaces an existing file.
-      await writeDurably(path, content, (from, to) => link(from, to).catch(unlessThere));
+      const isFirst = await writeDurably(path, content, linkIfAbsent);
       await syncFolders(dirname(path), made === undefined ? dirname(path) : dirname(made));
-      return await readFile(path);
+      return isFirst ? Buffer.from(content) : await readFile(path);
     } catch (cause) {
       throw this.unavailable(cause);
     }
@@ -171,8 +174,15 @@ function codeOf(error: unknown): unknown {
   return (error as { code?: unknown } | undefined)?.code;
 }
 
-function unlessThere(error: unknown): void {
-  if (codeOf(error) !== 'EEXIST') throw error;
+/** Returns false if `to` exists. */
+async function linkIfAbsent(from: string, to: string): Promise<boolean> {
+  try {
+    await link(from, to);
+    return true;
+  } catch (error) {
+    if (codeOf(error) !== 'EEXIST') throw error;
+    return false;
+  }
 }
 
 async function hasSize(path: string, bytes: number): Promise<boolean> {
@@ -187,12 +197,11 @@ async function hasSize(path: string, bytes: number): Promise<boolean> {
  * Writes a file atomically. The content is written and synced to a temporary file next to `path`. Then
  * `place` moves it there.
  */
-async function writeDurably(
+async function writeDurably<Result>(
   path: string,
   content: Uint8Array,
-  place: (from: string, to: string) => Promise<void>,
-): Promise<void> {
-  await mkdir(dirname(path), { recursive: true });
+  place: (from: string, to: string) => Promise<Result>,
+): Promise<Result> {
   const temporary = `${path}.${randomUUID()}.part`;
   try {
     const file = await open(temporary, 'wx');
@@ -202,9 +211,9 @@ async function writeDurably(
     } finally {
       await file.close();
     }
-    await place(temporary, path);
+    return await place(temporary, path);
   } finally {
-    await rm(temporary, { force: true });
+    await unlink(temporary).catch(() => undefined);
   }
 }
 
@@ -212,11 +221,5 @@ async function writeDurably(
  * Syncs the folders from `lowest` up to `highest`. Without that, a new name can be lost in a power failure.
  */
 async function syncFolders(lowest: string, highest: string): Promise<void> {
-  const folder = await open(lowest, 'r');
-  try {
-    await folder.sync();
-  } finally {
-    await folder.close();
-  }
-  if (lowest !== highest) await syncFolders(dirname(lowest), highest);
+  await Promise.all([syncFolder(lowest), lowest !== highest && syncFolders(dirname(lowest), highest)]);
 }

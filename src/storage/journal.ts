@@ -19,6 +19,7 @@ import { recordPath } from './artifact-path';
 import type { Keyring } from './encryption/keyring';
 import { layersOf } from './encryption/overlay';
 import { kindOfLine, looksSealed, openLines, sealLines } from './encryption/sealed-lines';
+import { syncFolder } from './sync-folder';
 
 export interface Journal {
   /** Returns the lines of all parts that were written before, in order. */
@@ -276,15 +277,6 @@ function unlessMissing<Value>(value: Value): (error: unknown) => Value {
     if (codeOf(error) === 'ENOENT') return value;
     throw error;
   };
-}
-
-async function syncFolder(path: string): Promise<void> {
-  const folder = await open(path, 'r');
-  try {
-    await folder.sync();
-  } finally {
-    await folder.close();
-  }
 }
 
 /** One record for each write. Records are numbered without gaps. A writer whose next number is taken has lost the journal. */
