@@ -490,7 +490,8 @@ longTest('a turn counts once if the worker fails after each write for the thread
   } finally {
     spy.mockRestore();
   }
-  expect(failed.size).toBe(13);
+  // Each turn writes its start, reply, block, entry and end. One also writes a summary.
+  expect(failed.size).toBe(3 * 5 + 1);
   expect(effects).toEqual(['paid']);
   expect((await texts(thread)).slice(1)).toEqual(['re: long', 'call pay', 'done', 'bye', 're: bye']);
   expect(await thread.cost()).toMatchObject({ turns: 3, total: { calls: 5 } });
