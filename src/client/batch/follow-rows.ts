@@ -9,6 +9,7 @@ import { orAborted } from '../../core/or-aborted';
 import type { BatchReader, EndedRow, RangeRows } from './batch-reader';
 import { errorOfRun } from './batch-workflow';
 import type { RowOrder } from './row-order';
+import { waitForClose } from './wait-for-close';
 
 /** Time between two looks for results: this share of the time waited so far, within these limits in ms. */
 const LOOK_SHARE = 1 / 5;
@@ -24,6 +25,10 @@ const END_TIME_LIMIT = 5000;
 export class RowFollower {
   /** Present once the workflow has ended. `error` is undefined if it has completed. */
   private ended: { readonly error: Error | undefined } | undefined;
+  /** Aborts when the caller needs no more rows. */
+  private readonly over = new AbortController();
+  private isWatching = false;
+  private wake = (): void => undefined;
 
   constructor(
     private readonly temporal: Client,
@@ -35,9 +40,13 @@ export class RowFollower {
   /** Yields the rows in order, and those that had a task last. If the batch stops, throws after the last ended row. */
   async *rows(order: RowOrder): AsyncGenerator<EndedRow> {
     const postponed: number[][] = [];
-    yield* order.arrange(this.firstPass(postponed));
-    for (const [range, numbers] of postponed.entries())
-      if (numbers.length > 0) yield* this.inOrder(range, numbers);
+    try {
+      yield* order.arrange(this.firstPass(postponed));
+      for (const [range, numbers] of postponed.entries())
+        if (numbers.length > 0) yield* this.inOrder(range, numbers);
+    } finally {
+      this.over.abort();
+    }
     if (this.ended?.error !== undefined) throw this.ended.error;
     // A caller that also runs the worker may stop it after the last result, and the workflow would never end.
     const ended = errorOfRun(this.temporal, this.id).catch(() => undefined);
@@ -92,10 +101,27 @@ export class RowFollower {
         );
       }
       if (rows !== undefined) yield rows;
-      await delay(Math.min(LOOK_INTERVAL, Math.max(LOOK_INTERVAL_MINIMUM, LOOK_SHARE * waited)), undefined, {
-        signal,
-      });
+      if (waited > CHECK_AFTER && this.ended === undefined) this.watchEnd();
+      await this.pause(Math.min(LOOK_INTERVAL, Math.max(LOOK_INTERVAL_MINIMUM, LOOK_SHARE * waited)));
     }
+  }
+
+  private pause(milliseconds: number): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.wake = resolve;
+      delay(milliseconds, undefined, { signal: this.signal }).then(resolve, reject);
+    });
+  }
+
+  /** Ends the pause when the run closes. A failure only stops the watch: {@link readEnd} reports it. */
+  private watchEnd(): void {
+    if (this.isWatching) return;
+    this.isWatching = true;
+    const onClose = (): void => {
+      this.isWatching = false;
+      this.wake();
+    };
+    waitForClose(this.temporal, this.id, this.over.signal).then(onClose, () => undefined);
   }
 
   private async readEnd(): Promise<RowFollower['ended']> {

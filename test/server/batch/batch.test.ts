@@ -5,6 +5,7 @@ import { defineAgent } from '../../../src/activities/define-agent';
 import { defineTask } from '../../../src/activities/tasks/define-task';
 import { step } from '../../../src/activities/tasks/step';
 import type { BatchHandle, RowResult } from '../../../src/client/batch';
+import { waitForClose } from '../../../src/client/batch/wait-for-close';
 import type { TaskSummary } from '../../../src/client/task/list-tasks';
 import { agent } from '../../support/agents';
 import { until } from '../../support/cli';
@@ -206,4 +207,21 @@ test('a batch can be cancelled while its rows wait for a provider', async () => 
   await batch.cancel();
   await until(async () => (await batch.status()).status !== 'running');
   expect(await batch.status()).toMatchObject({ status: 'cancelled', completed: 0, failed: 0 });
+});
+
+test('a client waits for the close of a batch, or until its signal aborts', async () => {
+  provider.accepted = 0;
+  const batch = await cadre.client.batch({ task: 'calling', rows: ROWS, id: 'watched' });
+  const stop = new AbortController();
+  const wait = (signal: AbortSignal) => waitForClose(cadre.client.temporal, batch.id, signal);
+  const [aborted, closed] = [
+    wait(stop.signal),
+    wait(new AbortController().signal).then(() => batch.status()),
+  ];
+  const { rejected } = provider;
+  await until(() => provider.rejected > rejected);
+  stop.abort();
+  await expect(aborted).rejects.toThrow();
+  await batch.cancel();
+  expect(await closed).toMatchObject({ status: 'cancelled' });
 });

@@ -1,0 +1,27 @@
+import type { Client } from '@temporalio/client';
+
+/** `HISTORY_EVENT_FILTER_TYPE_CLOSE_EVENT` in Temporal's API. */
+const CLOSE_EVENT = 2;
+
+/**
+ * Resolves when the current run of a workflow has closed. Unlike `result()`, it follows no later run, and does not
+ * make a test server skip time.
+ */
+export async function waitForClose(client: Client, workflowId: string, signal: AbortSignal): Promise<void> {
+  let nextPageToken: Uint8Array = new Uint8Array();
+  do {
+    signal.throwIfAborted();
+    const request = {
+      namespace: client.options.namespace,
+      execution: { workflowId },
+      historyEventFilterType: CLOSE_EVENT,
+      waitNewEvent: true,
+      nextPageToken,
+    };
+    // The SDK adds a listener to the signal for each call and removes none.
+    const page = await client.withAbortSignal(AbortSignal.any([signal]), () =>
+      client.workflowService.getWorkflowExecutionHistory(request),
+    );
+    nextPageToken = page.nextPageToken ?? new Uint8Array();
+  } while (nextPageToken.length > 0);
+}
