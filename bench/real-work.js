@@ -14,7 +14,7 @@ const { tablesOf } = require('./real-work/tables');
 const { measureTasks } = require('./real-work/tasks');
 
 const FULL = {
-  lists: { rows: 2000, warmups: 600 },
+  lists: { rows: 2000, warmups: 2000 },
   tasks: { warmups: 60, rounds: 3, serial: 20, burst: 60 },
   defaults: { warmups: 20, rounds: 1, serial: 10, burst: 60, only: ['three'] },
 };

@@ -1,6 +1,7 @@
 // Measures how much later a reader gets a model's text than with the AI SDK alone, for each stream store. Model,
 // worker and readers are separate processes.
 const { fork, spawn } = require('node:child_process');
+const { randomUUID } = require('node:crypto');
 const { once } = require('node:events');
 const { join } = require('node:path');
 const { createOpenAICompatible } = require('@ai-sdk/openai-compatible');
@@ -9,6 +10,7 @@ const { CadreClient } = require('../dist/client');
 const s3 = require('../examples/fleet/s3-server');
 const { startRedis } = require('../scripts/redis-server');
 const { printTable, summary } = require('./measure');
+const { Workers } = require('./peers/children');
 const { withServer } = require('./stack');
 
 const AT_ONCE = 30;
@@ -18,30 +20,27 @@ async function run({ quick }) {
   const [{ url, pieces }] = await once(model, 'message');
   const rounds = quick ? 2 : 7;
   const results = [];
-  const measure = async (name, open) => {
-    await readAll(AT_ONCE, open, pieces);
+  const measure = async (name, read) => {
+    const readAll = (count) => Promise.all(Array.from({ length: count }, read));
+    await readAll(AT_ONCE);
     for (const [count, times] of [
       [1, rounds],
       [AT_ONCE, Math.ceil(rounds / 3)],
     ]) {
       const reads = [];
-      for (let round = 0; round < times; round += 1) reads.push(...(await readAll(count, open, pieces)));
+      for (let round = 0; round < times; round += 1) reads.push(...(await readAll(count)));
       const of = (field) => summary(reads.flatMap((read) => read[field]));
       results.push({ name, count, first: of('first'), delays: of('delays') });
     }
   };
   try {
     const provider = createOpenAICompatible({ name: 'local', baseURL: url });
-    await measure(
-      'AI SDK alone',
-      () => streamText({ model: provider('writer'), prompt: 'tides' }).textStream,
-    );
+    const alone = () => streamText({ model: provider('writer'), prompt: 'tides' }).textStream;
+    await measure('AI SDK alone', () => readStream(alone, pieces));
+    await withPlainWorkflow(url, (read) => measure('Temporal by hand, no reader', read));
     await withStores(async (address, name, variables) =>
       withWorker(address, name, { ...variables, CADRE_MODEL_URL: url }, (client) =>
-        measure(name, async function* () {
-          const task = await client.start('write', 'tides');
-          for await (const part of task.parts()) if (part.type === 'text') yield part.text;
-        }),
+        measure(name, () => readStream(() => textOfTask(client), pieces)),
       ),
     );
   } finally {
@@ -61,27 +60,44 @@ async function run({ quick }) {
       count,
       first.p50,
       first.max,
-      delays.p50,
-      delays.p99,
+      delays.p50 ?? '-',
+      delays.p99 ?? '-',
     ]),
   ]);
   return results;
 }
 
-/** Reads `count` streams at once. Returns the time until the first text, and the delay of each piece. */
-function readAll(count, open, pieces) {
-  const read = async () => {
-    const began = Date.now();
-    const delays = [];
-    let first;
-    for await (const text of open()) {
-      first ??= Date.now() - began;
-      for (const [sent] of text.matchAll(/\d+/g)) delays.push(Date.now() - Number(sent));
-    }
-    if (delays.length !== pieces) throw new Error(`A reader got ${delays.length} of ${pieces} pieces`);
-    return { first, delays };
-  };
-  return Promise.all(Array.from({ length: count }, read));
+/** Reads one stream. Returns the time until the first text, and the delay of each piece. */
+async function readStream(open, pieces) {
+  const began = Date.now();
+  const delays = [];
+  let first;
+  for await (const text of open()) {
+    first ??= Date.now() - began;
+    for (const [sent] of text.matchAll(/\d+/g)) delays.push(Date.now() - Number(sent));
+  }
+  if (delays.length !== pieces) throw new Error(`A reader got ${delays.length} of ${pieces} pieces`);
+  return { first, delays };
+}
+
+async function* textOfTask(client) {
+  const task = await client.start('write', 'tides');
+  for await (const part of task.parts()) if (part.type === 'text') yield part.text;
+}
+
+/** Runs `work(read)`. `read` starts a workflow of one activity, and returns the time until the activity has text. */
+function withPlainWorkflow(url, work) {
+  return withServer({}, async ({ address, temporal }) => {
+    const taskQueue = 'by-hand';
+    const workers = new Workers(require.resolve('./streams/by-hand-worker'), { address, taskQueue, url });
+    await workers.add();
+    const read = async () => {
+      const began = Date.now();
+      const options = { taskQueue, workflowId: randomUUID(), args: ['tides'] };
+      return { first: (await temporal.workflow.execute('one', options)) - began, delays: [] };
+    };
+    await work(read).finally(() => workers.stop());
+  });
 }
 
 /** Calls `work(address, name, variables)` for each store. */

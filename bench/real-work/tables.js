@@ -67,6 +67,7 @@ function tasksTable(tasks) {
     ['Cadre', 'cadre'],
     ['Cadre, `local` agents', 'cadre', 'local'],
     ['Temporal by hand', 'temporal'],
+    ['Temporal by hand, local activities', 'temporal', 'local'],
     ['Cadre, default server settings', 'cadreDefaults'],
     ['Temporal by hand, default settings', 'temporalDefaults'],
     ...Object.entries(PEERS).map(([system, title]) => [title, system]),
@@ -81,7 +82,7 @@ function tasksTable(tasks) {
       'peak MiB',
     ],
     ...rows
-      .filter(([, system]) => select(tasks, { system }).length > 0)
+      .filter(([, system, task]) => select(tasks, { system, ...(task && { task }) }).length > 0)
       .map(([title, system, task = 'three']) => {
         const burst = select(tasks, { system, task, atOnce: 20 });
         return [

@@ -29,7 +29,7 @@ drive(async ({ folder, variant }) => {
     client.workflow.execute(type, { taskQueue, workflowId, args: [input] });
   return {
     versions: `Temporal server ${server.version}`,
-    tasks: { one: task('one'), three: task('three') },
+    tasks: { one: task('one'), three: task('three'), local: task('local') },
     async stop() {
       await workers.stop();
       await client.connection.close();

@@ -1,15 +1,7 @@
 // A Temporal worker without Cadre: workflows and activities on one task queue.
 const { Worker } = require('@temporalio/worker');
 const { serve } = require('../serve');
-
-/** The settings of a CadreWorker, from src/workers/cadre-worker.ts. */
-const TUNED = {
-  maxConcurrentActivityTaskExecutions: 100,
-  maxEagerActivityReservationsPerWorkflowTask: 10,
-  maxHeartbeatThrottleInterval: 500,
-  stickyQueueScheduleToStartTimeout: 1000,
-  workflowTaskPollerBehavior: { type: 'simple-maximum', maximum: 2 },
-};
+const { TUNED } = require('./settings');
 
 void serve(({ connection, codePath, taskQueue, tuned }) =>
   Worker.create({
