@@ -21,13 +21,14 @@ const CHECK_AFTER = 100;
 const JOURNAL_INTERVAL = 1000;
 /** Maximum time in ms that a caller with all results waits for the end of the workflow. */
 const END_TIME_LIMIT = 5000;
+/** Time in ms without a look after which the watch stops. Its open request would keep the process alive. */
+const WATCH_IDLE_LIMIT = 2 * LOOK_INTERVAL;
 
 export class RowFollower {
   /** Present once the workflow has ended. `error` is undefined if it has completed. */
   private ended: { readonly error: Error | undefined } | undefined;
-  /** Aborts when the caller needs no more rows. */
-  private readonly over = new AbortController();
-  private isWatching = false;
+  /** The long poll for the close of the run. `idle` stops it if the caller asks for no more rows. */
+  private watch: { readonly over: AbortController; readonly idle: NodeJS.Timeout } | undefined;
   private wake = (): void => undefined;
 
   constructor(
@@ -45,7 +46,7 @@ export class RowFollower {
       for (const [range, numbers] of postponed.entries())
         if (numbers.length > 0) yield* this.inOrder(range, numbers);
     } finally {
-      this.over.abort();
+      this.stopWatch();
     }
     if (this.ended?.error !== undefined) throw this.ended.error;
     // A caller that also runs the worker may stop it after the last result, and the workflow would never end.
@@ -115,13 +116,20 @@ export class RowFollower {
 
   /** Ends the pause when the run closes. A failure only stops the watch: {@link readEnd} reports it. */
   private watchEnd(): void {
-    if (this.isWatching) return;
-    this.isWatching = true;
+    if (this.watch !== undefined) return void this.watch.idle.refresh();
+    const over = new AbortController();
+    this.watch = { over, idle: setTimeout(() => this.stopWatch(), WATCH_IDLE_LIMIT).unref() };
     const onClose = (): void => {
-      this.isWatching = false;
+      if (!over.signal.aborted) this.stopWatch();
       this.wake();
     };
-    waitForClose(this.temporal, this.id, this.over.signal).then(onClose, () => undefined);
+    waitForClose(this.temporal, this.id, over.signal).then(onClose, () => undefined);
+  }
+
+  private stopWatch(): void {
+    clearTimeout(this.watch?.idle);
+    this.watch?.over.abort();
+    this.watch = undefined;
   }
 
   private async readEnd(): Promise<RowFollower['ended']> {
