@@ -150,7 +150,8 @@ function secretsIn(path: string): string[] {
   return [...new Set(storedText(path).match(/secret-[a-z]+-\d/g))].sort();
 }
 
-function batchTests(stored: () => string): void {
+/** `journaled`: clear secrets that stay in the journal. A bucket keeps it after the batch, and a folder does not. */
+function batchTests(stored: () => string, journaled: readonly string[] = []): void {
   longTest(
     'a half-done batch repeats no call and no effect when keys are enabled, lost and rotated',
     async () => {
@@ -172,7 +173,9 @@ function batchTests(stored: () => string): void {
       expect(effects).toEqual([1, 2, 3, 4, 5]);
       expect(model.calls).toHaveLength(10);
       // Only the data from before the first key is clear.
-      const clear = ['answer-1', 'name-1', 'name-2', 'receipt-1', 'receipt-2'].map((one) => `secret-${one}`);
+      const clear = [...journaled, 'name-1', 'name-2', 'receipt-1', 'receipt-2'].map(
+        (one) => `secret-${one}`,
+      );
       expect(secretsIn(stored())).toEqual([...clear, ...rowsUpTo(5)]);
     },
     300_000,
@@ -209,7 +212,7 @@ describe('in a folder', () => {
     };
   }, 600_000);
   afterEach(() => s3.close());
-  batchTests(() => s3['folder'].path);
+  batchTests(() => s3['folder'].path, ['answer-1']);
 });
 
 longTest(
