@@ -157,7 +157,7 @@ longTest(
 
     await text('answer', 'asks.row-1', 'ask', 'A');
     await Promise.all([first.ended, retry.ended]);
-    expect(await text('show', 'asks.row-1')).toMatch(/sold out\n.*--retry-failed/);
+    expect(await text('show', 'asks.row-1')).toMatch(/sold out\n.*thrown at .*\n.*--retry-failed/);
     expect(await json('cost', 'asks.row-1')).toMatchObject({ total: { calls: 1 } });
     cli.folder.write('repaired', '');
     await text(...args, '--retry-failed');
