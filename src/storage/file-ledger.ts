@@ -91,7 +91,7 @@ export class FileLedger implements EffectLedger {
 
 /** Opens the file. Loads the library only now, so that processes without effects start faster. */
 async function openTables(path: string): Promise<Tables> {
-  const { default: Libsql } = await import('libsql');
+  const { default: Libsql } = await import(/* webpackIgnore: true */ 'libsql');
   mkdirSync(dirname(path), { recursive: true });
   const database = new Libsql(path, { timeout: BUSY_MILLISECONDS });
   try {
