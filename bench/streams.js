@@ -29,7 +29,7 @@ async function run({ quick }) {
     ]) {
       const reads = [];
       for (let round = 0; round < times; round += 1) reads.push(...(await readAll(count)));
-      const of = (field) => summary(reads.flatMap((read) => read[field]));
+      const of = (field) => summary(reads.flatMap((one) => one[field]));
       results.push({ name, count, first: of('first'), delays: of('delays') });
     }
   };

@@ -221,7 +221,7 @@ test('a client waits for the close of a batch, or until its signal aborts', asyn
   const { rejected } = provider;
   await until(() => provider.rejected > rejected);
   stop.abort();
-  await expect(aborted).rejects.toThrow();
+  await expect(aborted).rejects.toThrow(/cancel|abort/i);
   await batch.cancel();
   expect(await closed).toMatchObject({ status: 'cancelled' });
 });
