@@ -92,7 +92,8 @@ longTest(
     expect(await text('log', 'stuck.row-1')).toContain('hold');
     expect(await text('show', 'stuck.row-1', '--step', 'hold')).toBe('A\n');
     expect(await text('show', 'stuck.row-3')).toContain('not started');
-    const undone = await cli.run(['cancel', 'stuck', '--undo', '--json']);
+    // `cli.run` would repeat the command in a new process when it needs a worker, and lose the first report.
+    const undone = await cli.start(['cancel', 'stuck', '--undo', '--json']).ended;
     expect(JSON.parse(undone.stdout)).toMatchObject({
       status: 'cancelled',
       undo: { undone: [1], completed: [], failed: [], waiting: [2] },
