@@ -28,6 +28,8 @@ import {
   type ScriptedRequest,
   type WireFormat,
 } from './scripted-model/request';
+import type { BoundThinking } from './scripted-model/strict/bound-thinking';
+import { checkStrictly } from './scripted-model/strict/check-strictly';
 
 export type {
   Cut,
@@ -52,6 +54,11 @@ export interface ScriptedModelOptions {
   readonly key?: string;
   /** Port on 127.0.0.1. Default: a free port. */
   readonly port?: number;
+  /**
+   * Also refuses what the provider of the requested model refuses, such as Claude's thinking blocks after the
+   * start of the conversation has changed. Default false.
+   */
+  readonly strict?: boolean;
 }
 
 /** A call that reached the server. Times are in ms since 1970. */
@@ -106,10 +113,10 @@ const WIRES: readonly Wire[] = [
   },
 ];
 
-/** Error response for an invalid request. */
-interface Refusal {
-  readonly status: number;
-  readonly message: string;
+/** A request that passed all checks. */
+interface Accepted {
+  readonly request: ScriptedRequest;
+  readonly thinking: BoundThinking;
 }
 
 /**
@@ -125,6 +132,7 @@ export class ScriptedModel {
     private readonly server: Server,
     private script: Script,
     private readonly key: string | undefined,
+    private readonly strict: boolean,
   ) {
     server.on('request', (request, response) => {
       void buffer(request)
@@ -133,8 +141,11 @@ export class ScriptedModel {
     });
   }
 
-  static async start(script: Script, { key, port }: ScriptedModelOptions = {}): Promise<ScriptedModel> {
-    return new ScriptedModel(await listen(port), script, key);
+  static async start(
+    script: Script,
+    { key, port, strict = false }: ScriptedModelOptions = {},
+  ): Promise<ScriptedModel> {
+    return new ScriptedModel(await listen(port), script, key, strict);
   }
 
   /** Base URL for all APIs. It ends with `/v1`. */
@@ -167,37 +178,38 @@ export class ScriptedModel {
     const path = url.split('?')[0] ?? '';
     const wire = WIRES.find((one) => path.endsWith(one.path));
     if (wire === undefined) return sendJson(response, 404, '{"error":{"message":"Not found"}}');
-    const request = this.read(wire, headers, sent);
-    if ('status' in request) {
-      return sendJson(response, request.status, wire.error(request.status, request.message));
+    const accepted = this.read(wire, headers, sent);
+    if (accepted instanceof BadRequest) {
+      const { status = 400, body } = accepted.response;
+      const error = body === undefined ? wire.error(status, accepted.message) : JSON.stringify(body);
+      return sendJson(response, status, error);
     }
+    const { request, thinking } = accepted;
     const call = this.remember(request, headers, response);
     const reply = await this.ask(call);
     call.reply = reply;
-    await send(response, reply, request, wire, this.cache);
+    await send(response, reply, request, wire, (answer) =>
+      wholeAnswer(answer, request, this.cache, thinking),
+    );
   }
 
-  private read(
-    { format, parse }: Wire,
-    headers: IncomingHttpHeaders,
-    sent: Buffer,
-  ): ScriptedRequest | Refusal {
+  private read({ format, parse }: Wire, headers: IncomingHttpHeaders, sent: Buffer): Accepted | BadRequest {
     if (this.key !== undefined && keyOf(headers) !== this.key) {
-      return { status: 401, message: 'Incorrect API key provided' };
+      return new BadRequest('Incorrect API key provided', { status: 401 });
     }
     if (format === 'anthropic' && headers['anthropic-version'] === undefined) {
-      return { status: 400, message: 'anthropic-version: header is required' };
+      return new BadRequest('anthropic-version: header is required');
     }
     try {
       const body: unknown = JSON.parse(sent.toString());
-      if (!isRecord(body)) return { status: 400, message: 'Expected a JSON object' };
+      if (!isRecord(body)) return new BadRequest('Expected a JSON object');
       const parsed = parse(body);
       const turn = parsed.messages.filter(({ role }) => role === 'assistant').length + 1;
-      return { call: this.calls.length + 1, turn, format, ...parsed, bytes: sent.length, body };
+      const request = { call: this.calls.length + 1, turn, format, ...parsed, bytes: sent.length, body };
+      return { request, thinking: this.strict ? checkStrictly(request, headers) : {} };
     } catch (error) {
-      if (error instanceof BadRequest || error instanceof SyntaxError) {
-        return { status: 400, message: error.message };
-      }
+      if (error instanceof BadRequest) return error;
+      if (error instanceof SyntaxError) return new BadRequest(error.message);
       throw error;
     }
   }
@@ -248,13 +260,13 @@ async function send(
   reply: ScriptedReply,
   request: ScriptedRequest,
   wire: Wire,
-  cache: PromptCache,
+  complete: (answer: ScriptedAnswer) => WholeAnswer,
 ): Promise<void> {
   if (typeof reply === 'string')
-    return sendAnswer(response, { kind: 'answer', text: reply }, request, wire, cache);
+    return sendAnswer(response, { kind: 'answer', text: reply }, request, wire, complete);
   switch (reply.kind) {
     case 'answer':
-      return sendAnswer(response, reply, request, wire, cache);
+      return sendAnswer(response, reply, request, wire, complete);
     case 'error': {
       const { status, message = `The script says ${status}`, retryAfter } = reply;
       if (retryAfter !== undefined) response.setHeader('retry-after', String(retryAfter));
@@ -280,11 +292,11 @@ async function sendAnswer(
   answer: ScriptedAnswer,
   request: ScriptedRequest,
   wire: Wire,
-  cache: PromptCache,
+  complete: (answer: ScriptedAnswer) => WholeAnswer,
 ): Promise<void> {
   const { latency = 0, pace = 0, cut } = answer;
   if (latency > 0) await wait(latency);
-  const whole = wholeAnswer(answer, request, cache);
+  const whole = complete(answer);
   const pieces = request.stream ? wire.events(whole, request.body) : [wire.body(whole)];
   response.writeHead(200, { 'content-type': request.stream ? 'text/event-stream' : 'application/json' });
   let left = cut?.after ?? Number.POSITIVE_INFINITY;

@@ -12,6 +12,7 @@ import {
   listOf,
   textOf,
 } from './request';
+import { UNBOUND_SIGNATURE } from './strict/bound-thinking';
 
 type Block = Readonly<Record<string, unknown>>;
 
@@ -58,7 +59,7 @@ export function parseAnthropic(body: Readonly<Record<string, unknown>>): ParsedR
 }
 
 export function anthropicBody(answer: WholeAnswer): string {
-  const { id, model, reasoning, toolCalls } = answer;
+  const { id, model, toolCalls } = answer;
   const text = answer.text + answer.refusal;
   return JSON.stringify({
     id,
@@ -66,19 +67,20 @@ export function anthropicBody(answer: WholeAnswer): string {
     role: 'assistant',
     model,
     content: [
-      ...(reasoning === '' ? [] : [{ type: 'thinking', thinking: reasoning, signature: SIGNATURE }]),
+      ...thinkingOf(answer).map((block) => ({ type: 'thinking', ...block })),
       ...(text === '' ? [] : [{ type: 'text', text }]),
       ...toolCalls.map((one) => ({ type: 'tool_use', ...one })),
     ],
     stop_reason: stopOf(answer),
     stop_sequence: null,
     usage: usageOf(answer),
+    ...transformationsOf(answer),
   });
 }
 
 /** Returns an answer as stream events. */
 export function anthropicEvents(answer: WholeAnswer): string[] {
-  const { id, model, reasoning, toolCalls, usage } = answer;
+  const { id, model, toolCalls, usage } = answer;
   const text = answer.text + answer.refusal;
   const message = {
     id,
@@ -89,9 +91,10 @@ export function anthropicEvents(answer: WholeAnswer): string[] {
     stop_reason: null,
     stop_sequence: null,
     usage: { ...usageOf(answer), output_tokens: 1 },
+    ...transformationsOf(answer),
   };
   const blocks = [
-    ...(reasoning === '' ? [] : [thinkingBlock(reasoning)]),
+    ...thinkingOf(answer).map(thinkingBlock),
     ...(text === '' ? [] : [textBlock(text)]),
     ...toolCalls.map((one) => ({
       start: { type: 'tool_use', id: one.id, name: one.name, input: {} },
@@ -181,15 +184,29 @@ interface StreamedBlock {
   readonly deltas: readonly unknown[];
 }
 
-/** Signature that the provider adds to thinking blocks. */
-const SIGNATURE = 'c2NyaXB0ZWQ=';
+interface Thinking {
+  readonly thinking: string;
+  readonly signature: string;
+}
 
-function thinkingBlock(reasoning: string): StreamedBlock {
+function thinkingOf({ reasoning, signature }: WholeAnswer): readonly Thinking[] {
+  if (reasoning === '' && signature === undefined) return [];
+  return [{ thinking: reasoning, signature: signature ?? UNBOUND_SIGNATURE }];
+}
+
+function transformationsOf({ droppedThinking: paths }: WholeAnswer): Block {
+  return given(
+    'input_transformations',
+    paths?.map((path) => ({ type: 'thinking_dropped', path, reason: 'prefix_binding_mismatch' })),
+  );
+}
+
+function thinkingBlock({ thinking: reasoning, signature }: Thinking): StreamedBlock {
   return {
     start: { type: 'thinking', thinking: '', signature: '' },
     deltas: [
       ...piecesOf(reasoning).map((thinking) => ({ type: 'thinking_delta', thinking })),
-      { type: 'signature_delta', signature: SIGNATURE },
+      { type: 'signature_delta', signature },
     ],
   };
 }

@@ -62,12 +62,13 @@ export function parseOpenai(body: Readonly<Record<string, unknown>>): ParsedRequ
 }
 
 export function openaiBody(answer: WholeAnswer): string {
-  const { id, model, text, refusal, reasoning, toolCalls, finish } = answer;
+  const { id, model, text, refusal, reasoning, signature, toolCalls, finish } = answer;
   const message = {
     role: 'assistant',
     content: text === '' ? null : text,
     ...(refusal === '' ? {} : { refusal }),
     ...(reasoning === '' ? {} : { reasoning_content: reasoning }),
+    ...(signature === undefined ? {} : reasoningDetails({ text: reasoning, signature })),
     ...(toolCalls.length === 0
       ? {}
       : { tool_calls: toolCalls.map((one) => ({ ...wireToolCall(one), ...signatureOf(model, one) })) }),
@@ -87,13 +88,19 @@ export function openaiEvents(
   answer: WholeAnswer,
   { stream_options: options }: Readonly<Record<string, unknown>>,
 ): string[] {
-  const { id, model, text, refusal, reasoning, toolCalls, finish } = answer;
+  const { id, model, text, refusal, reasoning, signature, toolCalls, finish } = answer;
   const head = { id, object: 'chat.completion.chunk', created: now(), model };
   const chunk = (delta: unknown, reason: string | null = null): string =>
     event({ ...head, choices: [{ index: 0, delta, finish_reason: reason }] });
   return [
     chunk({ role: 'assistant', content: '' }),
-    ...piecesOf(reasoning).map((thought) => chunk({ reasoning_content: thought })),
+    ...piecesOf(reasoning).map((thought) =>
+      chunk({
+        reasoning_content: thought,
+        ...(signature === undefined ? {} : reasoningDetails({ text: thought })),
+      }),
+    ),
+    ...(signature === undefined ? [] : [chunk(reasoningDetails({ text: '', signature }))]),
     ...piecesOf(text).map((content) => chunk({ content })),
     ...piecesOf(refusal).map((piece) => chunk({ refusal: piece })),
     ...toolCalls.flatMap((one, index) =>
@@ -175,6 +182,13 @@ function checkGemini(messages: readonly Record<string, unknown>[], both: boolean
 
 function signatureOf(model: string, { id }: WholeAnswer['toolCalls'][number]): object {
   return GEMINI.test(model) ? { extra_content: { google: { thought_signature: `signature of ${id}` } } } : {};
+}
+
+/** Returns a thinking block of Claude, or a piece of it, as OpenRouter sends it. */
+function reasoningDetails(piece: { readonly text: string; readonly signature?: string }): object {
+  return {
+    reasoning_details: [{ type: 'reasoning.text', ...piece, format: 'anthropic-claude-v1', index: 0 }],
+  };
 }
 
 function wireToolCall({ id, name, input }: WholeAnswer['toolCalls'][number]): object {

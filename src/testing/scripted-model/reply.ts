@@ -2,6 +2,7 @@
 import { inputTokensOf } from './files';
 import { type CacheUsage, NO_CACHE, type PromptCache } from './prompt-cache';
 import type { ScriptedRequest, ScriptedToolCall } from './request';
+import type { BoundThinking } from './strict/bound-thinking';
 
 /** Token usage that a reply reports. */
 export interface ScriptedUsage {
@@ -82,6 +83,9 @@ export interface WholeAnswer {
   readonly model: string;
   readonly text: string;
   readonly reasoning: string;
+  /** Signature that binds the reasoning to the conversation. With it, empty reasoning is also sent. */
+  readonly signature: string | undefined;
+  readonly droppedThinking: BoundThinking['dropped'];
   readonly refusal: string;
   readonly toolCalls: readonly Required<ScriptedToolCall>[];
   readonly finish: NonNullable<ScriptedAnswer['finish']>;
@@ -95,6 +99,7 @@ export function wholeAnswer(
   answer: ScriptedAnswer,
   request: ScriptedRequest,
   cache: PromptCache,
+  { sign, dropped }: BoundThinking,
 ): WholeAnswer {
   const isScripted = (answer.usage?.inputTokens ?? answer.usage?.cachedTokens) !== undefined;
   const { read, written } =
@@ -112,6 +117,8 @@ export function wholeAnswer(
     model: request.model,
     text,
     reasoning,
+    signature: sign?.(reasoning),
+    droppedThinking: dropped,
     refusal,
     toolCalls: called,
     finish: answer.finish ?? (called.length === 0 ? 'stop' : 'tool-calls'),

@@ -63,7 +63,11 @@ export type ParsedRequest = Omit<ScriptedRequest, 'call' | 'turn' | 'format' | '
 
 /** A request that the provider would refuse. */
 export class BadRequest extends Error {
-  constructor(message: string) {
+  constructor(
+    message: string,
+    /** Default: status 400, and the message in the usual error body of the API. */
+    readonly response: { readonly status?: number; readonly body?: unknown } = {},
+  ) {
     super(message);
     this.name = 'BadRequest';
   }
