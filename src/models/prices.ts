@@ -1,12 +1,12 @@
 /**
- * Calculates the cost of model calls from the built-in prices (`prices.json`) and the user's prices
+ * Calculates the cost of model calls from the built-in prices (`models.json`) and the user's prices
  * (`CADRE_PRICES`). For a model without a price, tokens are counted but money is not.
  */
 import { resolve } from 'node:path';
 import type { Amount, ModelUsage } from '../core/usage';
 import { baseModel } from './providers/base-model';
 import { type Price, type Prices, type Rates, readPrices } from './cost/price-file';
-import builtIn from './prices.json';
+import { builtInPrices, undatedName } from './model-facts';
 
 /** Token usage of a call, as reported by the provider. */
 export interface Tokens {
@@ -26,9 +26,10 @@ type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
  * Returns the built-in prices, overridden by those in the file `CADRE_PRICES`. Reads the file on each call.
- * Throws ConfigInvalid.
+ * `now` selects the built-in prices that apply at that time. Throws ConfigInvalid.
  */
-export function loadPrices(environment: Environment = process.env): Prices {
+export function loadPrices(environment: Environment = process.env, now: number = Date.now()): Prices {
+  const builtIn = builtInPrices(now);
   const file = environment['CADRE_PRICES'];
   if (!file) return builtIn;
   const own = readPrices(resolve(file));
@@ -57,13 +58,10 @@ function withMarkup(price: Price | undefined, markup: number): Price | undefined
 
 function listedPrice(model: string, models: Prices['models']): Price | undefined {
   const provider = model.slice(0, model.indexOf('/'));
-  const names = [model, model.replace(SNAPSHOT, ''), `${provider}/*`];
+  const names = [model, undatedName(model), `${provider}/*`];
   const name = names.find((one) => Object.hasOwn(models, one));
   return name === undefined ? undefined : models[name];
 }
-
-/** Version suffix of a model name: `-2026-11-22`, `-20261122` or `-latest`. */
-const SNAPSHOT = /-(?:\d{4}-\d\d-\d\d|\d{8}|latest)$/;
 
 /**
  * Returns the usage and cost of one call of `model`. Without a price, the cost is 0 and marked as `unpriced`.

@@ -7,6 +7,9 @@ export interface BaseModel {
   readonly markup: number;
 }
 
+const CLOUDS = ['azure', 'bedrock', 'vertex'] as const;
+export type Cloud = (typeof CLOUDS)[number];
+
 /** First parts of the provider ids in the AI SDK packages of these hosts. */
 const HOSTED =
   /^(amazon-bedrock|bedrock|bedrock-mantle|vertex|googleVertex|google-vertex|azure|openrouter)\/(.+)$/;
@@ -29,6 +32,12 @@ export function baseModel(name: string): BaseModel {
   // OpenRouter writes `claude-sonnet-4.5` for `claude-sonnet-4-5`.
   const spelled = maker === 'anthropic' ? model.replaceAll('.', '-') : model;
   return { name: `${maker}/${spelled}`, markup: markupOf(host, region, maker) };
+}
+
+/** Returns the cloud that serves `name` (`provider/model`), or undefined for any other provider. */
+export function cloudOf(name: string): Cloud | undefined {
+  const [, host = ''] = HOSTED.exec(name) ?? [];
+  return CLOUDS.find((cloud) => host.toLowerCase().includes(cloud));
 }
 
 /** Returns the surcharge of Bedrock for requests that stay in one geographic area. */
