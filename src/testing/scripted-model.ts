@@ -27,6 +27,7 @@ import {
   type ParsedRequest,
   type ScriptedRequest,
   type WireFormat,
+  checkToolResults,
 } from './scripted-model/request';
 import type { BoundThinking } from './scripted-model/strict/bound-thinking';
 import { checkStrictly } from './scripted-model/strict/check-strictly';
@@ -55,8 +56,9 @@ export interface ScriptedModelOptions {
   /** Port on 127.0.0.1. Default: a free port. */
   readonly port?: number;
   /**
-   * Also refuses what the provider of the requested model refuses, such as Claude's thinking blocks after the
-   * start of the conversation has changed. Default false.
+   * Also refuses what the provider of the requested model refuses, with its status and error body: a retired
+   * model, an unsupported effort, tool choice or input type, half of an emoji, and Claude's thinking blocks
+   * after the start of the conversation has changed. Default false.
    */
   readonly strict?: boolean;
 }
@@ -201,12 +203,15 @@ export class ScriptedModel {
       return new BadRequest('anthropic-version: header is required');
     }
     try {
-      const body: unknown = JSON.parse(sent.toString());
+      const json = sent.toString();
+      const body: unknown = JSON.parse(json);
       if (!isRecord(body)) return new BadRequest('Expected a JSON object');
       const parsed = parse(body);
       const turn = parsed.messages.filter(({ role }) => role === 'assistant').length + 1;
       const request = { call: this.calls.length + 1, turn, format, ...parsed, bytes: sent.length, body };
-      return { request, thinking: this.strict ? checkStrictly(request, headers) : {} };
+      if (this.strict) return { request, thinking: checkStrictly(request, json, headers) };
+      checkToolResults(request.messages);
+      return { request, thinking: {} };
     } catch (error) {
       if (error instanceof BadRequest) return error;
       if (error instanceof SyntaxError) return new BadRequest(error.message);

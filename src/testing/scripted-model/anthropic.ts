@@ -3,15 +3,7 @@ import { isRecord } from '../../core/json';
 import { filesIn } from './files';
 import { checkBreakpoints } from './prompt-cache';
 import { type WholeAnswer, piecesOf } from './reply';
-import {
-  BadRequest,
-  type ParsedRequest,
-  type ScriptedMessage,
-  checkToolResults,
-  given,
-  listOf,
-  textOf,
-} from './request';
+import { BadRequest, type ParsedRequest, type ScriptedMessage, given, listOf, textOf } from './request';
 import { UNBOUND_SIGNATURE } from './strict/bound-thinking';
 
 type Block = Readonly<Record<string, unknown>>;
@@ -40,7 +32,6 @@ export function parseAnthropic(body: Readonly<Record<string, unknown>>): ParsedR
   if (typeof maximum !== 'number') throw new BadRequest('max_tokens: Field required');
   if (sent.length === 0) throw new BadRequest('messages: at least one message is required');
   const messages = sent.flatMap(messagesOf);
-  checkToolResults(messages);
   checkBreakpoints(body);
   const tools = listOf(body['tools']).filter(isRecord).map(toolOf);
   return {

@@ -1,5 +1,5 @@
 /** Reads the images and documents in a message, and refuses those that the providers refuse. */
-import { isRecord } from '../../core/json';
+import { isRecord, valueAt } from '../../core/json';
 import { imageHeader } from '../../models/file-tokens/image-header';
 import { BadRequest, type ScriptedFile, given, listOf, textOf } from './request';
 
@@ -39,13 +39,19 @@ function fileOf(part: Fields): ScriptedFile | undefined {
       return { ...anthropicFile(type, isRecord(source) ? source : {}), ...given('name', title as string) };
     case 'image_url':
     case 'input_image':
-      return openaiImage(textOf(isRecord(image) ? image['url'] : image));
+      return pdfAsImage(part) ?? openaiImage(textOf(isRecord(image) ? image['url'] : image));
     case 'file':
     case 'input_file':
       return openaiDocument(isRecord(file) ? file : part);
     default:
       return undefined;
   }
+}
+
+/** Returns the PDF in an `image_url` part of Chat Completions. Only Gemini accepts it there. */
+export function pdfAsImage(part: Fields): ScriptedFile | undefined {
+  const inline = dataUrl(textOf(valueAt(part, ['image_url', 'url'])));
+  return inline?.mediaType === PDF ? pdf(PDF, inline.base64) : undefined;
 }
 
 function anthropicFile(kind: 'image' | 'document', source: Fields): ScriptedFile {

@@ -1,15 +1,15 @@
 /** Converts between scripts and OpenAI's Chat Completions API. */
 import { isRecord } from '../../core/json';
-import { filesIn } from './files';
+import { filesIn, pdfAsImage } from './files';
 import { type WholeAnswer, piecesOf } from './reply';
 import {
   BadRequest,
   type ParsedRequest,
   type ScriptedMessage,
   type ScriptedToolCall,
-  checkToolResults,
   given,
   listOf,
+  partsOf,
   textOf,
 } from './request';
 
@@ -36,7 +36,6 @@ export function parseOpenai(body: Readonly<Record<string, unknown>>): ParsedRequ
   const isSystem = (one: Record<string, unknown>): boolean =>
     one['role'] === 'system' || one['role'] === 'developer';
   const messages = sent.filter((one) => !isSystem(one)).map(messageOf);
-  checkToolResults(messages);
   const tools = listOf(body['tools']).filter(isRecord).map(toolOf);
   if (tools.length > 0 && RESPONSES_ONLY.test(textOf(body['model'])) && body['reasoning_effort'] !== 'none') {
     throw new BadRequest(
@@ -45,6 +44,8 @@ export function parseOpenai(body: Readonly<Record<string, unknown>>): ParsedRequ
   }
   if (GEMINI.test(textOf(body['model'])))
     checkGemini(sent, tools.length > 0 && body['response_format'] !== undefined);
+  else if (partsOf(body).some((part) => pdfAsImage(part) !== undefined))
+    throw new BadRequest('Could not process image: expected PNG, JPEG, GIF or WebP');
   return {
     model: textOf(body['model']),
     stream: body['stream'] === true,

@@ -1,4 +1,5 @@
 /** Requests to a model as scripts see them, independent of the provider's format. */
+import { isRecord } from '../../core/json';
 
 export type WireFormat = 'openai' | 'anthropic';
 
@@ -73,22 +74,42 @@ export class BadRequest extends Error {
   }
 }
 
-/** Throws BadRequest unless the results of all tool calls follow directly, without any others. */
-export function checkToolResults(messages: readonly ScriptedMessage[]): void {
-  let open = new Set<string>();
-  for (const { role, toolCalls, answers } of messages) {
-    if (role === 'tool') {
-      if (!open.delete(answers ?? '')) throw new BadRequest(`Tool result "${answers}" answers no call`);
-      continue;
-    }
-    expectAnswered(open);
-    open = new Set(toolCalls.map(({ id = '' }) => id));
-  }
-  expectAnswered(open);
+/** Tool calls that their results do not follow directly, or a result without a call. */
+export interface UnpairedTools {
+  readonly kind: 'calls' | 'results';
+  readonly ids: readonly string[];
 }
 
-function expectAnswered(open: ReadonlySet<string>): void {
-  if (open.size > 0) throw new BadRequest(`Tool calls without a result: ${[...open].join(', ')}`);
+export function unpairedTools(messages: readonly ScriptedMessage[]): UnpairedTools | undefined {
+  let open = new Set<string>();
+  for (const { role, toolCalls, answers = '' } of messages) {
+    if (role === 'tool') {
+      if (!open.delete(answers)) return { kind: 'results', ids: [answers] };
+      continue;
+    }
+    if (open.size > 0) break;
+    open = new Set(toolCalls.map(({ id = '' }) => id));
+  }
+  return open.size === 0 ? undefined : { kind: 'calls', ids: [...open] };
+}
+
+/** Throws BadRequest unless the results of all tool calls follow directly, without any others. */
+export function checkToolResults(messages: readonly ScriptedMessage[]): void {
+  const { kind, ids = [] } = unpairedTools(messages) ?? {};
+  if (kind === 'results') throw new BadRequest(`Tool result "${ids[0]}" answers no call`);
+  if (kind === 'calls') throw new BadRequest(`Tool calls without a result: ${ids.join(', ')}`);
+}
+
+/** Returns the content parts of all messages and tool results in a request to one of OpenAI's APIs. */
+export function partsOf({ input, messages }: ScriptedRequest['body']): Record<string, unknown>[] {
+  return listOf(input ?? messages)
+    .filter(isRecord)
+    .flatMap(({ content, output }) => listOf(content ?? output))
+    .filter(isRecord);
+}
+
+export function partTypesOf(body: ScriptedRequest['body']): string[] {
+  return partsOf(body).map(({ type }) => textOf(type));
 }
 
 export function listOf(value: unknown): readonly unknown[] {

@@ -2,15 +2,7 @@
 import { isRecord } from '../../core/json';
 import { filesIn } from './files';
 import { type WholeAnswer, piecesOf } from './reply';
-import {
-  BadRequest,
-  type ParsedRequest,
-  type ScriptedMessage,
-  checkToolResults,
-  given,
-  listOf,
-  textOf,
-} from './request';
+import { BadRequest, type ParsedRequest, type ScriptedMessage, given, listOf, textOf } from './request';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -37,7 +29,6 @@ export function parseResponses(body: Fields): ParsedRequest {
   checkReasoning(items);
   const isSystem = ({ role }: Fields): boolean => role === 'system' || role === 'developer';
   const messages = messagesOf(items.filter((item) => !isSystem(item)));
-  checkToolResults(messages);
   const tools = listOf(body['tools'])
     .filter(isRecord)
     .filter(({ type }) => type === 'function')
