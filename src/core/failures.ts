@@ -128,7 +128,7 @@ export const FAILURES = {
   },
   ModelRefused: {
     retryable: false,
-    fix: 'Correct what the provider reports. The usual causes are the key, the name of the model and the request.',
+    fix: 'Correct what the provider reports. The usual causes are the key, the credit, the name of the model and the request.',
   },
   ModelUnavailable: {
     retryable: true,

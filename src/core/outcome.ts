@@ -32,6 +32,7 @@ interface ErrorSigns {
   readonly codes: readonly string[];
   /** In ms. */
   readonly retryAfter: number | undefined;
+  readonly messages: readonly string[];
   readonly nonRetryable: boolean;
 }
 
@@ -48,10 +49,11 @@ const TABLE: readonly Row[] = [
     outcome: 'failure',
   },
   {
-    what: 'out of credit',
-    matches: ({ status, codes }) => status === 402 || codes.some((code) => CREDIT.includes(code)),
-    outcome: 'final',
+    what: "OpenRouter's 402 for too many open requests",
+    matches: ({ codes }) => codes.includes('openrouter_in_flight_budget'),
+    outcome: ({ retryAfter }) => (retryAfter === undefined ? 'limited' : { paced: retryAfter }),
   },
+  { what: 'out of credit', matches: lacksCredit, outcome: 'final' },
   {
     what: 'content refused',
     matches: ({ codes }) => codes.some((code) => REFUSED.includes(code)),
@@ -111,7 +113,18 @@ const CREDIT: readonly string[] = [
   'billing_not_active',
   'credit_balance_too_low',
   'payment_required',
+  'billing_error',
+  'credit_balance_exhausted',
+  'organization_spend_limit_exceeded',
+  'project_spend_limit_exceeded',
+  'organization_usage_limit_exceeded',
+  'api_key_spend_limit_exceeded',
+  'enforced_spend_limit_reached',
 ];
+
+/** Google and Anthropic give these refusals the code of a rate limit or of an invalid request. */
+const CREDIT_MESSAGE =
+  /exceeded its monthly spending cap|prepayment credits are depleted|credit balance is too low/i;
 
 const REFUSED: readonly string[] = [
   'content_filter',
@@ -134,6 +147,16 @@ export function outcomeOf(error: unknown, now: number): KnownOutcome {
   const row = TABLE.find(({ matches }) => matches(signs));
   if (row === undefined) return 'failure';
   return typeof row.outcome === 'function' ? row.outcome(signs) : row.outcome;
+}
+
+/** Returns true if the provider's account has no credit, or has reached its spending limit. */
+export function isOutOfCredit(error: unknown): boolean {
+  return lacksCredit(signsOf(error, 0));
+}
+
+function lacksCredit({ status, codes, messages }: ErrorSigns): boolean {
+  if (status === 402 || codes.some((code) => CREDIT.includes(code))) return true;
+  return (status === 400 || status === 429) && messages.some((message) => CREDIT_MESSAGE.test(message));
 }
 
 /** Code for errors that occur before a request is sent and have no other code. */
@@ -210,6 +233,7 @@ function signsOf(error: unknown, now: number): ErrorSigns {
     status: first(statusOf),
     codes: chain.flatMap(codesOf),
     retryAfter: first((one) => retryAfterOf(one, now)),
+    messages: chain.flatMap(({ message }) => (typeof message === 'string' ? [message] : [])),
     nonRetryable: isNonRetryable(chain[0] ?? {}),
   };
 }
@@ -236,16 +260,29 @@ function statusOf(one: Record<string, unknown>): number | undefined {
   return known.find((value): value is number => typeof value === 'number' && value >= 100 && value < 600);
 }
 
+const DETAILED_CODE = /"(?:error_code|limit_source)"\s*:\s*"(\w+)"/g;
+
 /**
  * Returns the provider's error codes. Clients store them as `code` or `type`, or in the response body, which
- * they keep as `error` or `data`.
+ * they keep as `error` or `data`. The AI SDK drops unknown fields from `data`, so the body's text is read too.
  */
-function codesOf(one: Record<string, unknown>): string[] {
+export function codesOf(one: Record<string, unknown>): string[] {
+  const { name, codes, responseBody } = one;
+  const inText = typeof responseBody === 'string' ? [...responseBody.matchAll(DETAILED_CODE)] : [];
   const paths = [['error'], ['error', 'error'], ['data'], ['data', 'error'], ['response', 'data', 'error']];
   const bodies = paths.map((path) => valueAt(one, path)).filter(isRecord);
   return [one, ...bodies]
-    .flatMap((of) => [of['code'], of['type']])
-    .concat(one['name'])
+    .flatMap((of) => [
+      of['code'],
+      of['type'],
+      valueAt(of, ['details', 'error_code']),
+      valueAt(of, ['metadata', 'limit_source']),
+    ])
+    .concat(
+      name,
+      codes,
+      inText.map(([, code]) => code),
+    )
     .filter((value): value is string => typeof value === 'string')
     .map((value) => value.toLowerCase());
 }

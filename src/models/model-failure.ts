@@ -1,12 +1,12 @@
 /**
- * Converts errors of model calls to Cadre failures. The cause keeps only the status, code and Retry-After
+ * Converts errors of model calls to Cadre failures. The cause keeps only the status, codes and Retry-After
  * headers of the provider's response, since requests, other headers and bodies may contain secrets.
  */
 import { TemporalFailure } from '@temporalio/common';
 import { CadreError, isCadreError } from '../core/failures';
 import { isRecord } from '../core/json';
 import { oneLine } from '../core/one-line';
-import { NOT_SENT, isUnpaid, outcomeOf } from '../core/outcome';
+import { NOT_SENT, codesOf, isOutOfCredit, isUnpaid, outcomeOf } from '../core/outcome';
 import { SECRET_NAME, Secrets } from '../core/secrets';
 import { retryHeader } from './providers/retry-after';
 import { omitUndefined } from '../core/omit-undefined';
@@ -21,6 +21,8 @@ class ProviderError extends Error {
     readonly status: number | undefined,
     /** Error code of the provider or of the connection. */
     readonly code: string | undefined,
+    /** All codes and types in the provider's response. */
+    readonly codes: readonly string[],
     /** The headers `retry-after` and `retry-after-ms`, if present. */
     readonly headers: Readonly<Record<string, string>>,
   ) {
@@ -42,14 +44,18 @@ export function modelFailure(error: unknown, model: string): unknown {
   const unanswered = isUnpaid(cause) ? 'was not asked' : 'gave no answer';
   const answered = cause.status === undefined ? unanswered : `answered ${cause.status}`;
   const final = isMisuse(error) || outcomeOf(cause, Date.now()) === 'final';
-  return new CadreError(final ? 'ModelRefused' : 'ModelUnavailable', `${model} ${answered}${said}`, {
+  const why =
+    final && isOutOfCredit(cause) ? ' (the account is out of credit, or at its spending limit)' : '';
+  return new CadreError(final ? 'ModelRefused' : 'ModelUnavailable', `${model} ${answered}${said}${why}`, {
     details: { model, ...omitUndefined({ status: cause.status }) },
     cause,
   });
 }
 
 function providerError(error: unknown): ProviderError {
-  const { message, statusCode, responseHeaders, data }: Record<string, unknown> = isRecord(error)
+  const { message, statusCode, responseHeaders, responseBody, data }: Record<string, unknown> = isRecord(
+    error,
+  )
     ? error
     : { message: String(error) };
   const headers = isRecord(responseHeaders) ? Object.entries(responseHeaders) : [];
@@ -60,6 +66,7 @@ function providerError(error: unknown): ProviderError {
     oneLine(withoutSecrets(reason), MESSAGE_MAXIMUM_LENGTH),
     status,
     codeOf(data) ?? codeOfConnection(error) ?? (status === undefined ? codeOfUnsent(error) : undefined),
+    codesOf({ data, responseBody }).filter((code) => /^\w{1,64}$/.test(code)),
     asked
       ? Object.fromEntries(
           headers.filter(

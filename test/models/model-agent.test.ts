@@ -438,18 +438,15 @@ describe('tools', () => {
 
 describe('an error of a provider', () => {
   const agent = modelAgent({ name: 'asker', model: 'openai/gpt-5-mini', ...described });
-  test.each([400, 401, 402, 403, 404, 422])(
-    'with status %i ends the step at the first call',
-    async (status) => {
-      const failing = callScripted(model, agent, {}, () => ({ kind: 'error', status, message: 'no and no' }));
-      await expect(failing).rejects.toMatchObject({
-        type: 'ModelRefused',
-        nonRetryable: true,
-        message: `openai/gpt-5-mini answered ${status}: no and no`,
-      });
-      expect(model.calls).toHaveLength(1);
-    },
-  );
+  test.each([400, 401, 403, 404, 422])('with status %i ends the step at the first call', async (status) => {
+    const failing = callScripted(model, agent, {}, () => ({ kind: 'error', status, message: 'no and no' }));
+    await expect(failing).rejects.toMatchObject({
+      type: 'ModelRefused',
+      nonRetryable: true,
+      message: `openai/gpt-5-mini answered ${status}: no and no`,
+    });
+    expect(model.calls).toHaveLength(1);
+  });
 
   test.each([408, 429, 500, 502, 503, 529])(
     'with status %i is retried in the next attempt',
