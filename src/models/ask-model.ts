@@ -11,8 +11,10 @@ import type {
 import { isRecord } from '../core/json';
 import { type Ask, withAnswerTool } from './output/answer-tool';
 import { finished } from './output/finish-reason';
+import { withValidReasoning } from './providers/bound-reasoning';
 import { withPromptCaching } from './providers/prompt-caching';
 import { restoreDetails, withDetails } from './providers/reasoning-details';
+import { wellFormed } from './providers/well-formed';
 import { refusalIn, refusalAnswer } from './output/refusal';
 import { type OnPiece, isNotStreamed, refusesToStream, streamed } from './streamed';
 import { withWholeSchemas } from './tools/tool-schema';
@@ -29,11 +31,11 @@ export function createAsk(model: LanguageModelV3, name: string, onPiece?: OnPiec
       : onPiece === undefined
         ? wholeAnswers(model)
         : streaming(model, name, onPiece);
-  const complete: Ask = async (params) =>
-    withDetails(
-      finished(await ask(withPromptCaching(withReasoning(withWholeSchemas(params)), model.provider, name))),
-    );
-  return withAnswerTool(model.provider, withFormats(name, complete));
+  const complete: Ask = async (params) => {
+    const request = withReasoning(withWholeSchemas({ ...params, prompt: wellFormed(params.prompt) }));
+    return withDetails(finished(await ask(withPromptCaching(request, model.provider, name))));
+  };
+  return withAnswerTool(model.provider, withFormats(name, withValidReasoning(complete)));
 }
 
 /** Requests answers without streaming. */

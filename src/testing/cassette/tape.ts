@@ -9,7 +9,9 @@ import { randomUUID } from 'node:crypto';
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { z } from 'zod';
-import { canonicalJson, isRecord } from '../../core/json';
+import { canonicalJson, isRecord, valueAt } from '../../core/json';
+import { modelFacts } from '../../models/model-facts';
+import { wellFormed } from '../../models/providers/well-formed';
 import { unicodeText } from '../../storage/text-file';
 import { type Difference, firstDifference, likeness } from './difference';
 import { type Exchange, type RecordedReply, type RecordedRequest, fileSchema } from './exchange';
@@ -138,11 +140,15 @@ export class Tape {
   }
 
   private same(request: RecordedRequest): Whole[] {
-    const key = canonicalJson(essentialOf(this.compared(request)));
-    return this.whole().filter((one) => {
-      const recorded = canonicalJson(essentialOf(one.request));
-      return recorded === key || recorded.replace(GENERATED_GOAL, '"') === key;
-    });
+    const recordingsOf = (asked: RecordedRequest): Whole[] => {
+      const key = canonicalJson(essentialOf(this.compared(asked)));
+      return this.whole().filter((one) => {
+        const recorded = canonicalJson(essentialOf(one.request));
+        return recorded === key || recorded.replace(GENERATED_GOAL, '"') === key;
+      });
+    };
+    const found = recordingsOf(request);
+    return found.length > 0 || !mayReplaceEffort(request) ? found : recordingsOf(withoutEffort(request));
   }
 
   /**
@@ -164,13 +170,27 @@ function exchangesOf(text: string, path: string): Exchange[] {
   }
 }
 
-/** Removes the output limit and the cache breakpoints, since they depend on budgets and on Cadre's version. */
+/** Removes the output limit, cache breakpoints and lone surrogates, since they depend on budgets and on Cadre's version. */
 function essentialOf(request: RecordedRequest): RecordedRequest {
   const body = [...LIMITS, ...BREAKPOINTS].reduce(
     (of: unknown, field) => without(of, field.split('.')),
     request.body,
   );
-  return { ...request, body };
+  return { ...request, body: wellFormed(body) };
+}
+
+/**
+ * Returns true if the effort of `request` may stand in for a lower one that its OpenAI model lacks. Earlier
+ * versions sent no effort in that case.
+ */
+function mayReplaceEffort({ provider, body }: RecordedRequest): boolean {
+  if (provider !== 'openai' || valueAt(body, ['reasoning', 'effort']) !== 'low') return false;
+  return modelFacts(`openai/${String(valueAt(body, ['model']))}`)?.efforts?.includes('minimal') === false;
+}
+
+function withoutEffort(request: RecordedRequest): RecordedRequest {
+  const hasOthers = Object.keys(valueAt(request.body, ['reasoning']) as object).length > 1;
+  return { ...request, body: without(request.body, hasOthers ? ['reasoning', 'effort'] : ['reasoning']) };
 }
 
 const LIMITS = ['max_tokens', 'max_completion_tokens', 'max_output_tokens'] as const;
