@@ -6,14 +6,16 @@
  *    person retries the failed step, the answer is sent back again.
  * 2. If an answer was cut off, it is requested again with a higher token limit, or continued if the limit is
  *    fixed.
- * 3. The AI SDK does not retry. A failed call ends the attempt.
- * 4. All calls of models and tools are recorded, even if a hook in the settings replaces the model or a tool.
+ * 3. If the provider pauses its own tools, the answer is sent back unchanged. This is a step, not a repair.
+ * 4. The AI SDK does not retry. A failed call ends the attempt.
+ * 5. All calls of models and tools are recorded, even if a hook in the settings replaces the model or a tool.
  */
 import type { LanguageModelV3 } from '@ai-sdk/provider';
 import type {
   LanguageModel,
   ModelMessage,
   OutputInterface as Output,
+  StepResult,
   StopCondition,
   ToolLoopAgent,
   ToolLoopAgentSettings,
@@ -26,10 +28,20 @@ import { CadreError } from '../core/failures';
 import { oneLine } from '../core/one-line';
 import { MODEL_OBJECTS, type ModelObject, isModelObject, openModelObject } from './providers/model-object';
 import { moreOutputTokens, outputTokensFor } from './cost/output-tokens';
+import { hasDroppedReasoning } from './providers/bound-reasoning';
+import { mergeProviderOptions } from './providers/provider-options';
 import { openModel } from './providers/providers';
 import { REFUSAL } from './output/refusal';
 import { type ModelWatch, recordedModel } from './recorded-model';
 import { lastCallReason } from './last-call';
+import {
+  containerOptions,
+  isPaused,
+  isUnfinished,
+  ownCalls,
+  providerToolNames,
+  wholeText,
+} from './tools/provider-tools';
 import { type ToolRights, type ToolRun, recordedTool } from './tools/tool-run';
 import { UNTRUSTED_RULE, holdsUntrusted } from './tools/untrusted';
 import { omitUndefined } from '../core/omit-undefined';
@@ -94,7 +106,7 @@ const REPAIRS_MAXIMUM = 2;
  * tools that end the attempt.
  */
 export async function converse<Value>(conversation: Conversation<Value>): Promise<Value> {
-  const { context, tools, delegation, prompt, maxSteps, read, turn } = conversation;
+  const { context, delegation, prompt, maxSteps, read, turn } = conversation;
   const limits: Limits = {
     outputTokens:
       conversation.settings.maxOutputTokens ?? outputTokensFor(modelName(conversation.settings.model)),
@@ -118,18 +130,19 @@ export async function converse<Value>(conversation: Conversation<Value>): Promis
       repairs = 0;
     }
     limits.last = repairs === REPAIRS_MAXIMUM;
-    const answer = await ask(loop, messages === undefined ? { prompt } : { messages }, context.signal);
-    tools.throwIfEnded();
+    const request = messages === undefined ? { prompt } : { messages };
+    const { answer, added } = await askUntilFinished(loop, request, limits, conversation);
     messages ??= messagesOf(prompt);
-    const all = [...messages, ...answer.response.messages];
+    const all = [...messages, ...added];
+    // JSON is never split by a pause.
+    const text = conversation.settings.output === undefined ? wholeText(added) : answer.text;
     if (delegation?.handsOver) {
       await turn?.save(all);
       return delegation.handOver(all, turn !== undefined) as Promise<Value>;
     }
-    limits.steps -= answer.steps.length;
     const reading = steering.isDue
       ? undefined
-      : await readAnswer(answer, { text: before + answer.text, fixed, limits, read });
+      : await readAnswer(answer, { text: before + text, fixed, limits, read });
     if (reading === undefined || ('value' in reading && (await steering.check({ isEnd: true })))) {
       messages = all;
       before = '';
@@ -151,14 +164,14 @@ export async function converse<Value>(conversation: Conversation<Value>): Promis
     context.decide({ type: 'answerSentBack', rationale: `An answer of the model was sent back: ${problem}` });
     const cut = answer.finishReason === 'length';
     const continues = cut && fixed && conversation.settings.output === undefined && answer.text.trim() !== '';
-    before = continues ? before + answer.text : '';
+    before = continues ? before + text : '';
     if (cut && !fixed) {
       limits.outputTokens = moreOutputTokens(limits.outputTokens);
-      messages = [...messages, ...usableMessages(answer)];
+      messages = [...messages, ...usableMessages(answer, added)];
     } else if (continues) {
       messages = withUserText(all, CONTINUE);
     } else {
-      messages = withUserText([...messages, ...usableMessages(answer)], repairText(problem));
+      messages = withUserText([...messages, ...usableMessages(answer, added)], repairText(problem));
     }
   }
 }
@@ -200,11 +213,28 @@ function withUserText(messages: readonly ModelMessage[], text: string): ModelMes
   });
 }
 
-async function ask(
+type Request = { readonly prompt: string | ModelMessage[] } | { readonly messages: ModelMessage[] };
+
+/** Runs the loop, and runs it again while the provider pauses. Returns the last answer and all new messages. */
+async function askUntilFinished<Value>(
   loop: Loop,
-  asked: { readonly prompt: string | ModelMessage[] } | { readonly messages: ModelMessage[] },
-  signal: AbortSignal,
-): Promise<Answer> {
+  first: Request,
+  limits: Limits,
+  { context, tools }: Conversation<Value>,
+): Promise<{ readonly answer: Answer; readonly added: ModelMessage[] }> {
+  const earlier = 'prompt' in first ? messagesOf(first.prompt) : first.messages;
+  const added: ModelMessage[] = [];
+  for (let request = first; ; request = { messages: [...earlier, ...added] }) {
+    const answer = await ask(loop, request, context.signal);
+    tools.throwIfEnded();
+    added.push(...answer.response.messages);
+    limits.steps -= answer.steps.length;
+    limits.paused = isPaused(answer) && limits.steps > 0 ? answer.steps.at(-1) : undefined;
+    if (limits.paused === undefined) return { answer, added };
+  }
+}
+
+async function ask(loop: Loop, asked: Request, signal: AbortSignal): Promise<Answer> {
   try {
     return await loop.generate({ ...asked, abortSignal: signal });
   } catch (error) {
@@ -221,6 +251,8 @@ interface Limits {
   made: boolean;
   /** True if the model cannot be asked again to correct its next answer. */
   last: boolean;
+  /** The paused answer that the running loop continues. */
+  paused?: StepResult<ToolSet> | undefined;
 }
 
 /** Reason why an answer cannot be used. `final`: true if it is not sent back to the model. */
@@ -242,7 +274,7 @@ async function readAnswer<Value>(
   answer: Answer,
   { text, fixed, limits, read }: Judged<Value>,
 ): Promise<{ readonly value: Value } | Problem> {
-  const { finishReason, rawFinishReason, toolCalls } = answer;
+  const { finishReason, rawFinishReason } = answer;
   if (rawFinishReason === REFUSAL) {
     const why = text.trim() === '' ? '' : `: ${oneLine(text, REFUSAL_MAXIMUM_LENGTH)}`;
     throw new CadreError('ModelRefused', `The model refused to answer${why}`);
@@ -262,8 +294,15 @@ async function readAnswer<Value>(
     const problem = `The model used all ${limits.outputTokens} tokens of \`maxOutputTokens\` before it gave an answer. Raise this limit or remove it`;
     return { problem, final: true };
   }
-  if (finishReason !== 'tool-calls' && toolCalls.length === 0) return read(answer, text);
-  const names = [...new Set(toolCalls.map(({ toolName }) => toolName))].join(', ');
+  if (isPaused(answer)) {
+    return {
+      problem: "The provider's own tools were still running when the model's steps (`maxSteps`) were used up",
+      final: true,
+    };
+  }
+  const isAnswer = finishReason !== 'tool-calls' && ownCalls(answer).length === 0;
+  if (isAnswer) return read(answer, text);
+  const names = [...new Set(answer.toolCalls.map(({ toolName }) => toolName))].join(', ');
   const problem =
     limits.steps <= 0
       ? `The model called tools until its steps (\`maxSteps\`) were used up, and gave no answer. Last it called ${names}`
@@ -286,14 +325,18 @@ function repairText(problem: string): string {
 }
 
 /**
- * Returns the messages of an answer that the next call can build on. Leaves out the last one if it is empty,
- * was cut off or has tool calls without results.
+ * Returns the messages of an answer that the next call can build on. Leaves out the last one, with the paused
+ * ones that it continues, if it is empty, was cut off or has tool calls without results.
  */
-function usableMessages({ response: { messages }, finishReason, text, toolCalls }: Answer): ModelMessage[] {
-  const last = messages.at(-1);
-  const broken =
-    last?.role === 'assistant' && (finishReason === 'length' || text.trim() === '' || toolCalls.length > 0);
-  return broken ? messages.slice(0, -1) : messages;
+function usableMessages(answer: Answer, messages: ModelMessage[]): ModelMessage[] {
+  const isBroken =
+    answer.finishReason === 'length' ||
+    isPaused(answer) ||
+    answer.text.trim() === '' ||
+    ownCalls(answer).length > 0;
+  return isBroken
+    ? messages.slice(0, messages.findLastIndex(({ role }) => role !== 'assistant') + 1)
+    : messages;
 }
 
 /** Returns the settings with all model and tool calls recorded. Hooks in the settings run as before. */
@@ -306,33 +349,44 @@ function recorded<Value>(
   const hasMarks = conversation.hasMarkedInstructions === true || holdsUntrusted(JSON.stringify(prompt));
   const record = recorder(context, tools, limits, stream);
   const { prepareCall, prepareStep, output } = settings;
-  const stopsEarly = async (): Promise<boolean> => {
+  const stopsEarly: StopCondition<ToolSet> = async ({ steps }) => {
     tools.throwIfEnded();
-    return delegation?.handsOver === true || steering.check();
+    return delegation?.handsOver === true || (!isUnfinished(steps.at(-1)) && steering.check());
   };
   let instructions: Instructions;
-  let hasTools = false;
+  let offered: ToolSet | undefined;
   return {
     ...settings,
     stopWhen: settings.stopWhen ?? [],
     ...(output === undefined ? {} : { output: withoutParsing(output) }),
     prepareStep: async (step) => {
       const said = await prepareStep?.(step);
-      const prepared = said?.model === undefined ? said : { ...said, model: await record(said.model) };
+      let prepared = said?.model === undefined ? said : { ...said, model: await record(said.model) };
+      const previous = step.steps.at(-1) ?? limits.paused;
+      const container = isUnfinished(previous) ? containerOptions(previous) : undefined;
+      if (container !== undefined) {
+        prepared = {
+          ...prepared,
+          providerOptions: mergeProviderOptions(container, prepared?.providerOptions) ?? {},
+        };
+      }
+      const isLastRepair = offered !== undefined && limits.last;
       const reason =
-        lastCallReason(step.steps, limits.steps) ?? (hasTools && limits.last ? LAST_REPAIR : undefined);
+        lastCallReason(step.steps, limits.steps, limits.paused !== undefined) ??
+        (isLastRepair ? LAST_REPAIR : undefined);
       if (reason === undefined) return prepared;
       context.decide({ type: 'toolsEnded', rationale: `The model had to answer without tools: ${reason}` });
       const rule = `You cannot call tools any more, since ${reason}. Answer now with what you know, and say what is missing.`;
       const ruled = withParagraphs(prepared?.system ?? instructions, [rule]);
-      return { ...prepared, activeTools: [], ...omitUndefined({ system: ruled }) };
+      // The provider refuses an open call of a tool that the request does not have.
+      const activeTools = isUnfinished(previous) ? providerToolNames(offered) : [];
+      return { ...prepared, activeTools, ...omitUndefined({ system: ruled }) };
     },
     prepareCall: async (options) => {
       const prepared = (await prepareCall?.(options)) ?? options;
       const own = recordedTools(prepared.tools, rights, tools);
-      const offered = delegation === undefined ? own : { ...own, ...delegation.tools };
-      hasTools = offered !== undefined;
-      const marks = hasTools || hasMarks ? [UNTRUSTED_RULE] : [];
+      offered = delegation === undefined ? own : { ...own, ...delegation.tools };
+      const marks = offered !== undefined || hasMarks ? [UNTRUSTED_RULE] : [];
       instructions = withParagraphs(prepared.instructions, [...system, ...marks]);
       const call = {
         ...prepared,
@@ -367,7 +421,10 @@ function recorder(
       limits.made = true;
     },
     onShorten: (rationale) => context.decide({ type: 'promptShortened', rationale }),
-    onAnswer: ({ content }) => {
+    onAnswer: (answer) => {
+      const { content } = answer;
+      if (hasDroppedReasoning(answer))
+        context.decide({ type: 'reasoningDropped', rationale: REASONING_DROPPED });
       tools.expectCalls(content.filter((part) => part.type === 'tool-call'));
       if (content.some(({ type }) => LOOKED_UP.includes(type))) tools.holds('what the provider looked up');
     },
@@ -384,6 +441,9 @@ function recorder(
     return recording;
   };
 }
+
+const REASONING_DROPPED =
+  'The instructions, tools or earlier messages had changed, so the model continued without its earlier reasoning';
 
 /** Types of content that hold results of the provider's own tools, such as a web search. */
 const LOOKED_UP: readonly string[] = ['tool-result', 'source'];

@@ -119,8 +119,9 @@ export class StepOutput {
     return parts;
   }
 
-  private addResult({ type: _type, id, ...result }: ToolResultItem): PartBody[] {
-    const key = `${id}-${result.toolCallId}`;
+  private addResult({ type: _type, id, isDeferred, ...result }: ToolResultItem): PartBody[] {
+    const earlier = isDeferred && [...this.calls].find(([, call]) => call.toolCallId === result.toolCallId);
+    const key = earlier?.[0] ?? `${id}-${result.toolCallId}`;
     const call = this.calls.get(key);
     this.calls.delete(key);
     return call === undefined ? [] : [{ type: 'toolResult', tool: call.tool, ...result }];

@@ -44,6 +44,8 @@ export interface ToolResultItem extends ToolOutcome {
   /** Id of the answer with the call. Some providers repeat `toolCallId` in each answer. */
   readonly id: string;
   readonly toolCallId: string;
+  /** True if the provider gives the result of its own tool in a later answer. `id` is then that answer's. */
+  readonly isDeferred?: true;
 }
 
 /** The field `streamed` in the recorded result of a call. It links the record to the items of a stream. */

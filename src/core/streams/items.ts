@@ -25,9 +25,10 @@ export function answerItems(id: string, content: readonly AnswerContent[]): [Ans
   }));
   return [
     { type: 'answer', id, reasoning: joined('reasoning'), text: joined('text'), calls },
-    ...ofType('tool-result').map(({ toolCallId = '', result }) =>
-      resultItem(id, toolCallId, { output: result }),
-    ),
+    ...ofType('tool-result').map(({ toolCallId = '', result }) => ({
+      ...resultItem(id, toolCallId, { output: result }),
+      ...(calls.some((call) => call.toolCallId === toolCallId) ? {} : { isDeferred: true as const }),
+    })),
   ];
 }
 

@@ -71,7 +71,8 @@ function asText(answer: LanguageModelV3GenerateResult, name: string): LanguageMo
   const { content, finishReason } = answer;
   const others = content.filter((part) => part.type !== 'tool-call' || part.toolName !== name);
   if (others.length === content.length) return answer;
-  if (others.some(({ type }) => type === 'tool-call')) return { ...answer, content: others };
+  if (others.some((part) => part.type === 'tool-call' && part.providerExecuted !== true))
+    return { ...answer, content: others };
   const given = content.find((part) => part.type === 'tool-call' && part.toolName === name);
   const text = given?.type === 'tool-call' ? given.input : '';
   return {

@@ -6,6 +6,7 @@ const DOCUMENTED: Readonly<Record<string, LanguageModelV3FinishReason['unified']
   end_turn: 'stop',
   stop_sequence: 'stop',
   compaction: 'stop',
+  pause_turn: 'stop',
   model_length: 'length',
   max_tokens: 'length',
   content_filter: 'content-filter',

@@ -1,0 +1,54 @@
+/**
+ * Supports tools that the provider runs, such as its web search. Their calls and results are part of the model's
+ * answer. Anthropic may end an answer before these tools have finished, and continues when it gets that answer
+ * back with the same tools and without a new user message.
+ */
+import type { ModelMessage, StepResult, ToolSet } from 'ai';
+import { valueAt } from '../../core/json';
+import type { ProviderOptions } from '../providers/provider-options';
+
+type Step = StepResult<ToolSet>;
+
+/** Returns true if the provider has paused its turn. */
+export function isPaused({ rawFinishReason }: Pick<Step, 'rawFinishReason'>): boolean {
+  return rawFinishReason === 'pause_turn';
+}
+
+/** Returns true if the provider continues its own tools in the next request. */
+export function isUnfinished(step: Step | undefined): step is Step {
+  if (step === undefined) return false;
+  const ended = step.content.flatMap((part) =>
+    part.type === 'tool-result' || part.type === 'tool-error' ? [part.toolCallId] : [],
+  );
+  const isOpen = step.toolCalls.some((call) => call.providerExecuted && !ended.includes(call.toolCallId));
+  return isOpen || isPaused(step);
+}
+
+/** Returns the calls of tools that the provider does not run. */
+export function ownCalls({ toolCalls }: Pick<Step, 'toolCalls'>): Step['toolCalls'] {
+  return toolCalls.filter(({ providerExecuted }) => providerExecuted !== true);
+}
+
+/** Returns the names of the tools that the provider runs. */
+export function providerToolNames(tools: ToolSet = {}): string[] {
+  return Object.entries(tools).flatMap(([name, { type, execute }]) =>
+    type === 'provider' && execute === undefined ? [name] : [],
+  );
+}
+
+/** Returns the options that continue `step` in the container in which its tools run, if it has one. */
+export function containerOptions({ providerMetadata }: Step): ProviderOptions | undefined {
+  const id = valueAt(providerMetadata, ['anthropic', 'container', 'id']);
+  return typeof id === 'string' ? { anthropic: { container: { id } } } : undefined;
+}
+
+/** Returns the text of the last answer in `messages`, with that of the paused answers that it continues. */
+export function wholeText(messages: readonly ModelMessage[]): string {
+  const first = messages.findLastIndex(({ role }) => role !== 'assistant') + 1;
+  return messages
+    .slice(first)
+    .flatMap(({ content }) =>
+      typeof content === 'string' ? content : content.map((part) => (part.type === 'text' ? part.text : '')),
+    )
+    .join('');
+}
