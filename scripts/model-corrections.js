@@ -18,6 +18,11 @@ const CORRECTIONS = [
     facts: { thinksBetweenTools: undefined, retires: undefined, retiresOn: undefined },
   },
   {
+    source: 'https://platform.claude.com/docs/en/about-claude/model-deprecations',
+    models: /^anthropic\/claude-opus-4-1$/,
+    facts: { retires: '2026-08-05' },
+  },
+  {
     source: 'https://developers.openai.com/api/docs/models/gpt-6.3-astra',
     models: 'openai/gpt-6.3-astra',
     like: 'openai/gpt-6.2-astra',

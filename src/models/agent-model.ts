@@ -1,18 +1,28 @@
-/** Records which model an agent opens by name, so that its key can be checked without a call. */
+/** Records the model of an agent, so that its key and its retirement can be checked without a call. */
 
 /** A registered symbol, because the command line and the project may use different copies of Cadre. */
 const MODEL = Symbol.for('cadre.agent-model');
+const MODEL_OBJECT = Symbol.for('cadre.agent-model-object');
 
 export interface AgentModel {
   /** `provider/model`. Undefined if the agent uses CADRE_MODEL. */
   readonly name: string | undefined;
 }
 
-/** Marks `agent` with its `model` option. Model objects are skipped, because they manage their own keys. */
+/** Marks `agent` with its `model` option. Model objects get another mark, because they manage their own keys. */
 export function withModel<Agent extends object>(agent: Agent, model: unknown): Agent {
-  return typeof model === 'object' ? agent : { ...agent, [MODEL]: { name: model } };
+  if (typeof model !== 'object') return { ...agent, [MODEL]: { name: model } };
+  const { provider = '', modelId } = (model ?? {}) as { provider?: string; modelId?: string };
+  // Gemini on Vertex has the provider `google.vertex.chat`.
+  const [host] = provider.replace(/^google\.vertex/, 'vertex').split('.');
+  return { ...agent, [MODEL_OBJECT]: `${host}/${modelId}` };
 }
 
 export function modelOf(agent: object): AgentModel | undefined {
   return (agent as { [MODEL]?: AgentModel })[MODEL];
+}
+
+/** Returns the `provider/model` of the agent's name or model object. Returns undefined if it has neither. */
+export function namedModelOf(agent: object): string | undefined {
+  return modelOf(agent)?.name ?? (agent as { [MODEL_OBJECT]?: string })[MODEL_OBJECT];
 }

@@ -11,6 +11,7 @@ import { PartWriters } from '../activities/streams/part-writers';
 import { isLease } from '../core/election/election';
 import { CadreError } from '../core/failures';
 import { DEFAULT_CADRE, breakersQueue, validName } from '../core/names';
+import { retiredModels } from '../models/retired-models';
 import { warnOfBuckets } from '../storage/s3-check';
 import { ROLES, type Role } from '../core/roles';
 import { openStreams } from '../storage/streams/open-streams';
@@ -115,6 +116,9 @@ export class CadreWorker {
       present: { term: undefined },
     };
     warnOfOptions(options, settled);
+    for (const { message, fix } of retiredModels(options.agents)) {
+      Runtime.instance().logger.warn(`${message}. ${fix}`, { cadre });
+    }
     if (cloud) warnOfElectionPrice(settled);
     const bundled = roles.includes('workflows') ? await bundles(options.workflowsPath, extensions) : {};
     const servers: Server[] = serverOptions({ ...settled, ...bundled });

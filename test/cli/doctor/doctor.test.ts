@@ -117,16 +117,36 @@ describe('cadre doctor', () => {
       return { kind: 'answer', text: outputSchema === undefined ? 'ok' : '{"city":"Oslo"}', usage: USAGE };
     };
     const openai = (key = KEY): Record<string, string> => ({
-      CADRE_MODEL: 'openai/gpt-5-mini',
+      CADRE_MODEL: 'openai/gpt-6-luna',
       OPENAI_BASE_URL: model.url,
       OPENAI_API_KEY: key,
+    });
+
+    test('warns if it is retired, also as JSON, and still calls it', async () => {
+      const retired = { ...openai(), CADRE_MODEL: 'openai/gpt-5-mini' };
+      const ended = await cli.run(['doctor', '--json'], retired);
+      expect(ended.stdout).toContain(
+        '"check":"model retirement","kind":"warning","message":"openai/gpt-5-mini was retired on 2026-12-11"',
+      );
+      expect(ended.code).toBe(0);
+      expect(model.calls).toHaveLength(3);
+    });
+
+    test('a worker warns if it is retired, and starts', async () => {
+      const worker = cli.start(['worker'], { ...openai(), CADRE_MODEL: 'openai/gpt-5-mini' });
+      await worker.says(/worker ready/);
+      worker.kill('SIGINT');
+      const { stderr } = await worker.ended;
+      expect(stderr).toContain(
+        'openai/gpt-5-mini was retired on 2026-12-11. Choose a current model for CADRE_MODEL',
+      );
     });
 
     test('calls it, and reports the duration, the cost and its features', async () => {
       const ended = await cli.run(['doctor'], openai());
       sane(ended);
       expect(ended.stdout).toMatch(
-        /^✓ model +openai\/gpt-5-mini answered in [\d.]+ m?s \(1 call, 22 tokens, \$0\.000009\)$/m,
+        /^✓ model +openai\/gpt-6-luna answered in [\d.]+ m?s \(1 call, 22 tokens, \$0\.000003\)$/m,
       );
       expect(ended.stdout).toMatch(/^✓ model tools +it calls tools$/m);
       expect(ended.stdout).toMatch(/^✓ model schema +it answers with JSON by a schema$/m);
@@ -167,7 +187,7 @@ describe('cadre doctor', () => {
       [
         'refuses the key',
         () => openai('a-wrong-key'),
-        /openai\/gpt-5-mini answered 401: Incorrect API key provided\n +→ Correct what the provider reports/,
+        /openai\/gpt-6-luna answered 401: Incorrect API key provided\n +→ Correct what the provider reports/,
       ],
       [
         'has no key',

@@ -10,7 +10,7 @@ import { configOf, locateServer } from '../../session';
 import { checkEncryption } from './encryption';
 import { type Finding, attempt, ok } from './finding';
 import { checkBundle, checkNode, checkTemporalSdk } from './installation';
-import { checkAgentModels, checkModel, checkPrices } from './model';
+import { checkAgentModels, checkModel, checkPrices, checkRetiredModels } from './model';
 import { checkNativeConnection } from './native-connection';
 import { checkCadre, checkServer } from './server';
 import { checkArtifacts, checkLedger, checkStreams } from './storage';
@@ -59,6 +59,7 @@ async function doctor(flags: CommonFlags, output: Output): Promise<number> {
     if (finding !== undefined) add(finding);
   });
   const prices = await attempt('prices', add, () => checkPrices(add));
+  checkRetiredModels(config?.agents ?? [], add);
   await attempt('model', add, () => checkModel(prices, add));
   await checkAgentModels(config?.agents ?? [], add);
   const at = await attempt('connection', add, async () =>

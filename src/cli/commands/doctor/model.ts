@@ -3,6 +3,7 @@ import { FAILURES } from '../../../core/failures';
 import type { Prices } from '../../../models/cost/price-file';
 import { loadPrices, priceOf, usageOf } from '../../../models/prices';
 import { chosenModel, modelConfigError, requireModel } from '../../../models/providers/providers';
+import { retiredModels } from '../../../models/retired-models';
 import { duration } from '../../output';
 import { formatUsage } from '../../../format/usage';
 import { type Finding, attempt, ok } from './finding';
@@ -40,6 +41,12 @@ export async function checkModel(prices: Prices | undefined, add: (finding: Find
         : { check, kind: 'warning', message: `${cannot}: ${problem}`, fix },
     );
   }
+}
+
+/** Warns of each model that is retired, or will be soon. Sends no request. */
+export function checkRetiredModels(agents: readonly AnyAgent[], add: (finding: Finding) => void): void {
+  for (const warning of retiredModels(agents))
+    add({ check: 'model retirement', kind: 'warning', ...warning });
 }
 
 /** Checks that each model agent has a model, with its key and address. Sends no request. */
