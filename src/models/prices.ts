@@ -3,10 +3,11 @@
  * (`CADRE_PRICES`). For a model without a price, tokens are counted but money is not.
  */
 import { resolve } from 'node:path';
-import type { Amount, ModelUsage } from '../core/usage';
+import { type Amount, MICRO, type ModelUsage } from '../core/usage';
 import { baseModel } from './providers/base-model';
-import { type Price, type Prices, type Rates, readPrices } from './cost/price-file';
-import { builtInPrices, undatedName } from './model-facts';
+import { type Price, type Prices, RATES, type Rates, readPrices } from './cost/price-file';
+import type { ServiceTier } from './cost/service-tier';
+import { builtInPrices, modelFacts, undatedName } from './model-facts';
 
 /** Token usage of a call, as reported by the provider. */
 export interface Tokens {
@@ -20,6 +21,8 @@ export interface Tokens {
   readonly cacheWrite1hTokens?: number;
   /** All output tokens, including reasoning. */
   readonly outputTokens: number;
+  /** Web searches with a fee. Default 0. */
+  readonly searches?: number;
 }
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -43,17 +46,36 @@ export function loadPrices(environment: Environment = process.env, now: number =
  */
 export function priceOf(model: string, { models }: Prices = loadPrices()): Price | undefined {
   const { name, markup } = baseModel(model);
-  return listedPrice(model, models) ?? withMarkup(listedPrice(name, models), markup);
+  const atMaker = listedPrice(name, models);
+  return listedPrice(model, models) ?? (atMaker && multiply(atMaker, markup));
 }
 
-function withMarkup(price: Price | undefined, markup: number): Price | undefined {
-  if (price === undefined || markup === 1) return price;
-  const raised = (rates: Rates): Rates =>
-    Object.fromEntries(
-      Object.entries(rates).map(([name, rate]) => [name, Number((rate * markup).toFixed(6))]),
-    ) as unknown as Rates;
-  const { long, ...rates } = price;
-  return { ...raised(rates), ...(long === undefined ? {} : { long: { ...raised(long), over: long.over } }) };
+/** Multiples for the tiers that have no listed price. No discount is assumed. */
+const UNLISTED_TIERS = { flex: 1, priority: 2, ultrafast: 6 };
+
+/** Returns `price` of `model` in a service tier, with its fee per search. The tier does not change the fee. */
+export function priceInTier(model: string, price: Price | undefined, tier: ServiceTier): Price | undefined {
+  if (price === undefined) return undefined;
+  const facts = modelFacts(model);
+  const withFee = { search: facts?.search ?? 0, ...price };
+  if (tier === 'standard') return withFee;
+  const own = price.tiers?.[tier];
+  const factor = own ?? facts?.tiers?.[tier] ?? UNLISTED_TIERS[tier];
+  return multiply(withFee, factor, own ?? facts?.cachedTiers?.[tier] ?? factor);
+}
+
+/** Returns `price` with its token rates multiplied. */
+function multiply(price: Price, factor: number, cachedFactor = factor): Price {
+  if (factor === 1 && cachedFactor === 1) return price;
+  const multiplied = <Given extends Rates>(rates: Given): Given => {
+    const changed = RATES.flatMap((name) => {
+      const rate = rates[name];
+      const times = name === 'cachedInput' ? cachedFactor : factor;
+      return rate === undefined ? [] : [[name, Number((rate * times).toFixed(6))]];
+    });
+    return { ...rates, ...Object.fromEntries(changed) };
+  };
+  return { ...multiplied(price), ...(price.long === undefined ? {} : { long: multiplied(price.long) }) };
 }
 
 function listedPrice(model: string, models: Prices['models']): Price | undefined {
@@ -89,13 +111,15 @@ export function reserveFor(
   {
     inputTokens,
     outputTokens,
+    searches = 0,
     forAnHour = false,
-  }: Pick<Tokens, 'inputTokens' | 'outputTokens'> & { readonly forAnHour?: boolean },
+  }: Pick<Tokens, 'inputTokens' | 'outputTokens' | 'searches'> & { readonly forAnHour?: boolean },
   price: Price | undefined,
 ): Amount {
   const costs = price === undefined ? [] : [price, ...(price.long === undefined ? [] : [price.long])];
   const most = costs.map((rates) => dearest(rates, forAnHour) * inputTokens + rates.output * outputTokens);
-  return { tokens: inputTokens + outputTokens, microUsd: wholeMicroUsd(Math.max(0, ...most)), calls: 1 };
+  const microUsd = wholeMicroUsd(Math.max(0, ...most) + feesOf(searches, price));
+  return { tokens: inputTokens + outputTokens, microUsd, calls: 1 };
 }
 
 /** Returns the highest price of one output token in millionths of a US dollar, or 0 without a price. */
@@ -113,6 +137,7 @@ function microUsdOf(tokens: Tokens, price: Price): number {
     cacheWriteTokens = 0,
     cacheWrite1hTokens = 0,
     outputTokens,
+    searches = 0,
   } = tokens;
   const { long } = price;
   const {
@@ -125,7 +150,12 @@ function microUsdOf(tokens: Tokens, price: Price): number {
   const fresh = Math.max(0, inputTokens - cachedTokens - cacheWriteTokens);
   const writes = (cacheWriteTokens - cacheWrite1hTokens) * cacheWrite + cacheWrite1hTokens * cacheWrite1h;
   // US dollars per million tokens equal micro-dollars per token, so no conversion is needed.
-  return wholeMicroUsd(fresh * input + cachedTokens * cachedInput + writes + outputTokens * output);
+  const forTokens = fresh * input + cachedTokens * cachedInput + writes + outputTokens * output;
+  return wholeMicroUsd(forTokens + feesOf(searches, price));
+}
+
+function feesOf(searches: number, price: Price | undefined): number {
+  return searches * (price?.search ?? 0) * MICRO;
 }
 
 /** Rounds up to whole micro-dollars, after removing floating-point errors. */

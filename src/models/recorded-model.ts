@@ -23,8 +23,11 @@ import type { OnPiece } from './streamed';
 import { modelFailure } from './model-failure';
 import { limitInKey } from './cost/output-tokens';
 import { cachesForAnHour } from './providers/prompt-caching';
+import { withSupportedEffort } from './providers/supported-effort';
 import type { Price } from './cost/price-file';
-import { type Tokens, dearestOutput, priceOf, reserveFor, usageOf } from './prices';
+import { billedSearches, reservedSearches } from './cost/searches';
+import { type ServiceTier, reportedTier, requestedTier } from './cost/service-tier';
+import { type Tokens, dearestOutput, priceInTier, priceOf, reserveFor, usageOf } from './prices';
 import { omitUndefined } from '../core/omit-undefined';
 import { chatTrace } from './telemetry/chat-trace';
 import { promptMessages } from './prompt-log/prompt-messages';
@@ -53,13 +56,14 @@ export async function recordedModel(
   { stream, maxOutputTokens, onCall, onMake, onAnswer, onShorten = () => undefined }: ModelWatch,
 ): Promise<LanguageModelV3> {
   const { wrapLanguageModel } = aiSdk();
-  const price = priceOf(name);
+  const listed = priceOf(name);
   const room = new PromptShortener(onShorten);
   const answerTo = async (options: LanguageModelV3CallOptions): Promise<LanguageModelV3GenerateResult> => {
     const limit = options.maxOutputTokens ?? maxOutputTokens();
     const params = { ...options, maxOutputTokens: limit };
     onCall(JSON.stringify(splitFiles(params.prompt).text));
     const most = maximumOf(params, name, limit);
+    const price = priceInTier(name, listed, most.tier);
     showToolResults(context, params.prompt);
     const recorded = await context.calls.run<LanguageModelV3GenerateResult>({
       kind: 'model',
@@ -69,12 +73,12 @@ export async function recordedModel(
       reservesLess: (asked, short) => smallerReservation(asked, short, most, price),
       run: (reserved) => {
         onMake();
-        const limited = withReservedLimit(params, most, reserved);
+        const limited = withSupportedEffort(withReservedLimit(params, most, reserved), name, model.provider);
         const request = (onPiece?: OnPiece | 'ifRequired'): Promise<LanguageModelV3GenerateResult> =>
           answerOf(() => createAsk(model, name, onPiece)(limited), name, context.signal);
         return stream === true ? showPieces(context, request) : request(stream || undefined);
       },
-      usageOf: (given) => usageOfAnswer(given, name, most, price),
+      usageOf: (given) => usageOfAnswer(given, params, name, most, listed),
       trace: chatTrace(params),
       messages: () => promptMessages(params.prompt),
     });
@@ -116,6 +120,8 @@ interface Maximum {
   readonly thought: number;
   /** True if the call may write to the one-hour cache. */
   readonly forAnHour: boolean;
+  readonly searches: number;
+  readonly tier: ServiceTier;
 }
 
 /** Returns the maximum number of tokens of a call. A token is at least one byte long. */
@@ -124,7 +130,14 @@ function maximumOf(params: LanguageModelV3CallOptions, name: string, limit: numb
   const bytes = Buffer.byteLength(JSON.stringify(requestOf({ ...params, prompt: text })));
   const inputTokens = files.reduce((sum, file) => sum + fileTokens(name, file), bytes + TEMPLATE_TOKENS);
   const thought = thinkingTokens(params);
-  return { inputTokens, outputTokens: limit + thought, thought, forAnHour: cachesForAnHour(params) };
+  return {
+    inputTokens,
+    outputTokens: limit + thought,
+    thought,
+    forAnHour: cachesForAnHour(params),
+    searches: reservedSearches(name, params),
+    tier: requestedTier(name, params.providerOptions),
+  };
 }
 
 /** Minimum output limit. An answer below it is not worth the cost of the input. */
@@ -224,12 +237,16 @@ function withDate(answer: LanguageModelV3GenerateResult): LanguageModelV3Generat
 
 /** Returns the usage of an answer. Charges the maximum if the provider reports no tokens. */
 function usageOfAnswer(
-  { usage }: LanguageModelV3GenerateResult,
+  answer: LanguageModelV3GenerateResult,
+  params: LanguageModelV3CallOptions,
   name: string,
   most: Maximum,
-  price: Price | undefined,
+  listed: Price | undefined,
 ): ModelUsage {
-  return usageOf(name, tokensOf(usage, most), price);
+  const used = { ...tokensOf(answer.usage, most), searches: billedSearches(name, params, answer) };
+  // A server that reports no tier may have ignored the request for one, so no discount is assumed.
+  const tier = reportedTier(answer.providerMetadata) ?? (most.tier === 'flex' ? 'standard' : most.tier);
+  return usageOf(name, used, priceInTier(name, listed, tier));
 }
 
 /** Returns the tokens that the provider reports, or `most` if it reports none. */

@@ -134,7 +134,10 @@ describe('the reservation for a call', () => {
 
 describe('the file of CADRE_PRICES', () => {
   it('adds models, and replaces only the prices that it contains', () => {
-    const own = { 'openai/gpt-4.1': CHEAP, 'compatible/*': TIERED };
+    const own = {
+      'openai/gpt-4.1': CHEAP,
+      'compatible/*': { ...TIERED, search: 0.01, tiers: { flex: 0.5 } },
+    };
     const prices = loadPrices(withPrices({ date: '2026-11-22', models: own }));
     expect(prices.date).toBe('2026-11-22');
     expect(prices.models).toEqual({ ...loadPrices({}).models, ...own });
@@ -160,6 +163,8 @@ describe('the file of CADRE_PRICES', () => {
       { models: { 'a/b': { ...CHEAP, long: { over: 0, input: 1, output: 2 } } } },
       '`long.over`',
     ],
+    ['a fee as text', { models: { 'a/b': { ...CHEAP, search: '0.01' } } }, '`search` in `models["a/b"]`'],
+    ['an unknown tier', { models: { 'a/b': { ...CHEAP, tiers: { slow: 1 } } } }, 'got {"slow":1}'],
     ['text that is not JSON', '{', 'Cannot read the prices'],
   ])('is rejected with %s', (_what, content, says) => {
     const environment = withPrices(content);

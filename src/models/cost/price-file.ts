@@ -1,6 +1,7 @@
 import { CadreError } from '../../core/failures';
 import { isRecord, shownJson } from '../../core/json';
 import { readJsonFile } from '../../storage/text-file';
+import { SERVICE_TIERS } from './service-tier';
 
 /** Prices in US dollars per million tokens, each from 0 to 1,000,000. */
 export interface Rates {
@@ -18,6 +19,10 @@ export interface Rates {
 export interface Price extends Rates {
   /** Prices for all tokens of a call with more than `over` input tokens. Default: the same prices. */
   readonly long?: Rates & { readonly over: number };
+  /** Fee for one web search, in US dollars. Default: the model's built-in fee, or 0. */
+  readonly search?: number;
+  /** Prices of service tiers, as multiples of these prices. Default: the model's built-in multiples. */
+  readonly tiers?: Readonly<Record<string, number>>;
 }
 
 /** Price list, as in the file that `CADRE_PRICES` names. */
@@ -78,13 +83,15 @@ function parsePrices(value: unknown, file: string): Prices {
 type Check = (holds: boolean, field: string, expected: string, got: unknown) => void;
 
 const MODEL = /^[a-z][a-z0-9-]*\/\S+$/;
-const RATES = ['input', 'cachedInput', 'cacheWrite', 'cacheWrite1h', 'output'] as const;
+export const RATES = ['input', 'cachedInput', 'cacheWrite', 'cacheWrite1h', 'output'] as const;
 const MAXIMUM_RATE = 1_000_000;
 
 function checkPrice(price: unknown, field: string, check: Check): void {
   check(isRecord(price), field, 'an object with `input` and `output`', price);
-  const { long, ...rates } = price as Record<string, unknown>;
+  const { long, search, tiers, ...rates } = price as Record<string, unknown>;
   checkRates(rates, field, check);
+  check(search === undefined || isRate(search), `\`search\` in ${field}`, 'US dollars per search', search);
+  if (tiers !== undefined) checkTiers(tiers, `\`tiers\` in ${field}`, check);
   if (long === undefined) return;
   check(isRecord(long), `\`long\` in ${field}`, 'an object with `over`, `input` and `output`', long);
   const { over, ...longRates } = long as Record<string, unknown>;
@@ -99,9 +106,24 @@ function checkRates(rates: Record<string, unknown>, field: string, check: Check)
     const rate = rates[name];
     const mayBeLeftOut = name !== 'input' && name !== 'output';
     if (rate === undefined && mayBeLeftOut) continue;
-    const holds = typeof rate === 'number' && rate >= 0 && rate <= MAXIMUM_RATE;
-    check(holds, `\`${name}\` in ${field}`, 'US dollars per million tokens, from 0 to 1,000,000', rate);
+    check(
+      isRate(rate),
+      `\`${name}\` in ${field}`,
+      'US dollars per million tokens, from 0 to 1,000,000',
+      rate,
+    );
   }
+}
+
+function checkTiers(tiers: unknown, field: string, check: Check): void {
+  const isTier = ([tier, factor]: [string, unknown]): boolean =>
+    SERVICE_TIERS.some((known) => known === tier) && isRate(factor);
+  const expected = `multiples of the price for ${SERVICE_TIERS.join(', ')}, such as {"flex":0.5}`;
+  check(isRecord(tiers) && Object.entries(tiers).every(isTier), field, expected, tiers);
+}
+
+function isRate(value: unknown): boolean {
+  return typeof value === 'number' && value >= 0 && value <= MAXIMUM_RATE;
 }
 
 function isDay(value: unknown): boolean {

@@ -7,6 +7,7 @@
 import type { LanguageModelV3 } from '@ai-sdk/provider';
 import { CadreError, isCadreError } from '../../core/failures';
 import { anthropicSdk, compatibleSdk, openaiSdk } from '../ai-sdk';
+import { withReportedTier } from '../cost/service-tier';
 import { reasoningExtractor } from './reasoning-details';
 import { keylessFetch, providerFetch } from './provider-fetch';
 import { withChatFallback, withoutStorage, withStrictSchemas } from './openai-model';
@@ -132,7 +133,7 @@ function createModel(name: string, baseURL: string, apiKey: string | undefined):
     ...omitUndefined({ apiKey }),
     supportsStructuredOutputs: true,
     includeUsage: true,
-    metadataExtractor: reasoningExtractor,
+    metadataExtractor: withReportedTier(reasoningExtractor, providerName),
     transformRequestBody: (body) => requestBody(body, provider),
   });
   const chat = compatible.chatModel(model);

@@ -1,7 +1,7 @@
 import type { SharedV3ProviderOptions } from '@ai-sdk/provider';
 
 /**
- * How much a model can reason before it answers. If a provider does not support a value, it gets the nearest
+ * How much a model can reason before it answers. If a model does not support a value, it gets the nearest
  * one.
  */
 export const REASONING_EFFORTS = ['none', 'minimal', 'low', 'medium', 'high', 'xhigh', 'max'] as const;
@@ -9,7 +9,8 @@ export type ReasoningEffort = (typeof REASONING_EFFORTS)[number];
 
 /**
  * Returns the provider options that set `effort` for `model` (`provider/model`). `byName`: true if the model
- * was given by name and not as an object.
+ * was given by name and not as an object. The result is part of the key of a recorded call, so it must not change.
+ * `withSupportedEffort` fits it to the model.
  */
 export function effortOptions(
   model: string,

@@ -9,11 +9,11 @@ import { randomUUID } from 'node:crypto';
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { z } from 'zod';
-import { canonicalJson, isRecord, valueAt } from '../../core/json';
-import { modelFacts } from '../../models/model-facts';
+import { canonicalJson, isRecord } from '../../core/json';
 import { wellFormed } from '../../models/providers/well-formed';
 import { unicodeText } from '../../storage/text-file';
 import { type Difference, firstDifference, likeness } from './difference';
+import { withTodaysEffort } from './earlier-effort';
 import { type Exchange, type RecordedReply, type RecordedRequest, fileSchema } from './exchange';
 import { omitUndefined } from '../../core/omit-undefined';
 
@@ -140,15 +140,13 @@ export class Tape {
   }
 
   private same(request: RecordedRequest): Whole[] {
-    const recordingsOf = (asked: RecordedRequest): Whole[] => {
-      const key = canonicalJson(essentialOf(this.compared(asked)));
-      return this.whole().filter((one) => {
-        const recorded = canonicalJson(essentialOf(one.request));
+    const key = canonicalJson(essentialOf(this.compared(request)));
+    return this.whole().filter((one) =>
+      [one.request, withTodaysEffort(one.request)].some((form) => {
+        const recorded = canonicalJson(essentialOf(form));
         return recorded === key || recorded.replace(GENERATED_GOAL, '"') === key;
-      });
-    };
-    const found = recordingsOf(request);
-    return found.length > 0 || !mayReplaceEffort(request) ? found : recordingsOf(withoutEffort(request));
+      }),
+    );
   }
 
   /**
@@ -177,20 +175,6 @@ function essentialOf(request: RecordedRequest): RecordedRequest {
     request.body,
   );
   return { ...request, body: wellFormed(body) };
-}
-
-/**
- * Returns true if the effort of `request` may stand in for a lower one that its OpenAI model lacks. Earlier
- * versions sent no effort in that case.
- */
-function mayReplaceEffort({ provider, body }: RecordedRequest): boolean {
-  if (provider !== 'openai' || valueAt(body, ['reasoning', 'effort']) !== 'low') return false;
-  return modelFacts(`openai/${String(valueAt(body, ['model']))}`)?.efforts?.includes('minimal') === false;
-}
-
-function withoutEffort(request: RecordedRequest): RecordedRequest {
-  const hasOthers = Object.keys(valueAt(request.body, ['reasoning']) as object).length > 1;
-  return { ...request, body: without(request.body, hasOthers ? ['reasoning', 'effort'] : ['reasoning']) };
 }
 
 const LIMITS = ['max_tokens', 'max_completion_tokens', 'max_output_tokens'] as const;

@@ -1,0 +1,54 @@
+// Cassettes that were recorded before efforts were fitted to the model.
+import { join } from 'node:path';
+import type { LanguageModelV3CallOptions } from '@ai-sdk/provider';
+import { openModel } from '../../src/models/providers/providers';
+import { type ReasoningEffort, effortOptions } from '../../src/models/providers/reasoning-effort';
+import { withSupportedEffort } from '../../src/models/providers/supported-effort';
+import { Cassette } from '../../src/testing/cassette';
+import { startModel } from '../models/scripted';
+import { TemporaryFolder } from '../support/temporary-folder';
+
+let folder: TemporaryFolder;
+beforeEach(() => {
+  folder = new TemporaryFolder();
+});
+afterEach(() => folder.remove());
+
+/** Records a request as earlier versions sent it, and replays it with `today` as it is sent now. */
+async function replay(name: string, recorded: ReasoningEffort, today: ReasoningEffort): Promise<unknown> {
+  const requestWith = (effort: ReasoningEffort): LanguageModelV3CallOptions => ({
+    prompt: [{ role: 'user', content: [{ type: 'text', text: 'Hi' }] }],
+    providerOptions: effortOptions(name, effort, true),
+  });
+  const send = async (mode: 'record' | 'replay', request: LanguageModelV3CallOptions): Promise<unknown> => {
+    const cassette = await Cassette.open(join(folder.path, 'cassette.json'), { mode });
+    const addresses = { OPENAI_BASE_URL: cassette.openai, ANTHROPIC_BASE_URL: cassette.anthropic };
+    try {
+      const model = await openModel(name, { ...process.env, ...addresses });
+      return (await model.doGenerate(request)).content.at(-1);
+    } finally {
+      await cassette.close();
+    }
+  };
+  const provider = await startModel();
+  provider.becomes(() => 'Hello');
+  try {
+    await send('record', requestWith(recorded));
+  } finally {
+    await provider.close();
+  }
+  return send('replay', withSupportedEffort(requestWith(today), name));
+}
+
+test.each<[string, ReasoningEffort]>([
+  ['openai/gpt-6-luna', 'minimal'],
+  ['anthropic/claude-opus-5-5', 'none'],
+  ['anthropic/claude-haiku-4-5', 'high'],
+  ['openai/gpt-5.5', 'max'],
+])('a recording of %s with the effort %s still matches', async (name, effort) => {
+  expect(await replay(name, effort, effort)).toMatchObject({ text: 'Hello' });
+});
+
+test('a recording with another effort does not match', async () => {
+  await expect(replay('openai/gpt-6-luna', 'high', 'low')).rejects.toThrow('effort');
+});
