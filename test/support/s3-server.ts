@@ -42,6 +42,8 @@ const FIFTEEN_MINUTES = 15 * 60 * 1000;
 export class S3Server {
   /** Objects by key. */
   readonly objects = new Map<string, Uint8Array>();
+  /** Time of the last write by key, in ms since 1970. */
+  readonly writtenAt = new Map<string, number>();
   readonly received: S3Received[] = [];
   /** Errors for the next requests, one per request. */
   readonly mishaps: Mishap[] = [];
@@ -107,8 +109,11 @@ export class S3Server {
   }
 
   private perform({ method, url = '', headers }: IncomingMessage, body: Buffer): Answer {
-    const [, bucket, ...parts] = decodeURIComponent(url).split('/');
+    const [path = '', search] = url.split('?');
+    const [, bucket, ...parts] = decodeURIComponent(path).split('/');
     if (bucket !== BUCKET) return failure(404, 'NoSuchBucket');
+    const query = new URLSearchParams(search);
+    if (method === 'GET' && query.get('list-type') === '2') return this.list(query);
     const key = parts.join('/');
     const there = this.objects.get(key);
     const [, last] = /^bytes=0-(\d+)$/.exec(String(headers['range'])) ?? [];
@@ -129,7 +134,23 @@ export class S3Server {
       if (version !== etagOf(there)) return failure(412, 'PreconditionFailed');
     }
     this.objects.set(key, body);
+    this.writtenAt.set(key, Date.now());
     return { status: 200, headers: { etag: etagOf(body) } };
+  }
+
+  /** Answers ListObjectsV2. */
+  private list(query: URLSearchParams): Answer {
+    const [prefix, after] = [query.get('prefix') ?? '', query.get('continuation-token') ?? ''];
+    const keys = [...this.objects.keys()].filter((key) => key.startsWith(prefix) && key > after).sort();
+    const page = keys.slice(0, 1000);
+    const contents = page.map((key) => {
+      const modified = new Date(this.writtenAt.get(key) ?? Date.now()).toISOString();
+      return `<Contents><Key>${key}</Key><LastModified>${modified}</LastModified></Contents>`;
+    });
+    const hasMore = keys.length > page.length;
+    const next = hasMore ? `<NextContinuationToken>${page.at(-1)}</NextContinuationToken>` : '';
+    const body = `<ListBucketResult><IsTruncated>${hasMore}</IsTruncated>${next}${contents.join('')}</ListBucketResult>`;
+    return { status: 200, body, headers: { 'content-type': 'application/xml' } };
   }
 
   /** Returns the error code for a wrong signature, or undefined. */
@@ -169,7 +190,7 @@ function signatureOf(
   const canonical = [
     method,
     path,
-    query,
+    query.split('&').sort().join('&'),
     ...signed.map((name) => `${name}:${String(headers[name]).trim()}`),
     '',
     signed.join(';'),

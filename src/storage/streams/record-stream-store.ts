@@ -1,29 +1,63 @@
+/**
+ * Keeps a stream as numbered records of any artifact store, such as a bucket. The first writer of a number wins, and
+ * others take the next one.
+ *
+ * 1. A lifecycle rule removes each record by its own age, in any order, but not before {@link STREAM_LIFETIME}.
+ * 2. So the records after a recent record have consecutive numbers. Readers and writers that know one only count up.
+ * 3. All others list the stream. A writer continues after the highest number that is left, so it may use the number
+ *    of an expired record again. Readers tell the two apart by the time of the write.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ArtifactStore } from '../artifact-store';
-import { STREAMS_FOLDER, type StreamPage, type StreamReadOptions, type StreamStore } from './stream-store';
+import {
+  STREAMS_FOLDER,
+  STREAM_LIFETIME,
+  type StreamPage,
+  type StreamReadOptions,
+  type StreamStore,
+} from './stream-store';
 
 /** Range of the interval in ms between reads. It grows while a stream is silent. */
 const POLL_MINIMUM = 250;
 const POLL_MAXIMUM = 2000;
+/** Longest interval if the last record is not recent. The saved reads pay for the listings. */
+const POLL_MAXIMUM_OLD = 2500;
 const READ_AT_ONCE = 16;
+const PAGE_RECORDS = 4 * READ_AT_ONCE;
 const REMEMBERED_STREAMS = 1000;
+/** Age in ms up to which a record is recent. The rest of its lifetime allows for estimates and clock skew. */
+const RECENT = STREAM_LIFETIME / 4;
+/** Time in ms for which a reader reuses a listing. */
+const LISTING_LIFETIME = { waiting: 5 * 60 * 1000, reading: 5000 };
+
+/** A record of a stream. The number 0 is the place before the first record. */
+interface Place {
+  readonly number: number;
+  /** Time of the write in ms since 1970. Without a listing, it is the time at which the record was first seen. */
+  readonly writtenAt: number;
+}
+
+const START: Place = { number: 0, writtenAt: 0 };
+
+interface Records {
+  readonly contents: readonly Uint8Array[];
+  readonly last: Place;
+}
 
 /** The appends of this process to one stream. */
 interface Tail {
-  /** Number of the last record that is known to exist. */
-  last: number;
+  /** The last record that is known to have been written. */
+  last: Place;
   writing: Promise<unknown>;
   /** Lines that share the next write. */
   next?: { readonly lines: string[]; readonly written: Promise<void> } | undefined;
 }
 
-/**
- * Keeps a stream as numbered records of any artifact store, such as a bucket. The first writer of a number wins, and
- * others take the next one. A lifecycle rule of the bucket must remove the records.
- */
 export class RecordStreamStore implements StreamStore {
   readonly interval = 500;
   private readonly tails = new Map<string, Tail>();
+  /** The latest listing for a read. */
+  private listing: { readonly stream: string; readonly at: number; readonly places: Place[] } | undefined;
 
   constructor(private readonly artifacts: ArtifactStore) {}
 
@@ -43,14 +77,19 @@ export class RecordStreamStore implements StreamStore {
   }
 
   async read(stream: string, { after, waitUntil }: StreamReadOptions): Promise<StreamPage> {
-    const last = Number(after ?? 0);
+    let place = after === undefined ? START : parsePosition(after);
+    const lifetime = waitUntil === undefined ? LISTING_LIFETIME.reading : LISTING_LIFETIME.waiting;
     for (let silent = 0; ; ) {
-      const records = await this.readAfter(stream, last);
-      if (records.length > 0 || waitUntil === undefined) {
-        const lines = records.flatMap((record) => Buffer.from(record).toString('utf8').split('\n'));
-        return { lines, position: String(last + records.length) };
+      const { contents, last } = this.needsListing(place)
+        ? await this.readListed(stream, place, lifetime)
+        : await this.readConsecutive(stream, place);
+      place = last;
+      if (contents.length > 0 || waitUntil === undefined) {
+        const lines = contents.flatMap((content) => Buffer.from(content).toString('utf8').split('\n'));
+        return { lines, position: `${place.number}@${place.writtenAt}` };
       }
-      const wait = Math.min(POLL_MAXIMUM, Math.max(POLL_MINIMUM, silent / 20));
+      const maximum = this.needsListing(place) ? POLL_MAXIMUM_OLD : POLL_MAXIMUM;
+      const wait = Math.min(maximum, Math.max(POLL_MINIMUM, silent / 20));
       await delay(wait, undefined, { signal: waitUntil }).catch(() => undefined);
       if (waitUntil.aborted) return { lines: [], position: after };
       silent += wait;
@@ -59,7 +98,8 @@ export class RecordStreamStore implements StreamStore {
 
   async remove(stream: string): Promise<void> {
     this.tails.delete(stream);
-    await this.artifacts.removeRecords?.(`${STREAMS_FOLDER}/${stream}`);
+    this.listing = undefined;
+    await this.artifacts.removeRecords?.(folderOf(stream));
   }
 
   close(): Promise<void> {
@@ -67,7 +107,7 @@ export class RecordStreamStore implements StreamStore {
   }
 
   private tailOf(stream: string): Tail {
-    const tail = this.tails.get(stream) ?? { last: 0, writing: Promise.resolve() };
+    const tail = this.tails.get(stream) ?? { last: START, writing: Promise.resolve() };
     this.tails.delete(stream);
     this.tails.set(stream, tail);
     const [oldest = ''] = this.tails.keys();
@@ -75,12 +115,16 @@ export class RecordStreamStore implements StreamStore {
     return tail;
   }
 
+  private needsListing({ writtenAt }: Place): boolean {
+    return this.artifacts.listRecords !== undefined && Date.now() - writtenAt > RECENT;
+  }
+
   private async write(stream: string, tail: Tail, content: Buffer): Promise<void> {
-    for (;;) {
-      const stored = await this.artifacts.record(nameOf(stream, tail.last + 1), content);
-      tail.last += 1;
+    if (this.needsListing(tail.last)) tail.last = (await this.list(stream)).at(-1) ?? START;
+    for (let number = tail.last.number + 1; ; number = (await this.findLast(stream, number)) + 1) {
+      const stored = await this.artifacts.record(nameOf(stream, number), content);
+      tail.last = { number, writtenAt: Date.now() };
       if (content.equals(stored)) return;
-      tail.last = await this.findLast(stream, tail.last);
     }
   }
 
@@ -96,22 +140,84 @@ export class RecordStreamStore implements StreamStore {
     }
   }
 
-  /** Returns consecutive records. A reader that is up to date makes one request per record, and one more. */
-  private async readAfter(stream: string, last: number): Promise<Uint8Array[]> {
-    const records: Uint8Array[] = [];
-    while (records.length < 4 * READ_AT_ONCE) {
-      const from = last + records.length + 1;
-      const length = Math.max(1, Math.min(READ_AT_ONCE, records.length));
+  /** Returns the records that exist, by number. */
+  private async list(stream: string): Promise<Place[]> {
+    const folder = folderOf(stream);
+    const places: Place[] = [];
+    for await (const { name, writtenAt } of this.artifacts.listRecords?.(folder) ?? []) {
+      const digits = name.slice(folder.length + 1);
+      if (/^\d+$/.test(digits)) places.push({ number: Number(digits), writtenAt });
+    }
+    return places.sort((a, b) => a.number - b.number);
+  }
+
+  /** Returns the records that follow `last`. A reader that is up to date makes one request per record, and one more. */
+  private async readConsecutive(stream: string, last: Place): Promise<Records> {
+    const contents: Uint8Array[] = [];
+    for (let hasMore = true; hasMore && contents.length < PAGE_RECORDS; ) {
+      const from = last.number + contents.length + 1;
+      const length = Math.max(1, Math.min(READ_AT_ONCE, contents.length));
       const names = Array.from({ length }, (_, index) => nameOf(stream, from + index));
-      for (const record of await Promise.all(names.map((name) => this.artifacts.recall(name)))) {
-        if (record === undefined) return records;
-        records.push(record);
+      for (const content of await Promise.all(names.map((name) => this.artifacts.recall(name)))) {
+        if (content === undefined) hasMore = false;
+        else if (hasMore) contents.push(content);
       }
     }
-    return records;
+    if (contents.length === 0) return { contents, last };
+    return { contents, last: { number: last.number + contents.length, writtenAt: Date.now() } };
+  }
+
+  /** Returns the records that were written after `last`, which may have expired. */
+  private async readListed(stream: string, last: Place, lifetime: number): Promise<Records> {
+    const places = await this.listForReader(stream, last, lifetime);
+    const unread = places.filter((place) => isAfter(place, last));
+    if (unread.length === 0) {
+      const writtenAt = last === START ? Date.now() : last.writtenAt;
+      return { contents: [], last: { number: places.at(-1)?.number ?? 0, writtenAt } };
+    }
+    const contents: Uint8Array[] = [];
+    let reached = last;
+    while (unread.length > 0 && contents.length < PAGE_RECORDS) {
+      const group = unread.splice(0, READ_AT_ONCE);
+      const read = await Promise.all(
+        group.map(({ number }) => this.artifacts.recall(nameOf(stream, number))),
+      );
+      // A record may have expired since the listing.
+      contents.push(...read.filter((content) => content !== undefined));
+      for (const { number, writtenAt } of group)
+        reached = { number, writtenAt: Math.max(reached.writtenAt, writtenAt) };
+    }
+    return { contents, last: reached };
+  }
+
+  /** Reuses the latest listing for `lifetime` ms, unless it lacks a record after `last`. A silent poll makes one request. */
+  private async listForReader(stream: string, last: Place, lifetime: number): Promise<Place[]> {
+    const { listing } = this;
+    if (last !== START && listing?.stream === stream && Date.now() - listing.at < lifetime) {
+      if (listing.places.some((place) => isAfter(place, last))) return listing.places;
+      if ((await this.artifacts.recall(nameOf(stream, last.number + 1))) === undefined) return listing.places;
+    }
+    const at = Date.now();
+    const places = await this.list(stream);
+    this.listing = { stream, at, places };
+    return places;
   }
 }
 
+/** A number that is not higher can only belong to a later record if `last` has expired. */
+function isAfter(place: Place, last: Place): boolean {
+  return place.number > last.number || place.writtenAt > last.writtenAt + RECENT;
+}
+
+function parsePosition(position: string): Place {
+  const [number = 0, writtenAt = 0] = position.split('@').map(Number);
+  return { number, writtenAt };
+}
+
+function folderOf(stream: string): string {
+  return `${STREAMS_FOLDER}/${stream}`;
+}
+
 function nameOf(stream: string, number: number): string {
-  return `${STREAMS_FOLDER}/${stream}/${String(number).padStart(6, '0')}`;
+  return `${folderOf(stream)}/${String(number).padStart(6, '0')}`;
 }
