@@ -1,3 +1,4 @@
+import { isIP } from 'node:net';
 import type { createClient } from '@redis/client';
 import { codeOf } from '../../core/error-code';
 import { CadreError } from '../../core/failures';
@@ -33,7 +34,10 @@ export class RedisConnection {
 
   private async open(): Promise<RedisClient> {
     const { createClient } = await import(/* webpackIgnore: true */ '@redis/client').catch(notInstalled);
-    const client: RedisClient = createClient({ url: this.url, socket: { reconnectStrategy: false } });
+    const client: RedisClient = createClient({
+      url: this.url,
+      socket: { reconnectStrategy: false, ...serverNameOf(this.url) },
+    });
     // Commands report the error. An event without a listener would end the process.
     client.on('error', () => undefined).unref();
     await withinLimit(() => client.connect()).catch((error: unknown) => {
@@ -42,6 +46,15 @@ export class RedisConnection {
     });
     return client;
   }
+}
+
+/** Returns the TLS options that send the host's name (SNI), by which some providers route. SNI allows no IP address. */
+function serverNameOf(url: string): { tls: true; servername: string } | undefined {
+  const { protocol, hostname } = new URL(url);
+  const isAddress = hostname.startsWith('[') || isIP(hostname) !== 0;
+  return protocol === 'rediss:' && !isAddress
+    ? { tls: true, servername: hostname.replace(/\.$/, '') }
+    : undefined;
 }
 
 function withinLimit<Result>(work: () => Promise<Result>): Promise<Result> {
