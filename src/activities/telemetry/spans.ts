@@ -3,10 +3,10 @@ import type { Attributes, Context, Span, SpanOptions } from '@opentelemetry/api'
 import { isRefusal } from '../../core/breaker/refusal';
 import { failureInfo } from '../../core/failure-info';
 import { isHandedBack } from '../../core/failures';
-import { truncate } from '../../core/one-line';
 import { isQuestionFailure } from '../../core/task/questions';
 import type { SpanReference } from '../../core/telemetry/task-trace';
 import { otelApi } from '../../storage/telemetry/otel-api';
+import { fitJson } from './fit-json';
 import type { WorkOutcome } from './metrics';
 import { telemetry } from './telemetry';
 
@@ -53,8 +53,9 @@ export function addContent(span: Span | undefined, read: () => Readonly<Record<s
   if (!telemetry.tracing?.capturesContent || !span?.isRecording()) return;
   const attributes: Attributes = {};
   for (const [name, value] of Object.entries(read())) {
+    const kept = name.endsWith('.messages') ? 'last' : 'first';
     try {
-      if (value !== undefined) attributes[name] = truncate(JSON.stringify(value), CONTENT_MAXIMUM);
+      if (value !== undefined) attributes[name] = fitJson(value, CONTENT_MAXIMUM, kept);
     } catch {
       // The call itself reports such a value.
     }

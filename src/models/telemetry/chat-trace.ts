@@ -2,12 +2,19 @@
 import type {
   LanguageModelV3CallOptions,
   LanguageModelV3Content,
+  LanguageModelV3FinishReason,
   LanguageModelV3GenerateResult,
   LanguageModelV3Message,
 } from '@ai-sdk/provider';
 import type { CallTrace } from '../../activities/telemetry/call-trace';
 
 type Part = Exclude<LanguageModelV3Message['content'], string>[number] | LanguageModelV3Content;
+
+/** Finish reasons in the GenAI conventions, if they differ from the AI SDK's. */
+const FINISH_REASONS = new Map([
+  ['tool-calls', 'tool_call'],
+  ['content-filter', 'content_filter'],
+]);
 
 export function chatTrace(params: LanguageModelV3CallOptions): CallTrace<LanguageModelV3GenerateResult> {
   return {
@@ -23,17 +30,21 @@ export function chatTrace(params: LanguageModelV3CallOptions): CallTrace<Languag
       attributes: {
         'gen_ai.response.id': response?.id,
         'gen_ai.response.model': response?.modelId,
-        'gen_ai.response.finish_reasons': [finishReason.unified],
+        'gen_ai.response.finish_reasons': [finishReasonOf(finishReason)],
         'gen_ai.usage.cache_write.input_tokens': usage.inputTokens.cacheWrite,
         'gen_ai.usage.reasoning.output_tokens': usage.outputTokens.reasoning,
       },
       content: () => ({
         'gen_ai.output.messages': [
-          { role: 'assistant', parts: content.map(partOf), finish_reason: finishReason.unified },
+          { role: 'assistant', parts: content.map(partOf), finish_reason: finishReasonOf(finishReason) },
         ],
       }),
     }),
   };
+}
+
+function finishReasonOf({ unified }: LanguageModelV3FinishReason): string {
+  return FINISH_REASONS.get(unified) ?? unified;
 }
 
 function messageOf({ role, content }: LanguageModelV3Message): object {
