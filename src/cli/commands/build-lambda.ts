@@ -7,6 +7,7 @@ import { installRuntime } from '../../workers/runtime';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { type StackFlags, stackSettings } from '../lambda-stack/stack-settings';
+import { checkVariablesSize } from '../lambda-stack/variables-size';
 import { type WrittenStack, writeStack } from '../lambda-stack/write-stack';
 import { logLevel } from '../options/log-level';
 import type { Output } from '../output';
@@ -38,6 +39,7 @@ export function buildLambdaCommand(build: Command, execute: Execute): void {
 async function buildLambda(file: string, flags: BuildLambdaFlags, output: Output): Promise<number> {
   const { out, arch } = flags;
   const settings = stackSettings(flags);
+  const sizeWarning = checkVariablesSize(settings);
   // The bundler of workflows logs through the SDK's runtime.
   installRuntime(logLevel('WARN'));
   output.line('Bundling the function: up to half a minute.');
@@ -51,8 +53,8 @@ async function buildLambda(file: string, flags: BuildLambdaFlags, output: Output
   output.line(
     `${done} CloudFormation template for ${stack.runtime} in ${relative(process.cwd(), stack.template)}`,
   );
-  const warning = modelWarning(settings.variables['CADRE_MODEL']);
-  if (warning !== undefined) output.line(`${output.paint('yellow', '!')} ${warning}`);
+  for (const warning of [modelWarning(settings.variables['CADRE_MODEL']), sizeWarning])
+    if (warning !== undefined) output.line(`${output.paint('yellow', '!')} ${warning}`);
   printCommands(stack, settings.secrets, output);
   output.value({ ...built, arch, ...stack });
   return EXIT.done;

@@ -146,7 +146,7 @@ export function stackTemplate(settings: StackSettings, code: StackCode): object 
   };
 }
 
-function lambdaFunction({ variables, secrets }: StackSettings, { path, arch, builtAt }: StackCode): object {
+function lambdaFunction(settings: StackSettings, { path, arch, builtAt }: StackCode): object {
   return {
     Type: 'AWS::Lambda::Function',
     // W3002: `Code` is a local path until `aws cloudformation package` uploads it.
@@ -161,20 +161,26 @@ function lambdaFunction({ variables, secrets }: StackSettings, { path, arch, bui
       Timeout: { Ref: 'Timeout' },
       Role: { 'Fn::GetAtt': ['ExecutionRole', 'Arn'] },
       LoggingConfig: { LogGroup: { Ref: 'LogGroup' } },
-      Environment: {
-        Variables: {
-          // With more arenas, the resident memory of a warm function keeps growing.
-          MALLOC_ARENA_MAX: '1',
-          ...variables,
-          ...Object.fromEntries(secrets.map((name) => [name, secretReference(name)])),
-          TEMPORAL_ADDRESS: { Ref: 'TemporalAddress' },
-          TEMPORAL_NAMESPACE: { Ref: 'TemporalNamespace' },
-          CADRE_ARTIFACTS: ARTIFACTS,
-          // CloudFormation reads secrets again, and Lambda publishes, only if the function has changed.
-          BUILT_AT: builtAt,
-        },
-      },
+      Environment: { Variables: functionVariables(settings, builtAt) },
     },
+  };
+}
+
+/** Returns the function's variables. CloudFormation resolves the values that are objects. */
+export function functionVariables(
+  { variables, secrets }: StackSettings,
+  builtAt: string,
+): Record<string, string | object> {
+  return {
+    // With more arenas, the resident memory of a warm function keeps growing.
+    MALLOC_ARENA_MAX: '1',
+    ...variables,
+    ...Object.fromEntries(secrets.map((name) => [name, secretReference(name)])),
+    TEMPORAL_ADDRESS: { Ref: 'TemporalAddress' },
+    TEMPORAL_NAMESPACE: { Ref: 'TemporalNamespace' },
+    CADRE_ARTIFACTS: ARTIFACTS,
+    // CloudFormation reads secrets again, and Lambda publishes, only if the function has changed.
+    BUILT_AT: builtAt,
   };
 }
 

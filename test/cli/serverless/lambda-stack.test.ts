@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type StackFlags, stackSettings } from '../../../src/cli/lambda-stack/stack-settings';
 import { stackTemplate } from '../../../src/cli/lambda-stack/stack-template';
+import { checkVariablesSize } from '../../../src/cli/lambda-stack/variables-size';
 import { writeStack } from '../../../src/cli/lambda-stack/write-stack';
 import { Cli } from '../../support/cli';
 import { TemporaryFolder } from '../../support/temporary-folder';
@@ -71,4 +72,39 @@ test('the commands run in a shell, and pass on the secrets, the template and the
 test('only the deletion policy may delete objects', () => {
   expect(resource('DeletionPermissions')).toContain('s3:DeleteObject');
   expect(resource('ExecutionRole')).not.toContain('s3:DeleteObject');
+});
+
+describe("Lambda's limit for variables", () => {
+  const withValue = (value: string) => stackSettings({ stack: 'shop', env: [`RULES=${value}`] }, {});
+  // The variables that every function has, without the values that CloudFormation resolves.
+  const others = `{"MALLOC_ARENA_MAX":"1","RULES":"","TEMPORAL_ADDRESS":"","TEMPORAL_NAMESPACE":"","CADRE_ARTIFACTS":"","BUILT_AT":"2026-01-01T00:00:00.000Z"}`;
+  const room = 4096 - others.length;
+
+  test('is measured in bytes of JSON', () => {
+    expect(checkVariablesSize(withValue('x'.repeat(3000)), {})).toBeUndefined();
+    expect(checkVariablesSize(withValue('x'.repeat(room)), {})).toContain('the largest is RULES');
+    for (const last of ['xx', 'ä', '"'])
+      expect(() => checkVariablesSize(withValue('x'.repeat(room - 1) + last), {})).toThrow('at least 4097');
+  });
+
+  test('causes a warning without values if the secrets of the shell exceed it', () => {
+    const warning = checkVariablesSize(SETTINGS, { OPENAI_API_KEY: 'canary'.repeat(700) });
+    expect(warning).toContain('the largest is OPENAI_API_KEY');
+    expect(warning).not.toContain('canary');
+    expect(checkVariablesSize(SETTINGS, { ...MODEL, UNRELATED: 'x'.repeat(5000) })).toBeUndefined();
+  });
+
+  test('fails the build before it bundles', async () => {
+    const file = folder.write('lambda.ts', '');
+    const ended = await new Cli(folder, {}).run([
+      'build',
+      'lambda',
+      file,
+      '--env',
+      `RULES=${'canary'.repeat(700)}`,
+    ]);
+    expect(ended.code).toBe(2);
+    expect(ended.stdout).toContain('at most 4096 bytes');
+    expect(ended.stdout + ended.stderr).not.toMatch(/canary|Bundling/);
+  });
 });
