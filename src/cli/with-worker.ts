@@ -1,7 +1,7 @@
 import { setTimeout } from 'node:timers/promises';
 import type { CadreClient } from '../client/cadre-client';
 import { isServerless } from '../client/deployment/awake';
-import { type Poller, livePollers, parseIdentity } from '../client/deployment/queue';
+import { type Poller, currentVersion, livePollers, parseIdentity } from '../client/deployment/queue';
 import { currentCommand, readVersions } from '../client/deployment/versions';
 import { taskQueue } from '../core/names';
 import { buildId } from '../workers/build-id';
@@ -100,6 +100,7 @@ async function warnOfNoCandidate(client: CadreClient, output: Output): Promise<v
 
 /** Warns if no version is current. Workers with versions then get no new tasks. */
 async function warnOfNoVersion({ temporal, cadre }: CadreClient, output: Output): Promise<void> {
+  if ((await currentVersion(temporal, taskQueue(cadre))) !== undefined) return;
   const versions = await readVersions(temporal, cadre);
   const [first] = versions;
   if (first === undefined || versions.some(({ current }) => current)) return;

@@ -4,8 +4,9 @@
  * take to answer.
  */
 import type { Client } from '@temporalio/client';
-import { temporal } from '@temporalio/proto';
+import type { temporal } from '@temporalio/proto';
 import { taskQueue } from '../../core/names';
+import { currentVersion } from './queue';
 
 /** Time limit in ms for a call that has to start a function first. */
 const START_LIMIT = 30_000;
@@ -18,12 +19,7 @@ const WAKE_UPDATE = 'wake';
  */
 export async function isServerless(client: Client, cadre: string): Promise<boolean> {
   try {
-    const { versioningInfo } = await client.workflowService.describeTaskQueue({
-      namespace: client.options.namespace,
-      taskQueue: { name: taskQueue(cadre) },
-      taskQueueType: temporal.api.enums.v1.TaskQueueType.TASK_QUEUE_TYPE_WORKFLOW,
-    });
-    const deploymentVersion = versioningInfo?.currentDeploymentVersion;
+    const deploymentVersion = await currentVersion(client, taskQueue(cadre));
     return deploymentVersion ? await hasFunction(client, deploymentVersion) : false;
   } catch {
     return false;

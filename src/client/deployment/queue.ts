@@ -14,6 +14,8 @@ export interface Poller {
   readonly age: number;
   /** Build id of the worker's deployment. Absent if it has none. */
   readonly version?: string;
+  /** Name of that deployment. */
+  readonly deployment?: string;
 }
 
 /**
@@ -38,11 +40,26 @@ export async function describeQueue(
     .map(({ identity, lastAccessTime, deploymentOptions }) => ({
       identity: identity ?? '',
       age: Math.max(0, now - tsToMs(lastAccessTime)),
-      ...(isVersioned(deploymentOptions) ? { version: deploymentOptions?.buildId ?? '' } : {}),
+      ...(isVersioned(deploymentOptions)
+        ? { version: deploymentOptions?.buildId ?? '', deployment: deploymentOptions?.deploymentName ?? '' }
+        : {}),
     }))
     .filter(({ age }) => age <= POLLER_MAXIMUM_AGE);
   const backlog = response.stats?.approximateBacklogCount;
   return { pollers, ...(backlog === undefined || backlog === null ? {} : { backlog: Number(backlog) }) };
+}
+
+/** Returns the version on which new workflows of `queue` start. Undefined if workers without a version get them. */
+export async function currentVersion(
+  client: Client,
+  queue: string,
+): Promise<temporal.api.deployment.v1.IWorkerDeploymentVersion | undefined> {
+  const { versioningInfo } = await client.workflowService.describeTaskQueue({
+    namespace: client.options.namespace,
+    taskQueue: { name: queue },
+    taskQueueType: temporal.api.enums.v1.TaskQueueType.TASK_QUEUE_TYPE_WORKFLOW,
+  });
+  return versioningInfo?.currentDeploymentVersion ?? undefined;
 }
 
 function isVersioned(

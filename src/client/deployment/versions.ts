@@ -1,10 +1,11 @@
 /** The versions of a cadre's worker deployment, and the tasks that still need old versions. */
 import type { Client } from '@temporalio/client';
+import { defaultPayloadConverter } from '@temporalio/common';
 import { temporal } from '@temporalio/proto';
 import { taskQueue } from '../../core/names';
 import { hasFunction } from './awake';
-import { GRPC_STATUS, hasStatus } from '../connection/grpc-status';
-import { describeQueue } from './queue';
+import { GRPC_STATUS, hasStatus, unlessNotFound } from '../connection/grpc-status';
+import { currentVersion, describeQueue } from './queue';
 
 export interface VersionReport {
   readonly deployment: string;
@@ -21,16 +22,40 @@ export interface VersionReport {
 
 export const TASKS_SHOWN = 5;
 
+/** Search attribute with the version of a workflow, as `DEPLOYMENT:BUILD_ID`. A deployment's name has no colon. */
+export const VERSION_ATTRIBUTE = 'TemporalWorkerDeploymentVersion';
+/** Query for the workflows that need their version. */
+export const PINNED_TASKS = 'TemporalWorkflowVersioningBehavior = "Pinned" AND ExecutionStatus = "Running"';
+const PAGE_SIZE = 100;
+const CURRENT = temporal.api.enums.v1.WorkerDeploymentVersionStatus.WORKER_DEPLOYMENT_VERSION_STATUS_CURRENT;
+
+export type VersionSummary = temporal.api.deployment.v1.WorkerDeploymentInfo.IWorkerDeploymentVersionSummary;
+
 /**
  * Returns the versions that have workers, functions or tasks, latest first. Returns an empty list if the
- * server has no deployment for `cadre`.
+ * server has no deployment for `cadre`. Unused versions and the deployments of other cadres cost no requests.
  */
 export async function readVersions(client: Client, cadre: string): Promise<VersionReport[]> {
+  if (!(await hasDeployments(client))) return [];
   const queue = taskQueue(cadre);
-  const { pollers } = await describeQueue(client, queue, 'workflow');
-  const reports = (await summaries(client)).map(async ({ deployment, buildId, current }) => {
-    const tasks = await tasksOf(client, queue, `${deployment}:${buildId}`);
-    const polled = pollers.some(({ version }) => version === buildId);
+  const [{ pollers }, routed, pinned] = await Promise.all([
+    describeQueue(client, queue, 'workflow'),
+    currentVersion(client, queue),
+    pinnedTasks(client, queue),
+  ]);
+  const names = [
+    routed?.deploymentName,
+    ...pollers.map(({ deployment }) => deployment),
+    ...[...pinned.keys()].map((version) => version.split(':')[0]),
+    // The default for functions, which may only serve a pool.
+    cadre,
+  ].flatMap((name) => name || []);
+  const summaries = await Promise.all([...new Set(names)].map((name) => versionSummaries(client, name)));
+  const reports = summaries.flat().map(async ({ deploymentVersion, status }) => {
+    const [deployment, buildId] = [deploymentVersion?.deploymentName ?? '', deploymentVersion?.buildId ?? ''];
+    const current = status === CURRENT;
+    const tasks = [...(pinned.get(`${deployment}:${buildId}`) ?? [])];
+    const polled = pollers.some((poller) => poller.deployment === deployment && poller.version === buildId);
     const isUsed = current || polled || tasks.length > 0;
     const functions = isUsed && (await hasFunction(client, { deploymentName: deployment, buildId }));
     return { deployment, buildId, current, polled, functions, tasks };
@@ -48,37 +73,49 @@ export function currentCommand({
   return `temporal worker deployment set-current-version --deployment-name ${deployment} --build-id ${buildId}`;
 }
 
-type Summary = Pick<VersionReport, 'deployment' | 'buildId' | 'current'>;
-
-async function summaries({ workflowService, options: { namespace } }: Client): Promise<Summary[]> {
-  const listed = await workflowService.listWorkerDeployments({ namespace }).catch((error: unknown) => {
-    // Older servers and the test server have no worker deployments.
-    if (hasStatus(error, GRPC_STATUS.unimplemented)) return { workerDeployments: [] };
-    throw error;
-  });
-  // The server lists a new deployment without its name at first.
-  const names = (listed.workerDeployments ?? []).flatMap(({ name }) => name || []);
-  const described = names.map(async (deploymentName) => {
-    const request = { namespace, deploymentName };
-    const { workerDeploymentInfo: info } = await workflowService.describeWorkerDeployment(request);
-    return (info?.versionSummaries ?? []).map(({ deploymentVersion, status }) => ({
-      deployment: deploymentVersion?.deploymentName ?? '',
-      buildId: deploymentVersion?.buildId ?? '',
-      current: status === CURRENT,
-    }));
-  });
-  return (await Promise.all(described)).flat();
+/** Returns the versions of a deployment, latest first. Returns an empty list if there is no such deployment. */
+export async function versionSummaries(
+  { workflowService, options: { namespace } }: Client,
+  deploymentName: string,
+): Promise<VersionSummary[]> {
+  const described = await workflowService
+    .describeWorkerDeployment({ namespace, deploymentName })
+    .catch(unlessNotFound);
+  return described?.workerDeploymentInfo?.versionSummaries ?? [];
 }
 
-const CURRENT = temporal.api.enums.v1.WorkerDeploymentVersionStatus.WORKER_DEPLOYMENT_VERSION_STATUS_CURRENT;
-
-async function tasksOf(client: Client, queue: string, version: string): Promise<string[]> {
-  const pinned = `TemporalWorkerDeploymentVersion = ${JSON.stringify(version)} AND TemporalWorkflowVersioningBehavior = "Pinned"`;
-  const query = `${pinned} AND TaskQueue = ${JSON.stringify(queue)} AND ExecutionStatus = "Running"`;
-  const ids: string[] = [];
-  for await (const { workflowId } of client.workflow.list({ query, pageSize: TASKS_SHOWN })) {
-    ids.push(workflowId);
-    if (ids.length === TASKS_SHOWN) break;
+async function hasDeployments({ workflowService, options: { namespace } }: Client): Promise<boolean> {
+  try {
+    const { workerDeployments } = await workflowService.listWorkerDeployments({ namespace });
+    return workerDeployments.length > 0;
+  } catch (error) {
+    // Older servers and the test server have no worker deployments.
+    if (hasStatus(error, GRPC_STATUS.unimplemented)) return false;
+    throw error;
   }
-  return ids;
+}
+
+/**
+ * Returns up to {@link TASKS_SHOWN} running tasks per version. The namespace shares a rate limit for lists, so one
+ * query covers all versions. If it has several pages, it is repeated without the versions that have enough tasks.
+ */
+async function pinnedTasks(client: Client, queue: string): Promise<Map<string, Set<string>>> {
+  const tasks = new Map<string, Set<string>>();
+  const complete = (): string[] =>
+    [...tasks].filter(([, ids]) => ids.size === TASKS_SHOWN).map(([name]) => name);
+  for (let hasMore = true; hasMore; ) {
+    const excluded = complete().map((version) => `${VERSION_ATTRIBUTE} != ${JSON.stringify(version)}`);
+    const query = [PINNED_TASKS, `TaskQueue = ${JSON.stringify(queue)}`, ...excluded].join(' AND ');
+    let listed = 0;
+    for await (const { workflowId, raw } of client.workflow.list({ query, pageSize: PAGE_SIZE })) {
+      const payload = raw.searchAttributes?.indexedFields?.[VERSION_ATTRIBUTE];
+      const version = payload ? defaultPayloadConverter.fromPayload<string>(payload) : '';
+      const ids = tasks.get(version) ?? new Set();
+      if (version !== '' && ids.size < TASKS_SHOWN) tasks.set(version, ids.add(workflowId));
+      listed += 1;
+      if (listed % PAGE_SIZE === 0 && complete().length > excluded.length) break;
+    }
+    hasMore = listed >= PAGE_SIZE && complete().length > excluded.length;
+  }
+  return tasks;
 }
