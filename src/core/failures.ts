@@ -299,6 +299,10 @@ export const FAILURES = {
     retryable: false,
     fix: 'If the function was invoked, read its log. The usual causes are its configuration, its variables and its network. If it was not invoked, check the ARN, the role and the external ID. Then deploy again. A change of its code or variables needs a new version.',
   },
+  VersionLimitReached: {
+    retryable: false,
+    fix: 'Delete versions that no task needs, also those of other teams, with `temporal worker deployment delete-version`. Or raise the limit: ask the support of Temporal Cloud, or change its setting on your own server, such as `workercontroller.maxInstances`. Then deploy again.',
+  },
   SdkMismatch: {
     retryable: false,
     fix: 'Install a single copy of the Temporal SDK, with the same version of all its packages. `npm ls @temporalio/worker` lists the installed copies.',

@@ -6,6 +6,7 @@ import { deployFunction } from '../../src/client/deployment/functions';
 import { LOCAL_FUNCTIONS } from '../../src/core/names';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { LambdaEmulator, type LambdaFunction } from '../../src/testing';
+import type { ServerArguments } from '../../src/workers/server';
 import { ROOT } from './cli';
 import { type DevServer, startDevServer } from './dev-server';
 import { TemporaryFolder } from './temporary-folder';
@@ -15,6 +16,8 @@ export interface FunctionCadreOptions extends Pick<LambdaFunction, 'timeout' | '
   readonly source: string;
   /** Options of `lambdaWorker` as JSON. */
   readonly options?: string;
+  /** Further settings of the server. */
+  readonly settings?: ServerArguments['settings'];
 }
 
 /** A team that only has emulated functions as workers. A real Temporal server invokes them. */
@@ -24,14 +27,24 @@ export class FunctionCadre {
     readonly emulator: LambdaEmulator,
     readonly server: DevServer,
     readonly client: CadreClient,
+    /** The function, for further versions. */
+    readonly lambda: LambdaFunction,
   ) {}
 
-  static async start({ source, options = '{}', ...more }: FunctionCadreOptions): Promise<FunctionCadre> {
+  static async start({
+    source,
+    options = '{}',
+    settings,
+    ...more
+  }: FunctionCadreOptions): Promise<FunctionCadre> {
     const folder = new TemporaryFolder();
     const file = folder.write('handler.js', handlerSource(folder.path, source, options));
     folder.write('notes', '');
     const emulator = await LambdaEmulator.start({ functions: {} });
-    const server = await startDevServer({ controller: { awsEndpoint: emulator.url } });
+    const server = await startDevServer({
+      controller: { awsEndpoint: emulator.url },
+      ...(settings && { settings }),
+    });
     const environment = {
       TEMPORAL_ADDRESS: server.address,
       [LOCAL_FUNCTIONS]: '1',
@@ -39,13 +52,14 @@ export class FunctionCadre {
       HOME: folder.path,
       ...more.environment,
     };
-    await emulator.deploy('cadre:1', { handler: file, timeout: 60, ...more, environment });
+    const lambda = { handler: file, timeout: 60, ...more, environment };
+    await emulator.deploy('cadre:1', lambda);
     const { address, namespace } = server;
     const temporal = await connect({ address, namespace, configured: true });
     const artifacts = new FileArtifactStore(join(folder.path, 'artifacts'));
     const client = new CadreClient(temporal, { artifacts });
     await deployFunction(temporal, 'cadre', { arn: emulator.arn('cadre:1') });
-    return new FunctionCadre(folder, emulator, server, client);
+    return new FunctionCadre(folder, emulator, server, client, lambda);
   }
 
   /** Lines that agents wrote with `note`, in order. */

@@ -57,8 +57,8 @@ async function deployLambda(flags: DeployFlags, output: Output): Promise<number>
       check(settings, config.agents, output);
       await checkStorage(settings, flags.arn, output);
     }
-    const deployed = await deployFunction(client.temporal, config.cadre, optionsOf(flags));
-    const { deployment, buildId, queues } = deployed;
+    const { problem, ...deployed } = await deployFunction(client.temporal, config.cadre, optionsOf(flags));
+    const { deployment, buildId, queues, removed } = deployed;
     output.value({
       ...deployed,
       ...(typeof settings === 'string' ? {} : { timeout: settings.timeout, memory: settings.memory }),
@@ -67,6 +67,9 @@ async function deployLambda(flags: DeployFlags, output: Output): Promise<number>
       `${output.paint('green', '✓')} Temporal invokes the function for new tasks of ${config.cadre}.`,
     );
     output.line(`  version ${buildId} of the deployment ${deployment}; queues ${queues.join(', ')}`);
+    if (removed.length > 0) output.line(`  unused versions deleted in Temporal: ${removed.join(', ')}`);
+    if (problem !== undefined)
+      output.line(`${output.paint('yellow', '!')} Unused versions could not be deleted: ${problem}`);
     await warnOfSchedules(session, output);
     return EXIT.done;
   } finally {

@@ -10,6 +10,8 @@ import { CadreError, inputInvalid } from '../../core/failures';
 import { SWEEP_WORKFLOW, taskQueue } from '../../core/names';
 import { GRPC_STATUS, hasStatus } from '../connection/grpc-status';
 import { omitUndefined } from '../../core/omit-undefined';
+import { type RemovedVersions, removeUnusedVersions } from './remove-versions';
+import { versionLimitError } from './version-limit';
 
 export interface FunctionOptions {
   /** ARN of a published version of the function, such as `arn:aws:lambda:eu-central-1:123456789012:function:shop:7`. */
@@ -29,7 +31,7 @@ export interface FunctionOptions {
   readonly timeout?: number;
 }
 
-export interface DeployedFunction {
+export interface DeployedFunction extends RemovedVersions {
   readonly deployment: string;
   readonly buildId: string;
   /** Task queues that the function serves. */
@@ -50,8 +52,8 @@ const SETTLED_AFTER = 1000;
 
 /**
  * Makes Temporal invoke a function for the tasks of `cadre`. New tasks use it as soon as it has asked for
- * work. Throws InputInvalid. Throws DeploymentFailed if the server cannot invoke functions, or if the
- * function does not start.
+ * work. First deletes the deployment's unused versions. Throws InputInvalid and VersionLimitReached. Throws
+ * DeploymentFailed if the server cannot invoke functions, or if the function does not start.
  */
 export async function deployFunction(
   client: Client,
@@ -65,6 +67,7 @@ export async function deployFunction(
     arn,
     ...omitUndefined({ role, role_external_id: externalId }),
   };
+  const removal = await removeUnusedVersions(client, deployment, buildId);
   await createVersion(client, { deployment, buildId }, details);
   const queues = await registeredQueues(client, { deployment, buildId }, timeout);
   await client.workflowService.setWorkerDeploymentCurrentVersion({
@@ -77,7 +80,7 @@ export async function deployFunction(
     allowNoPollers: true,
   });
   if (queues.includes(taskQueue(cadre))) await scheduleSweep(client, cadre);
-  return { deployment, buildId, queues };
+  return { deployment, buildId, queues, ...removal };
 }
 
 const SWEEP_INTERVAL = '1 hour';
@@ -122,10 +125,12 @@ type Version = Pick<DeployedFunction, 'deployment' | 'buildId'>;
 
 /** Creates the version, or sets the function of an existing version. Temporal then invokes the function. */
 async function createVersion(
-  { workflowService, options: { namespace, identity } }: Client,
+  client: Client,
   { deployment, buildId }: Version,
   details: object,
 ): Promise<void> {
+  const { workflowService } = client;
+  const { namespace, identity } = client.options;
   const deploymentVersion = { deploymentName: deployment, buildId };
   const request = { namespace, identity, requestId: randomUUID() };
   const group = {
@@ -152,6 +157,8 @@ async function createVersion(
     });
   } catch (error) {
     if (!isGrpcServiceError(error)) throw error;
+    const limit = await versionLimitError(client, { deployment, buildId }, error);
+    if (limit !== undefined) throw limit;
     const message = hasStatus(error, GRPC_STATUS.unimplemented)
       ? 'The Temporal server cannot invoke functions: Temporal 1.31 or newer can, with its worker controller turned on'
       : `Temporal could not invoke the function: ${error.details}`;
