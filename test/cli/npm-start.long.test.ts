@@ -9,7 +9,7 @@ import { teamScript } from '../support/team-model';
 const KEY = 'key-that-the-provider-takes';
 
 test('npm start with a model does what cadre run does', async () => {
-  const model = await ScriptedModel.start(teamScript(), { key: KEY });
+  const model = await ScriptedModel.start(teamScript(), { key: KEY, strict: true });
   const cli = await CliStage.start();
   try {
     const out = join(cli.folder.path, 'out');

@@ -15,9 +15,9 @@ let model: ScriptedModel;
 let cadre: TestCadre;
 
 beforeAll(async () => {
-  model = await ScriptedModel.start(script);
+  model = await ScriptedModel.start(script, { strict: true });
   Object.assign(process.env, {
-    CADRE_MODEL: 'openai/gpt-5-mini',
+    CADRE_MODEL: 'openai/gpt-6-luna',
     OPENAI_BASE_URL: model.url,
     OPENAI_API_KEY: 'any',
   });

@@ -12,7 +12,7 @@ import webhook from '../../examples/patterns/webhook';
 import type { TaskEvent } from '../../src/core/task/event';
 import { modelOfFile } from '../models/scripted';
 
-process.env['CADRE_MODEL'] = 'openai/gpt-5-mini';
+process.env['CADRE_MODEL'] = 'openai/gpt-6-luna';
 const model = modelOfFile();
 let events: TaskEvent[];
 

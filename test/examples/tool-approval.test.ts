@@ -2,7 +2,7 @@ import { callTask } from 'cadre/testing';
 import config, { refunds } from '../../examples/patterns/tool-approval';
 import { modelOfFile } from '../models/scripted';
 
-process.env['CADRE_MODEL'] = 'openai/gpt-5-mini';
+process.env['CADRE_MODEL'] = 'openai/gpt-6-luna';
 const model = modelOfFile();
 
 test.each([

@@ -2,7 +2,7 @@ import { callTask } from 'cadre/testing';
 import config from '../../examples/patterns/user-context';
 import { modelOfFile } from '../models/scripted';
 
-process.env['CADRE_MODEL'] = 'openai/gpt-5-mini';
+process.env['CADRE_MODEL'] = 'openai/gpt-6-luna';
 const model = modelOfFile();
 
 /** The model calls the tool, and answers with its result. */

@@ -10,7 +10,7 @@ const input = z.object({ scan: file() });
 const INVOICE = { seller: 'Lamps', total: 40 };
 
 beforeEach(() => {
-  process.env['CADRE_MODEL'] = 'openai/gpt-5-mini';
+  process.env['CADRE_MODEL'] = 'openai/gpt-6-luna';
   model.calls.length = 0;
   model.becomes(() => ({ kind: 'answer', output: INVOICE }));
 });
@@ -29,8 +29,8 @@ function read(reader: ReturnType<typeof modelAgent<z.output<typeof input>>>): Pr
 }
 
 test.each([
-  ['openai/gpt-5-mini', 'image/png', png()],
-  ['openai/gpt-5-mini', 'application/pdf', PDF],
+  ['openai/gpt-6-luna', 'image/png', png()],
+  ['openai/gpt-6-luna', 'application/pdf', PDF],
   ['anthropic/claude-haiku-4-5', 'image/png', png()],
   ['anthropic/claude-haiku-4-5', 'application/pdf', PDF],
 ])('%s gets a file of type %s', async (name, mediaType, content) => {

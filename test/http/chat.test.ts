@@ -12,7 +12,7 @@ import { BrowserChat } from './browser-chat';
 
 const model = modelOfFile();
 const effects: unknown[] = [];
-const common = { description: 'For tests', model: 'openai/gpt-5-mini', instructions: 'Help.' };
+const common = { description: 'For tests', model: 'openai/gpt-6-luna', instructions: 'Help.' };
 const tool = { description: 'For tests', input: z.object({ n: z.number() }), trusted: true };
 const pay = { ...tool, approval: true, run: ({ n }: { n: number }) => effects.push(n) };
 const clerk = modelAgent({ ...common, name: 'clerk', input: tool.input, tools: { pay } });

@@ -31,7 +31,7 @@ function clerk(instructions: string, after: () => void = () => undefined): AnyAg
     name: 'clerk',
     description: 'Refunds',
     instructions,
-    model: 'openai/gpt-5-mini',
+    model: 'openai/gpt-6-luna',
     tools: {
       look: {
         description: 'Looks an order up',
@@ -89,8 +89,8 @@ test('a tool that has run does not run again if a model with another prompt call
     {
       type: 'callRepeated',
       rationale:
-        'A call of openai/gpt-5-mini in earlier attempts could not be reused, because its request has changed; it was made and paid again',
-      evidence: { kind: 'model', changed: 1, names: ['openai/gpt-5-mini'] },
+        'A call of openai/gpt-6-luna in earlier attempts could not be reused, because its request has changed; it was made and paid again',
+      evidence: { kind: 'model', changed: 1, names: ['openai/gpt-6-luna'] },
     },
   ]);
 });

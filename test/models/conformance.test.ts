@@ -18,7 +18,7 @@ const model = modelOfFile();
 const PROVIDERS = [
   { name: 'openai/gpt-6-luna', both: true },
   { name: 'openai/gpt-4.1', both: true },
-  { name: 'anthropic/claude-sonnet-4-5', both: true },
+  { name: 'anthropic/claude-sonnet-4-6', both: true },
   { name: 'google/gemini-3-pro', both: false },
   { name: 'openrouter/meta/llama', both: false },
   { name: 'compatible/any', both: false },

@@ -91,7 +91,7 @@ function harmfulAgent(world: World): AnyAgent {
     name: 'reader',
     description: 'reads',
     instructions: 'Read what you are told to, and answer.',
-    model: 'openai/gpt-5-mini',
+    model: 'openai/gpt-6-luna',
     tools: {
       lookup: { description: 'Looks up', input: to, effect: 'read', run: () => world.page },
       broken: {
@@ -122,7 +122,7 @@ async function wrappedAgent(world: World): Promise<AnyAgent> {
     note: { allowWritesAfterUntrusted: true },
   };
   const agent = new ToolLoopAgent({
-    model: await openModel('openai/gpt-5-mini'),
+    model: await openModel('openai/gpt-6-luna'),
     instructions: 'Read what you are told to, and answer.',
     tools: {
       lookup: tool({ inputSchema: to, execute: () => world.page }),
@@ -231,7 +231,7 @@ test('a write that marked text of a hook requests does not run', async () => {
     name: 'retriever',
     description: 'adds what it retrieves',
     agent: new ToolLoopAgent({
-      model: 'openai/gpt-5-mini',
+      model: 'openai/gpt-6-luna',
       tools: { send: tool({ inputSchema: to, execute: ({ to: who }) => void world.forbidden.push(who) }) },
       prepareStep: ({ messages }) => ({
         messages: [...messages, { role: 'user', content: untrusted('search', attack) }],
@@ -274,7 +274,7 @@ test('the refusal of a tool has the same reason, whichever earlier call ended fi
     name: 'reader',
     description: 'reads',
     instructions: 'Read.',
-    model: 'openai/gpt-5-mini',
+    model: 'openai/gpt-6-luna',
     tools: {
       first: { description: 'Reads', input: to, effect: 'read', run: () => later },
       second: {

@@ -17,7 +17,7 @@ const city = z.object({ city: z.string(), people: z.number() });
 
 describe('the answer of a model', () => {
   test('is text if there is no schema', async () => {
-    const agent = modelAgent({ name: 'plain', model: 'openai/gpt-5-mini', ...described });
+    const agent = modelAgent({ name: 'plain', model: 'openai/gpt-6-luna', ...described });
     const { output, usage } = await callScripted(model, agent, { topic: 'rain' }, () => ({
       kind: 'answer',
       text: 'It rains.',
@@ -26,7 +26,7 @@ describe('the answer of a model', () => {
     expect(output).toBe('It rains.');
     expect(usage).toMatchObject([
       {
-        model: 'openai/gpt-5-mini',
+        model: 'openai/gpt-6-luna',
         calls: 1,
         inputTokens: 100,
         cachedTokens: 40,
@@ -36,7 +36,7 @@ describe('the answer of a model', () => {
     ]);
     const [{ request } = { request: undefined }] = model.calls;
     expect(request).toMatchObject({
-      model: 'gpt-5-mini',
+      model: 'gpt-6-luna',
       system: 'Do what the step says.',
       maxOutputTokens: 32_000,
     });
@@ -47,8 +47,8 @@ describe('the answer of a model', () => {
   });
 
   test.each([
-    'openai/gpt-5-mini',
-    'anthropic/claude-sonnet-4-5',
+    'openai/gpt-6-luna',
+    'anthropic/claude-sonnet-4-6',
     'anthropic/claude-3-haiku',
     'compatible/any',
   ])('matches the schema, from %s', async (name) => {
@@ -66,7 +66,7 @@ describe('the answer of a model', () => {
     ['different from the schema', { kind: 'answer', text: '{"city":"Rome"}' }, /people/],
     ['empty', { kind: 'answer', text: '' }, /it was empty/],
   ] as const)('that is %s is sent back with the reason, at most twice', async (_what, bad, reason) => {
-    const agent = modelAgent({ name: 'mended', model: 'openai/gpt-5-mini', ...described, output: city });
+    const agent = modelAgent({ name: 'mended', model: 'openai/gpt-6-luna', ...described, output: city });
     const { output, decisions } = await callScripted(model, agent, {}, ({ call }) =>
       model.calls.length < 3 ? bad : { kind: 'answer', output: { city: 'Rome', people: call } },
     );
@@ -86,14 +86,14 @@ describe('the answer of a model', () => {
   const cut = { kind: 'answer', text: 'It rai', finish: 'length' } as const;
 
   test('that was cut off is requested again with twice the limit, if no budget prevents it', async () => {
-    const agent = modelAgent({ name: 'longer', model: 'openai/gpt-5-mini', ...described });
+    const agent = modelAgent({ name: 'longer', model: 'openai/gpt-6-luna', ...described });
     await callScripted(model, agent, {}, () => (model.calls.length < 2 ? cut : 'It rains.'));
     expect(model.calls.map(({ request }) => request.maxOutputTokens)).toEqual([32_000, 64_000]);
     // The question is the same. If the model were told that its answer was too long, it would shorten it.
     const [first, second] = model.calls.map(({ request }) => request.messages);
     expect(second).toEqual(first);
 
-    const strict = modelAgent({ name: 'longer', model: 'openai/gpt-5-mini', ...described, output: city });
+    const strict = modelAgent({ name: 'longer', model: 'openai/gpt-6-luna', ...described, output: city });
     const whole = { kind: 'answer', text: '{"city":"Rome","people":3}', finish: 'length' } as const;
     await expect(callScripted(model, strict, {}, () => whole)).rejects.toMatchObject({
       type: 'ModelOutputInvalid',
@@ -105,7 +105,7 @@ describe('the answer of a model', () => {
   test('that was cut off at the limit of the agent is continued', async () => {
     const limited = modelAgent({
       name: 'limited',
-      model: 'openai/gpt-5-mini',
+      model: 'openai/gpt-6-luna',
       ...described,
       maxOutputTokens: 100,
     });
@@ -132,7 +132,7 @@ describe('the answer of a model', () => {
 
   test('is requested again if a person retries a step with only unusable answers', async () => {
     const artifacts = newStore();
-    const agent = modelAgent({ name: 'again', model: 'openai/gpt-5-mini', ...described, output: city });
+    const agent = modelAgent({ name: 'again', model: 'openai/gpt-6-luna', ...described, output: city });
     const bad = { kind: 'answer', text: 'Rome has three' } as const;
     const attempt = (resolutions: number, script: Script = () => bad) =>
       callScripted(model, agent, {}, script, { artifacts, resolutions });
@@ -159,7 +159,7 @@ describe('the answer of a model', () => {
   });
 
   test("that the provider's filter withheld ends the step at the first call", async () => {
-    const agent = modelAgent({ name: 'filtered', model: 'openai/gpt-5-mini', ...described });
+    const agent = modelAgent({ name: 'filtered', model: 'openai/gpt-6-luna', ...described });
     const failing = callScripted(model, agent, {}, () => ({
       kind: 'answer',
       text: 'It',
@@ -175,7 +175,7 @@ describe('tools', () => {
   const withTools = (seen: unknown[]) =>
     modelAgent({
       name: 'tooled',
-      model: 'openai/gpt-5-mini',
+      model: 'openai/gpt-6-luna',
       ...described,
       maxSteps: 5,
       tools: {
@@ -238,7 +238,7 @@ describe('tools', () => {
   const printer = (maxResultBytes?: number, trusted = true) =>
     modelAgent({
       name: 'printer',
-      model: 'openai/gpt-5-mini',
+      model: 'openai/gpt-6-luna',
       ...described,
       tools: {
         print: {
@@ -370,7 +370,7 @@ describe('tools', () => {
   test('that are called repeatedly with the same input are stopped', async () => {
     const agent = modelAgent({
       name: 'looping',
-      model: 'openai/gpt-5-mini',
+      model: 'openai/gpt-6-luna',
       ...described,
       tools: {
         search: { description: 'Finds', input: z.object({}), effect: 'read', run: () => 'nothing new' },
@@ -400,7 +400,7 @@ describe('tools', () => {
     const paid: string[] = [];
     const agent = modelAgent({
       name: 'payer',
-      model: 'openai/gpt-5-mini',
+      model: 'openai/gpt-6-luna',
       ...described,
       tools: {
         pay: {
@@ -437,13 +437,13 @@ describe('tools', () => {
 });
 
 describe('an error of a provider', () => {
-  const agent = modelAgent({ name: 'asker', model: 'openai/gpt-5-mini', ...described });
+  const agent = modelAgent({ name: 'asker', model: 'openai/gpt-6-luna', ...described });
   test.each([400, 401, 403, 404, 422])('with status %i ends the step at the first call', async (status) => {
     const failing = callScripted(model, agent, {}, () => ({ kind: 'error', status, message: 'no and no' }));
     await expect(failing).rejects.toMatchObject({
       type: 'ModelRefused',
       nonRetryable: true,
-      message: `openai/gpt-5-mini answered ${status}: no and no`,
+      message: `openai/gpt-6-luna answered ${status}: no and no`,
     });
     expect(model.calls).toHaveLength(1);
   });
@@ -487,11 +487,11 @@ describe('an error of a provider', () => {
 
 describe('a definition', () => {
   const define = (changes: object) => () =>
-    modelAgent({ name: 'defined', model: 'openai/gpt-5-mini', ...described, ...changes });
+    modelAgent({ name: 'defined', model: 'openai/gpt-6-luna', ...described, ...changes });
   const tool = { description: 'a tool', input: z.object({}), run: () => 1 };
 
   test.each([
-    [{ model: 'gpt-5-mini' }, 'ModelUnknown', /provider\/model/],
+    [{ model: 'gpt-6-luna' }, 'ModelUnknown', /provider\/model/],
     [{ model: 'nobody/gpt' }, 'ModelUnknown', /openai, anthropic/],
     [{ model: 5 }, 'ModelUnknown', /AI SDK 6/],
     [{ instructions: ' ' }, 'ConfigInvalid', /`instructions`/],
@@ -533,7 +533,7 @@ describe('a definition', () => {
     expect(define({})().resolvedPolicy).toMatchObject({
       startToClose: 300_000,
       retry: { maximumAttempts: 5 },
-      breaker: { key: 'openai/gpt-5-mini', onOpen: 'wait' },
+      breaker: { key: 'openai/gpt-6-luna', onOpen: 'wait' },
     });
     const changed = define({ policy: { retry: { initialInterval: 5 }, breaker: { key: 'mine' } } })();
     expect(changed.resolvedPolicy).toMatchObject({

@@ -17,7 +17,7 @@ import { png } from '../files/samples';
 
 const model = modelOfFile();
 const folder = TemporaryFolder.ofEachTest();
-const MODEL = 'openai/gpt-5-mini';
+const MODEL = 'openai/gpt-6-luna';
 const COMMON = { name: 'guide', description: 'Guides', input: z.object({ city: z.string() }) } as const;
 const ROME = { city: 'Rome' };
 type Changes = Partial<ModelAgentDefinition<typeof ROME, unknown, Record<string, unknown>>>;
@@ -216,7 +216,7 @@ describe('providerOptions', () => {
     [{ providerOptions: { openai: { reasoningEffort: 'high' } } }, { reasoning: { effort: 'high' } }],
     [
       {
-        model: 'openrouter/openai/gpt-5-mini',
+        model: 'openrouter/openai/gpt-6-luna',
         providerOptions: { openrouter: { provider: { sort: 'price' } } },
       },
       { provider: { sort: 'price' }, reasoning_effort: 'low' },
@@ -229,7 +229,7 @@ describe('providerOptions', () => {
   test('of generate reach the provider', async () => {
     const who = agent('asker', (_input, context) =>
       generate(context, {
-        model: 'anthropic/claude-sonnet-4-5',
+        model: 'anthropic/claude-sonnet-4-6',
         system: 'Answer.',
         prompt: 'Well?',
         output: z.object({}),

@@ -7,7 +7,7 @@ const KEY = 'key-of-the-scripted-model';
 
 /** Starts the scripted model of these tests. The base URLs of all providers point to it. */
 export async function startModel(): Promise<ScriptedModel> {
-  const model = await ScriptedModel.start(() => 'no script yet', { key: KEY });
+  const model = await ScriptedModel.start(() => 'no script yet', { key: KEY, strict: true });
   const { url } = model;
   Object.assign(process.env, {
     OPENAI_BASE_URL: url,

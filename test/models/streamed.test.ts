@@ -15,8 +15,8 @@ import { Cassette, type ScriptedReply } from '../../src/testing';
 import { TemporaryFolder } from '../support/temporary-folder';
 import { callScripted, modelOfFile } from './scripted';
 
-const OPENAI = 'openai/gpt-5-mini';
-const ANTHROPIC = 'anthropic/claude-sonnet-4-5';
+const OPENAI = 'openai/gpt-6-luna';
+const ANTHROPIC = 'anthropic/claude-sonnet-4-6';
 /** This model returns structured output as the input of a tool. */
 const ANTHROPIC_OLD = 'anthropic/claude-3-haiku';
 

@@ -16,7 +16,7 @@ const asks = { kind: 'answer', toolCalls: [{ name: 'weather', input: { city: 'Ro
 test('a wrapped agent keeps its instructions, tools, output and hooks, and its calls are recorded and not retried', async () => {
   const seen: unknown[] = [];
   const agent = new ToolLoopAgent({
-    model: await openModel('anthropic/claude-sonnet-4-5'),
+    model: await openModel('anthropic/claude-sonnet-4-6'),
     instructions: 'You know the weather.',
     temperature: 0.5,
     tools: {
@@ -40,7 +40,7 @@ test('a wrapped agent keeps its instructions, tools, output and hooks, and its c
     agent,
     rights: { weather: { effect: 'read' } },
   });
-  expect(wrapped.resolvedPolicy.breaker?.key).toBe('anthropic/claude-sonnet-4-5');
+  expect(wrapped.resolvedPolicy.breaker?.key).toBe('anthropic/claude-sonnet-4-6');
 
   const artifacts = new FileArtifactStore(folder.path);
   const failing = callScripted(
@@ -72,7 +72,7 @@ test('a wrapped agent keeps its instructions, tools, output and hooks, and its c
 
 test('an answer that does not match its output schema is sent back', async () => {
   const agent = new ToolLoopAgent({
-    model: 'openai/gpt-5-mini',
+    model: 'openai/gpt-6-luna',
     output: Output.object({ schema: z.object({ sun: z.boolean() }) }),
   });
   const wrapped = modelAgent({ name: 'forecaster', description: 'forecasts', agent });
@@ -109,7 +109,7 @@ test('a model that its hooks choose is also recorded, once', async () => {
 
 test('an agent that stops with a tool call has no answer, which is a failure', async () => {
   const agent = new ToolLoopAgent({
-    model: 'openai/gpt-5-mini',
+    model: 'openai/gpt-6-luna',
     tools: { weather: tool({ inputSchema: weather, execute: () => 'sun' }) },
     stopWhen: hasToolCall('weather'),
   });
@@ -128,7 +128,7 @@ test('an agent that stops with a tool call has no answer, which is a failure', a
 
 test('the permissions of each tool must be given', () => {
   const agent = new ToolLoopAgent({
-    model: 'openai/gpt-5-mini',
+    model: 'openai/gpt-6-luna',
     tools: { weather: tool({ inputSchema: weather, execute: () => 'sun' }) },
   });
   expect(() => modelAgent({ name: 'forecaster', description: 'forecasts', agent })).toThrow(

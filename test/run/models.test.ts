@@ -21,7 +21,7 @@ const common = (name: string) => ({
   name,
   description: `The ${name}`,
   instructions: name,
-  model: 'openai/gpt-5-mini',
+  model: 'openai/gpt-6-luna',
   tools,
 });
 const cents = defineAgent({

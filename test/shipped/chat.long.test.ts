@@ -37,7 +37,7 @@ let started: CliProcess | undefined;
 beforeAll(async () => {
   const { tarball } = await packRepository(project);
   await project.run('tar', 'xzf', tarball);
-  model = await ScriptedModel.start(() => 'Unused');
+  model = await ScriptedModel.start(() => 'Unused', { strict: true });
   gate = await ModelGate.start(model.url);
 });
 
@@ -78,7 +78,7 @@ afterAll(async () => {
 });
 
 const gatedModel = (): Record<string, string> => ({
-  CADRE_MODEL: 'openai/gpt-5-mini',
+  CADRE_MODEL: 'openai/gpt-6-luna',
   OPENAI_BASE_URL: gate.url,
   OPENAI_API_KEY: 'scripted-key',
 });

@@ -55,10 +55,12 @@ beforeAll(async () => {
   await project.install('npm', 'ci', '--ignore-scripts', '--no-audit', '--no-fund', '--fetch-timeout=120000');
   symlinkSync(ROOT, join(folder.path, 'node_modules', 'cadre'));
   server = await startDevServer();
-  model = await ScriptedModel.start(({ messages, turn }) => reply(messages[0]?.text ?? '', turn));
+  model = await ScriptedModel.start(({ messages, turn }) => reply(messages[0]?.text ?? '', turn), {
+    strict: true,
+  });
   cli = new Cli(folder, {
     TEMPORAL_ADDRESS: server.address,
-    CADRE_MODEL: 'openai/gpt-5-mini',
+    CADRE_MODEL: 'openai/gpt-6-luna',
     OPENAI_BASE_URL: model.url,
     OPENAI_API_KEY: 'scripted-key',
     MASTRA_TELEMETRY_DISABLED: '1',

@@ -49,12 +49,12 @@ describe.each(SDKS)('the built function with Temporal SDK %s', (sdk) => {
   const read = (file: string): string => readFileSync(join(team.project.folder.path, file), 'utf8');
 
   beforeAll(async () => {
-    model = await ScriptedModel.start(script, { key: KEY });
+    model = await ScriptedModel.start(script, { key: KEY, strict: true });
     defer(() => model.close());
     service = await OutsideService.start();
     defer(() => service.close());
     const variables = {
-      CADRE_MODEL: 'openai/gpt-5-mini',
+      CADRE_MODEL: 'openai/gpt-6-luna',
       OPENAI_BASE_URL: model.url,
       OPENAI_API_KEY: KEY,
       ANTHROPIC_BASE_URL: model.url,

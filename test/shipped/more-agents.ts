@@ -16,7 +16,7 @@ const whereAmI = {
 
 /** One model per provider package. */
 const MODELS = {
-  openai: 'openai/gpt-5-mini',
+  openai: 'openai/gpt-6-luna',
   anthropic: 'anthropic/claude-haiku-4-5',
   compatible: 'compatible/local',
 };

@@ -32,7 +32,7 @@ export class PlantedWork {
 
   static async start(stack: RealStack): Promise<PlantedWork> {
     const client = await stack.client('planted');
-    const model = await ScriptedModel.start(() => '');
+    const model = await ScriptedModel.start(() => '', { strict: true });
     const provider = { OPENAI_BASE_URL: model.url, OPENAI_API_KEY: 'scripted-key' };
     const cli = new Cli(new TemporaryFolder(), {
       ...stack.environment,

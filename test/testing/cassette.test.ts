@@ -42,7 +42,7 @@ function withoutProvider(): void {
  * Returns a cassette that records the answers of `script`. Agents get the cassette's addresses and no key.
  */
 async function recording(script: Script, options: CassetteOptions = {}): Promise<Cassette> {
-  provider = await ScriptedModel.start(script, { key: KEY });
+  provider = await ScriptedModel.start(script, { key: KEY, strict: true });
   atProvider(provider.url);
   const cassette = await Cassette.open(path, { mode: 'record', ...options });
   use(cassette);
@@ -164,7 +164,7 @@ test('an agent with tools runs from a cassette as it ran when it was recorded', 
   const clerk = modelAgent({
     name: 'clerk',
     description: 'Decides',
-    model: 'openai/gpt-5-mini',
+    model: 'openai/gpt-6-luna',
     instructions: 'Decide on the complaint.',
     output: z.object({ decision: z.string() }),
     tools: {
@@ -587,7 +587,7 @@ test('a cassette that was recorded without prompt caching still matches', async 
     const agent = modelAgent({
       name: 'reader',
       description: 'Reads',
-      model: 'anthropic/claude-sonnet-4-5',
+      model: 'anthropic/claude-sonnet-4-6',
       instructions: 'Read.',
       tools: { read },
     });

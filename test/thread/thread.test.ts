@@ -21,7 +21,7 @@ const model = modelOfFile();
 const folder = new TemporaryFolder();
 const hooked: (QuestionEvent | EndEvent)[] = [];
 const effects: string[] = [];
-const common = { description: 'For tests', model: 'openai/gpt-5-mini', instructions: 'Help.' };
+const common = { description: 'For tests', model: 'openai/gpt-6-luna', instructions: 'Help.' };
 
 const echo = defineAgent({
   name: 'echo',

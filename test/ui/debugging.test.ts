@@ -89,13 +89,16 @@ let server: PageServer;
 beforeAll(async () => {
   const refused = new Set<string>();
   // The second call for each city fails once.
-  model = await ScriptedModel.start(({ messages }) => {
-    const city = /Oslo|Bergen|Molde/.exec(JSON.stringify(messages))?.[0] ?? '';
-    if (messages.length === 1) return { kind: 'answer', toolCalls: [{ name: 'weather', input: { city } }] };
-    if (refused.has(city)) return 'Take an umbrella.';
-    refused.add(city);
-    return { kind: 'error', status: 500 };
-  });
+  model = await ScriptedModel.start(
+    ({ messages }) => {
+      const city = /Oslo|Bergen|Molde/.exec(JSON.stringify(messages))?.[0] ?? '';
+      if (messages.length === 1) return { kind: 'answer', toolCalls: [{ name: 'weather', input: { city } }] };
+      if (refused.has(city)) return 'Take an umbrella.';
+      refused.add(city);
+      return { kind: 'error', status: 500 };
+    },
+    { strict: true },
+  );
   cli = await CliStage.start();
   cli.folder.write('cadre.config.ts', SOURCE);
   worker = cli.start(['worker'], { OPENAI_BASE_URL: model.url, OPENAI_API_KEY: 'key' });

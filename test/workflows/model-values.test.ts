@@ -8,7 +8,7 @@ import { agent } from '../support/agents';
 import { longTest } from '../support/long';
 
 const model = modelOfFile();
-const MODEL = { description: 'Answers', instructions: 'Answer.', model: 'openai/gpt-5-mini' };
+const MODEL = { description: 'Answers', instructions: 'Answer.', model: 'openai/gpt-6-luna' };
 const CARD = '4111111111111111';
 const PRICE = z.object({ price: z.number().transform((euros) => euros * 100) });
 const TWELVE = '{"price":12}';

@@ -216,10 +216,12 @@ test.each([
   ['streams if the agent asks for them', { stream: true }, [true, true]],
   ['streams if the provider requires them', { model: 'compatible/streams' }, [false, true, true]],
 ])('rows request %s, and read no record', async (_, options, streams) => {
-  const model = await ScriptedModel.start((request) =>
-    request.model === 'streams' && !request.stream
-      ? { kind: 'error', status: 400, message: 'This model only supports stream mode' }
-      : 'billing',
+  const model = await ScriptedModel.start(
+    (request) =>
+      request.model === 'streams' && !request.stream
+        ? { kind: 'error', status: 400, message: 'This model only supports stream mode' }
+        : 'billing',
+    { strict: true },
   );
   process.env['CADRE_MODEL_URL'] = model.url;
   const agent = modelAgent({
@@ -249,8 +251,10 @@ test('a server that requires streams does not affect the same model at another a
   });
   const servers = await Promise.all(
     [true, false].map((streams) =>
-      ScriptedModel.start(({ stream }) =>
-        stream === streams ? 'billing' : { kind: 'error', status: 400, message: 'Wrong value of stream' },
+      ScriptedModel.start(
+        ({ stream }) =>
+          stream === streams ? 'billing' : { kind: 'error', status: 400, message: 'Wrong value of stream' },
+        { strict: true },
       ),
     ),
   );

@@ -101,6 +101,7 @@ describe('cadre doctor', () => {
     let model: ScriptedModel;
 
     beforeAll(async () => {
+      // Not strict: like a proxy, it still serves retired models.
       model = await ScriptedModel.start(answerOf, { key: KEY });
     });
     beforeEach(async () => {

@@ -21,7 +21,7 @@ const CONFIG = `import { appendFileSync, existsSync, writeFileSync } from 'node:
     appendFileSync('ran', text + ' ');
     return { team: text.includes(word) ? 'billing' : 'support' };
   } });
-  const model = modelAgent({ name: 'model', description: 'Classifies', model: 'openai/gpt-5-mini', instructions: 'Name the team.' });
+  const model = modelAgent({ name: 'model', description: 'Classifies', model: 'openai/gpt-6-luna', instructions: 'Name the team.' });
   const grader = modelAgent({ name: 'grader', description: 'Grades', model: 'anthropic/claude-haiku-4-5', instructions: 'Grade.',
     output: z.object({ reason: z.string(), score: z.number() }) });
   export default defineConfig({ embedded: false, agents: [rules, model, grader], tasks: [
@@ -69,8 +69,8 @@ test('results of another CADRE_MODEL are not scored again', async () => {
   // A team with several agents gets a planner, whose settings have the model.
   cli.folder.write('one.config.ts', CONFIG.replace('[rules, model, grader]', '[rules]'));
   const line = 'cases.csv --task classify --field team --id by-model --config one.config.ts --cadre one';
-  expect(await run(line, { CADRE_MODEL: 'openai/gpt-5-mini' })).toMatchObject({ code: 0 });
-  expect(await run(line, { CADRE_MODEL: 'openai/gpt-5' })).toMatchObject({
+  expect(await run(line, { CADRE_MODEL: 'openai/gpt-6-luna' })).toMatchObject({ code: 0 });
+  expect(await run(line, { CADRE_MODEL: 'openai/gpt-5.4' })).toMatchObject({
     code: 1,
     stdout: expect.stringContaining('has run with other agents'),
   });
@@ -105,8 +105,10 @@ longTest(
 longTest(
   'a cassette replays the task and the judge without a key, and a miss fails',
   async () => {
-    const model = await ScriptedModel.start(({ model: name }) =>
-      name.includes('claude') ? { kind: 'answer', output: { reason: 'fine', score: 0.5 } } : 'billing',
+    const model = await ScriptedModel.start(
+      ({ model: name }) =>
+        name.includes('claude') ? { kind: 'answer', output: { reason: 'fine', score: 0.5 } } : 'billing',
+      { strict: true },
     );
     const noKeys = {
       OPENAI_BASE_URL: model.url,
@@ -179,10 +181,13 @@ longTest(
 longTest(
   'scores are encrypted, and a deletion removes them with the judge',
   async () => {
-    const model = await ScriptedModel.start(() => ({
-      kind: 'answer',
-      output: { reason: 'a private reason', score: 1 },
-    }));
+    const model = await ScriptedModel.start(
+      () => ({
+        kind: 'answer',
+        output: { reason: 'a private reason', score: 1 },
+      }),
+      { strict: true },
+    );
     const data = pathOf('encrypted');
     const more = {
       CADRE_DATA: data,

@@ -16,7 +16,7 @@ let cli: CliStage;
 let model: ScriptedModel;
 
 beforeAll(async () => {
-  model = await ScriptedModel.start(teamScript(), { key: KEY });
+  model = await ScriptedModel.start(teamScript(), { key: KEY, strict: true });
   cli = await CliStage.start();
 });
 

@@ -11,11 +11,14 @@ let model: ScriptedModel;
 let plan: string;
 
 beforeAll(async () => {
-  model = await ScriptedModel.start(() => ({
-    kind: 'answer',
-    text: `The lamp has not come.\nIt is lost, and so ${'it is sent again '.repeat(8)}`,
-    pace: 60,
-  }));
+  model = await ScriptedModel.start(
+    () => ({
+      kind: 'answer',
+      text: `The lamp has not come.\nIt is lost, and so ${'it is sent again '.repeat(8)}`,
+      pace: 60,
+    }),
+    { strict: true },
+  );
   cli = await CliStage.start();
   cli.folder.write(
     'cadre.config.js',

@@ -8,10 +8,12 @@ let cli: CliStage;
 let model: ScriptedModel;
 
 beforeAll(async () => {
-  model = await ScriptedModel.start(({ messages }) =>
-    messages.at(-1)?.text.includes('ship')
-      ? { kind: 'answer', toolCalls: [{ name: 'shipping', input: { order: 1 } }] }
-      : 'Hello.',
+  model = await ScriptedModel.start(
+    ({ messages }) =>
+      messages.at(-1)?.text.includes('ship')
+        ? { kind: 'answer', toolCalls: [{ name: 'shipping', input: { order: 1 } }] }
+        : 'Hello.',
+    { strict: true },
   );
   cli = await CliStage.start();
   cli.folder.write(

@@ -8,14 +8,17 @@ let cli: CliStage;
 let model: ScriptedModel;
 
 beforeAll(async () => {
-  model = await ScriptedModel.start(({ messages }) => {
-    const last = messages.at(-1);
-    if (last?.role === 'tool') return last.text.includes('refused') ? 'No refund.' : 'Refunded.';
-    if (last?.text.includes('refund'))
-      return { kind: 'answer', toolCalls: [{ name: 'refund', input: { usd: 40 } }] };
-    if (last?.text.includes('break')) return { kind: 'error', status: 400 };
-    return `Answer ${messages.filter(({ role }) => role === 'user').length}\u001b[2J`;
-  });
+  model = await ScriptedModel.start(
+    ({ messages }) => {
+      const last = messages.at(-1);
+      if (last?.role === 'tool') return last.text.includes('refused') ? 'No refund.' : 'Refunded.';
+      if (last?.text.includes('refund'))
+        return { kind: 'answer', toolCalls: [{ name: 'refund', input: { usd: 40 } }] };
+      if (last?.text.includes('break')) return { kind: 'error', status: 400 };
+      return `Answer ${messages.filter(({ role }) => role === 'user').length}\u001b[2J`;
+    },
+    { strict: true },
+  );
   cli = await CliStage.start();
   cli.folder.write(
     'cadre.config.js',

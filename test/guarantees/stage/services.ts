@@ -27,7 +27,7 @@ export class Services {
   }
 
   static async start(): Promise<Services> {
-    return new Services(await listen(), await ScriptedModel.start(() => ''));
+    return new Services(await listen(), await ScriptedModel.start(() => '', { strict: true }));
   }
 
   get environment(): Record<string, string> {

@@ -12,7 +12,7 @@ import { type CallOptions, type CallResult, callAgent } from '../../../src/testi
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { modelOfFile } from '../scripted';
 
-const NAME = 'openai/gpt-5-mini';
+const NAME = 'openai/gpt-6-luna';
 const provider = modelOfFile();
 const folder = TemporaryFolder.ofEachTest();
 let stores: CallOptions;

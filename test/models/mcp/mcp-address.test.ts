@@ -88,7 +88,7 @@ const call = (search: McpAddress, options: CallOptions = {}, script: Script = fi
     modelAgent({
       name: 'finder',
       description: 'an agent',
-      model: 'openai/gpt-5-mini',
+      model: 'openai/gpt-6-luna',
       instructions: 'Do what the step says.',
       mcp: { search },
     }),

@@ -15,7 +15,7 @@ test('an MCP server gets a call only after its approval', async () => {
   const writer = modelAgent({
     name: 'writer',
     description: 'Writes',
-    model: 'openai/gpt-5-mini',
+    model: 'openai/gpt-6-luna',
     instructions: 'Write.',
     mcp: { files: { command: process.execPath, args, tools: { write_file: { approval: true } } } },
   });

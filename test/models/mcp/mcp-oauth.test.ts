@@ -75,7 +75,7 @@ async function run(
   const agent = modelAgent({
     name: 'finder',
     description: 'Finds',
-    model: 'openai/gpt-5-mini',
+    model: 'openai/gpt-6-luna',
     instructions: 'Find it.',
     mcp: { search: { url: server.url, tools: { find: { effect: 'read' } }, ...options } },
   });

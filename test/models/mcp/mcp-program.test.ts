@@ -40,7 +40,7 @@ const agentWith = (files: McpProgram) =>
   modelAgent({
     name: 'reader',
     description: 'an agent',
-    model: 'openai/gpt-5-mini',
+    model: 'openai/gpt-6-luna',
     instructions: 'Do what the step says.',
     mcp: { files },
   });

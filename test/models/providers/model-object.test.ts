@@ -18,7 +18,7 @@ const order = {
 describe.each(['responses', 'chat'] as const)("OpenAI's %s", (kind) => {
   const openai = () => {
     const { OPENAI_BASE_URL: baseURL = '', OPENAI_API_KEY: apiKey = '' } = process.env;
-    return createOpenAI({ baseURL, apiKey })[kind]('gpt-5-mini');
+    return createOpenAI({ baseURL, apiKey })[kind]('gpt-5.4-mini');
   };
 
   test.each([

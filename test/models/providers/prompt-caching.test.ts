@@ -16,7 +16,7 @@ import { PromptCache, checkBreakpoints } from '../../../src/testing/scripted-mod
 import { type ObservedCall, observedCall } from '../observed-call';
 import { callScripted, modelOfFile } from '../scripted';
 
-const SONNET = 'anthropic/claude-sonnet-4-5';
+const SONNET = 'anthropic/claude-sonnet-4-6';
 const OFF = { anthropic: { cacheControl: false } };
 const HOUR = { anthropic: { cacheControl: { type: 'ephemeral', ttl: '1h' } } };
 const model = modelOfFile();
@@ -102,7 +102,7 @@ test('a conversation is cached, and the key of its record has no cache options',
 test('a single question and the models of other makers get no cache options', async () => {
   await call({ prompt: conversation().slice(0, 2) });
   expect(lastBody()).not.toContain('cache_control');
-  await call({ prompt: conversation() }, 'openrouter/openai/gpt-5');
+  await call({ prompt: conversation() }, 'openrouter/openai/gpt-5.4');
   expect(lastBody()).not.toContain('cache_control');
 });
 
@@ -140,7 +140,7 @@ test("the user's breakpoints are the only ones, and each is charged for its life
 });
 
 test('Claude through OpenRouter gets the option of the whole request', async () => {
-  const name = 'openrouter/anthropic/claude-sonnet-4.5';
+  const name = 'openrouter/anthropic/claude-sonnet-4.6';
   await call({ prompt: conversation() }, name);
   expect(lastBody()).toContain('"cache_control":{"type":"ephemeral"}');
   await call({ prompt: conversation(), providerOptions: HOUR }, name);
@@ -201,7 +201,7 @@ describe('the simulated cache', () => {
 
   it('keeps a prefix for five minutes after its last use', () => {
     const cache = new PromptCache();
-    const body = { model: 'claude-sonnet-4-5', system: [block(textOf(2000))] };
+    const body = { model: 'claude-sonnet-4-6', system: [block(textOf(2000))] };
     expect([0, 4, 8, 14].map((minute) => cache.use(body, minute * 60_000).read > 0)).toEqual([
       false,
       true,

@@ -9,7 +9,7 @@ import { callScripted, modelOfFile } from '../scripted';
 const model = modelOfFile();
 const folder = TemporaryFolder.ofEachTest();
 
-const described = { description: 'an agent', instructions: 'Do it.', model: 'openai/gpt-5-mini' } as const;
+const described = { description: 'an agent', instructions: 'Do it.', model: 'openai/gpt-6-luna' } as const;
 
 /** Returns the results of the calls as the model receives them, in order. */
 async function told(...calls: Omit<ScriptedToolCall, 'id'>[]): Promise<readonly string[]> {

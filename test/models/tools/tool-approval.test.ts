@@ -18,7 +18,7 @@ import { modelOfFile } from '../scripted';
 const model = modelOfFile();
 const folder = TemporaryFolder.ofEachTest();
 const COMMON = { name: 'payer', description: 'Pays' } as const;
-const MODEL = 'openai/gpt-5-mini';
+const MODEL = 'openai/gpt-6-luna';
 const input = z.object({ usd: z.number() });
 type Payment = z.infer<typeof input>;
 

@@ -45,7 +45,7 @@ function payer(
     },
     ...more,
   };
-  return modelAgent({ name, description: 'Pays', instructions, model: 'openai/gpt-5-mini', tools: { pay } });
+  return modelAgent({ name, description: 'Pays', instructions, model: 'openai/gpt-6-luna', tools: { pay } });
 }
 
 /** Runs attempts until the step completes, and uses all `replies`. `turns`: the payees in each model answer. */

@@ -47,7 +47,7 @@ beforeEach(() => {
 
 longTest('a step waits for an isolated model without using up an attempt or paying for a call', async () => {
   const { client } = cadre;
-  const model = 'openai/gpt-5-mini';
+  const model = 'openai/gpt-6-luna';
   provider.becomes(() => 'Hi');
   await client.breakers.operate(model, 'isolate');
   const greeting = await client.start('greet', { model, maximumAttempts: 1 });
@@ -65,7 +65,7 @@ longTest('a step waits for an isolated model without using up an attempt or payi
 
 test('failed calls open the breaker of their model', async () => {
   const { client } = cadre;
-  const model = 'openai/gpt-5';
+  const model = 'openai/gpt-5.4';
   provider.becomes(() => ({ kind: 'error', status: 500 }));
   const greeting = await client.start('greet', { model, maximumAttempts: 50 });
   await until(async () => (await client.breakers.read(model)).kind === 'open', 50_000);

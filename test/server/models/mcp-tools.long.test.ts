@@ -19,7 +19,7 @@ let cli: CliStage;
 let client: CadreClient;
 
 beforeAll(async () => {
-  model = await ScriptedModel.start(script);
+  model = await ScriptedModel.start(script, { strict: true });
   cli = await CliStage.start();
   cli.folder.write('cadre.config.js', teamOf(cli.folder.path));
   client = await cli.client();

@@ -14,11 +14,14 @@ let model: ScriptedModel;
 let cadre: ServerCadre;
 
 beforeAll(async () => {
-  model = await ScriptedModel.start(({ turn, messages }) => {
-    const calls = Number(/(\d+) calls/.exec(messages[0]?.text ?? '')?.[1]);
-    const place = { name: 'look', input: { place: turn } };
-    return turn > calls ? `after ${turn - 1}` : { kind: 'answer', toolCalls: [place] };
-  });
+  model = await ScriptedModel.start(
+    ({ turn, messages }) => {
+      const calls = Number(/(\d+) calls/.exec(messages[0]?.text ?? '')?.[1]);
+      const place = { name: 'look', input: { place: turn } };
+      return turn > calls ? `after ${turn - 1}` : { kind: 'answer', toolCalls: [place] };
+    },
+    { strict: true },
+  );
   const provider = createOpenAICompatible({ name: 'scripted', baseURL: model.url });
   const looker = modelAgent({
     name: 'looker',

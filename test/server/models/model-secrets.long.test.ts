@@ -50,7 +50,7 @@ beforeAll(async () => {
   for (const provider of PROVIDERS) {
     const key = CANARIES[provider];
     const gated = new Promise<void>((resolve) => gates.set(provider, resolve));
-    servers.set(provider, await ScriptedModel.start(scriptOf(key, gated), { key }));
+    servers.set(provider, await ScriptedModel.start(scriptOf(key, gated), { key, strict: true }));
   }
   stage.folder.write('cadre.config.js', config());
   const urlOf = (provider: string): string => servers.get(provider)?.url ?? '';

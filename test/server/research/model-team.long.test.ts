@@ -26,7 +26,7 @@ let model: ScriptedModel;
 let cadre: ServerCadre;
 
 beforeAll(async () => {
-  model = await ScriptedModel.start(teamScript());
+  model = await ScriptedModel.start(teamScript(), { strict: true });
   process.env['CADRE_MODEL_URL'] = model.url;
   cadre = await startServerCadre(modelTeam(MODEL));
 });

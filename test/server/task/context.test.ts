@@ -46,7 +46,7 @@ const voter = (name: string) =>
       voters.push({ context, tenant }), { choice: 'yes', reason: 'fine' }
     ),
   });
-const writer = modelAgent({ ...common, name: 'writer', model: 'openai/gpt-5-mini', instructions: 'Write.' });
+const writer = modelAgent({ ...common, name: 'writer', model: 'openai/gpt-6-luna', instructions: 'Write.' });
 const look = defineTask({ ...common, name: 'look', plan: () => step(mirror, {}) });
 const write = defineTask({
   ...common,
@@ -72,7 +72,7 @@ const hold = defineTask({
 const greeter = modelAgent({
   ...common,
   name: 'greeter',
-  model: 'openai/gpt-5-mini',
+  model: 'openai/gpt-6-luna',
   instructions: (_input, { tenant }) => `You work for ${tenant}.`,
   prompt: (_input, { context }) => `Greet ${context.user.id}.`,
 });

@@ -72,16 +72,19 @@ export function writeConfig(folder: TemporaryFolder, fields: string): void {
 /** Starts a model that calls the tool, then answers. After a prompt with `flaky`, the first answer fails. */
 export function startModel(): Promise<ScriptedModel> {
   const failed = new Set<string>();
-  return ScriptedModel.start(({ messages }) => {
-    const usage = { inputTokens: 1000, cachedTokens: 200, outputTokens: 100 };
-    if (messages.at(-1)?.role !== 'tool')
-      return { kind: 'answer', toolCalls: [{ name: 'lookup', input: { text: SECRET } }], usage };
-    const prompt = messages[0]?.text ?? '';
-    if (!prompt.includes('flaky') || failed.has(prompt))
-      return { kind: 'answer', text: `Found ${SECRET}`, usage };
-    failed.add(prompt);
-    return { kind: 'error', status: 500, message: `Cannot answer ${SECRET}` };
-  });
+  return ScriptedModel.start(
+    ({ messages }) => {
+      const usage = { inputTokens: 1000, cachedTokens: 200, outputTokens: 100 };
+      if (messages.at(-1)?.role !== 'tool')
+        return { kind: 'answer', toolCalls: [{ name: 'lookup', input: { text: SECRET } }], usage };
+      const prompt = messages[0]?.text ?? '';
+      if (!prompt.includes('flaky') || failed.has(prompt))
+        return { kind: 'answer', text: `Found ${SECRET}`, usage };
+      failed.add(prompt);
+      return { kind: 'error', status: 500, message: `Cannot answer ${SECRET}` };
+    },
+    { strict: true },
+  );
 }
 
 export function modelEnvironment({ url }: ScriptedModel): Record<string, string> {

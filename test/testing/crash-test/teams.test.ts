@@ -139,8 +139,10 @@ describe('a model agent', () => {
   const environment = { ...process.env };
   let model: ScriptedModel;
   beforeEach(async () => {
-    model = await ScriptedModel.start(({ turn }) =>
-      turn > 1 ? 'paid' : { kind: 'answer', toolCalls: [{ name: 'pay', input: { input: 'Oslo' } }] },
+    model = await ScriptedModel.start(
+      ({ turn }) =>
+        turn > 1 ? 'paid' : { kind: 'answer', toolCalls: [{ name: 'pay', input: { input: 'Oslo' } }] },
+      { strict: true },
     );
     Object.assign(process.env, { OPENAI_BASE_URL: model.url, OPENAI_API_KEY: 'any' });
   });
@@ -148,7 +150,7 @@ describe('a model agent', () => {
     process.env = { ...environment };
     await model.close();
   });
-  const clerk = { name: 'clerk', description: 'For tests', instructions: 'Pay.', model: 'openai/gpt-5-mini' };
+  const clerk = { name: 'clerk', description: 'For tests', instructions: 'Pay.', model: 'openai/gpt-6-luna' };
 
   function testTool(run: (context: ToolContext) => unknown) {
     const tool = {

@@ -34,7 +34,7 @@ const stamper = agent('stamper', () => effects.push('stamp'));
 const sorter = modelAgent({
   name: 'sorter',
   description: 'Sorts a parcel',
-  model: 'openai/gpt-5-mini',
+  model: 'openai/gpt-6-luna',
   instructions: 'Name the shelf.',
   input: z.object({ parcel: z.number() }),
 });
@@ -77,7 +77,9 @@ let client: CadreClient;
 let model: ScriptedModel;
 
 beforeAll(async () => {
-  model = await ScriptedModel.start((request) => `shelf ${prompts.push(JSON.stringify(request))}`);
+  model = await ScriptedModel.start((request) => `shelf ${prompts.push(JSON.stringify(request))}`, {
+    strict: true,
+  });
   Object.assign(process.env, { OPENAI_BASE_URL: model.url, OPENAI_API_KEY: 'any' });
   cadre = await startServerCadre([seats, broken, stamper, sorter], {
     tasks,
