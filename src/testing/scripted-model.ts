@@ -136,6 +136,8 @@ export class ScriptedModel {
     private readonly key: string | undefined,
     private readonly strict: boolean,
   ) {
+    // After a long pause of the process, an idle connection would be closed just as a client reuses it.
+    server.keepAliveTimeout = 0;
     server.on('request', (request, response) => {
       void buffer(request)
         .then((sent) => this.receive(request, sent, response))
