@@ -6,8 +6,8 @@ import type { Script } from '../../src/testing/scripted-model';
 const KEY = 'key-of-the-scripted-model';
 
 /** Starts the scripted model of these tests. The base URLs of all providers point to it. */
-export async function startModel(): Promise<ScriptedModel> {
-  const model = await ScriptedModel.start(() => 'no script yet', { key: KEY, strict: true });
+export async function startModel({ strict = true } = {}): Promise<ScriptedModel> {
+  const model = await ScriptedModel.start(() => 'no script yet', { key: KEY, strict });
   const { url } = model;
   Object.assign(process.env, {
     OPENAI_BASE_URL: url,

@@ -30,7 +30,8 @@ async function replay(name: string, recorded: ReasoningEffort, today: ReasoningE
       await cassette.close();
     }
   };
-  const provider = await startModel();
+  // The old requests include efforts that only a lenient server accepts.
+  const provider = await startModel({ strict: false });
   provider.becomes(() => 'Hello');
   try {
     await send('record', requestWith(recorded));
