@@ -37,7 +37,7 @@ async function main() {
       : { kind: 'answer', latency, output: { ok: true } },
   );
   Object.assign(process.env, {
-    CADRE_MODEL: 'openai/gpt-5-mini',
+    CADRE_MODEL: 'openai/gpt-6-luna',
     OPENAI_BASE_URL: model.url,
     OPENAI_API_KEY: 'any',
   });

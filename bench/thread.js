@@ -20,7 +20,7 @@ async function run({ quick }) {
   const support = modelAgent({
     name: 'support',
     description: 'Helps',
-    model: 'openai/gpt-5-mini',
+    model: 'openai/gpt-6-luna',
     instructions: 'Help.',
   });
   const rows = [

@@ -26,7 +26,7 @@ async function startModel() {
   const { ScriptedModel } = require('cadre/testing');
   const model = await ScriptedModel.start(require('./script').supportScript());
   Object.assign(process.env, {
-    CADRE_MODEL: 'openai/gpt-5-mini',
+    CADRE_MODEL: 'openai/gpt-6-luna',
     OPENAI_BASE_URL: model.url,
     OPENAI_API_KEY: 'any',
   });

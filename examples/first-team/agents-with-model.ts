@@ -2,7 +2,7 @@ import { modelAgent } from 'cadre';
 import { z } from 'zod';
 import { encyclopedia } from './tools';
 
-// Both agents use the model in CADRE_MODEL, such as openai/gpt-5-mini or ollama/llama3.2.
+// Both agents use the model in CADRE_MODEL, such as openai/gpt-6-luna or ollama/llama3.2.
 
 export const researcher = modelAgent({
   name: 'researcher',

@@ -9,7 +9,7 @@ const model = await ScriptedModel.start(({ tools, turn }) => {
   return { kind: 'answer', toolCalls: [{ name: 'encyclopedia', input: { topic: 'tides' } }] };
 });
 Object.assign(process.env, {
-  CADRE_MODEL: 'openai/gpt-5-mini',
+  CADRE_MODEL: 'openai/gpt-6-luna',
   OPENAI_BASE_URL: model.url,
   OPENAI_API_KEY: 'any',
 });

@@ -140,7 +140,7 @@ export const FAILURES = {
   },
   ModelUnknown: {
     retryable: false,
-    fix: 'Set CADRE_MODEL to provider/model, such as openai/gpt-5-mini or ollama/llama3.2. See docs/guides/models.md.',
+    fix: 'Set CADRE_MODEL to provider/model, such as openai/gpt-6-luna or ollama/llama3.2. See docs/guides/models.md.',
   },
   ModelKeyMissing: {
     retryable: false,

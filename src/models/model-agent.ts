@@ -137,7 +137,7 @@ export interface WrappedAgentDefinition<Input, Output> extends Common<Input, Out
  * const clerk = modelAgent({
  *   name: 'clerk',
  *   description: 'Answers letters',
- *   model: 'openai/gpt-5-mini',
+ *   model: 'openai/gpt-6-luna',
  *   instructions: 'Answer the letter politely.',
  *   budget: { money: 1 },
  * });

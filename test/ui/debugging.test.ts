@@ -45,7 +45,7 @@ const slow = defineAgent({
 const guide = modelAgent({
   name: 'guide',
   description: 'advises',
-  model: 'openai/gpt-4.1',
+  model: 'openai/gpt-6-luna',
   instructions: 'Advise <b>travellers</b>.',
   input: trip,
   policy: { retry: { initialInterval: 10 } },
@@ -130,11 +130,11 @@ function outline(timeline: TimelineSpan): string[] {
 const GUIDE = [
   '  guide completed',
   '   attempt 1 failed',
-  '    openai/gpt-4.1 completed',
+  '    openai/gpt-6-luna completed',
   `    weather failed ${at('tool')}`,
-  '    openai/gpt-4.1 unfinished',
+  '    openai/gpt-6-luna unfinished',
   '   attempt 2 completed',
-  '    openai/gpt-4.1 completed',
+  '    openai/gpt-6-luna completed',
 ];
 const JOURNEY = [
   'task failed',
@@ -155,7 +155,7 @@ test('the timeline nests attempts, calls and waits below their callers, and adds
   const shown = await cli.run(['show', 'oslo', '--timeline']);
   sane(shown);
   expect(shown.stdout).toMatch(
-    /\n {8}model openai\/gpt-4\.1 +[\d.]+ m?s +[\d.]+ m?s +\d+ tokens, \$0\.\d+\n/,
+    /\n {8}model openai\/gpt-6-luna +[\d.]+ m?s +[\d.]+ m?s +\d+ tokens, \$0\.\d+\n/,
   );
 });
 

@@ -76,7 +76,7 @@ async function init(folder: string, { model = false }: InitFlags, output: Output
       : []),
     ...(model
       ? [
-          'echo CADRE_MODEL=provider/model >> .env   # such as openai/gpt-5-mini; add its key too, see docs/guides/models.md',
+          'echo CADRE_MODEL=provider/model >> .env   # such as openai/gpt-6-luna; add its key too, see docs/guides/models.md',
         ]
       : []),
     'npx --no-install cadre run article --topic lighthouses',
