@@ -1,7 +1,7 @@
 import type { SharedV3ProviderOptions } from '@ai-sdk/provider';
 
 /**
- * How much a model can reason before it answers. If a model does not support a value, it gets the nearest
+ * Amount of reasoning before a model answers. If a model does not support a value, it gets the nearest
  * one.
  */
 export const REASONING_EFFORTS = ['none', 'minimal', 'low', 'medium', 'high', 'xhigh', 'max'] as const;

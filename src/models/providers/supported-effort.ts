@@ -120,7 +120,11 @@ function hostOptions(
   if (effort === undefined || cloudOf(name) === undefined) return undefined;
   if (name.startsWith('amazon-bedrock/')) return converseOptions(given, base, effort);
   const isRefused = provider.endsWith('.chat') && tools.length > 0 && REFUSES_TOOLS_WITH_EFFORT.test(base);
-  return isRefused && effort !== 'none' ? undefined : effortOptions(base, effort, false);
+  if (isRefused && effort !== 'none') return undefined;
+  const atMaker = effortOptions(base, effort, false);
+  // The AI SDK sends no effort for Bedrock's names of OpenAI models, which it does not know as reasoning models.
+  const isRenamed = provider === 'bedrock-mantle.responses';
+  return isRenamed ? mergeProviderOptions(atMaker, { openai: { forceReasoning: true } }) : atMaker;
 }
 
 /** Returns the effort for Bedrock's Converse API, whose option in the AI SDK starts at `low`. */

@@ -28,7 +28,7 @@ interface Body {
   readonly thinking?: { readonly type: string };
 }
 
-/** Returns the effort, or else the type of thinking, that the server got last. */
+/** Returns the effort or the type of thinking that the server got last. */
 function sentEffort(): string | undefined {
   const body = server.calls.at(-1)?.request.body as Body;
   const efforts = [
@@ -106,6 +106,11 @@ describe('a host gets the effort in the option that its provider reads', () => {
 
   it.each(['chat', 'responses'] as const)('azure.%s', async (api) => {
     expect(await sentBy(createOpenAI({ ...access(), name: 'azure' })[api]('gpt-5.2'), 'max')).toBe('xhigh');
+  });
+
+  it('bedrock-mantle.responses', async () => {
+    const model = createOpenAI({ ...access(), name: 'bedrock-mantle' }).responses('openai.gpt-5.5');
+    expect(await sentBy(model, 'max')).toBe('xhigh');
   });
 
   it.each<[string, string, ReasoningEffort, ProviderOptions]>([
