@@ -24,7 +24,7 @@ function install() {
 
 async function startModel() {
   const { ScriptedModel } = require('cadre/testing');
-  const model = await ScriptedModel.start(require('./script').supportScript());
+  const model = await ScriptedModel.start(require('./script').supportScript(), { strict: true });
   Object.assign(process.env, {
     CADRE_MODEL: 'openai/gpt-6-luna',
     OPENAI_BASE_URL: model.url,

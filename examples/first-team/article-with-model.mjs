@@ -7,7 +7,7 @@ const model = await ScriptedModel.start(({ tools, turn }) => {
   if (tools.length === 0) return { kind: 'answer', output: { text: 'The moon moves the sea.' } };
   if (turn > 1) return { kind: 'answer', output: { facts: ['the moon moves the sea'] } };
   return { kind: 'answer', toolCalls: [{ name: 'encyclopedia', input: { topic: 'tides' } }] };
-});
+}, { strict: true });
 Object.assign(process.env, {
   CADRE_MODEL: 'openai/gpt-6-luna',
   OPENAI_BASE_URL: model.url,

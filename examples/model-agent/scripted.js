@@ -24,7 +24,7 @@ const script = ({ turn, messages }) => {
 };
 
 async function main() {
-  const { url } = await ScriptedModel.start(script, { port: PORT });
+  const { url } = await ScriptedModel.start(script, { port: PORT, strict: true });
   console.log('Serves a scripted model until it is stopped. For the worker:');
   console.log(`export CADRE_MODEL=openai/gpt-6-luna OPENAI_BASE_URL=${url} OPENAI_API_KEY=any`);
 }

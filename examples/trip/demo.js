@@ -46,10 +46,13 @@ async function startService(bookings, onBooked) {
 }
 
 async function main() {
-  const model = await ScriptedModel.start(({ turn }) => ({
-    kind: 'answer',
-    toolCalls: [{ name: ['flight', 'hotel', 'car'][turn - 1], input: { city: 'Venice' } }],
-  }));
+  const model = await ScriptedModel.start(
+    ({ turn }) => ({
+      kind: 'answer',
+      toolCalls: [{ name: ['flight', 'hotel', 'car'][turn - 1], input: { city: 'Venice' } }],
+    }),
+    { strict: true },
+  );
   const bookings = new Map();
   let made = 0;
   let worker;
