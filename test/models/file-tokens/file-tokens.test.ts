@@ -97,20 +97,32 @@ describe.each([SONNET, 'openai/gpt-6-luna', 'google/gemini-3.5-flash'])('%s', (n
     expect(reserves?.tokens).toBeGreaterThan(imageTokens(name));
   });
 
-  // Known fault: Cadre sends a PDF as a `file` part, and Google accepts it only as a data URL in `image_url`.
-  (name.startsWith('google/') ? it.failing : it)('gets a PDF with a reservation for each page', async () => {
-    const data = pdf(10, 'Invoice');
-    const { reserves } = await send(name, data, 'application/pdf');
-    expect(lastFiles()).toEqual([{ mediaType: 'application/pdf', name: 'scan', data }]);
-    expect(reserves?.tokens).toBeGreaterThan(10 * 3000);
-    expect(reserves?.tokens).toBeLessThan(10 * (name.startsWith('openai/') ? 8000 : 7000));
-  });
-
   it.each(['image/png', 'application/pdf'])('refuses other bytes as %s', async (mediaType) => {
     await expect(send(name, Buffer.from('plain text'), mediaType)).rejects.toMatchObject({
       type: 'ModelRefused',
     });
   });
+});
+
+async function expectPdfReserved(name: string, perPage: number): Promise<void> {
+  const data = pdf(10, 'Invoice');
+  const { reserves } = await send(name, data, 'application/pdf');
+  const named = name.startsWith('google/') ? {} : { name: 'scan' };
+  expect(model.calls.at(-1)?.request.messages[0]?.files).toEqual([
+    { mediaType: 'application/pdf', ...named, data },
+  ]);
+  expect(reserves?.tokens).toBeGreaterThan(10 * 3000);
+  expect(reserves?.tokens).toBeLessThan(10 * perPage);
+}
+
+test.each([
+  [SONNET, 7000],
+  ['openai/gpt-6-luna', 8000],
+])('%s gets a PDF with a reservation for each page', expectPdfReserved);
+
+// Known fault: Cadre sends a PDF as a `file` part, and Google accepts it only as a data URL in `image_url`.
+test.failing('Gemini gets a PDF with a reservation for each page', async () => {
+  await expect(expectPdfReserved('google/gemini-3.5-flash', 7000)).resolves.toBeUndefined();
 });
 
 test('the compressed text of a dense PDF is reserved', () => {
