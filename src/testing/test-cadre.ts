@@ -27,6 +27,7 @@ import { warnOfUnknown } from '../storage/warn-of-options';
 import type { TenantBudget } from '../activities/budget/tenant-budget';
 import type { Hooks } from '../activities/hooks/hooks';
 import { EXTENSION_FIELDS, type TemporalExtensions, extensionsIn } from '../storage/temporal-extensions';
+import { timeSkippingClient } from './time-skipping-client';
 
 export interface TestCadreOptions extends Hooks, TemporalExtensions {
   /** Agents of the team under test. */
@@ -111,7 +112,7 @@ export class TestCadre {
     const running = worker.run();
     return new TestCadre(
       environment,
-      new CadreClient(environment.client, { cadre, artifacts, ...extensions }),
+      new CadreClient(timeSkippingClient(environment), { cadre, artifacts, ...extensions }),
       async () => {
         worker.shutdown();
         await running;

@@ -3,9 +3,12 @@ import { TestWorkflowEnvironment } from '@temporalio/testing';
 import { z } from 'zod';
 import { defineAgent } from '../../src/activities/define-agent';
 import { taskAccount } from '../../src/core/budget/budget';
+import { modelAgent } from '../../src';
 import { TestCadre, callAgent } from '../../src/testing';
+import { modelOfFile } from '../models/scripted';
 import { agent, step } from '../support/agents';
-import { until } from '../support/cli';
+
+const model = modelOfFile();
 
 const shout = defineAgent({
   name: 'shout',
@@ -100,6 +103,9 @@ test('without a test server on this machine, TestCadre names the command to inst
 });
 
 describe('TestCadre', () => {
+  const HOUR = 3_600_000;
+  const DAY = 24 * HOUR;
+  const DAILY_CALLS = 5;
   let cadre: TestCadre;
   beforeAll(async () => {
     cadre = await TestCadre.create({
@@ -113,6 +119,20 @@ describe('TestCadre', () => {
           },
           { policy: { retry: { maximumAttempts: 5, initialInterval: '1 day' } } },
         ),
+        agent(
+          'late',
+          (_input, { attempt }) => (attempt === 1 ? Promise.reject(new Error('not yet')) : null),
+          {
+            policy: { retry: { initialInterval: '1 day' } },
+          },
+        ),
+        modelAgent({
+          name: 'capped',
+          description: 'has a daily budget',
+          instructions: 'Answer.',
+          model: 'openai/gpt-5-mini',
+          budget: { calls: DAILY_CALLS },
+        }),
         agent('pooled', () => 'in the pool', { pool: 'gpu' }),
       ],
     });
@@ -132,10 +152,29 @@ describe('TestCadre', () => {
   test('reads the budget of a task', async () => {
     const plan = { steps: [step('a', 'shout', { input: { text: 'hi' } })] };
     const task = await cadre.client.start({ goal: 'shout', plan, budget: { steps: 5 } });
-    // `result` lets the server skip time, and it may then skip past the end of the account.
-    await until(async () => (await task.describe()).state.phase.kind === 'completed');
+    await task.result();
     const { state } = await cadre.client.budgets.read(taskAccount((await task.describe()).state.root));
     expect(state).toMatchObject({ limits: { steps: 5 }, reserved: { steps: 1 } });
+  });
+
+  test('does not skip to the next day after a task, so a daily budget holds across tasks', async () => {
+    model.becomes(() => 'done');
+    const { environment } = cadre;
+    // Start in the morning, so that the test cannot reach midnight in real time.
+    await environment.sleep(DAY - ((await environment.currentTimeMs()) % DAY) + 6 * HOUR);
+    const start = await environment.currentTimeMs();
+    const run = (): Promise<unknown> => cadre.run({ goal: 'spend', plan: { steps: [step('a', 'capped')] } });
+    for (let task = 0; task < DAILY_CALLS; task += 1) await run();
+    await expect(run()).rejects.toMatchObject({ type: 'BudgetReached' });
+    expect((await environment.currentTimeMs()) - start).toBeLessThan(HOUR);
+  });
+
+  test('the clock passes the end of a task by at most a tenth of the skipped time', async () => {
+    const start = await cadre.environment.currentTimeMs();
+    await cadre.run({ goal: 'wait', plan: { steps: [step('a', 'late')] } });
+    const days = ((await cadre.environment.currentTimeMs()) - start) / DAY;
+    expect(days).toBeGreaterThanOrEqual(1);
+    expect(days).toBeLessThan(1.11);
   });
 
   test('can use the caller’s own environment, and leaves it running', async () => {

@@ -7,7 +7,6 @@ import { z } from 'zod';
 import { type Agent, defineAgent, defineTask, modelAgent, step } from '../../../src';
 import type { BatchOptions } from '../../../src/client/batch';
 import { parseRowId } from '../../../src/core/batch';
-import { isOpen } from '../../../src/core/task/state';
 import type { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { TestCadre } from '../../../src/testing';
 import { relay } from '../../context/workflows';
@@ -140,15 +139,10 @@ test('TestCadre passes both values to prompt functions, and applies tenantBudget
   const greet = defineTask({ ...common, name: 'greet', plan: () => step(greeter, {}) });
   const team = await TestCadre.create({ agents: [greeter], tasks: [greet], tenantBudget: { calls: 1 } });
   try {
-    // `result()` could skip to the next day, which resets a daily budget.
-    const run = async (): Promise<unknown> => {
-      const task = await team.client.start('greet', {}, SCOPE);
-      await until(async () => !isOpen((await task.describe()).state.phase));
-      return (await task.describe()).state.phase;
-    };
-    expect(await run()).toMatchObject({ kind: 'completed' });
+    const run = async (): Promise<unknown> => (await team.client.start('greet', {}, SCOPE)).result();
+    await run();
     expect(JSON.stringify(model.calls.at(-1)?.request.body)).toMatch(/You work for acme\.[^]*Greet ada\./);
-    expect(await run()).toMatchObject({ kind: 'failed', failure: { type: 'BudgetReached' } });
+    await expect(run()).rejects.toMatchObject({ type: 'BudgetReached' });
   } finally {
     await team.close();
   }
