@@ -6,19 +6,32 @@ import type { Guarantee } from './rows/guarantee';
 import { PATIENCE } from './stage/service';
 import { HAS_CONTROLLER, type Stage } from './stage/stage';
 
-function testOf({ name, long, broken }: Guarantee, path: PathId): jest.It {
+function testOf(guarantee: Guarantee, path: PathId): jest.It {
   const { host, shortRows }: Path = PATHS[path];
-  const isLong = long ?? shortRows?.includes(name) === false;
+  const isLong = shortRows?.map(guaranteeNamed).includes(guarantee) === false;
   if ((isLong && !LONG) || (host === 'lambda' && !HAS_CONTROLLER)) return test.concurrent.skip;
-  return broken?.[path] === undefined ? test.concurrent : test.concurrent.failing;
+  return guarantee.broken?.[path] === undefined ? test.concurrent : test.concurrent.failing;
 }
 
-/** Defines a test for each guarantee on each path. */
-export function defineCells(stage: () => Stage): void {
-  for (const guarantee of GUARANTEES) {
-    for (const path of PATH_IDS.filter((id) => guarantee.except?.[id] === undefined)) {
+interface Selection {
+  /** Default: all paths. */
+  readonly paths?: readonly PathId[];
+  /** Names of guarantees. Default: all guarantees. */
+  readonly rows?: readonly string[];
+}
+
+/** Defines a test for each selected guarantee on each selected path. */
+export function defineCells(stage: () => Stage, { paths = PATH_IDS, rows }: Selection = {}): void {
+  for (const guarantee of rows?.map(guaranteeNamed) ?? GUARANTEES) {
+    for (const path of paths.filter((id) => guarantee.except?.[id] === undefined)) {
       const title = `${guarantee.name}, ${PATHS[path].title}: ${guarantee.claim}`;
       testOf(guarantee, path)(title, () => stage().check(guarantee, path), 3 * PATIENCE);
     }
   }
+}
+
+function guaranteeNamed(name: string): Guarantee {
+  const guarantee = GUARANTEES.find((one) => one.name === name);
+  if (guarantee === undefined) throw new Error(`Expected the name of a guarantee, got ${name}`);
+  return guarantee;
 }

@@ -3,26 +3,46 @@ import { inProcess } from './in-process';
 import type { Path } from './path';
 import { delegation, namedTask, sagaFile, turn } from './tasks';
 
-/** Calls are ordinary steps, so `npm test` runs only the rows in which the caller plays a part. */
-const shortRows = ['Result', 'Reassignment', 'Failed delegate', 'Cancel', 'Pivot', 'Budget of steps'];
+/** The rows that CI runs on the paths whose whole column is left to `npm run test:long`. */
+const shortRows = [
+  'Result',
+  'Recorded call',
+  'Undo',
+  'Failed delegate',
+  'Cancel',
+  'Pivot',
+  'Question',
+  'Budget of calls',
+  'Undo after a crash',
+];
 
 /** The columns of the table. */
 export const PATHS = {
-  run: { title: 'run', host: 'worker', shortRows, open: (context) => namedTask('called', context) },
-  delegation: { title: 'delegation', host: 'worker', shortRows, open: delegation },
-  planned: { title: 'planned task', host: 'worker', open: (context) => namedTask('planned', context) },
-  saga: { title: 'saga file', host: 'worker', open: sagaFile },
-  code: { title: 'workflow code', host: 'worker', open: (context) => namedTask('coded', context) },
+  run: { title: 'run', host: 'worker', open: (context) => namedTask('called', context) },
+  delegation: { title: 'delegation', host: 'worker', open: delegation },
+  planned: {
+    title: 'planned task',
+    host: 'worker',
+    shortRows,
+    open: (context) => namedTask('planned', context),
+  },
+  saga: { title: 'saga file', host: 'worker', shortRows, open: sagaFile },
+  code: { title: 'workflow code', host: 'worker', shortRows, open: (context) => namedTask('coded', context) },
   row: { title: 'batch row', host: 'worker', open: (context) => batchRow(context, { asTask: false }) },
   'row-task': {
     title: 'row as a task',
     host: 'worker',
     open: (context) => batchRow(context, { asTask: true }),
   },
-  thread: { title: 'turn of a thread', host: 'worker', shortRows, open: turn },
-  lambda: { title: 'Lambda function', host: 'lambda', open: (context) => namedTask('planned', context) },
+  thread: { title: 'turn of a thread', host: 'worker', open: turn },
+  lambda: {
+    title: 'Lambda function',
+    host: 'lambda',
+    shortRows,
+    open: (context) => namedTask('planned', context),
+  },
   // The worker only runs the child tasks of this path.
-  call: { title: 'callTask', host: 'worker', open: inProcess },
+  call: { title: 'callTask', host: 'worker', shortRows, open: inProcess },
 } as const satisfies Record<string, Path>;
 
 export type PathId = keyof typeof PATHS;

@@ -11,7 +11,7 @@ import type { TaskScope } from '../../../src/core/context/task-scope';
 export interface Path {
   readonly title: string;
   readonly host: HostKind;
-  /** Names of the rows that `npm test` runs on this path. Default: all rows without `long`. */
+  /** Names of the rows that `npm run test:system` runs on this path. Default: all rows. */
   readonly shortRows?: readonly string[];
   /** Prepares the path for one cell. */
   readonly open: (context: PathContext) => Start;

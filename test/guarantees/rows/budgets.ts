@@ -50,7 +50,6 @@ export const BUDGETS: readonly Guarantee[] = [
   {
     name: 'Budget of tokens',
     claim: 'The provider bills at most `tokens` tokens.',
-    long: true,
     async scenario({ start, service }) {
       const run = await start(FOUR_CALLS, { budget: { tokens: 28_000 } });
       expect(await run.outcome()).toEqual(REACHED);
@@ -61,7 +60,6 @@ export const BUDGETS: readonly Guarantee[] = [
   {
     name: 'Budget of money',
     claim: 'The provider bills at most `money` dollars.',
-    long: true,
     async scenario({ start, service }) {
       const run = await start(FOUR_CALLS, { budget: { money: 0.055 } });
       expect(await run.outcome()).toEqual(REACHED);
@@ -82,7 +80,6 @@ export const BUDGETS: readonly Guarantee[] = [
   {
     name: 'Budget of depth',
     claim: 'At most `depth` levels of child tasks start.',
-    long: true,
     async scenario(context) {
       const run = await context.start([step('a'), step('b')], { budget: { depth: 1 } });
       const child = await startChild(context, 'b', 'child');
@@ -107,7 +104,6 @@ export const BUDGETS: readonly Guarantee[] = [
   {
     name: 'Budget of an agent',
     claim: 'An agent stays within its daily budget.',
-    long: true,
     async scenario({ start, service, path }) {
       const run = await start([step('a', `capped-${path}`), step('b', `capped-${path}`)]);
       expect(await run.outcome()).toEqual(dailyOutcome(path));
@@ -117,7 +113,6 @@ export const BUDGETS: readonly Guarantee[] = [
   {
     name: 'Budget of the team',
     claim: 'All agents together stay within the daily budget of the team.',
-    long: true,
     config: { budget: { calls: 3 } },
     async scenario({ start, service, path }) {
       const run = await start([step('a', 'writer'), step('b', `capped-${path}`)]);
@@ -129,7 +124,6 @@ export const BUDGETS: readonly Guarantee[] = [
     name: 'Undo at a budget',
     claim: 'If a budget is reached, the completed steps are undone.',
     except: { row: STAYS_RESUMABLE, 'row-task': STAYS_RESUMABLE },
-    long: true,
     async scenario({ start, service }) {
       const run = await start([step('a', 'booker'), step('b', 'booker'), step('c')], {
         budget: { steps: 2 },
@@ -145,7 +139,6 @@ export const BUDGETS: readonly Guarantee[] = [
       call: '`callTask` keeps no task that could be resumed.',
       thread: 'A turn cannot be resumed. Send a new message with a larger budget.',
     },
-    long: true,
     async scenario({ start, service }) {
       const run = await start(FOUR_CALLS, { budget: { calls: 3 } });
       expect(await run.outcome()).toEqual(REACHED);

@@ -21,13 +21,12 @@ export const CONTEXT: readonly Guarantee[] = [
   {
     name: 'Budget of a tenant',
     claim: "A tenant's daily budget stops its calls, and not those of other tenants.",
-    long: true,
     config: { tenantBudget: { calls: 3 } },
-    async scenario({ start, service }) {
-      const heavy = await start([step('a', 'writer'), step('b', 'writer')], { tenant: 'heavy' });
+    async scenario({ start, service, cell }) {
+      const heavy = await start([step('a', 'writer'), step('b', 'writer')], { tenant: `heavy-${cell}` });
       expect(await heavy.outcome()).toEqual({ stopped: 'BudgetReached' });
       expect(service.billed.calls).toBe(3);
-      const light = await start([step('c'), step('d', 'writer')], { tenant: 'light' });
+      const light = await start([step('c'), step('d', 'writer')], { tenant: `light-${cell}` });
       expect(await light.outcome()).toHaveProperty('result');
       expect(service.billed.calls).toBe(5);
     },

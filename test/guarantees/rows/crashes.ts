@@ -7,7 +7,6 @@ export const CRASHES: readonly Guarantee[] = [
     name: 'Effect once after a crash',
     claim: 'The next worker repeats no completed step and no effect of `once`.',
     except,
-    long: true,
     async scenario({ start, service, crash }) {
       service.reply('b receipt', 'hang');
       const run = await start([step('a'), step('b', 'payer')]);
@@ -35,7 +34,6 @@ export const CRASHES: readonly Guarantee[] = [
     name: 'Recorded call after a crash',
     claim: 'The next worker repeats only the call that was in progress.',
     except,
-    long: true,
     async scenario({ start, service, crash }) {
       service.reply('b call 2', 'hang');
       const run = await start([step('a'), step('b', 'writer')]);
@@ -49,7 +47,6 @@ export const CRASHES: readonly Guarantee[] = [
     name: 'Budget after a crash',
     claim: 'Earlier calls still count, including the call that was in progress.',
     except,
-    long: true,
     async scenario({ start, service, crash }) {
       service.reply('b call 1', 'hang');
       const run = await start([step('a', 'writer'), step('b', 'writer')], { budget: { calls: 4 } });
@@ -63,7 +60,6 @@ export const CRASHES: readonly Guarantee[] = [
     name: 'Attempts after a crash',
     claim: 'Earlier attempts still count, including the interrupted one.',
     except,
-    long: true,
     async scenario({ start, service, crash }) {
       service.reply('b act', 'fail', 'hang', 'fail');
       const run = await start([step('a'), step('b')]);
@@ -77,7 +73,6 @@ export const CRASHES: readonly Guarantee[] = [
     name: 'Checkpoint after a crash',
     claim: 'The next worker continues from the last stored checkpoint.',
     except,
-    long: true,
     async scenario({ start, service, crash }) {
       // A crash may lose the latest checkpoint. The failed attempt makes sure that it is stored.
       service.reply('b page 2', 'fail', 'hang');
@@ -93,7 +88,6 @@ export const CRASHES: readonly Guarantee[] = [
     claim:
       "An interrupted effect of the pivot waits for a person. The person's `fail` undoes the earlier steps.",
     except: { ...except, ...NO_PIVOT },
-    long: true,
     async scenario({ start, service, crash }) {
       service.reply('b charge', 'hang');
       const run = await start([step('a', 'booker'), step('b', 'payer', { kind: 'pivot' })]);

@@ -12,9 +12,7 @@ export interface Guarantee {
   readonly except?: Partial<Record<PathId, string>>;
   /** Paths on which the guarantee is broken, each with the symptom. Their tests must fail. */
   readonly broken?: Partial<Record<PathId, string>>;
-  /** True if only `npm run test:long` runs the row. */
-  readonly long?: true;
-  /** Changes to the team's configuration. Each cell then starts its own worker, so also set `long`. */
+  /** Changes to the team's configuration. With `budget`, each cell starts its own worker. */
   readonly config?: Pick<CadreConfig, 'budget' | 'tenantBudget'> & { readonly hooks?: true };
   readonly scenario: (context: ScenarioContext) => Promise<void>;
 }

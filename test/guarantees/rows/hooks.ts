@@ -8,7 +8,6 @@ export const HOOKS: readonly Guarantee[] = [
     claim:
       '`onQuestion` and `onEnd` are called once. A hook that fails is retried with the same key, and the task continues.',
     except,
-    long: true,
     config: { hooks: true },
     async scenario({ start, service, cell }) {
       service.reply('completed hook', 'fail');
@@ -28,7 +27,6 @@ export const HOOKS: readonly Guarantee[] = [
     name: 'Hook after a cancellation',
     claim: 'A cancelled task calls `onEnd`.',
     except,
-    long: true,
     config: { hooks: true },
     async scenario({ start, service, cell }) {
       service.reply('c act', 'hang');

@@ -24,7 +24,6 @@ export const PEOPLE: readonly Guarantee[] = [
   {
     name: 'Refused approval',
     claim: 'The step never starts, and the steps before it are undone.',
-    long: true,
     async scenario({ start, service }) {
       const run = await start(WITH_APPROVAL, { answers: { c: 'no' } });
       expect(await run.outcome()).toEqual({ failed: 'ApprovalRefused' });
@@ -35,7 +34,6 @@ export const PEOPLE: readonly Guarantee[] = [
     name: 'Resolution',
     claim: "A person's `retry` runs only the failed step again.",
     except: { call: '`callTask` rejects if a person must decide, so there is no task left to resolve.' },
-    long: true,
     async scenario({ start, service, path }) {
       service.reply('c act', 'refuse');
       const run = await start([

@@ -16,7 +16,6 @@ export const TOOL_APPROVAL: readonly Guarantee[] = [
   {
     name: 'Refused tool call',
     claim: 'The tool never runs, and the model continues.',
-    long: true,
     async scenario({ start, service }) {
       const run = await start(STEPS, { answers: { c: 'no' } });
       expect(await run.outcome()).toEqual({ result: 'written' });

@@ -42,7 +42,6 @@ export const UNDO: readonly Guarantee[] = [
   {
     name: 'Failed undo',
     claim: 'If a compensation runs out of attempts, a person must decide before earlier steps are undone.',
-    long: true,
     async scenario({ start, service }) {
       service.reply('c act', 'refuse');
       service.reply('b undo', 'fail', 'fail', 'fail');
@@ -70,7 +69,6 @@ export const UNDO: readonly Guarantee[] = [
     name: 'Uncertain pivot',
     claim: 'If the effect of the pivot is unknown, nothing is repeated or undone. A person must decide.',
     except: NO_PIVOT,
-    long: true,
     async scenario({ start, service }) {
       service.reply('b charge', 'fail');
       const run = await start([step('a', 'booker'), step('b', 'payer', { kind: 'pivot' })]);
@@ -81,7 +79,6 @@ export const UNDO: readonly Guarantee[] = [
   {
     name: 'Undone knowledge',
     claim: 'An undone step adds nothing to the knowledge.',
-    long: true,
     async scenario({ start, service }) {
       service.reply('c act', 'refuse');
       const learning = await start([step('a', 'learner'), step('b', 'learner'), step('c')]);

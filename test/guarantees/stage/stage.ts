@@ -1,6 +1,7 @@
 import { rmSync } from 'node:fs';
 import type { CadreConfig } from '../../../src';
 import { orAborted } from '../../../src/core/or-aborted';
+import { hashJson } from '../../../src/storage/hash-json';
 import { LambdaEmulator } from '../../../src/testing/lambda/lambda-emulator';
 import { Cli } from '../../support/cli';
 import { TemporaryFolder } from '../../support/temporary-folder';
@@ -56,7 +57,7 @@ export class Stage {
     const { host: kind, open } = PATHS[path];
     const cell = `${path}-${(this.cells += 1)}`;
     const service = this.services.of(cell);
-    const host = await this.host(kind, { ...config, cadre: config === undefined ? kind : cell });
+    const host = await this.host(kind, { ...config, cadre: teamName(kind, config, cell) });
     const ended = new AbortController();
     const { signal } = ended;
     const { client } = host;
@@ -107,4 +108,10 @@ export class Stage {
     this.hosts.set(cadre, host);
     return host;
   }
+}
+
+/** Cells with the same configuration share a team, unless they use up its daily budget. */
+function teamName(kind: HostKind, config: Guarantee['config'], cell: string): string {
+  if (config === undefined) return kind;
+  return config.budget === undefined ? `${kind}-${hashJson(config).slice(0, 8)}` : cell;
 }
