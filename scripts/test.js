@@ -1,7 +1,8 @@
 /**
  * `npm test`: installs and builds what is missing, fetches the servers for the tests, and runs Jest with the
  * given arguments. The last line on standard output is `N passed, N failed`, with `, N skipped` if tests were
- * skipped. Without arguments, it leaves out the system tests; `--system` runs only those.
+ * skipped. Without arguments, it leaves out the system tests; `--system` runs only those. `--long` runs all
+ * rounds and the long tests; without further arguments, it leaves out the tests that have their own commands.
  */
 const { spawn } = require('node:child_process');
 const { mkdtempSync, readFileSync, rmSync } = require('node:fs');
@@ -29,10 +30,17 @@ const SYSTEM = [
   'thread',
   'ui',
 ];
+/** Paths that `--long` leaves out. test/smoke repeats cells of test/guarantees. */
+const NOT_LONG = '(^|/)test/(simulation/simulation\\.|stack/|smoke/)';
+const LEFT_OUT_OF_LONG = [
+  'Left out: the simulation with 100,000 schedules (npm run test:simulation)',
+  'Left out: the real stack (npm run test:stack)',
+];
 const LEFT_OUT = [
   `Left out: ${SYSTEM.map((folder) => `test/${folder}`).join(', ')} (npm run test:system)`,
   'Left out: the installed package and its function (npm run test:shipped)',
   'Left out: long tests, with many kills and random rounds (npm run test:long)',
+  ...LEFT_OUT_OF_LONG,
 ];
 
 async function main(allArgs) {
@@ -52,6 +60,7 @@ async function main(allArgs) {
     const code = await runJest([...args, '--json', `--outputFile=${outputFile}`], environment);
     const { passed, failed, skipped } = count(outputFile);
     if (allArgs.length === 0) for (const line of LEFT_OUT) say(line);
+    if (isOnlyLong(allArgs)) for (const line of LEFT_OUT_OF_LONG) say(line);
     process.stdout.write(`${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}\n`);
     process.exitCode = code === 0 && passed + failed > 0 ? 0 : code || 1;
   } finally {
@@ -63,7 +72,12 @@ async function main(allArgs) {
 function jestArguments(args) {
   const system = `(^|/)test/(${SYSTEM.join('|')})/`;
   if (args.length === 0) return [`^(?!.*${system})`];
+  if (isOnlyLong(args)) return [`^(?!.*${NOT_LONG})`];
   return args.filter((arg) => arg !== '--long').map((arg) => (arg === '--system' ? `^.*${system}` : arg));
+}
+
+function isOnlyLong(args) {
+  return args.length === 1 && args[0] === '--long';
 }
 
 /** Without a browser, the tests of the page are skipped. CI must not skip them, so there it is an error. */

@@ -11,13 +11,20 @@ permissions:
 jobs:
   long:
     runs-on: ubuntu-latest
-    timeout-minutes: 300
+    timeout-minutes: 180
+    strategy:
+      fail-fast: false
+      matrix:
+        suite: [long, simulation, stack]
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/set-up
         with:
           node: 24
-      - run: npm run test:long
+      # Installs PostgreSQL and the S3 server for the tests that need them.
+      - uses: mamba-org/setup-micromamba@v2
+        if: matrix.suite != 'simulation'
+      - run: npm run test:${{ matrix.suite }}
 
   newest-sdk:
     runs-on: ubuntu-latest

@@ -165,8 +165,27 @@ describe('test.js', () => {
 
   test('names the suites that it left out, unless the arguments chose the tests', () => {
     fakeJest(PASSED, 0);
-    expect(run('test.js').stderr).toMatch(/Left out: .*test:system[^]*test:shipped[^]*test:long\)\n$/);
+    expect(run('test.js').stderr).toMatch(
+      /Left out: .*test:system[^]*test:shipped[^]*test:long[^]*test:stack\)\n$/,
+    );
     expect(run('test.js', ['test/core']).stderr).not.toContain('Left out');
+  });
+
+  test('`--long` leaves out the tests that have their own commands, and names those', () => {
+    fakeJest(PASSED, 0);
+    const { stderr } = run('test.js', ['--long']);
+    const pattern = new RegExp(JSON.parse(/"args":\[(".*?"),/.exec(stderr)?.[1] ?? '') as string);
+    const files = [
+      'simulation/simulation',
+      'simulation/real-server',
+      'stack/secrets.long',
+      'guarantees/cells',
+    ];
+    expect(files.filter((file) => pattern.test(`/repo/test/${file}.test.ts`))).toEqual([
+      'simulation/real-server',
+      'guarantees/cells',
+    ]);
+    expect(stderr).toMatch(/Left out: .*test:simulation[^]*test:stack\)\n$/);
   });
 
   test('counts failures, what was skipped and what is to do, and passes the exit code on', () => {

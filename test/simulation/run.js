@@ -1,5 +1,5 @@
 // Runs the simulation on the sources. It needs its own process, because it replaces the clock.
-//   --schedules N [--from SCENARIO]   prints a report
+//   --schedules N [--from SCENARIO]   prints a report; `--scenarios N` also limits the number of scenarios
 //   --seed SEED                       prints the trace of one schedule
 //   --endings N                       prints how the rows of the first N scenarios end without faults
 const { readFileSync } = require('node:fs');

@@ -26,7 +26,9 @@ const clock = new VirtualClock();
 /** Runs the command line of `run.js`. Returns true if no schedule broke a guarantee. */
 export async function simulate(print: (line: string) => void): Promise<boolean> {
   const text = { type: 'string' } as const;
-  const { values } = parseArgs({ options: { seed: text, schedules: text, from: text, endings: text } });
+  const { values } = parseArgs({
+    options: { seed: text, schedules: text, from: text, scenarios: text, endings: text },
+  });
   if (values.seed !== undefined) return (await runSchedule(values.seed, print)).world.violations.length === 0;
   if (values.endings !== undefined) {
     const endings: (readonly string[])[] = [];
@@ -35,14 +37,19 @@ export async function simulate(print: (line: string) => void): Promise<boolean> 
     print(JSON.stringify(endings));
     return true;
   }
-  const report = await explore(Number(values.from ?? 0), Number(values.schedules ?? 1000));
+  const report = await explore(
+    Number(values.from ?? 0),
+    Number(values.schedules ?? 1000),
+    Number(values.scenarios ?? Infinity),
+  );
   print(JSON.stringify(report, undefined, 2));
   return report.violations.length === 0;
 }
 
-async function explore(from: number, count: number): Promise<Report> {
+/** Runs `count` schedules, or fewer if `scenarios` scenarios have fewer. */
+async function explore(from: number, count: number, scenarios: number): Promise<Report> {
   const report: Report = { schedules: 0, scenarios: 0, withBlocks: 0, crashes: {}, violations: [] };
-  for (; report.schedules < count; report.scenarios += 1) {
+  for (; report.schedules < count && report.scenarios < scenarios; report.scenarios += 1) {
     const scenario = from + report.scenarios;
     const seeds = [`${scenario}`];
     // The first schedule has no faults. It finds the fault points, and adds the other schedules.

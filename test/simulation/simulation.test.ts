@@ -1,7 +1,6 @@
 import { rounds } from '../support/long';
-import { runSimulation } from './run-simulation';
+import { runSchedules, runSimulation } from './run-simulation';
 import { BLOCK_SCENARIOS } from './scenario';
-import type { Report } from './simulate';
 
 const SCHEDULES = rounds(1000, 100_000);
 const BLOCK_SCHEDULES = rounds(80, 5000);
@@ -18,9 +17,9 @@ const WRITES = [
 test(
   `the guarantees hold in ${SCHEDULES} schedules with faults`,
   async () => {
-    const report = JSON.parse(await runSimulation('--schedules', `${SCHEDULES}`)) as Report;
+    const report = await runSchedules(0, SCHEDULES);
     expect(report.violations).toEqual([]);
-    expect(report.schedules).toBe(SCHEDULES);
+    expect(report.schedules).toBeGreaterThanOrEqual(SCHEDULES);
     const points = WRITES.flatMap((write) => [`${write}:before`, `${write}:after`]);
     expect(Object.keys(report.crashes)).toEqual(expect.arrayContaining(points));
   },
@@ -30,10 +29,9 @@ test(
 test(
   `budget blocks cover each call and are settled in ${BLOCK_SCHEDULES} schedules with faults`,
   async () => {
-    const flags = ['--from', `${BLOCK_SCENARIOS + 1}`, '--schedules', `${BLOCK_SCHEDULES}`];
-    const report = JSON.parse(await runSimulation(...flags)) as Report;
+    const report = await runSchedules(BLOCK_SCENARIOS + 1, BLOCK_SCHEDULES);
     expect(report.violations).toEqual([]);
-    expect(report.withBlocks).toBeGreaterThan(BLOCK_SCHEDULES / 3);
+    expect(report.withBlocks).toBeGreaterThan(report.schedules / 3);
   },
   BLOCK_SCHEDULES * 3000,
 );

@@ -1,4 +1,4 @@
-/** True in `npm run test:long`, which runs every random round and every kill; false in `npm test`. */
+/** True in `npm run test:long` and the other long suites, which run every random round and every kill; false in `npm test`. */
 export const LONG = process.env['CADRE_TEST_LONG'] === '1';
 
 /** The number of rounds, cases or kills: `long` in `npm run test:long`, `short` in `npm test`. */

@@ -20,8 +20,9 @@ function onPath(name: string): string | undefined {
   return folders.map((folder) => join(folder, name)).find((path) => existsSync(path));
 }
 
-/** True if this machine has the tools that install the programs. */
-export const CAN_INSTALL = ['apt-get', 'go', 'micromamba', 'openssl'].every((tool) => onPath(tool));
+/** True if this machine has the tools that install the programs. On CI, a missing tool is a failure. */
+export const CAN_INSTALL =
+  Boolean(process.env['CI']) || ['apt-get', 'go', 'micromamba', 'openssl'].every((tool) => onPath(tool));
 
 function need(tool: string, program: string): void {
   if (onPath(tool) === undefined) throw new Error(`Cannot install ${program}: ${tool} is not on PATH.`);
