@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { TestWorkflowEnvironment } from '@temporalio/testing';
+import type { TestWorkflowEnvironment } from '@temporalio/testing';
 import type { AnyAgent } from '../activities/define-agent';
 import type { Task } from '../activities/tasks/define-task';
 import { CadreClient } from '../client/cadre-client';
@@ -28,6 +28,7 @@ import type { TenantBudget } from '../activities/budget/tenant-budget';
 import type { Hooks } from '../activities/hooks/hooks';
 import { EXTENSION_FIELDS, type TemporalExtensions, extensionsIn } from '../storage/temporal-extensions';
 import { timeSkippingClient } from './time-skipping-client';
+import { startTimeSkippingServer } from './time-skipping-server';
 
 export interface TestCadreOptions extends Hooks, TemporalExtensions {
   /** Agents of the team under test. */
@@ -171,9 +172,7 @@ async function timeSkippingEnvironment(): Promise<TestWorkflowEnvironment> {
     atHand: true,
   });
   quieten();
-  return TestWorkflowEnvironment.createTimeSkipping({
-    server: { executable: { type: 'existing-path', path } },
-  });
+  return startTimeSkippingServer(path);
 }
 
 /** Reduces the SDK's logs to errors, unless the process has already installed a runtime. */

@@ -1,5 +1,6 @@
-import { TestWorkflowEnvironment } from '@temporalio/testing';
+import type { TestWorkflowEnvironment } from '@temporalio/testing';
 import { cacheFolder } from '../../src/storage/folders';
+import { startTimeSkippingServer } from '../../src/testing/time-skipping-server';
 import { fetchTestServerBinary } from '../../src/workers/server';
 
 /**
@@ -13,7 +14,5 @@ export async function createTimeSkippingEnvironment(): Promise<TestWorkflowEnvir
     say: () => undefined,
     atHand: true,
   });
-  return TestWorkflowEnvironment.createTimeSkipping({
-    server: { executable: { type: 'existing-path', path } },
-  });
+  return startTimeSkippingServer(path);
 }

@@ -12,6 +12,7 @@ import { type InstallMethod, findOnPath, firstThatWorks, installAt, isExecutable
 
 const JAVA_SERVER_VERSION = '1.38.0';
 const JAVA_MAIN_CLASS = 'io.temporal.testserver.TestServer';
+export const JAVA_START_SCRIPT = 'run.sh';
 const MAVEN_TIMEOUT = 10 * 60_000;
 const ARCHIVE_TIMEOUT = 20_000;
 
@@ -73,7 +74,7 @@ function cachedServers(cacheFolder: string): CachedServers {
 
 async function find({ downloaded, java }: CachedServers, environment: Environment): Promise<string> {
   if (await isExecutable(downloaded)) return downloaded;
-  const script = join(java, 'run.sh');
+  const script = join(java, JAVA_START_SCRIPT);
   if (!(await isExecutable(script))) throw new Error('nothing found');
   await javaCommand(environment);
   return script;
@@ -103,7 +104,7 @@ async function fetchJava(target: string, options: BinaryOptions, environment: En
   await rm(target, { recursive: true, force: true });
   await installAt(target, (folder) => gatherJars(maven, folder, environment, options.signal));
   await archiveClasses(target, environment).catch(() => undefined);
-  return join(target, 'run.sh');
+  return join(target, JAVA_START_SCRIPT);
 }
 
 /** Returns the `java` of JAVA_HOME or PATH. If neither works, throws an error that says what to install. */
@@ -135,8 +136,8 @@ async function gatherJars(
   await runCommand(maven, args, { environment, folder, signal, timeout: MAVEN_TIMEOUT });
   const names = (await readdir(jars)).filter((name) => name.endsWith('.jar')).sort();
   if (names.length === 0) throw new Error('Maven copied no jars');
-  await writeFile(join(folder, 'run.sh'), runScript(names));
-  await chmod(join(folder, 'run.sh'), 0o755);
+  await writeFile(join(folder, JAVA_START_SCRIPT), runScript(names));
+  await chmod(join(folder, JAVA_START_SCRIPT), 0o755);
   return folder;
 }
 
@@ -190,7 +191,7 @@ exec "$java" ${QUICK_START.join(' ')} \${archive:+"$archive"} \${CADRE_JAVA_OPTI
 async function archiveClasses(folder: string, environment: Environment): Promise<void> {
   const port = await pickPort([]);
   const made = join(folder, 'classes.new');
-  const child = spawn(join(folder, 'run.sh'), [String(port), '--enable-time-skipping'], {
+  const child = spawn(join(folder, JAVA_START_SCRIPT), [String(port), '--enable-time-skipping'], {
     env: { ...environment, CADRE_JAVA_OPTIONS: `-XX:ArchiveClassesAtExit=${made}` },
     stdio: 'ignore',
     detached: true,

@@ -1,0 +1,71 @@
+import { spawn } from 'node:child_process';
+import { basename } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { TestWorkflowEnvironment } from '@temporalio/testing';
+import { CadreError } from '../core/failures';
+import { findOnPath } from '../workers/server/install-methods';
+import { pickPort } from '../workers/server/ports';
+import { probe } from '../workers/server/probe';
+import { JAVA_START_SCRIPT } from '../workers/server/test-server';
+
+/** Time limit of the start, and the interval between checks, in ms. */
+const START_TIMEOUT = 60_000;
+const POLL_INTERVAL = 50;
+
+/** Starts the Temporal test server at `path`. Throws ServerUnavailable if the Java server does not start. */
+export function startTimeSkippingServer(path: string): Promise<TestWorkflowEnvironment> {
+  return basename(path) === JAVA_START_SCRIPT ? startJavaServer(path) : startWithSdk(path);
+}
+
+function startWithSdk(
+  path: string,
+  options: { readonly port?: number } = {},
+): Promise<TestWorkflowEnvironment> {
+  return TestWorkflowEnvironment.createTimeSkipping({
+    server: { executable: { type: 'existing-path', path }, ...options },
+  });
+}
+
+/**
+ * The SDK waits only 5 s for a server, and Java takes longer on a busy machine. So this function starts the
+ * server first. The SDK then starts `true` in its place, and finds the port open.
+ */
+async function startJavaServer(script: string): Promise<TestWorkflowEnvironment> {
+  const port = await pickPort([]);
+  const server = spawn(script, [String(port)], { stdio: ['ignore', 'ignore', 'inherit'] });
+  let hasEnded = false;
+  const ended = new Promise((resolve) => server.once('exit', resolve).once('error', resolve)).then(
+    () => (hasEnded = true),
+  );
+  const stop = async (): Promise<void> => {
+    server.ref();
+    server.kill('SIGKILL');
+    await ended;
+  };
+  // The script ends the server when this process ends.
+  server.unref();
+  try {
+    await waitForServer(port, script, () => hasEnded);
+    const environment = await startWithSdk(await findOnPath('true', process.env), { port });
+    const teardown = environment.teardown.bind(environment);
+    environment.teardown = () => teardown().then(stop);
+    return environment;
+  } catch (error) {
+    await stop();
+    throw error;
+  }
+}
+
+async function waitForServer(port: number, script: string, hasEnded: () => boolean): Promise<void> {
+  const deadline = Date.now() + START_TIMEOUT;
+  while ((await probe(port)).kind !== 'temporal') {
+    if (hasEnded() || Date.now() > deadline) {
+      const problem = hasEnded() ? 'ended at its start' : `did not start within ${START_TIMEOUT / 1000} s`;
+      throw new CadreError(
+        'ServerUnavailable',
+        `The Temporal test server ${problem}. Run \`${script} ${port}\` to see why.`,
+      );
+    }
+    await delay(POLL_INTERVAL);
+  }
+}
