@@ -380,15 +380,18 @@ describe('checkpoints', () => {
     return beats;
   }
 
-  /** Waits for two heartbeat timeouts. Two or three heartbeats are sent in each. */
-  const wait = (): Promise<void> => delay(210);
+  /** Skips two heartbeat timeouts. Two or three heartbeats are sent in each. */
+  const wait = (): Promise<void> => jest.advanceTimersByTimeAsync(210);
 
   test('are in every later heartbeat, and heartbeats continue while the agent waits', async () => {
+    jest.useFakeTimers({
+      doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask', 'setTimeout', 'clearTimeout'],
+    });
     const beats = await heartbeats(async ({ checkpoint }) => {
       await wait();
       checkpoint({ page: 1 });
       await wait();
-    });
+    }).finally(() => jest.useRealTimers());
     expect(beats.length).toBeGreaterThanOrEqual(8);
     const first = beats.findIndex((beat) => beat !== null);
     expect(first).toBeGreaterThanOrEqual(3);

@@ -90,7 +90,26 @@ longTest('a second Ctrl-C ends a run at once, even if its agents still run', asy
 
 test('Ctrl-C before a worker is ready ends a run with 130, and the task is not started', async () => {
   const plan = team.plan('early', step('early', 'echo'));
-  const run = cli.start(['run', 'a goal', '--plan', plan, '--cadre', 'early', '--id', 'early']);
+  // A worker loads its keys before it is ready, and these arrive only after the signal.
+  const config = cli.folder.write(
+    'early.config.js',
+    `const alive = setInterval(() => undefined, 1000);
+    const interrupted = new Promise((resolve) => process.once('SIGINT', resolve)).then(() => clearInterval(alive));
+    const encryptionKeys = () => interrupted.then(() => 'one:' + Buffer.alloc(32, 1).toString('base64'));
+    module.exports = { ...require(${JSON.stringify(team.config)}), encryptionKeys };`,
+  );
+  const run = cli.start([
+    'run',
+    'a goal',
+    '--plan',
+    plan,
+    '--cadre',
+    'early',
+    '--id',
+    'early',
+    '--config',
+    config,
+  ]);
   await run.says(/Temporal .* at/);
   run.kill('SIGINT');
   const { code, stdout, stderr } = await run.ended;

@@ -324,14 +324,16 @@ describe('a problem of a saga is reported with its line, column and field', () =
   });
 
   test('a long line is rejected quickly, whatever its spaces', () => {
-    const began = performance.now();
+    const began = process.cpuUsage();
     for (const part of ['abc: def, ', 'a:\u00a0b\u00a0c, ', '   \t']) {
       const input = part.repeat(20_000);
       expect(problemsOf(JSON.stringify({ name: 'x', steps: [{ id: 'a', agent: 5, input }] }))).not.toEqual(
         [],
       );
     }
-    expect(performance.now() - began).toBeLessThan(1500);
+    // CPU time in µs. Unlike the clock, it does not count the time of other programs.
+    const { user, system } = process.cpuUsage(began);
+    expect(user + system).toBeLessThan(1_500_000);
   });
 
   test('nested aliases that multiply are rejected quickly', () => {

@@ -3,12 +3,11 @@
 import { spawn } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import Libsql from 'libsql';
 import type { EffectLedger } from '../../src/storage/effect-ledger';
 import { FileLedger } from '../../src/storage/file-ledger';
 import { MemoryLedger } from '../../src/storage/memory-ledger';
-import { CliProcess, ROOT, jsonLines } from '../support/cli';
+import { CliProcess, ROOT, jsonLines, until } from '../support/cli';
 import { EFFECT, intent, ledgerLaws } from '../support/ledger-laws';
 import { TemporaryFolder } from '../support/temporary-folder';
 
@@ -74,12 +73,12 @@ describe('the file', () => {
     const begun = ledger.begin(EFFECT, intent('a'));
     // Other clients read the tombstone immediately.
     expect(await ledger.isTombstoned('t')).toBe(true);
-    await delay(200);
+    // If `begin` blocked the thread, it would fail before the timer has fired this often.
+    await until(() => ticks > 10);
     writer.exec('COMMIT');
     expect(await begun).toEqual({ kind: 'fresh' });
     clearInterval(ticking);
     writer.close();
-    expect(ticks).toBeGreaterThan(10);
   });
 
   test('that stays locked fails and can be retried', async () => {

@@ -80,6 +80,7 @@ test('Ctrl-C says whether the batch continues elsewhere, and rows that end meanw
   const alone = cli.start(args);
   await until(() => existsSync(join(cli.folder.path, 'started')));
   alone.kill('SIGINT');
+  await alone.says(/Stopping/);
   cli.folder.write('interrupted-1', '');
   expect((await alone.ended).stdout).toMatch(
     /Stopped\. To continue, run the same command again\..*\n.*cadre cancel waiting/,
@@ -93,10 +94,10 @@ test('Ctrl-C says whether the batch continues elsewhere, and rows that end meanw
   const second = cli.start(args);
   await second.says(/batch {3}waiting/);
   second.kill('SIGINT');
-  cli.folder.write('interrupted-2', '');
   expect((await second.ended).stdout).toMatch(
     /the batch continues on other workers.*\n.*cadre cancel waiting/,
   );
+  cli.folder.write('interrupted-2', '');
   worker.kill('SIGTERM');
   await worker.ended;
 });
