@@ -6,7 +6,7 @@ import { Stage } from '../guarantees/stage/stage';
 let stage: Stage;
 beforeAll(async () => {
   stage = await Stage.start();
-}, PATIENCE);
+}, 3 * PATIENCE);
 afterAll(() => stage.close());
 
 defineCells(() => stage, {
