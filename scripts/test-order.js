@@ -1,11 +1,18 @@
 const { default: Sequencer } = require('@jest/test-sequencer');
 
-/** Small files that take minutes. Without timings of an earlier run, Jest would start them last. */
-const SLOW = /(guarantees\/cells|simulation\/simulation)\.test\.ts$/;
+/**
+ * Files to start first, in this order. Without timings of an earlier run, Jest starts small files last, and one
+ * core is then idle while a slow one ends.
+ */
+const SLOW = [/(guarantees\/cells|simulation\/simulation|smoke\/guarantees)\.test\.ts$/, /\.long\.test\.ts$/];
+
+function rank({ path }) {
+  const index = SLOW.findIndex((pattern) => pattern.test(path));
+  return index === -1 ? SLOW.length : index;
+}
 
 module.exports = class extends Sequencer {
   async sort(tests) {
-    const sorted = await super.sort(tests);
-    return sorted.toSorted((a, b) => Number(SLOW.test(b.path)) - Number(SLOW.test(a.path)));
+    return (await super.sort(tests)).toSorted((a, b) => rank(a) - rank(b));
   }
 };
