@@ -200,6 +200,11 @@ async function main() {
       await receive('signed', { schema: z.string(), within: '1h' }),
       await receive('paid', { within: 100 }).catch(({ type }) => type),
     ],
+    'run-asked': async ({ ask, call }) => [
+      await ask('Which one?'),
+      await call(echo, 1, { approval: {} }),
+      await call({ name: 'delegator' }, 'asker'),
+    ],
     // The timer is open during the continue-as-new.
     'run-continued': async ({ call, sleep }) => {
       const deadline = sleep('1h');
@@ -388,6 +393,8 @@ async function main() {
       await recordBatch(client, temporal);
       await recordBatchEnds(client, temporal);
       for (const [shape, row] of Object.entries(ROWS)) await recordRow(client, temporal, shape, row);
+      await recordBatchWithTasks(client, temporal);
+      await recordBatchStops(client, temporal);
     });
     // The worker adds the built workflows, and refuses a second copy of them from `src`.
     const source = readFileSync(join(ROOT, 'test', 'replay', 'own-saga.ts'), 'utf8');
@@ -398,19 +405,38 @@ async function main() {
       connection,
       cadre: 'own',
       agents,
+      tasks: [
+        defineTask({
+          name: 'counted',
+          description: 'Counts',
+          input: z.unknown(),
+          workflow: function rounds() {},
+        }),
+      ],
       artifacts,
       workflowsPath,
     });
     await own.runUntil(async () => {
       const ownClient = new CadreClient(temporal, { cadre: 'own', artifacts });
-      await recordOwn(ownClient, temporal);
+      // `own-saga` is older than the patch `copy-step`.
+      for (const shape of ['own-saga', 'own-saga-copied']) await recordOwn(ownClient, temporal, shape);
       await recordCodeTask(ownClient, temporal);
+      await recordNamedCodeTask(ownClient, temporal);
     });
     const hooks = { onQuestion() {}, onEnd() {} };
     const hooked = await CadreWorker.create({ connection, cadre: 'hooked', agents, artifacts, ...hooks });
     await hooked.runUntil(() =>
       recordHooks(new CadreClient(temporal, { cadre: 'hooked', artifacts }), temporal),
     );
+    const secret = {
+      cadre: 'secret',
+      artifacts,
+      encryptionKeys: () => `key:${Buffer.alloc(32).toString('base64')}`,
+    };
+    const encrypting = await CadreWorker.create({ connection, agents, tasks: runs, ...secret });
+    const secretClient = await CadreClient.connect({ address: server.address, ...secret });
+    await encrypting.runUntil(() => recordOpaqueIds(secretClient));
+    await secretClient.close();
   } finally {
     await connection.close();
     await temporal.connection.close();
@@ -446,6 +472,7 @@ function isRecorded(shape) {
 async function record(client, temporal, shape, input) {
   if (isRecorded(shape)) return;
   const task = await client.start(input, { id: shape });
+  if (shape === 'run-asked') for (const step of ['ask', 'echo', 'delegator.asker']) await sayYes(task, step);
   if (shape === 'cancelled') {
     while ((await task.describe()).pending.every(({ kind }) => kind !== 'started'))
       await new Promise((resolve) => setTimeout(resolve, 50));
@@ -474,6 +501,15 @@ async function record(client, temporal, shape, input) {
     await task.resolve('b', 'skip', 'undone by hand');
   }
   await writeRuns(task, temporal, shape);
+}
+
+/** Waits for the question or approval of a step, and answers it. */
+async function sayYes(task, step) {
+  for (;;) {
+    const question = await task.question(step).catch(() => undefined);
+    if (question !== undefined) return task.answer(step, 'yes', { hash: question.hash });
+    await new Promise((resolve) => setTimeout(resolve, 50));
+  }
 }
 
 /** Waits for a task to end and writes the history of each of its runs. */
@@ -595,6 +631,71 @@ async function recordRow(client, temporal, shape, { input, persons = [] }) {
   await latest.terminate('to record it');
 }
 
+/** Records a batch that waits for the tasks of its rows, and these tasks: one is approved, and one is undone. */
+async function recordBatchWithTasks(client, temporal) {
+  const id = 'batch-waited';
+  if (isRecorded(id)) return;
+  const rows = [{ names: ['caller', 'echo'], approve: 1 }, { names: ['stuck', 'broken', 'echo'] }];
+  await client.batch({ task: 'chain', rows, id, budget: { calls: 10 }, tenant: 'acme' });
+  const [waiting, failed] = [1, 2].map((row) => client.task(`${id}.row-${row}`));
+  await sayYes(waiting, 'echo');
+  while ((await failed.describe().catch(() => undefined)) === undefined)
+    await new Promise((resolve) => setTimeout(resolve, 50));
+  await attend(failed, ['skip']);
+  await writeRuns(waiting, temporal, 'row-waited');
+  await writeRuns(failed, temporal, 'row-undone');
+  await temporal.workflow.getHandle(id).result();
+  write(id, await temporal.workflow.getHandle(id).fetchHistory());
+}
+
+/** Records a batch that pauses at its limit, continues and is cancelled, and then undoes its half-done row. */
+async function recordBatchStops(client, temporal) {
+  if (isRecorded('batch-paused')) return;
+  const rows = [{ names: ['echo'] }, { names: ['undoable', 'slow'] }];
+  const options = { task: 'chain', rows, id: 'batch-stops' };
+  const writeEnded = async (name) => {
+    const handle = temporal.workflow.getHandle(options.id);
+    await handle.result().catch(() => undefined);
+    write(name, await handle.fetchHistory());
+  };
+  await client.batch({ ...options, limit: 1 });
+  await writeEnded('batch-paused');
+  const batch = await client.batch(options);
+  while ((await batch.halfDone()).length === 0) await new Promise((resolve) => setTimeout(resolve, 50));
+  await batch.cancel();
+  await writeEnded('batch-stopped');
+  await batch.cancel({ undo: true });
+  await writeEnded('batch-undone');
+}
+
+/** Records a task whose worker encrypts, so that its ids are hashed. The payloads are stored decrypted. */
+async function recordOpaqueIds(client) {
+  const id = 'opaque-ids';
+  if (isRecorded(id)) return;
+  await (await client.start('run-calls', {}, { id, tenant: 'acme' })).result();
+  const history = await client.temporal.workflow.getHandle(id).fetchHistory();
+  const codecs = client.temporal.options.loadedDataConverter.payloadCodecs.toReversed();
+  const decrypt = async (node) => {
+    if (typeof node !== 'object' || node === null || ArrayBuffer.isView(node)) return;
+    if (node.metadata?.encoding === undefined) for (const child of Object.values(node)) await decrypt(child);
+    else for (const codec of codecs) Object.assign(node, ...(await codec.decode([node])));
+  };
+  await decrypt(history);
+  write(id, history);
+}
+
+/** Records a task in workflow code that starts by its name, and continues as its workflow with its settings. */
+async function recordNamedCodeTask(client, temporal) {
+  const id = 'own-saga-named';
+  if (isRecorded(id)) return;
+  const settings = { budget: { calls: 5, wallTime: '1h' }, context: { user: 'ada' }, tenant: 'acme' };
+  await (await client.start('counted', { count: 2 }, { id, ...settings })).result();
+  const last = await temporal.workflow.getHandle(id).fetchHistory();
+  const { firstExecutionRunId } = last.events[0].workflowExecutionStartedEventAttributes;
+  write(id, await temporal.workflow.getHandle(id, firstExecutionRunId).fetchHistory());
+  write(`${id}-2`, last);
+}
+
 /** Records a task in workflow code, started as `cadre run NAME` starts it. */
 async function recordCodeTask(client, temporal) {
   const id = 'own-saga-task';
@@ -603,16 +704,16 @@ async function recordCodeTask(client, temporal) {
 }
 
 /** Records a saga in workflow code, over two runs. */
-async function recordOwn(client, temporal) {
-  if (isRecorded('own-saga')) return;
+async function recordOwn(client, temporal, shape) {
+  if (isRecorded(shape)) return;
   const { workflowId } = await temporal.workflow.start('own', {
-    workflowId: 'own-saga',
+    workflowId: shape,
     taskQueue: client.cadre,
     args: [{}],
   });
   const task = client.task(workflowId);
   await attend(task, ['yes']);
-  await writeRuns(task, temporal, 'own-saga');
+  await writeRuns(task, temporal, shape);
 }
 
 /**
