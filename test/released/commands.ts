@@ -46,6 +46,18 @@ export class Commands {
     return lines.map((line) => JSON.parse(line) as unknown);
   }
 
+  /** Returns the commands and options of a release's `commands.json` that `--help` no longer lists. */
+  async missingOptions(commands: Readonly<Record<string, readonly string[]>>): Promise<string[]> {
+    const missing: string[] = [];
+    for (const [command, flags] of Object.entries(commands)) {
+      const { stdout } = await this.run([...command.split(' ').filter(Boolean), '--help'], { bare: true });
+      if (!stdout.includes(`Usage: cadre ${command}`)) missing.push(command);
+      const listed = new Set(stdout.match(/(?<=^ {2}(?:-\w, )?)--[\w-]+/gm));
+      missing.push(...flags.filter((flag) => !listed.has(flag)).map((flag) => `${command} ${flag}`));
+    }
+    return missing;
+  }
+
   async close(): Promise<void> {
     const ended = once(this.child, 'exit');
     this.child.disconnect();

@@ -61,10 +61,10 @@ async function main() {
 /** The options of the command `path` and of those below it, by what a user types. */
 function commandsOf(cli, path) {
   const help = execFileSync(process.execPath, [cli, ...path, '--help'], { encoding: 'utf8' });
-  const [, options = ''] = /\nOptions:\n([^]*?)(?:\n\n|$)/.exec(help) ?? [];
-  const [, commands = ''] = /\nCommands:\n([^]*?)(?:\n\n|$)/.exec(help) ?? [];
-  const flags = [...options.matchAll(/^ {2}(?:-\w, )?(--[\w-]+)/gm)].map(([, flag]) => flag);
-  const below = [...commands.matchAll(/^ {2}([\w-]+)/gm)].map(([, name]) => name);
+  const flags = [...help.matchAll(/^ {2}(?:-\w, )?(--[\w-]+)/gm)].map(([, flag]) => flag);
+  // Commands may be listed under several headings.
+  const sections = help.split('\n\n').filter((text) => /^(?!Arguments|Example).*:\n/.test(text));
+  const below = [...sections.join('\n').matchAll(/^ {2}(\w[\w-]*)/gm)].map(([, name]) => name);
   return Object.assign(
     { [path.join(' ')]: flags.filter((flag) => flag !== '--help') },
     ...below.filter((name) => name !== 'help').map((name) => commandsOf(cli, [...path, name])),
@@ -90,6 +90,9 @@ function visit(node, context) {
   if (ts.isTypeReferenceNode(node) && node.getText() === 'Replica' && ts.isPropertySignature(node.parent)) {
     return factory.createTypeReferenceNode("import('cadre/knowledge').Replica");
   }
+  if (ts.isTypeReferenceNode(node) && node.getText() === 'CadreClient' && isIn(node, 'ChatHandlerOptions')) {
+    return factory.createTypeReferenceNode('now.CadreClient');
+  }
   // No entry point exports this class, so programs cannot pass it.
   if (ts.isParameter(node) && node.type?.getText() === 'WorkflowThreads') return undefined;
   // The brand of a reference is a unique symbol, so a copy of it would never match.
@@ -97,6 +100,16 @@ function visit(node, context) {
     const parameter = factory.createTypeParameterDeclaration(undefined, 'Value');
     const present = factory.createTypeReferenceNode("import('cadre').ReferenceTo<Value>");
     return factory.createTypeAliasDeclaration(undefined, node.name, [parameter], present);
+  }
+  // Projects add their fields to this interface, and a copy would not get them.
+  if (ts.isInterfaceDeclaration(node) && node.name.text === 'TaskContext') {
+    const present = factory.createTypeReferenceNode("import('cadre').TaskContext");
+    return factory.createTypeAliasDeclaration(undefined, node.name, undefined, present);
+  }
+  // TypeScript cannot compare unresolved conditional types. The programs of the release use this type.
+  if (ts.isTypeAliasDeclaration(node) && node.name.text === 'CallAgent') {
+    const present = factory.createTypeReferenceNode("import('cadre').CallAgent");
+    return factory.createTypeAliasDeclaration(undefined, node.name, undefined, present);
   }
   if (ts.isTypeAliasDeclaration(node) && Object.hasOwn(GROWING, node.name.text))
     return growing(node, factory);
@@ -126,6 +139,10 @@ function growing(node, factory) {
       factory.createUnionTypeNode([released, more]),
     ),
   ];
+}
+
+function isIn(node, name) {
+  return ts.findAncestor(node, ts.isInterfaceDeclaration)?.name.text === name;
 }
 
 function isPrivate(node) {

@@ -1,33 +1,21 @@
 // Makes `stored.tar.gz`. Run it in a built checkout of the release, as ../README.md describes.
-const { execFileSync } = require('node:child_process');
-const { mkdtempSync, readFileSync, rmSync, writeFileSync } = require('node:fs');
+const { mkdtempSync, writeFileSync } = require('node:fs');
 const { tmpdir } = require('node:os');
 const { join } = require('node:path');
-const { setTimeout: delay } = require('node:timers/promises');
-const { gzipSync } = require('node:zlib');
 const { openLedger } = require('cadre/worker');
 const { createJiti } = require('jiti');
-const Database = require('libsql');
+const { hangs, keepClosedWorkflows, pack, prepare, until } = require('../storing');
 
 const requireTypeScript = createJiti(__filename);
 const { WAITING_ROWS, halfDoneBatch, rowsOf } = requireTypeScript('./inputs.ts');
 const { Installation } = requireTypeScript('./installation.ts');
 
-const CENTURY_SECONDS = 100 * 365 * 86_400;
-
 async function main() {
   const site = new Installation(mkdtempSync(join(tmpdir(), 'cadre-stored-')));
-  writeFileSync(site.file('effects.log'), '');
-  // Keep the paths and the name of this machine out of the histories.
-  const preload = site.file('preload.js');
-  writeFileSync(preload, "Error.stackTraceLimit = 0; require('node:os').hostname = () => 'host';");
-  require(preload);
   try {
-    await site.startServers({ OUTAGE: '1', NODE_OPTIONS: `--require ${preload}` });
+    await site.startServers(prepare(site));
+    await keepClosedWorkflows(site.hotel);
     const { workflowService } = site.hotel.temporal;
-    // The tests need closed batches, so the server must not delete them.
-    const config = { workflowExecutionRetentionTtl: { seconds: CENTURY_SECONDS } };
-    await workflowService.updateNamespace({ namespace: 'default', config });
     await site.startWorkers();
     const version = { namespace: 'default', deploymentName: 'annex', buildId: '1' };
     await until(() => workflowService.setWorkerDeploymentCurrentVersion(version));
@@ -36,7 +24,7 @@ async function main() {
   } finally {
     await site.close();
   }
-  pack(site);
+  pack(site, join(__dirname, 'stored.tar.gz'), ['finished.csv']);
 }
 
 async function storeTasks(site) {
@@ -94,47 +82,8 @@ async function storeLedger(site) {
   await ledger.tombstone('undone');
 }
 
-function pack(site) {
-  // Latin-1 keeps every byte, and compresses better than Base64.
-  const objects = [...site.bucket.objects].map(([key, bytes]) => [
-    key,
-    Buffer.from(bytes).toString('latin1'),
-  ]);
-  writeFileSync(site.file('bucket.json'), JSON.stringify(objects));
-  const database = new Database(site.file('data/temporal.db'));
-  database.exec('PRAGMA wal_checkpoint(TRUNCATE)');
-  database.close();
-  for (const name of ['server.log', 'server.log.1', 'server.json'])
-    rmSync(site.file(`data/${name}`), { force: true });
-  const owner = ['--owner=0', '--group=0', '--numeric-owner', '--sort=name', '--mtime=2026-01-01'];
-  const content = ['data', 'bucket.json', 'effects.log', 'finished.csv'];
-  execFileSync('tar', [...owner, '-cf', 'stored.tar', ...content], { cwd: site.file('.') });
-  writeFileSync(
-    join(__dirname, 'stored.tar.gz'),
-    gzipSync(readFileSync(site.file('stored.tar')), { level: 9 }),
-  );
-  console.log(`Wrote stored.tar.gz from ${site.file('.')}`);
-}
-
-function hangs(site, guest) {
-  return until(async () => site.effects(guest).includes('hang'));
-}
-
 function reaches(batch, status) {
   return until(async () => (await batch.status()).status === status);
-}
-
-/** Waits until `check` resolves with a truthy value. */
-async function until(check) {
-  let cause;
-  for (const deadline = Date.now() + 90_000; Date.now() < deadline; await delay(200)) {
-    try {
-      if (await check()) return;
-    } catch (error) {
-      cause = error;
-    }
-  }
-  throw new Error(`Not within 90 s: ${check}`, { cause });
 }
 
 main().catch((error) => {

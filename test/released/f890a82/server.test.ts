@@ -2,10 +2,11 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { BatchHandle, type CadreClient, type RowResult, firstDivergence } from 'cadre/client';
+import { BatchHandle, type RowResult, firstDivergence } from 'cadre/client';
 import { S3Ledger, openLedger } from 'cadre/worker';
 import { jsonLines, until } from '../../support/cli';
 import { TemporaryFolder } from '../../support/temporary-folder';
+import { approve, collect } from '../client-steps';
 import { Commands } from '../commands';
 import { Results } from '../results';
 import { cleanEnvironment } from '../serving';
@@ -23,8 +24,7 @@ let cli: Commands;
 beforeAll(async () => {
   execFileSync('tar', ['-xzf', join(__dirname, 'stored.tar.gz'), '-C', folder.path]);
   await site.startServers();
-  const objects = JSON.parse(readFileSync(site.file('bucket.json'), 'utf8')) as [string, string][];
-  for (const [key, text] of objects) site.bucket.objects.set(key, Buffer.from(text, 'latin1'));
+  site.loadBucket();
   cli = new Commands(folder.path, { ...cleanEnvironment(), ...site.variables }, ['--config', CONFIG]);
   await site.startWorkers();
 });
@@ -202,14 +202,7 @@ test('new typed tasks return the same values from the client, the CLI and callTa
 });
 
 test('each command of the release still has its options', async () => {
-  const missing: string[] = [];
-  for (const [command, flags] of Object.entries(commands)) {
-    const { stdout } = await cli.run([...command.split(' ').filter(Boolean), '--help'], { bare: true });
-    expect(stdout).toContain(`Usage: cadre ${command}`);
-    const listed = new Set(stdout.match(/(?<=^ {2}(?:-\w, )?)--[\w-]+/gm));
-    missing.push(...flags.filter((flag) => !listed.has(flag)).map((flag) => `${command} ${flag}`));
-  }
-  expect(missing).toEqual([]);
+  expect(await cli.missingOptions(commands)).toEqual([]);
 });
 
 test('an invocation of the function ends when it is idle', async () => {
@@ -228,15 +221,4 @@ function isReleased(name: string, value: unknown): void {
 /** Returns the turns of a conversation that today's code requested from the model. */
 function paidTurns(guest: string): number[] {
   return site.model.calls.flatMap(({ request }) => (guestOf(request) === guest ? [request.turn] : []));
-}
-
-async function approve(client: CadreClient, id: string, step: string): Promise<void> {
-  const task = client.task(id);
-  await task.answer(step, 'yes', { hash: (await task.question(step)).hash, by: 'mara' });
-}
-
-async function collect<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
-  const all: Item[] = [];
-  for await (const item of items) all.push(item);
-  return all;
 }

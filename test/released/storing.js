@@ -1,0 +1,63 @@
+// Shared parts of the scripts `make-stored.js`.
+const { execFileSync } = require('node:child_process');
+const { readFileSync, rmSync, writeFileSync } = require('node:fs');
+const { setTimeout: delay } = require('node:timers/promises');
+const { gzipSync } = require('node:zlib');
+const Database = require('libsql');
+
+const CENTURY_SECONDS = 100 * 365 * 86_400;
+
+/** Prepares an empty site. Returns the variables for its servers and workers. */
+function prepare(site) {
+  writeFileSync(site.file('effects.log'), '');
+  // Keep the paths and the name of this machine out of the histories.
+  const preload = site.file('preload.js');
+  writeFileSync(preload, "Error.stackTraceLimit = 0; require('node:os').hostname = () => 'host';");
+  require(preload);
+  return { OUTAGE: '1', NODE_OPTIONS: `--require ${preload}` };
+}
+
+/** Stops the server from deleting closed workflows, which the tests need at any later date. */
+async function keepClosedWorkflows(client) {
+  const config = { workflowExecutionRetentionTtl: { seconds: CENTURY_SECONDS } };
+  await client.temporal.workflowService.updateNamespace({ namespace: 'default', config });
+}
+
+/** Writes the data of a closed site, and its files `more`, to `archive`. */
+function pack(site, archive, more) {
+  // Latin-1 keeps every byte, and compresses better than Base64.
+  const objects = [...site.bucket.objects].map(([key, bytes]) => [
+    key,
+    Buffer.from(bytes).toString('latin1'),
+  ]);
+  writeFileSync(site.file('bucket.json'), JSON.stringify(objects));
+  const database = new Database(site.file('data/temporal.db'));
+  database.exec('PRAGMA wal_checkpoint(TRUNCATE)');
+  database.close();
+  for (const name of ['server.log', 'server.log.1', 'server.json'])
+    rmSync(site.file(`data/${name}`), { force: true });
+  const owner = ['--owner=0', '--group=0', '--numeric-owner', '--sort=name', '--mtime=2026-01-01'];
+  const content = ['data', 'bucket.json', 'effects.log', ...more];
+  execFileSync('tar', [...owner, '-cf', 'stored.tar', ...content], { cwd: site.file('.') });
+  writeFileSync(archive, gzipSync(readFileSync(site.file('stored.tar')), { level: 9 }));
+  console.log(`Wrote ${archive} from ${site.file('.')}`);
+}
+
+function hangs(site, guest) {
+  return until(async () => site.effects(guest).includes('hang'));
+}
+
+/** Waits until `check` resolves with a truthy value. */
+async function until(check) {
+  let cause;
+  for (const deadline = Date.now() + 300_000; Date.now() < deadline; await delay(500)) {
+    try {
+      if (await check()) return;
+    } catch (error) {
+      cause = error;
+    }
+  }
+  throw new Error(`Not within 300 s: ${check}`, { cause });
+}
+
+module.exports = { hangs, keepClosedWorkflows, pack, prepare, until };
