@@ -76,6 +76,22 @@ describe.each(Object.keys(STORES) as StoreName[])('%s', (store) => {
   });
 
   describe('model agents', () => {
+    // These tests are first, because they wait for the work that the worker resumes at its start. An answer has a time limit.
+    test.each([
+      ['in a tool', 'gpt-refund-hangs', 'clerk served gpt-refund-hangs', ['clerk 4']],
+      ['in a model call', 'claude-model-hangs', 'concierge served claude-model-hangs', ['concierge 4']],
+      [
+        'before its last allowed call',
+        'auditor-refund-hangs',
+        { guest: 'auditor-refund-hangs' },
+        ['auditor 4'],
+      ],
+      ['after its last allowed call', 'auditor-answer-hangs', { guest: 'auditor-answer-hangs' }, []],
+    ])('an agent that was killed %s repeats nothing that was recorded', async (_, guest, result, missing) => {
+      expect(await client.task(guest).result()).toEqual(result);
+      expect([paid(guest), effects(guest)]).toEqual([missing, COMPLAINT]);
+    });
+
     test('the live output is unchanged, with the same cursors', async () => {
       expect(new Set(seen.parts.map(({ type }) => type))).toEqual(
         new Set(['step', 'reasoning', 'text', 'toolCall', 'toolResult', 'question']),
@@ -123,21 +139,6 @@ describe.each(Object.keys(STORES) as StoreName[])('%s', (store) => {
       const delegate = 'manager-delegate-asks';
       expect([paid(delegate), effects(delegate)]).toEqual([['clerk 4'], COMPLAINT]);
       expect(lastRequest('manager')?.messages.at(-1)?.text).toContain(`clerk served ${delegate}`);
-    });
-
-    test.each([
-      ['in a tool', 'gpt-refund-hangs', 'clerk served gpt-refund-hangs', ['clerk 4']],
-      ['in a model call', 'claude-model-hangs', 'concierge served claude-model-hangs', ['concierge 4']],
-      [
-        'before its last allowed call',
-        'auditor-refund-hangs',
-        { guest: 'auditor-refund-hangs' },
-        ['auditor 4'],
-      ],
-      ['after its last allowed call', 'auditor-answer-hangs', { guest: 'auditor-answer-hangs' }, []],
-    ])('an agent that was killed %s repeats nothing that was recorded', async (_, guest, result, missing) => {
-      expect(await client.task(guest).result()).toEqual(result);
-      expect([paid(guest), effects(guest)]).toEqual([missing, COMPLAINT]);
     });
   });
 
