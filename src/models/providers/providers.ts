@@ -29,6 +29,8 @@ interface Provider {
   readonly keyed?: true;
   /** True if the provider expects the output limit as `max_completion_tokens`, not `max_tokens`. */
   readonly completionTokens?: true;
+  /** True if the provider refuses parts of the type `file`, and takes a PDF as the URL of an image. */
+  readonly filesAsImages?: true;
 }
 
 export const PROVIDERS = {
@@ -53,6 +55,7 @@ export const PROVIDERS = {
     urlFrom: 'GEMINI_BASE_URL',
     keyFrom: 'GEMINI_API_KEY',
     keyed: true,
+    filesAsImages: true,
   },
   ollama: { wire: 'openai', url: 'http://127.0.0.1:11434/v1' },
   vllm: { wire: 'openai', url: 'http://127.0.0.1:8000/v1' },
@@ -233,14 +236,33 @@ function keyOf(
  * Renames the output limit if necessary, and makes the schema not strict, since a strict one cannot have
  * optional fields. Cadre validates the answer in any case.
  */
-function requestBody(body: Record<string, unknown>, { completionTokens }: Provider): Record<string, unknown> {
+function requestBody(
+  body: Record<string, unknown>,
+  { completionTokens, filesAsImages }: Provider,
+): Record<string, unknown> {
   const { max_tokens, response_format, ...rest } = body;
   const limit = completionTokens ? 'max_completion_tokens' : 'max_tokens';
   return {
     ...rest,
+    ...(filesAsImages ? { messages: (body['messages'] as ChatMessage[]).map(withFilesAsImages) } : {}),
     ...omitUndefined({ [limit]: max_tokens }),
     ...(response_format === undefined ? {} : { response_format: looser(response_format) }),
   };
+}
+
+interface ChatMessage {
+  readonly content?: string | null | readonly { readonly file?: { readonly file_data?: string } }[];
+}
+
+function withFilesAsImages(message: ChatMessage): object {
+  const { content } = message;
+  if (typeof content === 'string' || !content) return message;
+  const parts = content.map((part) =>
+    part.file?.file_data === undefined
+      ? part
+      : { type: 'image_url', image_url: { url: part.file.file_data } },
+  );
+  return { ...message, content: parts };
 }
 
 function looser(format: unknown): unknown {

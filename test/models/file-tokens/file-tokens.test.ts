@@ -118,12 +118,8 @@ async function expectPdfReserved(name: string, perPage: number): Promise<void> {
 test.each([
   [SONNET, 7000],
   ['openai/gpt-6-luna', 8000],
+  ['google/gemini-3.5-flash', 7000],
 ])('%s gets a PDF with a reservation for each page', expectPdfReserved);
-
-// Known fault: Cadre sends a PDF as a `file` part, and Google accepts it only as a data URL in `image_url`.
-test.failing('Gemini gets a PDF with a reservation for each page', async () => {
-  await expect(expectPdfReserved('google/gemini-3.5-flash', 7000)).resolves.toBeUndefined();
-});
 
 test('the compressed text of a dense PDF is reserved', () => {
   const data = pdf(1, 'word '.repeat(20_000));
