@@ -4,7 +4,7 @@
  */
 import { TemporalFailure } from '@temporalio/common';
 import { CadreError, isCadreError } from '../core/failures';
-import { isRecord } from '../core/json';
+import { isRecord, valueAt } from '../core/json';
 import { oneLine } from '../core/one-line';
 import { NOT_SENT, codesOf, isOutOfCredit, isUnpaid, outcomeOf } from '../core/outcome';
 import { SECRET_NAME, Secrets } from '../core/secrets';
@@ -86,9 +86,12 @@ function providerError(error: unknown): ProviderError {
 function reasonIn(error: unknown): string | undefined {
   if (!isRecord(error) || typeof error['responseBody'] !== 'string') return undefined;
   const { statusCode, responseBody } = error;
-  if (typeof statusCode !== 'number' || statusCode < 400) return undefined;
+  return typeof statusCode === 'number' && statusCode >= 400 ? wordsInJson(responseBody) : undefined;
+}
+
+function wordsInJson(json: string): string | undefined {
   try {
-    return wordsOf(JSON.parse(responseBody));
+    return wordsOf(JSON.parse(json));
   } catch {
     return undefined;
   }
@@ -102,7 +105,10 @@ function wordsOf(body: unknown): string | undefined {
     return all.length === 0 ? undefined : all.join('; ');
   }
   if (!isRecord(body)) return undefined;
-  return [body['error'], body['message'], body['detail'], body['msg']].map(wordsOf).find(Boolean);
+  const words = [body['error'], body['message'], body['detail'], body['msg']].map(wordsOf).find(Boolean);
+  // OpenRouter passes on the response of the model's provider.
+  const raw = valueAt(body, ['metadata', 'raw']);
+  return typeof raw === 'string' ? [words, wordsInJson(raw) ?? raw].filter(Boolean).join(': ') : words;
 }
 
 /** Returns the provider's error code, or its error type if there is no code. */

@@ -91,6 +91,14 @@ test.each<[string, string, ScriptedReply]>([
   expect(failure).toMatchObject({ message: expect.not.stringContaining('credit') });
 });
 
+test("an error that OpenRouter passes on has the message of the model's provider", async () => {
+  const metadata = { raw: JSON.stringify(claude({ message: 'prompt is too long' })) };
+  const reply = raw(400, { error: { code: 400, message: 'Provider returned error', metadata } });
+  expect(await failureOf('openrouter/anthropic/claude-haiku-5.5', reply)).toMatchObject({
+    message: expect.stringMatching(/400: Provider returned error: prompt is too long$/),
+  });
+});
+
 async function failureOf(name: string, reply: ScriptedReply): Promise<unknown> {
   model.becomes(() => reply);
   const prompt = [{ role: 'user' as const, content: [{ type: 'text' as const, text: 'go' }] }];
