@@ -181,6 +181,11 @@ describe('the file of CADRE_PRICES', () => {
     expect((refused as Error).message).toContain("the worker's CADRE_PRICES");
   });
 
+  it('takes the provider name that Claude on Vertex has in AI SDK 7', () => {
+    const name = 'googleVertex/claude-haiku-5-5';
+    expect(priceOf(name, loadPrices(withPrices({ models: { [name]: CHEAP } })))).toEqual(CHEAP);
+  });
+
   it('is rejected if it does not exist', () => {
     expect(() => loadPrices({ CADRE_PRICES: join(folder.path, 'none.json') })).toThrow(
       'Cannot read the prices',

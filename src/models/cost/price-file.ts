@@ -82,7 +82,7 @@ function parsePrices(value: unknown, file: string): Prices {
 
 type Check = (holds: boolean, field: string, expected: string, got: unknown) => void;
 
-const MODEL = /^[a-z][a-z0-9-]*\/\S+$/;
+const MODEL = /^[a-z][a-zA-Z0-9-]*\/\S+$/;
 export const RATES = ['input', 'cachedInput', 'cacheWrite', 'cacheWrite1h', 'output'] as const;
 const MAXIMUM_RATE = 1_000_000;
 
