@@ -76,6 +76,34 @@ test.each<[string, string, ScriptedReply]>([
   expect(isUnpaid(await failureOf(name, reply))).toBe(true);
 });
 
+const OPENROUTER = 'openrouter/openai/gpt-6-luna';
+const unpaid = { code: 402, message: 'No.' };
+const failed = { error: { code: 'credit_balance_exhausted', message: 'No.' } };
+
+test.each<[string, string, ScriptedReply, boolean]>([
+  [
+    "OpenAI's failed response",
+    OPENAI,
+    event({ type: 'response.failed', sequence_number: 0, response: failed }),
+    true,
+  ],
+  ["Anthropic's first event", CLAUDE, event(claude({ type: 'billing_error' })), true],
+  ["OpenRouter's event", OPENROUTER, event({ error: unpaid }), true],
+  ["OpenRouter's body", OPENROUTER, raw(200, { error: unpaid }), false],
+])('exhausted credit in %s fails at once, although the status is 200', async (_what, name, reply, stream) => {
+  const agent = modelAgent({
+    name: 'writer',
+    description: 'Writes',
+    model: name,
+    instructions: 'Write.',
+    stream,
+  });
+  await expect(callScripted(model, agent, 'go', () => reply)).rejects.toMatchObject({
+    type: 'ModelRefused',
+    message: expect.stringContaining('out of credit'),
+  });
+});
+
 test.each<[string, string, ScriptedReply]>([
   ['a rate limit of Anthropic', CLAUDE, raw(429, claude({}))],
   [
