@@ -14,6 +14,7 @@ import { finished } from './output/finish-reason';
 import { withValidReasoning } from './providers/bound-reasoning';
 import { withPromptCaching } from './providers/prompt-caching';
 import { restoreDetails, withDetails } from './providers/reasoning-details';
+import { withToolsAsText } from './providers/tools-as-text';
 import { wellFormed } from './providers/well-formed';
 import { refusalIn, refusalAnswer } from './output/refusal';
 import { type OnPiece, isNotStreamed, refusesToStream, streamed } from './streamed';
@@ -32,7 +33,8 @@ export function createAsk(model: LanguageModelV3, name: string, onPiece?: OnPiec
         ? wholeAnswers(model)
         : streaming(model, name, onPiece);
   const complete: Ask = async (params) => {
-    const request = withReasoning(withWholeSchemas({ ...params, prompt: wellFormed(params.prompt) }));
+    const readable = withToolsAsText({ ...params, prompt: wellFormed(params.prompt) }, model.provider);
+    const request = withReasoning(withWholeSchemas(readable));
     return withDetails(finished(await ask(withPromptCaching(request, model.provider, name))));
   };
   return withAnswerTool(model.provider, withFormats(name, withValidReasoning(complete)));
@@ -168,12 +170,15 @@ function withFormats(name: string, ask: Ask): Ask {
   };
 }
 
-/** Returns true if the server reports that it does not support the response format. */
+/**
+ * Returns true if the server reports that it does not support the response format. The packages for Claude on
+ * Bedrock and Vertex request a schema as a forced tool call, which newer models refuse.
+ */
 function refusesFormat(error: unknown): boolean {
   if (!isRecord(error)) return false;
   const { statusCode, message, responseBody } = error;
   if (statusCode !== 400 && statusCode !== 422 && statusCode !== 501) return false;
-  return /response.?format|json.?(schema|object)|structured.?output/i.test(
+  return /response.?format|json.?(schema|object)|structured.?output|tool_choice: type .* not supported/i.test(
     `${String(message)} ${String(responseBody)}`,
   );
 }
