@@ -28,7 +28,7 @@ import { CadreError } from '../core/failures';
 import { oneLine } from '../core/one-line';
 import { MODEL_OBJECTS, type ModelObject, isModelObject, openModelObject } from './providers/model-object';
 import { moreOutputTokens, outputTokensFor } from './cost/output-tokens';
-import { hasDroppedReasoning } from './providers/bound-reasoning';
+import { logDroppedReasoning } from './providers/bound-reasoning';
 import { mergeProviderOptions } from './providers/provider-options';
 import { openModel } from './providers/providers';
 import { REFUSAL } from './output/refusal';
@@ -41,6 +41,7 @@ import {
   ownCalls,
   providerToolNames,
   wholeText,
+  withoutOpenCalls,
 } from './tools/provider-tools';
 import { type ToolRights, type ToolRun, recordedTool } from './tools/tool-run';
 import { UNTRUSTED_RULE, holdsUntrusted } from './tools/untrusted';
@@ -137,7 +138,7 @@ export async function converse<Value>(conversation: Conversation<Value>): Promis
     // JSON is never split by a pause.
     const text = conversation.settings.output === undefined ? wholeText(added) : answer.text;
     if (delegation?.handsOver) {
-      await turn?.save(all);
+      await turn?.save([...messages, ...withoutOpenCalls(added)]);
       return delegation.handOver(all, turn !== undefined) as Promise<Value>;
     }
     const reading = steering.isDue
@@ -423,8 +424,7 @@ function recorder(
     onShorten: (rationale) => context.decide({ type: 'promptShortened', rationale }),
     onAnswer: (answer) => {
       const { content } = answer;
-      if (hasDroppedReasoning(answer))
-        context.decide({ type: 'reasoningDropped', rationale: REASONING_DROPPED });
+      logDroppedReasoning(answer, context);
       tools.expectCalls(content.filter((part) => part.type === 'tool-call'));
       if (content.some(({ type }) => LOOKED_UP.includes(type))) tools.holds('what the provider looked up');
     },
@@ -441,9 +441,6 @@ function recorder(
     return recording;
   };
 }
-
-const REASONING_DROPPED =
-  'The instructions, tools or earlier messages had changed, so the model continued without its earlier reasoning';
 
 /** Types of content that hold results of the provider's own tools, such as a web search. */
 const LOOKED_UP: readonly string[] = ['tool-result', 'source'];

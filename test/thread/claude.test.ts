@@ -19,9 +19,16 @@ const chat = modelAgent({
   model: CLAUDE,
   instructions: () => instructions,
 });
+const desk = modelAgent({
+  name: 'desk',
+  description: 'Takes over',
+  model: CLAUDE,
+  instructions: 'Take over.',
+});
 const reporter = modelAgent({
   name: 'reporter',
   description: 'Reports',
+  handoffs: [desk],
   agent: new ToolLoopAgent({
     model: CLAUDE,
     tools: { web_search: anthropic.tools.webSearch_20250305() as Tool },
@@ -115,4 +122,19 @@ test('a paused search is one answer in the thread and in its stream, and a text 
     text: 'Look. Sun.',
     parts: [result, { text: 'Look. Sun.' }],
   });
+});
+
+test('a search that a handoff leaves without a result is not sent in later turns', async () => {
+  const handoff = { type: 'tool_use', id: 't1', name: 'transfer_to_desk', input: {} };
+  model.becomes((request) =>
+    request.call === 1 ? claudeAnswer(request, [searching('s1'), handoff], 'tool_use') : 'Here.',
+  );
+  const thread = cadre.client.thread('handed', { agent: 'reporter' });
+  await say(thread, 'news?');
+  // Only a change of the agent's name ends the handoff.
+  await say(cadre.client.thread('handed', { agent: 'chat' }), 'hello');
+  await say(thread, 'again');
+  const sent = JSON.stringify(model.calls.at(-1)?.request.body['messages']);
+  expect(sent).toContain('"tool_use"');
+  expect(sent).not.toContain('server_tool_use');
 });

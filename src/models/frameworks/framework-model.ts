@@ -8,6 +8,7 @@ import type { ModelScope } from '../../activities/model-access/attempt-models';
 import type { LanguageModelOption } from '../../activities/model-access/model-access';
 import { CadreError } from '../../core/failures';
 import { modelName } from '../conversation';
+import { logDroppedReasoning } from '../providers/bound-reasoning';
 import { MODEL_OBJECTS, isModelObject, openModelObject } from '../providers/model-object';
 import { outputTokensFor } from '../cost/output-tokens';
 import { checkModelName, openModel, requireModel } from '../providers/providers';
@@ -49,7 +50,7 @@ export function frameworkModel(
         maxOutputTokens: () => outputTokensFor(name),
         onCall: () => signal.throwIfAborted(),
         onMake: () => undefined,
-        onAnswer: () => undefined,
+        onAnswer: (given) => logDroppedReasoning(given, context),
         onShorten: (rationale) => context.decide({ type: 'promptShortened', rationale }),
       },
     );

@@ -14,6 +14,7 @@ import type {
   LanguageModelV3Prompt,
   SharedV3ProviderOptions,
 } from '@ai-sdk/provider';
+import type { AgentContext } from '../../activities/agent-context';
 import { isRecord, valueAt } from '../../core/json';
 import type { Ask } from '../output/answer-tool';
 
@@ -37,9 +38,12 @@ export function withValidReasoning(ask: Ask): Ask {
   };
 }
 
-/** Returns true if the model gave `answer` without its earlier reasoning. */
-export function hasDroppedReasoning({ content }: Answer): boolean {
-  return content.some(({ providerMetadata }) => providerMetadata?.['cadre']?.[MARK] === true);
+/** Logs a decision if the model gave `answer` without its earlier reasoning. */
+export function logDroppedReasoning({ content }: Answer, context: Pick<AgentContext, 'decide'>): void {
+  if (!content.some(({ providerMetadata }) => providerMetadata?.['cadre']?.[MARK] === true)) return;
+  const rationale =
+    'The instructions, tools or earlier messages had changed, so the model continued without its earlier reasoning';
+  context.decide({ type: 'reasoningDropped', rationale });
 }
 
 /** Gateways repeat the provider's message in the body, or in an error event of the stream. */

@@ -24,6 +24,22 @@ export function isUnfinished(step: Step | undefined): step is Step {
   return isOpen || isPaused(step);
 }
 
+/** Removes the calls of the provider's tools that have no result. The provider refuses a new turn after them. */
+export function withoutOpenCalls(messages: readonly ModelMessage[]): ModelMessage[] {
+  const ended = messages.flatMap(({ content }) =>
+    typeof content === 'string'
+      ? []
+      : content.flatMap((part) => (part.type === 'tool-result' ? [part.toolCallId] : [])),
+  );
+  return messages.map((message) => {
+    if (message.role !== 'assistant' || typeof message.content === 'string') return message;
+    const content = message.content.filter(
+      (part) => part.type !== 'tool-call' || !part.providerExecuted || ended.includes(part.toolCallId),
+    );
+    return { ...message, content };
+  });
+}
+
 /** Returns the calls of tools that the provider does not run. */
 export function ownCalls({ toolCalls }: Pick<Step, 'toolCalls'>): Step['toolCalls'] {
   return toolCalls.filter(({ providerExecuted }) => providerExecuted !== true);

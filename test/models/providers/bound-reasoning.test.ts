@@ -1,7 +1,9 @@
 // Conversations whose beginning changes, against a model that binds its thinking as Claude does.
 import { join } from 'node:path';
 import { createAnthropic } from '@ai-sdk/anthropic';
+import { generateText } from 'ai';
 import { z } from 'zod';
+import { defineAgent } from '../../../src/activities/define-agent';
 import { modelAgent } from '../../../src/models/model-agent';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { callAgent } from '../../../src/testing/call-agent';
@@ -134,4 +136,21 @@ test('an agent that asks Anthropic for an error gets it', async () => {
 test('text that was cut inside an emoji is sent with a replacement character', async () => {
   await callScripted(model, reader({ prompt: () => `😀 ${'😀'.slice(0, 1)}` }), 'go', () => 'fine');
   expect(model.calls[0]?.request.messages[0]?.text).toBe('😀 \uFFFD');
+});
+
+test('context.model logs that the reasoning was dropped', async () => {
+  const agent = defineAgent({
+    name: 'editor',
+    description: 'Edits',
+    input: z.string(),
+    output: z.string(),
+    act: async (content, context) => {
+      const asked = { role: 'user', content } as const;
+      const first = await generateText({ model: context.model(CLAUDE), system: 'Draft.', messages: [asked] });
+      const messages = [asked, ...first.response.messages, asked];
+      return (await generateText({ model: context.model(CLAUDE), system: 'Edit.', messages })).text;
+    },
+  });
+  const { decisions } = await callScripted(model, agent, 'go', () => 'text');
+  expect(decisions.map(({ type }) => type)).toEqual(['reasoningDropped']);
 });
