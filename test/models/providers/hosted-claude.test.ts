@@ -69,8 +69,8 @@ test('a model that refuses the forced tool for a schema gets the schema in its p
   // The packages of these hosts force a tool call for every model that they do not know yet.
   const forcing = createAnthropic({
     name: 'vertex.anthropic.messages',
-    fetch: (url, init) =>
-      fetch(url, { ...init, body: (init?.body as string).replace('claude-haiku-4-5', 'claude-sonnet-5-6') }),
+    fetch: (url, init = {}) =>
+      fetch(url, { ...init, body: (init.body as string).replace('claude-haiku-4-5', 'claude-sonnet-5-6') }),
   })('claude-haiku-4-5');
   const agent = modelAgent({
     name: 'counter',
