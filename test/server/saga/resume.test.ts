@@ -13,8 +13,11 @@ import { until } from '../../support/cli';
 import { LONG, longConcurrent } from '../../support/long';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 
-/** Maximum duration of an attempt. After a terminate, a resume waits this long for running attempts. */
-const START_TO_CLOSE = 1000;
+/**
+ * Maximum duration of an attempt. After a terminate, a resume waits this long for running attempts. If it is
+ * shorter than a round trip on a busy machine, no attempt ever completes.
+ */
+const START_TO_CLOSE = 5000;
 /** The same for a step whose resume must still wait when the test checks it, even on a busy machine. */
 const LONG_START_TO_CLOSE = 10_000;
 const LONG_STEP = { policy: { startToClose: LONG_START_TO_CLOSE } };
@@ -90,7 +93,7 @@ function broken(): never {
 beforeAll(async () => {
   const policy = {
     startToClose: START_TO_CLOSE,
-    heartbeatTimeout: 500,
+    heartbeatTimeout: 3000,
     // Attempts that a busy machine interrupts must not use them up.
     retry: { maximumAttempts: 100, initialInterval: 50, maximumInterval: 50 },
   };
