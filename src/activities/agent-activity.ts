@@ -22,6 +22,7 @@ import type { OpenModelAccess } from './model-access/attempt-models';
 import type { Breakers } from './breaker/breakers';
 import type { Budgets } from './budget/budgets';
 import { callStores } from './calls/call-stores';
+import { confirmRetry } from './confirm-retry';
 import { runGuarded } from './breaker/guard';
 import type { AnyAgent, Undo } from './define-agent';
 import type { Learning } from './knowledge/learning';
@@ -190,11 +191,13 @@ export function compensateActivity(
 
 /** Runs one attempt of the activity, or returns the late result of an earlier attempt. */
 function runAttempt<Result>(...of: Parameters<typeof runNewAttempt<Result>>): Promise<Result> {
-  const [{ name }, envelope, { handedBack }] = of;
+  const [{ name }, envelope, request] = of;
+  const { handedBack } = request;
   const activity = Context.current();
-  return withLateResult(activity, name, () =>
-    observeAttempt(activity, { agent: name, envelope, handedBack }, () => runNewAttempt(...of)),
-  );
+  return withLateResult(activity, name, async () => {
+    await confirmRetry(activity, request);
+    return observeAttempt(activity, { agent: name, envelope, handedBack }, () => runNewAttempt(...of));
+  });
 }
 
 /**

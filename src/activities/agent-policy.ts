@@ -62,6 +62,7 @@ export function resolvePolicy(
   return {
     ...(omitUndefined(Object.fromEntries(limits)) as TimeLimits),
     retry: resolveRetry(agent, policy.retry ?? {}),
+    defaults: policy.heartbeatTimeout === undefined ? ['heartbeatTimeout'] : [],
     local: policy.local ?? false,
   };
 }
@@ -77,11 +78,16 @@ export function resolveCompensation(
 ): ResolvedCompensation {
   refuseUnknown(agent, 'compensation', compensation, ['startToClose', 'heartbeatTimeout', 'retry']);
   const limits = { ...policy, ...compensation };
-  const { startToClose, heartbeatTimeout, retry } = resolvePolicy(agent, {
+  const {
+    startToClose,
+    heartbeatTimeout,
+    retry,
+    defaults = [],
+  } = resolvePolicy(agent, {
     ...omitUndefined({ startToClose: limits.startToClose, heartbeatTimeout: limits.heartbeatTimeout }),
     retry: { maximumAttempts: COMPENSATION_ATTEMPTS, ...compensation.retry },
   });
-  return { startToClose, heartbeatTimeout, retry };
+  return { startToClose, heartbeatTimeout, retry, defaults };
 }
 
 function resolveRetry(agent: string, retry: NonNullable<AgentPolicy['retry']>): ResolvedPolicy['retry'] {

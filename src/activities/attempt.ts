@@ -58,6 +58,7 @@ export interface AttemptStart extends TaskGoal {
   /** Present if another agent undoes the step. */
   readonly undoes?: ActRequest['undoes'];
   readonly handedBack?: HandedBack | undefined;
+  readonly attemptsAllowed?: ActRequest['attemptsAllowed'];
   readonly resolutions?: number;
   /** Signal that also aborts the agent, in addition to the activity's own signal. */
   readonly signal?: AbortSignal;
@@ -119,7 +120,8 @@ export class Attempt {
     const { handedBack } = start;
     const task = info.workflowExecution?.workflowId ?? '';
     this.attempt = (handedBack?.attemptsUsed ?? 0) + info.attempt;
-    this.heartbeat = new Heartbeat(activity, info.heartbeatDetails ?? handedBack);
+    const begun = start.attemptsAllowed !== undefined && this.attempt > 1 ? this.attempt : undefined;
+    this.heartbeat = new Heartbeat(activity, info.heartbeatDetails ?? handedBack, begun);
     this.parts = this.makePartWriter(task);
     this.context = this.makeContext(task);
   }

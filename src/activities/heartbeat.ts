@@ -7,15 +7,20 @@ import type { Context } from '@temporalio/activity';
 import { CadreError } from '../core/failures';
 import { isRecord, jsonBytes } from '../core/json';
 import { omitUndefined } from '../core/omit-undefined';
+import { DEFAULT_HEARTBEAT_TIMEOUT } from '../core/policy';
 import type { ModelUsage } from '../core/usage';
 
 const CHECKPOINT_MAXIMUM_BYTES = 4 * 1024;
 /** Two heartbeats fit into the timeout, in case one is lost. */
 const HEARTBEATS_PER_TIMEOUT = 2.5;
+/** Interval in ms with the default timeout. It is shorter, because heartbeats also deliver cancellations. */
+const DEFAULT_INTERVAL = 2000;
 
 /** Details in every heartbeat. */
 interface HeartbeatDetails {
   readonly checkpoint?: unknown;
+  /** Number of this attempt, if it is a retry that the server has confirmed. */
+  readonly begun?: number;
   /** Present if this attempt or an earlier one has made a recorded call. */
   readonly called?: true;
   /** Last recorded call, and the usage of all known calls so far. */
@@ -32,12 +37,17 @@ export class Heartbeat {
   constructor(
     private readonly activity: Pick<Context, 'info' | 'heartbeat'>,
     last: unknown,
+    begun?: number,
   ) {
     const { isLocal, heartbeatTimeoutMs } = activity.info;
-    this.details = detailsOf(last);
+    this.details = { ...detailsOf(last), ...omitUndefined({ begun }) };
     this.lastCheckpoint = this.details.checkpoint;
     if (isLocal || heartbeatTimeoutMs === undefined) return;
-    this.timer = setInterval(() => this.send(), heartbeatTimeoutMs / HEARTBEATS_PER_TIMEOUT);
+    const isDefault = heartbeatTimeoutMs === DEFAULT_HEARTBEAT_TIMEOUT;
+    this.timer = setInterval(
+      () => this.send(),
+      isDefault ? DEFAULT_INTERVAL : heartbeatTimeoutMs / HEARTBEATS_PER_TIMEOUT,
+    );
   }
 
   /** Progress that the next attempt continues from. */
@@ -84,7 +94,7 @@ export class Heartbeat {
 }
 
 /** Returns the details of the previous attempt. */
-function detailsOf(last: unknown): HeartbeatDetails {
+export function detailsOf(last: unknown): HeartbeatDetails {
   const { checkpoint, called, lastCall } = isRecord(last) ? (last as HeartbeatDetails) : {};
   return omitUndefined({ checkpoint, called: called === true ? called : undefined, lastCall });
 }

@@ -100,7 +100,7 @@ export const FAILURES = {
   },
   HandedBack: {
     retryable: false,
-    fix: 'Nothing to do: the worker was stopped, and another one continues the step.',
+    fix: 'Nothing to do: the worker was stopped or did not respond, and another one continues the step.',
   },
   OutOfTime: {
     retryable: true,

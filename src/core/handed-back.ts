@@ -15,6 +15,8 @@ export interface HandedBack {
   readonly waited?: true;
   /** Time in ms that the step has waited for reserved budget to be released. Default 0. */
   readonly held?: number;
+  /** Number of hand-backs in a row because of retries that never began. Default 0. */
+  readonly missed?: number;
 }
 
 /**
@@ -49,11 +51,11 @@ export function readHandedBack(details: unknown): HandedBack {
 }
 
 /** Returns the fields for the next attempt from a failure, an event or a state. */
-export function handedBackOf({ attemptsUsed, checkpoint, called, held }: HandedBack): HandedBack {
+export function handedBackOf({ attemptsUsed, checkpoint, called, held, missed }: HandedBack): HandedBack {
   return {
     attemptsUsed,
     ...omitUndefined({ checkpoint }),
     ...(called === true ? { called } : {}),
-    ...omitUndefined({ held }),
+    ...omitUndefined({ held, missed }),
   };
 }

@@ -43,6 +43,8 @@ export type HistoryFact = FactBase &
         readonly failure: FailureInfo;
         /** The details of the error. Only used for refusals, questions and terms that were too low. */
         readonly details?: unknown;
+        /** Present if the last attempt that Temporal allowed has timed out, with the details of the last heartbeat. */
+        readonly lastTimeout?: { readonly heartbeat: unknown };
       }
     | { readonly kind: 'activityCancelled'; readonly scheduledEventId: number }
     | {

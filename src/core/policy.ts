@@ -1,5 +1,6 @@
 import type { BreakerPhase } from './breaker/breaker';
 import { type FieldProblem, isRecord } from './json';
+import { omitUndefined } from './omit-undefined';
 
 /** Time limits of an agent's steps. `Time` is a number of ms, or also a text such as `'30s'`. */
 export interface TimeLimits<Time = number> {
@@ -7,7 +8,7 @@ export interface TimeLimits<Time = number> {
   startToClose: Time;
   /**
    * Time without a heartbeat after which Temporal retries the attempt on another worker. Cadre sends the
-   * heartbeats. Default 5 seconds; 500 ms to 1 hour.
+   * heartbeats. Default 15 seconds; 500 ms to 1 hour.
    */
   heartbeatTimeout: Time;
   /** Maximum duration of all attempts and waits together. Default: no limit; 1 ms to 10 years. */
@@ -55,6 +56,20 @@ export const POLICY_FIELDS = {
   'retry.maximumInterval': { unit: 'ms', range: [1, 30 * DAY], default: 30 * SECOND },
 } as const satisfies Record<keyof TimeLimits | `retry.${keyof RetrySettings}`, PolicyField>;
 
+/**
+ * The default heartbeat timeout in ms, which outlasts a stall of 10 s. A resolved policy has 5 s in its field, as
+ * earlier versions read it, and names the field in `defaults`.
+ */
+export const DEFAULT_HEARTBEAT_TIMEOUT = 15 * SECOND;
+
+/** Returns the heartbeat timeout that Temporal gets, in ms. */
+export function heartbeatTimeoutOf({
+  heartbeatTimeout,
+  defaults,
+}: Pick<ResolvedPolicy, 'heartbeatTimeout' | 'defaults'>): number {
+  return defaults?.includes('heartbeatTimeout') ? DEFAULT_HEARTBEAT_TIMEOUT : heartbeatTimeout;
+}
+
 interface PolicyField {
   readonly unit: 'ms' | 'attempts' | 'factor';
   readonly range: readonly [minimum: number, maximum: number];
@@ -67,6 +82,11 @@ interface PolicyField {
  */
 export interface ResolvedPolicy extends Readonly<TimeLimits> {
   readonly retry: ResolvedRetry;
+  /**
+   * Fields that the agent has not set, and whose default is no longer the stored value: `heartbeatTimeout`. Absent
+   * in policies that earlier versions stored.
+   */
+  readonly defaults?: readonly string[];
   /** Runs the agent inside the workflow task. This saves round trips, but a crash may run the step again. */
   readonly local: boolean;
   readonly pool?: string;
@@ -105,7 +125,7 @@ export function fallbackOf(policy: ResolvedPolicy | undefined): string | undefin
 
 /** Settings with which Temporal runs a compensation. Times are in ms. */
 export interface ResolvedCompensation
-  extends Readonly<Pick<TimeLimits, 'startToClose' | 'heartbeatTimeout'>> {
+  extends Pick<ResolvedPolicy, 'startToClose' | 'heartbeatTimeout' | 'defaults'> {
   readonly retry: ResolvedRetry;
 }
 
@@ -142,7 +162,8 @@ export function stepPolicyProblems(candidate: unknown): FieldProblem[] {
 export function policyOfStep(policy: ResolvedPolicy, changes: StepPolicy | undefined): ResolvedPolicy {
   if (changes === undefined) return policy;
   const { retry, ...limits } = changes;
-  return { ...policy, ...limits, retry: { ...policy.retry, ...retry } };
+  const defaults = policy.defaults?.filter((field) => !Object.hasOwn(limits, field));
+  return { ...policy, ...limits, retry: { ...policy.retry, ...retry }, ...omitUndefined({ defaults }) };
 }
 
 /** An agent in the roster that the leader plans with. */

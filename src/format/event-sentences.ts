@@ -71,7 +71,7 @@ function statementOf(event: LoggedTaskEvent): string {
     case 'stepFellBack':
       return `The step went to ${event.agent}, because the breaker ${event.breaker} refused ${event.from}: ${REFUSAL_WORDS[event.why]}`;
     case 'stepHandedBack':
-      return 'A stopping worker handed the step back, so another worker continues it';
+      return 'The worker stopped or did not respond, so another worker continues the step';
     case 'stepSuspended':
       return suspensionStatement(event);
     case 'stepRechecked':

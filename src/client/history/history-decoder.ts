@@ -197,7 +197,12 @@ async function activityBody(decoder: Decoder, event: HistoryEvent): Promise<Fact
   const failed = event.activityTaskFailedEventAttributes ?? event.activityTaskTimedOutEventAttributes;
   if (failed) {
     const scheduledEventId = Number(failed.scheduledEventId ?? 0);
-    return { kind: 'activityFailed', scheduledEventId, ...(await decoder.refusal(failed.failure)) };
+    const timeout = failed.failure?.timeoutFailureInfo;
+    const last =
+      timeout && failed.retryState === temporal.api.enums.v1.RetryState.RETRY_STATE_MAXIMUM_ATTEMPTS_REACHED
+        ? { lastTimeout: { heartbeat: await decoder.first(timeout.lastHeartbeatDetails?.payloads) } }
+        : {};
+    return { kind: 'activityFailed', scheduledEventId, ...(await decoder.refusal(failed.failure)), ...last };
   }
   const cancelled = event.activityTaskCanceledEventAttributes;
   return cancelled

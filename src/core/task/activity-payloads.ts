@@ -53,6 +53,8 @@ export interface ActRequest extends StepInputs {
   readonly madeByCode?: true;
   /** State that earlier attempts left when a stopping worker handed the step back. */
   readonly handedBack?: HandedBack;
+  /** Attempts that the step's policy allows. Present if only retries that begin count. */
+  readonly attemptsAllowed?: number;
   /** Number of times that a person chose `retry` for this step. Default 0. */
   readonly resolutions?: number;
   /** People's answers to the questions of earlier attempts. Default: none. */
@@ -89,7 +91,7 @@ export interface UndoneStep {
 }
 
 /** Second argument of the activity that undoes a step. */
-export interface CompensateRequest extends StepInputs, Pick<ActRequest, 'handedBack'> {
+export interface CompensateRequest extends StepInputs, Pick<ActRequest, 'handedBack' | 'attemptsAllowed'> {
   readonly outcome: StepOutcome;
   /** The step's output. Present if the outcome is `completed`. */
   readonly output?: Stored;

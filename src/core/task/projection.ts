@@ -26,6 +26,7 @@ import {
   MESSAGE_SIGNAL,
   PASS_ACTIVITY,
 } from '../names';
+import { afterLastTimeout } from '../missed-retries';
 import { type AgentStep, stepNeeds } from './plan';
 import {
   type AggregateOutcome,
@@ -96,6 +97,7 @@ export interface LogEntry {
 interface ScheduledActivity {
   readonly envelope: Envelope;
   readonly agent: string;
+  readonly request: unknown;
   /** Number of the event that scheduled the activity. */
   readonly number: number;
 }
@@ -246,7 +248,7 @@ export class TaskProjection {
       yield { event: { type: 'stepAdded', step }, actor: 'task', cause: this.lastOutcome ?? this.begun };
     }
     const agent = actorOf(envelope, fact.activityType, request);
-    this.open.set(fact.eventId, { envelope, agent, number: this.count + 1 });
+    this.open.set(fact.eventId, { envelope, agent, request, number: this.count + 1 });
     yield { event, actor: 'task', cause: this.causeOf(envelope) };
   }
 
@@ -339,8 +341,10 @@ export class TaskProjection {
   private *readFailed(fact: HistoryFact & { kind: 'activityFailed' }): Generator<Reading> {
     const activity = this.close(fact.scheduledEventId);
     if (activity === undefined) return;
-    const { envelope, agent, number } = activity;
-    const { failure, details } = fact;
+    const { envelope, agent, request, number } = activity;
+    const { details, lastTimeout } = fact;
+    const continues = lastTimeout && afterLastTimeout(request, lastTimeout.heartbeat);
+    const failure = continues ? { ...fact.failure, type: 'HandedBack' } : fact.failure;
     if (envelope.kind === 'act') {
       yield* this.readActFailed(envelope.step, agent, { failure, details }, number);
       return;

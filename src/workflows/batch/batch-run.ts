@@ -37,6 +37,7 @@ import { countOf } from '../../core/count-of';
 import { failureInfo, toApplicationFailure } from '../../core/failure-info';
 import { CadreError } from '../../core/failures';
 import { PROGRESS_MEMO, RANGE_ACTIVITY, USAGE_MEMO } from '../../core/names';
+import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../core/policy';
 import type { RowAddress } from '../../core/task/state';
 
 type RangeActivities = { [RANGE_ACTIVITY](request: RangeRequest): Promise<RangeOutcome> };
@@ -52,7 +53,7 @@ const STOPS_ALL_RANGES = 'stops-all-ranges';
 
 const OPTIONS: ActivityOptions = {
   startToCloseTimeout: '30 days',
-  heartbeatTimeout: '5 seconds',
+  heartbeatTimeout: DEFAULT_HEARTBEAT_TIMEOUT,
   retry: { initialInterval: '1 second', maximumInterval: '1 minute' },
   cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
   // A task that a person waits for goes first.

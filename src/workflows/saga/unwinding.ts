@@ -18,8 +18,12 @@ import {
   undoRequest,
 } from '../../core/engine/requests';
 import type { Envelope } from '../../core/envelope';
-import { failureInfo } from '../../core/failure-info';
+import { failureDetails, failureInfo } from '../../core/failure-info';
 import { type FailureInfo, isHandedBack } from '../../core/failures';
+import { type HandedBack, readHandedBack } from '../../core/handed-back';
+import { allowedAttempts } from '../../core/missed-retries';
+import { omitUndefined } from '../../core/omit-undefined';
+import { heartbeatTimeoutOf } from '../../core/policy';
 import { agentQueue, compensateActivityName } from '../../core/names';
 import { jsonBytes } from '../../core/json';
 import type { Step } from '../../core/task/plan';
@@ -34,6 +38,7 @@ import { compensatedEvent } from '../../core/task/step-events';
 import { policyOf, undoStep } from '../../core/task/state';
 import { callAgent } from '../task/agent-call';
 import type { HumanInput } from '../task/human-input';
+import { handingBackMissed } from '../task/missed-retries';
 import { retryPolicy } from '../task/retry-policy';
 import type { TaskRecord } from '../task/task-record';
 import { isDiscarded } from '../../core/delegation/call-tree';
@@ -55,6 +60,8 @@ interface Unwinding {
   readonly includes: (entry: StackEntry) => boolean;
   readonly reasonOf: (step: string) => FailureInfo;
   readonly inputOf: InputOfUndoing | undefined;
+  /** Progress of the compensations that were handed back, by step. */
+  readonly handedBack: Map<string, HandedBack>;
 }
 
 /**
@@ -96,8 +103,9 @@ export async function undoGivenUp(
 async function runCompensations(
   task: TaskRecord,
   humanInput: HumanInput,
-  unwinding: Unwinding,
+  steps: Omit<Unwinding, 'handedBack'>,
 ): Promise<void> {
+  const unwinding: Unwinding = { ...steps, handedBack: new Map() };
   await CancellationScope.nonCancellable(async () => {
     const order = new UndoOrder((task.state.stack ?? []).filter(unwinding.includes));
     for (;;) {
@@ -109,8 +117,8 @@ async function runCompensations(
         // Most sagas undo one step at a time, so avoid `Promise.all`: each promise costs 0.1 ms of the
         // worker's CPU.
         await (only !== undefined && batch.length === 1
-          ? undo(task, only)
-          : Promise.all(batch.map((one) => undo(task, one))));
+          ? undo(task, only, unwinding)
+          : Promise.all(batch.map((one) => undo(task, one, unwinding))));
       } else await Promise.race(action.steps.map((step) => humanInput.resolution(step)));
     }
   });
@@ -122,6 +130,8 @@ interface Prepared extends StepToUndo {
   readonly input: unknown;
   /** True if workflow code computed `input`. */
   readonly madeByCode: boolean;
+  /** Progress of an activity that was handed back. */
+  readonly handedBack: HandedBack | undefined;
 }
 
 /**
@@ -145,16 +155,17 @@ async function prepared(
     bytes += jsonBytes(input);
     if (batch.length > 0 && bytes > INPUTS_MAXIMUM_BYTES) break;
     const madeByCode = unwinding.inputOf !== undefined && input !== undefined;
-    batch.push({ planned, undoes, input, madeByCode });
+    batch.push({ planned, undoes, input, madeByCode, handedBack: unwinding.handedBack.get(entry.step) });
   }
   return batch;
 }
 
 /** Runs one compensation and records its outcome. Never rejects. */
-async function undo(task: TaskRecord, one: Prepared): Promise<void> {
+async function undo(task: TaskRecord, one: Prepared, { handedBack }: Unwinding): Promise<void> {
   const { planned, undoes } = one;
   const { agent, outcome } = undoes;
   const { id: step, compensate } = planned;
+  handedBack.delete(step);
   task.record({ type: 'compensationScheduled', step, agent, outcome });
   try {
     const done = await (compensate
@@ -163,39 +174,52 @@ async function undo(task: TaskRecord, one: Prepared): Promise<void> {
     task.record(compensatedEvent({ step, agent }, done));
   } catch (error) {
     const failure = failureInfo(error);
-    if (!isHandedBack(failure)) task.record({ type: 'compensationFailed', step, agent, failure });
+    if (isHandedBack(failure)) handedBack.set(step, readHandedBack(failureDetails(error)));
+    else task.record({ type: 'compensationFailed', step, agent, failure });
   }
 }
 
 /** Runs the `compensate` function of the agent that did the step. */
-function undoByOwnAgent(task: TaskRecord, one: StepToUndo): Promise<UndoOutcome> | undefined {
+function undoByOwnAgent(task: TaskRecord, one: Prepared): Promise<UndoOutcome> | undefined {
   const { planned: step } = one;
   const { agent } = one.undoes;
   const policy = policyOf(task.state, agent);
   if (policy?.compensation === undefined) return undefined;
-  const { startToClose, heartbeatTimeout, retry } = policy.compensation;
+  const { compensation } = policy;
+  const { handedBack } = one;
   const name = compensateActivityName(agent);
   const activities = proxyActivities<CompensateActivities>({
     taskQueue: agentQueue(workflowInfo().taskQueue, policy),
     activityId: storedActivityId(undoStep(step.id)),
-    startToCloseTimeout: startToClose,
-    heartbeatTimeout,
-    retry: retryPolicy(retry),
+    startToCloseTimeout: compensation.startToClose,
+    heartbeatTimeout: heartbeatTimeoutOf(compensation),
+    retry: retryPolicy(compensation.retry, handedBack?.attemptsUsed),
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
     summary: stepSummary({ id: step.id, instruction: undoInstruction(step) }),
   });
-  const request = compensateRequest(task.state, one);
-  return (activities[name] as CompensateActivities[string])(task.envelope(step.id, 'undo'), request);
+  const request = {
+    ...compensateRequest(task.state, one),
+    ...omitUndefined({ handedBack }),
+    ...allowedAttempts(compensation, handedBack),
+  };
+  return handingBackMissed(
+    request,
+    (activities[name] as CompensateActivities[string])(task.envelope(step.id, 'undo'), request),
+  );
 }
 
 /** Calls the other agent that undoes the step. */
 function undoByOtherAgent(task: TaskRecord, agent: string, one: Prepared): Promise<unknown> {
-  const { planned: step, input, madeByCode } = one;
+  const { planned: step, input, madeByCode, handedBack } = one;
   return callAgent(task.state, step, {
     agent,
     envelope: task.envelope(step.id, 'undo'),
     activityId: undoStep(step.id),
     instruction: undoInstruction(step),
-    request: { ...undoRequest(task.state, one, input), ...(madeByCode ? { madeByCode } : {}) },
+    request: {
+      ...undoRequest(task.state, one, input),
+      ...(madeByCode ? { madeByCode } : {}),
+      ...omitUndefined({ handedBack }),
+    },
   });
 }

@@ -11,10 +11,12 @@ import type { Envelope } from '../../core/envelope';
 import { CadreError } from '../../core/failures';
 import { agentQueue } from '../../core/names';
 import type { Step } from '../../core/task/plan';
-import { type ResolvedPolicy, policyOfStep } from '../../core/policy';
+import { allowedAttempts } from '../../core/missed-retries';
+import { type ResolvedPolicy, heartbeatTimeoutOf, policyOfStep } from '../../core/policy';
 import { type ActOutcome, type ActRequest, stepSummary } from '../../core/task/activity-payloads';
 import { type TaskState, policyOf } from '../../core/task/state';
 import { inOrder, ordersResults } from '../local-order';
+import { handingBackMissed } from './missed-retries';
 import { retryPolicy } from './retry-policy';
 import { omitUndefined } from '../../core/omit-undefined';
 import { storedActivityId } from '../opaque-ids';
@@ -55,7 +57,8 @@ export function callAgent(state: TaskState, step: Step, call: AgentCall): Promis
         activityId: storedActivityId(activityId),
         summary,
       });
-  const outcome = (agents[agent] as AgentActivities[string])(envelope, request);
+  const counted = local ? request : { ...request, ...allowedAttempts(policy, request.handedBack) };
+  const outcome = handingBackMissed(counted, (agents[agent] as AgentActivities[string])(envelope, counted));
   return local && (state.calls !== undefined || ordersResults()) ? inOrder(outcome) : outcome;
 }
 
@@ -63,7 +66,7 @@ function activityOptions(policy: ResolvedPolicy, attemptsUsed: number): Activity
   return {
     ...(policy.pool === undefined ? {} : { taskQueue: agentQueue(workflowInfo().taskQueue, policy) }),
     ...localOptions(policy, attemptsUsed),
-    heartbeatTimeout: policy.heartbeatTimeout,
+    heartbeatTimeout: heartbeatTimeoutOf(policy),
     ...omitUndefined({ scheduleToStartTimeout: policy.scheduleToStart }),
   };
 }
