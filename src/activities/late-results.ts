@@ -34,7 +34,8 @@ export async function withLateResult<Value>(
 ): Promise<Value> {
   const { heartbeatTimeoutMs: limit, attempt, isLocal } = info;
   if (isLocal || limit === undefined) return run();
-  const key = `${info.workflowExecution?.runId}/${info.activityId}`;
+  // A step keeps its activity id when it continues after a question or a delegation.
+  const key = `${info.workflowExecution?.runId}/${info.activityId}/${info.scheduledTimestampMs}`;
   if (attempt > 1) {
     // Keep the result, because this attempt may be late, too.
     const earlier = await Promise.race([
