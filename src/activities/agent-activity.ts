@@ -29,6 +29,7 @@ import type { Learning } from './knowledge/learning';
 import { startLearning } from './knowledge/learning';
 import type { Memory } from './knowledge/memory';
 import { withLateResult } from './late-results';
+import { StoreRetries } from './outages/store-retries';
 import { actionUndone } from './once';
 import type { EffectLedger } from '../storage/effect-ledger';
 import { load, loadAll, store } from '../storage/stored-values';
@@ -65,6 +66,8 @@ export interface AgentDependencies extends AgentStores {
   readonly streams?: PartWriters | undefined;
   /** Maximum lifetime of the worker in ms. Absent: no limit. */
   readonly lifetime?: number | undefined;
+  /** True if steps wait for a store that is down. Absent: the outage fails the attempt. */
+  readonly waitsForStores?: true | undefined;
 }
 
 /**
@@ -170,7 +173,16 @@ export type CompensateActivity = (envelope: Envelope, request: CompensateRequest
 /** Makes the activity that undoes the work of `agent`. */
 export function compensateActivity(
   agent: AnyAgent,
-  { artifacts, ledger, budgets, memory, streams, lifetime, models }: Omit<AgentDependencies, 'breakers'>,
+  {
+    artifacts,
+    ledger,
+    budgets,
+    memory,
+    streams,
+    lifetime,
+    models,
+    waitsForStores,
+  }: Omit<AgentDependencies, 'breakers'>,
 ): CompensateActivity {
   return (envelope, request) => {
     const learning = learningOf(agent, envelope, {}, memory);
@@ -178,7 +190,7 @@ export function compensateActivity(
       agent,
       envelope,
       { ...request, learning },
-      { artifacts, ledger, budgets, streams, lifetime, models },
+      { artifacts, ledger, budgets, streams, lifetime, models, waitsForStores },
       async (attempt) => {
         const input = await recordedInput(agent, await inputOf(request, artifacts));
         await agent.compensate?.(await undoOf(envelope, input, request, artifacts), attempt.context);
@@ -207,7 +219,7 @@ async function runNewAttempt<Result>(
   agent: AnyAgent,
   envelope: Envelope,
   start: Omit<AttemptStart, 'artifacts'> & Pick<ActRequest, 'undoable'>,
-  { artifacts, ledger, breakers, budgets, streams, lifetime, models }: AgentDependencies,
+  { artifacts, ledger, breakers, budgets, streams, lifetime, models, waitsForStores }: AgentDependencies,
   work: (attempt: Attempt) => Promise<Result>,
 ): Promise<Result> {
   // If two agents tried the step, the compensating agent runs once for each. Its effects are recorded
@@ -220,13 +232,16 @@ async function runNewAttempt<Result>(
     activity.cancellationSignal,
     callStores.get(activity)?.draws,
   );
-  const effects = { agent: actor, ledger };
+  // Requests before `act` are not repeated here. Nothing is lost if the step waits without a worker.
+  const storeRetries = waitsForStores && new StoreRetries(activity);
+  const effects = { agent: actor, ledger: storeRetries?.ledger(ledger) ?? ledger };
   const attempt = new Attempt(activity, envelope, {
     ...start,
     charge,
     streams,
     lifetime,
-    artifacts,
+    artifacts: storeRetries?.artifacts(artifacts) ?? artifacts,
+    storeRetries,
     effects,
     models: { open: models, guardOf: async (model) => breakers?.guardOfModel(model, agent, envelope.kind) },
   });

@@ -3,7 +3,7 @@
  *
  * 1. Decisions of an attempt are returned only if it succeeds.
  * 2. An attempt does not count if it ends because the worker stops, because it asks a person, or because it
- *    waits for its budget. The next attempt gets its checkpoint.
+ *    waits for its budget or a store. The next attempt gets its checkpoint.
  */
 import type { Context } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
@@ -14,6 +14,7 @@ import { type Envelope, idempotencyKey } from '../core/envelope';
 import { toApplicationFailure } from '../core/failure-info';
 import { CadreError, EARLIER_ATTEMPT, isCadreError } from '../core/failures';
 import { isRecord } from '../core/json';
+import { outageOf } from '../core/store-outage';
 import { FAILURES_BEFORE_START } from '../core/task/compensation-stack';
 import { inputSteps } from '../core/task/step-inputs';
 import type { ActRequest, StepInputs } from '../core/task/activity-payloads';
@@ -21,7 +22,8 @@ import type { HandedBack } from '../core/handed-back';
 import type { AgentContext } from './agent-context';
 import { type Ask, makeAsk, refuseQuestion } from './ask';
 import { deferForBudget, nextRetryDelay } from './budget/waiting';
-import { deferForKey } from './defer-for-key';
+import { deferForKey, deferForStore, deferUndo } from './outages/defer';
+import type { StoreRetries } from './outages/store-retries';
 import { callStores } from './calls/call-stores';
 import type { Charge } from './calls/charge';
 import { AttemptCalls, type CallReport, NO_CALLS } from './calls/recorded-calls';
@@ -73,6 +75,8 @@ export interface AttemptStart extends TaskGoal {
   /** Maximum lifetime of the worker in ms. Absent: no limit. */
   readonly lifetime?: number | undefined;
   readonly artifacts: ArtifactStore;
+  /** Present if the outage of a store makes the work wait. Absent: it fails the attempt. */
+  readonly storeRetries?: StoreRetries | undefined;
   /** Absent: the agent cannot have effects. */
   readonly effects?: AttemptEffects;
   /** Absent: the agent cannot use `context.model` and `context.tool`. */
@@ -199,9 +203,8 @@ export class Attempt {
   async failure(error: unknown): Promise<unknown> {
     const { cancellationSignal, cancellationDetails } = this.activity;
     if (!cancellationSignal.aborted) {
-      const deferred = this.envelope.kind === 'undo' ? undefined : deferForKey(error, this.kept());
-      const cause = deferred ?? withEarlierAttempts(error, this.attempt);
-      return markSource(toApplicationFailure(cause, await this.reportForFailure()), cause);
+      const cause = (await this.deferred(error)) ?? withEarlierAttempts(error, this.attempt);
+      return markSource(toApplicationFailure(cause, await this.reportForFailure(error)), cause);
     }
     if (cancellationDetails?.workerShutdown !== true) return cancellationSignal.reason;
     const ran = performance.now() - this.began;
@@ -214,15 +217,33 @@ export class Attempt {
     );
   }
 
+  /** Returns the failure with which the work waits, if `error` is not the agent's fault. */
+  private async deferred(error: unknown): Promise<CadreError | undefined> {
+    const { storeRetries } = this.start;
+    const kept = this.kept();
+    if (this.envelope.kind !== 'undo')
+      return deferForKey(error, kept) ?? (storeRetries && deferForStore(error, kept));
+    return storeRetries && deferUndo(error, kept, storeRetries.timeLeft, this.activity.cancellationSignal);
+  }
+
+  /** Calls `listener` when a request starts to wait for a store. Returns a function that removes it. */
+  onStoreWait(listener: () => void): () => void {
+    const listeners = this.start.storeRetries?.listeners;
+    listeners?.add(listener);
+    return () => listeners?.delete(listener);
+  }
+
   /**
    * Returns the usage of the calls, or undefined if it cannot be read. The failure of the attempt is more
    * important.
    */
-  private async reportForFailure(): Promise<CallReport | undefined> {
+  private async reportForFailure(error: unknown): Promise<CallReport | undefined> {
+    // The next attempt reports the calls. Reading them now could exceed the time limit.
+    if (this.start.storeRetries !== undefined && outageOf(error) !== undefined) return undefined;
     try {
       return await this.report();
-    } catch (error) {
-      this.activity.log.warn('The usage of the calls could not be read', { error });
+    } catch (cause) {
+      this.activity.log.warn('The usage of the calls could not be read', { error: cause });
       return undefined;
     }
   }

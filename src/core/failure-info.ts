@@ -12,8 +12,9 @@ import { isRefusal } from './breaker/refusal';
 import { readShortfall } from './budget/account';
 import type { Decision } from './decision';
 import { EARLIER_ATTEMPT, type FailureInfo, type FailureType, isCadreError, isHandedBack } from './failures';
-import { isRecord, jsonBytes } from './json';
+import { isRecord, jsonBytes, valueAt } from './json';
 import { truncate } from './one-line';
+import { DAMAGED } from './store-outage';
 import { type ModelUsage, usageField } from './usage';
 import { unreadHandedBack } from './handed-back';
 
@@ -32,6 +33,9 @@ export function failureInfo(error: unknown): FailureInfo {
       ...(nonRetryable ? { final: true } : {}),
       ...(began ? { began } : {}),
       ...shortField(type, cause.details?.[0]),
+      ...(DAMAGED.includes(type) && valueAt(cause.details?.[0], ['needsPerson']) === true
+        ? { needsPerson: true }
+        : {}),
       ...usageField(cause.details?.at(-1)),
       ...repeatedField(cause.details?.at(-1)),
     };

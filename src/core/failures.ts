@@ -323,6 +323,8 @@ export interface FailureInfo {
   readonly final?: true;
   /** Present if an earlier attempt had started. The step may then have had an effect. */
   readonly began?: true;
+  /** Present if stored data is missing or damaged, so that the step is parked. */
+  readonly needsPerson?: true;
   /** Details of the limit that was reached. Present for BudgetReached. */
   readonly short?: Shortfall;
   /** Model usage of all attempts. Absent if there were no calls. */

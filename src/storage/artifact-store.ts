@@ -62,8 +62,13 @@ export class FileArtifactStore implements ArtifactStore {
     const reference = await referenceOf(content);
     const path = this.pathOf(reference.artifact);
     if (await hasSize(path, content.byteLength)) return reference;
-    await mkdir(dirname(path), { recursive: true });
-    await writeDurably(path, content, rename);
+    try {
+      await mkdir(dirname(path), { recursive: true });
+      await writeDurably(path, content, rename);
+    } catch (cause) {
+      // Programs may read the code of the file system's error here.
+      throw Object.assign(this.unavailable(cause), { code: codeOf(cause) });
+    }
     return reference;
   }
 
@@ -157,7 +162,9 @@ export class FileArtifactStore implements ArtifactStore {
     }
   }
 
+  /** Returns the error of a failed read. */
   private missing({ artifact }: ArtifactReference, cause: unknown): CadreError {
+    if (codeOf(cause) !== 'ENOENT') return this.unavailable(cause);
     return new CadreError('ArtifactMissing', `No artifact ${artifact} in ${this.folder}`, { cause });
   }
 

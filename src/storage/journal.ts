@@ -34,20 +34,27 @@ export interface Journal {
   remove(): Promise<void>;
 }
 
+/** Runs a request to the store, and may repeat it during an outage. */
+export type RepeatRequest = <Result>(request: () => Promise<Result>) => Promise<Result>;
+
 /**
  * Opens the journal `name`, as files for a store in a folder, or as records in any other store. An encrypted store
  * keeps its class, so enabling encryption does not change the kind.
  */
-export function openJournal(artifacts: ArtifactStore, name: string): Journal {
+export function openJournal(
+  artifacts: ArtifactStore,
+  name: string,
+  repeat: RepeatRequest = (request) => request(),
+): Journal {
   const { keyring } = layersOf(artifacts);
   const parts =
     artifacts instanceof FileArtifactStore
       ? new EncryptedParts(
-          new FileParts(join(artifacts.folder, recordPath(name)), keyring !== undefined),
+          new FileParts(join(artifacts.folder, recordPath(name)), keyring !== undefined, repeat),
           keyring,
           name,
         )
-      : new RecordParts(artifacts, name);
+      : new RecordParts(artifacts, name, repeat);
   return new GroupedJournal(parts);
 }
 
@@ -198,6 +205,7 @@ class FileParts implements Parts {
   constructor(
     private readonly folder: string,
     private readonly isEncrypted: boolean,
+    private readonly repeat: RepeatRequest,
   ) {}
 
   async read(): Promise<string> {
@@ -223,10 +231,19 @@ class FileParts implements Parts {
     const { prefix } = this;
     // A failed write may leave a part of a line.
     this.prefix = `\n${CONTINUED}`;
-    const names = await this.use(async (file) => {
-      await file.appendFile(prefix + text);
-      return (await Promise.all([this.names(), file.datasync()]))[0];
-    });
+    const bytes = Buffer.from(prefix + text);
+    // A repeated write continues after the bytes that a full disk has taken.
+    let written = 0;
+    await this.repeat(() =>
+      this.use(async (file) => {
+        while (written < bytes.length) written += (await file.write(bytes, written)).bytesWritten;
+      }),
+    );
+    // A sync is never repeated, because its second success would not prove that the data is on the disk.
+    const [names] = await Promise.all([
+      this.repeat(() => this.use(() => this.names())),
+      this.use((file) => file.datasync()),
+    ]);
     this.prefix = '';
     if (names.at(-1) !== this.name) throw superseded(this.folder);
   }
@@ -292,6 +309,7 @@ class RecordParts implements Parts {
   constructor(
     private readonly artifacts: ArtifactStore,
     private readonly name: string,
+    private readonly repeat: RepeatRequest,
   ) {}
 
   /** Fetches only the records that are new since the last read. */
@@ -309,7 +327,7 @@ class RecordParts implements Parts {
     const content = Buffer.from(`#${this.writer}\n${text}`);
     for (;;) {
       this.unsure.push(content);
-      const stored = await this.artifacts.record(this.nameOf(this.next), content);
+      const stored = await this.repeat(() => this.artifacts.record(this.nameOf(this.next), content));
       const own = this.unsure.findLast((one) => one.equals(stored));
       this.unsure = [];
       if (own === undefined) throw superseded(this.name);

@@ -12,7 +12,7 @@ import {
 } from '../core/batch';
 import type { RowEntry } from '../core/batch/row-state';
 import type { ArtifactStore } from './artifact-store';
-import { type Journal, openJournal } from './journal';
+import { type Journal, type RepeatRequest, openJournal } from './journal';
 
 export class StoredRange {
   /** The entries of the rows, until the range is finished. */
@@ -24,8 +24,9 @@ export class StoredRange {
     private readonly root: string,
     private readonly range: number,
     private readonly retries = 0,
+    repeat?: RepeatRequest,
   ) {
-    this.journal = openJournal(artifacts, this.nameOf('journal'));
+    this.journal = openJournal(artifacts, this.nameOf('journal'), repeat);
   }
 
   /** Returns the same range before its failed rows were started again, or undefined if they never were. */

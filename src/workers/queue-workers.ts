@@ -84,6 +84,7 @@ export function serverOptions(options: Settled & Bundled & { readonly roles: rea
     streams,
     models: openModelAccess,
     lifetime: options.lifetime,
+    waitsForStores: true,
   });
   const own = ownActivities(options.activities, activities);
   const team = { agents: agentsByName(agents), tasks: tasksByName(options.tasks ?? []) };
@@ -110,6 +111,7 @@ export function serverOptions(options: Settled & Bundled & { readonly roles: rea
       replicas,
       models: openModelAccess,
       lifetime: options.lifetime,
+      waitsForStores: true,
       stopping: options.stopping,
       isCancelled: (batch) => isCancelRequested(options.client, batch),
     }),

@@ -25,6 +25,7 @@ import { StoredRange, readInputs, readRanges } from '../../storage/stored-range'
 import { RangeBlocks } from '../budget/range-blocks';
 import { Memory } from '../knowledge/memory';
 import { type LocalTeam, type LocalTeamOptions, localTeam } from '../local-run/local-team';
+import { StoreRetries } from '../outages/store-retries';
 import type { Task } from '../tasks/define-task';
 import { shareKnowledge, withSharedReads } from './range-knowledge';
 import { type RangeRows, claimRows } from './range-rows';
@@ -33,6 +34,8 @@ import { RangeStop } from './range-stop';
 import { RowPlanner } from './row-planner';
 
 const HEARTBEAT_INTERVAL = 1000;
+/** Longest time in ms for which a write of the journal waits for the store. */
+const JOURNAL_WAIT = 24 * 60 * 60 * 1000;
 
 export type RangeActivity = (request: RangeRequest) => Promise<RangeOutcome>;
 
@@ -95,7 +98,16 @@ class RangeAttempt {
   ) {
     this.batchId = activity.info.workflowExecution?.workflowId ?? '';
     this.root = batchRoot(this.batchId, request.batch);
-    this.stored = new StoredRange(dependencies.artifacts, this.root, request.range, request.batch.retries);
+    // Without its journal, the range would lose the attempts of all running rows. A batch that stops does not wait.
+    const retry =
+      dependencies.waitsForStores && !request.stop ? new StoreRetries(activity, JOURNAL_WAIT).run : undefined;
+    this.stored = new StoredRange(
+      dependencies.artifacts,
+      this.root,
+      request.range,
+      request.batch.retries,
+      retry,
+    );
   }
 
   async execute(): Promise<RangeOutcome> {

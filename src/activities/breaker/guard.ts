@@ -23,6 +23,7 @@ export interface Guard {
 interface GuardedAttempt {
   kept(): HandedBack;
   abort(reason: Error): void;
+  onStoreWait?(listener: () => void): () => void;
 }
 
 /**
@@ -46,6 +47,8 @@ export async function runGuarded<Result>(
   if (admission.kind === 'refused') throw refused(key, admission, attempt);
   const left = over - performance.now();
   const call = new Call(activity, breaker, admission, left);
+  // The duration of such a call says nothing about the provider.
+  const unwatch = attempt.onStoreWait?.(() => call.end('ignored'));
   try {
     // If the attempt was cancelled while it asked for admission, its permit goes to another call.
     activity.cancellationSignal.throwIfAborted();
@@ -71,6 +74,7 @@ export async function runGuarded<Result>(
     }
     throw outcome === 'final' ? asNonRetryable(error) : error;
   } finally {
+    unwatch?.();
     call.stop();
   }
 }

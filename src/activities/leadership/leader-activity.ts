@@ -1,6 +1,8 @@
 import { Context } from '@temporalio/activity';
 import type { Envelope } from '../../core/envelope';
 import { isShortRefusal, isRefusal, readRefusal } from '../../core/breaker/refusal';
+import { outageOf } from '../../core/store-outage';
+import { StoreRetries } from '../outages/store-retries';
 import { keyFailureOf } from '../../core/key-failure';
 import { FELL_BACK } from '../../core/decision';
 import { toApplicationFailure, failureInfo } from '../../core/failure-info';
@@ -115,10 +117,20 @@ export function leaderActivity<Asking extends WorkRequest, Body>(
       attemptsUsed: 0,
       ...omitUndefined({ waited, held }),
     };
+    const storeRetries = new StoreRetries(activity);
     const attempt = new Attempt(
       activity,
       { ...envelope, term },
-      { ...goalFields(request), instruction, signal: over, charge, handedBack, streams, artifacts },
+      {
+        ...goalFields(request),
+        instruction,
+        signal: over,
+        charge,
+        handedBack,
+        streams,
+        artifacts: storeRetries.artifacts(artifacts),
+        storeRetries,
+      },
     );
     try {
       const chargeOf = (agent: AnyAgent): Charge | undefined => budgets?.chargeOf(agent, envelope, signal);
@@ -222,7 +234,7 @@ function makeLeaderAgents(
 
 /** True if the fallback takes over after this error. The same rules apply to agents of steps. */
 function usesFallback(error: unknown, last: boolean): boolean {
-  if (keyFailureOf(error) !== undefined) return false;
+  if (keyFailureOf(error) !== undefined || outageOf(error) !== undefined) return false;
   const failure = failureInfo(error);
   if (isRefusal(failure))
     return !isShortRefusal(readRefusal(isCadreError(error) ? error.details : undefined).why);

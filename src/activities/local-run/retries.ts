@@ -143,6 +143,11 @@ export class Retries<Result> {
     this.attempts = { ...this.attempts, ...usageField(failure) };
     const isAborted = work.wasAbortedWith(error) || (work.isStopped && isHandedBack(failure));
     if (isAborted || call.interrupts?.(error)) return this.interrupted();
+    if (isHandedBack(failure)) {
+      // A compensation has waited for a store.
+      this.save({ ...this.attempts, nextAt: 0 });
+      return undefined;
+    }
     const attemptsUsed = this.attempts.attemptsUsed + 1;
     const wait = retryDelay(error, call.policy.retry, attemptsUsed);
     if (wait !== undefined && Date.now() + wait < deadline) {

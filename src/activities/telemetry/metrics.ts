@@ -23,6 +23,7 @@ export class Metrics {
   private readonly toolCalls: MetricCounter;
   private readonly breakers: MetricGauge;
   private readonly compensations: MetricCounter;
+  private readonly stores: MetricCounter;
   private readonly values = new Map<string, Set<string>>();
 
   constructor(readonly meter: MetricMeter) {
@@ -40,6 +41,10 @@ export class Metrics {
     this.toolCalls = counter('cadre_tool_calls_total', 'Calls of tools, without replayed ones');
     this.breakers = meter.createGauge('cadre_breaker_open', 'int', '', '1 if the breaker is not closed');
     this.compensations = counter('cadre_compensations_failed_total', 'Compensations without attempts left');
+    this.stores = counter(
+      'cadre_store_failures_total',
+      'Requests to a store that failed, and that work waits for',
+    );
   }
 
   /** Starts rare counters at 0, because Prometheus sees no increase in the first sample of a series. */
@@ -81,6 +86,10 @@ export class Metrics {
 
   compensationFailed(agent: string): void {
     this.compensations.add(1, { agent });
+  }
+
+  storeFailed(store: string): void {
+    this.stores.add(1, { store });
   }
 
   /** Returns `value`, or `other` if the label already has its maximum number of values. */

@@ -7,6 +7,7 @@ import type { FailureInfo, FailureType } from '../failures';
 import { isRecord } from '../json';
 import { type HandedBack, handedBackOf } from '../handed-back';
 import { omitUndefined } from '../omit-undefined';
+import { STORES } from '../store-outage';
 
 /**
  * Why a call was refused. `paced`: the provider asked for a pause. `failing`: recent calls failed, and the
@@ -87,19 +88,25 @@ export const REFUSAL_WORDS = {
   setAside: 'the rest of it is reserved for other calls',
 } as const satisfies Record<RefusalCause, string>;
 
+function isStore({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): boolean {
+  return why === 'paced' && Object.values<string>(STORES).includes(breaker);
+}
+
 /** Returns the text that explains why a call waits. */
 export function whyWaiting({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): string {
+  if (isStore({ breaker, why })) return 'it is down or full';
   return breaker === MISSING_KEY ? 'the worker does not have it, or cannot get it' : REFUSAL_WORDS[why];
 }
 
 /** Returns the name of the breaker or budget that a refused call waits for. */
 export function waitsFor({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): string {
   if (breaker === MISSING_KEY) return `an ${MISSING_KEY}`;
+  if (isStore({ breaker, why })) return `the ${breaker}`;
   return `the ${why === 'setAside' ? 'budget' : 'breaker'} ${breaker}`;
 }
 
 /** Returns the summary of the timer for a refused step. */
 export function refusalTimer(step: string, { breaker, why }: Pick<Refusal, 'breaker' | 'why'>): string {
-  if (breaker === MISSING_KEY) return `${step}: ${MISSING_KEY}`;
+  if (breaker === MISSING_KEY || isStore({ breaker, why })) return `${step}: ${breaker}`;
   return `${step}: ${why === 'setAside' ? 'budget' : 'breaker'} ${breaker}`;
 }

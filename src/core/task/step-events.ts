@@ -61,10 +61,10 @@ export function failureEvent(state: TaskState, step: string, failure: FailureInf
 
 /**
  * Returns true if a person has to decide about the failed step. This applies to retryable steps, to a pivot
- * that may have had an effect, to steps with an unknown outcome, and to callers whose code has changed.
+ * that may have had an effect, to steps with an unknown outcome, to callers whose code has changed, and to steps whose stored data is missing or damaged.
  */
 function mustPark(state: TaskState, step: string, failure: FailureInfo): boolean {
-  if (failure.type === ('OutcomeUnknown' satisfies FailureType)) return true;
+  if (failure.type === ('OutcomeUnknown' satisfies FailureType) || failure.needsPerson) return true;
   if (failure.type === ('CodeChanged' satisfies FailureType)) return true;
   // The row returns to its batch, which can continue it with a larger budget.
   if (state.row !== undefined && failure.short !== undefined && state.cancellation === undefined)

@@ -1,4 +1,5 @@
 import { ActivityFailure, RetryState, TimeoutFailure } from '@temporalio/common';
+import { patched } from '@temporalio/workflow';
 import { toApplicationFailure } from '../../core/failure-info';
 import { CadreError } from '../../core/failures';
 import { type CountedRequest, afterLastTimeout } from '../../core/missed-retries';
@@ -16,7 +17,8 @@ export function handingBackMissed<Outcome>(
     if (!(error instanceof ActivityFailure) || !(error.cause instanceof TimeoutFailure)) return;
     if (error.retryState !== RetryState.MAXIMUM_ATTEMPTS_REACHED) return;
     const details = afterLastTimeout(request, error.cause.lastHeartbeatDetails);
-    if (details === undefined) return;
+    // A worker of an earlier version may have let the step fail here.
+    if (details === undefined || !patched('missed-retries')) return;
     const cause = new CadreError('HandedBack', 'Retries went to a worker that did not begin them', {
       details,
     });

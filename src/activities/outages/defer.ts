@@ -1,0 +1,55 @@
+/** Ends an attempt without using it up, if the cause is an encryption key or one of Cadre's stores. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { MISSING_KEY, type Refusal } from '../../core/breaker/refusal';
+import { failureInfo } from '../../core/failure-info';
+import { CadreError, type FailureType } from '../../core/failures';
+import type { HandedBack } from '../../core/handed-back';
+import { keyFailureOf } from '../../core/key-failure';
+import { DAMAGED, outageOf } from '../../core/store-outage';
+import { telemetry } from '../telemetry/telemetry';
+
+/** Time in ms until the next try, which may reach another worker. */
+const RETRY_AFTER = 10_000;
+
+/** Returns the failure with which a step waits for an encryption key. Undefined if `error` has another cause. */
+export function deferForKey(error: unknown, kept: HandedBack): CadreError | undefined {
+  const cause = keyFailureOf(error);
+  return cause && waitFor(MISSING_KEY, cause, kept);
+}
+
+/**
+ * Returns the failure with which a step waits for a store, or is parked because its data is missing or damaged.
+ * Undefined if `error` has another cause.
+ */
+export function deferForStore(error: unknown, kept: HandedBack): CadreError | undefined {
+  const outage = outageOf(error);
+  if (outage !== undefined) {
+    telemetry.metrics?.storeFailed(outage.store);
+    return waitFor(outage.store, outage.cause, kept);
+  }
+  const { type, message } = failureInfo(error);
+  if (!DAMAGED.includes(type)) return undefined;
+  return new CadreError(type as FailureType, message, { details: { needsPerson: true }, cause: error });
+}
+
+/**
+ * Returns the failure that makes a compensation start again after the outage of a store. It waits first, because
+ * the workflow has no timer for that. Undefined if `thrown` has another cause.
+ */
+export async function deferUndo(
+  thrown: unknown,
+  kept: HandedBack,
+  pause: number,
+  signal: AbortSignal,
+): Promise<CadreError | undefined> {
+  const outage = outageOf(thrown);
+  if (outage === undefined) return undefined;
+  telemetry.metrics?.storeFailed(outage.store);
+  await delay(Math.max(0, Math.min(pause, RETRY_AFTER)), undefined, { signal }).catch(() => undefined);
+  return new CadreError('HandedBack', outage.cause.message, { details: kept, cause: outage.cause });
+}
+
+function waitFor(breaker: string, cause: Error, kept: HandedBack): CadreError {
+  const details: Refusal = { breaker, why: 'paced', retryAfter: RETRY_AFTER, ...kept, began: true };
+  return new CadreError('Paced', `${cause.message}; next try in ${RETRY_AFTER / 1000} s`, { details, cause });
+}

@@ -1,0 +1,96 @@
+/** Repeats the requests to a store that is down or full, so that the worker keeps the results that it has to write. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Context } from '@temporalio/activity';
+import { backoff } from '../../core/backoff';
+import { orAborted } from '../../core/or-aborted';
+import { type StoreOutage, outageOf } from '../../core/store-outage';
+import type { ArtifactStore } from '../../storage/artifact-store';
+import type { EffectLedger } from '../../storage/effect-ledger';
+import { telemetry } from '../telemetry/telemetry';
+
+/** First and longest pause between two tries, in ms. */
+const PAUSES = [100, 2000] as const;
+/** Longest time in ms for which an attempt repeats one request. */
+const REQUEST_MAXIMUM = 5 * 60 * 1000;
+/** Share of its time limit that an attempt may use, so that it can still report the outage. */
+const LIMIT_SHARE = 0.9;
+
+export class StoreRetries {
+  /** Called when a request starts to wait. */
+  readonly listeners = new Set<() => void>();
+  private readonly began = performance.now();
+
+  /** `maximum`: longest time in ms for one request. The activity's time limit and its cancellation also end it. */
+  constructor(
+    private readonly activity: Pick<Context, 'info' | 'cancellationSignal' | 'log'>,
+    private readonly maximum = REQUEST_MAXIMUM,
+  ) {}
+
+  /** Time in ms for which the attempt can still wait. A local activity must not, since it blocks its workflow. */
+  get timeLeft(): number {
+    const { isLocal, startToCloseTimeoutMs: limit } = this.activity.info;
+    if (isLocal) return 0;
+    return limit > 0 ? this.began + limit * LIMIT_SHARE - performance.now() : Infinity;
+  }
+
+  /** Runs `request` until its store answers. Rejects with the outage if that takes too long. */
+  readonly run = <Result>(request: () => Promise<Result>): Promise<Result> =>
+    request().catch((error: unknown) => {
+      const outage = outageOf(error);
+      if (outage === undefined) throw error;
+      return this.repeat(request, outage, error);
+    });
+
+  artifacts(store: ArtifactStore): ArtifactStore {
+    return this.repeating(store, ['put', 'get', 'record', 'recall']);
+  }
+
+  ledger(ledger: EffectLedger): EffectLedger {
+    return this.repeating(ledger, ['begin', 'settle', 'withdraw', 'tombstone', 'isTombstoned']);
+  }
+
+  /** Returns a proxy, since agents may use the class and the other methods of their own store. */
+  private repeating<Store extends object>(store: Store, methods: readonly (keyof Store)[]): Store {
+    // The target is not the store itself, because a proxy cannot replace the methods of a frozen object.
+    return new Proxy({} as Store, {
+      has: (_target, name) => name in store,
+      getPrototypeOf: () => Reflect.getPrototypeOf(store),
+      get: (_target, name) => {
+        const member: unknown = Reflect.get(store, name);
+        if (typeof member !== 'function' || name === 'constructor') return member;
+        const method = member.bind(store) as (...given: unknown[]) => Promise<unknown>;
+        if (!methods.includes(name as keyof Store)) return method;
+        return (...given: unknown[]) => this.run(async () => method(...given));
+      },
+    });
+  }
+
+  private async repeat<Result>(
+    request: () => Promise<Result>,
+    { store }: StoreOutage,
+    first: unknown,
+  ): Promise<Result> {
+    const { cancellationSignal, log } = this.activity;
+    const left = Math.min(this.maximum, this.timeLeft);
+    if (left <= 0) throw first;
+    log.warn(`The ${store} cannot be used, so the worker waits and tries again`, { error: first });
+    for (const listener of this.listeners) listener();
+    const over = new AbortController();
+    const timer = setTimeout(() => over.abort(), left);
+    const signal = AbortSignal.any([cancellationSignal, over.signal]);
+    try {
+      for (let failures = 1; ; failures += 1) {
+        telemetry.metrics?.storeFailed(store);
+        try {
+          await delay(backoff(failures, ...PAUSES), undefined, { signal });
+          return await orAborted(request(), signal);
+        } catch (error) {
+          if (signal.aborted) throw first;
+          if (outageOf(error) === undefined) throw error;
+        }
+      }
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+}

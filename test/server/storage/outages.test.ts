@@ -1,0 +1,175 @@
+// The artifact store or the ledger is down while tasks run, on a real server.
+import { mkdir, rename, symlink, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { ApplicationFailure } from '@temporalio/common';
+import type { Context } from '@temporalio/activity';
+import { z } from 'zod';
+import { defineTask, modelAgent } from '../../../src';
+import { LocalBreaker } from '../../../src/activities/breaker/local-breaker';
+import { StoreRetries } from '../../../src/activities/outages/store-retries';
+import type { TaskHandle } from '../../../src/client/task/task-handle';
+import { CadreError } from '../../../src/core/failures';
+import { FileArtifactStore } from '../../../src/storage/artifact-store';
+import { FileLedger } from '../../../src/storage/file-ledger';
+import { openJournal } from '../../../src/storage/journal';
+import { modelOfFile } from '../../models/scripted';
+import { agent, step } from '../../support/agents';
+import { until } from '../../support/cli';
+import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
+import { TemporaryFolder } from '../../support/temporary-folder';
+
+const model = modelOfFile();
+const folder = TemporaryFolder.ofEachTest();
+const LARGE = 'x'.repeat(100_000);
+const ONCE = { retry: { maximumAttempts: 1 } };
+let ran: string[];
+const note = (name: string, attempt: number): string => (ran.push(`${name} ${attempt}`), LARGE);
+
+const writer = modelAgent({
+  name: 'writer',
+  description: 'Writes',
+  model: 'openai/gpt-6-luna',
+  instructions: 'Write.',
+  policy: ONCE,
+});
+const booker = agent('booker', () => 'booked', {
+  compensate: async (_undo, { attempt }) => void note('undo', attempt),
+  compensation: { startToClose: 3000, ...ONCE },
+});
+const broken = agent('broken', () => Promise.reject(ApplicationFailure.nonRetryable('no', 'Broken')));
+const failing = defineTask({
+  name: 'failing',
+  description: 'Books, and fails',
+  input: z.unknown(),
+  run: async (_row, { call }) => [await call(booker, null), await call(broken, null)],
+});
+const agents = [
+  writer,
+  booker,
+  broken,
+  agent('exporter', (_input, { attempt }) => note('export', attempt), { policy: ONCE }),
+  agent('hasty', (_input, { attempt }) => note('hasty', attempt), {
+    policy: { startToClose: 5000, ...ONCE },
+  }),
+  agent('payer', (_input, { once, attempt }) => once('pay', () => void note('pay', attempt)), {
+    policy: ONCE,
+  }),
+  agent('reader', (text) => String(text).length, { policy: ONCE }),
+];
+
+let cadre: ServerCadre;
+beforeAll(async () => {
+  cadre = await startServerCadre(agents, { tasks: [failing] });
+});
+afterAll(() => cadre.close());
+beforeEach(() => {
+  ran = [];
+});
+afterEach(() => jest.restoreAllMocks());
+
+/** Makes a method of a store fail until the returned spy is restored. */
+const down = <Store extends object>(store: Store, method: keyof Store) =>
+  jest
+    .spyOn(store as Record<string, () => Promise<unknown>>, method as string)
+    .mockRejectedValue(
+      new CadreError(store === FileLedger.prototype ? 'LedgerUnavailable' : 'ArtifactsUnavailable', 'Down'),
+    );
+const start = (...steps: ReturnType<typeof step>[]): Promise<TaskHandle> =>
+  cadre.client.start({ goal: 'outage', plan: { steps } });
+const stateOf = async (task: TaskHandle, id: string) => (await task.describe()).state.steps[id];
+
+test.each([
+  ['a large output', 'exporter', FileArtifactStore.prototype, 'put', ['export 1']],
+  ['the outcome of an effect', 'payer', FileLedger.prototype, 'settle', ['pay 1']],
+])('the worker keeps %s until it can be written', async (_what, name, store, method, expected) => {
+  const outage = down(store, method as never);
+  const task = await start(step('one', name));
+  await until(() => outage.mock.calls.length >= 4);
+  outage.mockRestore();
+  await task.result();
+  expect(ran).toEqual(expected);
+});
+
+test("the worker keeps a model's answer, and the breaker ignores the call", async () => {
+  const recorded = jest.spyOn(LocalBreaker.prototype, 'record');
+  let outage: ReturnType<typeof down> | undefined;
+  model.becomes(() => ((outage = down(FileArtifactStore.prototype, 'record')), 'the text'));
+  const task = await start(step('one', 'writer'));
+  await until(() => (outage?.mock.calls.length ?? 0) >= 4);
+  outage?.mockRestore();
+  expect(await task.result()).toEqual({ one: 'the text' });
+  expect(model.calls).toHaveLength(1);
+  expect(recorded.mock.calls.map(([, outcome]) => outcome)).toEqual(['ignored']);
+});
+
+test('a step waits through an outage that outlasts its time limit, without using an attempt', async () => {
+  const outage = down(FileArtifactStore.prototype, 'put');
+  const task = await start(step('one', 'hasty'));
+  await until(async () => (await stateOf(task, 'one'))?.kind === 'refused');
+  expect(await stateOf(task, 'one')).toMatchObject({ breaker: 'artifact store' });
+  outage.mockRestore();
+  await task.result();
+  expect(new Set(ran)).toEqual(new Set(['hasty 1']));
+});
+
+test('a cancellation ends the wait', async () => {
+  const outage = down(FileArtifactStore.prototype, 'put');
+  const task = await start(step('one', 'exporter'));
+  await until(() => outage.mock.calls.length >= 2);
+  await task.cancel();
+  await expect(task.result()).rejects.toThrow(/cancel/i);
+});
+
+test.each(['task', 'batch row'])('the compensation of a %s waits for the ledger', async (kind) => {
+  const outage = down(FileLedger.prototype, 'tombstone');
+  const ended =
+    kind === 'task'
+      ? (await cadre.client.start('failing', {})).result().catch(() => undefined)
+      : (await cadre.client.batch({ task: 'failing', rows: [{}] })).results().next();
+  await until(() => outage.mock.calls.length >= 2);
+  outage.mockRestore();
+  await ended;
+  expect(ran).toEqual(['undo 1']);
+});
+
+test('missing data parks the step until a person has restored it', async () => {
+  const missing = jest
+    .spyOn(FileArtifactStore.prototype, 'get')
+    .mockRejectedValue(new CadreError('ArtifactMissing', 'Gone'));
+  const task = await start(
+    step('one', 'exporter'),
+    step('two', 'reader', { needs: ['one'], input: { $output: 'one' } }),
+  );
+  await until(async () => (await stateOf(task, 'two'))?.kind === 'parked');
+  missing.mockRestore();
+  await task.resolve('two', 'retry');
+  expect(await task.result()).toEqual({ two: LARGE.length });
+});
+
+test("a batch's journal in a folder writes each line once across an outage", async () => {
+  const [disk, none, link] = ['disk', 'none', 'store'].map((name) => join(folder.path, name)) as [
+    string,
+    string,
+    string,
+  ];
+  await Promise.all([mkdir(disk), writeFile(none, '')]);
+  const point = (target: string): Promise<void> =>
+    symlink(target, `${link}.next`).then(() => rename(`${link}.next`, link));
+  await point(disk);
+  const activity = {
+    info: {},
+    cancellationSignal: new AbortController().signal,
+    log: { warn: () => undefined },
+  };
+  const retries = new StoreRetries(activity as unknown as Context);
+  retries.listeners.add(() => void point(disk));
+  const store = new FileArtifactStore(link);
+  const journal = openJournal(store, 'batches/journal', retries.run);
+  await journal.claim();
+  await point(none);
+  await expect(store.put(Buffer.from('a'))).rejects.toMatchObject({ type: 'ArtifactsUnavailable' });
+  await journal.append('1');
+  await journal.append('2');
+  await journal.close();
+  expect(await openJournal(store, 'batches/journal').read()).toEqual([1, 2]);
+});
