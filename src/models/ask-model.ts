@@ -9,6 +9,7 @@ import type {
   LanguageModelV3Message,
 } from '@ai-sdk/provider';
 import { isRecord } from '../core/json';
+import { hashJson } from '../storage/hash-json';
 import { type Ask, withAnswerTool } from './output/answer-tool';
 import { finished } from './output/finish-reason';
 import { withValidReasoning } from './providers/bound-reasoning';
@@ -146,8 +147,13 @@ const FORMATS: readonly ((format: JsonFormat) => LanguageModelV3CallOptions['res
 
 type JsonFormat = Extract<LanguageModelV3CallOptions['responseFormat'], { readonly type: 'json' }>;
 
-/** Index in {@link FORMATS} of the first format that the server accepts, by model name. */
+/**
+ * Index in {@link FORMATS} of the first format that the server accepts, by model name and schema. A server that
+ * rejects one schema may accept others.
+ */
 const formats = new Map<string, number>();
+/** Agents may build a new schema for each call. */
+const FORMATS_KEPT = 10_000;
 
 /**
  * Wraps `ask`: requests JSON in the first format that the server accepts. The prompt always contains the
@@ -157,11 +163,13 @@ function withFormats(name: string, ask: Ask): Ask {
   return async (params) => {
     const { responseFormat, ...rest } = params;
     if (responseFormat?.type !== 'json') return ask(params);
-    for (let format = formats.get(name) ?? 0; ; format += 1) {
+    const key = `${name} ${hashJson(responseFormat)}`;
+    for (let format = formats.get(key) ?? 0; ; format += 1) {
       const asked = FORMATS[format]?.(responseFormat);
       try {
         const answer = await ask(asked === undefined ? rest : { ...rest, responseFormat: asked });
-        if (format > 0) formats.set(name, format);
+        if (formats.size >= FORMATS_KEPT) formats.clear();
+        if (format > 0) formats.set(key, format);
         return answer;
       } catch (error) {
         if (format === FORMATS.length - 1 || !refusesFormat(error)) throw error;

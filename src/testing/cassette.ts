@@ -222,7 +222,7 @@ export class Cassette {
   /**
    * Returns an error that makes the agent repeat the request in an older format, if the cassette was recorded
    * by an earlier version. Earlier versions used Chat Completions for OpenAI, requested JSON without a
-   * schema from compatible servers, and streamed in batch rows.
+   * schema from compatible servers and after any rejected schema, and streamed in batch rows.
    */
   private refusalForOldFormat(
     request: RecordedRequest,
@@ -234,10 +234,8 @@ export class Cassette {
       if (this.tape.has({ ...request, body: { ...body, stream: true, ...usage } }))
         return [400, ONLY_STREAMED];
     }
-    if (provider !== 'compatible' || !isRecord(body) || body['response_format'] === undefined)
-      return undefined;
-    const before = { ...request, body: { ...body, response_format: { type: 'json_object' } } };
-    return this.tape.has(before) ? [400, NO_SCHEMA] : undefined;
+    const isRecorded = withWeakerFormats(body).some((weaker) => this.tape.has({ ...request, body: weaker }));
+    return isRecorded ? [400, NO_SCHEMA] : undefined;
   }
 
   private miss(request: RecordedRequest, response: ServerResponse, why?: string): void {
@@ -247,6 +245,15 @@ export class Cassette {
     this.misses.push(miss);
     refuse(response, 400, miss.message);
   }
+}
+
+/** Returns the bodies that ask for the same answer as any JSON, and without a format. */
+function withWeakerFormats(body: unknown): Record<string, unknown>[] {
+  if (!isRecord(body)) return [];
+  const anyJson = { type: 'json_object' };
+  const { response_format: format, text, ...rest } = body;
+  if (format !== undefined) return [{ ...rest, response_format: anyJson }, rest];
+  return isRecord(text) && 'format' in text ? [{ ...rest, text: { ...text, format: anyJson } }, rest] : [];
 }
 
 function modeOf(mode: string): CassetteMode {

@@ -121,6 +121,27 @@ test.each([
   expect(model.calls).toHaveLength(1);
 });
 
+test('a rejected schema does not weaken the requests of other agents of the model', async () => {
+  const agentWith = (field: string) =>
+    modelAgent({
+      name: field,
+      model: 'compatible/picky',
+      ...described,
+      output: z.object({ [field]: z.string() }),
+    });
+  const script = ({ body }: { body: object }): ScriptedReply =>
+    /"json_schema".*"odd"/.test(JSON.stringify(Reflect.get(body, 'response_format')))
+      ? { kind: 'error', status: 400, message: 'Invalid schema for response_format' }
+      : '{"odd":"a","city":"Rome"}';
+  const formatsOf = async (field: string): Promise<unknown[]> => {
+    await callScripted(model, agentWith(field), {}, script);
+    return model.calls.map(({ request }) => Reflect.get(request.body, 'response_format'));
+  };
+  expect(await formatsOf('odd')).toMatchObject([{ type: 'json_schema' }, { type: 'json_object' }]);
+  expect(await formatsOf('city')).toMatchObject([{ type: 'json_schema' }]);
+  expect(await formatsOf('odd')).toMatchObject([{ type: 'json_object' }]);
+});
+
 describe('OpenAI at another address', () => {
   const notFound = { kind: 'raw', status: 404, body: '{"detail":"Not Found"}' } as const;
   const isResponses = (body: object): boolean => 'input' in body;

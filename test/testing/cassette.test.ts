@@ -231,8 +231,15 @@ describe('a cassette of an earlier version', () => {
     },
   );
 
-  test('can answer compatible servers with recordings without a schema', async () => {
-    const agent = modelAgent({ ...asker, model: 'compatible/any', output: z.object({ city: z.string() }) });
+  test.each([
+    ['any JSON', { type: 'json_object' }],
+    ['no format', undefined],
+  ])('can answer compatible servers with recordings that ask for %s', async (_what, format) => {
+    const agent = modelAgent({
+      ...asker,
+      model: `compatible/${format?.type ?? 'plain'}`,
+      output: z.object({ city: z.string() }),
+    });
     const record = await recording(() => '{"city":"Rome"}');
     await record.close();
     process.env['CADRE_MODEL_URL'] = provider?.url ?? '';
@@ -242,11 +249,30 @@ describe('a cassette of an earlier version', () => {
     await callAgent(agent, 'Where?');
     await again.close();
     const file = JSON.parse(written()) as { exchanges: { request: { body: Record<string, unknown> } }[] };
-    for (const { request } of file.exchanges) request.body['response_format'] = { type: 'json_object' };
+    for (const { request } of file.exchanges) request.body['response_format'] = format;
     writeFileSync(path, JSON.stringify(file));
     const replay = await replaying();
     process.env['CADRE_MODEL_URL'] = replay.compatible;
     expect((await callAgent(agent, 'Where?')).output).toEqual({ city: 'Rome' });
+    await replay.close();
+  });
+
+  test("can answer OpenAI's Responses API with recordings that ask for any JSON", async () => {
+    const agent = modelAgent({
+      ...asker,
+      model: 'openai/gpt-6-luna',
+      output: z.object({ town: z.string() }),
+    });
+    const record = await recording(() => '{"town":"Rome"}');
+    await callAgent(agent, 'Where?');
+    await record.close();
+    const file = JSON.parse(written()) as {
+      exchanges: { request: { body: { text: { format: object } } } }[];
+    };
+    for (const { request } of file.exchanges) request.body.text.format = { type: 'json_object' };
+    writeFileSync(path, JSON.stringify(file));
+    const replay = await replaying();
+    expect((await callAgent(agent, 'Where?')).output).toEqual({ town: 'Rome' });
     await replay.close();
   });
 });
