@@ -10,6 +10,18 @@ export function reportOf(outputs: Readonly<Record<string, unknown>>): string | u
   return undefined;
 }
 
+/** Fields of the research team's output that only repeat what its report contains. */
+const EVIDENCE_FIELDS = ['sentences', 'citations', 'cited', 'unconfirmed'];
+
+/** Returns true if the result of a task, or its only output, contains nothing but a report. */
+export function isOnlyReport(result: unknown): boolean {
+  if (!isRecord(result)) return false;
+  const [output, ...others] = typeof result['report'] === 'string' ? [result] : Object.values(result);
+  if (!isRecord(output) || typeof output['report'] !== 'string' || others.length > 0) return false;
+  const evidence = EVIDENCE_FIELDS.every((field) => field in output) ? EVIDENCE_FIELDS : [];
+  return Object.keys(output).every((field) => field === 'report' || evidence.includes(field));
+}
+
 /** Writes the report to `<folder>/<id>.md`, and returns that path, relative to the working directory. */
 export async function writeReport(folder: string, id: string, report: string): Promise<string> {
   await mkdir(folder, { recursive: true });

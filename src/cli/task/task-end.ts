@@ -7,7 +7,7 @@ import { EXIT } from '../exit';
 import { follow } from './follow';
 import { type Output, duration } from '../output';
 import { reportError } from '../report-error';
-import { reportOf, writeReport } from './report-file';
+import { isOnlyReport, reportOf, writeReport } from './report-file';
 import { writeResume } from './resume-format';
 import type { Session } from '../session';
 import { omitUndefined } from '../../core/omit-undefined';
@@ -60,12 +60,12 @@ async function finish(
     `${output.paint('green', '✓')} done in ${duration(elapsed)}${path === undefined ? '' : `: ${path}`}`,
   );
   output.line();
-  if (report === undefined) {
+  if (report === undefined || !isOnlyReport(outputs)) {
     const text = typeof outputs === 'string' ? outputs : JSON.stringify(outputs ?? null, null, 2);
     for (const line of text.split('\n')) output.line(`  ${line}`);
   } else if (problem === undefined) printHead(report, output);
-  else {
-    for (const line of report.split('\n')) output.line(line === '' ? '' : `  ${line}`);
+  else for (const line of report.split('\n')) output.line(line === '' ? '' : `  ${line}`);
+  if (problem !== undefined) {
     output.line();
     output.line(`${output.paint('yellow', '!')} The report could not be written: ${problem}`);
     output.line('  → Choose another folder with --reports FOLDER.');
