@@ -7,11 +7,11 @@ import type { ArtifactReference } from '../core/stored';
 import { sha256 } from './sha256';
 
 const RECORD_NAME_MAXIMUM_LENGTH = 500;
-/**
- * The part before the first `/` has at least three characters, because a folder with a name of two characters
- * contains artifacts.
- */
-const RECORD_NAME = /^[a-z0-9][a-z0-9._-]{2,}(\/[a-z0-9][a-z0-9._-]*)*$/;
+const RECORD_NAME = /^[a-z0-9][a-z0-9._-]*(\/[a-z0-9][a-z0-9._-]*)*$/;
+/** Folders at the top whose names are two hexadecimal digits contain the artifacts. */
+const IN_ARTIFACT_FOLDER = /^[0-9a-f]{2}(\/|$)/;
+/** Prefix of the path of a record that would be in a folder of artifacts. No name starts with it. */
+const ESCAPE = '_';
 
 /** Returns the reference of `content`, which contains the SHA-256 of its bytes. */
 export async function referenceOf(content: Uint8Array): Promise<ArtifactReference> {
@@ -32,10 +32,21 @@ export function artifactPath(artifact: string): string {
 }
 
 /**
- * Returns the path of a record, which is its name. A name has 3 to 500 characters of `a-z`, `0-9`, `.`, `_`
- * and `-`, in parts that are separated by `/` and start with a letter or digit. Throws InputInvalid.
+ * Returns the path of a record, which is never in a folder of artifacts. A name has 1 to 500 characters of
+ * `a-z`, `0-9`, `.`, `_` and `-`, in parts that are separated by `/` and start with a letter or digit. Throws
+ * InputInvalid.
  */
 export function recordPath(name: string): string {
-  if (name.length <= RECORD_NAME_MAXIMUM_LENGTH && RECORD_NAME.test(name)) return name;
-  throw inputInvalid('the name of a record', 'parts of a-z, 0-9, ".", "_" and "-", divided by "/"', name);
+  if (name.length <= RECORD_NAME_MAXIMUM_LENGTH && RECORD_NAME.test(name))
+    return IN_ARTIFACT_FOLDER.test(name) ? `${ESCAPE}${name}` : name;
+  throw inputInvalid(
+    'the name of a record',
+    `parts of a-z, 0-9, ".", "_" and "-", divided by "/", that start with a letter or digit and have at most ${RECORD_NAME_MAXIMUM_LENGTH} characters in all`,
+    name,
+  );
+}
+
+/** Returns the name of the record at `path`. */
+export function recordName(path: string): string {
+  return path.startsWith(ESCAPE) ? path.slice(ESCAPE.length) : path;
 }

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { CadreError } from '../core/failures';
 import type { ArtifactReference } from '../core/stored';
-import { artifactPath, recordPath, referenceOf } from './artifact-path';
+import { artifactPath, recordName, recordPath, referenceOf } from './artifact-path';
 import { syncFolder } from './sync-folder';
 
 /**
@@ -25,8 +25,9 @@ export interface ArtifactStore {
   preview?(reference: ArtifactReference, length: number): Promise<Uint8Array>;
   /**
    * Stores `content` under `name`, unless a record with that name exists. Returns the stored record, which is
-   * durable: the first write wins. A name consists of `a-z`, `0-9`, `.`, `_` and `-`, in parts separated by
-   * `/`, with at most 500 characters. Throws InputInvalid for any other name, or ArtifactsUnavailable.
+   * durable: the first write wins. A name consists of `a-z`, `0-9`, `.`, `_` and `-`, in parts that are
+   * separated by `/` and start with a letter or digit, with at most 500 characters. Throws InputInvalid for
+   * any other name, or ArtifactsUnavailable.
    */
   record(name: string, content: Uint8Array): Promise<Uint8Array>;
   /**
@@ -115,21 +116,22 @@ export class FileArtifactStore implements ArtifactStore {
   }
 
   async *listRecords(folder: string): AsyncIterable<ListedRecord> {
-    for await (const name of this.filesBelow(recordPath(folder))) {
-      const found = await stat(join(this.folder, name)).catch((cause: unknown) => this.unlessGone(cause));
-      if (found !== undefined) yield { name, writtenAt: found.mtimeMs };
+    for await (const path of this.filesBelow(recordPath(folder))) {
+      const found = await stat(join(this.folder, path)).catch((cause: unknown) => this.unlessGone(cause));
+      if (found !== undefined) yield { name: recordName(path), writtenAt: found.mtimeMs };
     }
   }
 
   async removeRecords(folder: string): Promise<number> {
     let removed = 0;
-    for await (const _ of this.filesBelow(recordPath(folder))) removed += 1;
+    const path = recordPath(folder);
+    for await (const _ of this.filesBelow(path)) removed += 1;
     // The final `/` protects a record with the folder's name.
-    await rm(`${join(this.folder, folder)}/`, { recursive: true, maxRetries: 3 }).catch((cause: unknown) =>
+    await rm(`${join(this.folder, path)}/`, { recursive: true, maxRetries: 3 }).catch((cause: unknown) =>
       this.unlessGone(cause),
     );
     // Remove an empty parent, except at the top, where other tasks create folders at any time.
-    if (dirname(folder).includes('/')) await rmdir(join(this.folder, dirname(folder))).catch(() => undefined);
+    if (dirname(path).includes('/')) await rmdir(join(this.folder, dirname(path))).catch(() => undefined);
     return removed;
   }
 

@@ -1,7 +1,7 @@
 /** Artifacts in an S3 bucket. `s3-bucket.ts` sends the requests, and `artifact-path.ts` defines the keys. */
 import { CadreError } from '../core/failures';
 import type { ArtifactReference } from '../core/stored';
-import { artifactPath, recordPath, referenceOf } from './artifact-path';
+import { artifactPath, recordName, recordPath, referenceOf } from './artifact-path';
 import type { ArtifactStore, ListedRecord } from './artifact-store';
 import { S3Bucket, type S3BucketOptions } from './s3-bucket';
 
@@ -74,7 +74,8 @@ export class S3ArtifactStore implements ArtifactStore {
   }
 
   async *listRecords(folder: string): AsyncIterable<ListedRecord> {
-    for await (const page of this.bucket.list(recordPath(folder))) yield* page;
+    for await (const page of this.bucket.list(recordPath(folder)))
+      yield* page.map((record) => ({ ...record, name: recordName(record.name) }));
   }
 
   async removeRecords(folder: string): Promise<number> {

@@ -110,6 +110,24 @@ export function artifactStoreLaws(open: () => readonly [ArtifactStore, ArtifactS
     expect(await second.recall('calls/c/1')).toHaveLength(0);
   });
 
+  test.each(['a', 'ab', 'ws/ab/0', '7/x'])('a record can have the short name %j', async (name) => {
+    await first.record(name, Buffer.from('short'));
+    expect(text(await second.recall(name))).toBe('short');
+  });
+
+  test('a record whose name is the path of an artifact does not touch the artifact', async () => {
+    const reference = await first.put(Buffer.from('hello'));
+    const name = `2c/${reference.artifact.slice('sha256:2c'.length)}`;
+    expect(await first.recall(name)).toBeUndefined();
+    expect(text(await first.record(name, Buffer.from('other')))).toBe('other');
+    const names: string[] = [];
+    for await (const record of second.listRecords?.('2c') ?? []) names.push(record.name);
+    expect(names).toEqual([name]);
+    expect(await second.removeRecords?.('2c')).toBe(1);
+    expect(await first.recall(name)).toBeUndefined();
+    expect(text(await second.get(reference))).toBe('hello');
+  });
+
   test.each([
     '',
     '/',
@@ -123,7 +141,7 @@ export function artifactStoreLaws(open: () => readonly [ArtifactStore, ArtifactS
     'calls/a b',
     'calls/a\n',
     'calls/a?versionId=1',
-    'ab/cdef',
+    '_ab/cdef',
     `calls/${'a'.repeat(500)}`,
   ])('a record named %j is rejected', async (name) => {
     await expect(first.record(name, Buffer.from('x'))).rejects.toMatchObject({ type: 'InputInvalid' });

@@ -123,6 +123,10 @@ export class S3Server {
       return there === undefined
         ? failure(404, 'NoSuchKey')
         : { status: 200, body: there, headers: { etag: etagOf(there) } };
+    if (method === 'DELETE') {
+      this.objects.delete(key);
+      return { status: 204 };
+    }
     if (method !== 'PUT') return failure(405, 'MethodNotAllowed');
     const { 'if-none-match': none, 'if-match': version, 'x-amz-checksum-sha256': checksum } = headers;
     // A bucket with object lock also requires a checksum.
