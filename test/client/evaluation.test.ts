@@ -1,6 +1,10 @@
 // Scorers, statistics and comparisons of evaluations, without a server.
 import { sourceOf, formatOf } from '../../src/client/batch/given-rows';
-import { type BuiltInScorer, builtInScorer } from '../../src/client/evaluation/built-in-scorers';
+import {
+  type BuiltInScorer,
+  builtInScorer,
+  findUnknownField,
+} from '../../src/client/evaluation/built-in-scorers';
 import { type Case, keyOf, withoutExpected } from '../../src/client/evaluation/cases';
 import { compareEvaluations } from '../../src/client/evaluation/compare-evaluations';
 import { type EvaluationOptions, batchOptionsOf } from '../../src/client/evaluation/evaluation-options';
@@ -99,6 +103,15 @@ test('fields score their share, and the reason names the wrong ones', async () =
   expect(await scoreFirst({ fields: ['team', 'tax'] }, csv, output)).toMatchObject({ score: 0.5 });
   expect(await scoreFirst({ fields: ['team'] }, 'text,expected\nx,a', output)).toMatchObject({ score: 1 });
   expect((await scoreFirst('exact', 'text,expected\nx,a', output)).reason).toContain('--field');
+});
+
+test('a field is unknown only if no result has it', () => {
+  const outputs = [{ team: 'a' }, { team: 'b', address: { city: null } }];
+  expect(findUnknownField(['Team', 'address.city'], outputs)).toBeUndefined();
+  expect(findUnknownField(['team', 'address.town'], outputs)).toBe(
+    'No result has the field "address.town". Choose from: team, address',
+  );
+  expect(findUnknownField(['team'], ['billing'])).toContain('The results have no fields');
 });
 
 test.each<[BuiltInScorer, object, string]>([

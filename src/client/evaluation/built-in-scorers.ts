@@ -47,6 +47,18 @@ export function builtInScorer(
   };
 }
 
+/**
+ * Returns a message if one of `fields` is in none of the `outputs`. Its name is then probably misspelt, and it would
+ * equal every empty cell.
+ */
+export function findUnknownField(fields: readonly string[], outputs: readonly unknown[]): string | undefined {
+  const unknown = fields.find((path) => outputs.every((output) => fieldAt(output, path) === undefined));
+  if (unknown === undefined) return undefined;
+  const known = new Set(outputs.flatMap((output) => (isRecord(output) ? Object.keys(output) : [])));
+  const advice = known.size === 0 ? 'The results have no fields' : `Choose from: ${[...known].join(', ')}`;
+  return `No result has the field "${unknown}". ${advice}`;
+}
+
 function checksOf(
   scorer: BuiltInScorer,
   { expected, columns }: Case,

@@ -23,7 +23,7 @@ import { type GivenRows, sourceOf, storeGiven } from '../batch/given-rows';
 import { type StartContext, startFound } from '../batch/start-batch';
 import { lineOf } from '../batch/stored-rows';
 import { mapConcurrently } from '../map-concurrently';
-import { builtInScorer } from './built-in-scorers';
+import { builtInScorer, findUnknownField } from './built-in-scorers';
 import { type Case, keyOf, warningsOfColumns, withoutExpected } from './cases';
 import { type Comparison, compareEvaluations } from './compare-evaluations';
 import { type EvaluationOptions, type Scorer, batchOptionsOf, judgeOf } from './evaluation-options';
@@ -160,6 +160,12 @@ class EvaluationRun {
   }
 
   private async score(functions: readonly RowScorer[], answers: readonly Answer[]): Promise<Scoring> {
+    const { scorer } = this.options;
+    const fields = typeof scorer === 'object' && 'fields' in scorer ? scorer.fields : [];
+    const outputs = answers.map(({ output }) => output);
+    const problem = findUnknownField(fields, outputs);
+    if (problem !== undefined)
+      return { scores: new Map(answers.map(({ result }) => [result.row, noScore('unscored', problem)])) };
     const scores = await mapConcurrently(answers, SCORERS_AT_ONCE, async ({ result: { row }, ...given }) => {
       this.signal.throwIfAborted();
       const score = scoreOf(() => functions[row - 1]?.(structuredClone(given)));

@@ -65,6 +65,13 @@ test('a score below --min fails, and --compare shows the effect of a changed mod
   expect((await cli.run(['show', id])).stdout).toMatch(/score +0\.666/);
 }, 120_000);
 
+test('a misspelt --field leaves all rows unscored, even if their cells are empty', async () => {
+  cli.folder.write('empty.csv', 'text,expected\nMy invoice is wrong,\nThe app crashes,\n');
+  const ended = await run('empty.csv --task classify --field taem --json');
+  expect([ended.code, resultOf(ended)]).toMatchObject([1, { passed: false, score: 0, unscored: 2 }]);
+  expect(ended.stderr).toContain('No result has the field "taem". Choose from: team');
+});
+
 test('results of another CADRE_MODEL are not scored again', async () => {
   // A team with several agents gets a planner, whose settings have the model.
   cli.folder.write('one.config.ts', CONFIG.replace('[rules, model, grader]', '[rules]'));
