@@ -147,8 +147,8 @@ export class Replica {
   /**
    * Merges the {@link delta} of another replica. Merging it repeatedly has no further effect. Returns true if
    * it contained anything new. If it throws, nothing was merged. Throws InputInvalid if `delta` is not valid,
-   * or was made for a replica that had {@link seen} more than this one. Throws ClockAhead if it was written
-   * more than a day ahead of this clock.
+   * or was made for a replica that had {@link seen} more than this one, or has another value than this replica
+   * for the same write. Throws ClockAhead if it was written more than a day ahead of this clock.
    */
   merge(delta: KnowledgeJson): boolean {
     const part = decodeKnowledge(delta, '`delta`');

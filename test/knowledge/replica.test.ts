@@ -211,6 +211,34 @@ test('a write from more than a day ahead is rejected, and nothing is merged', ()
   expect([read(a), Object.keys(a.versionVector)]).toMatchObject([{ register: 'mine' }, [a.id]]);
 });
 
+describe('two replicas that have written under the same id and number', () => {
+  type Write = (knowledge: Replica['knowledge']) => void;
+  function twins(...writes: [Write, Write]): [Replica, KnowledgeJson] {
+    const [a, b] = [open('a'), open('b')];
+    writes[0](a.knowledge);
+    writes[1](b.knowledge);
+    return [a, JSON.parse(JSON.stringify(b.delta()).replaceAll(b.id, a.id)) as KnowledgeJson];
+  }
+
+  test.each<[string, Write, Write]>([
+    ['elements', (one) => one.set('x').add(1), (one) => one.set('x').add(2)],
+    ['values of a key', (one) => one.map('x').set('k', 1), (one) => one.map('x').set('k', 2)],
+    ['counts', (one) => one.counter('x').increment(1), (one) => one.counter('x').increment(2)],
+    ['data types', (one) => one.set('x').add(1), (one) => one.log('x').append(1)],
+  ])('are not merged if they have different %s', (_what, mine, theirs) => {
+    const [replica, delta] = twins(mine, theirs);
+    const before = replica.delta();
+    expect(() => replica.merge(delta)).toThrow(`different values for write 1 of "${replica.id}"`);
+    expect(replica.delta()).toEqual(before);
+  });
+
+  test('are merged if they have the same value', () => {
+    const add: Write = (one) => one.set('x').add(1);
+    const [replica, delta] = twins(add, add);
+    expect([replica.merge(delta), replica.knowledge.set('x').values()]).toEqual([false, [1]]);
+  });
+});
+
 describe('a replica rejects an invalid value, and names the field', () => {
   test.each([
     ['', /name to be 1 to 60/],

@@ -185,15 +185,16 @@ export function cohortOf(state: AgentState): Member[] {
 
 /**
  * Returns the state after an event. Do not use `state` afterwards, because its replica is changed in place.
+ * `refusesConflict` returns false in the replay of a run that has merged two different writes with the same dot.
  */
-export function evolveAgent(state: AgentState, event: AgentEvent): Evolved {
+export function evolveAgent(state: AgentState, event: AgentEvent, refusesConflict?: () => boolean): Evolved {
   switch (event.type) {
     case 'joined':
       return write(state, [{ ...MEMBERS, set: state.member, value: { since: event.at } }], event.at);
     case 'remembered':
       return remember(state, event);
     case 'heard':
-      return receiveGossip(state, event);
+      return receiveGossip(state, event, refusesConflict);
     case 'memberGone':
       return write(state, removalOf(state, event.member), event.at);
     case 'left':
@@ -230,7 +231,11 @@ function remember(state: AgentState, { read, message, at }: AgentEvent & { type:
   return write(counted, operations, at, { from: task, maxEntries });
 }
 
-function receiveGossip(state: AgentState, { read, message, at }: AgentEvent & { type: 'heard' }): Evolved {
+function receiveGossip(
+  state: AgentState,
+  { read, message, at }: AgentEvent & { type: 'heard' },
+  refusesConflict: (() => boolean) | undefined,
+): Evolved {
   if (read.kind === 'unknown') return keepUnread(state, { at, kind: 'gossip', message });
   if (read.kind === 'malformed') return refuse(state, { at, from: '', why: read.why });
   const { cadre, from, delta, news } = read.message;
@@ -244,8 +249,8 @@ function receiveGossip(state: AgentState, { read, message, at }: AgentEvent & { 
   const bytes = { delta: jsonBytes((message as Gossip).delta), news: jsonBytes((message as Gossip).news) };
   const wasMember = isMember(state);
   const parts = delta === undefined ? [] : [{ delta }];
-  const evolved = andThen(merge(state, { at, from, bytes: bytes.delta }, parts), (current) =>
-    merge(current, { at, from, bytes: bytes.news }, news),
+  const evolved = andThen(merge(state, { at, from, bytes: bytes.delta }, parts, refusesConflict), (current) =>
+    merge(current, { at, from, bytes: bytes.news }, news, refusesConflict),
   );
   // Another replica reported this one as gone, so join again.
   return wasMember && !isMember(evolved.state) && !state.left
@@ -261,6 +266,7 @@ function merge(
   state: AgentState,
   { at, from, bytes }: { at: number; from: string; bytes: number },
   parts: readonly News[],
+  refusesConflict: (() => boolean) | undefined,
 ): Evolved {
   const measured = measure(state, bytes, MERGED_MAXIMUM_BYTES);
   const isNews = parts.some(({ delta }) => exceeds(delta.context, state.replica.context));
@@ -271,7 +277,7 @@ function merge(
   for (const part of parts) {
     evolved = andThen(evolved, (current) => {
       try {
-        const isNew = current.replica.merge(part.delta, at);
+        const isNew = current.replica.merge(part.delta, at, refusesConflict);
         // Forward the change even if an earlier answer already contained it.
         if (part.delta.reach === 'keys') return { state: current, news: [part] };
         return isNew ? { state: current, caughtUp: true } : { state: current };

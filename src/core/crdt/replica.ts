@@ -12,6 +12,7 @@ import {
   nextCounter,
   versionVector,
 } from './causal-context';
+import { findConflict } from './conflict';
 import type { CrdtType } from './crdt-type';
 import { CLOCK_START, type HybridTime, later, tick } from './hybrid-clock';
 import {
@@ -106,10 +107,14 @@ export class ReplicaState {
    * Merges knowledge from another replica. Returns true if any of it was new. Ignores a part that was made
    * for a replica with more knowledge. Throws ClockAhead, without merging anything, if a time is more than
    * {@link CLOCK_AHEAD_MAXIMUM} after `now`. Such a write would win over all others until that time.
+   * Throws InputInvalid, also without merging, if both have different writes with the same dot, unless
+   * `refusesConflict` returns false.
    */
-  merge(from: Knowledge, now: number): boolean {
+  merge(from: Knowledge, now: number, refusesConflict: () => boolean = () => true): boolean {
     checkTimes(from, now);
     if (!mayJoin(this.knowledge, from)) return false;
+    const conflict = findConflict(this.knowledge, from);
+    if (conflict !== undefined && refusesConflict()) throw conflict;
     const isNews = exceeds(from.context, this.context);
     const { added } = join(this.knowledge, from);
     for (const [, , ms, logical] of added) this.time = later(this.time, [ms, logical]);

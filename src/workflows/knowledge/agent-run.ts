@@ -16,6 +16,7 @@ import {
   condition,
   continueAsNew,
   getExternalWorkflowHandle,
+  patched,
   proxyActivities,
   workflowInfo,
 } from '@temporalio/workflow';
@@ -237,7 +238,7 @@ export class AgentRun {
   }
 
   private record(event: AgentEvent): void {
-    this.take(evolveAgent(this.current, event));
+    this.take(evolveAgent(this.current, event, () => patched('refuse-conflicting-writes')));
   }
 
   private take(evolved: Evolved): void {

@@ -1,5 +1,7 @@
 // Agents read each other's knowledge on a real server. The time-skipping server stops if a timer is cancelled
 // as it fires.
+import { TemporalReplicas } from '../../../src/client/knowledge/temporal-replicas';
+import { type KnowledgeJson, Replica } from '../../../src/knowledge';
 import type { Plan } from '../../../src/core/task/plan';
 import { agent, step } from '../../support/agents';
 import { until } from '../../support/cli';
@@ -44,4 +46,18 @@ test('an agent reads the knowledge of others, and its own changes', async () => 
   for (const name of ['writer', 'archivist']) {
     await until(async () => JSON.stringify(await factsOf(name)) === '["by the reader"]', PATIENCE);
   }
+});
+
+test('an agent refuses another value for a write that it has, and keeps its own', async () => {
+  await run('archivist');
+  const replicas = new TemporalReplicas(cadre.client.temporal, cadre.client.cadre);
+  const laptop = Replica.create('laptop');
+  laptop.knowledge.set('notes').add('first');
+  const other = JSON.parse(JSON.stringify(laptop.delta()).replaceAll('first', 'second')) as KnowledgeJson;
+  for (const delta of [laptop.delta(), other])
+    await replicas.tell('archivist', laptop.id, laptop.seen, delta);
+  await until(async () => ((await replicas.report('archivist'))?.refused ?? 0) > 0, PATIENCE);
+  expect((await replicas.report('archivist'))?.refusals[0]?.why).toContain('different values for write 1');
+  const { crdts } = await cadre.client.knowledge('archivist');
+  expect(crdts.find(({ name }) => name === 'notes')?.value).toEqual(['first']);
 });
