@@ -22,8 +22,9 @@ export function warnOfIgnored<Options extends object>(
   for (const message of ignoredOptions(owner, given, fields, reason)) warnOnce(message);
 }
 
-function warnOnce(message: string): void {
+/** Emits a process warning, unless this process has already emitted the same one. */
+export function warnOnce(message: string, code = 'CADRE_IGNORED_OPTION'): void {
   if (warned.has(message)) return;
   warned.add(message);
-  process.emitWarning(message, { code: 'CADRE_IGNORED_OPTION' });
+  process.emitWarning(message, { code });
 }

@@ -11,6 +11,7 @@ import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { type Output, count, stamp } from '../output';
 import { openSession } from '../session';
+import { formatUnreadable } from '../../format/unreadable';
 import { dollars } from '../../format/usage';
 import { parseWhen } from '../log/when';
 import { omitUndefined } from '../../core/omit-undefined';
@@ -164,12 +165,14 @@ async function showTotal({ by, since, ...flags }: CostFlags, output: Output): Pr
 }
 
 function writeAll(
-  { by, since, costs, total, tasks, unread }: CadreCost<CostKey>,
+  { by, since, costs, total, tasks, unread, unreadable = [] }: CadreCost<CostKey>,
   cadre: string,
   output: Output,
 ): void {
   const when = since === undefined ? '' : ` since ${stamp(since)}`;
-  if (tasks === 0) output.line(`No task of the cadre "${cadre}" has called a model${when}.`);
+  const warning = formatUnreadable(unreadable);
+  if (tasks === 0)
+    output.line(`No ${warning ? 'readable ' : ''}task of the cadre "${cadre}" has called a model${when}.`);
   else {
     output.line(`${count(tasks, 'task')} of ${cadre}${when}: ${words(total)}`);
     const sorted = by === 'day' ? costs : [...costs].sort(byCost);
@@ -180,9 +183,10 @@ function writeAll(
     }
     writeNotes(total, by === 'model' ? unpricedModels(costs) : [], output);
   }
-  if (unread.length > 0) {
+  if (warning !== undefined) output.line(`${output.paint('yellow', '!')} Not included: ${warning}`);
+  if (unread.length > unreadable.length) {
     output.line(
-      `  Not included: ${count(unread.length, 'task')} that run or were terminated, too many to read.`,
+      `  Not included: ${count(unread.length - unreadable.length, 'task')} that run or were terminated, too many to read.`,
     );
   }
 }

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import type { TaskSummary } from '../../client/task/list-tasks';
 import { formatRows } from '../../format/rows';
+import { formatUnreadable } from '../../format/unreadable';
 import { resumeId } from '../../core/names';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
@@ -45,6 +46,10 @@ async function list(flags: ListFlags, output: Output): Promise<number> {
     } else {
       for (const line of table([['TASK', 'STATUS', 'STARTED (UTC)', 'TOOK', 'GOAL'], ...rows]))
         output.line(line);
+      const warning = formatUnreadable(
+        tasks.flatMap(({ id, unreadable }) => (unreadable ? [{ id, ...unreadable }] : [])),
+      );
+      if (warning !== undefined) output.line(`\n${output.paint('yellow', '!')} ${warning}`);
       if (tasks.some((task) => isLeftOver(task, tasks))) {
         output.line();
         output.line('  → Terminated tasks may have steps to undo: cadre saga sweep finds and undoes them.');

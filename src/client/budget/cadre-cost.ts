@@ -6,7 +6,7 @@
  *    subtracted.
  * 2. The result names the tasks that were not read.
  */
-import type { Client, WorkflowExecutionInfo } from '@temporalio/client';
+import type { Client } from '@temporalio/client';
 import {
   type Cost,
   type CostKey,
@@ -31,9 +31,10 @@ import {
 } from '../../core/names';
 import { TaskProjection } from '../../core/task/projection';
 import { executionStatus } from '../listing/execution-status';
+import { type ListedExecution, listExecutions } from '../listing/list-executions';
 import { isNotFound } from '../connection/grpc-status';
 import { PRESENT_RUN, readFacts } from '../history/history-reader';
-import { mapConcurrently } from '../map-concurrently';
+import { type UnreadableTask, readEachTask } from '../listing/unreadable-task';
 import { omitUndefined } from '../../core/omit-undefined';
 import { isTenant } from '../../core/context/task-scope';
 
@@ -51,10 +52,12 @@ export interface CadreCost<By extends CostKey = ReleasedKey> {
   /** Number of tasks that called models. */
   readonly tasks: number;
   /**
-   * Ids of running or terminated tasks that are missing in the costs. At most {@link HISTORIES_MAXIMUM}
-   * histories are read.
+   * Ids of tasks that are missing in the costs: those in `unreadable`, and running or terminated ones beyond the
+   * {@link HISTORIES_MAXIMUM} histories that are read.
    */
   readonly unread: readonly string[];
+  /** Tasks that this client cannot decode, with the reasons. Absent if there are none. */
+  readonly unreadable?: readonly UnreadableTask[];
 }
 
 export interface CostOptions<By extends CostKey = CostKey> {
@@ -75,19 +78,25 @@ const HISTORIES_MAXIMUM = 200;
 const READ_AT_ONCE = 8;
 const DAY_LENGTH = 'yyyy-mm-dd'.length;
 
-/** Returns the cost of the model calls of a cadre's tasks. Needs no worker. About a second behind. */
+/**
+ * Returns the cost of the model calls of a cadre's tasks. Needs no worker. About a second behind. If there are tasks
+ * and none can be decoded, throws the error of the first one.
+ */
 export async function readCost(
   client: Client,
   cadre: string,
   { by = 'agent', since }: CostOptions = {},
 ): Promise<CadreCost<CostKey>> {
-  const { withMemo, withoutMemo } = await find(client, cadre, since);
-  const tasks = [
-    ...(await mapConcurrently(withMemo, READ_AT_ONCE, (one) => ofMemo(client, one))),
-    ...(await mapConcurrently(withoutMemo.slice(0, HISTORIES_MAXIMUM), READ_AT_ONCE, (one) =>
-      ofHistory(client, one),
-    )),
-  ].filter(({ usage }) => usage.size > 0);
+  const { withMemo, withoutMemo, withoutUsage } = await find(client, cadre, since);
+  const reads = [
+    ...withMemo.map((one) => ({ id: one.workflowId, read: () => ofMemo(client, one) })),
+    ...withoutMemo
+      .slice(0, HISTORIES_MAXIMUM)
+      .map((one) => ({ id: one.workflowId, read: () => ofHistory(client, one) })),
+  ];
+  const { values, unreadable, error } = await readEachTask(reads, READ_AT_ONCE, ({ read }) => read());
+  if (error !== undefined && values.length + withoutUsage === 0) throw error;
+  const tasks = values.filter(({ usage }) => usage.size > 0);
   const costs = addCosts(tasks, by);
   return {
     by,
@@ -95,42 +104,50 @@ export async function readCost(
     costs,
     total: totalCost(costs),
     tasks: tasks.length,
-    unread: withoutMemo.slice(HISTORIES_MAXIMUM).map(({ workflowId }) => workflowId),
+    unread: [
+      ...withoutMemo.slice(HISTORIES_MAXIMUM).map(({ workflowId }) => workflowId),
+      ...unreadable.map(({ id }) => id),
+    ],
+    ...(unreadable.length === 0 ? {} : { unreadable }),
   };
 }
 
 interface Found {
-  /** Executions with their usage in the memo. */
-  readonly withMemo: readonly WorkflowExecutionInfo[];
+  /** Executions with their usage in the memo, or with a memo that cannot be decoded. */
+  readonly withMemo: readonly ListedExecution[];
   /** Executions whose usage must be read from the history. */
-  readonly withoutMemo: readonly WorkflowExecutionInfo[];
+  readonly withoutMemo: readonly ListedExecution[];
+  /** Number of executions that have ended without calling a model. */
+  readonly withoutUsage: number;
 }
 
 async function find(client: Client, cadre: string, since: number | undefined): Promise<Found> {
-  const withMemo: WorkflowExecutionInfo[] = [];
-  const withoutMemo: WorkflowExecutionInfo[] = [];
+  const withMemo: ListedExecution[] = [];
+  const withoutMemo: ListedExecution[] = [];
   const resumes = new Set<string>();
-  for await (const execution of client.workflow.list({ query: queryOf(cadre, since) })) {
+  let withoutUsage = 0;
+  for await (const execution of listExecutions(client, { query: queryOf(cadre, since) })) {
     const { workflowId } = execution;
     // A batch counts the calls of its rows.
     if (execution.memo?.[HAND_OVER_MEMO] !== undefined) continue;
     if (workflowId.endsWith(RESUMED)) resumes.add(workflowId);
-    if (memoOf(execution) !== undefined) withMemo.push(execution);
+    if (memoOf(execution) !== undefined || execution.unreadable !== undefined) withMemo.push(execution);
     // An execution that ended by itself has its usage in the memo. Without a memo, it called no models.
     else if (executionStatus(execution) === 'running' || isCutOff(execution)) withoutMemo.push(execution);
+    else withoutUsage += 1;
   }
-  const isResumed = (one: WorkflowExecutionInfo) => isCutOff(one) && resumes.has(resumeId(one.workflowId));
+  const isResumed = (one: ListedExecution) => isCutOff(one) && resumes.has(resumeId(one.workflowId));
   return {
     withMemo: withoutRepeatedBatches(withMemo),
     withoutMemo: withoutMemo.filter((one) => !isResumed(one)),
+    withoutUsage,
   };
 }
 
 /** A batch that continues after a stop counts its earlier calls again, so keep only its run with the most calls. */
-function withoutRepeatedBatches(executions: readonly WorkflowExecutionInfo[]): WorkflowExecutionInfo[] {
-  const calls = (one: WorkflowExecutionInfo): number =>
-    totalOf([...(memoOf(one)?.values() ?? [])].flat()).calls;
-  const kept = new Map<string, WorkflowExecutionInfo>();
+function withoutRepeatedBatches(executions: readonly ListedExecution[]): ListedExecution[] {
+  const calls = (one: ListedExecution): number => totalOf([...(memoOf(one)?.values() ?? [])].flat()).calls;
+  const kept = new Map<string, ListedExecution>();
   for (const one of executions) {
     const batch = one.memo?.[BATCH_MEMO] as BatchInput | undefined;
     const key = `${one.workflowId} ${batch === undefined ? one.runId : (batch.retries ?? 0)}`;
@@ -158,20 +175,21 @@ function memoOf({ memo }: { readonly memo?: Record<string, unknown> }): UsageByA
   return readUsageMemo(memo?.[USAGE_MEMO]);
 }
 
-function isCutOff(execution: WorkflowExecutionInfo): boolean {
+function isCutOff(execution: ListedExecution): boolean {
   const status = executionStatus(execution);
   return status === 'terminated' || status === 'timedOut';
 }
 
-async function ofMemo(client: Client, execution: WorkflowExecutionInfo): Promise<TaskUsage> {
-  const { memo = {} } = execution;
+async function ofMemo(client: Client, execution: ListedExecution): Promise<TaskUsage> {
+  const { memo = {}, unreadable } = execution;
+  if (unreadable !== undefined) throw unreadable;
   const tenant = (memo[BATCH_MEMO] as BatchInput | undefined)?.tenant ?? memo[TENANT_MEMO];
   const usage = await newUsage(client, execution, memoOf(execution) ?? new Map());
   return isTenant(tenant) ? { ...usage, tenant } : usage;
 }
 
 /** Reads the last run, which starts with the usage of all earlier runs. */
-async function ofHistory(client: Client, execution: WorkflowExecutionInfo): Promise<TaskUsage> {
+async function ofHistory(client: Client, execution: ListedExecution): Promise<TaskUsage> {
   const { workflowId, runId } = execution;
   const runs = isCutOff(execution) ? { firstRunId: runId, lastRunId: runId } : { firstRunId: PRESENT_RUN };
   const projection = new TaskProjection();
@@ -187,7 +205,7 @@ async function ofHistory(client: Client, execution: WorkflowExecutionInfo): Prom
 
 async function newUsage(
   client: Client,
-  { workflowId, closeTime }: WorkflowExecutionInfo,
+  { workflowId, closeTime }: ListedExecution,
   usage: UsageByAgent,
 ): Promise<TaskUsage> {
   const day = (closeTime ?? new Date()).toISOString().slice(0, DAY_LENGTH);

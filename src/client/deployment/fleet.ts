@@ -17,6 +17,7 @@ import { knownPlaces } from '../../core/agent/members';
 import type { TaskState } from '../../core/task/state';
 import { readFacts } from '../history/history-reader';
 import { compareBy } from '../compare-by';
+import { listExecutions } from '../listing/list-executions';
 import { mapConcurrently } from '../map-concurrently';
 import { omitUndefined } from '../../core/omit-undefined';
 
@@ -154,7 +155,7 @@ async function openAt(client: Client, cadre: string, at: number): Promise<Workfl
   const queues = [taskQueue(cadre), breakersQueue(cadre)].map((queue) => JSON.stringify(queue));
   const query = `TaskQueue IN (${queues.join(', ')}) AND StartTime <= ${iso(at)} AND (ExecutionStatus = "Running" OR CloseTime > ${ended})`;
   const byId = new Map<string, WorkflowExecutionInfo>();
-  for await (const execution of client.workflow.list({ query })) {
+  for await (const execution of listExecutions(client, { query })) {
     const before = byId.get(execution.workflowId);
     if (before === undefined || before.startTime < execution.startTime)
       byId.set(execution.workflowId, execution);

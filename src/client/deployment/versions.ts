@@ -6,6 +6,7 @@ import { taskQueue } from '../../core/names';
 import { hasFunction } from './awake';
 import { GRPC_STATUS, hasStatus, unlessNotFound } from '../connection/grpc-status';
 import { currentVersion, describeQueue } from './queue';
+import { listExecutions } from '../listing/list-executions';
 
 export interface VersionReport {
   readonly deployment: string;
@@ -107,7 +108,7 @@ async function pinnedTasks(client: Client, queue: string): Promise<Map<string, S
     const excluded = complete().map((version) => `${VERSION_ATTRIBUTE} != ${JSON.stringify(version)}`);
     const query = [PINNED_TASKS, `TaskQueue = ${JSON.stringify(queue)}`, ...excluded].join(' AND ');
     let listed = 0;
-    for await (const { workflowId, raw } of client.workflow.list({ query, pageSize: PAGE_SIZE })) {
+    for await (const { workflowId, raw } of listExecutions(client, { query, pageSize: PAGE_SIZE })) {
       const payload = raw.searchAttributes?.indexedFields?.[VERSION_ATTRIBUTE];
       const version = payload ? defaultPayloadConverter.fromPayload<string>(payload) : '';
       const ids = tasks.get(version) ?? new Set();

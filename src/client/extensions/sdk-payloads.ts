@@ -1,6 +1,7 @@
 /** The Temporal SDK's functions that load converters and decode payloads. They have no public form. */
 export {
   decodeArrayFromPayloads,
+  decodeMapFromPayloads,
   decodeOptionalFailureToOptionalError,
   extstoreInboundOptions,
   isLoadedDataConverter,

@@ -38,8 +38,12 @@ export async function firstStarts(client: Client, runs: readonly Run[]): Promise
 
 async function firstRunOf(client: Client, workflowId: string, runId: string): Promise<string | undefined> {
   try {
-    const { raw } = await client.workflow.getHandle(workflowId, runId).describe();
-    return raw.workflowExecutionInfo?.firstRunId ?? undefined;
+    // A handle would also decode the memo, which may be unreadable.
+    const { workflowExecutionInfo } = await client.workflowService.describeWorkflowExecution({
+      namespace: client.options.namespace,
+      execution: { workflowId, runId },
+    });
+    return workflowExecutionInfo?.firstRunId ?? undefined;
   } catch (error) {
     // The workflow was deleted after it was listed.
     if (isNotFound(error)) return undefined;

@@ -4,6 +4,7 @@
  */
 import type { Client, WorkflowExecutionInfo } from '@temporalio/client';
 import { BUDGET_WORKFLOW, breakersQueue, taskQueue } from '../../core/names';
+import { listExecutions } from './list-executions';
 import { GRPC_STATUS, hasStatus } from '../connection/grpc-status';
 
 /** Size of the largest page that a server returns. Only one page is read. */
@@ -25,7 +26,7 @@ export function listRunning(client: Client, cadre: string): Promise<Running> {
     const query = `TaskQueue IN (${queues.join(', ')}) AND ExecutionStatus = "Running" AND WorkflowType != "${BUDGET_WORKFLOW}"`;
     const executions: WorkflowExecutionInfo[] = [];
     try {
-      for await (const execution of client.workflow.list({ query, pageSize: LISTED_MAXIMUM })) {
+      for await (const execution of listExecutions(client, { query, pageSize: LISTED_MAXIMUM })) {
         executions.push(execution);
         if (executions.length >= LISTED_MAXIMUM) return { executions, whole: false };
       }

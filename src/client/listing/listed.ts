@@ -5,13 +5,14 @@
 import type { Client, ListOptions, WorkflowExecutionInfo } from '@temporalio/client';
 import { GRPC_STATUS, hasStatus } from '../connection/grpc-status';
 import { SERVICE_WORKFLOWS } from '../../core/names';
+import { listExecutions } from './list-executions';
 
 export async function* listed(
   client: Client,
   options: ListOptions & { readonly query: string },
 ): AsyncGenerator<WorkflowExecutionInfo> {
   try {
-    yield* client.workflow.list(options);
+    yield* listExecutions(client, options);
   } catch (error) {
     if (!hasStatus(error, GRPC_STATUS.unimplemented)) throw error;
   }

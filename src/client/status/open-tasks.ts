@@ -4,6 +4,7 @@ import { TaskProjection } from '../../core/task/projection';
 import type { TaskState } from '../../core/task/state';
 import { MAY_NEED_ATTENTION, hasAttentionAttribute } from '../task/attention-attribute';
 import { PRESENT_RUN, readFacts } from '../history/history-reader';
+import { listExecutions } from '../listing/list-executions';
 import { cached, listRunning } from '../listing/list-running';
 import { resultBy } from './part';
 import { compareBy } from '../compare-by';
@@ -58,7 +59,7 @@ async function askOpen(client: Client, cadre: string): Promise<OpenStatus> {
   const listed = async (): Promise<OpenTask[]> => {
     const found: OpenTask[] = [];
     const query = open(`IN ("${TASK_WORKFLOW}", "${SAGA_WORKFLOW}")`);
-    for await (const execution of client.workflow.list({ query, pageSize: OPEN_SHOWN })) {
+    for await (const execution of listExecutions(client, { query, pageSize: OPEN_SHOWN })) {
       found.push(openTask(execution));
       if (found.length >= OPEN_SHOWN) break;
     }
@@ -88,7 +89,7 @@ async function askWaiting(client: Client, cadre: string): Promise<Attention[]> {
   const running = `TaskQueue = "${taskQueue(cadre)}" AND ExecutionStatus = "Running" AND WorkflowType != "${BUDGET_WORKFLOW}"`;
   const query = (await hasAttentionAttribute(client)) ? `${running}${MAY_NEED_ATTENTION}` : running;
   const found: WorkflowExecutionInfo[] = [];
-  for await (const execution of client.workflow.list({ query })) {
+  for await (const execution of listExecutions(client, { query })) {
     if (execution.memo?.[NEEDS_ATTENTION] !== undefined) found.push(execution);
   }
   return waitingAmong(found);

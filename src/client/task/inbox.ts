@@ -6,8 +6,9 @@ import { TaskProjection } from '../../core/task/projection';
 import { actorOf, isOpen, planStep } from '../../core/task/state';
 import { isNotFound } from '../connection/grpc-status';
 import { readFacts } from '../history/history-reader';
-import { mapConcurrently } from '../map-concurrently';
+import { readEachTask } from '../listing/unreadable-task';
 import { omitUndefined } from '../../core/omit-undefined';
+import { warnOnce } from '../../storage/warn-of-options';
 
 /**
  * A step that waits for a person: for an approval, for the answer to its agent's question, or for a decision
@@ -32,13 +33,21 @@ const TASKS_AT_ONCE = 10;
 
 /**
  * Returns the steps of `tasks` that wait for a person, longest wait first. Reads the whole history of each
- * task. Needs no worker.
+ * task. Needs no worker. Warns of tasks that cannot be decoded. If no other step waits, throws their error instead.
  */
 export async function readInbox(client: Client, tasks: AsyncIterable<ListedTask>): Promise<InboxItem[]> {
   const waiting: ListedTask[] = [];
   for await (const task of tasks) waiting.push(task);
-  const items = await mapConcurrently(waiting, TASKS_AT_ONCE, (task) => itemsOf(client, task));
-  return items.flat().sort((a, b) => a.since - b.since);
+  const { values, unreadable, error } = await readEachTask(waiting, TASKS_AT_ONCE, (task) =>
+    itemsOf(client, task),
+  );
+  const items = values.flat();
+  if (error !== undefined && items.length === 0) throw error;
+  for (const { id, type, message } of unreadable) {
+    const warning = `The inbox leaves out ${id}, which cannot be read. ${type}: ${message}`;
+    warnOnce(warning, 'CADRE_UNREADABLE_TASK');
+  }
+  return items.sort((a, b) => a.since - b.since);
 }
 
 async function itemsOf(client: Client, { id, goal }: ListedTask): Promise<InboxItem[]> {

@@ -1,4 +1,4 @@
-import type { Client, WorkflowExecutionInfo } from '@temporalio/client';
+import type { Client } from '@temporalio/client';
 import {
   BATCH_WORKFLOW,
   BUDGET_WORKFLOW,
@@ -16,6 +16,7 @@ import { type ModelUsage, addUsage } from '../../core/usage';
 import { MAY_NEED_ATTENTION, hasAttentionAttribute } from './attention-attribute';
 import { type ExecutionStatus, executionStatus } from '../listing/execution-status';
 import { firstStarts } from '../listing/first-starts';
+import { type ListedExecution, listExecutions } from '../listing/list-executions';
 import { NOT_A_SERVICE } from '../listing/listed';
 
 /** A task or saga in a list. */
@@ -38,6 +39,11 @@ export interface TaskSummary {
    * counted.
    */
   readonly rows?: Pick<BatchTotals, 'completed' | 'failed' | 'tasks'>;
+  /**
+   * Present if this client cannot decode the task, for example without its key. The goal may then be `(unreadable)`, and
+   * `usage` and `rows` may be missing.
+   */
+  readonly unreadable?: { readonly type: string; readonly message: string };
 }
 
 export interface ListOptions {
@@ -62,9 +68,9 @@ export async function* listTasks(
     : `${NOT_A_SERVICE} AND ExecutionStatus != "ContinuedAsNew"`;
   const query = `TaskQueue = "${taskQueue(cadre)}" AND ${which}`;
   const pageSize = Math.min(Math.max(left, 1), 200);
-  let page: WorkflowExecutionInfo[] = [];
+  let page: ListedExecution[] = [];
   const batches = new Set<string>();
-  for await (const execution of client.workflow.list({ query, pageSize })) {
+  for await (const execution of listExecutions(client, { query, pageSize })) {
     if (!isListed(toSummary(execution), needsAttention)) continue;
     if (execution.type === BATCH_WORKFLOW) {
       // A batch whose failed rows ran again has several runs. The latest is listed first.
@@ -85,10 +91,7 @@ function isListed({ kind, goal, needsAttention }: TaskSummary, onlyWaiting: bool
   return onlyWaiting ? needsAttention !== undefined : kind !== 'workflow' || goal !== '';
 }
 
-async function summaries(
-  client: Client,
-  executions: readonly WorkflowExecutionInfo[],
-): Promise<TaskSummary[]> {
+async function summaries(client: Client, executions: readonly ListedExecution[]): Promise<TaskSummary[]> {
   const starts = await firstStarts(client, executions);
   return executions.map((execution) => {
     const summary = toSummary(execution);
@@ -96,8 +99,8 @@ async function summaries(
   });
 }
 
-function toSummary(execution: WorkflowExecutionInfo): TaskSummary {
-  const { closeTime, memo } = execution;
+function toSummary(execution: ListedExecution): TaskSummary {
+  const { closeTime, memo, unreadable } = execution;
   const status = executionStatus(execution);
   const waits = memo?.[NEEDS_ATTENTION];
   const usage = readUsageMemo(memo?.[USAGE_MEMO]);
@@ -114,6 +117,7 @@ function toSummary(execution: WorkflowExecutionInfo): TaskSummary {
     ...(closeTime === undefined ? {} : { endedAt: closeTime.getTime() }),
     ...(usage === undefined ? {} : { usage: addUsage(...usage.values()) }),
     ...(isRecord(progress) ? { rows: rowsOf(progress) } : {}),
+    ...(unreadable && { unreadable: { type: unreadable.type, message: unreadable.message } }),
   };
 }
 

@@ -22,7 +22,7 @@ export function TaskList({ tasks }: { readonly tasks: readonly TaskSummary[] }):
 }
 
 function TaskRow({ task }: { readonly task: TaskSummary }): JSX.Element {
-  const { id, goal, kind, startedAt, endedAt, rows, usage = [] } = task;
+  const { id, goal, kind, startedAt, endedAt, rows, usage = [], unreadable } = task;
   const { microUsd } = totalOf(usage);
   return (
     <Link to={taskPath(id)} class="task-row">
@@ -34,6 +34,7 @@ function TaskRow({ task }: { readonly task: TaskSummary }): JSX.Element {
         {kind === 'task' ? '' : `${kind} · `}
         {id}
         {rows !== undefined && ` · ${formatRows(rows)}`}
+        {unreadable !== undefined && ` · ${unreadable.type}`}
       </span>
       <span class="faint cost">{microUsd === 0 ? '' : dollars(microUsd)}</span>
       <span class="faint took">{duration((endedAt ?? Date.now()) - startedAt)}</span>

@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import { isDaily } from '../../../core/budget/account';
 import { formatAmount } from '../../../core/budget/format';
+import { formatUnreadable } from '../../../format/unreadable';
 import { dollars } from '../../../format/usage';
 import { call } from '../data/call';
 import { usePolled } from '../data/use-polled';
@@ -62,7 +63,8 @@ export function Costs({ by }: { readonly by: 'model' | 'tenant' }): JSX.Element 
   return (
     <Section title={`Cost by ${by}`}>
       {error !== undefined && <Failure failure={error} />}
-      {cost?.costs.length === 0 && <p class="faint">No model was called.</p>}
+      {cost?.unreadable && <p class="warning">Not included: {formatUnreadable(cost.unreadable)}</p>}
+      {cost?.costs.length === 0 && !cost.unreadable && <p class="faint">No model was called.</p>}
       <table>
         <tbody>
           {cost?.costs.map(({ key, calls, tokens, microUsd }) => (
