@@ -8,6 +8,7 @@ import { buildId } from '../workers/build-id';
 import type { LoadedConfig } from '../workers/config';
 import { teamHash } from '../workers/team-hash';
 import type { CadreWorker } from '../workers/cadre-worker';
+import { warnWithoutWorker } from './no-worker-warning';
 import type { Output } from './output';
 import type { Session } from './session';
 
@@ -56,7 +57,7 @@ export async function withWorker<Result>(
     if (!(await othersGone(working, () => livePollers(client.temporal, queue)))) return working;
     output.line('The other worker has stopped; starting one here.');
   } else if (needs.detached) {
-    warnWithoutWorker(config.cadre, output);
+    await warnWithoutWorker(session, output);
     return work();
   }
   // Loading the worker library takes most of the start time, so load it only if it is needed.
@@ -77,14 +78,6 @@ export async function hasWorker(
   return (
     pollers.some(({ identity }) => identity !== except?.identity) || isServerless(temporal, config.cadre)
   );
-}
-
-/** Warns that no worker runs, and shows how to start one. */
-export function warnWithoutWorker(cadre: string, output: Output): void {
-  output.line(
-    `${output.paint('yellow', '!')} No worker runs for the cadre ${cadre}: the request waits until one starts.`,
-  );
-  output.line('  → npx --no-install cadre worker');
 }
 
 /**

@@ -84,6 +84,8 @@ export interface PageApi {
   resume(request: TaskRequest & { readonly budget?: Budget }): Promise<TaskRequest>;
   fork(request: ForkRequest): Promise<Forked>;
   forkPreview(request: Omit<ForkRequest, 'overrides'>): Promise<ForkPreview>;
+  /** Returns the other teams of the namespace that have workers. */
+  teamsWithWorkers(): Promise<readonly string[]>;
   leader(): Promise<LeaderReport>;
   breakers(): Promise<readonly BreakerStatus[]>;
   operate(request: BreakerRequest): Promise<BreakerStatus>;

@@ -9,7 +9,8 @@ import { warnOfFlag } from '../options/ignored-flags';
 import { onInterrupt } from '../interrupt';
 import { type Output, count } from '../output';
 import type { Session } from '../session';
-import { hasWorker, warnWithoutWorker, withWorker } from '../with-worker';
+import { hasWorker, withWorker } from '../with-worker';
+import { warnWithoutWorker } from '../no-worker-warning';
 
 /** Longest wait for the stop, and the time between two checks, in ms. */
 const STOP_WAIT = 15_000;
@@ -44,7 +45,7 @@ export async function cancelBatch(
     output.line(`${id} has ended already: ${status.status}, ${formatRows(status)}.`);
     if (undo) warnOfFlag('--undo', 'on a completed batch: finished rows are never undone');
   } else if (await hasWorker(session)) status = await waitForStop(batch);
-  else warnWithoutWorker(session.config.cadre, output);
+  else await warnWithoutWorker(session, output);
   const halfDone = await batch.halfDone();
   if (hasStopped(status)) writeStop(id, status, halfDone, output);
   else if (status.status === 'running') {

@@ -6,6 +6,7 @@ import { answerCommand as commandFor } from '../../core/task/details';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
+import { warnIfAnswerWaits } from '../no-worker-warning';
 import { type Output, stamp } from '../output';
 import { openSession } from '../session';
 
@@ -59,6 +60,7 @@ async function answerStep(
     checkAs(question, flags.as);
     const answer = matchingOption(typed, question.kind === 'approval' ? ANSWERS : question.options);
     const by = flags.as === undefined ? {} : { by: flags.as };
+    await warnIfAnswerWaits(session, id, output);
     await task.answer(step, answer, { hash, note: flags.note, ...by });
     output.line();
     output.line(

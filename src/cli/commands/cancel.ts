@@ -7,7 +7,8 @@ import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { warnOfFlag } from '../options/ignored-flags';
 import type { Output } from '../output';
-import { hasWorker, warnWithoutWorker } from '../with-worker';
+import { hasWorker } from '../with-worker';
+import { warnWithoutWorker } from '../no-worker-warning';
 import { openSession } from '../session';
 
 interface CancelFlags extends CommonFlags {
@@ -42,7 +43,7 @@ async function cancel(id: string, flags: CancelFlags, output: Output): Promise<n
       output.line(`Asked ${id} to stop: its agents get the request with their next heartbeat, within 2 s.`);
     } else {
       output.line(`Asked ${id} to stop.`);
-      warnWithoutWorker(session.config.cadre, output);
+      await warnWithoutWorker(session, output);
     }
     output.value({ task: id, cancelRequested: true });
     return EXIT.done;

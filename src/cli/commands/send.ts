@@ -6,7 +6,8 @@ import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import type { Output } from '../output';
 import { openSession } from '../session';
-import { hasWorker, warnWithoutWorker } from '../with-worker';
+import { hasWorker } from '../with-worker';
+import { warnWithoutWorker } from '../no-worker-warning';
 import { warnOfFlag } from '../options/ignored-flags';
 
 interface SendFlags extends CommonFlags {
@@ -81,7 +82,7 @@ async function send(
       : `Sent the message "${name}" to ${task}.`;
     output.line(`${output.paint('green', '✓')} ${text}`);
     output.value({ task, name, id, repeated });
-    if (!repeated && !(await hasWorker(session))) warnWithoutWorker(session.config.cadre, output);
+    if (!repeated && !(await hasWorker(session))) await warnWithoutWorker(session, output);
     return EXIT.done;
   } finally {
     await session.close();

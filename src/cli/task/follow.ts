@@ -12,7 +12,8 @@ import { EventLines } from './event-lines';
 import { EXIT } from '../exit';
 import { onInterrupt, untilAborted } from '../interrupt';
 import type { Output } from '../output';
-import { type WorkerNeeds, hasWorker, warnWithoutWorker, withWorker } from '../with-worker';
+import { type WorkerNeeds, hasWorker, withWorker } from '../with-worker';
+import { warnWithoutWorker } from '../no-worker-warning';
 import { type Session, configOf, openSessionWithServer } from '../session';
 import { StreamLines } from './stream-lines';
 import { writeModel } from './model-lines';
@@ -88,7 +89,7 @@ export async function withTeam(
         const needs = { leader, detached: flags.detach === true };
         return await withWorker(session, output, started, workThenLinger, needs);
       }
-      if (!(await hasWorker(session))) warnWithoutWorker(session.config.cadre, output);
+      if (!(await hasWorker(session))) await warnWithoutWorker(session, output);
       return await workThenLinger();
     } finally {
       await page?.close();

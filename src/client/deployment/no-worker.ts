@@ -3,7 +3,8 @@
  * This file decides when no worker is there.
  *
  * 1. No call is sent while there is no worker.
- * 2. A worker that polls may take any time to answer, unless the workflow keeps failing on it.
+ * 2. A call waits up to 30 s for a worker, so that it outlasts a restart.
+ * 3. A worker that polls may take any time to answer, unless the workflow keeps failing on it.
  */
 import { setMaxListeners } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -16,7 +17,9 @@ import { throwIfStuck } from '../task/stuck-workflow';
 
 /** Interval between two checks for workers, in ms. */
 const LOOK_INTERVAL = 1000;
-/** Time in ms within which a worker must answer a test query. A worker that restarts is back by then. */
+/** Time in ms for which a call waits while there is no worker. A function may have to start first. */
+export const WORKER_TIME_LIMIT = 30_000;
+/** Time in ms within which a worker must answer a test query. */
 const ANSWER_TIME_LIMIT = 3000;
 const SENT = 'the request may still take effect once the workflow recovers';
 
@@ -28,14 +31,15 @@ export interface Addressee {
 
 /**
  * Returns the result of `send`, which needs a worker that runs the workflow `to`. Throws NoWorker if there is
- * no worker, or if the last worker stops. Also throws WorkflowStuck and the errors of `send`.
+ * no worker for `timeLimit` ms, before or after the call is sent. Also throws WorkflowStuck and the errors of `send`.
  */
 export async function answeredByWorker<Answer>(
   client: Client,
   to: Addressee,
   send: () => Promise<Answer>,
+  timeLimit: number = WORKER_TIME_LIMIT,
 ): Promise<Answer> {
-  if (await hasNoWorker(client, to)) {
+  if (!(await waitForWorker(client, to, timeLimit))) {
     throw new CadreError('NoWorker', `No worker runs the workflows of "${to.queue}", so nothing was sent`);
   }
   await throwIfStuck(client, to.id, 'nothing was sent');
@@ -44,7 +48,10 @@ export async function answeredByWorker<Answer>(
   // The SDK adds a listener for each call that waits and removes none.
   setMaxListeners(0, signal);
   try {
-    return await Promise.race([client.withAbortSignal(signal, send), untilNoWorker(client, to, signal)]);
+    return await Promise.race([
+      client.withAbortSignal(signal, send),
+      untilNoWorker(client, to, timeLimit, signal),
+    ]);
   } catch (error) {
     // The server may notice first, and rejects the call without the reason.
     if (!isCadreError(error)) await throwIfStuck(client, to.id, SENT);
@@ -54,16 +61,36 @@ export async function answeredByWorker<Answer>(
   }
 }
 
-/** Rejects when there is no worker any more, when the workflow is stuck, or when `signal` aborts. */
-async function untilNoWorker(client: Client, to: Addressee, signal: AbortSignal): Promise<never> {
+/** Rejects after `timeLimit` ms without a worker, when the workflow is stuck, or when `signal` aborts. */
+async function untilNoWorker(
+  client: Client,
+  to: Addressee,
+  timeLimit: number,
+  signal: AbortSignal,
+): Promise<never> {
   do {
     await delay(LOOK_INTERVAL, undefined, { signal });
     await throwIfStuck(client, to.id, SENT);
-  } while (!(await hasNoWorker(client, to)));
+  } while (await waitForWorker(client, to, timeLimit, signal));
   throw new CadreError(
     'NoWorker',
     `The last worker that runs the workflows of "${to.queue}" has stopped; the request may still take effect once a worker starts`,
   );
+}
+
+/** Returns true as soon as a worker runs the workflow `to`, and false if none does within `timeLimit` ms. */
+async function waitForWorker(
+  client: Client,
+  to: Addressee,
+  timeLimit: number,
+  signal?: AbortSignal,
+): Promise<boolean> {
+  const deadline = performance.now() + timeLimit;
+  while (await hasNoWorker(client, to)) {
+    if (performance.now() >= deadline) return false;
+    await delay(LOOK_INTERVAL, undefined, { signal });
+  }
+  return true;
 }
 
 /**
@@ -71,7 +98,7 @@ async function untilNoWorker(client: Client, to: Addressee, signal: AbortSignal)
  * partitions, so a worker that answers a query also counts. Functions always count, because Temporal invokes
  * one for the call.
  */
-async function hasNoWorker(client: Client, to: Addressee): Promise<boolean> {
+export async function hasNoWorker(client: Client, to: Addressee): Promise<boolean> {
   if (await isPolled(client, to)) return false;
   return !(await isServerless(client, to.queue)) && !(await isAnswered(client, to));
 }

@@ -26,6 +26,7 @@ import { isNotFound } from '../connection/grpc-status';
 import { readFacts } from '../history/history-reader';
 import { reportLostServer } from '../connection/lost-server';
 import { answeredByWorker } from '../deployment/no-worker';
+import { withNoWorkerWarning } from '../deployment/warn-of-no-worker';
 import { raiseBudget } from '../budget/raise-budget';
 import { refusedUpdate } from './refused-update';
 import { type FollowOptions, TaskLog } from '../history/task-log';
@@ -70,11 +71,14 @@ export class TaskHandle<Result = Record<string, unknown>> {
   /**
    * Waits for the end of the task and returns its result. For a task of `defineTask`, this is its return
    * value. For any other task, it is the outputs of the final steps by step id. Throws TaskNotFound. Throws
-   * TaskFailedError if the task failed, was cancelled (`type` is `Cancelled`) or was terminated.
+   * TaskFailedError if the task failed, was cancelled (`type` is `Cancelled`) or was terminated. Emits the
+   * process warning CADRE_NO_WORKER once if the team has no worker, and continues to wait.
    */
   async result(): Promise<Result> {
     try {
-      const result: unknown = await this.client.workflow.getHandle(this.id).result();
+      const result: unknown = await withNoWorkerWarning(this.client, this.id, () =>
+        this.client.workflow.getHandle(this.id).result(),
+      );
       // Your own workflows may return any value.
       if (!isTaskResult(result)) return result as Result;
       const outputs = await loadAll(this.artifacts, result.outputs);
@@ -266,7 +270,7 @@ export class TaskHandle<Result = Record<string, unknown>> {
    * Decides how to continue after `step`, or its compensation, has run out of attempts. `retry` tries again.
    * `skip` continues without it. `fail` undoes the earlier steps, and is only allowed if the step certainly
    * had no effect. The log contains `note` (up to 500 characters). Throws NotParked if the step does not wait
-   * for this decision. Throws NoWorker if no worker runs workflows for 3 s. Also throws InputInvalid,
+   * for this decision. Throws NoWorker if no worker runs workflows for 30 s. Also throws InputInvalid,
    * TaskNotFound, WorkflowStuck.
    */
   async resolve(step: string, how: Resolution, note = ''): Promise<void> {
@@ -285,7 +289,7 @@ export class TaskHandle<Result = Record<string, unknown>> {
    * Answers the question of `step`. For an approval, `answer` is yes or no. For a question of an agent, it is
    * one of the options or any text. `hash` comes from {@link question}. If it does not match the current
    * question, the answer is rejected. The log contains `note` (up to 500 characters) and `by`, the name of
-   * the person who answers (up to 200). Throws NotAsked. Throws NoWorker if no worker runs workflows for 3 s.
+   * the person who answers (up to 200). Throws NotAsked. Throws NoWorker if no worker runs workflows for 30 s.
    * Also throws InputInvalid, TaskNotFound, WorkflowStuck.
    */
   async answer(step: string, answer: string, { hash, note = '', by }: AnswerOptions): Promise<void> {

@@ -4,17 +4,15 @@ import { failureInfo } from '../../core/failure-info';
 import { DEQUEUE_SIGNAL, ENQUEUE_UPDATE, THREAD_MEMO, THREAD_WORKFLOW, taskQueue } from '../../core/names';
 import { type QueuedTurn, type ThreadMemo, type ThreadStart, threadWorkflowId } from '../../core/thread/turn';
 import { GRPC_STATUS, hasStatus, isNotFound, unlessNotFound } from '../connection/grpc-status';
-import { noAnswerError } from '../deployment/no-worker';
+import { WORKER_TIME_LIMIT, noAnswerError } from '../deployment/no-worker';
 import { refusedUpdate } from '../task/refused-update';
 import { omitUndefined } from '../../core/omit-undefined';
 import { callerSpan } from '../telemetry/caller-span';
 
-/** Time in ms within which a worker must accept a message. A function may have to start first. */
-const ACCEPT_TIME_LIMIT = 30_000;
 const TRIES_MAXIMUM = 5;
 
 export class ThreadQueue {
-  private readonly workflowId: string;
+  readonly workflowId: string;
 
   constructor(
     private readonly client: Client,
@@ -37,7 +35,7 @@ export class ThreadQueue {
   async add(turn: QueuedTurn): Promise<void> {
     const message = { ...turn, ...omitUndefined({ caller: callerSpan() }) };
     const { ended } = await this.read();
-    const deadline = Date.now() + ACCEPT_TIME_LIMIT;
+    const deadline = Date.now() + WORKER_TIME_LIMIT;
     for (let tries = 1; ; tries += 1) {
       try {
         return await this.client.withDeadline(deadline, () => this.updateWithStart(message, ended));

@@ -9,6 +9,7 @@ import { load } from '../../storage/stored-values';
 import { TurnRecords } from '../../storage/thread/thread-store';
 import { unlessNotFound } from '../connection/grpc-status';
 import { reportLostServer } from '../connection/lost-server';
+import { withNoWorkerWarning } from '../deployment/warn-of-no-worker';
 import { TaskFailedError } from '../task/task-failed-error';
 import { TaskHandle } from '../task/task-handle';
 import type { ThreadQueue } from './thread-queue';
@@ -52,7 +53,7 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
 
   /** Resolves or rejects only after the transcript has the answer. */
   override async result(): Promise<Answer> {
-    await this.#waitForStart();
+    await withNoWorkerWarning(this.#temporal, this.#queue.workflowId, () => this.#waitForStart());
     const [own] = await Promise.allSettled([super.result()]);
     const isGone =
       own.status === 'rejected' && isCadreError(own.reason) && own.reason.type === 'TaskNotFound';

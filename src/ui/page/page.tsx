@@ -1,5 +1,7 @@
 /** The page of `cadre ui`. */
 import { type JSX, render } from 'preact';
+import { useContext } from 'preact/hooks';
+import { formatTeamsWithWorkers } from '../../core/format-teams';
 import { call, keepToken } from './data/call';
 import { taskPath, useRoute } from './data/route';
 import { Team } from './data/team';
@@ -54,9 +56,16 @@ function WorkerWarning(): JSX.Element | null {
   const { value: status } = usePolled(() => call('status'), 'status', WORKERS_INTERVAL);
   const workers = status?.workers.kind === 'read' ? status.workers.value : undefined;
   if (workers === undefined || workers.functions || workers.workers.length > 0) return null;
+  return <NoWorkerNotice />;
+}
+
+function NoWorkerNotice(): JSX.Element {
+  const team = useContext(Team);
+  const { value: others = [] } = usePolled(() => call('teamsWithWorkers'), 'teams', WORKERS_INTERVAL);
   return (
     <p class="notice" role="status">
-      No worker runs, so tasks wait. Start one with <code>npx --no-install cadre worker</code>.
+      No worker runs{team && ` for the team "${team.cadre}"`}, so tasks wait. Start one with{' '}
+      <code>npx --no-install cadre worker</code>.{others.length > 0 && ` ${formatTeamsWithWorkers(others)}`}
     </p>
   );
 }

@@ -208,6 +208,7 @@ const CALLS: ReadonlySet<string> = new Set<keyof PageApi>([
   'task',
   'tasks',
   'team',
+  'teamsWithWorkers',
   'thread',
   'threads',
   'timeline',

@@ -12,6 +12,7 @@ import type { CadreClient } from '../../client/cadre-client';
 import { readEvaluation } from '../../client/evaluation/read-evaluation';
 import { previewFork } from '../../client/task/fork';
 import { isGone } from '../../client/deployment/queue';
+import { findTeamsWithWorkers } from '../../client/deployment/teams-with-workers';
 import { rowLog } from '../../client/batch/row-log';
 import type { CadreStatus } from '../../client/status/cadre-status';
 import { CadreError, inputInvalid } from '../../core/failures';
@@ -85,6 +86,8 @@ export class TeamApi implements PageApi {
   }
 
   inbox: PageApi['inbox'] = () => this.client.inbox();
+  teamsWithWorkers: PageApi['teamsWithWorkers'] = () =>
+    findTeamsWithWorkers(this.client.temporal, this.client.cadre);
   leader: PageApi['leader'] = () => this.client.leader.read();
   breakers: PageApi['breakers'] = () =>
     new TemporalBreakers(this.client.temporal, this.client.cadre).listRecorded();

@@ -16,7 +16,7 @@ module.exports = defineConfig({
 `;
 const SAGA = { name: 'a payment', steps: [{ id: 'pay', agent: 'pay', input: 1, approval: {} }] };
 
-/** Worker that runs until the second test ends it. */
+/** Worker that the tests stop and kill. */
 let worker: CliProcess;
 
 beforeAll(async () => {
@@ -24,7 +24,7 @@ beforeAll(async () => {
   cli.folder.write('cadre.config.js', SOURCE);
   worker = await cli.worker();
   const client = await cli.client();
-  for (const id of ['slow', 'sent', 'unsent']) {
+  for (const id of ['slow', 'before-kill', 'after-kill', 'sent', 'unsent']) {
     const saga = await client.startSaga(SAGA, { id });
     await until(async () => (await saga.describe()).state.phase.kind === 'awaitingApproval');
   }
@@ -45,56 +45,71 @@ test('a slow worker is waited for', async () => {
   expect([answered.code, answered.stdout]).toEqual([0, expect.stringContaining('✓ pay may run')]);
 });
 
-test('a command reports that it may still take effect if it was sent before the last worker ended', async () => {
+test('an answer outlasts a restart of the worker, whether it was sent before the kill or not', async () => {
+  worker.kill('SIGSTOP');
+  const before = cli.run(['answer', 'before-kill', 'pay', 'yes']);
+  await updateIsSent('before-kill');
+  worker.kill('SIGKILL');
+  await worker.ended;
+  const after = cli.follow(['answer', 'after-kill', 'pay', 'yes']);
+  await after.says(/No worker runs for the cadre cadre: waiting up to 30 s for one/);
+  // Longer than a check for workers takes.
+  await delay(5000);
+  worker = await cli.worker();
+  for (const answered of await Promise.all([before, after.ended]))
+    expect([answered.code, answered.stdout]).toEqual([0, expect.stringContaining('✓ pay may run')]);
+  for (const id of ['before-kill', 'after-kill'])
+    await expect((await cli.client()).task(id).result()).resolves.toEqual({ pay: 'paid' });
+});
+
+test('after 30 s without a worker, commands and programs fail and report whether the request was sent', async () => {
+  const client = await cli.client('nobody');
+  const saga = await client.startSaga(SAGA, { id: 'nobody' });
   worker.kill('SIGSTOP');
   const answering = cli.run(['answer', 'sent', 'pay', 'yes']);
   await updateIsSent('sent');
   worker.kill('SIGKILL');
   await worker.ended;
-  const answered = await answering;
-  sane(answered);
-  expect(answered.code).toBe(1);
-  expect(answered.stdout).toMatch(
-    /✗ The last worker that runs the workflows of "cadre" has stopped; the request may still take effect once a worker starts\n/,
-  );
-});
-
-test('a command reports that no worker runs, and sends nothing', async () => {
-  const [answered, resolved, value] = await Promise.all([
+  const began = performance.now();
+  const [sent, answered, resolved, value, error] = await Promise.all([
+    answering,
     cli.run(['answer', 'unsent', 'pay', 'yes']),
     cli.run(['saga', 'resolve', 'unsent', 'pay', 'retry']),
     cli.run(['answer', 'unsent', 'pay', 'yes', '--json']),
+    saga.resolve('pay', 'retry').catch((thrown: unknown) => thrown),
   ]);
-  for (const ended of [answered, resolved]) {
+  expect(performance.now() - began).toBeGreaterThan(30_000);
+  for (const ended of [sent, answered, resolved]) {
     sane(ended);
     expect(ended.code).toBe(1);
-    expect(ended.stdout).toMatch(
+  }
+  expect(sent.stdout).toMatch(
+    /✗ The last worker that runs the workflows of "cadre" has stopped; the request may still take effect once a worker starts\n/,
+  );
+  for (const { stdout } of [answered, resolved]) {
+    expect(stdout).toMatch(
       /✗ No worker runs the workflows of "cadre", so nothing was sent\n {2}→ Start a worker that runs workflows: `cadre worker`\./,
     );
   }
   expect(json(value)).toMatchObject({ error: { type: 'NoWorker' } });
-  await cli.worker();
-  const task = (await cli.client()).task('unsent');
-  expect((await task.describe()).state.phase.kind).toBe('awaitingApproval');
-  expect((await cli.run(['answer', 'unsent', 'pay', 'yes'])).code).toBe(0);
-  await expect(task.result()).resolves.toEqual({ pay: 'paid' });
-});
-
-test('a program gets the same error for a team that never had a worker', async () => {
-  const client = await cli.client('nobody');
-  const saga = await client.startSaga(SAGA, { id: 'nobody' });
-  await expect(saga.resolve('pay', 'retry')).rejects.toMatchObject({
+  expect(error).toMatchObject({
     type: 'NoWorker',
     message: 'No worker runs the workflows of "nobody", so nothing was sent',
   });
   await client.temporal.workflow.getHandle('nobody').terminate();
   await expect(saga.resolve('pay', 'retry')).rejects.toMatchObject({ type: 'NotParked' });
-});
+
+  await cli.worker();
+  const task = (await cli.client()).task('unsent');
+  expect((await task.describe()).state.phase.kind).toBe('awaitingApproval');
+  expect((await cli.run(['answer', 'unsent', 'pay', 'yes'])).code).toBe(0);
+  await expect(task.result()).resolves.toEqual({ pay: 'paid' });
+}, 240_000);
 
 test('starting or cancelling a task without a worker reports that the task waits', async () => {
   const none = ['--cadre', 'empty'];
   const warning =
-    '! No worker runs for the cadre empty: the request waits until one starts.\n  → npx --no-install cadre worker\n';
+    '! No worker runs for the cadre empty: the request waits until one starts.\n  → npx --no-install cadre worker\n  Teams with workers: "cadre".\n';
   const started = await cli.run(['run', 'a goal', '--detach', '--id', 'early', ...none]);
   sane(started);
   expect([started.code, started.stdout]).toEqual([0, expect.stringContaining(warning)]);
@@ -105,6 +120,28 @@ test('starting or cancelling a task without a worker reports that the task waits
   await expect((await cli.client('empty')).task('early').result()).rejects.toMatchObject({
     type: 'Cancelled',
   });
+});
+
+test('result() warns once of a team without workers, and names the teams that have some', async () => {
+  const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+  const served = await (await cli.client()).startSaga(SAGA, { id: 'served' });
+  const client = await cli.client('emtpy');
+  const tasks = [served, ...(await Promise.all(['one', 'two'].map((id) => client.startSaga(SAGA, { id }))))];
+  const results = Promise.allSettled(tasks.map((task) => task.result()));
+  await until(() => warn.mock.calls.length > 0);
+  const shown = await cli.run(['show', 'one']);
+  expect(shown.stdout).toMatch(
+    /No worker runs for the cadre emtpy: .*\n.*\n {2}Teams with workers: "cadre", "empty"/,
+  );
+  for (const { id } of tasks) await client.temporal.workflow.getHandle(id).terminate();
+  await results;
+  expect(warn.mock.calls).toEqual([
+    [
+      expect.stringMatching(/^No worker runs for the team "emtpy".* Teams with workers: "cadre", "empty"\./),
+      { code: 'CADRE_NO_WORKER' },
+    ],
+  ]);
+  warn.mockRestore();
 });
 
 /** Waits until a workflow task is scheduled for the update. The stopped worker has it or will get it. */

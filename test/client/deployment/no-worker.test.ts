@@ -37,7 +37,7 @@ test.each([
 
 test('a worker without an answer after its last poll counts as gone, and nothing is sent', async () => {
   const send = jest.fn(() => Promise.resolve('taken'));
-  await expect(answeredByWorker(server(71_000, false), TO, send)).rejects.toMatchObject({
+  await expect(answeredByWorker(server(71_000, false), TO, send, 0)).rejects.toMatchObject({
     type: 'NoWorker',
   });
   expect(send).not.toHaveBeenCalled();

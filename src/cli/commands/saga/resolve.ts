@@ -5,6 +5,7 @@ import { type CommonFlags, withCommonOptions } from '../../options/connection-op
 import type { Execute } from '../../execute';
 import { EXIT } from '../../exit';
 import type { Output } from '../../output';
+import { warnIfAnswerWaits } from '../../no-worker-warning';
 import { openSession } from '../../session';
 
 interface ResolveFlags extends CommonFlags {
@@ -39,6 +40,7 @@ async function resolve(
     if (flags.note.trim() === '' && how !== 'retry') {
       throw new CadreError('InputInvalid', `Expected --note to say why ${WHY[how]}`);
     }
+    await warnIfAnswerWaits(session, id, output);
     await session.client.task(id).resolve(step, how, flags.note);
     output.value({ task: id, step, how, note: flags.note });
     output.line(`${output.paint('green', '✓')} ${step} ${THEN[how]}. See cadre saga show ${id}.`);
