@@ -20,7 +20,7 @@ import { webUiLink } from '../links';
 import { writeEvents } from '../log/log-format';
 import { type Output, count, duration, size, stamp, table } from '../output';
 import { writeResume } from '../task/resume-format';
-import { writeQuestions } from '../task/questions';
+import { readSubjects, writeQuestions } from '../task/questions';
 import { type Session, openSession } from '../session';
 import { formatUsage } from '../../format/usage';
 import { FAILING_ATTEMPTS } from '../../client/task/stuck-workflow';
@@ -30,6 +30,7 @@ import { reportFailedHooks } from '../failed-hooks';
 import { isTurn } from '../../core/thread/turn-of-task';
 import { causingStep } from '../../core/source/causing-step';
 import { showMessages } from '../prompt-lines';
+import { warnIfTaskHasNoWorker } from '../no-worker-warning';
 import { showTimeline } from '../timeline-lines';
 
 const CELL_MAXIMUM_LENGTH = 60;
@@ -159,8 +160,12 @@ async function showEvents({ client }: Session, task: TaskHandle, output: Output)
 
 async function showTask(session: Session, task: TaskHandle, output: Output): Promise<void> {
   const description = await task.describe();
-  if (output.json)
-    return output.value({ ...description, ...(await reportFailedHooks(session.client, task.id, output)) });
+  const subjects = await readSubjects(description, session.client.artifacts);
+  if (output.json) {
+    const hooks = await reportFailedHooks(session.client, task.id, output);
+    output.value({ ...description, ...hooks, ...(subjects.length === 0 ? {} : { asks: subjects }) });
+    return warnIfTaskHasNoWorker(session, description, output);
+  }
   const { state, startedAt, endedAt, history } = description;
   const link = webUiLink(session.at, task.id);
   output.line(`${output.paint('bold', task.id)}  ${formatStatus(state)}`);
@@ -181,7 +186,8 @@ async function showTask(session: Session, task: TaskHandle, output: Output): Pro
   output.line();
   for (const line of stepLines(description)) output.line(`  ${line}`);
   writeWorkflowFailure(description, output);
-  writeQuestions(task.id, state, output);
+  await warnIfTaskHasNoWorker(session, description, output);
+  writeQuestions(description, subjects, output);
   writeMessages(task.id, state, output);
   writeResume(description, output);
   await reportFailedHooks(session.client, task.id, output);

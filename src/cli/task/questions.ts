@@ -1,17 +1,61 @@
-import { isCodeChanged, openQuestions, formatQuestion } from '../../core/task/details';
-import { type TaskState, isOpen } from '../../core/task/state';
-import type { Output } from '../output';
+import { questionOf } from '../../client/task/step-question';
+import type { TaskDescription } from '../../client/task/task-description';
+import { failureInfo } from '../../core/failure-info';
 import { fixFor } from '../../core/failures';
+import { truncate } from '../../core/one-line';
+import { isCodeChanged, openQuestions, formatQuestion } from '../../core/task/details';
+import { isOpen } from '../../core/task/state';
+import type { ArtifactStore } from '../../storage/artifact-store';
+import type { Output } from '../output';
 
-/** Writes the open questions of a task, each with the command that answers it. */
-export function writeQuestions(id: string, state: TaskState, output: Output): void {
+/** The data that a person decides on: the input of an approval, or `about` of a question. */
+export type Subject = { readonly step: string; readonly hash: string } & (
+  | { readonly input: unknown }
+  | { readonly error: { readonly type: string; readonly message: string } }
+);
+
+type Task = Pick<TaskDescription, 'id' | 'state'>;
+
+const SUBJECT_LINES = 30;
+const SUBJECT_LINE_LENGTH = 200;
+
+/** Returns the subjects of the open approvals and questions. */
+export async function readSubjects(task: Task, artifacts: ArtifactStore): Promise<Subject[]> {
+  const subjects: Subject[] = [];
+  for (const question of isOpen(task.state.phase) ? openQuestions(task.state) : []) {
+    if (question.kind === 'parked') continue;
+    const { step, hash } = question;
+    try {
+      const asked = await questionOf(task, step, artifacts);
+      const input = asked.kind === 'approval' ? (asked.input ?? null) : asked.about;
+      if (input !== undefined) subjects.push({ step, hash, input });
+    } catch (error) {
+      const { type, message } = failureInfo(error);
+      subjects.push({ step, hash, error: { type, message } });
+    }
+  }
+  return subjects;
+}
+
+/** Writes the open questions of a task, each with its subject and the command that answers it. */
+export function writeQuestions({ id, state }: Task, subjects: readonly Subject[], output: Output): void {
   if (!isOpen(state.phase)) return;
   for (const question of openQuestions(state)) {
     const { text, command } = formatQuestion(id, question);
     output.line();
     output.line(`${output.paint('yellow', '!')} ${text}`);
+    const subject = subjects.find(({ step }) => step === question.step);
+    if (subject !== undefined) writeSubject(id, subject, output);
     if (question.kind === 'parked' && isCodeChanged(question.failure))
       output.line(`  → ${fixFor(question.failure.type, { task: id, step: question.step })}`);
     output.line(`  → ${command}`);
   }
+}
+
+function writeSubject(task: string, subject: Subject, output: Output): void {
+  if ('error' in subject) return output.line(`  The input cannot be read: ${subject.error.message}`);
+  const lines = JSON.stringify(subject.input, null, 2).split('\n');
+  for (const line of lines.slice(0, SUBJECT_LINES)) output.line(`  ${truncate(line, SUBJECT_LINE_LENGTH)}`);
+  if (lines.length > SUBJECT_LINES || lines.some((line) => line.length > SUBJECT_LINE_LENGTH))
+    output.line(`  → npx --no-install cadre answer ${task} ${subject.step}  prints the whole input`);
 }

@@ -10,7 +10,7 @@ import type { Execute } from '../../execute';
 import { EXIT } from '../../exit';
 import { webUiLink } from '../../links';
 import { type Output, duration, limit, stamp } from '../../output';
-import { writeQuestions } from '../../task/questions';
+import { type Subject, readSubjects, writeQuestions } from '../../task/questions';
 import { writeResume } from '../../task/resume-format';
 import { openSession } from '../../session';
 import { omitUndefined } from '../../../core/omit-undefined';
@@ -41,6 +41,7 @@ async function show(id: string, flags: CommonFlags, output: Output): Promise<num
     const timeline = [...up, ...down].map((entry) => withPending(entry, pending));
     const link = webUiLink(session.at, id);
     const { phase, options, deadline, locked = false, steps, stack = [], compensations = [] } = state;
+    const subjects = await readSubjects(description, session.client.artifacts);
     output.value({
       task: id,
       name: state.goal,
@@ -53,8 +54,9 @@ async function show(id: string, flags: CommonFlags, output: Output): Promise<num
       stack,
       compensations,
       ...omitUndefined({ resumedAs, webUi: link }),
+      ...(subjects.length === 0 ? {} : { asks: subjects }),
     });
-    if (!output.json) writeTimeline(description, timeline, output);
+    if (!output.json) writeTimeline(description, timeline, subjects, output);
     return EXIT.done;
   } finally {
     await session.close();
@@ -64,6 +66,7 @@ async function show(id: string, flags: CommonFlags, output: Output): Promise<num
 function writeTimeline(
   description: TaskDescription,
   timeline: readonly TimelineEntry[],
+  subjects: readonly Subject[],
   output: Output,
 ): void {
   const { id, state } = description;
@@ -83,7 +86,7 @@ function writeTimeline(
     output.line();
     output.line(`  not started: ${notBegun.join(', ')}`);
   }
-  writeQuestions(id, state, output);
+  writeQuestions(description, subjects, output);
   writeMessages(id, state, output);
   writeResume(description, output);
 }
