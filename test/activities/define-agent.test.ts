@@ -34,6 +34,7 @@ test('a policy has defaults', () => {
     startToClose: 120_000,
     heartbeatTimeout: 5000,
     retry: { maximumAttempts: 3, initialInterval: 1000, backoffCoefficient: 2, maximumInterval: 30_000 },
+    defaults: ['heartbeatTimeout'],
     local: false,
   });
 });
@@ -51,6 +52,7 @@ test('durations are milliseconds or texts, and Infinity attempts become 0', () =
     heartbeatTimeout: 500,
     scheduleToClose: 172_800_000,
     retry: { maximumAttempts: 0, initialInterval: 60_000, backoffCoefficient: 1.5, maximumInterval: 60_000 },
+    defaults: [],
     local: true,
     pool: 'gpu',
   });
