@@ -43,11 +43,14 @@ export class RowJournal extends RowState implements RunRecord {
 }
 
 function merged(a: RowChange, b: RowChange): RowChange {
-  // A new state discards the attempts before it.
-  const attempts = b.events?.some(({ type }) => type === 'taskResumed') ? undefined : a.attempts;
+  // A new state discards the attempts and the used time before it.
+  const kept: RowChange = b.events?.some(({ type }) => type === 'taskResumed') ? {} : a;
+  const { attempts } = kept;
+  const timeUsed = b.timeUsed ?? kept.timeUsed;
   return {
     events: [...(a.events ?? []), ...(b.events ?? [])],
     ...((attempts ?? b.attempts) ? { attempts: { ...attempts, ...b.attempts } } : {}),
+    ...(timeUsed === undefined ? {} : { timeUsed }),
     ...((a.facts ?? b.facts) ? { facts: { ...a.facts, ...b.facts } } : {}),
     ...((a.calls ?? b.calls) ? { calls: { ...a.calls, ...b.calls } } : {}),
     ...((a.blocks ?? b.blocks) ? { blocks: { ...a.blocks, ...b.blocks } } : {}),

@@ -13,6 +13,7 @@ import {
   undoRequest,
 } from '../../core/engine/requests';
 import { assignRequest } from '../../core/engine/step-action';
+import { StepClocks } from '../../core/engine/step-clocks';
 import type { Envelope } from '../../core/envelope';
 import { failureDetails, failureInfo } from '../../core/failure-info';
 import { CadreError, type FailureInfo, isHandedBack } from '../../core/failures';
@@ -23,7 +24,7 @@ import { inputHash } from '../../core/task/approval';
 import { type StackEntry, neverBegan, sameEntry } from '../../core/task/compensation-stack';
 import type { TaskEvent } from '../../core/task/event';
 import { goalFields } from '../../core/task/goal';
-import { answerEvents, questionAskedEvent } from '../../core/task/human-input';
+import { answerEvents, callerLimitTimer, questionAskedEvent, timerEvents } from '../../core/task/human-input';
 import { assignEvents } from '../../core/task/leader-requests';
 import type { AgentStep, Step } from '../../core/task/plan';
 import { isQuestionFailure, readQuestionFailure } from '../../core/task/questions';
@@ -54,7 +55,7 @@ export interface LocalRunOptions {
   /** Answers the approval of a step. Default: an approval blocks the run. */
   readonly approves?: (step: string) => boolean;
   /**
-   * For tests. `atOnce`: retries without pauses. `never`: attempts have no time limit, and the run rejects with
+   * For tests. `atOnce`: retries without pauses. `never`: `startToClose` does not apply, and the run rejects with
    * the first uncaught error of a step. Both skip the time of waits. Default: as the policies say.
    */
   readonly retries?: 'atOnce' | 'never';
@@ -67,6 +68,7 @@ const ASSIGN_PAUSES = [1000, 30_000] as const;
 const ALWAYS_POSSIBLE: readonly Action['kind'][] = ['reassign', 'pass', 'wait', 'abandon'];
 
 export class LocalActions {
+  readonly clocks = new StepClocks();
   /** Token of the last pass. */
   private token: string | undefined;
   private readonly errors = new Map<string, unknown>();
@@ -77,7 +79,11 @@ export class LocalActions {
     private readonly log: RunRecord,
     private readonly options: LocalRunOptions,
     private readonly pause: (reason: unknown) => void,
-  ) {}
+    /** Called if a deadline of {@link clocks} may have changed. */
+    private readonly wake: () => void,
+  ) {
+    this.clocks.restore(log.state, Date.now());
+  }
 
   private get state(): TaskState {
     return this.log.state;
@@ -116,13 +122,17 @@ export class LocalActions {
     if (!resumes) this.record({ type: 'stepScheduled', step: id, agent, term: this.state.term });
     const { act, policy } = this.agent(agent);
     const isSingle = this.options.retries === 'never';
+    const limits = policyOfStep(policy, {
+      ...step.policy,
+      ...this.clocks.remainingLimit(this.state, id, Date.now()),
+    });
     await this.retry(work, {
       key: usageKey('act', agent, id),
       id,
       agent,
       policy: isSingle
-        ? { startToClose: Infinity, retry: { ...policy.retry, maximumAttempts: 1 } }
-        : policyOfStep(policy, step.policy),
+        ? { ...limits, startToClose: Infinity, retry: { ...policy.retry, maximumAttempts: 1 } }
+        : limits,
       resumes,
       handedBack:
         now.kind === 'refused' ? afterRefusal(now) : 'handedBack' in now ? now.handedBack : undefined,
@@ -300,7 +310,18 @@ export class LocalActions {
     return new Retries(activity, work, this.log, team.isolation, retries !== undefined).execute();
   }
 
+  /** Ends a caller whose `scheduleToClose` has passed while it waits for its delegates. */
+  timeOut(step: string): void {
+    this.record(...timerEvents(this.state, callerLimitTimer(step)));
+  }
+
   private record(...events: TaskEvent[]): void {
     this.log.record({ events });
+    const now = Date.now();
+    if (!events.map((event) => this.clocks.update(this.state, event, now)).includes(true)) return;
+    const used = this.clocks.timeUsed(this.state, now);
+    if (used.timeUsed === undefined) return;
+    this.log.record(used);
+    this.wake();
   }
 }

@@ -39,7 +39,12 @@ export class LocalRun {
     private readonly log: RunRecord,
     private readonly options: LocalRunOptions,
   ) {
-    this.actions = new LocalActions(log, options, (reason) => this.pause(reason));
+    this.actions = new LocalActions(
+      log,
+      options,
+      (reason) => this.pause(reason),
+      () => this.wake(),
+    );
   }
 
   /** Runs the task until it ends or is blocked. Rejects with the reason of a pause. */
@@ -58,14 +63,23 @@ export class LocalRun {
       if (first?.kind === 'cancel') this.cancelSteps();
       else if (this.paused === undefined) this.carryOut(next);
       const wait = this.paused === undefined && this.blockedBy === undefined ? earliestWait(next) : undefined;
+      const [caller, deadline = Infinity] =
+        (endingIn(first) === undefined && !isUndoing && this.earliestDeadline()) || [];
       const left = (wait?.step.wait?.until ?? Infinity) - Date.now();
       const skips = this.options.retries !== undefined && this.works.size === 0 && left < Infinity;
-      if (wait !== undefined && (left <= 0 || skips))
+      if (caller !== undefined && deadline <= Date.now()) this.actions.timeOut(caller);
+      else if (wait !== undefined && (left <= 0 || skips))
         log.record({ events: waitOverEvents(log.state, wait.step.id) });
-      else if (this.works.size > 0) await this.changed(left);
+      else if (this.works.size > 0) await this.changed(Math.min(left, deadline - Date.now()));
       else if (this.paused !== undefined) throw this.paused.reason;
       else if (this.blockedBy ?? wait) return { kind: 'blocked', action: (this.blockedBy ?? wait) as Action };
     }
+  }
+
+  /** Returns the caller that reaches its `scheduleToClose` first, and when. */
+  private earliestDeadline(): [string, number] | undefined {
+    if (this.isBroken || this.paused !== undefined) return undefined;
+    return [...this.actions.clocks.deadlines(this.log.state)].sort(([, a], [, b]) => a - b)[0];
   }
 
   /** Resolves when a work has ended, or after `ms`. */

@@ -96,7 +96,11 @@ export class Retries<Result> {
       const { attemptsUsed = 0, lost = 0 } = recorded ?? {};
       this.attempts = { ...recorded, attemptsUsed: attemptsUsed + 1, lost: lost + 1, called: true };
       if (isLast(policy.retry, attemptsUsed + 1) || lost + 1 >= LOST_MAXIMUM) return false;
-    } else if (handedBack !== undefined) this.save({ ...recorded, ...handedBack });
+    } else if (handedBack !== undefined) {
+      // This is a new activity, so the wait before it does not count towards `scheduleToClose`.
+      const { since: _since, ...before } = recorded ?? {};
+      this.save({ ...before, ...handedBack });
+    }
     return true;
   }
 

@@ -29,6 +29,8 @@ export interface Driver {
   readonly reassigns: boolean;
   /** Present if the driver runs only this step of workflow code and its calls. */
   readonly within?: Step | undefined;
+  /** False for histories of abab908d, in which a pivot that waits for approval stops its caller. Default: true. */
+  readonly pivotYields?: boolean;
 }
 
 /** Returns the steps that `driver` is responsible for. */

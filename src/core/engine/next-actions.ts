@@ -73,12 +73,12 @@ function abandonment(state: TaskState, { running }: Driver): Action[] {
 }
 
 function stepActions(state: TaskState, driver: Driver): StepAction[] {
-  const { running, reassigns } = driver;
+  const { running, reassigns, pivotYields } = driver;
   const isDone = (id: string): boolean => stepState(state, id).kind === 'completed' && !running.has(id);
   const actions: StepAction[] = [];
   for (const step of stepsOf(state, driver)) {
     if (running.has(step.id)) continue;
-    const action = stepAction(state, step, reassigns);
+    const action = stepAction(state, step, reassigns, pivotYields);
     if (action !== undefined && needsOf(step).every(isDone)) actions.push(action);
   }
   return actions;

@@ -20,14 +20,14 @@ export interface Attempts extends HandedBack {
   readonly usage?: readonly ModelUsage[];
 }
 
-export interface RunChange {
+export interface RunChange extends Pick<TaskState, 'timeUsed'> {
   readonly events?: readonly TaskEvent[];
   /** New attempts, by the keys of {@link TaskState.usage}. */
   readonly attempts?: Readonly<Record<string, Attempts>>;
 }
 
 export class RunState {
-  private readonly fold = new TaskFold();
+  private fold = new TaskFold();
   private readonly attempts = new Map<string, Attempts>();
 
   /** The current state, for immediate reading only. */
@@ -49,11 +49,12 @@ export class RunState {
     return { ...state, usage: { ...state.usage, ...Object.fromEntries(unreported) } };
   }
 
-  apply({ events = [], attempts }: RunChange): void {
+  apply({ events = [], attempts, timeUsed }: RunChange): void {
     for (const event of events) {
       if (event.type === 'taskResumed') this.attempts.clear();
       this.fold.next(event);
     }
+    if (timeUsed !== undefined) this.fold = new TaskFold({ ...this.state, timeUsed });
     for (const [key, one] of Object.entries(attempts ?? {})) this.attempts.set(key, one);
   }
 }

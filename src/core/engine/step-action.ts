@@ -5,7 +5,7 @@ import { assertNever } from '../json';
 import { omitUndefined } from '../omit-undefined';
 import type { AssignRequest } from '../task/leader-requests';
 import type { AgentStep, Step } from '../task/plan';
-import { type TaskState, policyOf, stepState, pivotPassed } from '../task/state';
+import { type TaskState, approvalOf, policyOf, stepState, pivotPassed } from '../task/state';
 import { finalFailure, triedAgents } from './step-failure';
 import { canContinue, duePivot } from '../delegation/call-results';
 import { callersOf } from '../delegation/call-tree';
@@ -16,7 +16,7 @@ export type StepAction = { readonly step: Step } & (
   | { readonly kind: 'pass' }
   /** Wait for the step's time or message. */
   | { readonly kind: 'wait' }
-  /** Wait for an answer to the agent's question. `until`: in ms since 1970. */
+  /** Wait for an answer to the agent's question, or for an approval. `until`: in ms since 1970. */
   | { readonly kind: 'waitForAnswer'; readonly until: number | undefined }
   /** Wait until a person resolves the parked step. */
   | { readonly kind: 'waitForResolution' }
@@ -26,16 +26,22 @@ export type StepAction = { readonly step: Step } & (
 );
 
 /** Returns the next action of `step`, or undefined if it runs or has ended. Starting includes the approval. */
-export function stepAction(state: TaskState, step: Step, reassigns: boolean): StepAction | undefined {
+export function stepAction(
+  state: TaskState,
+  step: Step,
+  reassigns: boolean,
+  pivotYields = true,
+): StepAction | undefined {
   const now = stepState(state, step.id);
   switch (now.kind) {
     case 'waiting':
-      return startAction(state, step, reassigns);
+      return startAction(state, step, reassigns, pivotYields);
     case 'suspended':
       return step.wait || canContinue(state, step, reassigns)
-        ? startAction(state, step, reassigns)
+        ? startAction(state, step, reassigns, pivotYields)
         : undefined;
     case 'asking':
+    case 'awaitingApproval':
       return { kind: 'waitForAnswer', step, until: now.until };
     case 'parked':
       return { kind: 'waitForResolution', step };
@@ -45,7 +51,6 @@ export function stepAction(state: TaskState, step: Step, reassigns: boolean): St
       return finalFailure(state, step, reassigns) === undefined
         ? { kind: 'reassign', step, failure: now.failure }
         : undefined;
-    case 'awaitingApproval':
     case 'scheduled':
     case 'voting':
     case 'arbitrating':
@@ -57,12 +62,35 @@ export function stepAction(state: TaskState, step: Step, reassigns: boolean): St
   }
 }
 
-function startAction(state: TaskState, step: Step, reassigns: boolean): StepAction | undefined {
+function startAction(
+  state: TaskState,
+  step: Step,
+  reassigns: boolean,
+  pivotYields: boolean,
+): StepAction | undefined {
   const { id, wait, run, call, kind } = step;
   if (wait !== undefined) return { kind: 'wait', step };
-  if (run !== undefined) return duePivot(state, id, reassigns) ? undefined : { kind: 'pass', step };
-  const isEarly = call !== undefined && kind === 'pivot' && duePivot(state, call.by, reassigns)?.id !== id;
-  return isEarly ? undefined : { kind: 'start', step };
+  if (run !== undefined) {
+    const pivot = duePivot(state, id, reassigns);
+    return pivot === undefined || (pivotYields && isAtApproval(state, pivot))
+      ? { kind: 'pass', step }
+      : undefined;
+  }
+  if (call === undefined || kind !== 'pivot') return { kind: 'start', step };
+  if (duePivot(state, call.by, reassigns)?.id !== id) return undefined;
+  // A pass may be running, or may have a result with which the function gives up the pivot.
+  const isBusy = (caller: Step): boolean =>
+    stepState(state, caller.id).kind !== 'suspended' || canContinue(state, caller, reassigns);
+  return pivotYields && isAtApproval(state, step) && callersOf(state, id).some(isBusy)
+    ? undefined
+    : { kind: 'start', step };
+}
+
+/** Returns true if the pivot has asked for approval and has not begun. Its caller continues meanwhile. */
+function isAtApproval(state: TaskState, { id }: Step): boolean {
+  const { kind } = stepState(state, id);
+  const hasAsked = kind === 'awaitingApproval' || (kind === 'waiting' && approvalOf(state, id) !== undefined);
+  return hasAsked && state.attempted?.[id] !== true;
 }
 
 /** Returns the request for another agent for a failed step. */

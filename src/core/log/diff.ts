@@ -249,7 +249,7 @@ const VOTE_OUTCOME = ['choice', 'by', 'term', 'tally', 'voters'] satisfies (keyo
  */
 function common(state: TaskState, known: ReadonlySet<string>): Record<string, unknown> {
   const { root: _root, deadline: _deadline, attempted: _attempted, term: _term, ...rest } = keyed(state);
-  const { planDecisions, defined: _defined, ...others } = rest;
+  const { planDecisions, defined: _defined, approvals: _approvals, timeUsed: _timeUsed, ...others } = rest;
   const steps = Object.entries(state.steps).map(([id, step]) => [id, commonStep(step, known.has(id))]);
   const aggregated = state.aggregated === undefined ? {} : { aggregated: { ...state.aggregated, term: 0 } };
   return {
@@ -264,6 +264,7 @@ function common(state: TaskState, known: ReadonlySet<string>): Record<string, un
 }
 
 function commonStep(step: StepState, isKnown: boolean): unknown {
+  if (step.kind === 'awaitingApproval') return { kind: step.kind, hash: step.hash };
   if (step.kind !== 'completed') return step;
   const { decisions, knowledge, ...rest } = step;
   return { ...rest, output: withoutTiming(step.output), ...(isKnown ? {} : { decisions, knowledge }) };

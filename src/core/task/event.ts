@@ -91,9 +91,14 @@ export type TaskEvent =
   | { readonly type: 'lockRequested'; readonly key: string }
   | { readonly type: 'lockAcquired'; readonly key: string }
   | { readonly type: 'lockRefused'; readonly key: string; readonly failure: FailureInfo }
-  /** A person has to approve the step's input, which has this hash. */
-  | { readonly type: 'approvalRequested'; readonly step: string; readonly hash: string }
-  | ({ readonly type: 'approvalAnswered' } & HumanAnswer)
+  /** A person has to approve the step's input, which has this hash. `until` and `at`: in ms since 1970. */
+  | {
+      readonly type: 'approvalRequested';
+      readonly step: string;
+      readonly hash: string;
+      readonly until?: number;
+    }
+  | ({ readonly type: 'approvalAnswered'; readonly at?: number } & HumanAnswer)
   | { readonly type: 'approvalTimedOut'; readonly step: string }
   /** The step no longer needs the approval. */
   | { readonly type: 'approvalWithdrawn'; readonly step: string }

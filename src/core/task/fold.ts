@@ -9,7 +9,7 @@
 import { sameEntry } from './compensation-stack';
 import type { TaskEvent, TaskEventType } from './event';
 import { afterTerminate } from './fold/after-terminate';
-import { type Changes, type Put, withStack, withStep, withTerm } from './fold/changes';
+import { type Changes, type Put, withStack, withStep, withTerm, withoutEnded } from './fold/changes';
 import { COMPENSATION_CHANGES } from './fold/compensations';
 import { withFailure, withLeaderFailure } from './fold/failures';
 import { QUESTION_CHANGES } from './fold/questions';
@@ -33,7 +33,7 @@ function evolveBy(put: Put, state: TaskState, event: TaskEvent): TaskState {
   const changed = change(state, event, put);
   const next =
     'step' in event && typeof event.step === 'string' && changed !== state
-      ? settleCalls(changed, event.step, put)
+      ? withoutEnded(settleCalls(changed, event.step, put))
       : changed;
   const report = usageReport(state, event);
   return report === undefined ? next : { ...next, usage: put(next.usage, report.key, report.usage) };

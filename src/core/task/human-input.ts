@@ -110,7 +110,7 @@ export function answerEvents(state: TaskState, answering: HumanAnswer, at: numbe
   if (asked.kind === 'asking') {
     return [{ type: 'questionAnswered', step, name: asked.name, hash, answer, by, note, at }];
   }
-  const answered: TaskEvent = { type: 'approvalAnswered', ...answering };
+  const answered: TaskEvent = { type: 'approvalAnswered', ...answering, at };
   if (answer === 'yes') return [answered];
   const message = `A person said no${note === '' ? '' : `: ${note}`}`;
   return [answered, failureEvent(state, step, { type: 'ApprovalRefused', message })];
@@ -144,7 +144,11 @@ export function askedMemo(
     }
     if (now.kind !== 'awaitingApproval') continue;
     const step = own ? planStep(state, id) : undefined;
-    asked[id] = { hash: now.hash, ...(step?.agent === undefined ? {} : { step }) };
+    asked[id] = {
+      hash: now.hash,
+      ...omitUndefined({ until: now.until }),
+      ...(step?.agent === undefined ? {} : { step }),
+    };
   }
   return asked;
 }
@@ -193,7 +197,7 @@ export function askedEvents(
     }
     const added: TaskEvent[] =
       step === undefined || planStep(state, id) !== undefined ? [] : [{ type: 'stepAdded', step }];
-    return [...added, { type: 'approvalRequested', step: id, hash }];
+    return [...added, { type: 'approvalRequested', step: id, hash, ...omitUndefined({ until }) }];
   });
   const withdrawn = Object.keys(before).flatMap((step): TaskEvent[] =>
     Object.hasOwn(now, step) ? [] : [withdrawnEvent(state, step)],
@@ -215,12 +219,20 @@ export function answerTimer(step: string): string {
   return `answer to ${step}`;
 }
 
+/** Returns the summary of the timer for the `scheduleToClose` of a step that waits for its delegates. */
+export function callerLimitTimer(step: string): string {
+  return `time limit of ${step}`;
+}
+
 /**
  * Returns the events of a timer that fired, based on its summary. The list is empty if the timer no longer
  * matters.
  */
 export function timerEvents(state: TaskState, summary: string): TaskEvent[] {
   if (summary === TIME_LIMIT_TIMER) return [{ type: 'timeLimitReached' }];
+  const caller = /^time limit of (.+)$/.exec(summary)?.[1];
+  if (caller !== undefined && stepState(state, caller).kind === 'suspended')
+    return [failureEvent(state, caller, OUT_OF_TIME)];
   const vote = voteOfTimer(summary);
   if (vote !== undefined) {
     return stepState(state, vote).kind === 'voting' ? [{ type: 'voteTimedOut', step: vote }] : [];
@@ -233,4 +245,6 @@ export function timerEvents(state: TaskState, summary: string): TaskEvent[] {
   return [{ type: 'approvalTimedOut', step }, failureEvent(state, step, NO_ANSWER)];
 }
 
+/** The same failure as that of an activity that reaches this limit. */
+const OUT_OF_TIME: FailureInfo = { type: 'TimedOut', message: 'Timed out: SCHEDULE_TO_CLOSE' };
 const NO_ANSWER: FailureInfo = { type: 'ApprovalTimedOut', message: 'Nobody answered in time' };

@@ -45,8 +45,13 @@ export type StepState =
    * since.
    */
   | { readonly kind: 'waiting'; readonly handedBack?: HandedBack }
-  /** A person has to approve the step. `hash`: hash of the input. */
-  | { readonly kind: 'awaitingApproval'; readonly hash: string }
+  /** A person has to approve the step. `hash`: hash of the input. `until`: as for `asking`. */
+  | {
+      readonly kind: 'awaitingApproval';
+      readonly hash: string;
+      readonly until?: number;
+      readonly handedBack?: HandedBack;
+    }
   /** The step's agent asks a person. `until`: end of the time to answer, in ms since 1970. */
   | ({ readonly kind: 'asking'; readonly until?: number } & AskedQuestion & HandedBack)
   /** The step waits because a breaker refused its agent. */
@@ -131,6 +136,10 @@ export interface TaskState extends TaskScope {
   readonly resolutions?: Readonly<Record<string, number>>;
   /** People's answers for the next attempts of a step, by step id. Removed when the step completes. */
   readonly answers?: Readonly<Record<string, readonly GivenAnswer[]>>;
+  /** The last approval of each unfinished step, by step id. `at`: in ms since 1970. */
+  readonly approvals?: Readonly<Record<string, { readonly hash: string; readonly at: number }>>;
+  /** Time in ms that callers had used of their `scheduleToClose` when a driver last stored it, by step id. */
+  readonly timeUsed?: Readonly<Record<string, number>>;
   /** Steps to undo if the task fails, in the order of their starts. Empty after a pivot completes. */
   readonly stack?: readonly StackedEntry[];
   /** Compensations, in the order of their starts. */
@@ -251,6 +260,24 @@ export function rootOfStep({ root, reruns }: Pick<TaskState, 'root' | 'reruns'>,
 /** Returns people's answers to `step`. */
 export function answersTo({ answers = {} }: TaskState, step: string): readonly GivenAnswer[] {
   return Object.hasOwn(answers, step) ? (answers[step] ?? []) : [];
+}
+
+/** Returns the last approval of `step`, which may have expired. */
+export function approvalOf(
+  { approvals = {} }: TaskState,
+  step: string,
+): { readonly hash: string; readonly at: number } | undefined {
+  return Object.hasOwn(approvals, step) ? approvals[step] : undefined;
+}
+
+/** Returns true if the step has not completed, failed or been cancelled. */
+export function isUnfinished(state: TaskState, step: string): boolean {
+  return stepState(state, step).kind !== 'completed' && !isGivenUp(state, step);
+}
+
+/** Returns true if the time that the step has used still counts towards its `scheduleToClose`. */
+export function keepsTime(state: TaskState, step: string): boolean {
+  return isUnfinished(state, step) && stepState(state, step).kind !== 'parked';
 }
 
 /** The result of a completed task. */

@@ -12,7 +12,7 @@ const rechecks = new WeakMap<Step, number>();
 
 /** Resolves when the wait has ended, or the task must continue as new. */
 export function runWait(task: TaskRecord, { id, wait }: Step): Promise<void> {
-  const ended = (): Promise<void> => condition(() => !isWaiting(task.state, id) || isDraining(task.state));
+  const ended = (): Promise<void> => condition(() => !isWaiting(task.state, id) || isDraining(task));
   return wait?.until === undefined ? ended() : withTimer(task, wait.until - Date.now(), waitTimer(id), ended);
 }
 

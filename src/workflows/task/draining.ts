@@ -1,5 +1,6 @@
 import { workflowInfo } from '@temporalio/workflow';
-import type { StepState, TaskState } from '../../core/task/state';
+import { type StepState, mustComplete, pivotPassed } from '../../core/task/state';
+import type { TaskRecord } from './task-record';
 
 /** Less than half of Temporal's limits for a history. */
 const EVENTS_MAXIMUM = 20_000;
@@ -9,11 +10,21 @@ const BYTES_MAXIMUM = 20 * 1024 * 1024;
  * Returns true if the task starts no further step, in order to continue as new. A task with calls first waits for
  * a moment at which no step keeps the run open, because a caller may race that step against a timer.
  */
-export function isDraining({ calls, steps }: TaskState): boolean {
+export function isDraining(task: TaskRecord): boolean {
+  const { calls, steps } = task.state;
   const { continueAsNewSuggested, historyLength, historySize } = workflowInfo();
   if (!continueAsNewSuggested) return false;
   if (calls === undefined || historyLength > EVENTS_MAXIMUM || historySize > BYTES_MAXIMUM) return true;
-  return !Object.values(steps).some(({ kind }) => KEEP_RUN_OPEN.includes(kind));
+  const keepRunOpen = carriesWaits(task) ? WORKS : [...WORKS, 'awaitingApproval', 'parked'];
+  return !Object.values(steps).some(({ kind }) => keepRunOpen.includes(kind));
 }
 
-const KEEP_RUN_OPEN: readonly StepState['kind'][] = ['scheduled', 'voting', 'awaitingApproval', 'parked'];
+const WORKS: readonly StepState['kind'][] = ['scheduled', 'voting'];
+
+/**
+ * Returns true if open approvals and parked steps move to the next run. They stay while the outcome of a pivot is
+ * open, because only this run knows of a cancellation that takes effect if the pivot fails.
+ */
+export function carriesWaits({ state, areWaitsDetached }: TaskRecord): boolean {
+  return areWaitsDetached === true && (pivotPassed(state) || !mustComplete(state));
+}

@@ -33,6 +33,7 @@ import {
   timerEvents,
   withdrawnEvent,
 } from '../../core/task/human-input';
+import { omitUndefined } from '../../core/omit-undefined';
 import type { TaskRecord } from './task-record';
 import { QuestionHook } from '../hooks/question-hook';
 
@@ -42,6 +43,8 @@ export class HumanInput {
   readonly hook: QuestionHook;
   /** Deadlines of the open questions, by step, in ms since 1970. */
   private readonly deadlines = new Map<string, number>();
+  /** Present during {@link showOnceAfter}. */
+  private deferred: { isDue: boolean } | undefined;
 
   /**
    * `own`: true for a saga in workflow code. Its log does not know a step before it starts, so the question
@@ -54,11 +57,11 @@ export class HumanInput {
     this.hook = new QuestionHook(task);
   }
 
-  /** Resolves when a person has resolved the parked step or compensation. */
-  async resolution(step: string): Promise<void> {
+  /** Resolves when a person has resolved the parked step or compensation, or `later` returns true. */
+  async resolution(step: string, later = (): boolean => false): Promise<void> {
     this.show();
     try {
-      await condition(() => !isParked(this.task.state, step));
+      await condition(() => !isParked(this.task.state, step) || later());
     } finally {
       this.waitsEnded += 1;
       this.show();
@@ -67,11 +70,17 @@ export class HumanInput {
 
   /**
    * Asks for approval of `step` with the input that has this `hash`. Resolves to true if a person approves.
-   * Withdraws the question if the wait is cancelled.
+   * Waits like {@link answered}.
    */
-  approval(step: string, hash: string, answerWithin: number | undefined): Promise<boolean> {
-    this.task.record({ type: 'approvalRequested', step, hash });
-    return this.answered(step, untilOf(answerWithin));
+  approval(
+    step: string,
+    hash: string,
+    answerWithin: number | undefined,
+    later?: () => boolean,
+  ): Promise<boolean> {
+    const until = untilOf(answerWithin);
+    this.task.record({ type: 'approvalRequested', step, hash, ...omitUndefined({ until }) });
+    return this.answered(step, until, later);
   }
 
   /** Records the question that the agent of `step` asks a person. */
@@ -98,6 +107,8 @@ export class HumanInput {
       await condition(() => !asking() || later());
     } catch (error) {
       if (asking()) this.task.record(withdrawnEvent(this.task.state, step));
+      // Lets the other cancelled steps withdraw their questions too, so that the memo is written once.
+      if (this.task.areWaitsDetached) await Promise.resolve();
       throw error;
     } finally {
       this.waitsEnded += 1;
@@ -150,7 +161,7 @@ export class HumanInput {
       // If the timer has fired, its event comes first in history. A question from an earlier run may not have
       // a timer yet, so the deadline is checked here too.
       const asks = stepState(this.task.state, step);
-      const until = this.deadlines.get(step) ?? (asks.kind === 'asking' ? asks.until : undefined);
+      const until = this.deadlines.get(step) ?? ('until' in asks ? asks.until : undefined);
       if (until !== undefined && Date.now() >= until) {
         throw new CadreError('NotAsked', `The question of step "${step}" has expired`);
       }
@@ -166,6 +177,17 @@ export class HumanInput {
     return answering;
   }
 
+  /** Runs `work`, and writes the questions that it opens to the memo together. */
+  showOnceAfter(work: () => void): void {
+    const deferred = (this.deferred = { isDue: false });
+    try {
+      work();
+    } finally {
+      this.deferred = undefined;
+    }
+    if (deferred.isDue) this.show();
+  }
+
   private async limit(step: string, until: number): Promise<void> {
     const summary = answerTimer(step);
     await sleep(Math.max(0, until - Date.now()), { summary });
@@ -174,6 +196,10 @@ export class HumanInput {
 
   /** Updates the memo and the search attribute, and starts `onQuestion`, if the open questions have changed. */
   private show(): void {
+    if (this.deferred !== undefined && this.task.areWaitsDetached) {
+      this.deferred.isDue = true;
+      return;
+    }
     this.hook.update();
     const { phase } = this.task.state;
     const waits = isWaiting(phase) ? phase.step : null;

@@ -7,7 +7,7 @@ import { CancellationScope, condition, isCancellation, sleep, workflowInfo } fro
 import { APPROVAL_VALID_FOR, inputHash } from '../../core/task/approval';
 import { isQuestionFailure, readQuestionFailure } from '../../core/task/questions';
 import { actRequest } from '../../core/engine/requests';
-import { stepAction, isShielded } from '../../core/engine/step-action';
+import { type StepAction, stepAction, isShielded } from '../../core/engine/step-action';
 import { type Refusal, afterRefusal, isRefusal, refusalTimer } from '../../core/breaker/refusal';
 import { failureDetails, failureInfo } from '../../core/failure-info';
 import { type FailureInfo, isHandedBack, type FailureType } from '../../core/failures';
@@ -16,15 +16,27 @@ import { approvalSubject } from '../../core/task/step-inputs';
 import type { ActOutcome, ActRequest } from '../../core/task/activity-payloads';
 import { outcomeEvents, failureEvent, refusalEvents } from '../../core/task/step-events';
 import { type HandedBack, readHandedBack } from '../../core/handed-back';
-import { type TaskState, agentOf, mustComplete, planStep, stepState } from '../../core/task/state';
+import {
+  type TaskState,
+  agentOf,
+  approvalOf,
+  mustComplete,
+  planStep,
+  stepState,
+} from '../../core/task/state';
 import { usageField } from '../../core/usage';
 import { callAgent } from './agent-call';
 import type { HumanInput } from './human-input';
 import type { TaskRecord } from './task-record';
 import { withRecheck } from '../run/timers';
-import { isDraining } from './draining';
+import { carriesWaits, isDraining } from './draining';
+import { callsOf } from '../../core/delegation/call-tree';
+import { jsonBytes } from '../../core/json';
 
-/** Slots for steps in flight. A step that waits for a breaker frees its slot. */
+/** A step whose question and checkpoint are larger keeps its slot. This limits the size of the state. */
+const SLOTLESS_MAXIMUM_BYTES = 2048;
+
+/** Slots for steps in flight. A step that waits for a breaker or a person frees its slot. */
 export interface StepSlots {
   free(): void;
   /** Takes a slot if one is free. */
@@ -33,6 +45,11 @@ export interface StepSlots {
   take(): void;
   /** Waits until the batch of a row has a slot for it. Returns undefined if there is nothing to wait for. */
   ofBatch(): Promise<void> | undefined;
+  /** Counts an open question of a step without a slot. Returns false if there are too many, unless `always`. */
+  tryAsk(always: boolean): boolean;
+  endAsk(): void;
+  /** Lets the scheduler decide again. */
+  notify(): void;
 }
 
 export class StepRun {
@@ -74,14 +91,19 @@ export class StepRun {
   async execute(): Promise<FailureInfo | undefined> {
     for (;;) {
       const now = this.now();
-      const action = stepAction(this.task.state, this.step, this.reassign !== undefined);
+      const action = this.action();
       if (now.kind === 'failed') {
         if (!(await (action?.kind === 'reassign' && this.reassign?.(now.failure)))) return now.failure;
         continue;
       }
       if (action === undefined || action.kind === 'pass') return undefined;
       if ('handedBack' in now) this.handedBack = now.handedBack;
-      if (action.kind === 'waitForResolution') {
+      const waitsForPerson = action.kind === 'waitForResolution' || action.kind === 'waitForAnswer';
+      if (waitsForPerson && this.slots !== undefined && this.task.detachWaits()) {
+        await this.waitForPerson(this.slots, action);
+        // The next run resumes here.
+        if (this.leaves()) return undefined;
+      } else if (action.kind === 'waitForResolution') {
         await this.shieldPastPivot(() => this.resolution());
         // Rechecks of a caller may continue for a long time.
         if (this.task.state.calls !== undefined && this.continuesInNextRun()) return undefined;
@@ -99,6 +121,8 @@ export class StepRun {
           await slot;
           continue;
         }
+        // A pass may have become due while the approval was checked.
+        if (this.task.areWaitsDetached && this.action() === undefined) return undefined;
         // The attempt of a pivot ignores cancellations. So check here for one that arrived while another
         // agent was being assigned.
         if (this.isCancelled()) await CancellationScope.current().cancelRequested;
@@ -109,14 +133,77 @@ export class StepRun {
         } catch (error) {
           this.ended(error, before, historyLength);
         }
-      }
+      } else if (this.leaves()) return undefined;
     }
+  }
+
+  private action(): StepAction | undefined {
+    return stepAction(
+      this.task.state,
+      this.step,
+      this.reassign !== undefined,
+      this.task.areWaitsDetached !== false,
+    );
+  }
+
+  /** Waits without a slot for an answer or a resolution, or until the task must continue as new. */
+  private waitForPerson(slots: StepSlots, action: StepAction): Promise<void> {
+    const wait = (): Promise<unknown> =>
+      action.kind === 'waitForAnswer'
+        ? this.humanInput.answered(this.step.id, action.until, () => this.leaves())
+        : this.resolution();
+    const run = async (): Promise<void> => {
+      if (jsonBytes(this.now()) > SLOTLESS_MAXIMUM_BYTES || !slots.tryAsk(false)) await wait();
+      else await this.withoutSlot(slots, () => wait().finally(() => slots.endAsk()));
+    };
+    return action.kind === 'waitForAnswer' ? this.uncancellable(run) : this.shieldPastPivot(run);
+  }
+
+  /** Asks for approval without a slot. If too many questions are open, it first waits until one is answered. */
+  private requestApproval(slots: StepSlots, hash: string): Promise<void> {
+    const { id, approval, kind } = this.step;
+    return this.withoutSlot(slots, async () => {
+      let asks = slots.tryAsk(kind === 'pivot');
+      if (!asks)
+        await condition(() => this.leaves() || this.action() === undefined || (asks = slots.tryAsk(false)));
+      if (!asks) return;
+      try {
+        const answered = this.humanInput.approval(id, hash, approval?.answerWithin, () => this.leaves());
+        // The task's function may have results that it could not get while the pivot was due.
+        if (kind === 'pivot') slots.notify();
+        await answered;
+      } finally {
+        slots.endAsk();
+      }
+    });
+  }
+
+  /** Frees the slot during `wait`. Afterwards, waits for a slot if the step can start. */
+  private async withoutSlot(slots: StepSlots, wait: () => Promise<unknown>): Promise<void> {
+    slots.free();
+    let entered = false;
+    try {
+      await wait();
+      await condition(() => this.leaves() || this.action()?.kind !== 'start' || (entered = slots.tryTake()));
+    } finally {
+      if (!entered) slots.take();
+    }
+  }
+
+  /** Returns true if the next run must continue a step that waits, or has waited, for a person. */
+  private leaves(): boolean {
+    if (!this.task.areWaitsDetached || !this.continuesInNextRun()) return false;
+    const now = this.now();
+    if (now.kind === 'asking') return true;
+    // The state lacks the checkpoint of a worker that has stopped.
+    const isRecorded = this.handedBack === undefined || 'handedBack' in now || now.kind === 'refused';
+    return isRecorded && carriesWaits(this.task);
   }
 
   /** Waits for a person. A caller that its code has parked also continues after a deployment. */
   private resolution(): Promise<void> {
     const now = this.now();
-    const wait = (): Promise<void> => this.humanInput.resolution(this.step.id);
+    const wait = (): Promise<void> => this.humanInput.resolution(this.step.id, () => this.leaves());
     const hasChanged = now.kind === 'parked' && now.failure.type === ('CodeChanged' satisfies FailureType);
     return hasChanged || this.step.run ? withRecheck(this.task, this.step, wait) : wait();
   }
@@ -184,10 +271,21 @@ export class StepRun {
   }
 
   private continuesInNextRun(): boolean {
-    return this.inWorkflowCode === undefined && isDraining(this.task.state);
+    return this.inWorkflowCode === undefined && isDraining(this.task);
   }
 
-  /** Asks for approval, unless the step needs none or has one that is still valid. */
+  /** Returns true if the state has a valid approval of the input. It may be from an earlier run. */
+  private hasRecordedApproval(hash: string, validFor: number): boolean {
+    const { state } = this.task;
+    const given = approvalOf(state, this.step.id);
+    if (given?.hash !== hash) return false;
+    // A caller renews its approval each time it continues, which the state does not show.
+    const isRenewed = this.approved === undefined && callsOf(state, this.step.id).length > 0;
+    this.approved = { hash, until: (isRenewed ? Date.now() : given.at) + validFor };
+    return Date.now() < this.approved.until;
+  }
+
+  /** Returns true if the step needs no approval or has a valid one. Otherwise asks for it. */
   private async isApproved(): Promise<boolean> {
     const { id, approval } = this.step;
     if (approval === undefined) return true;
@@ -196,6 +294,11 @@ export class StepRun {
     if (this.approved?.hash === hash && Date.now() < this.approved.until) return true;
     // A suspended caller has started with an approval, and only continues.
     const continues = this.now().kind === 'suspended';
+    if (!continues && this.slots !== undefined && this.task.detachWaits()) {
+      if (this.hasRecordedApproval(hash, approval.validFor ?? APPROVAL_VALID_FOR)) return true;
+      await this.requestApproval(this.slots, hash);
+      return false;
+    }
     if (!continues && !(await this.humanInput.approval(id, hash, approval.answerWithin))) return false;
     this.approved = { hash, until: Date.now() + (approval.validFor ?? APPROVAL_VALID_FOR) };
     return true;
@@ -228,7 +331,12 @@ export class StepRun {
   private call(): Promise<ActOutcome> {
     const { id, instruction } = this.step;
     const agent = this.agent();
-    return callAgent(this.task.state, this.step, {
+    const limit = this.task.clocks.remainingLimit(this.task.state, id, Date.now());
+    const step =
+      limit.scheduleToClose === undefined
+        ? this.step
+        : { ...this.step, policy: { ...this.step.policy, ...limit } };
+    return callAgent(this.task.state, step, {
       agent,
       envelope: this.task.envelope(id, 'act'),
       activityId: id,

@@ -2,7 +2,7 @@
  * Carries out the actions of `core/engine/next-actions.ts` on the steps of a workflow.
  *
  * 1. At most {@link STEPS_IN_FLIGHT} activities run at once, so that the response to a workflow task stays
- *    under Temporal's 4 MB. Steps that wait for a breaker are not counted.
+ *    under Temporal's 4 MB. Steps that wait for a breaker or a person are not counted.
  * 2. No step starts after a failure, after a cancellation, or before a continue-as-new. The
  *    task waits for the running steps. After a failure or cancellation it cancels them first.
  */
@@ -39,9 +39,12 @@ import { isClosed } from '../../core/delegation/call-tree';
 import { withDeferredCancellation } from '../run/deferred-cancellation';
 import { Passes } from '../run/passes';
 import { runWait } from '../run/timers';
+import { startCallerTimers } from './caller-timers';
 import { isDraining } from './draining';
 
 const STEPS_IN_FLIGHT = 100;
+/** A new question writes all open ones to the memo, so the size of a response grows with the square of this. */
+const QUESTIONS_WITHOUT_SLOT = 200;
 /** Patch for histories of f890a82, which ignored a step that was failed at the start of a run. */
 const STARTS_FAILED = 'starts-with-failed-step';
 
@@ -56,8 +59,10 @@ export interface SchedulerOptions {
 
 export class StepScheduler {
   private inFlight = 0;
-  /** Number of steps that wait for a breaker, a timer or a message. They do not count as in flight. */
+  /** Number of steps that wait for a breaker, a person, a timer or a message. They do not count as in flight. */
   private held = 0;
+  /** Number of held steps that have an open question. */
+  private questions = 0;
   private readonly slots: StepSlots = {
     free: () => {
       this.inFlight -= 1;
@@ -74,6 +79,13 @@ export class StepScheduler {
       this.held -= 1;
     },
     ofBatch: () => this.options.row?.slot(),
+    tryAsk: (always) => {
+      if (this.questions >= QUESTIONS_WITHOUT_SLOT && !always) return false;
+      this.questions += 1;
+      return true;
+    },
+    endAsk: () => void (this.questions -= 1),
+    notify: () => this.notify(),
   };
   /** Steps that run or are in {@link ready}. */
   private readonly running = new Set<string>();
@@ -100,7 +112,14 @@ export class StepScheduler {
     private readonly options: SchedulerOptions,
   ) {
     this.passes = new Passes(task, options.reassigns);
-    this.driver = { running: this.running, reassigns: options.reassigns, within: options.within?.step };
+    this.driver = {
+      running: this.running,
+      reassigns: options.reassigns,
+      within: options.within?.step,
+      get pivotYields() {
+        return task.areWaitsDetached !== false;
+      },
+    };
   }
 
   private get state(): TaskState {
@@ -134,21 +153,27 @@ export class StepScheduler {
     const scope = CancellationScope.current();
     const inlineMaximum = inlineMaximumBytes(plan);
     this.decideFirst(plan);
+    const stopTimers = startCallerTimers(this.task, this.driver, () => this.notify());
     for (;;) {
-      while (this.mayStart(scope)) {
-        const step =
-          this.unlimited.shift() ?? (this.inFlight < STEPS_IN_FLIGHT ? this.ready.shift() : undefined);
-        if (step === undefined) break;
-        this.runStep(step, inlineMaximum);
-      }
+      this.humanInput.showOnceAfter(() => this.startSteps(scope, inlineMaximum));
       if (this.inFlight + this.held === 0) break;
       if (this.hasFailed() && !scope.consideredCancelled) scope.cancel();
       await new Promise<void>((resolve) => (this.wake = resolve));
     }
+    stopTimers();
     // A step that was only cancelled does not outrank the cancellation.
     const stop = stopOf(this.state, this.driver);
     if (scope.consideredCancelled && stop?.kind !== 'failed') await scope.cancelRequested;
     if (stop !== undefined) throw errorOf(this.state, stop);
+  }
+
+  private startSteps(scope: CancellationScope, inlineMaximum: number): void {
+    while (this.mayStart(scope)) {
+      const step =
+        this.unlimited.shift() ?? (this.inFlight < STEPS_IN_FLIGHT ? this.ready.shift() : undefined);
+      if (step === undefined) break;
+      this.runStep(step, inlineMaximum);
+    }
   }
 
   private decideFirst({ steps }: Plan): void {
@@ -167,12 +192,18 @@ export class StepScheduler {
     const actions = nextActions(this.state, this.driver);
     this.ending = endingIn(actions[0]);
     for (const action of actions) {
-      if (action.kind === 'abandon') for (const id of action.steps) this.scopes.get(id)?.cancel();
+      if (action.kind === 'abandon') for (const id of action.steps) this.abandon(id);
       if (!isStepAction(action)) continue;
       const { step } = action;
       this.running.add(step.id);
       (step.run || step.wait ? this.unlimited : this.ready).push(step);
     }
+  }
+
+  /** Cancels a call once. Each decision names it again until it has ended, and each cancellation creates an error. */
+  private abandon(id: string): void {
+    this.scopes.get(id)?.cancel();
+    this.scopes.delete(id);
   }
 
   /** Decides again without `step`, which has ended or cannot advance in this run. */
@@ -189,7 +220,7 @@ export class StepScheduler {
     return (
       this.ending === undefined &&
       !scope.consideredCancelled &&
-      (this.options.within !== undefined || !isDraining(this.state))
+      (this.options.within !== undefined || !isDraining(this.task))
     );
   }
 
@@ -224,7 +255,9 @@ export class StepScheduler {
       const waiting = runWait(this.task, step);
       return row?.withoutSlot(waiting) ?? waiting;
     }
-    const passes = step.run !== undefined && stepAction(this.state, step, reassigns)?.kind === 'pass';
+    const passes =
+      step.run !== undefined &&
+      stepAction(this.state, step, reassigns, this.driver.pivotYields)?.kind === 'pass';
     return passes ? this.passes.run(step) : this.runAgent(step, inlineMaximum);
   }
 

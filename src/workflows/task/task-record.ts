@@ -1,6 +1,7 @@
-import { upsertMemo, workflowInfo } from '@temporalio/workflow';
+import { patched, upsertMemo, workflowInfo } from '@temporalio/workflow';
 import { usageMemo } from '../../core/cost';
 import { envelopeOf } from '../../core/engine/requests';
+import { StepClocks } from '../../core/engine/step-clocks';
 import type { Envelope } from '../../core/envelope';
 import { TENANT_MEMO, USAGE_MEMO } from '../../core/names';
 import { taskDetails } from '../../core/task/details';
@@ -11,8 +12,19 @@ import { showDetails } from '../show-details';
 import { omitUndefined } from '../../core/omit-undefined';
 import { telemetrySink } from '../telemetry/sinks';
 
+/**
+ * Patch for histories of abab908d. In those, a step that waits for a person keeps its slot, an approval or a parked
+ * step keeps its run open, and a pivot that waits for approval stops the task's function.
+ */
+const DETACHED_WAITS = 'detached-waits';
+
 /** The state of a task in one run, computed from the events that the run records. */
 export class TaskRecord {
+  /** The result of {@link detachWaits}. Undefined until a step of this run waits for a person. */
+  areWaitsDetached: boolean | undefined;
+  readonly clocks = new StepClocks();
+  /** Called after each event while a step has a clock. */
+  readonly clockListeners = new Set<() => void>();
   private fold = new TaskFold();
   private readonly show = showDetails(() => taskDetails(this.state, workflowInfo().workflowId));
 
@@ -32,6 +44,8 @@ export class TaskRecord {
   record(event: TaskEvent): void {
     this.fold.next(event);
     this.show();
+    if (this.clocks.update(this.state, event, Date.now()))
+      for (const listener of this.clockListeners) listener();
     if (event.type === 'compensationFailed') telemetrySink()?.compensationFailed(event.agent);
     if (this.state.usage !== undefined && !isOpen(this.state.phase)) this.publishUsage();
   }
@@ -48,6 +62,11 @@ export class TaskRecord {
   restore(step: string, before: TaskState): void {
     if (!Object.hasOwn(this.state.steps, step)) return;
     this.fold = new TaskFold(restoreStep(this.state, step, before));
+  }
+
+  /** Applies {@link DETACHED_WAITS} to the whole run. It may record a marker, so call it only when a wait begins. */
+  detachWaits(): boolean {
+    return (this.areWaitsDetached ??= patched(DETACHED_WAITS));
   }
 
   envelope(step: string, kind: Envelope['kind']): Envelope {

@@ -269,7 +269,7 @@ export class TaskRun {
     const { workflowId, runId } = workflowInfo();
     this.task.record({ type: 'continuedAsNew' });
     const resume: Resume<TaskState> = {
-      snapshot: this.task.snapshot(),
+      snapshot: { ...this.task.snapshot(), ...this.task.clocks.timeUsed(this.state, Date.now()) },
       origin: { kind: 'continuedAsNew', workflowId, runId },
       overrides: {},
     };

@@ -8,7 +8,9 @@ import {
   type TaskState,
   agentOf,
   answersTo,
+  isUnfinished,
   isUnwinding,
+  keepsTime,
   planStep,
   resolutionsOf,
 } from '../state';
@@ -77,6 +79,19 @@ export function withPhaseOfQuestions(state: TaskState): TaskState {
   const [step, asks] = steps.find(([, { kind }]) => kind === 'awaitingApproval' || kind === 'asking') ?? [];
   if (step === undefined || asks === undefined) return { ...state, phase: { kind: 'running' } };
   return { ...state, phase: { kind: asks.kind === 'asking' ? 'awaitingAnswer' : 'awaitingApproval', step } };
+}
+
+/** Removes the approvals and the used time of steps that have ended. */
+export function withoutEnded(state: TaskState): TaskState {
+  if (state.approvals === undefined && state.timeUsed === undefined) return state;
+  const { approvals = {}, timeUsed = {}, ...rest } = state;
+  const approved = Object.entries(approvals).filter(([id]) => isUnfinished(state, id));
+  const timed = Object.entries(timeUsed).filter(([id]) => keepsTime(state, id));
+  return {
+    ...rest,
+    ...(approved.length === 0 ? {} : { approvals: Object.fromEntries(approved) }),
+    ...(timed.length === 0 ? {} : { timeUsed: Object.fromEntries(timed) }),
+  };
 }
 
 /** Returns the state with only those answers to `step` that `isLeft` accepts. */

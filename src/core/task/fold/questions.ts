@@ -2,6 +2,7 @@
 import type { TaskEvent } from '../event';
 import type { GivenAnswer } from '../questions';
 import { type TaskState, answersTo, stepState } from '../state';
+import { afterRefusal } from '../../breaker/refusal';
 import { handedBackOf } from '../../handed-back';
 import { omitUndefined } from '../../omit-undefined';
 import { type Changes, type Put, withPhaseOfQuestions, withAttempt, withStep } from './changes';
@@ -15,9 +16,25 @@ export const QUESTION_CHANGES: Changes<
   | 'questionExpired'
   | 'questionWithdrawn'
 > = {
-  approvalRequested: (state, { step, hash }, put) =>
-    withPhaseOfQuestions(withStep(state, step, { kind: 'awaitingApproval', hash }, put)),
-  approvalAnswered: waitsAgain,
+  approvalRequested: (state, { step, hash, until }, put) => {
+    const before = stepState(state, step);
+    // An approval may expire between two attempts.
+    const handedBack =
+      before.kind === 'refused'
+        ? afterRefusal(before)
+        : before.kind === 'waiting'
+          ? before.handedBack
+          : undefined;
+    const asks = { kind: 'awaitingApproval' as const, hash, ...omitUndefined({ until, handedBack }) };
+    return withPhaseOfQuestions(withStep(state, step, asks, put));
+  },
+  approvalAnswered: (state, event, put) => {
+    const { step, answer, hash, at } = event;
+    const next = waitsAgain(state, event, put);
+    return answer === 'yes' && at !== undefined
+      ? { ...next, approvals: put(next.approvals, step, { hash, at }) }
+      : next;
+  },
   approvalWithdrawn: waitsAgain,
   questionAsked: asked,
   questionAnswered: (state, { step, name, hash, answer, by, note, at }, put) =>
@@ -32,7 +49,11 @@ export const QUESTION_CHANGES: Changes<
 };
 
 function waitsAgain(state: TaskState, { step }: { readonly step: string }, put: Put): TaskState {
-  return withPhaseOfQuestions(withStep(state, step, { kind: 'waiting' }, put));
+  const before = stepState(state, step);
+  const handedBack = before.kind === 'awaitingApproval' ? before.handedBack : undefined;
+  return withPhaseOfQuestions(
+    withStep(state, step, { kind: 'waiting', ...omitUndefined({ handedBack }) }, put),
+  );
 }
 
 function asked(state: TaskState, event: TaskEvent & { type: 'questionAsked' }, put: Put): TaskState {
