@@ -89,13 +89,15 @@ export function serverOptions(options: Settled & Bundled & { readonly roles: rea
   const own = ownActivities(options.activities, activities);
   const team = { agents: agentsByName(agents), tasks: tasksByName(options.tasks ?? []) };
   const batchTasks = withJudgeTask(team.tasks);
+  // A plugin can set a payload converter too.
+  const mayConvert = Boolean(options.dataConverter?.payloadConverterPath ?? options.plugins?.length);
   const all = {
     ...own,
     ...activities,
     ...hookActivities(options, artifacts),
     ...turnActivities({ temporal: options.client, cadre, artifacts, agents: team.agents }),
     [SWEEP_WORKFLOW]: () => sweep(options.client, cadre),
-    [RESOLVE_TASK_ACTIVITY]: resolveTaskActivity(options.tasks ?? []),
+    [RESOLVE_TASK_ACTIVITY]: resolveTaskActivity(options.tasks ?? [], mayConvert),
     [DECIDE_ACTIVITY]: decideLocallyActivity({ ...options, ...team, term: () => options.present.term }),
     [PASS_ACTIVITY]: passActivity({ ...team, tasks: batchTasks, artifacts }),
     [RANGE_ACTIVITY]: rangeActivity({

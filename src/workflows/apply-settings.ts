@@ -13,6 +13,7 @@ import { toApplicationFailure } from '../core/failure-info';
 import { isRecord } from '../core/json';
 import { BUILT_IN_WORKFLOWS, SAGA_WORKFLOW, TASK_WORKFLOW } from '../core/names';
 import { foldTask } from '../core/task/fold';
+import { type DatePaths, restoreDates } from '../core/task/input-dates';
 import { startEvents } from '../core/task/start-events';
 import type { TaskState } from '../core/task/state';
 import { type WorkflowSettings, splitSettings, withSettings } from '../core/task/workflow-settings';
@@ -32,11 +33,15 @@ export const applySettings: WorkflowInboundCallsInterceptor = {
     if (settings === undefined || !patched('workflow-settings')) return next(input);
     guard.settings = settings;
     restoreSignals(settings.signals ?? []);
-    const run = (given: unknown[]): Promise<unknown> =>
-      withinDeadline(startState(settings), () => next({ ...input, args: given }));
-    if (settings.unparsed !== true) return run(args);
+    const run = (given: unknown[], dates?: DatePaths): Promise<unknown> =>
+      withinDeadline(startState(settings), () =>
+        next({ ...input, args: dates === undefined ? given : [restoreDates(given[0], dates)] }),
+      );
+    if (settings.unparsed !== true) return run(args, settings.dates);
     const request = { workflow: workflowInfo().workflowType, input: args[0] };
-    return delayUpdates(() => resolveTask(request)).then((task) => run(task === null ? args : [task.input]));
+    return delayUpdates(() => resolveTask(request)).then((task) =>
+      run(task === null ? args : [task.input], task?.dates),
+    );
   },
 };
 
@@ -45,6 +50,7 @@ export const passSettings: WorkflowOutboundCallsInterceptor = {
     if (guard.settings === undefined) return next(input);
     const {
       unparsed: _unparsed,
+      dates: _dates,
       resume: _resume,
       signals: _signals,
       firstRun = thisRun(),

@@ -1,6 +1,7 @@
 import { log } from '@temporalio/activity';
-import { failureInfo, toApplicationFailure } from '../../core/failure-info';
+import { failureInfo, toApplicationFailure, withApplicationFailure } from '../../core/failure-info';
 import { CadreError, isCadreError } from '../../core/failures';
+import { findDates } from '../../core/task/input-dates';
 import type { ResolveTaskRequest, ResolvedTask } from '../../core/task/workflow-settings';
 import { type Task, checkedTaskInput } from './define-task';
 import { hidesContent } from '../telemetry/telemetry';
@@ -8,14 +9,21 @@ import { hidesContent } from '../telemetry/telemetry';
 /**
  * Makes the local activity that finds a task in workflow code and parses its input. It returns null if there is
  * no such task. For a task that was started by name, it fails with InputInvalid if the input is invalid.
+ * `hasConverter`: true if the user's payload converter decides which values reach the workflow.
  */
 export function resolveTaskActivity(
   tasks: readonly Task[],
+  hasConverter = false,
 ): (request: ResolveTaskRequest) => Promise<ResolvedTask | null> {
-  return (request) =>
-    'task' in request
+  return async (request) => {
+    const resolved = await ('task' in request
       ? byName(tasks, request.task, request.input)
-      : byWorkflow(tasks, request.workflow, request.input);
+      : byWorkflow(tasks, request.workflow, request.input));
+    if (resolved === null) return null;
+    const name = 'task' in request ? request.task : request.workflow;
+    const dates = withApplicationFailure(() => findDates(name, resolved.input, hasConverter));
+    return dates.length === 0 ? resolved : { ...resolved, dates };
+  };
 }
 
 async function byName(tasks: readonly Task[], name: string, input: unknown): Promise<ResolvedTask | null> {

@@ -16,6 +16,7 @@ import {
 } from '../../core/names';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { Resume } from '../../core/resume';
+import type { DatePaths } from '../../core/task/input-dates';
 import type { TaskState } from '../../core/task/state';
 import { splitSettings, withSettings } from '../../core/task/workflow-settings';
 import { decodeArrayFromPayloads } from '../extensions/sdk-payloads';
@@ -33,6 +34,7 @@ export async function resumeArguments(
   const converter = client.options.loadedDataConverter;
   const contexts = new SerializationContexts(client.options.namespace, workflowId);
   let all: unknown[] = [];
+  let dates: DatePaths | undefined;
   for await (const event of readRun(client, { workflowId, runId })) {
     const started = event.workflowExecutionStartedEventAttributes;
     if (started) all = await decodeArrayFromPayloads(converter, started.input?.payloads, contexts.of(event));
@@ -49,13 +51,19 @@ export async function resumeArguments(
         isRecord(fact.result)
       ) {
         all[0] = fact.result['input'];
+        dates = fact.result['dates'] as DatePaths | undefined;
       }
     }
   }
   const { args, settings: { unparsed: _unparsed, ...settings } = {} } = splitSettings(all);
   const { root, budget } = resume.snapshot;
   const firstRun = { root, at: Date.now() };
-  return withSettings(args, { ...settings, ...omitUndefined({ budget: budget?.given }), firstRun, resume });
+  return withSettings(args, {
+    ...settings,
+    ...omitUndefined({ budget: budget?.given, dates }),
+    firstRun,
+    resume,
+  });
 }
 
 function repeatedEffect(fact: HistoryFact, { policies }: TaskState): string | undefined {

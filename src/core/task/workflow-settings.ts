@@ -5,6 +5,7 @@
 import { isRecord } from '../json';
 import type { Resume } from '../resume';
 import type { TaskInput } from './input';
+import type { DatePaths } from './input-dates';
 import type { TaskState } from './state';
 
 export interface WorkflowSettings
@@ -16,6 +17,8 @@ export interface WorkflowSettings
   > {
   /** Present if the schema of the workflow's task has not parsed the input yet. */
   readonly unparsed?: true;
+  /** Places of the Dates in the parsed input, which arrive as texts. */
+  readonly dates?: DatePaths;
   /** Root and start (ms since 1970) of the task's first run. Later runs use its account and its time limit. */
   readonly firstRun?: { readonly root: string; readonly at: number };
   /** State from which the task continues with a larger budget. */
@@ -39,6 +42,8 @@ export type ResolveTaskRequest = { readonly input: unknown } & (
 export interface ResolvedTask {
   readonly workflow: string;
   readonly input: unknown;
+  /** Absent if the input has no Date. */
+  readonly dates?: DatePaths;
 }
 
 const FIELD = '$cadre';

@@ -61,6 +61,7 @@ async function nextRun(
   const args = withSettings([resolved.input], {
     ...(generatedGoal ? {} : { goal }),
     ...omitUndefined({ docs, budget, parent, context, tenant, lock, timeLimit, unwinding }),
+    ...omitUndefined({ dates: resolved.dates }),
     firstRun: thisRun(),
     signals: takeSignals(),
   });

@@ -11,7 +11,7 @@ import { ScriptedModel } from '../../../../src/testing';
 import { agent } from '../../../support/agents';
 import { until } from '../../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
-import { echo, sortAll, waitForWord } from './workflows';
+import { echo, sortAll, waitForWord, yearsOf } from './workflows';
 import { longTest } from '../../../support/long';
 
 let effects: string[] = [];
@@ -64,6 +64,18 @@ const tasks = [
     workflow: waitForWord,
   }),
   defineTask({
+    name: 'years',
+    description: 'Reads Dates',
+    input: z.object({
+      days: z.array(z.iso.date().transform((text) => new Date(text))),
+      tags: z
+        .array(z.string())
+        .transform((tags) => new Set(tags))
+        .optional(),
+    }),
+    workflow: yearsOf,
+  }),
+  defineTask({
     name: 'stamp',
     description: 'Stamps twice',
     input: z.object({ ask: z.boolean() }),
@@ -107,6 +119,21 @@ test('the schema parses the input once, and the code gets no other argument', as
     await client.startWorkflow('echo', parsed, { ...options, parse: false }),
   ])
     expect(await task.result()).toEqual([parsed]);
+});
+
+test.each([
+  ['start', 'years'],
+  ['startWorkflow', 'yearsOf'],
+] as const)('%s: the code gets the Dates of its schema, also after a resume', async (method, name) => {
+  const input = { days: ['2031-05-04'] };
+  expect(await (await client[method](name, input)).result()).toEqual([2031]);
+  const task = await client[method](name, input, { budget: { calls: 1 } });
+  await expect(task.result()).rejects.toMatchObject(REACHED);
+  expect(await (await task.resume({ budget: { calls: 2 } })).result()).toEqual([2031]);
+  await expect((await client[method](name, { ...input, tags: ['a'] })).result()).rejects.toMatchObject({
+    type: 'InputInvalid',
+    message: expect.stringContaining('`input.tags`, got an object of the class Set'),
+  });
 });
 
 test('startWorkflow passes an input that the schema rejects unchanged', async () => {

@@ -52,3 +52,9 @@ export async function holdSeats({ added }: { added: boolean }): Promise<never> {
     Object.assign(output as object, { seat: 'changed' });
   throw ApplicationFailure.nonRetryable('sold out');
 }
+
+export async function yearsOf({ days }: { days: Date[] }): Promise<number[]> {
+  const saga = new Saga();
+  for (const parcel of [1, 2]) await saga.step(`sort-${parcel}`, { agent: 'sorter', input: { parcel } });
+  return days.map((day) => day.getUTCFullYear());
+}
