@@ -234,7 +234,7 @@ export class Attempt {
   }
 
   /**
-   * Returns the usage of the calls, or undefined if it cannot be read. The failure of the attempt is more
+   * Returns the usage of the calls, or no usage if it cannot be read. The failure of the attempt is more
    * important.
    */
   private async reportForFailure(error: unknown): Promise<CallReport | undefined> {
@@ -244,7 +244,7 @@ export class Attempt {
       return await this.report();
     } catch (cause) {
       this.activity.log.warn('The usage of the calls could not be read', { error: cause });
-      return undefined;
+      return NO_CALLS;
     }
   }
 

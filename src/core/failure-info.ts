@@ -11,7 +11,15 @@ import { isQuestionFailure } from './task/questions';
 import { isRefusal } from './breaker/refusal';
 import { readShortfall } from './budget/account';
 import type { Decision } from './decision';
-import { EARLIER_ATTEMPT, type FailureInfo, type FailureType, isCadreError, isHandedBack } from './failures';
+import { errorFields, pickErrorFields } from './error-fields';
+import {
+  EARLIER_ATTEMPT,
+  type ErrorFields,
+  type FailureInfo,
+  type FailureType,
+  isCadreError,
+  isHandedBack,
+} from './failures';
 import { isRecord, jsonBytes, valueAt } from './json';
 import { truncate } from './one-line';
 import { DAMAGED } from './store-outage';
@@ -38,6 +46,7 @@ export function failureInfo(error: unknown): FailureInfo {
         : {}),
       ...usageField(cause.details?.at(-1)),
       ...repeatedField(cause.details?.at(-1)),
+      ...readErrorFields(cause.details?.at(-1)),
     };
   }
   if (cause instanceof TimeoutFailure) {
@@ -69,6 +78,12 @@ function repeatedField(calls: unknown): Pick<FailureInfo, 'repeated'> {
   const repeated = isRecord(calls) ? calls['repeated'] : undefined;
   if (!Array.isArray(repeated) || repeated.length === 0 || !repeated.every(isDecision)) return {};
   return { repeated };
+}
+
+/** Reads the fields that {@link withCalls} has added. Failures of earlier releases have none. */
+function readErrorFields(last: unknown): ErrorFields {
+  const fields = isRecord(last) ? last['errorFields'] : undefined;
+  return isRecord(fields) ? pickErrorFields(fields) : {};
 }
 
 function isDecision(value: unknown): value is Decision {
@@ -116,25 +131,19 @@ interface CallsMade {
   readonly decisions: readonly Decision[];
 }
 
-const NO_CALLS: CallsMade = { usage: [], decisions: [] };
-
 /**
  * Converts an error to the failure that ends an activity or workflow, and limits its size. User code may
  * throw very large errors, and Temporal terminates a workflow with a failure of a megabyte. Cancellations and
- * other failures of Temporal are returned unchanged. `calls`: the activity's calls, added at the end of the
- * details.
+ * other failures of Temporal are returned unchanged. `calls`: the calls of an agent's attempt. They are added
+ * at the end of the details, with the error's {@link ErrorFields}.
  */
-export function toApplicationFailure(
-  error: unknown,
-  calls: CallsMade = NO_CALLS,
-  causes = CAUSES_MAXIMUM,
-): unknown {
+export function toApplicationFailure(error: unknown, calls?: CallsMade, causes = CAUSES_MAXIMUM): unknown {
   if (error instanceof TemporalFailure && !(error instanceof ApplicationFailure)) return error;
   const { type, message } = failureInfo(error);
   const failure = ApplicationFailure.create({
     type: truncate(type, MESSAGE_MAXIMUM_LENGTH),
     message: truncate(message, MESSAGE_MAXIMUM_LENGTH),
-    ...withCalls(optionsOf(error), calls),
+    ...(calls === undefined ? optionsOf(error) : withCalls(optionsOf(error), calls, errorFields(error))),
     ...causeOf(error, causes),
   });
   if (error instanceof Error && error.stack !== undefined) {
@@ -179,11 +188,13 @@ function optionsOf(error: unknown): ApplicationFailureOptions {
 function withCalls(
   options: ApplicationFailureOptions,
   { usage, decisions }: CallsMade,
+  fields: ErrorFields,
 ): ApplicationFailureOptions {
   const repeated = decisions.slice(0, REPEATED_MAXIMUM);
   const made = {
     ...(usage.length === 0 ? {} : { usage }),
     ...(repeated.length === 0 ? {} : { repeated }),
+    ...(Object.keys(fields).length === 0 ? {} : { errorFields: fields }),
   };
   if (Object.keys(made).length === 0) return options;
   return { ...options, details: [...(options.details ?? [null]), made] };
@@ -191,7 +202,7 @@ function withCalls(
 
 function causeOf(error: unknown, causes: number): ApplicationFailureOptions {
   if (!(error instanceof Error) || error.cause === undefined || causes === 0) return {};
-  const cause = toApplicationFailure(error.cause, NO_CALLS, causes - 1);
+  const cause = toApplicationFailure(error.cause, undefined, causes - 1);
   return cause instanceof Error ? { cause } : {};
 }
 

@@ -311,8 +311,18 @@ export const FAILURES = {
 
 export type FailureType = keyof typeof FAILURES;
 
+/** The fields of an error from user code that its failure keeps. */
+export interface ErrorFields {
+  /** The `code` of the error, if it is a text or a number. */
+  readonly code?: string | number;
+  /** The `details` of the error as JSON, or `{ leftOut }` if they are too large or not JSON. */
+  readonly details?: unknown;
+  /** The `cause` of the error. `type` is its name. */
+  readonly cause?: { readonly type: string; readonly message: string } & ErrorFields;
+}
+
 /** A failure in histories, events and `--json` output. */
-export interface FailureInfo {
+export interface FailureInfo extends ErrorFields {
   /**
    * A key of {@link FAILURES}, or the type of an error from user code, such as `Error`, `TypeError` or the
    * type of an ApplicationFailure.
@@ -374,7 +384,7 @@ export function isCadreError(error: unknown): error is CadreError {
 }
 
 /** Returns true if a stopping worker returned its work. This is not a failure of the work. */
-export function isHandedBack(failure: FailureInfo): boolean {
+export function isHandedBack(failure: Pick<FailureInfo, 'type'>): boolean {
   return failure.type === ('HandedBack' satisfies FailureType);
 }
 

@@ -248,7 +248,7 @@ describe('an error of an agent', () => {
       type: 'RateLimited',
       nonRetryable: true,
       nextRetryDelay: '7s',
-      details: [{ limit: 5 }],
+      details: [{ limit: 5 }, { errorFields: { details: [{ limit: 5 }], cause: { message: '429' } } }],
       cause: { message: '429' },
     });
   });

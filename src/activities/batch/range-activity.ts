@@ -175,7 +175,8 @@ class RangeAttempt {
     const { stop, batch } = this.request;
     if (stop || batch.undo || !(await this.dependencies.isCancelled?.(this.batchId))) return;
     const category = ApplicationFailureCategory.BENIGN;
-    throw ApplicationFailure.create({ ...CANCELLED, nonRetryable: true, category });
+    const { type, message } = CANCELLED;
+    throw ApplicationFailure.create({ type, message, nonRetryable: true, category });
   }
 
   private heartbeat(): void {

@@ -1,3 +1,4 @@
+import { omitErrorFields } from '../../core/error-fields';
 import { CadreError } from '../../core/failures';
 import { isRecord } from '../../core/json';
 import type { AssignOutcome, AssignRequest } from '../../core/task/leader-requests';
@@ -19,7 +20,9 @@ export function assignActivity(
   return leaderActivity(dependencies, 'name another agent', async (request: AssignRequest, leaderAgents) => {
     if (!leaderAgents.has('assigner')) return assignBySkills(request, dependencies);
     const roster = await makeRoster(dependencies);
-    const { output } = await leaderAgents.ask('assigner', { ...request, roster });
+    // Recorded calls of a model have the failure in their key.
+    const failure = omitErrorFields(request.failure);
+    const { output } = await leaderAgents.ask('assigner', { ...request, failure, roster });
     return withPolicy(choiceOf(output, request, roster), dependencies);
   });
 }

@@ -140,7 +140,13 @@ test('a failure contains the usage after its details, and the history reader fin
   });
   const proto = defaultFailureConverter.errorToFailure(await end(failing), defaultPayloadConverter);
   const read = defaultFailureConverter.failureToError(proto, defaultPayloadConverter);
-  expect(failureInfo(read)).toEqual({ type: 'Refused', message: 'no', final: true, usage: [one] });
+  expect(failureInfo(read)).toEqual({
+    type: 'Refused',
+    message: 'no',
+    final: true,
+    usage: [one],
+    details: [details],
+  });
   expect(failureDetails(read)).toEqual(details);
 });
 

@@ -10,6 +10,7 @@ import {
   planStep,
   stepState,
 } from '../state';
+import { omitErrorFields, shortErrorFields } from '../../error-fields';
 import type { FailureInfo } from '../../failures';
 import { handedBackOf } from '../../handed-back';
 import { omitUndefined } from '../../omit-undefined';
@@ -154,7 +155,13 @@ function failed(
   // Code may continue after many failures, so keep their messages short.
   const isOneOfMany =
     state.own || (state.calls !== undefined && (state.failures?.length ?? 0) >= FULL_MESSAGES);
-  const kept = isOneOfMany ? { ...failure, message: failure.message.slice(0, OWN_MESSAGE_LENGTH) } : failure;
+  const kept = isOneOfMany
+    ? {
+        ...omitErrorFields(failure),
+        message: failure.message.slice(0, OWN_MESSAGE_LENGTH),
+        ...shortErrorFields(failure),
+      }
+    : failure;
   const undone = next.attempted?.[step] === true ? next : offStack(next, step);
   const after = withStep(withFailure(undone, { step }), step, { kind: 'failed', failure: kept }, put);
   // An expired approval can no longer be answered, so leave its phase.
