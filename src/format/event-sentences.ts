@@ -173,12 +173,13 @@ function statementOf(event: LoggedTaskEvent): string {
   }
 }
 
-function suspensionStatement({ calls, delivered }: Suspension): string {
+function suspensionStatement({ calls, delivered, unfinished }: Suspension): string {
   const called = callsOf(calls);
   const parts = [
     delivered.length > 0 ? `got the result of ${someOf(delivered.map(({ step }) => step))}` : '',
     called.length > 0 ? `called ${someOf(called)}` : '',
     someOf(calls.flatMap(({ wait }) => (wait === undefined ? [] : [formatWait(wait)]))),
+    unfinished === undefined ? '' : `stopped waiting for ${someOf(unfinished)}`,
   ];
   return `The step ${parts.filter((part) => part !== '').join(' and ') || 'waits for its calls'}`;
 }

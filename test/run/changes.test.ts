@@ -2,6 +2,7 @@
 import type { RunContext } from '../../src/activities/run/run-context';
 import type { BatchHandle } from '../../src/client/batch/batch-handle';
 import { rowTaskId } from '../../src/core/batch';
+import type { CadreError } from '../../src/core/failures';
 import { until } from '../support/cli';
 import { book, broken, lead, mail, stepIs, useStage, world } from './stage';
 
@@ -34,6 +35,89 @@ test('changed code waits for a person, and continues by itself after a rollback'
   world.run = signing('room');
   expect(await end(task)).toEqual(['room done', 'Ada']);
   expect(world.log).toEqual(['room']);
+});
+
+describe('a deployment that adds calls before a wait', () => {
+  type Wait = (context: RunContext) => Promise<unknown>;
+  const order = (wait: Wait, added?: Wait) => async (context: RunContext) => {
+    await context.call(mail, 'packed');
+    await added?.(context);
+    return [await wait(context), await context.call(mail, 'shipped')];
+  };
+  const audit: Wait = async ({ call }) => [await call(mail, 'audit'), await call(mail, 'audit again')];
+  const go: Wait = ({ receive }) => receive('go');
+
+  test('runs them, and then gives the wait its message', async () => {
+    const task = await start(order(go));
+    await stepIs(task, 'receive', 'suspended');
+    world.run = order(go, audit);
+    await task.send('go', 'Ada');
+    expect(await end(task)).toEqual(['Ada', 'shipped done']);
+    expect(world.log).toEqual(['packed', 'audit', 'audit again', 'shipped']);
+  });
+
+  test('keeps the end of a timer while they wait, and a late message stays late', async () => {
+    const wait: Wait = ({ receive }) => receive('go', { within: 3000 }).catch(() => 'timed out');
+    const task = await start(order(wait));
+    await stepIs(task, 'receive', 'suspended');
+    world.run = order(wait, ({ receive }) => receive('audited'));
+    const { calls } = await stepIs(task, 'receive-2', 'suspended');
+    expect(calls?.callers['run']?.postponed).toEqual(['receive']);
+    await task.send('go', 'late');
+    await task.send('audited');
+    expect(await end(task)).toEqual(['timed out', 'shipped done']);
+  });
+
+  test.each<[string, Wait, Wait]>([
+    [
+      'the wait is over',
+      async (context) => [await context.sleep(1), await go(context)],
+      async (context) => [await audit(context), await context.sleep(1), await go(context)],
+    ],
+    [
+      'a question is open too',
+      (context) => Promise.all([context.ask('Sure?'), go(context)]),
+      async (context) => [await audit(context), await context.ask('Sure?'), await go(context)],
+    ],
+    ['the function now returns before the wait', go, ({ call }) => Promise.resolve(void call(mail, 'audit'))],
+  ])('parks the task if %s', async (_title, before, after) => {
+    const task = await start(before);
+    await stepIs(task, 'receive', 'suspended');
+    world.run = after;
+    await task.send('go');
+    expect((await stepIs(task, 'run', 'parked')).steps['run']).toMatchObject({
+      failure: { type: 'CodeChanged' },
+    });
+    expect(world.log).toEqual([]);
+    await task.cancel();
+    await end(task);
+  });
+});
+
+test('a call that completes after `run` has returned is undone with its delegates', async () => {
+  world.lead = async (_input, { call, task }) => {
+    await call(book, 'room');
+    await client().task(task).send('late', null, { id: 'late' });
+    await stepIs(client().task(task), 'run', 'completed');
+    return 'booked';
+  };
+  // The worker receives the cancellation only at its next heartbeat.
+  const options = { policy: { heartbeatTimeout: 60_000 } };
+  const task = await start(({ call, receive }) =>
+    Promise.race([call(lead, 'trip', options), receive('late')]),
+  );
+  expect(await end(task)).toBeNull();
+  expect((await task.describe()).state.steps['lead']).toMatchObject({ kind: 'completed' });
+  expect(world.log).toEqual(['room', 'undo room', 'undo trip']);
+});
+
+test('the code of an error reaches `run` through the history', async () => {
+  world.lead = () => Promise.reject(Object.assign(new Error('Declined'), { code: 'no_funds' }));
+  const options = { policy: { retry: { maximumAttempts: 1 } } };
+  const task = await start(({ call }) =>
+    call(lead, 'pay', options).catch((error: CadreError) => error.details),
+  );
+  expect(await end(task)).toMatchObject({ failed: { failure: { code: 'no_funds' } } });
 });
 
 test('an agent that changes its call repeats no effect, and a person can fail it', async () => {

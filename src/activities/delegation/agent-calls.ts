@@ -85,7 +85,7 @@ export class AgentCalls {
       this.suspend = () => resolve(SUSPENDED);
       acting.then((value) => (this.waits ? undefined : resolve(value)), reject);
     });
-    const missing = this.recorded.length === 0 ? undefined : this.matcher.missing();
+    const missing = this.recorded.length === 0 ? undefined : this.matcher.missing()[0];
     if (missing === undefined && output !== SUSPENDED && this.madeMatcher !== undefined)
       await this.throwUnawaited();
     if (missing === undefined || (output === SUSPENDED && this.matcher.added.length === 0)) return output;

@@ -93,9 +93,11 @@ export class CallMatcher {
     }));
   }
 
-  /** Returns the first recorded call that the caller has not repeated. */
-  missing(): CallRecord | undefined {
-    return this.recorded.find((record) => !record.spare && this.unmatched.get(record.key)?.includes(record));
+  /** Returns the recorded calls that the caller has not repeated, in their order. */
+  missing(): CallRecord[] {
+    return this.recorded.filter(
+      (record) => !record.spare && this.unmatched.get(record.key)?.includes(record),
+    );
   }
 
   private match(

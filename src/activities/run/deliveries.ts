@@ -79,6 +79,13 @@ export class Deliveries {
     return undefined;
   }
 
+  /** Returns the calls of agents that had no result when the pass began, and that are recorded. */
+  unfinished(): string[] {
+    const { running, request } = this;
+    const others = new Set([...request.ended, ...running.matcher.added].map(({ id }) => id));
+    return [...running.open.values()].flatMap(({ id, isAgent }) => (isAgent && !others.has(id) ? [id] : []));
+  }
+
   private async deliverMessages(sentBy: number): Promise<void> {
     for (const message of this.unread) {
       const step = message.sentAt <= sentBy ? this.receiverOf(message)?.id : undefined;
@@ -96,11 +103,13 @@ export class Deliveries {
    * Returns the first `receive` of the latest turn, because an older one may have lost a race. Undefined if that
    * one is not recorded yet: the next pass then delivers the message.
    */
-  private receiverOf({ name }: TaskMessage): OpenCall | undefined {
+  private receiverOf({ name, sentAt }: TaskMessage): OpenCall | undefined {
     let receiver: OpenCall | undefined;
     for (const call of this.running.open.values()) {
       if (call.message !== name || call.turn <= (receiver?.turn ?? -1) || call.hasLost()) continue;
-      if (!this.request.ended.some((record) => record.id === call.id && hasOutput(record))) receiver = call;
+      const ended = this.request.ended.find(({ id }) => id === call.id);
+      const isOver = ended !== undefined && (hasOutput(ended) || sentAt > (ended.wait?.until ?? Infinity));
+      if (!isOver) receiver = call;
     }
     return this.running.matcher.added.some(({ id }) => id === receiver?.id) ? undefined : receiver;
   }

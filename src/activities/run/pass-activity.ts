@@ -1,5 +1,6 @@
 import { inlineBytesAt } from '../../core/delegation/call-limits';
 import type { PassOutcome, PassRequest } from '../../core/delegation/pass';
+import { errorFields } from '../../core/error-fields';
 import { failureInfo, toApplicationFailure } from '../../core/failure-info';
 import { CadreError, isCadreError } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';
@@ -52,22 +53,31 @@ export function passActivity({
 
 async function outcomeOf(
   running: TaskFunction,
-  { delivered }: Deliveries,
+  deliveries: Deliveries,
   dependencies: CallDependencies,
 ): Promise<PassOutcome> {
   const { matcher, since } = running;
   const end = running.end();
   if (end !== undefined && 'error' in end)
     return { ...failed(end.error), ...logThrown('The function of a task threw', end.error) };
+  const unfinished = end && orUndefined(deliveries.unfinished());
   const added = matcher.added.splice(0);
   const first = matcher.count - added.length + 1;
   const prepared = await prepareCalls(added, dependencies, (index) => inlineBytesAt(first + index));
-  const lost = running.lostMessages();
-  if (end === undefined)
-    return { suspension: { ...prepared, since, delivered, ...(lost.length === 0 ? {} : { lost }) } };
+  if (end === undefined) {
+    const { delivered } = deliveries;
+    const lost = orUndefined(running.lostMessages());
+    const postponed = orUndefined(matcher.missing().map(({ id }) => id));
+    return { suspension: { ...prepared, since, delivered, ...omitUndefined({ lost, postponed }) } };
+  }
   // The log shows the calls that the function did not await as cancelled.
-  const unawaited = added.length === 0 ? {} : { suspension: { ...prepared, since, delivered: [] } };
+  const suspension = { ...prepared, since, delivered: [], ...omitUndefined({ unfinished }) };
+  const unawaited = added.length === 0 && unfinished === undefined ? {} : { suspension };
   return { ...unawaited, output: await storedResult(running.task, end.value, dependencies) };
+}
+
+function orUndefined(list: string[]): string[] | undefined {
+  return list.length === 0 ? undefined : list;
 }
 
 function storedResult(task: string, value: unknown, { artifacts }: CallDependencies): Promise<Stored> {
@@ -76,5 +86,5 @@ function storedResult(task: string, value: unknown, { artifacts }: CallDependenc
 
 function failed(error: unknown): PassOutcome {
   const { type, message } = failureInfo(toApplicationFailure(error));
-  return { failure: { type, message, final: true } };
+  return { failure: { type, message, final: true, ...errorFields(error) } };
 }

@@ -7,6 +7,7 @@ import { codeChanged } from '../delegation/code-changed';
 import { type Task, checkedTaskInput } from '../tasks/define-task';
 import { loadFor, settledOf } from './deliveries';
 import { TaskFunction } from './task-function';
+import { formatRead } from './unrecorded-reads';
 import { scopeFields } from '../../core/context/task-scope';
 
 /** Runs a task's function from its start, with the recorded results. Throws CodeChanged if it takes another path. */
@@ -21,11 +22,15 @@ export async function replay(
   if (task === undefined || run === undefined)
     throw new CadreError('CodeChanged', `${who} has no function \`run\` on this worker`);
   const running = new TaskFunction(past.task, past.seed, past.since, past.calls, now);
-  const changed = (missing: CallRecord): Promise<CadreError> => {
+  const changed = async (missing: CallRecord): Promise<CadreError> => {
     const end = running.end();
     const instead =
       end && ('error' in end ? `it now throws: ${failureInfo(end.error).message}` : 'it now returns before');
-    return codeChanged(who, missing, running.matcher.added, artifacts, instead);
+    const error = await codeChanged(who, missing, running.matcher.added, artifacts, instead);
+    const read = running.unrecordedRead;
+    if (read === undefined) return error;
+    const hint = `\`run\` ${formatRead(read)}: if that is the cause, a rollback does not help`;
+    return new CadreError('CodeChanged', `${error.message}. ${hint}`);
   };
   const given = past.input && (await loadFor(running, past.input, artifacts));
   const input = past.parses ? await parsedAgain(task, given) : given;
@@ -41,7 +46,13 @@ export async function replay(
     await running.deliver(record, settled, at);
   }
   const [awaited] = open.values();
-  const missing = running.matcher.missing() ?? (running.end() && awaited);
+  // New calls may come before a wait that the function has not passed. It reaches the wait in a later pass.
+  const mayFollow = ({ id, wait }: CallRecord): boolean =>
+    wait !== undefined &&
+    running.end() === undefined &&
+    (running.matcher.added.length > 0 || past.postponed?.includes(id) === true);
+  const missing =
+    running.matcher.missing().find((record) => !mayFollow(record)) ?? (running.end() && awaited);
   if (missing !== undefined) throw await changed(missing);
   return running;
 }

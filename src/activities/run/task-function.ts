@@ -13,6 +13,7 @@ import { durationMs } from '../policy-fields';
 import type { AgentLike } from '../tasks/step';
 import type { ReceiveOptions, RunContext } from './run-context';
 import { Turns } from './turns';
+import { type UnrecordedRead, warnOfRead } from './unrecorded-reads';
 import type { ScopeFields } from '../../core/context/task-scope';
 
 export type Settled = { readonly value: unknown } | { readonly error: unknown };
@@ -24,6 +25,8 @@ export interface OpenCall {
   readonly id: string;
   /** Number of the turn in which the function made the call. */
   readonly turn: number;
+  /** Present if the call is neither a wait nor a question. */
+  readonly isAgent?: true;
   /** Name and schema of the awaited message. */
   readonly message?: string;
   readonly schema?: StandardSchemaV1;
@@ -63,6 +66,10 @@ export class TaskFunction {
     return this.clock;
   }
 
+  get unrecordedRead(): UnrecordedRead | undefined {
+    return this.turns.unrecordedRead;
+  }
+
   /** Returns how the function has ended, or undefined if it waits for a call. */
   end(): Settled | undefined {
     const { misuse, returned } = this;
@@ -83,7 +90,7 @@ export class TaskFunction {
     const ended = (settled: Settled): void => {
       this.returned = this.turns.isActive ? settled : { error: this.foreignAwait() };
     };
-    return this.turns.take(() => {
+    return this.takeTurn(() => {
       new Promise((resolve) => resolve(run(this.context))).then(
         (value) => ended({ value }),
         (error: unknown) => ended({ error }),
@@ -98,11 +105,17 @@ export class TaskFunction {
     this.matcher.received(record);
     this.clock = at;
     this.turn += 1;
-    return this.turns.take(() => call?.settle(result));
+    return this.takeTurn(() => call?.settle(result));
+  }
+
+  private async takeTurn(start: () => void): Promise<void> {
+    await this.turns.take(start);
+    if (this.unrecordedRead !== undefined) warnOfRead(this.task, this.unrecordedRead);
   }
 
   private readonly context = {
-    call: (...call: Parameters<CallMatcher['call']>) => this.pending(() => this.matcher.call(...call)),
+    call: (...call: Parameters<CallMatcher['call']>) =>
+      this.pending(() => this.matcher.call(...call), { isAgent: true }),
     sleep: (duration: Duration) => this.pending(() => this.sleep(duration)).then(() => undefined),
     ask: (question: string | object) => this.pending(() => this.ask(question)),
     receive: (message: string, options: ReceiveOptions = {}) =>
@@ -121,7 +134,7 @@ export class TaskFunction {
 
   private pending(
     match: () => MatchedCall,
-    awaited?: Pick<OpenCall, 'message' | 'schema'>,
+    awaited?: Pick<OpenCall, 'isAgent' | 'message' | 'schema'>,
   ): Promise<unknown> {
     const promise: Promise<unknown> = new Promise((resolve, reject) => {
       if (this.misuse !== undefined) return;

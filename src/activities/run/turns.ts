@@ -5,6 +5,7 @@
 import { nextTick } from 'node:process';
 import { setImmediate } from 'node:timers';
 import { promiseHooks } from 'node:v8';
+import { type UnrecordedRead, watchUnrecordedReads } from './unrecorded-reads';
 
 const RACES = ['race', 'any'] as const;
 type Race = (contestants: readonly unknown[]) => Promise<unknown>;
@@ -12,11 +13,20 @@ type Race = (contestants: readonly unknown[]) => Promise<unknown>;
 export class Turns {
   /** True during a turn. Code that runs at other times has awaited something else. */
   isActive = false;
+  /** The first value that the function has read although a replay gets another one. */
+  unrecordedRead: UnrecordedRead | undefined;
   /** The promises that `then` and `await` derived from each promise. */
   private readonly derived = new WeakMap<Promise<unknown>, Promise<unknown>[]>();
   /** Derived promises that only report to a race that is decided. */
   private readonly decided = new WeakSet<Promise<unknown>>();
   private readonly rejected = new Map<Promise<unknown>, unknown>();
+  /** Promises that were not derived from another one. */
+  private readonly roots = new WeakSet<Promise<unknown>>();
+  /**
+   * Roots that a handler of another promise has settled. `for await` and `yield*` over an array attach such handlers,
+   * and the hooks do not report to which promise.
+   */
+  private readonly relays = new WeakSet<Promise<unknown>>();
 
   /** Runs `start`, which must not throw, and everything that follows from it. */
   take(start: () => void): Promise<void> {
@@ -29,20 +39,18 @@ export class Turns {
           nextTick(() => {
             stopHook();
             stopWatching();
+            stopReads?.();
             this.isActive = false;
             // An unhandled rejection would end the worker, although the function may await the promise later.
             for (const promise of made) promise.catch((error: unknown) => this.rejected.set(promise, error));
             resolve();
           }),
         );
-        const stopHook = promiseHooks.onInit((promise, parent) => {
-          made.push(promise);
-          if (parent === undefined) return;
-          const siblings = this.derived.get(parent);
-          if (siblings === undefined) this.derived.set(parent, [promise]);
-          else siblings.push(promise);
-        }) as () => void;
+        const stopHook = this.watchPromises(made);
         const stopWatching = this.watchRaces(made);
+        const stopReads = this.unrecordedRead
+          ? undefined
+          : watchUnrecordedReads((read) => (this.unrecordedRead = read));
         this.isActive = true;
         start();
       });
@@ -54,6 +62,24 @@ export class Turns {
     return (
       this.decided.has(promise) || (this.derived.get(promise)?.every((next) => this.hasLost(next)) ?? false)
     );
+  }
+
+  /** Adds new promises to `made`, and notes their relations, until the returned function is called. */
+  private watchPromises(made: Promise<unknown>[]): () => void {
+    let reacting: Promise<unknown> | undefined;
+    return promiseHooks.createHook({
+      init: (promise, parent: Promise<unknown> | undefined) => {
+        made.push(promise);
+        if (parent === undefined) this.roots.add(promise);
+        else if (this.derived.has(parent)) this.derived.get(parent)?.push(promise);
+        else this.derived.set(parent, [promise]);
+      },
+      before: (promise) => void (reacting = promise),
+      after: () => void (reacting = undefined),
+      settled: (promise) => {
+        if (promise === reacting && this.roots.has(promise)) this.relays.add(promise);
+      },
+    }) as () => void;
   }
 
   /**
@@ -81,7 +107,15 @@ export class Turns {
 
   /** Returns the first rejection that the function has neither awaited nor caught. */
   unhandled(): { readonly error: unknown } | undefined {
-    for (const [promise, error] of this.rejected) if (!this.derived.has(promise)) return { error };
+    const relayed = [...this.rejected].flatMap(([promise, error]) =>
+      this.relays.has(promise) ? [error] : [],
+    );
+    for (const [promise, error] of this.rejected) {
+      if (this.derived.has(promise)) continue;
+      // Each relay has taken its error from one promise that seems to have no handler.
+      if (!relayed.includes(error)) return { error };
+      relayed.splice(relayed.indexOf(error), 1);
+    }
     return undefined;
   }
 }

@@ -1,5 +1,6 @@
 /** Reads the results of calls, and decides when their caller continues. */
 import { CANCELLED, finalFailure } from '../engine/step-failure';
+import { pickErrorFields } from '../error-fields';
 import { CadreError, type FailureInfo, type FailureType } from '../failures';
 import { PERSON } from '../names';
 import { omitUndefined } from '../omit-undefined';
@@ -15,7 +16,7 @@ export function callResult(state: TaskState, step: Step, reassigns: boolean): Ca
   if (now.kind === 'completed') return { output: now.output };
   const failure = now.kind === 'cancelled' ? CANCELLED : finalFailure(state, step, reassigns);
   if (failure === undefined || failure.short !== undefined) return undefined;
-  return { failure: { type: failure.type, message: failure.message } };
+  return { failure: { type: failure.type, message: failure.message, ...pickErrorFields(failure) } };
 }
 
 export function callRecord(state: TaskState, step: Step, reassigns: boolean): CallRecord {
@@ -67,7 +68,8 @@ export function inputOfCall({ input, storedInput }: Step): Stored | undefined {
  * again from its start, so it waits for all results, or for the first failure.
  */
 export function canContinue(state: TaskState, caller: Step, reassigns: boolean): boolean {
-  const open = openCalls(state, caller.id);
+  const { postponed = [] } = callerState(state, caller.id) ?? {};
+  const open = openCalls(state, caller.id).filter(({ id }) => !postponed.includes(id));
   const results = open.map((step) => callResult(state, step, reassigns));
   if (results.every(Boolean)) return true;
   if (caller.run === undefined) return results.some((result) => result !== undefined && 'failure' in result);

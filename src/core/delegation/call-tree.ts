@@ -1,7 +1,7 @@
 /** Reads from a task's state which step called which, and which calls still matter. */
 import type { Plan, Step } from '../task/plan';
 import { type TaskState, stepState } from '../task/state';
-import type { CallerState, Delivery } from './types';
+import { type CallerState, type Delivery, RUN_STEP } from './types';
 
 interface Tree {
   readonly steps: Map<string, Step>;
@@ -80,10 +80,15 @@ export function hasEnded(state: TaskState, id: string): boolean {
   return now.kind === 'completed' || (now.kind === 'failed' && now.failure.short === undefined);
 }
 
-/** Returns true if a task that completes must undo the step: it, or a caller above it, did not complete. */
+/** Returns true for a call that had no result when the function of the task returned. */
+export function wasUnfinished(state: TaskState, id: string): boolean {
+  return callerState(state, RUN_STEP)?.unfinished?.includes(id) === true;
+}
+
+/** Returns true if a task that completes must undo the step: it, or a caller above it, did not complete in time. */
 export function isDiscarded(state: TaskState, id: string): boolean {
   const call = callStep(state, id)?.call;
-  if (stepState(state, id).kind !== 'completed' || call?.spare) return true;
+  if (stepState(state, id).kind !== 'completed' || call?.spare || wasUnfinished(state, id)) return true;
   // The function of the task is still running when a pivot completes.
   return (
     call !== undefined && treeOf(state).steps.get(call.by)?.run === undefined && isDiscarded(state, call.by)

@@ -2,7 +2,7 @@
 import type { Step } from '../task/plan';
 import { type StepState, type TaskState, stepState } from '../task/state';
 import { uncaughtCall } from './call-results';
-import { callerState, callsOf, subtreeOf } from './call-tree';
+import { callerState, callsOf, subtreeOf, wasUnfinished } from './call-tree';
 import type { CallerState } from './types';
 
 export interface Rewind {
@@ -18,7 +18,8 @@ export function withCallers(state: TaskState, undone: ReadonlySet<string>): Set<
   const isCompleted = (id: string): boolean => stepState(state, id).kind === 'completed';
   // A call comes after its caller in the plan.
   for (const { id, call } of (state.plan?.steps ?? []).toReversed()) {
-    if (call && !call.spare && all.has(id) && isCompleted(id) && isCompleted(call.by)) all.add(call.by);
+    if (call === undefined || call.spare || wasUnfinished(state, id)) continue;
+    if (all.has(id) && isCompleted(id) && isCompleted(call.by)) all.add(call.by);
   }
   return all;
 }

@@ -57,6 +57,10 @@ export interface CallerState {
   readonly delivered: readonly Delivery[];
   /** The names of messages for which only losers of a race wait. Such messages stay unread. */
   readonly lost?: readonly string[];
+  /** Open waits that changed code has not reached again. Their results and messages are kept until it does. */
+  readonly postponed?: readonly string[];
+  /** Calls that had no result when the function returned. They are undone, also if they complete later. */
+  readonly unfinished?: readonly string[];
 }
 
 /** The calls of a task. */

@@ -72,6 +72,10 @@ export interface Suspension {
   readonly delivered: readonly Delivery[];
   /** The names of messages for which only losers of a race wait. */
   readonly lost?: readonly string[];
+  /** Open waits that changed code has not reached again. */
+  readonly postponed?: readonly string[];
+  /** Calls that had no result when the function returned. */
+  readonly unfinished?: readonly string[];
   /** The caller's clock at its start, in ms since 1970. */
   readonly since: number;
   readonly handedBack?: HandedBack;

@@ -26,7 +26,7 @@ function withoutMessage(state: TaskState, { id }: { readonly id: string }): Task
 }
 
 function suspended(state: TaskState, event: TaskEvent & { type: 'stepSuspended' }, put: Put): TaskState {
-  const { step: caller, calls: added, policies, handedBack, lost } = event;
+  const { step: caller, calls: added, policies, handedBack, lost, postponed, unfinished } = event;
   const before = callerState(state, caller) ?? { since: event.since, delivered: [] };
   const isOpen = ({ step }: { readonly step: string }): boolean => !isClosed(state, step);
   const delivered = event.delivered.filter(isOpen);
@@ -54,7 +54,7 @@ function suspended(state: TaskState, event: TaskEvent & { type: 'stepSuspended' 
       callers: put(callers, caller, {
         since: before.since,
         delivered: [...before.delivered, ...delivered],
-        ...omitUndefined({ lost }),
+        ...omitUndefined({ lost, postponed, unfinished }),
       }),
       ended: ended.filter((id) => !delivered.some(({ step }) => step === id)),
     },
