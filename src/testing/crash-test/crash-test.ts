@@ -56,6 +56,8 @@ export interface CrashTestReport {
   readonly waiting: readonly WaitingSchedule[];
   /** Schedules whose fault did not happen, because the task took another path than before. */
   readonly unreached: readonly string[];
+  /** Schedules that did not run, because the task has too many branches. The option `only` runs one. */
+  readonly untried: readonly string[];
   /** Number of requests that went to a model. All other calls reused an answer. */
   readonly modelRequests: number;
 }
@@ -68,8 +70,8 @@ const ENDINGS = {
 };
 
 /**
- * Runs a task once, then with a crash at each fault point, a failure of each step and a cancellation at each
- * step. It needs no server, skips retry intervals and the waits of `run`, and reuses the answers of models.
+ * Runs a task once, then with a crash at each fault point, a failure of each step, a cancellation at each
+ * step and a timeout of each wait. Calls that only such a fault reaches get their faults too. It needs no server, skips retry intervals and the waits of `run`, and reuses the answers of models.
  * Rejects with a {@link CrashTestError} for the shortest schedule that fails.
  *
  * @example
@@ -117,7 +119,7 @@ class CrashTest<Result> {
     }
     if (this.unreached.length > 0 && this.passed + this.waiting.length === 1)
       throw new CadreError('InputInvalid', `The crash test of "${this.name}" reached no fault. ${FIX_PATH}`);
-    return this.report();
+    return this.report(schedules.untried);
   }
 
   async runOnly(schedule: Schedule): Promise<CrashTestReport> {
@@ -196,7 +198,7 @@ class CrashTest<Result> {
     return undefined;
   }
 
-  private report(): CrashTestReport {
+  private report(untried: readonly string[] = []): CrashTestReport {
     const { passed, waiting, avoidable, unreached } = this;
     const [first] = avoidable;
     if (first !== undefined) {
@@ -208,7 +210,11 @@ class CrashTest<Result> {
       const message = `The crash test of "${this.name}" did not reach the faults of ${unreached.length} schedules, such as '${unreached[0]}'. ${FIX_PATH}`;
       process.emitWarning(message, { code: 'CADRE_CRASH_TEST' });
     }
-    return { passed, waiting, unreached, modelRequests: this.answers.requests };
+    if (untried.length > 0) {
+      const message = `The crash test of "${this.name}" did not try ${untried.length} schedules, such as '${untried[0]}', because the task has too many branches. Test it with a smaller input, or run a schedule with \`only\`.`;
+      process.emitWarning(message, { code: 'CADRE_CRASH_TEST' });
+    }
+    return { passed, waiting, unreached, untried, modelRequests: this.answers.requests };
   }
 }
 

@@ -23,10 +23,11 @@ import { orAborted } from '../../core/or-aborted';
 import { FaultPoints } from '../faults/fault-points';
 import { executeRun } from '../local-task/execute-run';
 import type { LocalTask } from '../local-task/local-task';
+import { racingTimers } from './early-timers';
 import { withLaterDate } from './later-date';
 import type { ModelAnswers } from './model-answers';
 import { RunningCode } from './running-code';
-import type { Place } from './schedule';
+import { type Place, QUESTION, TIMER } from './schedule';
 
 /** The data that outlives a worker, and the schedule that decides its faults. */
 export interface Surroundings extends AgentStores {
@@ -34,6 +35,8 @@ export interface Surroundings extends AgentStores {
   readonly log: RunRecord;
   readonly accounts: SendToAccount;
   readonly answers: ModelAnswers;
+  /** The timers that a fault has ended. */
+  readonly earlyTimers: ReadonlySet<string>;
   /** Aborts when the schedule gives up. */
   readonly signal: AbortSignal;
   /** Called at each fault point. An error fails the attempt. */
@@ -123,6 +126,8 @@ export class CrashingWorker {
     for (const event of change.events ?? []) {
       if (event.type === 'stepCompleted' && event.step !== RUN_STEP)
         this.around.onPoint('recorded', { step: event.step });
+      if (event.type === 'stepSuspended' && event.step === RUN_STEP)
+        for (const step of racingTimers(this.around.log.state)) this.around.onPoint(TIMER, { step });
     }
   }
 
@@ -145,7 +150,10 @@ export class CrashingWorker {
     return {
       ...team,
       agents: new Map([...team.agents].map(([name, agent]) => [name, wrapped(agent)])),
-      pass: (request) => {
+      pass: (given) => {
+        // The messages of a test are there from the start. They come late if a timer is to win.
+        const isEarly = given.ended.some(({ id }) => this.around.earlyTimers.has(id));
+        const request = isEarly ? { ...given, messages: [] } : given;
         const pass = (): ReturnType<LocalTeam['pass']> => untilDeath(team.pass(request));
         return this.isRestart ? withLaterDate(pass) : pass();
       },
@@ -184,6 +192,12 @@ export class CrashingWorker {
     const calls = this.around.answers.reusing(context.calls, `${context.idempotencyKey} ${agent}`);
     return rebindModels({
       ...context,
+      ask: async (question) => {
+        const { place } = this.code;
+        if (place !== undefined && place.undoes === undefined && question?.answerWithin !== undefined)
+          this.around.onPoint(QUESTION, place);
+        return context.ask(question);
+      },
       once: (name, run, options) =>
         this.request(`the effect \`${shownName(name)}\``, () => {
           const reconcile = options?.reconcile && this.callback(options.reconcile);

@@ -3,13 +3,10 @@
  * milliseconds, so a function that reads the clock would otherwise often make the same calls.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { runInThisContext } from 'node:vm';
+import { GLOBALS } from '../../activities/run/unrecorded-reads';
 
 /** 400 days, 13 hours, 7 minutes and 11.123 seconds: the year, the weekday and each smaller unit change. */
 const SHIFT = (((400 * 24 + 13) * 60 + 7) * 60 + 11) * 1000 + 123;
-
-/** Jest gives tests their own global object, but configuration files are loaded with that of Node. */
-const GLOBALS = new Set([globalThis, runInThisContext('globalThis') as typeof globalThis]);
 
 const isLater = new AsyncLocalStorage<true>();
 let users = 0;

@@ -1,17 +1,28 @@
 /** Runs one schedule: starts a worker, applies the faults, and replaces each worker that crashes. */
 import { ApplicationFailure } from '@temporalio/common';
 import type { LocalOutcome } from '../../activities/local-run/local-run';
+import { waitOverEvents } from '../../core/delegation/waits';
 import { failureInfo } from '../../core/failure-info';
 import { CadreError, type FailureInfo } from '../../core/failures';
 import type { TaskEvent } from '../../core/task/event';
+import type { Step } from '../../core/task/plan';
 import { MemoryLedger } from '../../storage/memory-ledger';
 import { MemoryArtifacts } from '../faults/memory-artifacts';
 import type { LocalTask } from '../local-task/local-task';
 import { memoryAccounts } from '../local-task/memory-accounts';
 import type { MemoryRecord } from '../local-task/memory-record';
 import { CrashingWorker, type Surroundings } from './crashing-worker';
+import { timersUntil } from './early-timers';
 import type { ModelAnswers } from './model-answers';
-import { type FaultKind, type Place, type Point, type Schedule, faultsAt } from './schedule';
+import {
+  type Call,
+  type FaultKind,
+  type Place,
+  type Point,
+  type Schedule,
+  TIMER,
+  faultsAt,
+} from './schedule';
 
 /** An entry in the story of a schedule. */
 export type Happening =
@@ -35,6 +46,10 @@ export class ScheduleRun implements Surroundings {
   readonly points: Point[] = [];
   /** The first error of each compensation, by step. */
   readonly undoErrors = new Map<string, FailureInfo>();
+  readonly earlyTimers = new Set<string>();
+  private readonly calls = new Map<string, Call>();
+  /** A timer leads to another branch in each race, so its points belong to the calls that it races. */
+  private latestCalls: Call | undefined;
   private hasReachedLimit = false;
   private readonly giveUp = new AbortController();
   readonly signal: AbortSignal = this.giveUp.signal;
@@ -93,7 +108,8 @@ export class ScheduleRun implements Surroundings {
     this.counts.set(path, count);
     const id = count === 1 ? path : `${path}#${count}`;
     if (name === 'act:after') this.returned.add(step);
-    const point: Point = { ...place, name, id, hasReturned: this.returned.has(step) };
+    const call = name === TIMER ? this.latestCalls : this.calls.get(step);
+    const point: Point = { ...place, name, id, hasReturned: this.returned.has(step), call };
     const fault = this.schedule[this.applied];
     if (fault === undefined) this.points.push(point);
     if (fault?.at !== id || !faultsAt(point).includes(fault.kind)) return;
@@ -101,7 +117,16 @@ export class ScheduleRun implements Surroundings {
     this.story.push({ kind: fault.kind, point });
     if (fault.kind === 'crash') this.worker?.crash();
     else if (fault.kind === 'cancel') this.worker?.run.cancel();
-    else throw injectedFailure(name);
+    else if (fault.kind === 'fail') throw injectedFailure(name);
+    else if (name === TIMER) this.endTimers(step);
+    else throw new CadreError('QuestionExpired', 'crashTest let this question expire');
+  }
+
+  private endTimers(last: string): void {
+    for (const id of timersUntil(this.log.state, last)) {
+      this.earlyTimers.add(id);
+      this.log.record({ events: waitOverEvents(this.log.state, id) });
+    }
   }
 
   onStart(place: Place, attempt: number): void {
@@ -121,7 +146,16 @@ export class ScheduleRun implements Surroundings {
     if (undoes !== undefined && !this.undoErrors.has(step)) this.undoErrors.set(step, failureInfo(error));
   }
 
+  private addCalls(added: readonly Step[]): void {
+    const branch = this.story
+      .flatMap((one) => ('point' in one ? [`${one.kind}@${one.point.step}`] : []))
+      .join();
+    for (const { id, call } of added) this.calls.set(id, { key: call?.key ?? '', branch });
+    this.latestCalls = { key: added.map(({ call }) => call?.key).join(), branch };
+  }
+
   private onEvent(event: TaskEvent): void {
+    if (event.type === 'stepSuspended') this.addCalls(event.calls);
     const type = 'failure' in event ? event.failure?.type : undefined;
     if (event.type === 'timeLimitReached' || LIMITS.includes(type ?? '')) this.hasReachedLimit = true;
   }

@@ -1,7 +1,7 @@
 /** A schedule is a list of faults. Its name, such as `fail@pay/act:after,crash@pay/undo:after`, identifies it. */
 import { inputInvalid } from '../../core/failures';
 
-export type FaultKind = 'crash' | 'fail' | 'cancel';
+export type FaultKind = 'crash' | 'fail' | 'cancel' | 'timeout';
 
 export interface Fault {
   readonly kind: FaultKind;
@@ -29,14 +29,35 @@ export interface Point extends Place {
   readonly name: string;
   /** True if the step's agent has returned before this point. */
   readonly hasReturned: boolean;
+  /** Present if the step is a call. */
+  readonly call?: Call | undefined;
 }
 
+/** A call of `run` or of an agent. Calls of different branches can have the same step id. */
+export interface Call {
+  /** Hash of the agent and the input. */
+  readonly key: string;
+  /** The faults before the call was made. Empty if there were none. */
+  readonly branch: string;
+}
+
+/** Name of the point at which a timer can end before the calls and messages that are open with it. */
+export const TIMER = 'timer';
+/** Name of the point at which a question with a time limit can expire. */
+export const QUESTION = 'question';
+
+/** Limits for tasks whose branches multiply, such as a loop that catches failures. */
+const FAULTS_MAXIMUM = 3;
+const BRANCHES_MAXIMUM = 8;
+
 const NO_FAULTS = 'none';
-const FAULT = /^(crash|fail|cancel)@(\S+)$/;
+const FAULT = /^(crash|fail|cancel|timeout)@(\S+)$/;
 const FAULTS_AT: Readonly<Record<string, readonly FaultKind[]>> = {
   'act:before': ['crash', 'fail', 'cancel'],
   'act:after': ['crash', 'fail', 'cancel'],
   recorded: ['crash', 'cancel'],
+  [TIMER]: ['timeout'],
+  [QUESTION]: ['timeout'],
 };
 
 export function scheduleName(schedule: Schedule): string {
@@ -60,8 +81,10 @@ export function faultsAt({ name, undoes }: Point): readonly FaultKind[] {
 
 /** Yields the schedules of a task, shortest first. Each run adds the schedules for the points that it has found. */
 export class Schedules {
+  /** Names of the schedules beyond the limits. */
+  readonly untried: string[] = [];
   private readonly queue: Schedule[] = [[]];
-  private readonly known = new Set<string>();
+  private readonly counts = new Map<string, number>();
 
   /** The iterator also yields the schedules that are added later. */
   [Symbol.iterator](): Iterator<Schedule> {
@@ -70,15 +93,36 @@ export class Schedules {
 
   /** `points`: those that the run of `schedule` has passed after its last fault. */
   extend(schedule: Schedule, points: readonly Point[]): void {
-    const [first, second] = schedule;
-    if (second !== undefined || first?.kind === 'crash') return;
+    if (schedule.at(-1)?.kind === 'crash') return;
     for (const point of points) {
+      const { id, undoes, hasReturned, call } = point;
+      const { key = '', branch = '' } = call ?? {};
       // A compensation takes other paths for an unknown outcome, and for a step that was interrupted.
-      const key = point.undoes === undefined ? point.id : `${point.id} ${point.undoes} ${point.hasReturned}`;
-      if (this.known.has(key)) continue;
-      this.known.add(key);
-      const kinds: readonly FaultKind[] = first === undefined ? faultsAt(point) : ['crash'];
-      for (const kind of kinds) this.queue.push([...schedule, { kind, at: point.id }]);
+      const place = undoes === undefined ? id : `${id} ${undoes} ${hasReturned}`;
+      const isNewBranch = this.isNew(`${place} after ${branch}`);
+      // Before a fault, another input is no other call: it may contain the time.
+      const isNewCall = this.isNew(`${place} with ${key}`) && (branch !== '' || isNewBranch);
+      if (!isNewCall && !isNewBranch) continue;
+      const branches = this.count(`${place} ${isNewCall}`);
+      const hasAllKinds = schedule.length === 0 || (isNewCall && branch !== '');
+      for (const kind of faultsAt(point)) {
+        if (kind !== 'crash' && !hasAllKinds) continue;
+        const isTried =
+          branches <= BRANCHES_MAXIMUM && (kind === 'crash' || schedule.length < FAULTS_MAXIMUM);
+        const next = [...schedule, { kind, at: id }];
+        if (isTried) this.queue.push(next);
+        else this.untried.push(scheduleName(next));
+      }
     }
+  }
+
+  private isNew(key: string): boolean {
+    return this.count(key) === 1;
+  }
+
+  private count(key: string): number {
+    const count = (this.counts.get(key) ?? 0) + 1;
+    this.counts.set(key, count);
+    return count;
   }
 }

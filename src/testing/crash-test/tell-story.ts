@@ -1,6 +1,6 @@
 /** Describes a schedule in plain words. */
 import { assertNever } from '../../core/json';
-import type { Place, Point } from './schedule';
+import { type Place, type Point, TIMER } from './schedule';
 import type { Happening } from './schedule-run';
 
 /** `ending`: the last clause, such as "the task completed". */
@@ -19,6 +19,10 @@ function clauseOf(happening: Happening): string {
       const { point } = happening;
       return `${actorOf(point)} failed ${point.name === 'act:before' ? 'before' : 'after'} it ran`;
     }
+    case 'timeout':
+      return happening.point.name === TIMER
+        ? `the time of ${actorOf(happening.point)} ran out first`
+        : `the question of ${actorOf(happening.point)} expired`;
     case 'repeat':
       return `${actorOf(happening.place)} ran again`;
     case 'undo':

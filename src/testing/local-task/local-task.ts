@@ -130,7 +130,7 @@ export class LocalTask {
       models: openModelAccess,
       tasks: tasksByName(config.tasks ?? []),
       functions,
-      agents: agentsByName(config.agents.map((agent) => wrapAgent(testedAgent(agent, options, stop)))),
+      agents: agentsByName(config.agents.map((agent) => testedAgent(wrapAgent(agent), options, stop))),
       cadre: 'test',
       queueStatus: () => Promise.resolve({}),
       memory: memoryOf(this.knowledge),

@@ -21,6 +21,7 @@ describe.each(['run', 'plan'] as const)('a task with %s', (form) => {
       passed: ends.size,
       waiting: [],
       unreached: [],
+      untried: [],
       modelRequests: 0,
     });
     expect(Object.fromEntries(ends)).toMatchObject({
