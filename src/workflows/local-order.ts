@@ -3,30 +3,38 @@
  * replay delivers all known results in one. Their continuations would then interleave, and make other commands.
  */
 import { CancellationScope, condition, workflowInfo } from '@temporalio/workflow';
+import { getActivator } from './sdk-activator';
 
 /** More than the longest chain of conditions in which each one makes the next true. */
 const SETTLING_ROUNDS = 4;
 
-let started = 0;
-let open = 0;
-let lastTurn: Promise<void> | undefined;
+interface Order {
+  started: number;
+  open: number;
+  lastTurn?: Promise<void>;
+}
+
+/** The order of each run. All workflows of a worker share this module, and must not wait for each other. */
+const orders = new WeakMap<object, Order>();
 
 /** True once this run has used {@link inOrder}. Always false for histories of f890a82. */
 export function ordersResults(): boolean {
-  return started > 0;
+  return orders.has(getActivator());
 }
 
 /** Returns the result of a local activity after the workflow has handled all earlier events. */
 export async function inOrder<Result>(activity: Promise<Result>): Promise<Result> {
   const { historyLength } = workflowInfo();
-  const number = (started += 1);
-  const isFirst = (open += 1) === 1;
+  const order = orders.get(getActivator()) ?? { started: 0, open: 0 };
+  orders.set(getActivator(), order);
+  const number = (order.started += 1);
+  const isFirst = (order.open += 1) === 1;
   try {
     return await activity;
   } finally {
-    const isAlone = isFirst && started === number && workflowInfo().historyLength === historyLength;
-    if (!isAlone) await (lastTurn = turnAfter(lastTurn));
-    open -= 1;
+    const isAlone = isFirst && order.started === number && workflowInfo().historyLength === historyLength;
+    if (!isAlone) await (order.lastTurn = turnAfter(order.lastTurn));
+    order.open -= 1;
   }
 }
 
