@@ -61,6 +61,7 @@ import { Schedules } from './schedules';
 import { SharedKnowledge } from './knowledge/shared-knowledge';
 import { type Budget, type ParentTask, readBudget, readParent } from '../core/budget/budget';
 import { isRecord } from '../core/json';
+import { findDates } from '../core/task/input-dates';
 import { withSettings } from '../core/task/workflow-settings';
 import { warnOfIgnored, warnOfUnknown } from '../storage/warn-of-options';
 import { omitUndefined } from '../core/omit-undefined';
@@ -235,9 +236,14 @@ export class CadreClient extends DeprecatedMethods {
   ): Promise<TaskHandle<ResultOfTask<Task>>> {
     const input = await storeFiles(this.artifacts, given);
     const settings = settingsOf(options);
+    const dates = parse ? [] : findDates(workflow, given, true);
     const args = BUILT_IN_WORKFLOWS.includes(workflow)
       ? [isRecord(input) ? { ...input, ...settings } : input]
-      : withSettings([input], { ...settings, ...(parse ? { unparsed: true } : {}) });
+      : withSettings([input], {
+          ...settings,
+          ...(parse ? { unparsed: true } : {}),
+          ...(dates.length === 0 ? {} : { dates }),
+        });
     return this.begin(workflow, goalOf(workflow, input), args, options, settings);
   }
 

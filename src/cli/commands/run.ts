@@ -6,6 +6,7 @@ import { type Task, checkedTaskInput, planOf } from '../../activities/tasks/defi
 import type { CadreClient, StartOptions } from '../../client/cadre-client';
 import type { TaskHandle } from '../../client/task/task-handle';
 import { CadreError } from '../../core/failures';
+import { findDates } from '../../core/task/input-dates';
 import { shownJson } from '../../core/json';
 import { type TaskInput, goalOf, parseTaskInput } from '../../core/task/input';
 import { validatePlan } from '../../core/task/plan';
@@ -167,6 +168,8 @@ async function namedStart(
   if (flags.docs !== undefined) warnOfFlag('--docs', `on the task ${name}: pass the folder in its input`);
   if (workflow !== undefined) {
     if (flags.plan !== undefined) warnOfFlag('--plan', `on the task ${name}, whose code decides the steps`);
+    // Refuses values that would not reach the workflow, unless a payload converter may carry them.
+    findDates(name, checked, Boolean(config.dataConverter?.payloadConverterPath ?? config.plugins?.length));
     return {
       input: { goal },
       start: (client, options) => client.startWorkflow(workflow, checked, { ...options, parse: false }),

@@ -136,6 +136,11 @@ test.each([
   });
 });
 
+test('a parsed input keeps its Dates', async () => {
+  const task = await client.startWorkflow('yearsOf', { days: [new Date('2031-05-04')] }, { parse: false });
+  expect(await task.result()).toEqual([2031]);
+});
+
 test('startWorkflow passes an input that the schema rejects unchanged', async () => {
   expect(await (await client.startWorkflow('echo', 'free')).result()).toEqual(['free']);
 });
