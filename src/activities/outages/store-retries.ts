@@ -49,7 +49,7 @@ export class StoreRetries {
     return this.repeating(ledger, ['begin', 'settle', 'withdraw', 'tombstone', 'isTombstoned']);
   }
 
-  /** Returns a proxy, since agents may use the class and the other methods of their own store. */
+  /** Returns a proxy, since agents may use the class and the other methods of the store. */
   private repeating<Store extends object>(store: Store, methods: readonly (keyof Store)[]): Store {
     // The target is not the store itself, because a proxy cannot replace the methods of a frozen object.
     return new Proxy({} as Store, {

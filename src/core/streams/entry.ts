@@ -44,7 +44,7 @@ export interface ToolResultItem extends ToolOutcome {
   /** Id of the answer with the call. Some providers repeat `toolCallId` in each answer. */
   readonly id: string;
   readonly toolCallId: string;
-  /** True if the provider gives the result of its own tool in a later answer. `id` is then that answer's. */
+  /** True if the provider runs the tool itself and gives its result in a later answer. `id` is then that answer's. */
   readonly isDeferred?: true;
 }
 
