@@ -5,7 +5,7 @@ import { isJson } from '../json';
 /** The keys that lead from the input to each Date. */
 export type DatePaths = readonly (readonly string[])[];
 
-/** Returns the places of the Dates in `value`. Unless `allowsAny`, throws InputInvalid for other values that are not JSON. */
+/** Returns the places of the Dates in `value`. Unless `allowsAny`, throws InputInvalid for values that JSON would lose. */
 export function findDates(
   task: string,
   value: unknown,
@@ -16,11 +16,9 @@ export function findDates(
   if (Object.prototype.toString.call(value) === '[object Date]' && !Number.isNaN(Number(value)))
     return [path];
   const isObject = typeof value === 'object' && value !== null;
-  // An empty object of the same class shows whether the class is plain.
-  if (
-    isObject &&
-    (Array.isArray(value) || isJson(Object.create(Object.getPrototypeOf(value) as object | null)))
-  )
+  // An instance of a class arrives as its JSON. That of a Set or a Map would be empty.
+  if (isObject && 'toJSON' in value) return [];
+  if (isObject && !/Set|Map/.test(Object.prototype.toString.call(value)))
     return Object.entries(value).flatMap(([key, field]) => findDates(task, field, allowsAny, [...path, key]));
   if (allowsAny) return [];
   const got = isObject
