@@ -54,7 +54,13 @@ export function resolvePolicy(
   agent: string,
   policy: AgentPolicy = {},
 ): Omit<ResolvedPolicy, 'breaker' | 'compensation' | 'pool'> {
-  refuseUnknown(agent, 'policy', policy, [...TIME_LIMITS, 'retry', 'local', 'breaker', 'onOpen']);
+  refuseUnknown(agent, 'policy', withoutDefaults(policy), [
+    ...TIME_LIMITS,
+    'retry',
+    'local',
+    'breaker',
+    'onOpen',
+  ]);
   const limits = TIME_LIMITS.map((field) => [
     field,
     duration(agent, field, policy[field]) ?? POLICY_FIELDS[field].default,
@@ -76,7 +82,11 @@ export function resolveCompensation(
   policy: AgentPolicy = {},
   compensation: CompensationPolicy = {},
 ): ResolvedCompensation {
-  refuseUnknown(agent, 'compensation', compensation, ['startToClose', 'heartbeatTimeout', 'retry']);
+  refuseUnknown(agent, 'compensation', withoutDefaults(compensation), [
+    'startToClose',
+    'heartbeatTimeout',
+    'retry',
+  ]);
   const limits = { ...policy, ...compensation };
   const {
     startToClose,
@@ -88,6 +98,12 @@ export function resolveCompensation(
     retry: { maximumAttempts: COMPENSATION_ATTEMPTS, ...compensation.retry },
   });
   return { startToClose, heartbeatTimeout, retry, defaults };
+}
+
+/** A policy may be a copy of another agent's `resolvedPolicy`. All its values then count as set. */
+function withoutDefaults(policy: object): object {
+  const { defaults, ...rest } = policy as Pick<ResolvedPolicy, 'defaults'>;
+  return Array.isArray(defaults) ? rest : policy;
 }
 
 function resolveRetry(agent: string, retry: NonNullable<AgentPolicy['retry']>): ResolvedPolicy['retry'] {

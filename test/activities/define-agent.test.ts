@@ -39,6 +39,14 @@ test('a policy has defaults', () => {
   });
 });
 
+test('a policy may be a copy of the resolved policy of another agent', () => {
+  const undone = { ...valid, compensate: () => undefined };
+  const { compensation, ...policy } = defineAgent(undone).resolvedPolicy;
+  const copy = defineAgent({ ...undone, policy, compensation } as typeof undone);
+  const set = { heartbeatTimeout: 5000, defaults: [] };
+  expect(copy.resolvedPolicy).toMatchObject({ ...set, compensation: set });
+});
+
 test('durations are milliseconds or texts, and Infinity attempts become 0', () => {
   const policy: AgentPolicy = {
     startToClose: '1 hour',
