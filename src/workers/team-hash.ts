@@ -3,6 +3,7 @@ import type { AnyAgent } from '../activities/define-agent';
 import { jsonSchemaOf } from '../activities/json-schema';
 import type { Task } from '../activities/tasks/define-task';
 import { canonicalJson } from '../core/json';
+import type { ResolvedPolicy } from '../core/policy';
 
 /**
  * Returns 8 hex digits that identify a team: a hash of the names, schemas, policies and functions of its
@@ -26,9 +27,16 @@ function describe(agent: AnyAgent): unknown {
     description,
     skills,
     pool,
-    resolvedPolicy,
+    resolvedPolicy: withoutDefaults(resolvedPolicy),
     settings,
     schemas: [jsonSchemaOf(input), jsonSchemaOf(output)],
     functions: [agent.act.toString(), agent.compensate?.toString()],
   };
+}
+
+/** Earlier versions have no field `defaults`, and unfinished evaluations and batches have stored their hashes. */
+function withoutDefaults({ defaults: _defaults, compensation, ...policy }: ResolvedPolicy): object {
+  if (compensation === undefined) return policy;
+  const { defaults: _ofCompensation, ...undoing } = compensation;
+  return { ...policy, compensation: undoing };
 }

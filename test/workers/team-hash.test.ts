@@ -22,6 +22,16 @@ test('the hash of a team is the same for equal agents in any order', () => {
   expect(teamHash([clerk, other])).toBe(teamHash([other, defineAgent({ ...definition })]));
 });
 
+test('it is the hash that earlier versions have stored for the same agents', () => {
+  const any = {
+    '~standard': { version: 1, vendor: 'test', validate: (value: unknown) => ({ value }) },
+  } as const;
+  // The text of a built-in function does not depend on the compiler.
+  const plain = { name: 'a', description: 'a', input: any, output: any, act: String };
+  expect(teamHash([defineAgent(plain)])).toBe('eaafdcf4');
+  expect(teamHash([defineAgent({ ...plain, compensate: String as () => void })])).toBe('2ea54389');
+});
+
 test('it changes with the plan of a task', () => {
   const task = (plan: () => PlannedStep<string>) =>
     defineTask({ name: 'answer', description: 'answers', input: z.object({}), plan });
