@@ -2,8 +2,9 @@ import { inlineBytesAt } from '../../core/delegation/call-limits';
 import type { PassOutcome, PassRequest } from '../../core/delegation/pass';
 import { errorFields } from '../../core/error-fields';
 import { failureInfo, toApplicationFailure } from '../../core/failure-info';
-import { CadreError, isCadreError } from '../../core/failures';
+import { CadreError, type FailureInfo, isCadreError } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';
+import { DAMAGED } from '../../core/store-outage';
 import { INLINE_MAXIMUM_BYTES, type Stored } from '../../core/stored';
 import { store } from '../../storage/stored-values';
 import { type CallDependencies, prepareCalls } from '../delegation/prepare-calls';
@@ -45,8 +46,9 @@ export function passActivity({
       const { receipts } = deliveries;
       return { ...outcome, ...omitUndefined({ token }), ...(receipts.length === 0 ? {} : { receipts }) };
     } catch (error) {
-      if (isCadreError(error) && !error.retryable) return failed(error);
-      throw toApplicationFailure(error);
+      if (!isCadreError(error) || error.retryable) throw toApplicationFailure(error);
+      // The function is not at fault if its stored data is damaged.
+      return failed(error, DAMAGED.includes(error.type) ? { needsPerson: true } : {});
     }
   };
 }
@@ -84,7 +86,7 @@ function storedResult(task: string, value: unknown, { artifacts }: CallDependenc
   return store(artifacts, value ?? null, INLINE_MAXIMUM_BYTES, `The result of the task "${task}"`);
 }
 
-function failed(error: unknown): PassOutcome {
+function failed(error: unknown, parks: Pick<FailureInfo, 'needsPerson'> = {}): PassOutcome {
   const { type, message } = failureInfo(toApplicationFailure(error));
-  return { failure: { type, message, final: true, ...errorFields(error) } };
+  return { failure: { type, message, final: true, ...parks, ...errorFields(error) } };
 }
