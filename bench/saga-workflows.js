@@ -16,7 +16,7 @@ async function sagaOfThree(input) {
 async function bareOfThree(input) {
   const { booking } = proxyActivities({
     startToCloseTimeout: '2 minutes',
-    heartbeatTimeout: '5 seconds',
+    heartbeatTimeout: '15 seconds',
     retry: { maximumAttempts: 3, initialInterval: '1 second', maximumInterval: '30 seconds' },
   });
   const { workflowId, firstExecutionRunId } = workflowInfo();
