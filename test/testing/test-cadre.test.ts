@@ -130,7 +130,7 @@ describe('TestCadre', () => {
           name: 'capped',
           description: 'has a daily budget',
           instructions: 'Answer.',
-          model: 'openai/gpt-5-mini',
+          model: 'openai/gpt-6-luna',
           budget: { calls: DAILY_CALLS },
         }),
         agent('pooled', () => 'in the pool', { pool: 'gpu' }),
