@@ -1,4 +1,5 @@
 import { Context } from '@temporalio/activity';
+import { omitErrorFields } from '../core/error-fields';
 import { failureInfo } from '../core/failure-info';
 import { type Envelope, idempotencyKey } from '../core/envelope';
 import { orAborted } from '../core/or-aborted';
@@ -316,7 +317,8 @@ async function inputToUndo(
     return inputOf({ ...request, outputs: { ...needs, [step]: done } }, artifacts);
   }
   const input = await inputOf({ ...request, input: undoes.input, outputs: needs }, artifacts);
-  return undoOf(envelope, input, undoes, artifacts);
+  // The agent may send its input to a model.
+  return undoOf(envelope, input, { ...undoes, reason: omitErrorFields(undoes.reason) }, artifacts);
 }
 
 async function undoOf(

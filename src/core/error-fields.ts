@@ -22,7 +22,7 @@ export function errorFields(error: unknown, causes = CAUSES_MAXIMUM): ErrorField
     }
     return omitUndefined({
       code: typeof code === 'string' ? truncate(code, NAME_LENGTH) : finite(code),
-      details: details === undefined || details === null ? undefined : copyDetails(details),
+      details: isEmpty(details) ? undefined : copyDetails(details),
       cause: cause === undefined || cause === null || causes === 0 ? undefined : describeCause(cause, causes),
     });
   } catch {
@@ -52,6 +52,11 @@ export function shortErrorFields(failure: ErrorFields): ErrorFields {
   return jsonBytes(rest) <= SHORT_BYTES || rest.details === undefined
     ? rest
     : { ...rest, details: { leftOut: `${jsonBytes(rest.details)} bytes of details` } };
+}
+
+/** Temporal's failures have an empty list if they have no details. */
+function isEmpty(details: unknown): boolean {
+  return details === undefined || details === null || (Array.isArray(details) && details.length === 0);
 }
 
 function finite(code: unknown): number | undefined {
