@@ -94,10 +94,11 @@ export function agentActivity(agent: AnyAgent, around: AgentDependencies): Agent
       around,
       async (attempt) => {
         const { ballot, undoes } = request;
+        const stored = attempt.context.artifacts;
         const input =
           undoes === undefined
-            ? await inputOf(request, artifacts)
-            : await inputToUndo(envelope, request, undoes, artifacts);
+            ? await inputOf(request, stored)
+            : await inputToUndo(envelope, request, undoes, stored);
         const checked = await (undoes === undefined ? checkedInput : recordedInput)(agent, input);
         const acting = actOn(agent, checked, attempt);
         const output = await (delegation?.untilSuspended(acting) ?? acting);
@@ -193,8 +194,9 @@ export function compensateActivity(
       { ...request, learning },
       { artifacts, ledger, budgets, streams, lifetime, models, waitsForStores },
       async (attempt) => {
-        const input = await recordedInput(agent, await inputOf(request, artifacts));
-        await agent.compensate?.(await undoOf(envelope, input, request, artifacts), attempt.context);
+        const stored = attempt.context.artifacts;
+        const input = await recordedInput(agent, await inputOf(request, stored));
+        await agent.compensate?.(await undoOf(envelope, input, request, stored), attempt.context);
         const made = await callReport(attempt, INLINE_MAXIMUM_BYTES);
         return Object.keys(made).length === 0 ? undefined : made;
       },
@@ -233,7 +235,6 @@ async function runNewAttempt<Result>(
     activity.cancellationSignal,
     callStores.get(activity)?.draws,
   );
-  // Requests before `act` are not repeated here. Nothing is lost if the step waits without a worker.
   const storeRetries = waitsForStores && new StoreRetries(activity);
   const effects = { agent: actor, ledger: storeRetries?.ledger(ledger) ?? ledger };
   const attempt = new Attempt(activity, envelope, {
@@ -249,7 +250,7 @@ async function runNewAttempt<Result>(
   try {
     await charge?.begin();
     // The step may have been undone while the budget answered, so check this afterwards.
-    await checkTombstone(envelope, agent.compensate !== undefined || start.undoable === true, ledger);
+    await checkTombstone(envelope, agent.compensate !== undefined || start.undoable === true, effects.ledger);
     // A function is killed at its time limit. An agent that ignores its signal must not keep the function
     // running until then.
     const run = (): Promise<Result> =>

@@ -162,8 +162,8 @@ export class Attempt {
 
   /** Returns the progress that the next attempt gets if this attempt does not count. */
   kept(): HandedBack {
-    const { held } = this.start.handedBack ?? {};
-    return { ...this.heartbeat.kept, attemptsUsed: this.attempt - 1, ...omitUndefined({ held }) };
+    const { held, outages } = this.start.handedBack ?? {};
+    return { ...this.heartbeat.kept, attemptsUsed: this.attempt - 1, ...omitUndefined({ held, outages }) };
   }
 
   /** Returns the failure that has ended the attempt, such as a question to a person. Undefined if there is none. */
@@ -203,7 +203,9 @@ export class Attempt {
   async failure(error: unknown): Promise<unknown> {
     const { cancellationSignal, cancellationDetails } = this.activity;
     if (!cancellationSignal.aborted) {
-      const cause = (await this.deferred(error)) ?? withEarlierAttempts(error, this.attempt);
+      // An agent that calls Temporal's `heartbeat` itself has replaced the number of this retry.
+      if (this.start.attemptsAllowed !== undefined && this.attempt > 1) this.heartbeat.send();
+      const cause = this.deferred(error) ?? withEarlierAttempts(error, this.attempt);
       return markSource(toApplicationFailure(cause, await this.reportForFailure(error)), cause);
     }
     if (cancellationDetails?.workerShutdown !== true) return cancellationSignal.reason;
@@ -218,12 +220,12 @@ export class Attempt {
   }
 
   /** Returns the failure with which the work waits, if `error` is not the agent's fault. */
-  private async deferred(error: unknown): Promise<CadreError | undefined> {
+  private deferred(error: unknown): CadreError | undefined {
     const { storeRetries } = this.start;
     const kept = this.kept();
     if (this.envelope.kind !== 'undo')
       return deferForKey(error, kept) ?? (storeRetries && deferForStore(error, kept));
-    return storeRetries && deferUndo(error, kept, storeRetries.timeLeft, this.activity.cancellationSignal);
+    return storeRetries && deferUndo(error, kept);
   }
 
   /** Calls `listener` when a request starts to wait for a store. Returns a function that removes it. */

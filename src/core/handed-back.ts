@@ -17,6 +17,8 @@ export interface HandedBack {
   readonly held?: number;
   /** Number of hand-backs in a row because of retries that never began. Default 0. */
   readonly missed?: number;
+  /** Number of times that a compensation has started again because a store was down. Default 0. */
+  readonly outages?: number;
 }
 
 /**
@@ -51,11 +53,18 @@ export function readHandedBack(details: unknown): HandedBack {
 }
 
 /** Returns the fields for the next attempt from a failure, an event or a state. */
-export function handedBackOf({ attemptsUsed, checkpoint, called, held, missed }: HandedBack): HandedBack {
+export function handedBackOf({
+  attemptsUsed,
+  checkpoint,
+  called,
+  held,
+  missed,
+  outages,
+}: HandedBack): HandedBack {
   return {
     attemptsUsed,
     ...omitUndefined({ checkpoint }),
     ...(called === true ? { called } : {}),
-    ...omitUndefined({ held, missed }),
+    ...omitUndefined({ held, missed, outages }),
   };
 }

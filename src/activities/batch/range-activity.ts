@@ -21,6 +21,7 @@ import { CANCELLED } from '../../core/engine/step-failure';
 import { toApplicationFailure } from '../../core/failure-info';
 import { CadreError, type FailureType } from '../../core/failures';
 import type { ArtifactStore } from '../../storage/artifact-store';
+import type { RepeatRequest } from '../../storage/journal';
 import { StoredRange, readInputs, readRanges } from '../../storage/stored-range';
 import { RangeBlocks } from '../budget/range-blocks';
 import { Memory } from '../knowledge/memory';
@@ -99,8 +100,10 @@ class RangeAttempt {
     this.batchId = activity.info.workflowExecution?.workflowId ?? '';
     this.root = batchRoot(this.batchId, request.batch);
     // Without its journal, the range would lose the attempts of all running rows. A batch that stops does not wait.
-    const retry =
-      dependencies.waitsForStores && !request.stop ? new StoreRetries(activity, JOURNAL_WAIT).run : undefined;
+    const retries =
+      dependencies.waitsForStores && !request.stop ? new StoreRetries(activity, JOURNAL_WAIT) : undefined;
+    const retry: RepeatRequest | undefined =
+      retries && ((write) => retries.run('ArtifactsUnavailable', write));
     this.stored = new StoredRange(
       dependencies.artifacts,
       this.root,

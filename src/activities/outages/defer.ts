@@ -1,5 +1,4 @@
 /** Ends an attempt without using it up, if the cause is an encryption key or one of Cadre's stores. */
-import { setTimeout as delay } from 'node:timers/promises';
 import { MISSING_KEY, type Refusal } from '../../core/breaker/refusal';
 import { failureInfo } from '../../core/failure-info';
 import { CadreError, type FailureType } from '../../core/failures';
@@ -10,6 +9,8 @@ import { telemetry } from '../telemetry/telemetry';
 
 /** Time in ms until the next try, which may reach another worker. */
 const RETRY_AFTER = 10_000;
+/** Each round adds events to the history, and a task that is being undone cannot continue as new. */
+const UNDO_ROUNDS = 30;
 
 /** Returns the failure with which a step waits for an encryption key. Undefined if `error` has another cause. */
 export function deferForKey(error: unknown, kept: HandedBack): CadreError | undefined {
@@ -33,20 +34,15 @@ export function deferForStore(error: unknown, kept: HandedBack): CadreError | un
 }
 
 /**
- * Returns the failure that makes a compensation start again after the outage of a store. It waits first, because
- * the workflow has no timer for that. Undefined if `thrown` has another cause.
+ * Returns the failure that makes a compensation start again after it has waited for a store. Undefined if `error`
+ * has another cause, or if the compensation has waited too often.
  */
-export async function deferUndo(
-  thrown: unknown,
-  kept: HandedBack,
-  pause: number,
-  signal: AbortSignal,
-): Promise<CadreError | undefined> {
-  const outage = outageOf(thrown);
-  if (outage === undefined) return undefined;
-  telemetry.metrics?.storeFailed(outage.store);
-  await delay(Math.max(0, Math.min(pause, RETRY_AFTER)), undefined, { signal }).catch(() => undefined);
-  return new CadreError('HandedBack', outage.cause.message, { details: kept, cause: outage.cause });
+export function deferUndo(error: unknown, kept: HandedBack): CadreError | undefined {
+  const outage = outageOf(error);
+  const { outages = 0 } = kept;
+  if (outage === undefined || outages >= UNDO_ROUNDS) return undefined;
+  const details: HandedBack = { ...kept, outages: outages + 1 };
+  return new CadreError('HandedBack', outage.cause.message, { details, cause: outage.cause });
 }
 
 function waitFor(breaker: string, cause: Error, kept: HandedBack): CadreError {

@@ -3,7 +3,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Context } from '@temporalio/activity';
 import { backoff } from '../../core/backoff';
 import { orAborted } from '../../core/or-aborted';
-import { type StoreOutage, outageOf } from '../../core/store-outage';
+import { CadreError } from '../../core/failures';
+import { STORES, type StoreOutage, outageOf } from '../../core/store-outage';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import type { EffectLedger } from '../../storage/effect-ledger';
 import { telemetry } from '../telemetry/telemetry';
@@ -12,8 +13,12 @@ import { telemetry } from '../telemetry/telemetry';
 const PAUSES = [100, 2000] as const;
 /** Longest time in ms for which an attempt repeats one request. */
 const REQUEST_MAXIMUM = 5 * 60 * 1000;
+/** Time in ms after which a request without an answer may count as an outage. */
+const REQUEST_MINIMUM = 2000;
 /** Share of its time limit that an attempt may use, so that it can still report the outage. */
 const LIMIT_SHARE = 0.9;
+
+type OutageType = keyof typeof STORES;
 
 export class StoreRetries {
   /** Called when a request starts to wait. */
@@ -27,30 +32,54 @@ export class StoreRetries {
   ) {}
 
   /** Time in ms for which the attempt can still wait. A local activity must not, since it blocks its workflow. */
-  get timeLeft(): number {
+  private get timeLeft(): number {
     const { isLocal, startToCloseTimeoutMs: limit } = this.activity.info;
     if (isLocal) return 0;
     return limit > 0 ? this.began + limit * LIMIT_SHARE - performance.now() : Infinity;
   }
 
   /** Runs `request` until its store answers. Rejects with the outage if that takes too long. */
-  readonly run = <Result>(request: () => Promise<Result>): Promise<Result> =>
-    request().catch((error: unknown) => {
+  run<Result>(type: OutageType, request: () => Promise<Result>): Promise<Result> {
+    return this.runOnce(type, request).catch((error: unknown) => {
       const outage = outageOf(error);
       if (outage === undefined) throw error;
       return this.repeat(request, outage, error);
     });
+  }
+
+  /** Runs `request`, but reports an outage if it would outlast the attempt. A bucket retries for 20 s by itself. */
+  private runOnce<Result>(type: OutageType, request: () => Promise<Result>): Promise<Result> {
+    const left = this.timeLeft;
+    if (left > REQUEST_MAXIMUM || this.activity.info.isLocal) return request();
+    return new Promise((resolve, reject) => {
+      const giveUp = (): void => reject(new CadreError(type, `The ${STORES[type]} did not answer in time`));
+      const timer = setTimeout(giveUp, Math.max(left, REQUEST_MINIMUM));
+      request()
+        .finally(() => clearTimeout(timer))
+        .then(resolve, reject);
+    });
+  }
 
   artifacts(store: ArtifactStore): ArtifactStore {
-    return this.repeating(store, ['put', 'get', 'record', 'recall']);
+    return this.repeating(store, 'ArtifactsUnavailable', ['put', 'get', 'record', 'recall']);
   }
 
   ledger(ledger: EffectLedger): EffectLedger {
-    return this.repeating(ledger, ['begin', 'settle', 'withdraw', 'tombstone', 'isTombstoned']);
+    return this.repeating(ledger, 'LedgerUnavailable', [
+      'begin',
+      'settle',
+      'withdraw',
+      'tombstone',
+      'isTombstoned',
+    ]);
   }
 
   /** Returns a proxy, since agents may use the class and the other methods of the store. */
-  private repeating<Store extends object>(store: Store, methods: readonly (keyof Store)[]): Store {
+  private repeating<Store extends object>(
+    store: Store,
+    type: OutageType,
+    methods: readonly (keyof Store)[],
+  ): Store {
     // The target is not the store itself, because a proxy cannot replace the methods of a frozen object.
     return new Proxy({} as Store, {
       has: (_target, name) => name in store,
@@ -60,7 +89,7 @@ export class StoreRetries {
         if (typeof member !== 'function' || name === 'constructor') return member;
         const method = member.bind(store) as (...given: unknown[]) => Promise<unknown>;
         if (!methods.includes(name as keyof Store)) return method;
-        return (...given: unknown[]) => this.run(async () => method(...given));
+        return (...given: unknown[]) => this.run(type, async () => method(...given));
       },
     });
   }
@@ -72,9 +101,9 @@ export class StoreRetries {
   ): Promise<Result> {
     const { cancellationSignal, log } = this.activity;
     const left = Math.min(this.maximum, this.timeLeft);
+    for (const listener of this.listeners) listener();
     if (left <= 0) throw first;
     log.warn(`The ${store} cannot be used, so the worker waits and tries again`, { error: first });
-    for (const listener of this.listeners) listener();
     const over = new AbortController();
     const timer = setTimeout(() => over.abort(), left);
     const signal = AbortSignal.any([cancellationSignal, over.signal]);

@@ -34,7 +34,7 @@ const writer = modelAgent({
 });
 const booker = agent('booker', () => 'booked', {
   compensate: async (_undo, { attempt }) => void note('undo', attempt),
-  compensation: { startToClose: 3000, ...ONCE },
+  compensation: { startToClose: 10_000, ...ONCE },
 });
 const broken = agent('broken', () => Promise.reject(ApplicationFailure.nonRetryable('no', 'Broken')));
 const failing = defineTask({
@@ -49,7 +49,7 @@ const agents = [
   broken,
   agent('exporter', (_input, { attempt }) => note('export', attempt), { policy: ONCE }),
   agent('hasty', (_input, { attempt }) => note('hasty', attempt), {
-    policy: { startToClose: 5000, ...ONCE },
+    policy: { startToClose: 10_000, ...ONCE },
   }),
   agent('payer', (_input, { once, attempt }) => once('pay', () => void note('pay', attempt)), {
     policy: ONCE,
@@ -112,6 +112,15 @@ test('a step waits through an outage that outlasts its time limit, without using
   expect(new Set(ran)).toEqual(new Set(['hasty 1']));
 });
 
+test('a request that hangs until the time limit counts as an outage', async () => {
+  const outage = jest.spyOn(FileArtifactStore.prototype, 'put').mockReturnValue(new Promise(() => undefined));
+  const task = await start(step('one', 'hasty'));
+  await until(async () => (await stateOf(task, 'one'))?.kind === 'refused');
+  outage.mockRestore();
+  await task.cancel();
+  expect(ran).toEqual(['hasty 1']);
+});
+
 test('a cancellation ends the wait', async () => {
   const outage = down(FileArtifactStore.prototype, 'put');
   const task = await start(step('one', 'exporter'));
@@ -126,7 +135,8 @@ test.each(['task', 'batch row'])('the compensation of a %s waits for the ledger'
     kind === 'task'
       ? (await cadre.client.start('failing', {})).result().catch(() => undefined)
       : (await cadre.client.batch({ task: 'failing', rows: [{}] })).results().next();
-  await until(() => outage.mock.calls.length >= 2);
+  // One activity makes at most 9 tries in its time limit, so the compensation has started again.
+  await until(() => outage.mock.calls.length >= 11);
   outage.mockRestore();
   await ended;
   expect(ran).toEqual(['undo 1']);
@@ -164,7 +174,9 @@ test("a batch's journal in a folder writes each line once across an outage", asy
   const retries = new StoreRetries(activity as unknown as Context);
   retries.listeners.add(() => void point(disk));
   const store = new FileArtifactStore(link);
-  const journal = openJournal(store, 'batches/journal', retries.run);
+  const journal = openJournal(store, 'batches/journal', (write) =>
+    retries.run('ArtifactsUnavailable', write),
+  );
   await journal.claim();
   await point(none);
   await expect(store.put(Buffer.from('a'))).rejects.toMatchObject({ type: 'ArtifactsUnavailable' });

@@ -1,4 +1,5 @@
 // Attempts go to polls that never answer, as those of a frozen worker do. On a real server.
+import { heartbeat } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import type { AnyAgent } from '../../../src/activities/define-agent';
 import type { TaskHandle } from '../../../src/client/task/task-handle';
@@ -17,6 +18,8 @@ const pooled = (name: string, succeedsAt: number, maximumAttempts = 3): AnyAgent
     name,
     (_input, { attempt }) => {
       count(name, attempt);
+      // This replaces the details of Cadre's heartbeat.
+      heartbeat('own');
       if (attempt < succeedsAt) throw new Error(`attempt ${attempt} failed`);
       return 'done';
     },
