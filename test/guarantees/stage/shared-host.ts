@@ -8,7 +8,8 @@ import type { Host } from './hosts';
 export class SharedHost {
   private cells = 0;
   private readonly waiting: ((restarted: Promise<void>) => void)[] = [];
-  private restarted: Promise<void> = Promise.resolve();
+  /** Present from a crash until its cells have ended: the cells that wait to begin. */
+  private next: (() => void)[] | undefined;
 
   constructor(
     readonly client: CadreClient,
@@ -16,12 +17,18 @@ export class SharedHost {
   ) {}
 
   async use(cell: () => Promise<void>): Promise<void> {
+    // A row may run alone after a crash. It would wait for a new cell's row that hangs until the next crash.
+    const { next } = this;
+    if (next !== undefined) await new Promise<void>((resolve) => next.push(resolve));
     this.cells += 1;
     try {
-      await this.restarted;
       await cell();
     } finally {
       this.cells -= 1;
+      if (this.cells === 0) {
+        for (const begin of this.next ?? []) begin();
+        this.next = undefined;
+      }
       this.crashIfAllWait();
     }
   }
@@ -35,7 +42,8 @@ export class SharedHost {
 
   private crashIfAllWait(): void {
     if (this.waiting.length === 0 || this.waiting.length < this.cells) return;
-    this.restarted = this.host.crash();
-    for (const resolve of this.waiting.splice(0)) resolve(this.restarted);
+    this.next ??= [];
+    const restarted = this.host.crash();
+    for (const resolve of this.waiting.splice(0)) resolve(restarted);
   }
 }

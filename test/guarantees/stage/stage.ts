@@ -64,7 +64,7 @@ export class Stage {
     const start = open({ cell, client, service, folder: this.folder, config, signal });
     const giveUp = (): void =>
       ended.abort(new Error(`The scenario did not end. Requests: ${service.log.join(', ')}`));
-    let timer = setTimeout(giveUp, PATIENCE);
+    let timer: NodeJS.Timeout | undefined;
     // The wait for other cells does not count, so a cell that hangs fails alone.
     const crash = async (): Promise<void> => {
       clearTimeout(timer);
@@ -73,7 +73,10 @@ export class Stage {
     };
     try {
       const context = { cell, path, client, service, start, crash, workers: this.backend.workers };
-      await host.use(() => orAborted(scenario(context), signal));
+      await host.use(() => {
+        timer = setTimeout(giveUp, PATIENCE);
+        return orAborted(scenario(context), signal);
+      });
     } finally {
       clearTimeout(timer);
       ended.abort();
