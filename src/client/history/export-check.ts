@@ -349,7 +349,11 @@ function logProblem(line: number, number: number | undefined, why: string): Expo
 /** Returns true if `text` is `event` as JSON, with its fields in any order. */
 function isSame(event: LoggedTaskEvent, text: string): boolean {
   const projected = JSON.stringify(event);
-  return projected === text || canonicalJson(parsed(projected)) === canonicalJson(parsed(text));
+  if (projected === text) return true;
+  const logged = canonicalJson(parsed(text));
+  // Earlier versions logged an approval without its time.
+  const forms = event.type === 'approvalAnswered' ? [event, { ...event, at: undefined }] : [event];
+  return forms.some((form) => canonicalJson(parsed(JSON.stringify(form))) === logged);
 }
 
 /** Yields the items of one kind in the order of the file. */
