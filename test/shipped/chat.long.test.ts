@@ -46,7 +46,9 @@ beforeEach(async () => {
   model.becomes(async (request) => ({ ...((await script(request)) as { kind: 'answer' }), pace: 0 }));
   const folder = new TemporaryFolder();
   folders.push(folder);
-  const port = await pickPort([]);
+  // The servers start much later. Until then, an outgoing connection could take a port that the system has picked.
+  const unassigned = Array.from({ length: 100 }, (_, index) => 21_000 + index);
+  const port = await pickPort(unassigned);
   url = `http://127.0.0.1:${port}`;
   refundsFile = join(folder.path, 'refunds.log');
   cli = new Cli(folder, {
@@ -54,7 +56,7 @@ beforeEach(async () => {
     HOME: process.env['HOME'] ?? '',
     CADRE_CACHE: cacheFolder(),
     npm_config_prefer_offline: 'true',
-    TEMPORAL_ADDRESS: `127.0.0.1:${await pickPort([], [port])}`,
+    TEMPORAL_ADDRESS: `127.0.0.1:${await pickPort(unassigned, [port])}`,
     PORT: String(port),
     REFUNDS_FILE: refundsFile,
     NEXT_TELEMETRY_DISABLED: '1',
