@@ -47,7 +47,7 @@ export class StoreRetries {
     });
   }
 
-  /** Runs `request`, but reports an outage if it would outlast the attempt. A bucket retries for 20 s by itself. */
+  /** Runs `request`, but reports an outage if it would outlast the attempt. A bucket has its own retries of 20 s. */
   private runOnce<Result>(type: OutageType, request: () => Promise<Result>): Promise<Result> {
     const left = this.timeLeft;
     if (left > REQUEST_MAXIMUM || this.activity.info.isLocal) return request();
