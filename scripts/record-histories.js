@@ -210,6 +210,14 @@ async function main() {
       const deadline = sleep('1h');
       for (let round = 0; round < 14; round += 1) await Promise.race([call(echo, round), deadline]);
     },
+    // The approval is open during the continue-as-new.
+    'run-approval-carried': async ({ call }) => {
+      const approved = call(echo, 'late', { id: 'a', approval: {} });
+      for (let round = 0; round < 14; round += 1) await call(echo, round);
+      return approved;
+    },
+    'run-delegates-limited': ({ call }) =>
+      call({ name: 'delegator' }, 'slow', { policy: { scheduleToClose: 3000 } }).catch(({ type }) => type),
   };
   const runs = Object.entries(RUNS).map(([name, run]) =>
     defineTask({ name, description: name, input: z.unknown(), run: (_input, context) => run(context) }),
@@ -388,6 +396,7 @@ async function main() {
       await recordBreaker(client, temporal);
       await recordBudget(client, temporal);
       await recordAgents(client, temporal);
+      await recordConflict(client, temporal);
       await recordThread(client, temporal);
       await recordTurn(client, temporal);
       await recordBatch(client, temporal);
@@ -423,6 +432,20 @@ async function main() {
       await recordCodeTask(ownClient, temporal);
       await recordNamedCodeTask(ownClient, temporal);
     });
+    const pooled = [
+      defineAgent({
+        name: 'far',
+        description: 'far',
+        input: z.unknown(),
+        output: z.unknown(),
+        pool: 'far',
+        policy: { heartbeatTimeout: 3000 },
+        act: () => 'done',
+      }),
+    ];
+    const serving = (roles, serve) =>
+      CadreWorker.create({ connection, cadre: 'missed', agents: pooled, artifacts, roles, serve });
+    await recordMissedRetries(new CadreClient(temporal, { cadre: 'missed', artifacts }), temporal, serving);
     const hooks = { onQuestion() {}, onEnd() {} };
     const hooked = await CadreWorker.create({ connection, cadre: 'hooked', agents, artifacts, ...hooks });
     await hooked.runUntil(() =>
@@ -463,6 +486,47 @@ async function recordHooks(client, temporal) {
   write('hook', await hook.fetchHistory());
 }
 
+/** Records a step whose attempts all go to polls that never answer, as those of a frozen worker do. */
+async function recordMissedRetries(client, temporal, serving) {
+  const id = 'retries-missed';
+  if (isRecorded(id)) return;
+  const { poolQueue } = require('../dist/core/names');
+  await (await serving(['leader', 'workflows'], undefined)).runUntil(async () => {
+    const steps = [{ id: 'a', agent: 'far', instruction: 'do it' }];
+    const task = await client.start({ goal: 'miss retries', plan: { steps } }, { id });
+    const poll = {
+      namespace: temporal.options.namespace,
+      taskQueue: { name: poolQueue(client.cadre, 'far') },
+    };
+    for (let taken = 0; taken < 3; taken += 1)
+      await temporal.withDeadline(Date.now() + 70_000, () =>
+        temporal.workflowService.pollActivityTaskQueue({ ...poll, identity: 'frozen' }),
+      );
+    await (await serving(['agents'], ['far'])).runUntil(() => writeRuns(task, temporal, id));
+  });
+}
+
+/** Records an agent that refuses a second value for the same write of a replica. */
+async function recordConflict(client, temporal) {
+  if (isRecorded('agent-conflict')) return;
+  const { agentId, taskQueue } = require('../dist/core/names');
+  const { TemporalReplicas } = require('../dist/client/knowledge/temporal-replicas');
+  const { Replica } = require('../dist/knowledge');
+  const member = 'archivist';
+  const agent = await temporal.workflow.start('agent', {
+    workflowId: agentId('conflict', member),
+    taskQueue: taskQueue(client.cadre),
+    args: [{ cadre: 'conflict', member, seeds: [] }],
+  });
+  const replicas = new TemporalReplicas(temporal, 'conflict');
+  const laptop = Replica.create('laptop');
+  laptop.knowledge.set('notes').add('first');
+  const other = JSON.parse(JSON.stringify(laptop.delta()).replaceAll('first', 'second'));
+  for (const delta of [laptop.delta(), other]) await replicas.tell(member, laptop.id, laptop.seen, delta);
+  while (!(await replicas.report(member))?.refused) await new Promise((resolve) => setTimeout(resolve, 50));
+  write('agent-conflict', await agent.fetchHistory());
+}
+
 function isRecorded(shape) {
   const recorded = existsSync(join(FOLDER, `${shape}.json`)) && !process.argv.includes('--again');
   if (recorded) console.log(`${shape}: there is one already (--again replaces it; not after a release)`);
@@ -478,7 +542,7 @@ async function record(client, temporal, shape, input) {
       await new Promise((resolve) => setTimeout(resolve, 50));
     await task.cancel();
   }
-  if (shape === 'asked') {
+  if (shape === 'asked' || shape === 'run-approval-carried') {
     const runs = new Set();
     while (runs.size < 2) {
       for await (const { runId } of task.events()) runs.add(runId);

@@ -45,6 +45,7 @@ test('there is a recording for every kind of workflow', () => {
   expect([...new Set(shapes)].sort()).toEqual(
     [
       'agent',
+      'agent-conflict',
       'agent-left',
       'asked',
       'batch',
@@ -91,16 +92,19 @@ test('there is a recording for every kind of workflow', () => {
       'reassigned',
       'refused',
       'retried',
+      'retries-missed',
       'row-approved',
       'row-looping',
       'row-not-undone',
       'row-rejected',
       'row-undone',
       'row-waited',
+      'run-approval-carried',
       'run-asked',
       'run-calls',
       'run-caught',
       'run-continued',
+      'run-delegates-limited',
       'run-message',
       'run-sleep',
       'saga-approved',
@@ -123,6 +127,16 @@ test('there is a recording for every kind of workflow', () => {
       'run-continued-2.json',
     ]),
   );
+});
+
+test.each([
+  ['missed-retries', 'retries-missed.json'],
+  ['detached-waits', 'run-approval-carried.json'],
+  ['limit-includes-delegates', 'run-delegates-limited.json'],
+  ['refuse-conflicting-writes', 'agent-conflict.json'],
+])('the patch %s is in %s', (id, file) => {
+  const marker = Buffer.from(JSON.stringify({ id, deprecated: false })).toString('base64');
+  expect(readFileSync(join(FOLDER, file), 'utf8').includes(marker)).toBe(true);
 });
 
 test('a history that does not match its workflow is rejected', async () => {
