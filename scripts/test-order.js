@@ -4,7 +4,10 @@ const { default: Sequencer } = require('@jest/test-sequencer');
  * Files to start first, in this order. Without timings of an earlier run, Jest starts small files last, and one
  * core is then idle while a slow one ends.
  */
-const SLOW = [/(guarantees\/cells|simulation\/simulation|smoke\/guarantees)\.test\.ts$/, /\.long\.test\.ts$/];
+const SLOW = [
+  /(guarantees\/(cells|stalls)|simulation\/simulation|smoke\/guarantees)\.test\.ts$/,
+  /\.long\.test\.ts$/,
+];
 
 function rank({ path }) {
   const index = SLOW.findIndex((pattern) => pattern.test(path));

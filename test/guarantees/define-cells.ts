@@ -16,16 +16,20 @@ function testOf(guarantee: Guarantee, path: PathId): jest.It {
 interface Selection {
   /** Default: all paths. */
   readonly paths?: readonly PathId[];
-  /** Names of guarantees. Default: all guarantees. */
+  /** Names of guarantees. Default: all except the stalls, which need their own stage. */
   readonly rows?: readonly string[];
 }
 
 /** Defines a test for each selected guarantee on each selected path. */
 export function defineCells(stage: () => Stage, { paths = PATH_IDS, rows }: Selection = {}): void {
-  for (const guarantee of rows?.map(guaranteeNamed) ?? GUARANTEES) {
+  for (const guarantee of rows?.map(guaranteeNamed) ?? GUARANTEES.filter(({ stall }) => !stall)) {
     for (const path of paths.filter((id) => guarantee.except?.[id] === undefined)) {
       const title = `${guarantee.name}, ${PATHS[path].title}: ${guarantee.claim}`;
-      testOf(guarantee, path)(title, () => stage().check(guarantee, path), 3 * PATIENCE);
+      testOf(guarantee, path)(
+        title,
+        () => stage().check(guarantee, path),
+        (guarantee.stall ? 6 : 3) * PATIENCE,
+      );
     }
   }
 }

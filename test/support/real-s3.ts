@@ -37,6 +37,15 @@ export class RealS3 {
     return { bucket: BUCKET, prefix, endpoint, credentials: CREDENTIALS };
   }
 
+  /** Returns the variables of a worker that uses the bucket. `address`: that of a proxy, if there is one. */
+  environment(prefix: string, address = `127.0.0.1:${this.port}`): Record<string, string> {
+    return {
+      CADRE_ARTIFACTS: `s3://${BUCKET}/${prefix}?endpoint=http://${address}&region=us-east-1`,
+      AWS_ACCESS_KEY_ID: CREDENTIALS.accessKeyId,
+      AWS_SECRET_ACCESS_KEY: CREDENTIALS.secretAccessKey,
+    };
+  }
+
   async restart(): Promise<void> {
     this.server = spawnS3({ program: this.program, port: this.port, folder: this.folder.path });
     await isServing(this.server, this.port);

@@ -7,11 +7,11 @@ export const CRASHES: readonly Guarantee[] = [
     name: 'Effect once after a crash',
     claim: 'The next worker repeats no completed step and no effect of `once`.',
     except,
-    async scenario({ start, service, crash }) {
+    async scenario({ start, service, fault }) {
       service.reply('b receipt', 'hang');
       const run = await start([step('a'), step('b', 'payer')]);
       await service.received('b receipt');
-      await crash();
+      await fault();
       expect(await run.outcome()).toEqual({ result: 'paid' });
       expect(service.log).toEqual(['a act', 'b charge', 'b receipt', 'b receipt']);
     },
@@ -20,12 +20,12 @@ export const CRASHES: readonly Guarantee[] = [
     name: 'Undo after a crash',
     claim: 'The next worker continues the undo and reports the original failure.',
     except,
-    async scenario({ start, service, crash }) {
+    async scenario({ start, service, fault }) {
       service.reply('c act', 'refuse');
       service.reply('b undo', 'hang');
       const run = await start(['a', 'b', 'c'].map((id) => step(id, 'booker')));
       await service.received('b undo');
-      await crash();
+      await fault();
       expect(await run.outcome()).toEqual({ failed: 'Refused' });
       expect(service.log).toEqual(['a act', 'b act', 'c act', 'c undo', 'b undo', 'b undo', 'a undo']);
     },
@@ -34,11 +34,11 @@ export const CRASHES: readonly Guarantee[] = [
     name: 'Recorded call after a crash',
     claim: 'The next worker repeats only the call that was in progress.',
     except,
-    async scenario({ start, service, crash }) {
+    async scenario({ start, service, fault }) {
       service.reply('b call 2', 'hang');
       const run = await start([step('a'), step('b', 'writer')]);
       await service.received('b call 2');
-      await crash();
+      await fault();
       expect(await run.outcome()).toEqual({ result: 'written' });
       expect(service.log).toEqual(['a act', 'b call 1', 'b tool', 'b call 2', 'b call 2']);
     },
@@ -47,11 +47,11 @@ export const CRASHES: readonly Guarantee[] = [
     name: 'Budget after a crash',
     claim: 'Earlier calls still count, including the call that was in progress.',
     except,
-    async scenario({ start, service, crash }) {
+    async scenario({ start, service, fault }) {
       service.reply('b call 1', 'hang');
       const run = await start([step('a', 'writer'), step('b', 'writer')], { budget: { calls: 4 } });
       await service.received('b call 1');
-      await crash();
+      await fault();
       expect(await run.outcome()).toEqual({ stopped: 'BudgetReached' });
       expect(service.log).toEqual(['a call 1', 'a tool', 'a call 2', 'b call 1', 'b call 1', 'b tool']);
     },
@@ -60,11 +60,11 @@ export const CRASHES: readonly Guarantee[] = [
     name: 'Attempts after a crash',
     claim: 'Earlier attempts still count, including the interrupted one.',
     except,
-    async scenario({ start, service, crash }) {
+    async scenario({ start, service, fault }) {
       service.reply('b act', 'fail', 'hang', 'fail');
       const run = await start([step('a'), step('b')]);
       await service.received('b act', 2);
-      await crash();
+      await fault();
       expect(await run.outcome()).toEqual({ failed: 'Unavailable' });
       expect(service.log).toEqual(['a act', 'b act', 'b act', 'b act']);
     },
@@ -73,12 +73,12 @@ export const CRASHES: readonly Guarantee[] = [
     name: 'Checkpoint after a crash',
     claim: 'The next worker continues from the last stored checkpoint.',
     except,
-    async scenario({ start, service, crash }) {
+    async scenario({ start, service, fault }) {
       // A crash may lose the latest checkpoint. The failed attempt makes sure that it is stored.
       service.reply('b page 2', 'fail', 'hang');
       const run = await start([step('a'), step('b', 'importer')]);
       await service.received('b page 2', 2);
-      await crash();
+      await fault();
       expect(await run.outcome()).toEqual({ result: 'imported' });
       expect(service.log).toEqual(['a act', 'b page 1', 'b page 2', 'b page 2', 'b page 2', 'b page 3']);
     },
@@ -88,11 +88,11 @@ export const CRASHES: readonly Guarantee[] = [
     claim:
       "An interrupted effect of the pivot waits for a person. The person's `fail` undoes the earlier steps.",
     except: { ...except, ...NO_PIVOT },
-    async scenario({ start, service, crash }) {
+    async scenario({ start, service, fault }) {
       service.reply('b charge', 'hang');
       const run = await start([step('a', 'booker'), step('b', 'payer', { kind: 'pivot' })]);
       await service.received('b charge');
-      await crash();
+      await fault();
       await run.parked('b');
       expect(service.log).toEqual(['a act', 'b charge']);
       await run.resolve('b', 'fail');

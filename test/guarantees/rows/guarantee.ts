@@ -1,6 +1,7 @@
 import type { CadreConfig } from '../../../src';
 import type { PathId } from '../paths';
 import type { PathContext, Start } from '../paths/path';
+import type { Stall } from '../stage/stalls';
 import type { JobStep } from '../team/job';
 
 /** A row of the table. Its scenario runs on every path that `except` does not name. */
@@ -14,6 +15,8 @@ export interface Guarantee {
   readonly broken?: Partial<Record<PathId, string>>;
   /** Changes to the team's configuration. With `budget`, each cell starts its own worker. */
   readonly config?: Pick<CadreConfig, 'budget' | 'tenantBudget'> & { readonly hooks?: true };
+  /** The fault that `fault` causes. Default: a crash. */
+  readonly stall?: Stall;
   readonly scenario: (context: ScenarioContext) => Promise<void>;
 }
 
@@ -23,8 +26,8 @@ export interface ScenarioContext extends Pick<PathContext, 'cell' | 'client' | '
   /** Number of workers that run the team, on paths with workers. */
   readonly workers: number;
   readonly start: Start;
-  /** Kills the worker or the function. Call it while a request hangs. */
-  readonly crash: () => Promise<void>;
+  /** Kills the worker or the function, or causes the row's stall. Call it while a request hangs or is held. */
+  readonly fault: () => Promise<void>;
 }
 
 const DELEGATE = 'A delegate cannot be a pivot. Call the pivot from `run`.';

@@ -5,6 +5,7 @@ import { FRAMEWORKS } from './frameworks';
 import type { Guarantee } from './guarantee';
 import { HOOKS } from './hooks';
 import { PEOPLE } from './people';
+import { STALLS } from './stalls';
 import { STEPS } from './steps';
 import { STREAMS } from './streams';
 import { TOOL_APPROVAL } from './tool-approval';
@@ -22,4 +23,5 @@ export const GUARANTEES: readonly Guarantee[] = [
   ...STREAMS,
   ...CONTEXT,
   ...CRASHES,
+  ...STALLS,
 ];

@@ -17,6 +17,8 @@ export interface Backend {
   readonly workers: number;
   client(cadre: string): Promise<CadreClient>;
   startWorkers(cli: Cli, config: string): Promise<CliProcess[]>;
+  /** Pauses the server or stops the store for a time. Calls `release` when held replies should be sent. */
+  stall?(kind: 'paused server' | 'store outage', release: () => void): Promise<void>;
   close(): Promise<void>;
 }
 

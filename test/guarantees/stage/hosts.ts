@@ -21,6 +21,8 @@ interface HostOptions {
 export interface Host {
   /** Kills the team's processes with SIGKILL. New ones take over. */
   crash(): Promise<void>;
+  /** Stops the team's workers with SIGSTOP, so that their connections stay open. New ones take over. */
+  freeze?(): Promise<void>;
 }
 
 async function worker({ cli, backend }: HostOptions): Promise<Host> {
@@ -29,6 +31,10 @@ async function worker({ cli, backend }: HostOptions): Promise<Host> {
     async crash() {
       for (const one of running) one.kill('SIGKILL');
       await Promise.all(running.map(({ ended }) => ended));
+      running = await backend.startWorkers(cli, CONFIG);
+    },
+    async freeze() {
+      for (const one of running) one.kill('SIGSTOP');
       running = await backend.startWorkers(cli, CONFIG);
     },
   };

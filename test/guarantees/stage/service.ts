@@ -5,8 +5,11 @@ import type { TaskScope } from '../../../src/core/context/task-scope';
 /** Time limit of a cell in ms. It only ends cells that hang. */
 export const PATIENCE = 90_000;
 
-/** `fail`: an error that is retried. `refuse`: an error that is not. `hang`: no reply. */
-export type Reply = 'ok' | 'fail' | 'refuse' | 'hang';
+/**
+ * `fail`: an error that is retried. `refuse`: an error that is not. `hang`: no reply. `hold`: the model answers
+ * when the stall releases it.
+ */
+export type Reply = 'ok' | 'fail' | 'refuse' | 'hang' | 'hold';
 
 export interface ServiceRequest extends TaskScope {
   /** The step's id and an action, such as `hotel act`, `hotel undo` or `draft call 1`. */

@@ -13,6 +13,7 @@ const BOOKINGS = [['flight', 'hotel'], ['car']];
 /** The HTTP server and the model provider. Both pass each request to the {@link Service} of its cell. */
 export class Services {
   private readonly cells = new Map<string, Service>();
+  private readonly held: (() => void)[] = [];
 
   private constructor(
     private readonly server: Server,
@@ -44,6 +45,11 @@ export class Services {
     return service;
   }
 
+  /** Sends the answers that are held. */
+  release(): void {
+    for (const send of this.held.splice(0)) send();
+  }
+
   async close(): Promise<void> {
     this.server.close().closeAllConnections();
     await this.model.close();
@@ -62,18 +68,19 @@ export class Services {
   }
 
   /** Calls the tool or delegates the bookings, and then answers. Each turn uses all output tokens that it may. */
-  private answer({
+  private async answer({
     messages,
     tools,
     turn,
     maxOutputTokens: outputTokens = 0,
-  }: ScriptedRequest): ScriptedReply {
+  }: ScriptedRequest): Promise<ScriptedReply> {
     const prompt = messages[0]?.text ?? '';
     const [, cell = '', id = ''] = /"cell":"([^"]+)","id":"([^"]+)"/.exec(prompt) ?? [];
     const service = this.of(cell);
     const reply = service.receive({ name: `${id} call ${turn}`, prompt });
     if (reply === 'hang') return { kind: 'hang' };
-    if (reply !== 'ok') return { kind: 'error', status: reply === 'fail' ? 500 : 400 };
+    if (reply === 'hold') await new Promise<void>((resolve) => this.held.push(resolve));
+    else if (reply !== 'ok') return { kind: 'error', status: reply === 'fail' ? 500 : 400 };
     service.billed.calls += 1;
     service.billed.tokens += INPUT_TOKENS + outputTokens;
     service.billed.microUsd += INPUT_TOKENS * PRICE.input + outputTokens * PRICE.output;

@@ -1,5 +1,6 @@
 import { rmSync } from 'node:fs';
 import type { CadreConfig } from '../../../src';
+import type { CadreClient } from '../../../src/client/cadre-client';
 import { orAborted } from '../../../src/core/or-aborted';
 import { hashJson } from '../../../src/storage/hash-json';
 import { LambdaEmulator } from '../../../src/testing/lambda/lambda-emulator';
@@ -8,17 +9,24 @@ import { TemporaryFolder } from '../../support/temporary-folder';
 import { PATHS, PATH_IDS, type PathId } from '../paths';
 import type { Guarantee } from '../rows/guarantee';
 import { type Backend, type StartBackend, startDevBackend } from './backend';
-import { CONFIG, HOSTS, type HostKind } from './hosts';
+import { CONFIG, HOSTS, type Host, type HostKind } from './hosts';
 import { PATIENCE } from './service';
 import { PRICE, Services } from './services';
-import { SharedHost } from './shared-host';
+import type { Stall } from './stalls';
+import { Waves } from './waves';
 
 /** False if the installed server cannot invoke functions. */
 export const HAS_CONTROLLER = process.env['CADRE_TEST_CONTROLLER'] !== '0';
 
+interface SharedHost extends Host {
+  readonly client: CadreClient;
+  readonly crashes: Waves;
+}
+
 /** The server, the services and the hosts that all cells share. A host starts with its first cell. */
 export class Stage {
   private readonly hosts = new Map<string, Promise<SharedHost>>();
+  private readonly stalls = new Map<Stall, Waves>();
   private readonly clis = new Map<string, Cli>();
   private readonly environment: Readonly<Record<string, string>>;
   private cells = 0;
@@ -53,7 +61,7 @@ export class Stage {
   }
 
   /** Runs the scenario of a guarantee on a path. */
-  async check({ scenario, config }: Guarantee, path: PathId): Promise<void> {
+  async check({ scenario, config, stall }: Guarantee, path: PathId): Promise<void> {
     const { host: kind, open } = PATHS[path];
     const cell = `${path}-${(this.cells += 1)}`;
     const service = this.services.of(cell);
@@ -64,16 +72,18 @@ export class Stage {
     const start = open({ cell, client, service, folder: this.folder, config, signal });
     const giveUp = (): void =>
       ended.abort(new Error(`The scenario did not end. Requests: ${service.log.join(', ')}`));
+    const waves = stall === undefined ? host.crashes : this.wavesOf(stall, host);
     let timer: NodeJS.Timeout | undefined;
     // The wait for other cells does not count, so a cell that hangs fails alone.
-    const crash = async (): Promise<void> => {
+    const fault = async (): Promise<void> => {
       clearTimeout(timer);
-      await host.crash();
-      timer = setTimeout(giveUp, PATIENCE);
+      await waves.fault();
+      // A frozen worker alone delays a step for about as long as a cell may take.
+      timer = setTimeout(giveUp, (stall === 'frozen worker' ? 3 : 1) * PATIENCE);
     };
     try {
-      const context = { cell, path, client, service, start, crash, workers: this.backend.workers };
-      await host.use(() => {
+      const context = { cell, path, client, service, start, fault, workers: this.backend.workers };
+      await waves.use(() => {
         timer = setTimeout(giveUp, PATIENCE);
         return orAborted(scenario(context), signal);
       });
@@ -93,6 +103,20 @@ export class Stage {
     for (const file of [this.bundle, this.bundle.replace(/js$/, 'json')]) rmSync(file, { force: true });
   }
 
+  private wavesOf(stall: Stall, host: Host): Waves {
+    const cause = async (): Promise<void> => {
+      const over =
+        stall === 'frozen worker'
+          ? host.freeze?.()
+          : this.backend.stall?.(stall, () => this.services.release());
+      if (over === undefined) throw new Error(`This stage cannot cause a ${stall}`);
+      await over;
+    };
+    const waves = this.stalls.get(stall) ?? new Waves(cause);
+    this.stalls.set(stall, waves);
+    return waves;
+  }
+
   private host(kind: HostKind, config: CadreConfig & { readonly cadre: string }): Promise<SharedHost> {
     const { cadre } = config;
     const start = async (): Promise<SharedHost> => {
@@ -104,7 +128,8 @@ export class Stage {
         TEAM_CONFIG: JSON.stringify(config),
       });
       this.clis.set(cadre, cli);
-      return new SharedHost(client, await HOSTS[kind]({ client, cli, emulator, backend }));
+      const started = await HOSTS[kind]({ client, cli, emulator, backend });
+      return { ...started, client, crashes: new Waves(() => started.crash()) };
     };
     // Hosts start one after another. Together they would exceed their time limit on a busy machine.
     const host = this.hosts.get(cadre) ?? Promise.allSettled(this.hosts.values()).then(start);

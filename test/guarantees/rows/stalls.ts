@@ -1,0 +1,45 @@
+import { type Guarantee, step } from './guarantee';
+
+const except = { call: '`callTask` runs in the process of its caller, without a server or a shared store.' };
+
+/** Lets the stall happen while the provider works on an answer. */
+const paysOnce: Guarantee['scenario'] = async ({ start, service, fault }) => {
+  service.reply('b call 1', 'hold');
+  const run = await start([step('a', 'booker'), step('b', 'writer')]);
+  await service.received('b call 1');
+  await fault();
+  expect(await run.outcome()).toEqual({ result: 'written' });
+  expect(service.log).toEqual(['a act', 'b call 1', 'b tool', 'b call 2']);
+};
+
+export const STALLS: readonly Guarantee[] = [
+  {
+    name: 'Paused server',
+    claim: 'If Temporal does not answer for 8 s, an open model call continues and is paid once.',
+    stall: 'paused server',
+    except,
+    scenario: paysOnce,
+  },
+  {
+    name: 'Store outage',
+    claim:
+      'An answer that arrives while the bucket is down for 25 s is kept and paid once. Nothing is undone.',
+    stall: 'store outage',
+    except,
+    scenario: paysOnce,
+  },
+  {
+    name: 'Frozen worker',
+    claim: 'Another worker continues the step. The retries that the frozen worker takes use up no attempt.',
+    stall: 'frozen worker',
+    except: { ...except, lambda: 'Not tested, because the emulator cannot freeze a running invocation.' },
+    async scenario({ start, service, fault }) {
+      service.reply('b receipt', 'hang', 'fail');
+      const run = await start([step('a', 'booker'), step('b', 'payer')]);
+      await service.received('b receipt');
+      await fault();
+      expect(await run.outcome()).toEqual({ result: 'paid' });
+      expect(service.log).toEqual(['a act', 'b charge', 'b receipt', 'b receipt', 'b receipt']);
+    },
+  },
+];

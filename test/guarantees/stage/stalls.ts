@@ -1,0 +1,49 @@
+/** The faults that close no connection, and a backend with a real bucket on which they happen. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { CadreClient } from '../../../src/client/cadre-client';
+import { connect } from '../../../src/client/connection/connection';
+import { S3ArtifactStore } from '../../../src/storage/s3-artifact-store';
+import { startDevServer } from '../../support/dev-server';
+import { RealS3 } from '../../support/real-s3';
+import type { StartBackend } from './backend';
+
+export type Stall = 'frozen worker' | 'paused server' | 'store outage';
+
+const PAUSE = 8000;
+/** Time in ms after a pause in which a worker would learn of a timeout, and abort its calls. */
+const AFTER_PAUSE = 5000;
+/** Longer than the 20 s for which the client of a bucket repeats a request. */
+const OUTAGE = 25_000;
+
+export const startBucketBackend: StartBackend = async (options) => {
+  const [{ address, namespace, pid, stop }, s3] = await Promise.all([
+    startDevServer(options),
+    RealS3.start(),
+  ]);
+  const temporal = await connect({ address, namespace, configured: true });
+  const artifacts = new S3ArtifactStore(s3.bucket('stalls'));
+  return {
+    environment: { TEMPORAL_ADDRESS: address, ...s3.environment('stalls') },
+    workers: 1,
+    client: async (cadre) => new CadreClient(temporal, { cadre, artifacts }),
+    startWorkers: async (cli, config) => [await cli.worker('--config', config)],
+    async stall(kind, release) {
+      if (kind === 'paused server') {
+        process.kill(pid, 'SIGSTOP');
+        await delay(PAUSE);
+        process.kill(pid, 'SIGCONT');
+        await delay(AFTER_PAUSE);
+        release();
+      } else {
+        await s3.kill();
+        release();
+        await delay(OUTAGE);
+        await s3.restart();
+      }
+    },
+    async close() {
+      await temporal.connection.close();
+      await Promise.all([stop(), s3.close()]);
+    },
+  };
+};
