@@ -1,0 +1,142 @@
+/** The team of the fleet. No agent sets a policy, so all have the defaults. */
+import {
+  type AgentContext,
+  ApplicationFailure,
+  type RunContext,
+  type Undo,
+  defineAgent,
+  defineConfig,
+  defineTask,
+  modelAgent,
+} from 'cadre';
+import { z } from 'zod';
+import type { Booking, Job, Part } from './program';
+import type { Effect, WorldReply, WorldRequest } from './world';
+
+const place = z.object({ job: z.string(), id: z.string() });
+const booking = place.extend({ fails: z.enum(['before', 'after']).optional() });
+type Place = z.infer<typeof place>;
+type EffectContext = Pick<AgentContext, 'once' | 'idempotencyKey' | 'attempt' | 'resolutions'>;
+
+async function post(request: WorldRequest): Promise<WorldReply> {
+  const url = `${process.env['WORLD_URL']}/${process.env['MACHINE']}`;
+  const response = await fetch(url, { method: 'POST', body: JSON.stringify(request) });
+  if (!response.ok) throw new Error(`The world returned ${response.status}: ${await response.text()}`);
+  return (await response.json()) as WorldReply;
+}
+
+function describeEffect({ job, id }: Place, what: Effect['what'], context: EffectContext): Effect {
+  const { idempotencyKey: key, attempt, resolutions } = context;
+  return { job, id, what, key, attempt, resolutions };
+}
+
+/** Requests an effect once. After an interruption, it asks the world, which then refuses the earlier attempts. */
+async function cause(at: Place, what: Effect['what'], context: EffectContext): Promise<void> {
+  const effect = describeEffect(at, what, context);
+  await context.once('effect', () => post({ type: 'effect', effect }), {
+    async reconcile() {
+      const result = await post({ type: 'reconcile', effect });
+      return result.happened ? { done: true, result } : { done: false };
+    },
+  });
+}
+
+async function compensate({ input, action }: Undo<Place, string>, context: AgentContext): Promise<void> {
+  const { happened } = await post({ type: 'close', job: input.job, id: input.id, key: action });
+  if (happened) await cause(input, 'undone', context);
+}
+
+const booker = defineAgent({
+  name: 'booker',
+  description: 'Books something',
+  input: booking,
+  output: z.string(),
+  async act(input, context) {
+    if (input.fails !== 'before') await cause(input, 'done', context);
+    if (input.fails !== undefined) throw ApplicationFailure.nonRetryable('refused on purpose', 'Refused');
+    return input.id;
+  },
+  compensate,
+});
+
+const payer = defineAgent({
+  name: 'payer',
+  description: 'Pays through a service that only a person can ask for the outcome',
+  input: place,
+  output: z.string(),
+  async act(input, context) {
+    const effect = describeEffect(input, 'done', context);
+    await context.once('effect', () => post({ type: 'effect', effect }));
+    return input.id;
+  },
+  compensate,
+});
+
+const lead = defineAgent({
+  name: 'lead',
+  description: 'Delegates bookings one after another',
+  input: place.extend({ bookings: z.custom<readonly Booking[]>() }),
+  output: z.string(),
+  async act({ job, id, bookings }, { call }) {
+    for (const one of bookings) await call(booker, { job, id: one.id, fails: one.fails });
+    return id;
+  },
+});
+
+const desk = modelAgent({
+  name: 'desk',
+  description: 'Handles a request',
+  model: 'openai/scripted',
+  instructions: 'Handle the request.',
+  agents: [booker],
+  tools: {
+    lookup: { description: 'Looks it up', input: place, effect: 'read', run: ({ id }) => id },
+    notify: {
+      description: 'Sends a message',
+      input: place,
+      approval: true,
+      run: (input, context) => cause(input, 'done', context).then(() => 'sent'),
+    },
+  },
+});
+
+/** Runs a part, and returns the ids of the steps whose results it has used. */
+async function runPart(job: string, part: Part, context: RunContext): Promise<string[]> {
+  const { call, sleep } = context;
+  if ('parts' in part) {
+    const running = part.parts.map((one) => runPart(job, one, context));
+    return part.kind === 'race' ? Promise.race(running) : (await Promise.all(running)).flat();
+  }
+  const { id } = part;
+  if (part.kind === 'sleep') return sleep(part.ms).then(() => [id]);
+  if (part.kind === 'chat') return [await call(desk, `request:${job}/${id}`, { id })];
+  if (part.kind === 'lead') return [await call(lead, { job, id, bookings: part.bookings }, { id })];
+  // If a person skips the step, there is no output.
+  if (part.kind === 'pay') return call(payer, { job, id }, { id }).then(() => [id]);
+  try {
+    const options = { id, ...(part.approval && { approval: true }) };
+    return [await call(booker, { job, id, fails: part.fails }, options)];
+  } catch (error) {
+    if (part.isCaught) return [];
+    throw error;
+  }
+}
+
+export default defineConfig({
+  cadre: 'fleet',
+  embedded: false,
+  agents: [booker, payer, lead, desk],
+  tasks: [
+    defineTask({
+      name: 'program',
+      description: 'Runs a random program',
+      input: z.custom<Job>(),
+      async run({ id, parts }, context) {
+        const used: string[] = [];
+        for (const part of parts) used.push(...(await runPart(id, part, context)));
+        return used;
+      },
+    }),
+  ],
+  onQuestion: async (event) => void (await post({ type: 'question', event })),
+});

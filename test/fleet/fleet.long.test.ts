@@ -1,0 +1,121 @@
+// Runs random programs on three workers with default policies, a real server and a real bucket, under faults.
+// CADRE_TEST_TASKS sets the number of tasks, and CADRE_TEST_SEED repeats the programs and the faults of a run.
+import { randomInt } from 'node:crypto';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { CadreClient } from '../../src/client/cadre-client';
+import { S3ArtifactStore } from '../../src/storage/s3-artifact-store';
+import { until } from '../support/cli';
+import { type DevServer, startDevServer } from '../support/dev-server';
+import { Random } from '../support/random';
+import { HAS_REAL_S3, RealS3 } from '../support/real-s3';
+import { FAULT_KINDS, Faults } from './faults';
+import { Machine } from './machine';
+import { type Ended, People } from './people';
+import { Programs } from './program';
+import { formatReport } from './report';
+import { RULES } from './rules';
+import { World } from './world';
+
+const TASKS = Number(process.env['CADRE_TEST_TASKS'] ?? 150);
+const SEED = Number(process.env['CADRE_TEST_SEED'] ?? randomInt(2 ** 31));
+/** A folder for the workers' output and the failed histories. Default: nothing is kept. */
+const KEEP = process.env['CADRE_TEST_KEEP'];
+const USERS = 16;
+/** Largest number of unfinished jobs. With more, two cores only work off a queue. */
+const OPEN_MAXIMUM = 48;
+/** Time in ms after which a user starts the next job, so that delayed jobs do not leave the fleet idle. */
+const USER_WAIT = 20_000;
+
+(HAS_REAL_S3 ? describe : describe.skip)(`the fleet, with the seed ${SEED}:`, () => {
+  let temporal: DevServer, s3: RealS3, world: World, client: CadreClient, people: People, faults: Faults;
+  const machines: Machine[] = [];
+  const ended: Ended[] = [];
+
+  beforeAll(async () => {
+    [temporal, s3, world] = await Promise.all([
+      startDevServer(),
+      RealS3.start(),
+      World.start(new Random(SEED + 1)),
+    ]);
+    for (const name of ['a', 'b', 'c']) machines.push(await Machine.start(name, { temporal, s3, world }));
+    const artifacts = new S3ArtifactStore(s3.bucket('fleet'));
+    client = await CadreClient.connect({ cadre: 'fleet', address: temporal.address, artifacts });
+    people = new People(client, world);
+    faults = new Faults(machines, { temporal, s3, world });
+
+    const over = new AbortController();
+    await Promise.all([
+      runJobs().finally(() => over.abort()),
+      faults.disturbMachines(new Random(SEED + 2), over.signal),
+      faults.disturbServers(new Random(SEED + 3), over.signal),
+    ]);
+    await people.settled();
+    await until(() => world.underWay.size === 0);
+    const decided = `A person decided about ${people.decided} interrupted effects.`;
+    process.stderr.write(`\nSeed ${SEED}\n${formatReport(ended, faults.past, world)}\n\n${decided}\n\n`);
+  }, 3 * 3_600_000);
+
+  afterAll(async () => {
+    if (KEEP !== undefined) await keepEvidence(KEEP);
+    await Promise.all(machines.map((machine) => machine.close()));
+    await client.close();
+    await Promise.all([temporal.stop(), s3.close(), world.close()]);
+  });
+
+  /** Starts jobs until there are enough, and until each kind of fault has happened. */
+  async function runJobs() {
+    const programs = new Programs(new Random(SEED));
+    const running: Promise<unknown>[] = [];
+    let started = 0;
+    const isEnough = () =>
+      started >= TASKS && FAULT_KINDS.every((kind) => faults.past.some((one) => one.kind === kind));
+    const user = async () => {
+      while (!isEnough()) {
+        await until(() => started - ended.length < OPEN_MAXIMUM, Infinity);
+        const jobs = programs.next();
+        started += jobs.length;
+        const run = people.run(jobs).then((all) => ended.push(...all));
+        running.push(run);
+        await Promise.race([run, delay(USER_WAIT, undefined, { ref: false })]);
+      }
+    };
+    await Promise.all(Array.from({ length: USERS }, user));
+    await Promise.all(running);
+  }
+
+  function violations(rule: (typeof RULES)[string], one: Ended) {
+    return rule({ ended: one, dossier: world.dossier(one.job.id), faults: faults.past });
+  }
+
+  async function keepEvidence(folder: string) {
+    mkdirSync(folder, { recursive: true });
+    for (const { name, output } of machines) writeFileSync(join(folder, `${name}.log`), output);
+    writeFileSync(join(folder, 'faults.json'), JSON.stringify(faults.past));
+    for (const one of ended) {
+      if (Object.values(RULES).every((rule) => violations(rule, one).length === 0)) continue;
+      const events = [];
+      for await (const event of client.task(one.task).events()) events.push(event);
+      const evidence = { ...one, dossier: world.dossier(one.job.id), events };
+      writeFileSync(join(folder, `${one.job.id}.json`), JSON.stringify(evidence));
+    }
+  }
+
+  test.each(Object.entries(RULES))('%s', (_name, rule) => {
+    expect(ended.length).toBeGreaterThanOrEqual(TASKS);
+    expect(ended.flatMap((one) => violations(rule, one).map((text) => `${one.job.id}: ${text}`))).toEqual([]);
+  });
+
+  test('a person decides only about interrupted effects, and each answer arrives', () => {
+    expect(people.problems).toEqual([]);
+  });
+
+  test('faults hit running steps', () => {
+    expect(faults.past.filter(({ open }) => open > 0)).not.toEqual([]);
+  });
+
+  test('no worker ends by itself', () => {
+    expect(machines.filter(({ isRunning }) => !isRunning).map(({ output }) => output)).toEqual([]);
+  });
+});

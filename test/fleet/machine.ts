@@ -1,0 +1,68 @@
+import { join } from 'node:path';
+import { Cli, type CliProcess } from '../support/cli';
+import type { RealS3 } from '../support/real-s3';
+import { TcpProxy } from '../support/tcp-proxy';
+import { TemporaryFolder } from '../support/temporary-folder';
+import type { World } from './world';
+
+const CONFIG = join(__dirname, 'cadre.config.ts');
+
+export interface Servers {
+  readonly temporal: { readonly address: string; readonly pid: number };
+  readonly s3: RealS3;
+  readonly world: World;
+}
+
+/** A worker with its own folder. It reaches each server through a proxy, so that it can be cut off. */
+export class Machine {
+  private worker: CliProcess | undefined;
+  private earlierOutput = '';
+
+  private constructor(
+    readonly name: string,
+    private readonly cli: Cli,
+    /** The first one leads to Temporal. */
+    readonly links: readonly TcpProxy[],
+  ) {}
+
+  static async start(name: string, { temporal, s3, world }: Servers): Promise<Machine> {
+    const targets = [temporal.address, `127.0.0.1:${s3.port}`, world.address, await world.modelFor(name)];
+    const links = await Promise.all(targets.map((target) => TcpProxy.listen(target)));
+    const [toTemporal = '', toS3 = '', toWorld, toModel] = links.map(({ address }) => address);
+    const cli = new Cli(new TemporaryFolder(), {
+      MACHINE: name,
+      TEMPORAL_ADDRESS: toTemporal,
+      WORLD_URL: `http://${toWorld}`,
+      OPENAI_BASE_URL: `http://${toModel}/v1`,
+      OPENAI_API_KEY: 'scripted-key',
+      ...s3.environment('fleet', toS3),
+    });
+    const machine = new Machine(name, cli, links);
+    await machine.restart();
+    return machine;
+  }
+
+  /** What all workers of this machine have printed. */
+  get output(): string {
+    return this.earlierOutput + (this.worker?.stderr ?? '');
+  }
+
+  get isRunning(): boolean {
+    return this.worker?.child.exitCode === null && this.worker.child.signalCode === null;
+  }
+
+  async restart(): Promise<void> {
+    this.earlierOutput = this.output;
+    this.worker = await this.cli.worker('--config', CONFIG);
+  }
+
+  signal(signal: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): void {
+    this.worker?.kill(signal);
+  }
+
+  async close(): Promise<void> {
+    await this.cli.stop();
+    await Promise.all(this.links.map((link) => link.close()));
+    this.cli.folder.remove();
+  }
+}

@@ -1,0 +1,122 @@
+/** The users who start jobs and answer questions. They repeat a request that fails during an outage. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { FailureInfo, QuestionEvent } from 'cadre';
+import type { CadreClient } from '../../src/client/cadre-client';
+import type { TaskHandle } from '../../src/client/task/task-handle';
+import { type Chat, type Job, flatten } from './program';
+import type { World } from './world';
+
+/** Errors that say that a server or the workers did not answer. */
+const OUTAGES = ['ServerUnreachable', 'NoWorker', 'ArtifactsUnavailable'];
+/** Time in ms after which a job counts as lost. */
+const PATIENCE = 10 * 60_000;
+
+export interface Ended {
+  readonly job: Job;
+  /** Id of the job's task. */
+  readonly task: string;
+  readonly start: number;
+  readonly end: number;
+  /** The ids that `run` or the model returned. Absent if the job has failed. */
+  readonly used?: readonly string[];
+  /** The failure of the step, or else of the job. */
+  readonly failure?: FailureInfo;
+}
+
+export class People {
+  /** Events that a user would not expect. */
+  readonly problems: string[] = [];
+  /** Number of interrupted effects about which a person has decided. */
+  decided = 0;
+  private readonly asked = new Map<string, Promise<void>>();
+  private readonly resolutions = new Map<string, number>();
+
+  constructor(
+    private readonly client: CadreClient,
+    private readonly world: World,
+  ) {
+    world.onQuestion = (event) => {
+      const report = (error: Error): void => void this.problems.push(`${event.task}: ${error.stack}`);
+      const { idempotencyKey: key } = event;
+      if (!this.asked.has(key)) this.asked.set(key, this.answer(event).catch(report));
+    };
+  }
+
+  /** Runs a task, or sends all messages of a thread without waiting for the answers. */
+  async run(jobs: readonly Job[]): Promise<Ended[]> {
+    const ended: Promise<Ended>[] = [];
+    for (const job of jobs) {
+      this.world.open(job);
+      const start = Date.now();
+      const task = await this.repeat(() => this.start(job));
+      ended.push(
+        this.follow(task).then((outcome) => ({ job, task: task.id, start, end: Date.now(), ...outcome })),
+      );
+    }
+    return Promise.all(ended);
+  }
+
+  async settled(): Promise<void> {
+    await Promise.all(this.asked.values());
+  }
+
+  private async start(job: Job): Promise<TaskHandle<unknown>> {
+    const { id, after, parts, calls } = job;
+    const context = { job: id };
+    if (after !== undefined) {
+      const thread = this.client.thread(after[0] ?? id, { agent: 'desk', context });
+      return thread.send(`request:${id}/${(parts[0] as Chat).id}`, { id });
+    }
+    const options = { id, context, ...(calls === undefined ? {} : { budget: { calls } }) };
+    await this.client.start('program', job, options).catch(ignore('TaskExists'));
+    return this.client.task(id);
+  }
+
+  private async follow(task: TaskHandle<unknown>): Promise<Pick<Ended, 'used' | 'failure'>> {
+    const lost = { failure: { type: 'Lost', message: `${task.id} did not end within ${PATIENCE} ms` } };
+    try {
+      const result = this.repeat(() => task.result()).then((used) => ({ used: [used].flat() as string[] }));
+      return await Promise.race([result, delay(PATIENCE, lost, { ref: false })]);
+    } catch (error) {
+      const { name, type = name, message, details } = error as Error & FailureInfo;
+      return { failure: (details as { failed?: Ended } | undefined)?.failed?.failure ?? { type, message } };
+    }
+  }
+
+  private async answer({ task: taskId, step, question, context }: QuestionEvent): Promise<void> {
+    const task = this.client.task(taskId);
+    const dossier = this.world.dossier((context as { job: string }).job);
+    if (question.kind === 'parked') {
+      if (!question.text.includes('It is unknown whether the effect') || question.undoing)
+        throw new Error(`${step} is parked: ${JSON.stringify(question)}`);
+      const resolutions = (this.resolutions.get(`${taskId} ${step}`) ?? 0) + 1;
+      this.resolutions.set(`${taskId} ${step}`, resolutions);
+      this.decided += 1;
+      const how = dossier.fence({ id: step, what: 'done', attempt: 0, resolutions }) ? 'skip' : 'retry';
+      return this.repeat(() => task.resolve(step, how, 'asked the service').catch(ignore('NotParked')));
+    }
+    const id = question.kind === 'approval' ? step : (question.about as { input: Job }).input.id;
+    const part = dossier.job.parts.flatMap(flatten).find((one) => 'approval' in one && one.id === id);
+    const { approval } = part as { approval: 'yes' | 'no' };
+    if (approval === 'yes' && !dossier.approved.has(id)) dossier.approved.set(id, Date.now());
+    return this.repeat(() => task.answer(step, approval, { hash: question.hash }).catch(ignore('NotAsked')));
+  }
+
+  private async repeat<Result>(request: () => Promise<Result>): Promise<Result> {
+    for (const deadline = Date.now() + PATIENCE; ; await delay(1000)) {
+      try {
+        return await request();
+      } catch (error) {
+        const { name, type } = error as Error & FailureInfo;
+        if (name === 'TaskFailedError' || !OUTAGES.includes(type) || Date.now() > deadline) throw error;
+      }
+    }
+  }
+}
+
+/** Ignores the error that says that an earlier request has arrived, or that the job has moved on. */
+function ignore(type: string): (error: FailureInfo) => void {
+  return (error) => {
+    if (error.type !== type) throw error;
+  };
+}

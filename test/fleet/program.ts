@@ -1,0 +1,161 @@
+/** The programs that the fleet runs, and the generator that draws them from a seed. */
+import type { Random } from '../support/random';
+
+/** An effect that can be undone. `fails`: the agent fails on purpose, before or after its effect. */
+export interface Booking {
+  readonly kind: 'book';
+  readonly id: string;
+  readonly fails?: 'before' | 'after';
+  /** The answer of the person who must approve the call. */
+  readonly approval?: 'yes' | 'no';
+  /** True if `run` catches the failure. */
+  readonly isCaught?: true;
+}
+
+/** An answer of the model. After the last move, it answers with a text. */
+export type Move =
+  | { readonly kind: 'lookup' }
+  /** Calls a write tool, which needs an approval and cannot be undone. */
+  | { readonly kind: 'notify'; readonly id: string; readonly approval: 'yes' | 'no' }
+  | { readonly kind: 'delegate'; readonly bookings: readonly Booking[] };
+
+/** A step of the model agent. */
+export interface Chat {
+  readonly kind: 'chat';
+  readonly id: string;
+  readonly moves: readonly Move[];
+}
+
+export type Part =
+  | Booking
+  | Chat
+  /** An effect of `once` without `reconcile`. If it is interrupted, a person decides. */
+  | { readonly kind: 'pay'; readonly id: string }
+  /** An agent that delegates from code. */
+  | { readonly kind: 'lead'; readonly id: string; readonly bookings: readonly Booking[] }
+  | { readonly kind: 'sleep'; readonly id: string; readonly ms: number }
+  | { readonly kind: 'all' | 'race'; readonly parts: readonly Part[] };
+
+/** A task with `run`, or a turn of a thread. Its parts run one after another. */
+export interface Job {
+  readonly id: string;
+  readonly parts: readonly Part[];
+  /** Budget of model calls. */
+  readonly calls?: number;
+  /** Present in a turn: the ids of the turns before it. */
+  readonly after?: readonly string[];
+}
+
+/** Returns a part and everything in it. */
+export function flatten(part: Part): (Part | Move)[] {
+  if ('parts' in part) return [part, ...part.parts.flatMap(flatten)];
+  if (part.kind === 'lead') return [part, ...part.bookings];
+  if (part.kind !== 'chat') return [part];
+  return [part, ...part.moves, ...part.moves.flatMap((move) => ('bookings' in move ? move.bookings : []))];
+}
+
+/** Returns the number of model calls that the parts need without faults. */
+export function countCalls(parts: readonly Part[]): number {
+  return parts.flatMap(flatten).reduce((sum, one) => sum + ('moves' in one ? one.moves.length + 1 : 0), 0);
+}
+
+export class Programs {
+  private jobs = 0;
+  private ids = 0;
+
+  constructor(private readonly random: Random) {}
+
+  /** Returns one task, or the turns of one thread. */
+  next(): Job[] {
+    return this.chance(0.08) ? this.thread() : [this.task()];
+  }
+
+  private task(): Job {
+    const id = this.jobId();
+    const parts = this.several(1, 3, () => this.part());
+    if (this.chance(0.25)) parts.push(this.failure());
+    const needed = countCalls(parts);
+    if (needed === 0 || this.chance(0.6)) return { id, parts };
+    return { id, parts, calls: needed + this.random.oneOf([-1, 0, 0, 3]) };
+  }
+
+  private thread(): Job[] {
+    const ids = this.several(2, 3, () => this.jobId());
+    return ids.map((id, index) => ({ id, after: ids.slice(0, index), parts: [this.chat(this.chance(0.2))] }));
+  }
+
+  private part(): Part {
+    return this.random.oneOf<() => Part>([
+      () => this.single(),
+      () => this.single(),
+      () => ({ kind: 'all', parts: this.several(2, 3, () => this.single()) }),
+      () => ({ kind: 'race', parts: [this.booking(), this.chance(0.5) ? this.booking() : this.sleep()] }),
+    ])();
+  }
+
+  private single(): Part {
+    return this.random.oneOf<() => Part>([
+      () => this.booking(),
+      () => this.booking(),
+      () => this.booking({ approval: 'yes' }),
+      () => this.booking({ fails: this.when(), isCaught: true }),
+      () => ({ kind: 'pay', id: this.id() }),
+      () => ({ kind: 'lead', id: this.id(), bookings: this.several(1, 2, () => this.booking()) }),
+      () => this.chat(false),
+      () => this.chat(false),
+    ])();
+  }
+
+  /** Returns a part that fails its task. */
+  private failure(): Part {
+    const failing = (): Booking => this.booking({ fails: this.when() });
+    return this.random.oneOf<() => Part>([
+      failing,
+      () => this.booking({ approval: 'no' }),
+      () => ({ kind: 'all', parts: [failing(), this.booking()] }),
+      () => ({ kind: 'lead', id: this.id(), bookings: [this.booking(), failing()] }),
+      () => this.chat(true),
+    ])();
+  }
+
+  private chat(fails: boolean): Chat {
+    const moves = this.several(0, 2, () =>
+      this.random.oneOf<() => Move>([
+        () => ({ kind: 'lookup' }),
+        () => ({ kind: 'notify', id: this.id(), approval: this.random.oneOf(['yes', 'yes', 'no']) }),
+        () => ({ kind: 'delegate', bookings: this.several(1, 2, () => this.booking()) }),
+      ])(),
+    );
+    if (fails) moves.push({ kind: 'delegate', bookings: [this.booking({ fails: this.when() })] });
+    return { kind: 'chat', id: this.id(), moves };
+  }
+
+  private booking(more: Partial<Booking> = {}): Booking {
+    return { kind: 'book', id: this.id(), ...more };
+  }
+
+  private sleep(): Part {
+    return { kind: 'sleep', id: this.id(), ms: Math.round(this.random.between(100, 2000)) };
+  }
+
+  private when(): 'before' | 'after' {
+    return this.random.oneOf(['before', 'after']);
+  }
+
+  private jobId(): string {
+    this.ids = 0;
+    return `job${(this.jobs += 1)}`;
+  }
+
+  private id(): string {
+    return `s${(this.ids += 1)}`;
+  }
+
+  private several<Value>(least: number, most: number, make: () => Value): Value[] {
+    return Array.from({ length: Math.floor(this.random.between(least, most + 1)) }, make);
+  }
+
+  private chance(share: number): boolean {
+    return this.random.between(0, 1) < share;
+  }
+}

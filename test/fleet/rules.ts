@@ -1,0 +1,123 @@
+/** Compares what the world has seen of a job with its program. Each rule returns its violations. */
+import type { Fault } from './faults';
+import type { Ended } from './people';
+import { type Part, countCalls, flatten } from './program';
+import type { Dossier, ModelCall } from './world';
+
+/** Longest stall in ms that must not repeat a model call. */
+const STALL = 10_000;
+/** Stalls that are less than one heartbeat interval apart count as one. */
+const HEARTBEAT_INTERVAL = 2000;
+const DEFAULT_ATTEMPTS = 3;
+
+export interface Evidence {
+  readonly ended: Ended;
+  readonly dossier: Dossier;
+  readonly faults: readonly Fault[];
+}
+
+export const RULES: Readonly<Record<string, (evidence: Evidence) => string[]>> = {
+  'no task fails because of faults, unless a step lost all its attempts to kills'({ ended, faults }) {
+    const { job, failure, start, end } = ended;
+    const planned = plannedFailure(job.parts);
+    const isShort = job.calls !== undefined && job.calls < countCalls(job.parts);
+    if (failure === undefined) return planned !== undefined || isShort ? ['completed, but should fail'] : [];
+    if (failure.type === planned) return [];
+    const during = faults.filter((fault) => fault.start < end && fault.end > start);
+    // An interrupted call counts in the budget.
+    const mayRepeat = job.calls !== undefined && interruptions(during).length > 0;
+    if (failure.type === 'BudgetReached' && (isShort || mayRepeat)) return [];
+    const kills = during.filter(({ kind }) => kind === 'kill').length;
+    return failure.type === 'TimedOut' && kills >= DEFAULT_ATTEMPTS ? [] : [JSON.stringify(failure)];
+  },
+
+  'a task keeps all its effects or none'({ ended: { job, used }, dossier }) {
+    const racers = job.parts.flatMap((part) => (part.kind === 'race' ? part.parts : []));
+    return job.parts.flatMap(flatten).flatMap((one) => {
+      if (one.kind !== 'book' && one.kind !== 'pay' && one.kind !== 'notify') return [];
+      // A message cannot be undone, and the loser of a race keeps its effect if it ended early enough.
+      if (one.kind === 'notify' && used === undefined) return [];
+      if (racers.includes(one as Part) && used?.includes(one.id) === false) return [];
+      const stays = used !== undefined && !('fails' in one) && !('approval' in one && one.approval === 'no');
+      const isInPlace = count(dossier, one.id, 'done') > count(dossier, one.id, 'undone');
+      return isInPlace === stays ? [] : [`${one.id} is ${stays ? 'missing' : 'still in place'}`];
+    });
+  },
+
+  'a result has the output of each step'({ ended: { job, used } }) {
+    const pattern = (part: Part): string => {
+      if (!('parts' in part)) return 'isCaught' in part ? '' : `${part.id},`;
+      return `(${part.parts.map(pattern).join(part.kind === 'race' ? '|' : '')})`;
+    };
+    const text = used?.map((id) => `${id},`).join('');
+    return text === undefined || new RegExp(`^${job.parts.map(pattern).join('')}$`).test(text) ? [] : [text];
+  },
+
+  'no effect happens twice': ({ dossier }) =>
+    dossier.effects
+      .filter(({ id, what }) => count(dossier, id, what) > 1)
+      .map((effect) => JSON.stringify(effect)),
+
+  'effects are undone in reverse order'({ ended: { job }, dossier }) {
+    const position = (id: string): number =>
+      job.parts.findIndex((part) => flatten(part).some((one) => 'id' in one && one.id === id));
+    const undone = dossier.effects.filter(({ what }) => what === 'undone').map(({ id }) => id);
+    const isOrdered = undone.every((id, index) => position(id) <= position(undone[index - 1] ?? id));
+    return isOrdered ? [] : [undone.join()];
+  },
+
+  'no effect happens before its approval': ({ ended: { job }, dossier }) =>
+    job.parts.flatMap(flatten).flatMap((one) => {
+      if (!('approval' in one)) return [];
+      const approved = dossier.approved.get(one.id) ?? Infinity;
+      return dossier.effects.some(({ id, at }) => id === one.id && at < approved) ? [one.id] : [];
+    }),
+
+  'no budget is exceeded': ({ ended: { job }, dossier: { calls } }) =>
+    calls.length > (job.calls ?? Infinity) ? [`${calls.length} calls, with a budget of ${job.calls}`] : [],
+
+  'a kill or a stall of over 10 s explains each repeated model call'({ dossier: { calls }, faults }) {
+    return [...new Set(calls.map(({ name }) => name))].flatMap((name) => {
+      const tries = calls.filter((call) => call.name === name);
+      const lost = tries.filter((call, index) => wasInterrupted(call, tries[index + 1] ?? call, faults));
+      return lost.length >= tries.length - 1 ? [] : [JSON.stringify(tries)];
+    });
+  },
+
+  'a turn sees the earlier turns of its thread, in order': ({ ended: { job }, dossier: { calls } }) =>
+    calls
+      .filter(({ jobs }) => jobs.join() !== [...(job.after ?? []), job.id].join())
+      .map((call) => JSON.stringify(call)),
+};
+
+/** Returns the type of the failure that the parts contain on purpose. */
+export function plannedFailure(parts: readonly Part[]): string | undefined {
+  const bookings = parts.flatMap(flatten).filter((one) => one.kind === 'book');
+  if (bookings.some(({ approval }) => approval === 'no')) return 'ApprovalRefused';
+  return bookings.some(({ fails, isCaught }) => fails !== undefined && !isCaught) ? 'Refused' : undefined;
+}
+
+function count({ effects }: Dossier, id: string, what: string): number {
+  return effects.filter((one) => one.id === id && one.what === what).length;
+}
+
+/** True if the machine of `call` was killed or stalled before the next try. A worker may send it as it wakes up. */
+function wasInterrupted(call: ModelCall, next: ModelCall, faults: readonly Fault[]): boolean {
+  const own = faults.filter(({ machine = call.machine }) => machine === call.machine);
+  return interruptions(own).some(({ start, end }) => start <= next.at && end + HEARTBEAT_INTERVAL >= call.at);
+}
+
+/** Returns the times of kills and of long stalls. An outage of the bucket excuses nothing. */
+function interruptions(faults: readonly Fault[]): Pick<Fault, 'start' | 'end'>[] {
+  const stalls: { start: number; end: number }[] = [];
+  for (const { kind, start, end } of faults.toSorted((a, b) => a.start - b.start)) {
+    if (kind === 'kill' || kind === 'bucket outage') continue;
+    const last = stalls.at(-1);
+    if (last !== undefined && start < last.end + HEARTBEAT_INTERVAL) last.end = Math.max(last.end, end);
+    else stalls.push({ start, end });
+  }
+  return [
+    ...faults.filter(({ kind }) => kind === 'kill'),
+    ...stalls.filter((one) => one.end - one.start > STALL),
+  ];
+}

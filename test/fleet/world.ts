@@ -1,0 +1,177 @@
+/**
+ * The outside world of the fleet: a service with a ledger of effects, and a model provider.
+ *
+ * 1. It never looks for duplicates, so an effect that is requested twice is in the ledger twice.
+ * 2. It refuses only a late request of an attempt about which `reconcile`, `compensate` or a person has asked.
+ */
+import type { Server } from 'node:http';
+import { json } from 'node:stream/consumers';
+import { setTimeout as delay } from 'node:timers/promises';
+import type { QuestionEvent } from 'cadre';
+import { addressOf, listen } from '../../src/testing/loopback';
+import { ScriptedModel, type ScriptedReply, type ScriptedRequest } from '../../src/testing/scripted-model';
+import type { Random } from '../support/random';
+import { type Chat, type Job, type Move, flatten } from './program';
+
+export interface Effect {
+  readonly job: string;
+  readonly id: string;
+  readonly what: 'done' | 'undone';
+  readonly key: string;
+  readonly attempt: number;
+  readonly resolutions: number;
+}
+
+export type WorldRequest =
+  | { readonly type: 'effect' | 'reconcile'; readonly effect: Effect }
+  | ({ readonly type: 'close' } & Pick<Effect, 'job' | 'id' | 'key'>)
+  | { readonly type: 'question'; readonly event: QuestionEvent };
+
+export interface WorldReply {
+  readonly happened: boolean;
+}
+
+/** A request of a machine. */
+export interface Seen {
+  readonly machine: string;
+  readonly at: number;
+}
+
+export interface ModelCall extends Seen {
+  /** The step's id and the number of the answer. */
+  readonly name: string;
+  /** The jobs that the prompt names, in order. */
+  readonly jobs: readonly string[];
+}
+
+/** What the world knows of one job. */
+export class Dossier {
+  readonly effects: (Effect & Seen)[] = [];
+  readonly calls: ModelCall[] = [];
+  /** Times at which a person sent `yes`, by id. */
+  readonly approved = new Map<string, number>();
+  /** Lowest rank of an attempt that is still accepted, by id and `what`. */
+  private readonly floors = new Map<string, number>();
+
+  constructor(readonly job: Job) {}
+
+  /** Refuses the requests of earlier attempts from now on. Returns the effect if it has happened. */
+  fence({ id, what, ...by }: Omit<Effect, 'job' | 'key'>): Effect | undefined {
+    this.floors.set(`${id} ${what}`, Math.max(rank(by), this.floors.get(`${id} ${what}`) ?? 0));
+    return this.effects.find((one) => one.id === id && one.what === what);
+  }
+
+  accepts(effect: Effect): boolean {
+    return rank(effect) >= (this.floors.get(`${effect.id} ${effect.what}`) ?? 0);
+  }
+}
+
+function rank({ attempt, resolutions }: Pick<Effect, 'attempt' | 'resolutions'>): number {
+  return resolutions * 1000 + attempt;
+}
+
+const REQUEST = /request:(job\d+)\/(s\d+)/g;
+
+export class World {
+  /** Effects and model calls that are in progress. */
+  readonly underWay = new Set<Seen>();
+  onQuestion: (event: QuestionEvent) => void = () => undefined;
+  private readonly dossiers = new Map<string, Dossier>();
+  private readonly models: ScriptedModel[] = [];
+
+  private constructor(
+    private readonly server: Server,
+    private readonly random: Random,
+  ) {
+    server.keepAliveTimeout = 0;
+    server.on('request', (request, response) => {
+      void json(request)
+        .then((body) => this.serve(body as WorldRequest, request.url?.slice(1) ?? ''))
+        .then(
+          (happened) => response.end(JSON.stringify({ happened })),
+          (error: Error) => response.writeHead(409).end(error.message),
+        );
+    });
+  }
+
+  static async start(random: Random): Promise<World> {
+    return new World(await listen(), random);
+  }
+
+  get address(): string {
+    return new URL(addressOf(this.server)).host;
+  }
+
+  /** Returns the address at which one machine reaches the model provider. */
+  async modelFor(machine: string): Promise<string> {
+    const model = await ScriptedModel.start((request) => this.answer(request, machine), { strict: true });
+    this.models.push(model);
+    return new URL(model.url).host;
+  }
+
+  open(job: Job): void {
+    this.dossiers.set(job.id, new Dossier(job));
+  }
+
+  dossier(job: string): Dossier {
+    const found = this.dossiers.get(job);
+    if (found === undefined) throw new Error(`Expected the id of a job, got ${job}`);
+    return found;
+  }
+
+  async close(): Promise<void> {
+    this.server.close().closeAllConnections();
+    await Promise.all(this.models.map((model) => model.close()));
+  }
+
+  /** Resolves to true if the effect has happened. */
+  private async serve(request: WorldRequest, machine: string): Promise<boolean> {
+    if (request.type === 'question') {
+      this.onQuestion(request.event);
+      return true;
+    }
+    if (request.type === 'close') {
+      const last = { attempt: 0, resolutions: Infinity };
+      return this.dossier(request.job).fence({ id: request.id, what: 'done', ...last })?.key === request.key;
+    }
+    const { type, effect } = request;
+    const dossier = this.dossier(effect.job);
+    if (type === 'reconcile') return dossier.fence(effect) !== undefined;
+    return this.during(machine, async () => {
+      await delay(this.random.between(20, 400));
+      if (!dossier.accepts(effect)) throw new Error('This attempt is closed');
+      dossier.effects.push({ ...effect, machine, at: Date.now() });
+      await delay(this.random.between(20, 400));
+      return true;
+    });
+  }
+
+  /** Makes the next move of the chat that the last request in the prompt names. */
+  private answer({ messages }: ScriptedRequest, machine: string): Promise<ScriptedReply> {
+    const named = messages.map(({ role, text }) => (role === 'user' ? [...text.matchAll(REQUEST)] : []));
+    const last = named.findLastIndex((found) => found.length > 0);
+    const [, job = '', id = ''] = named[last]?.at(-1) ?? [];
+    const answers = messages.slice(last).filter(({ role }) => role === 'assistant').length;
+    const dossier = this.dossier(job);
+    const jobs = [...new Set(named.flat().map(([, one]) => one ?? ''))];
+    dossier.calls.push({ name: `${id} call ${answers + 1}`, jobs, machine, at: Date.now() });
+    const chat = dossier.job.parts.flatMap(flatten).find((one) => 'moves' in one && one.id === id) as Chat;
+    const move = chat.moves[answers];
+    return this.during(machine, async () => {
+      await delay(this.random.between(200, 2000));
+      return move === undefined ? id : { kind: 'answer', toolCalls: toolCallsOf(move, job, answers) };
+    });
+  }
+
+  private async during<Result>(machine: string, work: () => Promise<Result>): Promise<Result> {
+    const seen = { machine, at: Date.now() };
+    this.underWay.add(seen);
+    return work().finally(() => this.underWay.delete(seen));
+  }
+}
+
+function toolCallsOf(move: Move, job: string, index: number): { name: string; input: unknown }[] {
+  if (move.kind === 'lookup') return [{ name: 'lookup', input: { job, id: `page${index}` } }];
+  if (move.kind === 'notify') return [{ name: 'notify', input: { job, id: move.id } }];
+  return move.bookings.map(({ id, fails }) => ({ name: 'booker', input: { job, id, fails } }));
+}
