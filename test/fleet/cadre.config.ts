@@ -46,7 +46,7 @@ async function compensate({ input, action }: Undo<Place, string>, context: Agent
   if (happened) await cause(input, 'undone', context);
 }
 
-const booker = defineAgent({
+const booker = defineAgent<z.infer<typeof booking>, string>({
   name: 'booker',
   description: 'Books something',
   input: booking,
@@ -114,7 +114,7 @@ async function runPart(job: string, part: Part, context: RunContext): Promise<st
   // If a person skips the step, there is no output.
   if (part.kind === 'pay') return call(payer, { job, id }, { id }).then(() => [id]);
   try {
-    const options = { id, ...(part.approval && { approval: true }) };
+    const options = { id, ...(part.approval && { approval: true as const }) };
     return [await call(booker, { job, id, fails: part.fails }, options)];
   } catch (error) {
     if (part.isCaught) return [];

@@ -1,4 +1,4 @@
-/** Disturbs the machines and, independently, the servers. At least two machines are never disturbed. */
+/** Disturbs the machines and, independently, the servers. One machine is disturbed at a time. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Random } from '../support/random';
 import type { Machine, Servers } from './machine';
@@ -26,7 +26,9 @@ export class Faults {
   /** Kills, freezes and cuts off one machine after another, until `signal` aborts. */
   async disturbMachines(random: Random, signal: AbortSignal): Promise<void> {
     for (let count = 0; await pause(random.between(2000, 8000), signal); count += 1) {
-      const machine = random.oneOf(this.machines);
+      const drawn = random.oneOf(this.machines);
+      // Most steps start on the worker of their workflow, so a random machine is often idle.
+      const machine = random.between(0, 1) < 0.6 ? (this.busiest() ?? drawn) : drawn;
       const ms = stallTime(random, 70_000);
       if (count % 3 === 0) {
         await this.cause('kill', machine, async () => {
@@ -73,15 +75,23 @@ export class Faults {
     }
   }
 
+  private busiest(): Machine | undefined {
+    return this.machines.toSorted((a, b) => this.countOpen(b) - this.countOpen(a))[0];
+  }
+
+  private countOpen(on: Machine | undefined): number {
+    return [...this.servers.world.underWay].filter(({ machine }) => (on?.name ?? machine) === machine).length;
+  }
+
   private async cause(
     kind: Fault['kind'],
     on: Machine | undefined,
     last: () => Promise<void>,
   ): Promise<void> {
-    const open = [...this.servers.world.underWay].filter(({ machine }) => (on?.name ?? machine) === machine);
+    const open = this.countOpen(on);
     const start = Date.now();
     await last();
-    this.past.push({ kind, ...(on && { machine: on.name }), start, end: Date.now(), open: open.length });
+    this.past.push({ kind, ...(on && { machine: on.name }), start, end: Date.now(), open });
   }
 
   /** Like an orchestrator, it tries again if the worker cannot start, for example while a server is down. */

@@ -47,7 +47,7 @@ const USER_WAIT = 20_000;
 
     const over = new AbortController();
     await Promise.all([
-      runJobs().finally(() => over.abort()),
+      runJobs(over).finally(() => over.abort()),
       faults.disturbMachines(new Random(SEED + 2), over.signal),
       faults.disturbServers(new Random(SEED + 3), over.signal),
     ]);
@@ -64,8 +64,8 @@ const USER_WAIT = 20_000;
     await Promise.all([temporal.stop(), s3.close(), world.close()]);
   });
 
-  /** Starts jobs until there are enough, and until each kind of fault has happened. */
-  async function runJobs() {
+  /** Starts jobs until there are enough, and until each kind of fault has happened. Then ends the faults. */
+  async function runJobs(over: AbortController) {
     const programs = new Programs(new Random(SEED));
     const running: Promise<unknown>[] = [];
     let started = 0;
@@ -82,6 +82,7 @@ const USER_WAIT = 20_000;
       }
     };
     await Promise.all(Array.from({ length: USERS }, user));
+    over.abort();
     await Promise.all(running);
   }
 

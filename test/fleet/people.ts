@@ -10,6 +10,8 @@ import type { World } from './world';
 const OUTAGES = ['ServerUnreachable', 'NoWorker', 'ArtifactsUnavailable'];
 /** Time in ms after which a job counts as lost. */
 const PATIENCE = 10 * 60_000;
+/** Time in ms between two looks at a task with a budget. */
+const LOOK_INTERVAL = 60_000;
 
 export interface Ended {
   readonly job: Job;
@@ -49,9 +51,10 @@ export class People {
       this.world.open(job);
       const start = Date.now();
       const task = await this.repeat(() => this.start(job));
-      ended.push(
-        this.follow(task).then((outcome) => ({ job, task: task.id, start, end: Date.now(), ...outcome })),
-      );
+      const watch =
+        job.calls === undefined ? undefined : setInterval(() => this.cancelIfHeld(task), LOOK_INTERVAL);
+      const following = this.follow(task).finally(() => clearInterval(watch));
+      ended.push(following.then((outcome) => ({ job, task: task.id, start, end: Date.now(), ...outcome })));
     }
     return Promise.all(ended);
   }
@@ -62,7 +65,7 @@ export class People {
 
   private async start(job: Job): Promise<TaskHandle<unknown>> {
     const { id, after, parts, calls } = job;
-    const context = { job: id };
+    const context = { user: { id } };
     if (after !== undefined) {
       const thread = this.client.thread(after[0] ?? id, { agent: 'desk', context });
       return thread.send(`request:${id}/${(parts[0] as Chat).id}`, { id });
@@ -70,6 +73,17 @@ export class People {
     const options = { id, context, ...(calls === undefined ? {} : { budget: { calls } }) };
     await this.client.start('program', job, options).catch(ignore('TaskExists'));
     return this.client.task(id);
+  }
+
+  /** At its limit, a task waits 10 minutes for the reservation of an interrupted call. Its user does not. */
+  private cancelIfHeld(task: TaskHandle<unknown>): void {
+    const look = async (): Promise<void> => {
+      const { steps } = (await task.describe()).state;
+      if (Object.values(steps).some((step) => step.kind === 'refused' && step.why === 'setAside'))
+        await task.cancel();
+    };
+    // After an outage, the next look follows.
+    look().catch(() => undefined);
   }
 
   private async follow(task: TaskHandle<unknown>): Promise<Pick<Ended, 'used' | 'failure'>> {
@@ -85,7 +99,7 @@ export class People {
 
   private async answer({ task: taskId, step, question, context }: QuestionEvent): Promise<void> {
     const task = this.client.task(taskId);
-    const dossier = this.world.dossier((context as { job: string }).job);
+    const dossier = this.world.dossier(context.user.id);
     if (question.kind === 'parked') {
       if (!question.text.includes('It is unknown whether the effect') || question.undoing)
         throw new Error(`${step} is parked: ${JSON.stringify(question)}`);

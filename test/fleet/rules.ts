@@ -27,6 +27,8 @@ export const RULES: Readonly<Record<string, (evidence: Evidence) => string[]>> =
     // An interrupted call counts in the budget.
     const mayRepeat = job.calls !== undefined && interruptions(during).length > 0;
     if (failure.type === 'BudgetReached' && (isShort || mayRepeat)) return [];
+    // Its user has stopped waiting for the reservation of that call.
+    if (failure.type === 'Cancelled' && mayRepeat) return [];
     const kills = during.filter(({ kind }) => kind === 'kill').length;
     return failure.type === 'TimedOut' && kills >= DEFAULT_ATTEMPTS ? [] : [JSON.stringify(failure)];
   },
@@ -61,7 +63,10 @@ export const RULES: Readonly<Record<string, (evidence: Evidence) => string[]>> =
   'effects are undone in reverse order'({ ended: { job }, dossier }) {
     const position = (id: string): number =>
       job.parts.findIndex((part) => flatten(part).some((one) => 'id' in one && one.id === id));
-    const undone = dossier.effects.filter(({ what }) => what === 'undone').map(({ id }) => id);
+    // The loser of a race runs at the same time as later parts, and is undone in parallel with them.
+    const undone = dossier.effects
+      .filter(({ id, what }) => what === 'undone' && job.parts[position(id)]?.kind !== 'race')
+      .map(({ id }) => id);
     const isOrdered = undone.every((id, index) => position(id) <= position(undone[index - 1] ?? id));
     return isOrdered ? [] : [undone.join()];
   },

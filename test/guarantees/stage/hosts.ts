@@ -34,6 +34,8 @@ async function worker({ cli, backend }: HostOptions): Promise<Host> {
       running = await backend.startWorkers(cli, CONFIG);
     },
     async freeze() {
+      // The polls of the old workers may be about to expire. Those of new ones stay open for a whole minute.
+      running.push(...(await backend.startWorkers(cli, CONFIG)));
       for (const one of running) one.kill('SIGSTOP');
       running = await backend.startWorkers(cli, CONFIG);
     },
