@@ -37,7 +37,7 @@ import { omitUndefined } from '../core/omit-undefined';
 import { type AgentCalls, refuseCall } from './delegation/agent-calls';
 import type { RecordedCalls } from './calls/call';
 import { type AttemptModelsOptions, attemptModels } from './model-access/attempt-models';
-import { parseRowId } from '../core/batch';
+import { parseRowId } from '../features/batch/core/batch';
 import { streamName } from '../storage/streams/stream-name';
 import { PartWriter } from './streams/part-writer';
 import type { PartWriters } from './streams/part-writers';

@@ -1,4 +1,4 @@
-import type { BatchSource } from '../client/batch/read-row';
+import type { BatchSource } from '../features/batch/client/read-row';
 import { failedHooksOf } from '../client/hooks/failed-hooks';
 import type { FailedHook } from '../core/hooks/hook-request';
 import { oneLine } from '../core/one-line';

@@ -24,7 +24,7 @@ import { extendClient, keyringOf } from './extensions/extend-client';
 import { storeFiles } from '../storage/files/store-file';
 import { openArtifacts } from '../storage/open-artifacts';
 import { startFindable } from './task/attention-attribute';
-import { type BatchHandle, type BatchOptions, openBatch, startBatch } from './batch';
+import { type BatchHandle, type BatchOptions, openBatch, startBatch } from '../features/batch/client';
 import {
   type ConnectionFlags,
   connect,

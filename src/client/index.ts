@@ -15,13 +15,13 @@ export {
   type HalfDoneRow,
   type RowResult,
   type UndoReport,
-} from './batch';
+} from '../features/batch/client';
 export type { ChangedRow, Comparison } from './evaluation/compare-evaluations';
 export type { EvaluationResult } from './evaluation/evaluate';
 export type { EvaluationOptions, ScoreFunction, Scorer, Verdict } from './evaluation/evaluation-options';
 export type { Evaluation, ScoredRow } from './evaluation/read-evaluation';
 export type { ScorerInput } from '../core/evaluation/judge-task';
-export type { BatchTotals } from '../core/batch';
+export type { BatchTotals } from '../features/batch/core/batch';
 export {
   type ConnectionFlags,
   type ResolvedConnection,

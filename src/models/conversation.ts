@@ -22,7 +22,7 @@ import type {
   ToolSet,
 } from 'ai';
 import type { AgentContext } from '../activities/agent-context';
-import { parseRowId } from '../core/batch';
+import { parseRowId } from '../features/batch/core/batch';
 import { countOf } from '../core/count-of';
 import { CadreError } from '../core/failures';
 import { oneLine } from '../core/one-line';

@@ -1,7 +1,7 @@
 /** The functions that the page calls on its server, with their requests and answers. */
 import type { AccountStatus } from '../client/budget/budgets';
 import type { AgentStatus } from '../client/knowledge/agents';
-import type { BatchStatus, HalfDoneRow } from '../client/batch';
+import type { BatchStatus, HalfDoneRow } from '../features/batch/client';
 import type { BreakerStatus } from '../client/breaker/breakers';
 import type { CadreCost } from '../client/budget/cadre-cost';
 import type { Evaluation, ScoredRow } from '../client/evaluation/read-evaluation';

@@ -2,11 +2,11 @@
 import type { WorkerOptions, WorkflowBundleOption } from '@temporalio/worker';
 import { agentsByName } from '../activities/agents-by-name';
 import { withJudgeTask } from '../activities/evaluation/with-judge-task';
-import { rangeActivity } from '../activities/batch/range-activity';
+import { rangeActivity } from '../features/batch/worker/range-activity';
 import { createActivities } from '../activities/create-activities';
 import { tasksByName } from '../activities/tasks/tasks-by-name';
-import { isCancelRequested } from '../client/batch/batch-workflow';
-import { TemporalRowTasks } from '../client/batch/temporal-row-tasks';
+import { isCancelRequested } from '../features/batch/client/batch-workflow';
+import { TemporalRowTasks } from '../features/batch/client/temporal-row-tasks';
 import type { AnyAgent } from '../activities/define-agent';
 import { openModelAccess } from '../models/frameworks/open-model-access';
 import { TemporalLocks } from '../client/saga/locks';

@@ -8,7 +8,7 @@ export {
   sweep as cadreSweep,
   thread as cadreThread,
 } from './versions';
-export { cadreBatch } from './batch/batch';
+export { cadreBatch } from '../features/batch/workflow/batch';
 export { cadreHook } from './hooks/hook';
 export { saga } from './saga/saga';
 export { task } from './task/task';

@@ -1,5 +1,5 @@
 // Scorers, statistics and comparisons of evaluations, without a server.
-import { sourceOf, formatOf } from '../../src/client/batch/given-rows';
+import { sourceOf, formatOf } from '../../src/features/batch/client/given-rows';
 import {
   type BuiltInScorer,
   builtInScorer,

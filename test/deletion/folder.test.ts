@@ -1,7 +1,7 @@
 // Deletions on a real server, with the stores in a folder.
 import { join } from 'node:path';
 import { CadreClient } from '../../src/client/cadre-client';
-import { BatchIndex } from '../../src/client/batch/batch-index';
+import { BatchIndex } from '../../src/features/batch/client/batch-index';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { FileLedger } from '../../src/storage/file-ledger';
 import { Cli, until } from '../support/cli';

@@ -6,7 +6,7 @@ import { withStoredFiles } from '../../src/cli/task/file-fields';
 import { fieldsUsage, readFields } from '../../src/cli/task/task-fields';
 import { NO_STORE, storeFile, storeFiles, storePath } from '../../src/storage/files/store-file';
 import { callTask } from '../../src/testing';
-import { checkBatch } from '../../src/workers/check-batch';
+import { checkBatch } from '../../src/features/batch/worker/check-batch';
 import { until } from '../support/cli';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
 import { TemporaryFolder } from '../support/temporary-folder';

@@ -1,7 +1,7 @@
 // Functions that run again: after a deployment, in a fork, and in the retry of a row.
 import type { RunContext } from '../../src/activities/run/run-context';
-import type { BatchHandle } from '../../src/client/batch/batch-handle';
-import { rowTaskId } from '../../src/core/batch';
+import type { BatchHandle } from '../../src/features/batch/client/batch-handle';
+import { rowTaskId } from '../../src/features/batch/core/batch';
 import type { CadreError } from '../../src/core/failures';
 import { until } from '../support/cli';
 import { book, broken, lead, mail, stepIs, useStage, world } from './stage';

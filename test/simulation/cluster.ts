@@ -1,14 +1,14 @@
 /** Runs the real range activity on workers that fail, and retries it as Temporal's server would. */
 import { type Context, asyncLocalStorage } from '@temporalio/activity';
 import { ApplicationFailure, CancelledFailure, noopMetricMeter } from '@temporalio/common';
-import { rangeActivity } from '../../src/activities/batch/range-activity';
+import { rangeActivity } from '../../src/features/batch/worker/range-activity';
 import { Budgets } from '../../src/activities/budget/budgets';
 import { Memory } from '../../src/activities/knowledge/memory';
 import { type LocalTeamOptions, localTeam } from '../../src/activities/local-run/local-team';
 import { FunctionCache } from '../../src/activities/run/function-cache';
 import type { Replicas } from '../../src/core/agent/replicas';
-import type { RangeOutcome, RangeRequest } from '../../src/core/batch';
-import type { RowTasks } from '../../src/core/batch/row-tasks';
+import type { RangeOutcome, RangeRequest } from '../../src/features/batch/core/batch';
+import type { RowTasks } from '../../src/features/batch/core/row-tasks';
 import {
   type AccountExchange,
   type AccountReply,

@@ -5,11 +5,11 @@ import {
   type RowRecord,
   batchRoot,
   rowTaskId,
-} from '../../src/core/batch';
-import { type RowEntry, RowState, entriesByRow } from '../../src/core/batch/row-state';
+} from '../../src/features/batch/core/batch';
+import { type RowEntry, RowState, entriesByRow } from '../../src/features/batch/core/row-state';
 import { taskAccount } from '../../src/core/budget/budget';
 import { totalOf } from '../../src/core/usage';
-import { StoredRange } from '../../src/storage/stored-range';
+import { StoredRange } from '../../src/features/batch/storage/stored-range';
 import { load } from '../../src/storage/stored-values';
 import { Random } from '../support/random';
 import { BATCH_ID, Cluster, type Fault } from './cluster';

@@ -1,8 +1,8 @@
 /** Replaces the workflow that continues a row, and the person for whom it waits. It has no faults. */
 import type { LocalRunOptions } from '../../src/activities/local-run/local-actions';
 import { LocalRun } from '../../src/activities/local-run/local-run';
-import { resumedEvent, stateForTask } from '../../src/core/batch/row-snapshots';
-import type { RowTaskStatus } from '../../src/core/batch/row-tasks';
+import { resumedEvent, stateForTask } from '../../src/features/batch/core/row-snapshots';
+import type { RowTaskStatus } from '../../src/features/batch/core/row-tasks';
 import type { Action } from '../../src/core/engine/next-actions';
 import { failureInfo } from '../../src/core/failure-info';
 import type { TaskEvent } from '../../src/core/task/event';

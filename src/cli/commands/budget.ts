@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { AccountStatus } from '../../client/budget/budgets';
-import { parseRowId } from '../../core/batch';
+import { parseRowId } from '../../features/batch/core/batch';
 import { isAccount, taskAccount } from '../../core/budget/budget';
 import { formatAccount, formatAmount } from '../../core/budget/format';
 import { isCadreError } from '../../core/failures';

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { formatPhase } from '../../core/task/details';
 import { isOpen } from '../../core/task/state';
-import { cancelBatch } from '../batch/batch-cancel';
+import { cancelBatch } from '../../features/batch/cli/batch-cancel';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';

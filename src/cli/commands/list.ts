@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { TaskSummary } from '../../client/task/list-tasks';
-import { formatRows } from '../../format/rows';
+import { formatRows } from '../../features/batch/format/rows';
 import { formatUnreadable } from '../../format/unreadable';
 import { resumeId } from '../../core/names';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';

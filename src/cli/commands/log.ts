@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { rowLog } from '../../client/batch/row-log';
+import { rowLog } from '../../features/batch/client/row-log';
 import type { TaskLineage } from '../../client/task/task-lineage';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';

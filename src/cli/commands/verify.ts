@@ -4,7 +4,7 @@ import { inputInvalid } from '../../core/failures';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { type Output, count, stamp } from '../output';
-import { fileDecoding } from '../batch/file-decoding';
+import { fileDecoding } from '../../features/batch/cli/file-decoding';
 
 interface VerifyFlags {
   readonly head?: string;

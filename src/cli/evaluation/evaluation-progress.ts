@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { BatchHandle, BatchStart } from '../../client/batch';
-import { writeProgress } from '../batch/batch-format';
+import type { BatchHandle, BatchStart } from '../../features/batch/client';
+import { writeProgress } from '../../features/batch/cli/batch-format';
 import { type Output, count } from '../output';
 
 const KINDS = { new: 'new', continued: 'continued', done: 'already done' } as const;

@@ -8,7 +8,7 @@ import type { CommonFlags } from '../options/connection-options';
 import type { Output } from '../output';
 import { type Session, openSession } from '../session';
 import type { ArtifactStore } from '../../storage/artifact-store';
-import { fileDecoding } from '../batch/file-decoding';
+import { fileDecoding } from '../../features/batch/cli/file-decoding';
 
 /** A log that is open for reading. */
 export interface OpenLog {

@@ -18,7 +18,7 @@ import {
   subtractUsage,
   usageByAgent,
 } from '../../core/cost';
-import type { BatchInput } from '../../core/batch';
+import type { BatchInput } from '../../features/batch/core/batch';
 import { totalOf } from '../../core/usage';
 import {
   BATCH_MEMO,

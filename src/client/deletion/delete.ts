@@ -2,7 +2,7 @@ import { CadreError, inputInvalid } from '../../core/failures';
 import { threadKey, threadWorkflowId } from '../../core/thread/turn';
 import { Transcript } from '../../storage/thread/thread-store';
 import { warnOfUnknown } from '../../storage/warn-of-options';
-import type { BatchClient } from '../batch/batch-index';
+import type { BatchClient } from '../../features/batch/client/batch-index';
 import { judgeBatches } from '../evaluation/judge-batches';
 import { describeRun } from './catalog';
 import { reasonOfRefusal } from './refusal';

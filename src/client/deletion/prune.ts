@@ -8,7 +8,7 @@ import { isTurn } from '../../core/thread/turn-of-task';
 import { OWNERS_FOLDER } from '../../storage/owner-folder';
 import { THREADS_FOLDER, Transcript, TurnRecords } from '../../storage/thread/thread-store';
 import { warnOfUnknown } from '../../storage/warn-of-options';
-import type { BatchClient } from '../batch/batch-index';
+import type { BatchClient } from '../../features/batch/client/batch-index';
 import { orLostServer } from '../connection/lost-server';
 import { mapConcurrently } from '../map-concurrently';
 import { type Run, listRuns } from './catalog';

@@ -1,6 +1,6 @@
 /** Reads a family: all runs of one workflow id, and of the tasks that resumed it. */
 import type { Client } from '@temporalio/client';
-import { type BatchInput, parseRowId } from '../../core/batch';
+import { type BatchInput, parseRowId } from '../../features/batch/core/batch';
 import type { HistoryFact } from '../../core/history-facts';
 import { isRecord } from '../../core/json';
 import { BATCH_WORKFLOW, SERVICE_WORKFLOWS, THREAD_WORKFLOW, resumeId, taskQueue } from '../../core/names';

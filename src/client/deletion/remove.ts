@@ -16,7 +16,7 @@ import { StepInbox, saidIdRecord } from '../../storage/step-inbox';
 import { RecordStreamStore } from '../../storage/streams/record-stream-store';
 import { streamName } from '../../storage/streams/stream-name';
 import { STREAMS_FOLDER, type StreamStore } from '../../storage/streams/stream-store';
-import type { BatchClient } from '../batch/batch-index';
+import type { BatchClient } from '../../features/batch/client/batch-index';
 import { unlessNotFound } from '../connection/grpc-status';
 import { mapConcurrently } from '../map-concurrently';
 import { type Run, describeRun } from './catalog';

@@ -4,8 +4,8 @@ import { CadreError } from '../../core/failures';
 import { folded } from '../../core/folded';
 import { canonicalJson, isRecord } from '../../core/json';
 import { oneLine } from '../../core/one-line';
-import type { RowSource } from '../batch/given-rows';
-import { lineOf } from '../batch/stored-rows';
+import type { RowSource } from '../../features/batch/client/given-rows';
+import { lineOf } from '../../features/batch/client/stored-rows';
 
 /** A row of an evaluation, without its input. */
 export interface Case {

@@ -4,7 +4,7 @@
  * 1. A judge runs in a second batch, with the rest of the budget. Only this batch has the expected values.
  * 2. Scores are stored when all rows have one. A batch that stops throws, and leaves no score.
  */
-import { batchId, idOfRow } from '../../core/batch';
+import { batchId, idOfRow } from '../../features/batch/core/batch';
 import { JUDGE_TASK, type JudgeRow, type ScorerInput } from '../../core/evaluation/judge-task';
 import { failureInfo } from '../../core/failure-info';
 import { CadreError } from '../../core/failures';
@@ -14,14 +14,14 @@ import { oneLine } from '../../core/one-line';
 import { orAborted } from '../../core/or-aborted';
 import { type ModelUsage, addUsage } from '../../core/usage';
 import { warnOfIgnored } from '../../storage/warn-of-options';
-import type { BatchHandle, RowResult } from '../batch';
-import { type BatchClient, BatchIndex } from '../batch/batch-index';
-import type { BatchOptions } from '../batch/batch-options';
-import { BatchReader } from '../batch/batch-reader';
-import type { FoundBatch } from '../batch/find-batch';
-import { type GivenRows, sourceOf, storeGiven } from '../batch/given-rows';
-import { type StartContext, startFound } from '../batch/start-batch';
-import { lineOf } from '../batch/stored-rows';
+import type { BatchHandle, RowResult } from '../../features/batch/client';
+import { type BatchClient, BatchIndex } from '../../features/batch/client/batch-index';
+import type { BatchOptions } from '../../features/batch/client/batch-options';
+import { BatchReader } from '../../features/batch/client/batch-reader';
+import type { FoundBatch } from '../../features/batch/client/find-batch';
+import { type GivenRows, sourceOf, storeGiven } from '../../features/batch/client/given-rows';
+import { type StartContext, startFound } from '../../features/batch/client/start-batch';
+import { lineOf } from '../../features/batch/client/stored-rows';
 import { mapConcurrently } from '../map-concurrently';
 import { builtInScorer, findUnknownField } from './built-in-scorers';
 import { type Case, keyOf, warningsOfColumns, withoutExpected } from './cases';

@@ -1,7 +1,7 @@
 import { type Budget, taskAccount } from '../../core/budget/budget';
 import { accountRows } from '../../core/budget/format';
 import { MICRO, type ModelUsage, totalOf } from '../../core/usage';
-import type { BatchClient } from '../batch/batch-index';
+import type { BatchClient } from '../../features/batch/client/batch-index';
 import { TemporalBudgets } from '../budget/budgets';
 
 /** The shortest `wallTime` of a budget, in ms. */

@@ -1,6 +1,6 @@
 import type { FailedHook } from '../../core/hooks/hook-request';
 import { readFailedHooks } from '../../storage/failed-hooks';
-import type { BatchSource } from '../batch/read-row';
+import type { BatchSource } from '../../features/batch/client/read-row';
 import { PRESENT_RUN, readFacts } from '../history/history-reader';
 
 /** Returns the hooks of a task or batch that have run out of attempts. */

@@ -15,7 +15,7 @@ import { fromRecord, toRecord } from '../../storage/record-list';
 import { StepInbox, saidIdRecord } from '../../storage/step-inbox';
 import { SaidTexts } from '../../storage/thread/said-texts';
 import { warnOfUnknown } from '../../storage/warn-of-options';
-import { type BatchSource, readRow } from '../batch/read-row';
+import { type BatchSource, readRow } from '../../features/batch/client/read-row';
 import { isNotFound } from '../connection/grpc-status';
 import { type TaskDescription, describeTask } from '../task/task-description';
 

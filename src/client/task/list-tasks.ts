@@ -9,7 +9,7 @@ import {
   USAGE_MEMO,
   taskQueue,
 } from '../../core/names';
-import { type BatchTotals, NO_ROWS } from '../../core/batch';
+import { type BatchTotals, NO_ROWS } from '../../features/batch/core/batch';
 import { readUsageMemo } from '../../core/cost';
 import { isRecord } from '../../core/json';
 import { type ModelUsage, addUsage } from '../../core/usage';

@@ -19,7 +19,7 @@ import { type TaskState, isOpen, planStep } from '../../core/task/state';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { storeFiles } from '../../storage/files/store-file';
 import { store } from '../../storage/stored-values';
-import { type BatchSource, readRow } from '../batch/read-row';
+import { type BatchSource, readRow } from '../../features/batch/client/read-row';
 import { isNotFound } from '../connection/grpc-status';
 import { readFacts } from '../history/history-reader';
 

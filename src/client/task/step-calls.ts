@@ -1,5 +1,5 @@
 /** Reads the calls of models and tools that a step has made. */
-import type { RowState } from '../../core/batch/row-state';
+import type { RowState } from '../../features/batch/core/row-state';
 import { idempotencyKey } from '../../core/envelope';
 import { omitUndefined } from '../../core/omit-undefined';
 import { splitMark } from '../../core/streams/entry';

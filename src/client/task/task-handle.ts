@@ -20,8 +20,8 @@ import {
   costOfTask,
   knownUsage,
 } from './task-cost';
-import { batchCost } from '../batch/batch-cost';
-import { readRow } from '../batch/read-row';
+import { batchCost } from '../../features/batch/client/batch-cost';
+import { readRow } from '../../features/batch/client/read-row';
 import { isNotFound } from '../connection/grpc-status';
 import { readFacts } from '../history/history-reader';
 import { reportLostServer } from '../connection/lost-server';
@@ -50,7 +50,7 @@ import { type SendOptions, type SentMessage, makeMessage, sendMessage } from './
 import { type SaidMessage, type SayOptions, say } from '../steering/say';
 import { pendingSteps } from './pending-steps';
 import type { TimelineSpan } from '../../core/timeline/span';
-import { logBeforeTask, rowLog } from '../batch/row-log';
+import { logBeforeTask, rowLog } from '../../features/batch/client/row-log';
 import { readTimeline } from '../timeline/read-timeline';
 
 /** Options of {@link TaskHandle.answer}. */

@@ -7,7 +7,7 @@
  */
 import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
-import { parseRowId } from '../../core/batch';
+import { parseRowId } from '../../features/batch/core/batch';
 import { oneLine } from '../../core/one-line';
 import { StepInbox } from '../../storage/step-inbox';
 

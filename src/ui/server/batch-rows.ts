@@ -1,15 +1,15 @@
 /** Reads one page of a batch's table. It keeps nothing between requests, and stops reading when the page is full. */
-import type { BatchClient } from '../../client/batch/batch-index';
-import { BatchReader } from '../../client/batch/batch-reader';
-import { inputOfRun } from '../../client/batch/batch-workflow';
-import { RowOrder } from '../../client/batch/row-order';
+import type { BatchClient } from '../../features/batch/client/batch-index';
+import { BatchReader } from '../../features/batch/client/batch-reader';
+import { inputOfRun } from '../../features/batch/client/batch-workflow';
+import { RowOrder } from '../../features/batch/client/row-order';
 import { mapConcurrently } from '../../client/map-concurrently';
-import { type RowRange, type RowRecord, batchRoot } from '../../core/batch';
-import { isRemoved } from '../../core/batch/row-revisions';
+import { type RowRange, type RowRecord, batchRoot } from '../../features/batch/core/batch';
+import { isRemoved } from '../../features/batch/core/row-revisions';
 import { CadreError } from '../../core/failures';
 import { totalOf } from '../../core/usage';
 import type { ArtifactStore } from '../../storage/artifact-store';
-import { readInputs } from '../../storage/stored-range';
+import { readInputs } from '../../features/batch/storage/stored-range';
 import { cellOf, fieldsOf, textOf } from '../../format/field';
 import type { RowPage, RowsRequest, TableRow } from '../api';
 import { type ScoreOf, readScores } from './row-scores';

@@ -1,6 +1,6 @@
-import type { BatchHandle, RowResult } from '../../client/batch';
-import { resultLine } from '../../client/batch-results/result-line';
-import { ResultsTable } from '../../client/batch-results/results-table';
+import type { BatchHandle, RowResult } from '../../features/batch/client';
+import { resultLine } from '../../features/batch/client/results/result-line';
+import { ResultsTable } from '../../features/batch/client/results/results-table';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { ResultsFormat } from '../api';
 import type { ScoreOf } from './row-scores';

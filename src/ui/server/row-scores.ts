@@ -1,4 +1,4 @@
-import type { BatchClient } from '../../client/batch/batch-index';
+import type { BatchClient } from '../../features/batch/client/batch-index';
 import { type ScoredRow, readEvaluation } from '../../client/evaluation/read-evaluation';
 import type { TableRow } from '../api';
 

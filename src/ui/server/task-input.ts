@@ -1,4 +1,4 @@
-import { readRow } from '../../client/batch/read-row';
+import { readRow } from '../../features/batch/client/read-row';
 import type { CadreClient } from '../../client/cadre-client';
 import { isCadreError } from '../../core/failures';
 import { isRecord } from '../../core/json';

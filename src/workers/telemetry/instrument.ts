@@ -10,7 +10,7 @@ import { Metrics } from '../../activities/telemetry/metrics';
 import { type WorkScope, workScope } from '../../activities/telemetry/observe-attempt';
 import { contextOf } from '../../activities/telemetry/spans';
 import { isTelemetryOn, telemetry } from '../../activities/telemetry/telemetry';
-import { parseRowId } from '../../core/batch';
+import { parseRowId } from '../../features/batch/core/batch';
 import { isEnvelope } from '../../core/envelope';
 import { BATCH_WORKFLOW } from '../../core/names';
 import { omitUndefined } from '../../core/omit-undefined';

@@ -25,7 +25,7 @@ import { stepInputs } from '../../core/task/step-inputs';
 import { type TaskState, mustComplete, pivotPassed, stepState } from '../../core/task/state';
 import { ballotStep } from '../../core/task/vote';
 import { callAgent } from './agent-call';
-import type { RowTask } from '../batch/row-task';
+import type { RowTask } from './row-task';
 import type { HumanInput } from './human-input';
 import { localWork } from '../../core/task/local-decisions';
 import { onLeader } from './on-leader';

@@ -45,7 +45,7 @@ import {
 import { type TaskInput, parseTaskInput } from '../../core/task/input';
 import { startEvents, taskRoot } from '../../core/task/start-events';
 import { readResume } from '../../core/task/resume';
-import { RowTask } from '../batch/row-task';
+import { RowTask } from './row-task';
 import { HumanInput } from './human-input';
 import { claimLock, giveLockBack } from '../saga/claim';
 import { resultEvents } from '../../core/task/local-decisions';

@@ -1,7 +1,7 @@
 /** The paths that run the steps as the only row of a batch. */
 import { randomUUID } from 'node:crypto';
-import type { BatchHandle, BatchOptions, RowResult } from '../../../src/client/batch';
-import { rowTaskId } from '../../../src/core/batch';
+import type { BatchHandle, BatchOptions, RowResult } from '../../../src/features/batch/client';
+import { rowTaskId } from '../../../src/features/batch/core/batch';
 import { totalOf } from '../../../src/core/usage';
 import { until } from '../../support/cli';
 import type { Outcome, PathContext, Run, Start } from './path';

@@ -11,7 +11,7 @@ import type { TaskHandle } from '../../../src/client/task/task-handle';
 import { CadreError } from '../../../src/core/failures';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { FileLedger } from '../../../src/storage/file-ledger';
-import { openJournal } from '../../../src/storage/journal';
+import { openJournal } from '../../../src/features/batch/storage/journal';
 import { modelOfFile } from '../../models/scripted';
 import { agent, step } from '../../support/agents';
 import { until } from '../../support/cli';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { checkEncryption } from '../../../src/cli/commands/doctor/encryption';
 import { type ArtifactStore, FileArtifactStore } from '../../../src/storage/artifact-store';
 import { encryptArtifacts } from '../../../src/storage/encryption/encrypt-artifacts';
-import { type Journal, openJournal } from '../../../src/storage/journal';
+import { type Journal, openJournal } from '../../../src/features/batch/storage/journal';
 import { openArtifacts } from '../../../src/storage/open-artifacts';
 import { MemoryArtifacts } from '../../../src/testing/faults/memory-artifacts';
 import { artifactStoreLaws } from '../../support/artifact-store-laws';

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { BatchStatus } from '../../../client/batch';
+import type { BatchStatus } from '../../../features/batch/client';
 import { countOf } from '../../../core/count-of';
 import { call } from '../data/call';
 import { Action } from '../parts/action';

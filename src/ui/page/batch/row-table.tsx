@@ -1,8 +1,8 @@
 /** The rows of a batch with their results. The server filters them, and the page holds one page of rows. */
 import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import type { BatchStatus } from '../../../client/batch';
-import { rowTaskId } from '../../../core/batch';
+import type { BatchStatus } from '../../../features/batch/client';
+import { rowTaskId } from '../../../features/batch/core/batch';
 import { FIELDS_MAXIMUM, type Field } from '../../../format/field';
 import { dollars } from '../../../format/usage';
 import type { EvaluationSummary, RowsRequest, TableRow } from '../../api';

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { rowTaskId } from '../../../core/batch';
-import { formatHalfDone, needsUndo } from '../../../format/rows';
+import { rowTaskId } from '../../../features/batch/core/batch';
+import { formatHalfDone, needsUndo } from '../../../features/batch/format/rows';
 import { call } from '../data/call';
 import { taskPath } from '../data/route';
 import { usePolled } from '../data/use-polled';

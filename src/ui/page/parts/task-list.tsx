@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import type { TaskSummary } from '../../../client/task/list-tasks';
 import { totalOf } from '../../../core/usage';
-import { formatRows } from '../../../format/rows';
+import { formatRows } from '../../../features/batch/format/rows';
 import { duration } from '../../../format/units';
 import { dollars } from '../../../format/usage';
 import { taskPath } from '../data/route';

@@ -1,7 +1,7 @@
 /** The title of a task: its name with its input below, or its goal if it has no name. */
 import type { JSX } from 'preact';
 import { useContext, useMemo } from 'preact/hooks';
-import { parseRowId } from '../../../core/batch';
+import { parseRowId } from '../../../features/batch/core/batch';
 import { isRecord } from '../../../core/json';
 import type { TaskGoal } from '../../../core/task/goal';
 import { type Field, fieldsOf } from '../../../format/field';

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { parseRowId } from '../../../core/batch';
+import { parseRowId } from '../../../features/batch/core/batch';
 import type { ThreadName } from '../../api';
 import { taskPath, threadPath } from '../data/route';
 import { Link } from './link';

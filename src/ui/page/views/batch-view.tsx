@@ -1,9 +1,9 @@
 /** A batch: its progress, its cost, and its rows. */
 import type { JSX } from 'preact';
 import { totalOf } from '../../../core/usage';
-import { rowTaskId } from '../../../core/batch';
-import { PAUSE_ADVICE, formatChanges, formatRest } from '../../../format/batch-start';
-import { continueAdvice } from '../../../format/rows';
+import { rowTaskId } from '../../../features/batch/core/batch';
+import { PAUSE_ADVICE, formatChanges, formatRest } from '../../../features/batch/format/batch-start';
+import { continueAdvice } from '../../../features/batch/format/rows';
 import { dollars } from '../../../format/usage';
 import type { TaskFacts } from '../../api';
 import { DownloadButtons } from '../batch/download-buttons';

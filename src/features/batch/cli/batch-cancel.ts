@@ -1,0 +1,101 @@
+/** `cadre cancel` for a batch. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { BatchHandle, BatchStatus, UndoReport } from '../client';
+import { formatRows } from '../format/rows';
+import { hasStopped, writeHalfDone, writeStop } from './batch-stop';
+import { rowNumbers } from './batch-format';
+import { EXIT } from '../../../cli/exit';
+import { warnOfFlag } from '../../../cli/options/ignored-flags';
+import { onInterrupt } from '../../../cli/interrupt';
+import { type Output, count } from '../../../cli/output';
+import type { Session } from '../../../cli/session';
+import { hasWorker, withWorker } from '../../../cli/with-worker';
+import { warnWithoutWorker } from '../../../cli/no-worker-warning';
+
+/** Longest wait for the stop, and the time between two checks, in ms. */
+const STOP_WAIT = 15_000;
+const CHECK_INTERVAL = 250;
+
+export async function cancelBatch(
+  session: Session,
+  batch: BatchHandle,
+  undo: boolean,
+  output: Output,
+): Promise<number> {
+  const { id } = batch;
+  let status = await batch.status();
+  // A batch of f890a82 could complete before the tasks of its rows.
+  const cancelRequested = status.status === 'running' || (status.status === 'completed' && status.tasks > 0);
+  if (cancelRequested) {
+    // The request comes first, because a worker that starts here would continue the batch.
+    await batch.cancel();
+    output.line(`Asked the batch ${id} to stop.`);
+  }
+  let report: UndoReport | undefined;
+  if (undo && (cancelRequested || hasStopped(status))) {
+    report = await undoRows(session, batch, output);
+    if (report === undefined) {
+      output.line('Interrupted. To finish the undo, run the same command again.');
+      output.value({ batch: id, cancelRequested, interrupted: true });
+      return EXIT.interrupted;
+    }
+    writeUndo(report, output);
+    status = await batch.status();
+  } else if (!cancelRequested) {
+    output.line(`${id} has ended already: ${status.status}, ${formatRows(status)}.`);
+    if (undo) warnOfFlag('--undo', 'on a completed batch: finished rows are never undone');
+  } else if (await hasWorker(session)) status = await waitForStop(batch);
+  else await warnWithoutWorker(session, output);
+  const halfDone = await batch.halfDone();
+  if (hasStopped(status)) writeStop(id, status, halfDone, output);
+  else if (status.status === 'running') {
+    output.line(`The batch has not stopped yet, so its rows may still change: see \`cadre show ${id}\`.`);
+    writeHalfDone(id, halfDone, output);
+  } else if (cancelRequested) output.line(`The batch has completed: ${formatRows(status)}.`);
+  output.value({ batch: id, cancelRequested, ...status, halfDone, undo: report });
+  return report !== undefined && report.waiting.length + report.failed.length > 0 ? EXIT.failed : EXIT.done;
+}
+
+async function waitForStop(batch: BatchHandle): Promise<BatchStatus> {
+  const until = Date.now() + STOP_WAIT;
+  for (;;) {
+    const status = await batch.status();
+    if (status.status !== 'running' || Date.now() > until) return status;
+    await delay(CHECK_INTERVAL);
+  }
+}
+
+/** Undoes the half-done rows, with a worker here if none runs. Returns undefined after Ctrl-C. */
+async function undoRows(
+  session: Session,
+  batch: BatchHandle,
+  output: Output,
+): Promise<UndoReport | undefined> {
+  const interrupt = onInterrupt(() => output.line('Stopping. Press Ctrl-C again to stop at once.'));
+  const { signal } = interrupt;
+  const undo = (): Promise<UndoReport> => {
+    signal.throwIfAborted();
+    return session.client.temporal.withAbortSignal(signal, () => batch.cancel({ undo: true }));
+  };
+  try {
+    return await withWorker(session, output, () => undefined, undo, { leader: false });
+  } catch (error) {
+    if (signal.aborted) return undefined;
+    throw error;
+  } finally {
+    interrupt.release();
+  }
+}
+
+function writeUndo({ undone, completed, failed, waiting }: UndoReport, output: Output): void {
+  const [good, bad] = [output.paint('green', '✓'), output.paint('red', '✗')];
+  const groups = [
+    { mark: good, rows: undone, outcome: 'undone' },
+    { mark: good, rows: completed, outcome: 'past the pivot and completed' },
+    { mark: bad, rows: failed, outcome: 'failed' },
+    { mark: bad, rows: waiting, outcome: 'left for a person' },
+  ].filter(({ rows }) => rows.length > 0);
+  if (groups.length === 0) output.line('No row had steps to undo.');
+  for (const { mark, rows, outcome } of groups)
+    output.line(`${mark} ${count(rows.length, 'row')} ${outcome}: ${rowNumbers(rows)}`);
+}

@@ -1,0 +1,74 @@
+/** `cadre show` for a row that is not in a task. */
+import type { FailedRow, RowResult } from '../client';
+import { rowResult } from '../client/batch-handle';
+import { halfDoneRow } from '../client/batch-reader';
+import type { BatchSource, FoundRow } from '../client/read-row';
+import { type RowEvents, rowTaskId } from '../core/batch';
+import { CadreError } from '../../../core/failures';
+import { oneLine } from '../../../core/one-line';
+import { formatHalfDone } from '../format/rows';
+import { EXIT } from '../../../cli/exit';
+import { type Output, stamp } from '../../../cli/output';
+import { isStepFailure } from '../../../core/source/error-source';
+
+const INPUT_MAXIMUM_LENGTH = 1000;
+
+export async function showRow(source: BatchSource, found: FoundRow, output: Output): Promise<void> {
+  const { batch, row, input, events, run } = found;
+  const result = await resultOf(source, found);
+  const halfDone = result === undefined ? halfDoneRow(row, run) : undefined;
+  output.value({ ...(result ?? { row, kind: 'open', halfDone }), input, events });
+  const open = events.length === 0 ? 'not started' : 'not ended';
+  output.line(
+    `${output.paint('bold', rowTaskId(batch, row))}  ${result?.kind ?? (halfDone ? 'half done' : open)}`,
+  );
+  output.line(`  input  ${oneLine(JSON.stringify(input), INPUT_MAXIMUM_LENGTH)}`);
+  if (halfDone !== undefined) output.line(`  steps  ${formatHalfDone(halfDone)}`);
+  output.table(
+    events.flatMap(({ at, events: all }) =>
+      all.map((event) => [
+        stamp(at),
+        event.type,
+        'step' in event && typeof event.step === 'string' ? event.step : '',
+      ]),
+    ),
+  );
+  output.line();
+  if (result === undefined)
+    output.line(`  → npx --no-install cadre show ${batch}  shows the state of the batch`);
+  else output.line(result.kind === 'failed' ? failureText(result, events, output) : resultText(result));
+}
+
+/** Writes only the result, and returns the exit code. */
+export async function showRowResult(source: BatchSource, found: FoundRow, output: Output): Promise<number> {
+  const task = rowTaskId(found.batch, found.row);
+  const result = await resultOf(source, found);
+  if (result === undefined) throw new CadreError('InputInvalid', `The row ${task} has no result yet`);
+  if (result.kind === 'failed') {
+    output.value({ task, error: result.failure });
+    output.line(failureText(result, found.events, output));
+    return EXIT.failed;
+  }
+  output.value({ task, result: result.output });
+  if (!output.json) output.line(resultText(result));
+  return EXIT.done;
+}
+
+async function resultOf({ artifacts }: BatchSource, { record }: FoundRow): Promise<RowResult | undefined> {
+  return record === undefined || record.kind === 'task' ? undefined : rowResult(artifacts, record);
+}
+
+/** Returns the step that failed, and the type and message of its error. */
+function failureText({ failure }: FailedRow, events: readonly RowEvents[], output: Output): string {
+  const all = events.flatMap((one) => one.events);
+  const failed = all.findLast(({ type }) => type === 'stepFailed');
+  const step = failed?.type === 'stepFailed' ? `${failed.step}: ` : '';
+  const source = all
+    .filter(isStepFailure)
+    .findLast((one) => one.source && failure.message.endsWith(one.failure.message))?.source;
+  return `${output.paint('red', '✗')} ${step}${failure.type}: ${failure.message}${source ? `\n  thrown at ${source}` : ''}`;
+}
+
+function resultText(result: RowResult & { readonly kind: 'completed' }): string {
+  return typeof result.output === 'string' ? result.output : JSON.stringify(result.output, null, 2);
+}

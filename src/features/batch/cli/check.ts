@@ -1,0 +1,35 @@
+/** `cadre batch --check`, and the list of invalid rows. */
+import type { Task } from '../../../activities/tasks/define-task';
+import { oneLine } from '../../../core/one-line';
+import { type BatchCheck, checkBatch } from '../worker/check-batch';
+import { checkFields } from './batch-fields';
+import { EXIT } from '../../../cli/exit';
+import { type Output, count } from '../../../cli/output';
+
+const PROBLEMS_SHOWN = 10;
+const MESSAGE_MAXIMUM_LENGTH = 300;
+
+export async function checkOnly(file: string, task: Task, output: Output): Promise<number> {
+  const ofFields = await checkFields(file, task);
+  const check = await checkBatch(task, file);
+  const warnings = [...check.warnings, ...ofFields];
+  if (check.invalid > 0) writeCheck(check, output);
+  else output.line(`${output.paint('green', '✓')} ${count(check.rows, 'row is', 'rows are')} valid.`);
+  for (const warning of warnings) output.line(`${output.paint('yellow', '!')} ${warning}`);
+  output.value({ ...check, warnings });
+  return check.invalid === 0 ? EXIT.done : EXIT.failed;
+}
+
+export function writeCheck({ rows, invalid, problems }: BatchCheck, output: Output): void {
+  output.line(
+    `${output.paint('yellow', '!')} ${invalid} of ${count(rows, 'row')} ${invalid === 1 ? 'is' : 'are'} invalid:`,
+  );
+  for (const { message, rows: all, places } of problems.slice(0, PROBLEMS_SHOWN)) {
+    const more = all.length > places.length ? ', …' : '';
+    output.line(
+      `  ${count(all.length, 'row')} (${places.join(', ')}${more}): ${oneLine(message, MESSAGE_MAXIMUM_LENGTH)}`,
+    );
+  }
+  if (problems.length > PROBLEMS_SHOWN)
+    output.line(`  ${count(problems.length - PROBLEMS_SHOWN, 'more problem')}: --check --json prints all`);
+}

@@ -1,0 +1,106 @@
+/** Finds batches by id or by another name, such as their file. The index outlasts the server's retention. */
+import { createHash } from 'node:crypto';
+import type { Client } from '@temporalio/client';
+import { type BatchInput, batchRoot } from '../core/batch';
+import { canonicalJson } from '../../../core/json';
+import { BATCH_MEMO } from '../../../core/names';
+import type { ArtifactStore } from '../../../storage/artifact-store';
+import { ownerOfRoot, teamNote } from '../../../storage/owner-folder';
+import { toRecord } from '../../../storage/record-list';
+import { unlessNotFound } from '../../../client/connection/grpc-status';
+
+export const BATCH_INDEX_FOLDER = 'batches/index';
+
+export interface BatchClient {
+  readonly temporal: Client;
+  readonly cadre: string;
+  readonly artifacts: ArtifactStore;
+}
+
+export interface KnownBatch {
+  readonly id: string;
+  /** The input of its last run. */
+  readonly input: BatchInput;
+  /** `expired`: only the artifact store still has the batch. */
+  readonly state: 'running' | 'stopping' | 'stopped' | 'completed' | 'expired';
+}
+
+/** Records cannot be replaced, so each key has a sequence of them, numbered from 1. The last one counts. */
+export class BatchIndex {
+  constructor(private readonly client: BatchClient) {}
+
+  async byId(id: string): Promise<KnownBatch | undefined> {
+    const found = await this.client.temporal.workflow.getHandle(id).describe().catch(unlessNotFound);
+    if (found === undefined) {
+      const { value } = await this.last(`id ${id}`);
+      return value === undefined
+        ? undefined
+        : { id, input: JSON.parse(value) as BatchInput, state: 'expired' };
+    }
+    const input = found.memo?.[BATCH_MEMO] as BatchInput | undefined;
+    if (input === undefined) return undefined;
+    const { name } = found.status;
+    if (name !== 'RUNNING') return { id, input, state: name === 'COMPLETED' ? 'completed' : 'stopped' };
+    return {
+      id,
+      input,
+      state: input.undo || found.raw.workflowExtendedInfo?.cancelRequested ? 'stopping' : 'running',
+    };
+  }
+
+  async byName(name: string): Promise<KnownBatch | undefined> {
+    const { value } = await this.last(`name ${name}`);
+    return value === undefined ? undefined : this.byId(value);
+  }
+
+  async add(id: string, input: BatchInput, names: readonly string[]): Promise<void> {
+    await Promise.all([
+      this.noteTeam(id, input),
+      this.set(`id ${id}`, canonicalJson(input)),
+      ...names.map((name) => this.set(`name ${name}`, id)),
+    ]);
+  }
+
+  /** Returns all inputs that were recorded for `id`, oldest first, with the names of their records. */
+  async recordsOf(id: string): Promise<{ readonly name: string; readonly input: BatchInput }[]> {
+    const records: { name: string; input: BatchInput }[] = [];
+    for (;;) {
+      const name = this.recordOf(`id ${id}`, records.length + 1);
+      const content = await this.client.artifacts.recall(name);
+      if (content === undefined) return records;
+      records.push({ name, input: JSON.parse(Buffer.from(content).toString()) as BatchInput });
+    }
+  }
+
+  private async noteTeam(id: string, input: BatchInput): Promise<void> {
+    const { temporal, cadre, artifacts } = this.client;
+    const note = { namespace: temporal.options.namespace, cadre, id };
+    const owner = ownerOfRoot(batchRoot(id, input));
+    if (owner !== undefined) await artifacts.record(teamNote(owner, note), toRecord(note));
+  }
+
+  private async set(key: string, value: string): Promise<void> {
+    const last = await this.last(key);
+    if (last.value !== value)
+      await this.client.artifacts.record(this.recordOf(key, last.number + 1), Buffer.from(value));
+  }
+
+  /** Finds the last record by exponential search. */
+  private async last(key: string): Promise<{ number: number; value: string | undefined }> {
+    let value: string | undefined;
+    let number = 0;
+    for (let missing = Infinity; number + 1 < missing; ) {
+      const probe = Math.min(2 * number + 1, Math.floor((number + missing) / 2));
+      const content = await this.client.artifacts.recall(this.recordOf(key, probe));
+      if (content === undefined) missing = probe;
+      else [number, value] = [probe, Buffer.from(content).toString()];
+    }
+    return { number, value };
+  }
+
+  private recordOf(key: string, number: number): string {
+    const { temporal, cadre } = this.client;
+    const hash = createHash('sha256').update(`${temporal.options.namespace}\n${cadre}\n${key}`).digest('hex');
+    return `${BATCH_INDEX_FOLDER}/${hash.slice(0, 32)}-${number}`;
+  }
+}

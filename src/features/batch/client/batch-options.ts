@@ -1,0 +1,76 @@
+import { existsSync, statSync } from 'node:fs';
+import { type Budget, readBudget } from '../../../core/budget/budget';
+import { inputInvalid } from '../../../core/failures';
+import { validName, validTaskId } from '../../../core/names';
+import { warnOfUnknown } from '../../../storage/warn-of-options';
+import { type TaskScope, readScope } from '../../../core/context/task-scope';
+
+export interface BatchOptions extends TaskScope {
+  /** Name of a task of the configuration. Its plan runs for each row. */
+  readonly task: string;
+  /** The inputs of the task, or a file with them: a table, JSON Lines, JSON, or a folder of documents. */
+  readonly rows: Iterable<unknown> | AsyncIterable<unknown> | string;
+  /** If `rows` is a folder: the `file()` field of the task that gets each file. Default: rows get its `text`. */
+  readonly fileField?: string | undefined;
+  /** Default: made of the task, context, tenant and rows, so that the same batch continues if it is started again. */
+  readonly id?: string;
+  /** Largest number of rows that run at the same time. Default 50; 1 to 1,000. */
+  readonly atOnce?: number;
+  /** Limits for all rows together. */
+  readonly budget?: Budget;
+  /** Runs the failed rows again, and applies changed rows like `update`. Completed steps run again only if they were undone. Default false. */
+  readonly retryFailed?: boolean;
+  /** Continues the earlier batch of this file or `id` with changed rows. New rows and corrected failed rows run. Default false. */
+  readonly update?: boolean;
+  /** Like `update`, and also runs changed rows whose effects still stand. These effects are not undone. Default false. */
+  readonly rerunChanged?: boolean;
+  /** Pauses the batch after this many further rows. `status().paused` then has an estimate of the rest. */
+  readonly limit?: number;
+}
+
+const OPTIONS = {
+  task: true,
+  rows: true,
+  fileField: true,
+  id: true,
+  atOnce: true,
+  budget: true,
+  context: true,
+  tenant: true,
+  retryFailed: true,
+  update: true,
+  rerunChanged: true,
+  limit: true,
+} as const;
+const AT_ONCE_MAXIMUM = 1000;
+
+/** Returns the options with a parsed budget. Throws InputInvalid and NameInvalid. */
+export function checkedOptions(options: BatchOptions): BatchOptions {
+  warnOfUnknown('client.batch', options, OPTIONS);
+  const { task, id, atOnce = 1, limit = 1, budget } = options;
+  if (id !== undefined) validTaskId(id);
+  validName('task', task);
+  if (options.fileField !== undefined && (typeof options.fileField !== 'string' || !isFolder(options.rows)))
+    throw inputInvalid('`fileField`', 'the name of a field, with a folder in `rows`', options.fileField);
+  if (!Number.isInteger(atOnce) || atOnce < 1 || atOnce > AT_ONCE_MAXIMUM)
+    throw inputInvalid('`atOnce`', `a whole number from 1 to ${AT_ONCE_MAXIMUM}`, atOnce);
+  if (!Number.isInteger(limit) || limit < 1) throw inputInvalid('`limit`', 'a whole number from 1', limit);
+  for (const name of ['update', 'rerunChanged'] as const) {
+    if (typeof (options[name] ?? false) !== 'boolean')
+      throw inputInvalid(`\`${name}\``, 'true or false', options[name]);
+  }
+  return {
+    ...options,
+    ...readScope(options),
+    ...(budget === undefined ? {} : { budget: readBudget(budget) }),
+  };
+}
+
+export function isFolder(rows: BatchOptions['rows']): boolean {
+  return typeof rows === 'string' && existsSync(rows) && statSync(rows).isDirectory();
+}
+
+/** Returns true if changed rows continue the earlier batch. */
+export function acceptsChanges({ update, retryFailed, rerunChanged }: BatchOptions): boolean {
+  return [update, retryFailed, rerunChanged].includes(true);
+}

@@ -1,0 +1,65 @@
+/** Starts the runs of a batch's workflow, and reads how they end. */
+import {
+  type Client,
+  WorkflowExecutionAlreadyStartedError,
+  WorkflowFailedError,
+  type WorkflowOptions,
+} from '@temporalio/client';
+import { ActivityFailure } from '@temporalio/common';
+import type { BatchInput, BatchProgress } from '../core/batch';
+import { failureInfo } from '../../../core/failure-info';
+import { BATCH_MEMO, BATCH_WORKFLOW } from '../../../core/names';
+import { unlessNotFound } from '../../../client/connection/grpc-status';
+import { fairnessOf } from '../../../core/context/task-scope';
+import { traceMemo } from '../../../core/telemetry/task-trace';
+import { callerSpan } from '../../../client/telemetry/caller-span';
+
+type RunOptions = Pick<WorkflowOptions, 'workflowId' | 'taskQueue' | 'workflowIdReusePolicy'>;
+
+/** Starts a run. Returns false if one runs, or if the policy allows no other. */
+export async function startRun(
+  temporal: Client,
+  options: RunOptions,
+  ...args: [input: BatchInput, progress?: BatchProgress]
+): Promise<boolean> {
+  const [input] = args;
+  const goal = `${input.task}: ${input.rowCount} rows`;
+  try {
+    await temporal.workflow.start(BATCH_WORKFLOW, {
+      ...options,
+      args,
+      memo: { goal, [BATCH_MEMO]: input, ...traceMemo(callerSpan()) },
+      staticSummary: goal,
+      ...fairnessOf(input),
+    });
+    return true;
+  } catch (error) {
+    if (error instanceof WorkflowExecutionAlreadyStartedError) return false;
+    throw error;
+  }
+}
+
+/** Waits for the end of the last run. Returns its error, or undefined if it has completed. */
+export async function errorOfRun(temporal: Client, id: string): Promise<Error | undefined> {
+  try {
+    await temporal.workflow.getHandle(id).result();
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof WorkflowFailedError)) throw error;
+    const cause = (error.cause instanceof ActivityFailure ? error.cause.cause : error.cause) ?? error;
+    const { type, message } = failureInfo(cause);
+    return type === 'Error' ? cause : Object.assign(new Error(message, { cause }), { name: type, type });
+  }
+}
+
+/** Returns the input of the last run, or undefined if `id` is not a batch. */
+export async function inputOfRun(temporal: Client, id: string): Promise<BatchInput | undefined> {
+  const found = await temporal.workflow.getHandle(id).describe().catch(unlessNotFound);
+  return found?.memo?.[BATCH_MEMO] as BatchInput | undefined;
+}
+
+/** Returns true if the last run was asked to stop. */
+export async function isCancelRequested(temporal: Client, id: string): Promise<boolean> {
+  const { raw } = await temporal.workflow.getHandle(id).describe();
+  return raw.workflowExtendedInfo?.cancelRequested === true;
+}

@@ -1,0 +1,146 @@
+/** Stores the given rows, and finds the batch that they belong to. Starts nothing. */
+import { realpath } from 'node:fs/promises';
+import { type BatchInput, batchId, batchRoot, workKey } from '../core/batch';
+import { failureInfo } from '../../../core/failure-info';
+import { CadreError, inputInvalid } from '../../../core/failures';
+import { legacyRowsOfFile } from './rows';
+import { type BatchClient, BatchIndex, type KnownBatch } from './batch-index';
+import { type BatchOptions, acceptsChanges } from './batch-options';
+import { type GivenRows, sourceOf, storeGiven } from './given-rows';
+
+export interface FoundBatch extends GivenRows {
+  readonly id: string;
+  /** Absent if the batch is new. */
+  readonly known?: KnownBatch;
+  /** Present if these rows replace those of the known batch. */
+  readonly update?: GivenRows;
+  /** Id of another batch of the same file. */
+  readonly earlier?: string;
+  /** Names under which later starts find the batch. */
+  readonly names: readonly string[];
+}
+
+/** Returns the hash of the rows that a batch was given last. */
+export function givenRanges({ ranges, updated }: Pick<BatchInput, 'ranges' | 'updated'>): string {
+  return (updated?.given ?? ranges).artifact;
+}
+
+/** `verify`: a further check of the file, which returns warnings or throws. */
+export async function findBatch(
+  client: BatchClient,
+  options: BatchOptions,
+  verify?: () => Promise<readonly string[]>,
+): Promise<FoundBatch> {
+  const { task } = options;
+  const index = new BatchIndex(client);
+  const asksForUpdate = options.update === true || options.rerunChanged === true;
+  let given: GivenRows;
+  try {
+    const warnings = (await verify?.()) ?? [];
+    given = await storeGiven(client.artifacts, await sourceOf(options, client.artifacts));
+    given = { ...given, warnings: [...given.warnings, ...warnings] };
+  } catch (error) {
+    const { type, message } = failureInfo(error);
+    const legacy = type === 'InputInvalid' && !asksForUpdate ? await findLegacy(client, options) : undefined;
+    if (legacy === undefined || legacy.known?.state === 'completed') throw error;
+    return { ...legacy, warnings: [...legacy.warnings, message] };
+  }
+  const id = options.id ?? batchId({ ...options, ranges: given.rows.ranges });
+  const file = await nameOfFile(options);
+  const found = { ...given, id, names: file };
+  const hasSameWork = (one?: KnownBatch): boolean =>
+    one !== undefined && workKey(one.input) === workKey(options);
+  const hasSameRows = (one?: KnownBatch): boolean =>
+    one !== undefined && hasSameWork(one) && givenRanges(one.input) === givenRanges(given.rows);
+  const own = await index.byId(id);
+  const ofFile = file[0] === undefined ? undefined : await index.byName(file[0]);
+  const continued =
+    options.id === undefined && acceptsChanges(options) && hasSameWork(ofFile) ? ofFile : undefined;
+  // An updated batch is also listed under the default id of its new rows.
+  const same = [own, options.id === undefined ? await index.byName(id) : undefined, continued].find(
+    hasSameRows,
+  );
+  if (same !== undefined) {
+    const reruns = options.rerunChanged && same.input.updated?.changes.outdated;
+    return { ...found, id: same.id, known: same, ...(reruns ? { update: given } : {}) };
+  }
+  const legacy = await findLegacy(client, options);
+  if (legacy !== undefined && !asksForUpdate) return legacy;
+  const known = continued ?? own ?? legacy?.known;
+  if (known !== undefined && hasSameWork(known) && acceptsChanges(options)) {
+    checkUpdate(known, given);
+    return {
+      ...found,
+      id: known.id,
+      known,
+      update: given,
+      names: options.id === undefined ? [...file, id] : file,
+    };
+  }
+  if (
+    own !== undefined &&
+    (own.state !== 'expired' || batchRoot(id, own.input) === batchRoot(id, { ...options, ...given.rows }))
+  ) {
+    const problem = hasSameWork(own)
+      ? 'other rows: continue it with --update (`update` in code), or'
+      : `another ${own.input.task === task ? 'context or tenant: pass the same ones, or' : 'task:'}`;
+    throw new CadreError('TaskExists', `The batch "${id}" exists with ${problem} choose another id`);
+  }
+  if (asksForUpdate && options.id === undefined) {
+    throw new CadreError(
+      'InputInvalid',
+      `Found no earlier batch of these rows and the task "${task}" to update: name it with --id, or leave out --update to run all rows`,
+    );
+  }
+  if (ofFile === undefined) return found;
+  const warning = `An earlier batch of this file exists: ${ofFile.id}${ofFile.state === 'running' ? ', which still runs' : ''}. This new batch runs all rows again. To keep the earlier results, stop it with \`cadre cancel ${id}\` and use --update --id ${ofFile.id} instead.`;
+  return { ...found, earlier: ofFile.id, warnings: [warning, ...given.warnings] };
+}
+
+function checkUpdate({ id, input, state }: KnownBatch, { rows }: GivenRows): void {
+  const formatOf = (fromTable?: true): string => (fromTable ? 'a table' : 'JSON or documents');
+  if (input.fromTable !== rows.fromTable) {
+    throw inputInvalid(
+      `the rows that update ${id}`,
+      `${formatOf(input.fromTable)}, as before`,
+      formatOf(rows.fromTable),
+    );
+  }
+  if (input.version === 1 && input.updated === undefined && state !== 'completed') {
+    throw new CadreError(
+      'InputInvalid',
+      `An older release started the batch ${id}: run it to its end with the unchanged file, then update it`,
+    );
+  }
+}
+
+/** Finds a batch whose rows are those that f890a82 read from the file. */
+async function findLegacy(client: BatchClient, options: BatchOptions): Promise<FoundBatch | undefined> {
+  const { rows } = options;
+  if (typeof rows !== 'string' || options.fileField !== undefined) return undefined;
+  const given = await legacyRowsOfFile(rows)
+    .then((source) => source && storeGiven(client.artifacts, source))
+    .catch((error: unknown) => {
+      if (['InputInvalid', 'InputTooLarge'].includes(failureInfo(error).type)) return undefined;
+      throw error;
+    });
+  if (given === undefined) return undefined;
+  const id = options.id ?? batchId({ ...options, ranges: given.rows.ranges });
+  const known = await new BatchIndex(client).byId(id);
+  if (
+    known?.input.version !== 1 ||
+    workKey(known.input) !== workKey(options) ||
+    givenRanges(known.input) !== givenRanges(given.rows)
+  )
+    return undefined;
+  const warning =
+    'An older release started this batch and read the file differently. The batch keeps those rows. After its end, --update applies the difference.';
+  return { ...given, id, known, names: await nameOfFile(options), warnings: [warning] };
+}
+
+async function nameOfFile({ rows, ...work }: BatchOptions): Promise<[string] | []> {
+  // A pipe has no real path.
+  const path =
+    typeof rows === 'string' && rows !== '-' ? await realpath(rows).catch(() => undefined) : undefined;
+  return path === undefined ? [] : [`${workKey(work)} ${path}`];
+}

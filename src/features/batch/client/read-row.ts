@@ -1,0 +1,35 @@
+import type { Client } from '@temporalio/client';
+import { batchRoot, parseRowId } from '../core/batch';
+import type { ArtifactStore } from '../../../storage/artifact-store';
+import { unlessNotFound } from '../../../client/connection/grpc-status';
+import { BatchReader, type StoredRow } from './batch-reader';
+import { inputOfRun } from './batch-workflow';
+
+export interface BatchSource {
+  readonly temporal: Client;
+  readonly artifacts: ArtifactStore;
+}
+
+export interface FoundRow extends StoredRow {
+  readonly batch: string;
+  /** True if the row runs or has ended in a task that the server still has. Tasks of earlier tries do not count. */
+  readonly hasTask: boolean;
+}
+
+/** Reads a row in any state. Returns undefined if `id` is not the id of a row. */
+export async function readRow(
+  { temporal, artifacts }: BatchSource,
+  id: string,
+): Promise<FoundRow | undefined> {
+  const of = parseRowId(id);
+  const input = of && (await inputOfRun(temporal, of.batch));
+  if (of === undefined || input === undefined) return undefined;
+  const found = await new BatchReader(temporal, artifacts, batchRoot(of.batch, input), input).row(of.row);
+  if (found === undefined) return undefined;
+  const { record, run } = found;
+  // Workers of f890a82 did not record a hand-over.
+  const isOld = input.version === 1 && run.state.plan === undefined;
+  const mayHaveTask = record === undefined ? run.kind === 'task' || isOld : record.task !== undefined;
+  const task = mayHaveTask && (await temporal.workflow.getHandle(id).describe().catch(unlessNotFound));
+  return { ...found, batch: of.batch, hasTask: Boolean(task) };
+}

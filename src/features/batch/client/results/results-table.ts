@@ -1,0 +1,90 @@
+import * as Papa from 'papaparse';
+import type { RowResult } from '..';
+import { isRecord } from '../../../../core/json';
+import { readNumber } from '../../../../core/typed-number';
+import { MICRO, totalOf } from '../../../../core/usage';
+import { RowSpool } from './row-spool';
+
+/** Matches texts that a spreadsheet would evaluate. */
+const FORMULA = /^\s*[=+\-@＝＋－＠]|^[\t\r]/;
+const PIECE_LENGTH = 64 * 1024;
+
+/** Joins the inputs and results of a batch into CSV or TSV. Any result can add a column. */
+export class ResultsTable {
+  private readonly inputs = new RowSpool();
+  private readonly outputs = new RowSpool();
+  private readonly details = new RowSpool();
+  private readonly spools = [this.inputs, this.outputs, this.details];
+
+  constructor(private readonly delimiter: string) {
+    this.details.columns.add('error');
+  }
+
+  async addInputs(
+    inputs: AsyncIterable<unknown> | Iterable<unknown>,
+    header: readonly string[],
+  ): Promise<void> {
+    let row = 0;
+    for await (const input of inputs) this.inputs.set(++row, isRecord(input) ? input : { input });
+    // Objects list names such as `2026` first, so the rows do not have the order of the header.
+    const { columns } = this.inputs;
+    for (const name of new Set([...header, ...columns])) if (columns.delete(name)) columns.add(name);
+  }
+
+  /** `more`: further cells of the row. */
+  add(result: RowResult, more: object = {}): void {
+    const { row, usage } = result;
+    const { tokens, microUsd } = totalOf(usage);
+    if (result.kind === 'completed')
+      this.outputs.set(row, isRecord(result.output) ? result.output : { result: result.output });
+    this.details.set(row, {
+      error: result.kind === 'failed' ? `${result.failure.type}: ${result.failure.message}` : '',
+      ...('outdated' in result ? { outdated: result.outdated } : {}),
+      ...(usage.length === 0 ? {} : { tokens, cost: microUsd / MICRO }),
+      ...more,
+    });
+  }
+
+  /** Yields the text of the header and of `rows`, in the order of the input. */
+  *text(rows: Iterable<number>): Generator<string> {
+    // Excel needs the byte-order mark to recognize UTF-8.
+    let piece =
+      (this.spools.every(({ isAscii }) => isAscii) ? '' : '\uFEFF') + this.line(this.header().map(cellOf));
+    for (const row of [...rows].sort((a, b) => a - b)) {
+      // Negative numbers from a table arrive as texts, and must stay numbers.
+      const input = this.inputs
+        .get(row)
+        .map((value) => (typeof value === 'string' && readNumber(value) ? value : cellOf(value)));
+      piece += this.line([...input, ...[...this.outputs.get(row), ...this.details.get(row)].map(cellOf)]);
+      if (piece.length < PIECE_LENGTH) continue;
+      yield piece;
+      piece = '';
+    }
+    yield piece;
+  }
+
+  close(): void {
+    for (const spool of this.spools) spool.close();
+  }
+
+  private header(): string[] {
+    const names = new Set(this.inputs.columns);
+    const add = (name: string, prefix: string): void => {
+      if (names.has(name)) add(`${prefix}.${name}`, prefix);
+      else names.add(name);
+    };
+    for (const name of this.outputs.columns) add(name, 'result');
+    for (const name of this.details.columns) add(name, 'batch');
+    return [...names];
+  }
+
+  private line(cells: string[]): string {
+    // Spreadsheets may also split at other separators.
+    return `${Papa.unparse([cells], { delimiter: this.delimiter, quotes: cells.map((cell) => /[,;\t]/.test(cell)) })}\r\n`;
+  }
+}
+
+function cellOf(value: unknown): string {
+  if (typeof value === 'string') return FORMULA.test(value) ? `'${value}` : value;
+  return value === undefined || value === null ? '' : JSON.stringify(value);
+}

@@ -1,0 +1,31 @@
+import { scopeOf } from '../../../core/context/task-scope';
+import { CadreError } from '../../../core/failures';
+import { omitUndefined } from '../../../core/omit-undefined';
+import { type BatchClient, BatchIndex } from './batch-index';
+import { startFound } from './start-batch';
+
+/**
+ * Runs the failed rows of a batch again, from its stored rows and with its last budget and `atOnce`. A stopped or
+ * paused batch also continues. Throws TaskNotFound, and InputInvalid if the batch still runs.
+ */
+export async function retryBatch(client: BatchClient, id: string): Promise<void> {
+  const known = await new BatchIndex(client).byId(id);
+  if (known === undefined) throw new CadreError('TaskNotFound', `There is no batch "${id}"`);
+  if (known.state === 'running' || known.state === 'stopping')
+    throw new CadreError('InputInvalid', `The batch ${id} still runs: wait for its end, or cancel it`);
+  const { input } = known;
+  const { task, atOnce, budget } = input;
+  await startFound(
+    client,
+    { id, known, rows: input, names: [], warnings: [] },
+    {
+      task,
+      rows: [],
+      atOnce,
+      retryFailed: true,
+      ...scopeOf(input),
+      ...omitUndefined({ budget: budget?.given }),
+    },
+    { starts: () => undefined, ignored: () => undefined },
+  );
+}

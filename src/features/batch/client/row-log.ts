@@ -1,0 +1,37 @@
+import type { TaskEvent } from '../../../core/task/event';
+import type { LoggedTaskEvent } from '../../../core/task/projection';
+import { type BatchSource, type FoundRow, readRow } from './read-row';
+
+/** Returns the events of a batch's row so far. Undefined if `id` is not a row, or if its task has the log. */
+export async function rowLog(source: BatchSource, id: string): Promise<LoggedTaskEvent[] | undefined> {
+  const row = await readRow(source, id);
+  return row === undefined || row.hasTask ? undefined : eventsOf(row);
+}
+
+/** Returns the events of a row before it became a task. Empty if `id` is not such a row. */
+export async function logBeforeTask(source: BatchSource, id: string): Promise<LoggedTaskEvent[]> {
+  const row = await readRow(source, id);
+  if (!row?.hasTask) return [];
+  const events = eventsOf({ ...row, record: undefined });
+  // A row that has ended in its task has a last event with the state of that task.
+  return events.at(-1)?.type === 'taskResumed' ? events.slice(0, -1) : events;
+}
+
+function eventsOf(row: FoundRow): LoggedTaskEvent[] {
+  const { record } = row;
+  // The stored events of a row have none for its end.
+  const end: TaskEvent =
+    record?.kind === 'failed' ? { type: 'taskFailed', failure: record.failure } : { type: 'taskCompleted' };
+  return row.events
+    .flatMap(({ at, events }) => events.map((event) => ({ at, event })))
+    .concat(record === undefined ? [] : { at: row.events.at(-1)?.at ?? 0, event: end })
+    .map(({ at, event }, index) => ({
+      ...event,
+      number: index + 1,
+      time: at,
+      actor: 'agent' in event && event.agent !== undefined ? event.agent : 'task',
+      // The batch's history has no events of its rows.
+      eventId: 0,
+      runId: '',
+    }));
+}

@@ -1,0 +1,88 @@
+import { extname } from 'node:path';
+import { codeOf } from '../../../../core/error-code';
+import { CadreError, isCadreError } from '../../../../core/failures';
+import { officeParts } from './office-parts';
+import { MEGABYTE, type Source, firstFew, readWhole, reasonOf, rowTooLarge } from './source';
+import { textOf } from './source-text';
+
+const FORMATS = new Map([
+  ['.pdf', pdfText],
+  ['.docx', docxText],
+]);
+
+/** Returns the text of a PDF, DOCX or text file. Throws InputInvalid and InputTooLarge. */
+export async function documentText(source: Source): Promise<string> {
+  const { name, bytes } = source;
+  const read = FORMATS.get(extname(name).toLowerCase());
+  if (read === undefined) return plainText(source);
+  const content = Buffer.concat(await readWhole(bytes(), name, 'split the document'));
+  const text = await read(content, source).catch((cause: unknown) => {
+    if (isCadreError(cause)) throw cause;
+    const message = `Cannot read ${name} (${reasonOf(cause)}): save it again without a password, or remove it from the folder`;
+    throw new CadreError('InputInvalid', message, { cause });
+  });
+  if (text.length > MEGABYTE) throw rowTooLarge(name);
+  if (text.trim() !== '') return text.trim();
+  throw new CadreError(
+    'InputInvalid',
+    `${name} contains no text and may be a scan: run OCR on it, or remove it from the folder`,
+  );
+}
+
+async function plainText(source: Source): Promise<string> {
+  let text = '';
+  for await (const piece of textOf(source)) {
+    text += piece.replace(/\r\n?/g, '\n');
+    if (text.length > MEGABYTE) throw rowTooLarge(source.name);
+  }
+  return text;
+}
+
+async function pdfText(bytes: Buffer, { name, warn }: Source): Promise<string> {
+  // Webpack cannot bundle this package, so a bundle loads it from node_modules.
+  const { getDocumentProxy } = await import(/* webpackIgnore: true */ 'unpdf').catch(
+    notInstalled('unpdf', name),
+  );
+  const pdf = await getDocumentProxy(new Uint8Array(bytes), { verbosity: 0 });
+  try {
+    let text = '';
+    const empty: number[] = [];
+    for (let number = 1; number <= pdf.numPages && text.length <= MEGABYTE; number++) {
+      const { items } = await (await pdf.getPage(number)).getTextContent();
+      const page = (items as { str?: string; hasEOL?: boolean }[])
+        .map(({ str = '', hasEOL }) => (hasEOL ? `${str}\n` : str))
+        .join('');
+      if (page.trim() === '') empty.push(number);
+      text += `${page}\n\n`;
+    }
+    if (empty.length > 0) warn(`${name} has pages without text, which may be scans: ${firstFew(empty)}`);
+    return text;
+  } finally {
+    await pdf.destroy();
+  }
+}
+
+/** Converts through HTML, because mammoth's plain text lacks footnotes and line breaks. */
+async function docxText(buffer: Buffer, { name }: Source): Promise<string> {
+  // Refuses an archive that would exhaust the memory.
+  officeParts(buffer, name);
+  const mammoth = await import(/* turbopackOptional: true */ 'mammoth').catch(notInstalled('mammoth', name));
+  const { DomUtils, parseDocument } = await import('htmlparser2');
+  const convertImage = mammoth.images.imgElement(() => Promise.resolve({ src: '' }));
+  const { value } = await mammoth.convertToHtml({ buffer }, { convertImage });
+  const html = value
+    .replace(/(?:<\/p>)?<\/t[dh]>(<\/tr>)?/g, (_, rowEnd?: string) => (rowEnd === undefined ? '\t' : '\n'))
+    .replace(/<\/(?:p|h\d|li)>|<[ou]l>/g, '$&\n')
+    .replaceAll('<br />', '\n');
+  return DomUtils.textContent(parseDocument(html));
+}
+
+/** Handles a missing optional package. Bundlers accept one only if `catch` follows its `import()` directly. */
+function notInstalled(library: string, name: string): (cause: unknown) => never {
+  return (cause) => {
+    if (!codeOf(cause).endsWith('MODULE_NOT_FOUND')) throw cause;
+    throw new CadreError('InputInvalid', `${name} requires the package ${library}: npm install ${library}`, {
+      cause,
+    });
+  };
+}

@@ -1,0 +1,124 @@
+import { CadreError } from '../../../../core/failures';
+import { oneLine } from '../../../../core/one-line';
+import { type DateOrder, readDate } from '../../../../core/typed-date';
+import { type DecimalSeparator, readNumber } from '../../../../core/typed-number';
+import { type PlacedRow, type Source, firstFew } from './source';
+import { SAMPLE_RECORDS, type TableRecord, headerIndex, isFilled, isValue } from './table-header';
+
+const SHOWN_LENGTH = 40;
+
+/** Turns records into rows of texts, and collects how each column writes numbers and dates. */
+export class Table {
+  readonly decimals = new Map<string, DecimalSeparator | 'both'>();
+  readonly dateOrders = new Map<string, DateOrder | 'both'>();
+  columns: readonly string[] = [];
+
+  constructor(private readonly source: Source) {}
+
+  async *rows(records: AsyncGenerator<TableRecord>): AsyncGenerator<PlacedRow> {
+    try {
+      const sample: TableRecord[] = [];
+      while (sample.length < SAMPLE_RECORDS) {
+        const next = await records.next();
+        if (next.done) break;
+        sample.push(next.value);
+      }
+      const titles = sample.splice(0, headerIndex(sample));
+      this.warn(
+        'skipped above the header',
+        titles.map(({ line, cells }) => `${line} (${shown(cells.join(' '))})`),
+      );
+      const header = sample.shift();
+      if (header !== undefined) yield* this.body(this.namesOf(header), sample, records);
+    } finally {
+      await records.return(undefined);
+    }
+  }
+
+  private async *body(
+    names: readonly string[],
+    sample: readonly TableRecord[],
+    rest: AsyncIterable<TableRecord>,
+  ): AsyncGenerator<PlacedRow> {
+    // Some programs end every row with a separator. In single rows, an extra one may have shifted the cells.
+    const width = Math.max(names.length, Math.min(...sample.map(({ cells }) => cells.length)));
+    const named = names.findLastIndex(isFilled) + 1;
+    const short: number[] = [];
+    const repeated: number[] = [];
+    let last: TableRecord | undefined;
+    for (const records of [sample, rest]) {
+      for await (const record of records) {
+        const { line, cells } = record;
+        if (cells.length > width || cells.slice(names.length).some(isFilled))
+          throw this.tooManyCells(record, names.length);
+        if (cells.length < named) short.push(line);
+        if (named > 1 && names.every((name, index) => name === cells[index]?.trim())) repeated.push(line);
+        else yield [this.rowOf(names, record), line];
+        last = record;
+      }
+    }
+    this.warn('fewer cells than the header; the missing cells are read as empty', short);
+    this.warn('skipped as a repeated header', repeated);
+    if (last !== undefined && /^\s*(grand )?(totals?|sum)\W*$/i.test(last.cells.find(isFilled) ?? '')) {
+      this.warn('looks like a total, but is read as a row', [last.line]);
+    }
+  }
+
+  private namesOf({ line, cells }: TableRecord): string[] {
+    const names = cells.map((cell) => cell.trim());
+    const columns = new Map<string, number>();
+    for (const [index, name] of names.entries()) {
+      const key = name || unnamed(index);
+      if (columns.has(key)) {
+        const message = `The name ${shown(key)} occurs twice in line ${line} of ${this.source.name}, in columns ${columns.get(key)} and ${index + 1}: rename one of them`;
+        throw new CadreError('InputInvalid', message);
+      }
+      columns.set(key, index + 1);
+    }
+    if (names.some(isValue)) this.warn('read as the header, although it has numbers or dates', [line]);
+    this.columns = [...columns.keys()];
+    return names;
+  }
+
+  private rowOf(names: readonly string[], { cells, numbers }: TableRecord): Record<string, string> {
+    const entries: [string, string][] = [];
+    for (const [index, name] of names.entries()) {
+      const cell = cells[index] ?? '';
+      if (name === '' && !isFilled(cell)) continue;
+      entries.push([name || unnamed(index), cell]);
+      if (!/\d[-/.,]|[.,]\d/.test(cell)) continue;
+      const number = readNumber(cell.trim());
+      const date = readDate(cell.trim());
+      if (numbers?.includes(index)) observe(this.decimals, name, '.');
+      else if (number?.kind === 'certain') observe(this.decimals, name, number.decimal);
+      if (date?.kind === 'certain') observe(this.dateOrders, name, date.order);
+    }
+    return Object.fromEntries(entries);
+  }
+
+  private tooManyCells({ line, cells }: TableRecord, width: number): CadreError {
+    return new CadreError(
+      'InputInvalid',
+      `Line ${line} of ${this.source.name} has too many cells: expected ${width} as in the header, got ${cells.length}. Column ${width + 1} is ${shown(cells[width] ?? '')}: put texts that contain the separator in quotes`,
+    );
+  }
+
+  private warn(problem: string, lines: readonly (number | string)[]): void {
+    if (lines.length === 0) return;
+    this.source.warn(
+      `${lines.length === 1 ? 'Line' : 'Lines'} ${firstFew(lines)} of ${this.source.name}: ${problem}`,
+    );
+  }
+}
+
+function observe<Style>(styles: Map<string, Style | 'both'>, column: string, style: Style | undefined): void {
+  if (style !== undefined) styles.set(column, (styles.get(column) ?? style) === style ? style : 'both');
+}
+
+function unnamed(index: number): string {
+  return `column ${index + 1}`;
+}
+
+function shown(text: string): string {
+  return `"${oneLine(text.trim(), SHOWN_LENGTH)}"`;
+}

@@ -1,0 +1,267 @@
+/** Stores the rows of a batch, and starts or continues it. */
+import { isDeepStrictEqual } from 'node:util';
+import type { Client } from '@temporalio/client';
+import { type BatchInput, type BatchWork, addByAgent, batchRoot, workKey } from '../core/batch';
+import { type Budget, taskBudget } from '../../../core/budget/budget';
+import { failureInfo } from '../../../core/failure-info';
+import { CadreError } from '../../../core/failures';
+import { RETRY_FOLLOWS_SIGNAL, ROW_CHANGED_SIGNAL, taskQueue } from '../../../core/names';
+import { omitUndefined } from '../../../core/omit-undefined';
+import type { ArtifactStore } from '../../../storage/artifact-store';
+import { readRanges } from '../storage/stored-range';
+import { warnOfIgnored } from '../../../storage/warn-of-options';
+import { unlessNotFound } from '../../../client/connection/grpc-status';
+import { livePollers, parseIdentity } from '../../../client/deployment/queue';
+import { BatchHandle } from './batch-handle';
+import { type BatchClient, BatchIndex, type KnownBatch } from './batch-index';
+import { type BatchOptions, checkedOptions } from './batch-options';
+import { isPause, pauseAfter } from './batch-pause';
+import { BatchReader } from './batch-reader';
+import type { BatchStart } from './batch-start';
+import { errorOfRun, inputOfRun, startRun } from './batch-workflow';
+import { type FoundBatch, findBatch, givenRanges } from './find-batch';
+import type { TaskView } from './row-meanings';
+import { RowOrder } from './row-order';
+import { updateRows } from './update-rows';
+import { scopeOf } from '../../../core/context/task-scope';
+
+/** The caller's part in the start of a batch. */
+export interface StartContext {
+  ignored(
+    option: Exclude<keyof BatchOptions, keyof BatchWork | 'rows' | 'id' | 'fileField'>,
+    reason: string,
+  ): void;
+  /** Called before any row starts. */
+  starts(start: BatchStart): void;
+  /** Called if the start must wait for the end of the current run. */
+  waits?(id: string, reason: 'retry' | 'update' | 'stop'): void;
+  /** Hash of the agents and tasks. Default: that of the running workers. */
+  readonly team?: string | undefined;
+  readonly task?: TaskView | undefined;
+}
+
+/** The part of a found batch that a start needs. */
+type BatchToStart = Omit<FoundBatch, 'inputs' | 'columns' | 'place'>;
+
+/** The next run of a batch, or its last run if it needs no other. */
+interface NextRun extends Pick<BatchStart, 'kind' | 'changes'> {
+  readonly input: BatchInput;
+  readonly isNeeded: boolean;
+}
+
+const AT_ONCE = 50;
+
+/** Stores the rows and starts the batch, unless it runs already. Throws InputInvalid and InputTooLarge before it starts. */
+export async function startBatch(client: BatchClient, given: BatchOptions): Promise<BatchHandle> {
+  const options = checkedOptions(given);
+  return startFound(client, await findBatch(client, options), options, {
+    ignored: (option, reason) => warnOfIgnored('client.batch', options, [option], reason),
+    starts({ warnings }) {
+      for (const warning of warnings) process.emitWarning(warning, { code: 'CADRE_BATCH' });
+    },
+  });
+}
+
+export async function startFound(
+  client: BatchClient,
+  found: BatchToStart,
+  options: BatchOptions,
+  context: StartContext,
+): Promise<BatchHandle> {
+  const { temporal, cadre, artifacts } = client;
+  const { id, known } = found;
+  const team = context.team ?? (await teamOfWorkers(client));
+  const next: NextRun =
+    known === undefined
+      ? {
+          kind: 'new',
+          isNeeded: true,
+          input: { version: 2, task: options.task, atOnce: AT_ONCE, ...scopeOf(options), ...found.rows },
+        }
+      : await nextRun(client, found, known, options, context);
+  const wanted = next.isNeeded ? await withOptions(client, id, next.input, options, team) : next.input;
+  const outdated = wanted.updated?.changes.outdated
+    ? (await RowOrder.read(artifacts, wanted, await readRanges(artifacts, wanted))).outdatedRows()
+    : [];
+  const start = { ...describeStart(found, { ...next, input: wanted }, options, team), outdated };
+  context.starts(start);
+  const run = {
+    workflowId: id,
+    taskQueue: taskQueue(cadre),
+    workflowIdReusePolicy: known === undefined ? 'REJECT_DUPLICATE' : 'ALLOW_DUPLICATE',
+  } as const;
+  // Another client may have been first, also with a whole generation.
+  const isCurrent =
+    known === undefined || ((await inputOfRun(temporal, id)) ?? known.input).retries === known.input.retries;
+  const isStarted = next.isNeeded && isCurrent && (await startRun(temporal, run, wanted));
+  const input = isStarted ? wanted : await inputOfRun(temporal, id);
+  if (
+    input === undefined ||
+    workKey(input) !== workKey(wanted) ||
+    givenRanges(input) !== givenRanges(wanted)
+  ) {
+    throw new CadreError(
+      'TaskExists',
+      `"${id}" exists, with another task, context or tenant, or other rows: choose another id`,
+    );
+  }
+  await new BatchIndex(client).add(id, input, found.names);
+  warnOfOptions(id, { ...next, input, isNeeded: isStarted }, options, context);
+  return new BatchHandle(temporal, artifacts, id, input, start);
+}
+
+/** Asks a running batch to stop if its rows are about to change, so that it starts no further row with an old input. */
+export async function stopForUpdate(
+  { temporal }: BatchClient,
+  { id, known, update }: BatchToStart,
+): Promise<void> {
+  if (update === undefined || known?.state !== 'running') return;
+  await temporal.workflow.getHandle(id).cancel().catch(unlessNotFound);
+}
+
+async function nextRun(
+  client: BatchClient,
+  found: BatchToStart,
+  { id, input, state }: KnownBatch,
+  options: BatchOptions,
+  context: StartContext,
+): Promise<NextRun> {
+  const { temporal } = client;
+  const { update } = found;
+  const { retryFailed = false, rerunChanged = false } = options;
+  await stopForUpdate(client, found);
+  if (state === 'running' && update === undefined) {
+    await temporal.workflow
+      .getHandle(id)
+      .signal(retryFailed ? RETRY_FOLLOWS_SIGNAL : ROW_CHANGED_SIGNAL)
+      .catch(unlessNotFound);
+    if (!retryFailed) return { kind: 'continued', input, isNeeded: false };
+  }
+  if (state === 'running') context.waits?.(id, update ? 'update' : 'retry');
+  if (state === 'stopping') context.waits?.(id, 'stop');
+  const cause = state === 'expired' ? undefined : await errorOfRun(temporal, id);
+  const isComplete = state !== 'expired' && cause === undefined;
+  if (update === undefined) {
+    if (isComplete && !retryFailed) return { kind: 'done', input, isNeeded: false };
+    const isStoppedRetry =
+      !isComplete && state !== 'expired' && input.retries !== undefined && !input.keepsFailed;
+    if (!retryFailed || isStoppedRetry) return { kind: 'continued', input, isNeeded: true };
+    // A waiting retry must not override a cancellation or a budget.
+    const hasJustStopped = state === 'running' && !isPause(input, failureInfo(cause));
+    if (cause !== undefined && (input.version === 1 || hasJustStopped)) {
+      throw new CadreError(
+        'InputInvalid',
+        'The batch has not finished: run it to its end before its failed rows run again',
+        { cause },
+      );
+    }
+  }
+  const reader = readerOf(client, id, input);
+  const { keepsFailed: _keepsFailed, ...rest } = input;
+  const generation: BatchInput = {
+    ...rest,
+    retries: (input.retries ?? 0) + 1,
+    usageBefore: addByAgent(input.usageBefore ?? {}, (await reader.totals()).usage),
+    ...(retryFailed ? {} : { keepsFailed: true }),
+  };
+  if (update === undefined) return { kind: 'continued', input: generation, isNeeded: true };
+  const updated = await updateRows(client.artifacts, reader, generation, update, {
+    id,
+    rerunChanged,
+    task: context.task,
+  });
+  return { kind: 'continued', input: updated, isNeeded: true, changes: updated.updated.changes };
+}
+
+/** Replaces the options of the previous run. */
+async function withOptions(
+  client: BatchClient,
+  id: string,
+  before: BatchInput,
+  { atOnce = AT_ONCE, budget, limit }: BatchOptions,
+  team: string | undefined,
+): Promise<BatchInput> {
+  const { budget: _budget, pause: _pause, undo: _undo, ...input } = before;
+  const pause = limit === undefined ? undefined : await pauseAfter(readerOf(client, id, input), limit);
+  const teams = team === undefined ? input.teams : [...new Set([...(input.teams ?? []), team])];
+  return {
+    ...input,
+    atOnce,
+    ...budgetOf(batchRoot(id, input), budget, before),
+    ...omitUndefined({ pause, teams }),
+  };
+}
+
+function describeStart(
+  { id, known, earlier, warnings }: BatchToStart,
+  { kind, input, changes }: NextRun,
+  options: BatchOptions,
+  team: string | undefined,
+): Omit<BatchStart, 'outdated'> {
+  const agentsChanged = team === undefined ? undefined : known?.input.teams?.some((one) => one !== team);
+  const limit = options.limit === undefined ? undefined : input.pause?.limit;
+  return {
+    id,
+    kind,
+    rows: input.rowCount,
+    warnings,
+    ...omitUndefined({ agentsChanged, earlier, changes, limit }),
+  };
+}
+
+function warnOfOptions(
+  id: string,
+  { kind, input, isNeeded }: NextRun,
+  options: BatchOptions,
+  context: StartContext,
+): void {
+  for (const option of ['retryFailed', 'update', 'rerunChanged'] as const) {
+    if (kind === 'new' && options[option])
+      context.ignored(option, `the batch ${id} is new, so all its rows run`);
+  }
+  if (isNeeded) return;
+  const why = (setting: string): string =>
+    kind === 'done'
+      ? `the batch ${id} has completed. To run its rows again, choose another id`
+      : `the batch ${id} already runs with ${setting}. Stop it with \`cadre cancel ${id}\`, then start it again`;
+  const { atOnce, budget, limit } = options;
+  if (atOnce !== undefined && atOnce !== input.atOnce)
+    context.ignored('atOnce', why(`${input.atOnce} at once`));
+  if (
+    budget !== undefined &&
+    !isDeepStrictEqual(omitUndefined(budget), omitUndefined(input.budget?.given ?? {}))
+  )
+    context.ignored('budget', why(input.budget ? 'another budget' : 'no budget'));
+  if (limit !== undefined && limit !== input.pause?.limit)
+    context.ignored('limit', why(input.pause ? 'another limit' : 'no limit'));
+}
+
+/** Returns undefined if no worker runs, or if the workers have different agents. */
+async function teamOfWorkers({ temporal, cadre }: BatchClient): Promise<string | undefined> {
+  // The time-skipping test server does not list pollers.
+  const pollers = await livePollers(temporal, taskQueue(cadre)).catch(() => []);
+  const teams = new Set(pollers.map(({ identity }) => parseIdentity(identity)?.team));
+  return teams.size === 1 ? [...teams][0] : undefined;
+}
+
+function readerOf({ temporal, artifacts }: BatchClient, id: string, input: BatchInput): BatchReader {
+  return new BatchReader(temporal, artifacts, batchRoot(id, input), input);
+}
+
+/** Returns a batch that was started before; undefined if there is none with that id. Needs no worker. */
+export async function openBatch(
+  { temporal, artifacts }: { temporal: Client; artifacts: ArtifactStore },
+  id: string,
+): Promise<BatchHandle | undefined> {
+  const input = await inputOfRun(temporal, id);
+  return input && new BatchHandle(temporal, artifacts, id, input);
+}
+
+/** Limits with the highest revision count, so a batch that continues with a larger budget gets it. */
+function budgetOf(root: string, given: Budget | undefined, earlier?: BatchInput): Pick<BatchInput, 'budget'> {
+  if (given === undefined) return {};
+  const now = Date.now();
+  const revision = Math.max(Math.floor(now / 1000), (earlier?.budget?.lines[0]?.revision ?? 0) + 1);
+  const { lines = [], until, depth } = taskBudget(root, now, { budget: given, revision }) ?? {};
+  return { budget: { given, lines, ...omitUndefined({ until, depth }) } };
+}

@@ -1,0 +1,41 @@
+import type { HalfDoneRow } from '../client';
+import type { BatchTotals } from '../core/batch';
+import { type FailureInfo, fixFor } from '../../../core/failures';
+
+/** Returns text such as `1,933 completed, 67 failed`. */
+export function formatRows({
+  completed,
+  failed,
+  tasks,
+}: Pick<BatchTotals, 'completed' | 'failed' | 'tasks'>): string {
+  const number = (rows: number) => rows.toLocaleString('en-US');
+  const others = tasks === 0 ? '' : `, ${number(tasks)} ${formatContinue(tasks)}`;
+  return `${number(completed)} completed, ${number(failed)} failed${others}`;
+}
+
+/** Returns the words after the number of rows that continue as tasks. */
+export function formatContinue(rows: number): string {
+  return rows === 1 ? 'continues as a task' : 'continue as tasks';
+}
+
+/** Returns text such as `completed: hold, price; to undo: hold`. */
+export function formatHalfDone({ completed, undoable, pastPivot, inTask }: HalfDoneRow): string {
+  if (inTask) return 'continues as a task';
+  const undo = undoable.length === 0 ? 'nothing to undo' : `to undo: ${undoable.join(', ')}`;
+  const rest = pastPivot ? 'past its pivot, can only be completed' : undo;
+  return completed.length === 0 ? rest : `completed: ${completed.join(', ')}; ${rest}`;
+}
+
+/** Returns true if an undo of the batch would undo or complete the row. */
+export function needsUndo({ undoable, pastPivot }: HalfDoneRow): boolean {
+  return undoable.length > 0 || pastPivot;
+}
+
+/** Returns advice on how to continue a batch that has stopped. */
+export function continueAdvice(failure: FailureInfo | undefined): string {
+  const kept = 'Finished rows are kept and not paid again.';
+  if (failure?.type === 'BudgetReached')
+    return `To continue, run \`cadre batch\` with a larger --budget. ${kept}`;
+  const fix = failure && failure.type !== 'BatchStopped' ? fixFor(failure.type) : undefined;
+  return `${fix === undefined ? '' : `${fix} `}To continue, run the same \`cadre batch\` command again. ${kept}`;
+}

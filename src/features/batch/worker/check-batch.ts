@@ -1,0 +1,106 @@
+/** Validates the rows of a batch as a worker would, without running a step. */
+import { affectedSteps } from './affected-steps';
+import { typedRow, usedCells } from './typed-row';
+import { type Task, checkedTaskInput, planOf } from '../../../activities/tasks/define-task';
+import type { BatchOptions } from '../client/batch-options';
+import { type RowSource, type TableFormat, formatOf, sourceOf } from '../client/given-rows';
+import type { TaskView } from '../client/row-meanings';
+import { lineOf } from '../client/stored-rows';
+import { failureInfo } from '../../../core/failure-info';
+import { CadreError, isCadreError } from '../../../core/failures';
+import type { ArtifactStore } from '../../../storage/artifact-store';
+import { rowFileField } from './row-file-field';
+import { NO_STORE } from '../../../storage/files/store-file';
+
+export interface BatchCheck {
+  readonly rows: number;
+  readonly invalid: number;
+  /** The invalid rows by problem, the most frequent first. */
+  readonly problems: readonly RowProblem[];
+}
+
+export interface RowProblem {
+  /** The message of the first row. The others differ only in their values. */
+  readonly message: string;
+  /** Positions of the rows, from 1. */
+  readonly rows: readonly number[];
+  /** Places of the first five rows in the file, such as `line 12`. */
+  readonly places: readonly string[];
+}
+
+const PLACES = 5;
+/** Quoted values and numbers in a message. The first group matches the names of fields, which are not values. */
+const VALUES = /((?:field|column) "[^"]*")|"(?:[^"\\]|\\.)*"|\b\d+\b/g;
+
+/** Validates all rows. Needs no server. Throws InputInvalid and InputTooLarge if the batch could not start. */
+export async function checkBatch(
+  task: Task,
+  rows: BatchOptions['rows'],
+): Promise<BatchCheck & { readonly warnings: readonly string[] }> {
+  refuseWorkflow(task);
+  const open = (): Promise<RowSource> => sourceOf({ rows, fileField: rowFileField(task) }, NO_STORE);
+  const source = await open();
+  // A later row can decide the decimal separator of an earlier one, so a table is read twice.
+  if (source.fromTable) for await (const _ of source.rows);
+  const again = source.fromTable ? await open() : source;
+  const check = await checkRows(task, asStored(again.rows), formatOf(source), (row) => source.place?.(row));
+  if (check.rows === 0) throw new CadreError('InputInvalid', 'The batch has no rows');
+  return { ...check, warnings: source.warnings?.() ?? [] };
+}
+
+export async function checkRows(
+  task: Task,
+  inputs: AsyncIterable<unknown>,
+  format: TableFormat,
+  place: (row: number) => string | undefined,
+): Promise<BatchCheck> {
+  const problems = new Map<string, { message: string; rows: number[]; places: string[] }>();
+  let rows = 0;
+  let invalid = 0;
+  for await (const input of inputs) {
+    rows += 1;
+    try {
+      await (task.plan ? planOf : checkedTaskInput)(task, inputOf(task, input, format));
+    } catch (error) {
+      invalid += 1;
+      const { message } = failureInfo(error);
+      const key = message.replace(VALUES, '$1');
+      const problem = problems.get(key) ?? { message, rows: [], places: [] };
+      if (problem.rows.push(rows) <= PLACES) problem.places.push(place(rows) ?? `row ${rows}`);
+      problems.set(key, problem);
+    }
+  }
+  return { rows, invalid, problems: [...problems.values()].sort((a, b) => b.rows.length - a.rows.length) };
+}
+
+/** Returns the answers that an update needs from the task. */
+export function viewOfTask(task: Task, artifacts: ArtifactStore): TaskView {
+  return {
+    read: (row, { decimals, dateOrders }) => usedCells(task, row, decimals, dateOrders),
+    async affects(run, row, format) {
+      try {
+        return (await affectedSteps(task, run, inputOf(task, row, format), artifacts)).length > 0;
+      } catch (error) {
+        if (isCadreError(error) && !error.retryable) return true;
+        throw error;
+      }
+    },
+  };
+}
+
+function inputOf(task: Task, row: unknown, { fromTable, decimals, dateOrders }: TableFormat): unknown {
+  return fromTable ? typedRow(task, row, decimals, dateOrders) : row;
+}
+
+export function refuseWorkflow({ name, workflow }: Task): void {
+  if (workflow === undefined) return;
+  throw new CadreError(
+    'InputInvalid',
+    `The task "${name}" is workflow code, which cannot run in a batch: choose another task`,
+  );
+}
+
+async function* asStored(rows: RowSource['rows']): AsyncGenerator {
+  let number = 0;
+  for await (const row of rows) yield JSON.parse(lineOf(row, (number += 1)));
+}

@@ -1,0 +1,215 @@
+/**
+ * The activity that runs a range of a batch's rows. Its results and events are records in the artifact store;
+ * history has only the counts. An attempt continues from the journal of the attempts before it.
+ */
+import { Context } from '@temporalio/activity';
+import { ApplicationFailure, ApplicationFailureCategory } from '@temporalio/common';
+import type { Replicas } from '../../../core/agent/replicas';
+import {
+  type BatchTotals,
+  NO_ROWS,
+  type RangeOutcome,
+  type RangeRequest,
+  type RowRange,
+  batchRoot,
+  countRow,
+  subtractTotals,
+} from '../core/batch';
+import { wallTimeReached } from '../../../core/budget/budget';
+import type { RowTasks } from '../core/row-tasks';
+import { CANCELLED } from '../../../core/engine/step-failure';
+import { toApplicationFailure } from '../../../core/failure-info';
+import { CadreError, type FailureType } from '../../../core/failures';
+import type { ArtifactStore } from '../../../storage/artifact-store';
+import type { RepeatRequest } from '../storage/journal';
+import { StoredRange, readInputs, readRanges } from '../storage/stored-range';
+import { RangeBlocks } from './range-blocks';
+import { Memory } from '../../../activities/knowledge/memory';
+import { type LocalTeam, type LocalTeamOptions, localTeam } from '../../../activities/local-run/local-team';
+import { StoreRetries } from '../../../activities/outages/store-retries';
+import type { Task } from '../../../activities/tasks/define-task';
+import { shareKnowledge, withSharedReads } from './range-knowledge';
+import { type RangeRows, claimRows } from './range-rows';
+import { RangeRun } from './range-run';
+import { RangeStop } from './range-stop';
+import { RowPlanner } from './row-planner';
+
+const HEARTBEAT_INTERVAL = 1000;
+/** Longest time in ms for which a write of the journal waits for the store. */
+const JOURNAL_WAIT = 24 * 60 * 60 * 1000;
+
+export type RangeActivity = (request: RangeRequest) => Promise<RangeOutcome>;
+
+export interface RangeDependencies extends Omit<LocalTeamOptions, 'memory' | 'streams'> {
+  readonly tasks: ReadonlyMap<string, Task>;
+  readonly rowTasks: RowTasks;
+  readonly replicas: Replicas;
+  /** Aborts when the worker begins to stop. Running attempts then have its grace time to end. */
+  readonly stopping: AbortSignal;
+  /** Returns true if the batch was asked to stop. Default: only heartbeats report that. */
+  readonly isCancelled?: (batch: string) => Promise<boolean>;
+}
+
+export function rangeActivity(given: RangeDependencies): RangeActivity {
+  const dependencies = { ...given, replicas: withSharedReads(given.replicas) };
+  const team = localTeam({ ...dependencies, memory: new Memory(dependencies.replicas) });
+  const stops = new Set<RangeStop>();
+  given.stopping.addEventListener('abort', () => {
+    for (const stop of stops) stop.pause(workerStops());
+  });
+  return async (request) => {
+    if (given.stopping.aborted) throw workerStops();
+    const activity = Context.current();
+    const attempt = new RangeAttempt(request, activity, team, dependencies);
+    stops.add(attempt.stop);
+    try {
+      return await attempt.execute();
+    } catch (error) {
+      throw activity.cancellationDetails?.workerShutdown ? workerStops() : toApplicationFailure(error);
+    } finally {
+      stops.delete(attempt.stop);
+    }
+  };
+}
+
+/** Another worker continues the range at once, from the journal. */
+function workerStops(): ApplicationFailure {
+  return ApplicationFailure.create({
+    type: 'HandedBack' satisfies FailureType,
+    message: 'The worker is stopping',
+    nextRetryDelay: 1,
+    category: ApplicationFailureCategory.BENIGN,
+  });
+}
+
+class RangeAttempt {
+  readonly stop = new RangeStop();
+  private readonly batchId: string;
+  private readonly root: string;
+  private readonly stored: StoredRange;
+  private rows: RangeRows | undefined;
+  private isOver = false;
+  private wallTimer: NodeJS.Timeout | undefined;
+
+  constructor(
+    private readonly request: RangeRequest,
+    private readonly activity: Context,
+    private readonly team: LocalTeam,
+    private readonly dependencies: RangeDependencies,
+  ) {
+    this.batchId = activity.info.workflowExecution?.workflowId ?? '';
+    this.root = batchRoot(this.batchId, request.batch);
+    // Without its journal, the range would lose the attempts of all running rows. A batch that stops does not wait.
+    const retries =
+      dependencies.waitsForStores && !request.stop ? new StoreRetries(activity, JOURNAL_WAIT) : undefined;
+    const retry: RepeatRequest | undefined =
+      retries && ((write) => retries.run('ArtifactsUnavailable', write));
+    this.stored = new StoredRange(
+      dependencies.artifacts,
+      this.root,
+      request.range,
+      request.batch.retries,
+      retry,
+    );
+  }
+
+  async execute(): Promise<RangeOutcome> {
+    const { activity, stored, stop } = this;
+    const { cancellationSignal: signal } = activity;
+    const interrupt = (): void =>
+      stop.interrupt(signal.reason, !activity.cancellationDetails?.cancelRequested);
+    if (signal.aborted) interrupt();
+    else signal.addEventListener('abort', interrupt);
+    const timer = setInterval(() => this.heartbeat(), HEARTBEAT_INTERVAL);
+    this.watchWallTime();
+    try {
+      return (await stored.totals()) ?? (await this.runRows());
+    } catch (error) {
+      // Clients count the rows of an interrupted range by its last heartbeat.
+      this.heartbeat();
+      throw error;
+    } finally {
+      clearInterval(timer);
+      clearTimeout(this.wallTimer);
+      await stored.journal.close();
+    }
+  }
+
+  private async runRows(): Promise<RangeOutcome> {
+    const { activity: host, batchId, team, stop, stored, dependencies } = this;
+    const { artifacts, agents, budgets, tasks, rowTasks } = dependencies;
+    // A task that an earlier attempt was watching does not report its end.
+    const { changed: _changed, ...forAll } = this.request;
+    const request = host.info.attempt > 1 ? forAll : this.request;
+    const [range] = await Promise.all([rangeOf(artifacts, request), this.checkCancelled()]);
+    const planner = new RowPlanner(request.batch, this.root, agents, tasks, this.dependencies.artifacts);
+    const isOver = (): boolean => this.isOver;
+    const blocks = budgets && new RangeBlocks(budgets, request.atOnce, stop.signal);
+    const shared = { host, batchId, request, team, planner, rowTasks, stop, artifacts, blocks, isOver };
+    const rows = await claimRows(stored, await readInputs(artifacts, range), range, shared);
+    // An earlier attempt may have finished the range and deleted its journal just before the claim.
+    const finished = await stored.totals();
+    if (finished !== undefined) return finished;
+    this.rows = rows;
+    const pause = request.stop || request.batch.undo ? undefined : request.batch.pause;
+    const due = rows.runs.filter(({ log }) => log.row <= (pause?.row ?? Infinity));
+    await new RangeRun(due, request, stop).execute();
+    this.isOver = true;
+    const logs = rows.runs.map(({ log }) => log);
+    const closed = await Promise.allSettled([blocks?.end()]);
+    const written = await Promise.allSettled(logs.map((log) => log.durable()));
+    const failed = [...written, ...closed].find((one) => one.status === 'rejected');
+    if (failed !== undefined) throw failed.reason;
+    await shareKnowledge(logs, batchId, dependencies);
+    const withTasks = request.retryFollows === true && stop.stopped === undefined;
+    const results = [
+      ...rows.kept,
+      ...rows.removed,
+      ...rows.runs.flatMap((run) => run.result(withTasks) ?? []),
+    ].sort((a, b) => a.row - b.row);
+    if (results.length === range.count) return stored.finish(totalsOf(rows), results, rows.lines);
+    if (stop.stopped !== undefined) throw stop.stopped.reason;
+    if (pause !== undefined && due.every((run) => run.result(withTasks))) return totalsOf(rows);
+    return { ...totalsOf(rows), open: true };
+  }
+
+  /** A batch that was cancelled while no worker ran has not cancelled its activities yet. */
+  private async checkCancelled(): Promise<void> {
+    const { stop, batch } = this.request;
+    if (stop || batch.undo || !(await this.dependencies.isCancelled?.(this.batchId))) return;
+    const category = ApplicationFailureCategory.BENIGN;
+    const { type, message } = CANCELLED;
+    throw ApplicationFailure.create({ type, message, nonRetryable: true, category });
+  }
+
+  private heartbeat(): void {
+    const { activity, rows, request } = this;
+    activity.heartbeat(
+      rows ? subtractTotals(totalsOf(rows), request.counted ?? NO_ROWS) : activity.info.heartbeatDetails,
+    );
+  }
+
+  private watchWallTime(): void {
+    const { budget, undo } = this.request.batch;
+    if (budget?.until === undefined || undo || this.request.stop) return;
+    const left = budget.until - Date.now();
+    if (left <= 0) this.stop.interrupt(wallTimeReached(this.root, budget), false);
+    else this.wallTimer = setTimeout(() => this.watchWallTime(), Math.min(left, HEARTBEAT_INTERVAL));
+  }
+}
+
+function totalsOf({ kept, runs }: RangeRows): BatchTotals {
+  const before = kept.reduce((totals, { kind }) => countRow(totals, kind, {}), NO_ROWS);
+  return runs.reduce((totals, { log }) => countRow(totals, log.kind, log.newUsage), before);
+}
+
+/** The list of ranges of the batch that ran last. */
+let listed: { readonly artifact: string; readonly ranges: readonly RowRange[] } | undefined;
+
+async function rangeOf(artifacts: ArtifactStore, { batch, range }: RangeRequest): Promise<RowRange> {
+  const { artifact } = batch.ranges;
+  if (listed?.artifact !== artifact) listed = { artifact, ranges: await readRanges(artifacts, batch) };
+  const found = listed.ranges[range];
+  if (found === undefined) throw new CadreError('InputInvalid', `The batch has no range ${range}`);
+  return found;
+}

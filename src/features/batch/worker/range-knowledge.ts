@@ -1,0 +1,76 @@
+/** The shared knowledge of agents in a batch. */
+import { randomUUID } from 'node:crypto';
+import type { Member } from '../../../core/agent/members';
+import type { Replicas } from '../../../core/agent/replicas';
+import { rowTaskId } from '../core/batch';
+import { mergeOperations } from '../../../core/crdt/merge-operations';
+import { rememberRequest } from '../../../core/task/memory';
+import { type Learned, type RememberDependencies, loadLearned, sendLearned } from '../../../activities/knowledge/remember';
+import type { RowJournal } from './row-journal';
+
+/** Time in ms for which rows share one read of a replica. */
+const READ_AGE_MAXIMUM = 1000;
+
+/** Returns `replicas` with shared reads, because each read is a query of a workflow. */
+export function withSharedReads(replicas: Replicas): Replicas {
+  const reads = new Map<Member, ReturnType<Replicas['read']>>();
+  return {
+    ensure: (member) => replicas.ensure(member),
+    hasLeft: (member) => replicas.hasLeft(member),
+    report: (member) => replicas.report(member),
+    remember: (member, message) => replicas.remember(member, message).finally(() => reads.delete(member)),
+    read(member) {
+      const known = reads.get(member);
+      if (known !== undefined) return known;
+      const read = replicas.read(member);
+      const forget = (): boolean => reads.delete(member);
+      reads.set(member, read);
+      read.then(() => setTimeout(forget, READ_AGE_MAXIMUM).unref(), forget);
+      return read;
+    },
+  };
+}
+
+/**
+ * Sends each agent what it has learned in the ended rows, merged. The id of the message is in the journal
+ * first, so a replica ignores the message if it is sent again after a crash.
+ */
+export async function shareKnowledge(
+  rows: readonly RowJournal[],
+  batchId: string,
+  dependencies: RememberDependencies,
+): Promise<void> {
+  const unsent = rows.filter(({ facts, state }) => facts.end && rememberRequest(state) !== undefined);
+  const fresh = `${batchId}/${randomUUID()}`;
+  for (const row of unsent) if (!row.facts.sharedAs) row.record({ facts: { sharedAs: fresh } });
+  await Promise.all(unsent.map((row) => row.durable()));
+  for (const root of new Set(unsent.map(({ facts }) => facts.sharedAs ?? fresh))) {
+    const group = unsent.filter(({ facts }) => facts.sharedAs === root);
+    for (const [agent, learned] of await learnedByAgent(group, batchId, dependencies)) {
+      const decisions = learned.flatMap((one) => one.decisions);
+      const operations = mergeOperations(learned.flatMap((one) => one.operations));
+      await sendLearned(dependencies, agent, { root, task: batchId }, { decisions, operations });
+    }
+    for (const row of group) {
+      const agents = rememberRequest(row.state)?.agents.map(({ agent }) => agent) ?? [];
+      row.record({ events: [{ type: 'remembered', agents }] });
+    }
+  }
+  await Promise.all(unsent.map((row) => row.durable()));
+}
+
+async function learnedByAgent(
+  rows: readonly RowJournal[],
+  batchId: string,
+  { artifacts }: RememberDependencies,
+): Promise<Map<string, Learned[]>> {
+  const byAgent = new Map<string, Learned[]>();
+  for (const { row, state } of rows) {
+    for (const one of rememberRequest(state)?.agents ?? []) {
+      const learned = byAgent.get(one.agent) ?? [];
+      learned.push(await loadLearned(one, rowTaskId(batchId, row), artifacts));
+      byAgent.set(one.agent, learned);
+    }
+  }
+  return byAgent;
+}

@@ -1,0 +1,113 @@
+/** Reads the rows of a range, with all that earlier attempts and earlier runs of the batch have recorded. */
+import type { RowRange, RowRecord } from '../core/batch';
+import { isRemoved, keepsResult, removedRecord } from '../core/row-revisions';
+import { outcomeOfTask, resumedEvent } from '../core/row-snapshots';
+import { type RowEntry, RowState, entriesByRow } from '../core/row-state';
+import type { RowTasks } from '../core/row-tasks';
+import { rememberRequest } from '../../../core/task/memory';
+import { readHistory } from '../storage/range-history';
+import type { StoredRange } from '../storage/stored-range';
+import { abandonedBlocks } from './abandoned-blocks';
+import { RowJournal } from './row-journal';
+import { type RowDependencies, RowRun } from './row-run';
+
+export interface RangeRows {
+  /** Results that are kept from earlier generations. */
+  readonly kept: readonly RowRecord[];
+  /** Records of the rows that an update has removed. */
+  readonly removed: readonly RowRecord[];
+  /** All other rows. */
+  readonly runs: readonly RowRun[];
+  /** The entries of all rows as lines of JSON. The list grows with the journal. */
+  readonly lines: readonly string[];
+}
+
+/** Claims the journal of the range, settles its open budget blocks, and returns its rows. */
+export async function claimRows(
+  stored: StoredRange,
+  inputs: readonly unknown[],
+  range: RowRange,
+  dependencies: RowDependencies,
+): Promise<RangeRows> {
+  const history = await readHistory(stored.earlier());
+  const claimed = (await stored.journal.claim()) as RowEntry[];
+  const journal = entriesByRow(claimed);
+  await dependencies.blocks?.recover(
+    await abandonedBlocks(stored, claimed, [...history.entries.values()].flat()),
+  );
+  const kept: RowRecord[] = [];
+  const removed: RowRecord[] = [];
+  const runs: RowRun[] = [];
+  const lines: string[] = [];
+  const append = (take: () => string): Promise<void> =>
+    stored.journal.append(() => {
+      const line = take();
+      lines.push(line);
+      return line;
+    });
+  for (const [index, input] of inputs.entries()) {
+    const row = range.first + index;
+    const revision = range.revisions?.[row];
+    const result = history.results.get(row);
+    const before = history.entries.get(row) ?? [];
+    const entries = journal.get(row) ?? [];
+    const hasBegun = entries.some(({ version }) => version !== undefined);
+    const start = hasBegun ? RUNS : await startOf(row, range, result, before, dependencies);
+    for (const entry of start.kind === 'kept' ? before : entries) lines.push(JSON.stringify(entry));
+    if (start.kind === 'kept') {
+      (isRemoved(range, row) ? removed : kept).push(start.result);
+      continue;
+    }
+    const log = new RowJournal(row, hasBegun ? entries : [], append);
+    if (start.kind === 'continues') {
+      // These changes become one entry, so a crash cannot leave a part of them.
+      for (const entry of before) log.record(entry);
+      log.record({ facts: { counted: log.usage } });
+    }
+    const earlier = start.kind === 'runs' ? start.earlier : undefined;
+    const unplanned = entries.length > 0 && !hasBegun ? entries.flatMap(({ events }) => events) : undefined;
+    runs.push(new RowRun(log, input, { earlier, revision, unplanned }, dependencies));
+  }
+  return { kept, removed, runs, lines };
+}
+
+/** The way in which a row enters a generation. */
+type RowStart =
+  | { readonly kind: 'kept'; readonly result: RowRecord }
+  | { readonly kind: 'continues' }
+  | { readonly kind: 'runs'; readonly earlier?: RowState };
+
+const RUNS: RowStart = { kind: 'runs' };
+
+async function startOf(
+  row: number,
+  range: RowRange,
+  result: RowRecord | undefined,
+  entries: readonly RowEntry[],
+  { request: { batch }, rowTasks }: RowDependencies,
+): Promise<RowStart> {
+  if (isRemoved(range, row)) return { kind: 'kept', result: result ?? removedRecord(row) };
+  if (result === undefined && entries.length === 0) return RUNS;
+  const earlier = new RowState(entries);
+  const { end, handOver, revision } = earlier.facts;
+  if (earlier.kind === 'task' && handOver) return { kind: 'continues' };
+  if (result === undefined) {
+    return revision === range.revisions?.[row] ? { kind: 'continues' } : { kind: 'runs', earlier };
+  }
+  if (result.kind === 'task') {
+    const failed = batch.keepsFailed ? undefined : await failedTask(row, result.task, rowTasks);
+    return failed ? { kind: 'runs', earlier: failed } : { kind: 'kept', result };
+  }
+  // A row whose task was lost may have completed.
+  if (!handOver && !keepsResult(result, range, batch)) return { kind: 'runs', earlier };
+  const hasUnsentKnowledge = end && rememberRequest(earlier.state) !== undefined;
+  return hasUnsentKnowledge ? { kind: 'continues' } : { kind: 'kept', result };
+}
+
+/** Returns the last state of a task that f890a82 started, or undefined if it has not failed. */
+async function failedTask(row: number, task: string, rowTasks: RowTasks): Promise<RowState | undefined> {
+  const status = await rowTasks.status(task);
+  const state = status?.kind === 'ended' ? await rowTasks.state(status.id) : undefined;
+  if (state === undefined || outcomeOfTask(state).kind !== 'failed') return undefined;
+  return new RowState([{ row, at: 0, events: [resumedEvent(state)] }]);
+}

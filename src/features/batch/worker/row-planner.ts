@@ -1,0 +1,66 @@
+import { type BatchInput, rowRoot } from '../core/batch';
+import { JUDGE_TASK } from '../../../core/evaluation/judge-task';
+import { CadreError } from '../../../core/failures';
+import type { TaskEvent } from '../../../core/task/event';
+import { goalOf } from '../../../core/task/input';
+import { stepNeeds, type Plan } from '../../../core/task/plan';
+import type { TaskState } from '../../../core/task/state';
+import type { AnyAgent } from '../../../activities/define-agent';
+import { checkedPolicies } from '../../../activities/pin';
+import { type Task, planOf } from '../../../activities/tasks/define-task';
+import { taskNamed } from '../../../activities/tasks/tasks-by-name';
+import { typedRow } from './typed-row';
+import { functionPlan } from '../../../activities/run/function-plan';
+import type { ArtifactStore } from '../../../storage/artifact-store';
+import { scopeOf } from '../../../core/context/task-scope';
+
+/** Makes the plans of a batch's rows. */
+export class RowPlanner {
+  /** Policies of plans that were checked, by their steps without the inputs. */
+  private readonly shapes = new Map<string, TaskState['policies']>();
+
+  constructor(
+    private readonly batch: BatchInput,
+    private readonly root: string,
+    private readonly agents: ReadonlyMap<string, AnyAgent>,
+    private readonly tasks: ReadonlyMap<string, Task>,
+    private readonly artifacts: ArtifactStore,
+  ) {}
+
+  /** Returns the first events of a row, as an ordinary task has them. Throws InputInvalid, PlanInvalid. */
+  async start(row: number, input: unknown): Promise<TaskEvent[]> {
+    const { task: name, fromTable, decimals, dateOrders, version } = this.batch;
+    const task = taskNamed(this.tasks, name);
+    const typed = fromTable ? typedRow(task, input, decimals, dateOrders) : input;
+    const plan = await (task.run ? functionPlan(task, typed, this.artifacts) : planOf(task, typed));
+    const policies = task.run ? {} : this.policiesOf(plan);
+    const goal = { goal: goalOf(name, typed), ...(version === 1 ? {} : { generatedGoal: true as const }) };
+    return [
+      { type: 'taskStarted', root: rowRoot(this.root, row), ...goal, ...scopeOf(this.batch) },
+      { type: 'planned', plan, policies, by: 'caller', term: 0 },
+    ];
+  }
+
+  /** Rows have different inputs, but mostly the same steps. They are checked once. */
+  private policiesOf(plan: Plan): TaskState['policies'] {
+    const shape = JSON.stringify(plan.steps.map((step) => [{ ...step, input: undefined }, stepNeeds(step)]));
+    const policies = this.shapes.get(shape) ?? checkedPolicies(plan, this.agents);
+    this.shapes.set(shape, policies);
+    return policies;
+  }
+
+  /** Returns the error if no row can have a plan on this worker. */
+  fault(): CadreError | undefined {
+    const { task: name } = this.batch;
+    const planned = [...this.tasks.values()].flatMap((task) =>
+      task.workflow === undefined ? [task.name] : [],
+    );
+    if (planned.includes(name)) return undefined;
+    const own = planned.filter((one) => one !== JUDGE_TASK);
+    const got = this.tasks.has(name) ? 'is workflow code' : 'the worker does not have';
+    return new CadreError(
+      'InputInvalid',
+      `Expected \`task\` to be a task with \`run\` or \`plan\` (${own.join(', ') || 'there is none'}), got "${name}", which ${got}`,
+    );
+  }
+}

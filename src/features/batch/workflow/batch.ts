@@ -1,0 +1,17 @@
+import { setHandler } from '@temporalio/workflow';
+import type { BatchInput, BatchProgress, BatchTotals } from '../core/batch';
+import { BatchRun } from './batch-run';
+import { retryFollowsSignal, rowChangedSignal } from '../../../workflows/messages';
+import { withBatchEndHook } from '../../../workflows/hooks/end-hook';
+
+/** Runs a task for each row of a list, and returns the counts. Fails as BudgetReached if the budget is used up. */
+export function cadreBatch(batch: BatchInput, progress?: BatchProgress): Promise<BatchTotals> {
+  const run = new BatchRun(batch, progress);
+  setHandler(rowChangedSignal, (row) => run.rowChanged(row), {
+    description: 'Makes the batch check the task of a row, or the tasks of all rows',
+  });
+  setHandler(retryFollowsSignal, () => run.expectRetry(), {
+    description: 'Lets the batch complete while rows wait for people, before its failed rows start again',
+  });
+  return batch.undo ? run.undo() : withBatchEndHook(batch, run.execute());
+}

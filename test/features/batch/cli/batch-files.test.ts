@@ -1,0 +1,82 @@
+import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { z } from 'zod';
+import { defineTask } from '../../../../src/activities/tasks/define-task';
+import { checkFields } from '../../../../src/features/batch/cli/batch-fields';
+import { ResultsFile, checkResultsPath, checkWritable } from '../../../../src/features/batch/cli/results-file';
+import { TemporaryFolder } from '../../../support/temporary-folder';
+
+const folder = new TemporaryFolder();
+afterAll(() => folder.remove());
+
+const completed = (row: number, output: unknown) => ({ kind: 'completed', row, output, usage: [] });
+
+async function csvOf(inputs: unknown[], ...results: object[]): Promise<string> {
+  const file = await ResultsFile.open(join(folder.path, 'results.csv'), inputs);
+  for (const result of results) await file.addAll(Readable.from([result]));
+  await file.close();
+  return readFileSync(file.path, 'utf8');
+}
+
+test('a CSV has the columns of the input and the fields of all results, in input order', async () => {
+  const failed = { kind: 'failed', row: 1, usage: [], failure: { type: 'InputInvalid', message: 'no' } };
+  const inputs = [{ text: 'Zoë' }, { text: '-5' }, { text: '=A1' }];
+  expect(
+    await csvOf(inputs, failed, completed(3, { text: 'a\nb' }), completed(2, { sum: -1, tags: ['x'] })),
+  ).toBe(
+    `\uFEFFtext,result.text,sum,tags,error\r\nZoë,,,,InputInvalid: no\r\n-5,,-1,"[""x""]",\r\n'=A1,"a\nb",,,\r\n`,
+  );
+});
+
+test.each(['=1+1', '+1', '-1', '@A1', ' =1', '=1\n2'])(
+  '%j stays text as a result and as its name',
+  async (text) => {
+    const csv = await csvOf([], completed(1, { [text]: text }));
+    expect(csv.replaceAll('"', '')).toBe(`'${text},error\r\n'${text},\r\n`);
+  },
+);
+
+test('the result of an earlier input is marked', async () => {
+  const csv = await csvOf(['new'], { ...completed(1, 'old'), outdated: true });
+  expect(csv).toBe('input,result,error,outdated\r\nnew,old,,true\r\n');
+});
+
+test('an output format that cannot be written is refused', () => {
+  expect(() => checkResultsPath('results.xlsx')).toThrow(/\.csv.*JSON Lines/);
+});
+
+test('a column that fills no field is named', async () => {
+  const task = defineTask({
+    name: 'note',
+    description: 'a note',
+    input: z.object({ text: z.string(), amount: z.number().optional() }),
+    plan: () => {
+      throw new Error('not planned here');
+    },
+  });
+  writeFileSync(join(folder.path, 'a.csv'), 'ID,Text,Amout\n1,a,2');
+  expect(await checkFields(join(folder.path, 'a.csv'), task)).toEqual([
+    'The task "note" does not use these columns of a.csv: Amout. Its fields are text, amount',
+  ]);
+});
+
+test('a column named by a year keeps its place', async () => {
+  const file = await ResultsFile.open(
+    join(folder.path, 'years.csv'),
+    [{ name: 'a', 2026: 'b' }],
+    ['name', '2026'],
+  );
+  await file.addAll(Readable.from([completed(1, 'c')]));
+  await file.close();
+  expect(readFileSync(file.path, 'utf8')).toBe('name,2026,result,error\r\na,b,c,\r\n');
+});
+
+test('an output in a missing folder, or the input under another name, is refused', async () => {
+  const rows = folder.write('rows.csv', 'text');
+  const link = join(folder.path, 'latest.csv');
+  symlinkSync(rows, link);
+  await expect(checkWritable(rows, link)).rejects.toThrow('another file than that of the rows');
+  await expect(checkWritable(join(folder.path, 'none', 'out.csv'), rows)).rejects.toThrow('ENOENT');
+  await expect(checkWritable(join(folder.path, 'out.csv'), rows)).resolves.toBeUndefined();
+});

@@ -1,0 +1,94 @@
+// `cadre batch` with --check, --limit and --update, against a real server.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { CliStage } from '../../../support/cli-stage';
+import { longTest } from '../../../support/long';
+
+let cli: CliStage;
+
+const config = (description: string): string => `import { appendFileSync } from 'node:fs';
+  import { defineAgent, defineConfig, defineTask, step } from 'cadre';
+  import { z } from 'zod';
+  const agent = (name, act) => defineAgent({ name, description: '${description}', input: z.unknown(), output: z.unknown(), act, policy: { retry: { maximumAttempts: 2, initialInterval: '1ms' } } });
+  const greet = agent('greet', (id) => (appendFileSync('greeted', id), id));
+  const pay = agent('pay', ({ id, n }) => {
+    if (n === 666) process.kill(process.pid, 'SIGKILL');
+    if (n < 0) throw new Error('declined');
+    return id + n;
+  });
+  export default defineConfig({ embedded: false, agents: [greet, pay], tasks: [
+    defineTask({ name: 'pay', description: 'Pays', input: z.object({ id: z.string(), n: z.number() }), plan: ({ id, n }) => step(pay, { id: step(greet, id).output, n }) }),
+  ] });`;
+
+beforeAll(async () => {
+  cli = await CliStage.start();
+  cli.folder.install('zod');
+  cli.folder.write('cadre.config.ts', config('first'));
+});
+
+afterAll(() => cli.close());
+
+function batch(file: string, rows: string, ...flags: string[]) {
+  cli.folder.write(file, `id,n\n${rows.replaceAll(' ', '\n')}\n`);
+  cli.folder.write('greeted', '');
+  return cli.run(['batch', file, '--task', 'pay', ...flags]);
+}
+
+const read = (file: string): string => readFileSync(join(cli.folder.path, file), 'utf8');
+
+test('--check groups the invalid rows and runs nothing', async () => {
+  const { code, stdout, stderr } = await batch(
+    'check.csv',
+    'a,1 b,two c,three',
+    '--check',
+    '--json',
+    '--limit',
+    '1',
+  );
+  expect([code, read('greeted')]).toEqual([1, '']);
+  expect(JSON.parse(stdout)).toMatchObject({
+    rows: 3,
+    invalid: 2,
+    problems: [{ rows: [2, 3], places: ['line 3', 'line 4'] }],
+  });
+  expect(stderr).toContain('--limit has no effect with --check');
+});
+
+test('a corrected file continues its paused batch, and the first line says so', async () => {
+  const first = await batch('rows.csv', 'a,1 b,-1 c,x', '--limit', '2');
+  expect(first.stdout).toMatch(
+    /^.*3 rows, new\n[^]*1 of 3 rows is invalid[^]*Paused after 2 of 3 rows[^]*Estimate for the 1 remaining row/,
+  );
+  cli.folder.write('cadre.config.ts', config('second'));
+  const second = await batch('rows.csv', 'c,3 a,5 b,2', '--update', '--out', 'out.csv');
+  expect(second.stdout).toMatch(
+    /^.*continued \(2 changed, 1 outdated\); the agents or tasks have changed[^]*still stand: 2\n/,
+  );
+  expect(read('greeted')).toBe('c');
+  expect(read('out.csv')).toMatch(/c,3,.*c3[^]*a,1,.*a1[^]*b,2,.*b2/);
+});
+
+longTest(
+  'a changed file names its earlier batch, and --update needs one',
+  async () => {
+    expect(await batch('again.csv', 'k,1', '--update')).toMatchObject({ code: 2 });
+    const { batch: id } = JSON.parse((await batch('again.csv', 'k,1', '--json')).stdout) as { batch: string };
+    await batch('again.csv', 'k,1 l,1', '--update');
+    expect((await batch('copy.csv', 'k,1 l,1')).stdout).toContain(`${id}: 2 rows, already done; same agents`);
+    const changed = await batch('again.csv', 'k,2', '--json');
+    expect(JSON.parse(changed.stdout)).toMatchObject({ start: { kind: 'new', earlier: id } });
+    expect(changed.stderr).toContain(`--update --id ${id}`);
+  },
+  120_000,
+);
+
+longTest(
+  'an update after a crash runs no row with its old input',
+  async () => {
+    expect(await batch('crash.csv', 'p,1 q,666 r,1', '--at-once', '1')).toMatchObject({ signal: 'SIGKILL' });
+    expect(await batch('crash.csv', 'p,1 q,2 r,2', '--rerun-changed')).toMatchObject({ code: 0 });
+    expect(read('greeted')).toBe('r');
+    expect(read('crash.csv.results.jsonl')).toMatch(/p1[^]*q2[^]*r2/);
+  },
+  120_000,
+);

@@ -1,0 +1,212 @@
+import { execFileSync } from 'node:child_process';
+import { copyFileSync, readFileSync, mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { legacyRowsOfFile, rowsOfFile } from '../../../../src/features/batch/client/rows';
+import { TemporaryFolder } from '../../../support/temporary-folder';
+
+const folder = new TemporaryFolder();
+afterAll(() => folder.remove());
+
+async function rowsOf(name: string, content: string | Uint8Array): Promise<unknown[]> {
+  const path = join(folder.path, name);
+  writeFileSync(path, content);
+  const rows: unknown[] = [];
+  for await (const row of (await rowsOfFile(path)).rows) rows.push(row);
+  return rows;
+}
+
+const ROWS = [
+  { id: '1', name: 'Jürgen', note: 'a, b' },
+  { id: '2', name: 'Zoë', note: '' },
+];
+
+test.each([
+  ['commas', 'id,name,note\n1,Jürgen,"a, b"\n2,Zoë,\n'],
+  ['semicolons and CRLF', 'id;name;note\r\n1;Jürgen;a, b\r\n2;Zoë;\r\n'],
+  ['tabs', 'id\tname\tnote\n1\tJürgen\ta, b\n2\tZoë\t'],
+  ['a byte-order mark', '\uFEFFid,name,note\n1,Jürgen,"a, b"\n2,Zoë,'],
+  ['a title and empty rows', 'Customers,,\n,,\nid,name,note\n\n1,Jürgen,"a, b"\n,,\n2,Zoë,\n'],
+  ['an empty column at the end', 'id,name,note,\n1,Jürgen,"a, b",\n2,Zoë,,\n'],
+])('a table with %s gives the same rows', async (_what, text) => {
+  expect(await rowsOf('rows.csv', text)).toEqual(ROWS);
+});
+
+test('a table in Windows-1252 or UTF-16 gives the same rows', async () => {
+  const text = 'id;name;note\r\n1;Jürgen;a, b\r\n2;Zoë;\r\n';
+  expect(await rowsOf('latin.csv', Buffer.from(text, 'latin1'))).toEqual(ROWS);
+  expect(await rowsOf('wide.csv', Buffer.from(`\uFEFF${text}`, 'utf16le'))).toEqual(ROWS);
+});
+
+test.each([
+  ['JSON Lines', 'rows.jsonl', `${ROWS.map((row) => JSON.stringify(row)).join('\n\n')}\n`],
+  ['JSON Lines with CRLF', 'rows.ndjson', ROWS.map((row) => JSON.stringify(row)).join('\r\n')],
+  ['a list', 'rows.json', JSON.stringify(ROWS, null, 2)],
+])('%s gives the same rows', async (_what, name, text) => {
+  expect(await rowsOf(name, text)).toEqual(ROWS);
+});
+
+test('each text file of a folder is a row', async () => {
+  const path = join(folder.path, 'contracts');
+  mkdirSync(join(path, 'old'), { recursive: true });
+  writeFileSync(join(path, 'a.txt'), 'first');
+  writeFileSync(join(path, 'old', 'b.md'), Buffer.from('zweiter für Jürgen', 'latin1'));
+  const rows: unknown[] = [];
+  for await (const row of (await rowsOfFile(path)).rows) rows.push(row);
+  expect(rows).toEqual([
+    { id: 'a.txt', text: 'first' },
+    { id: 'old/b.md', text: 'zweiter für Jürgen' },
+  ]);
+});
+
+test('a wrong line, a missing file and an unknown kind are refused with the reason', async () => {
+  await expect(rowsOf('wrong.jsonl', '{"a":1}\n{"a":')).rejects.toThrow(
+    /^Line 2 of .*wrong\.jsonl is not JSON/,
+  );
+  await expect(rowsOfFile(join(folder.path, 'none.csv'))).rejects.toThrow(
+    /^Cannot read .*none\.csv: ENOENT$/,
+  );
+  await expect(rowsOf('rows.ods', 'PK')).rejects.toThrow(
+    /Expected .* a file in JSON Lines .*got "rows\.ods"/,
+  );
+});
+
+async function read(path: string) {
+  const file = await rowsOfFile(path);
+  const rows: unknown[] = [];
+  for await (const row of file.rows) rows.push(row);
+  return { ...file, rows, warnings: file.warnings?.().join('\n') };
+}
+
+const WORKBOOK = join(__dirname, '..', '..', '..', 'client', 'fixtures', 'orders.xlsx');
+const latin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
+
+test.each([
+  ['a.tsv', 'id\ttext\n1\t"Express" took a week\n2\t5" nail', ['"Express" took a week', '5" nail']],
+  ['a.csv', 'text\nLamp\nHello, you\nLate', ['Lamp', 'Hello, you', 'Late']],
+  ['a.csv', 'text\nHello, you\nHi, there', ['Hello, you', 'Hi, there']],
+  ['a.csv', 'text\n12,5\n13,5', ['12,5', '13,5']],
+  ['a.tsv', 'text\na,b\nc,d', ['a,b', 'c,d']],
+  ['a.csv', 'id,text\r\n1,"a\r\nb\nc\r""d"""\n2,e\r3,f', ['a\r\nb\nc\r"d"', 'e', 'f']],
+  ['a.csv', 'id, text\n1, "a, b"\n2, c', ['a, b', 'c']],
+  ['a.csv', 'sep=;\nid;text\n1;a,b,c', ['a,b,c']],
+  ['a.csv', 'id;text\n1;a,b,c\n2;d,e,f', ['a,b,c', 'd,e,f']],
+  ['a.csv', ',text\n0,Lamp\n1,Desk', ['Lamp', 'Desk']],
+  ['a.csv', ',,text\na,b,Lamp\na,c,Desk', ['Lamp', 'Desk']],
+  ['a.csv', 'text,,\nLamp,1,2\nDesk,3,4', ['Lamp', 'Desk']],
+  ['a.csv', 'id,text\n1,a,\n2,b,', ['a', 'b']],
+  ['a.csv', 'Report\nExported:,2026-01-02\n\nid,text\n1,a\n2,b', ['a', 'b']],
+  ['a.csv', 'id,text\n1,caf\uFFFD\n2,Jürgen', ['caf\uFFFD', 'Jürgen']],
+  ['a.json', '[{"text":"],\\"{"},\n{"text":"b"}]', ['],"{', 'b']],
+])('%s with %j keeps every text', async (name, content, texts) => {
+  expect(await rowsOf(name, content)).toMatchObject(texts.map((text) => ({ text })));
+});
+
+test.each([
+  ['a.csv', 'id,text\n1,a\n2,"Never\n3,b\n', /quote in line 3, column 2 .* never closed/],
+  ['a.csv', 'id,text\n1,"Never\n2,b\n3,"c, d"\n', /quote in line 2, column 2 .* in line 4/],
+  ['a.csv', 'id,text\n1,"a\nb"\n2,Thanks, but no\n', /Line 4 .* too many cells.* Column 3 is "but no"/],
+  ['a.csv', 'id,text\n1,a,b\n2,c,d\n3,e,f', /Line 2 .* too many cells/],
+  ['a.csv', 'id,text,note\n1,a,\n2,Thanks, but no,\n', /Line 3 .* too many cells/],
+  ['a.csv', 'id,text, text\n1,a,b', /"text" occurs twice in line 1 .* columns 2 and 3/],
+  ['a.json', '[{"a":1},\n{"a":2}', /Line 2 .* bracket is missing/],
+  ['a.jsonl', '[1]\n[2]', /Line 2 .* follows the end/],
+  ['a.xlsx', 'id,text', /Cannot read .* as a workbook/],
+])('%s with %j is refused with the place', async (name, content, message) => {
+  await expect(rowsOf(name, content)).rejects.toThrow(message);
+});
+
+test.each([
+  ['Orders\nid,text\n1,a', /Line 1 \("Orders"\) .* above the header/],
+  ['id,text\n1,a\nb\n2,c', /Line 3 .* fewer cells/],
+  ['id,text\n1,a\nid,text\n2,c', /Line 3 .* repeated header/],
+  ['id,text\n1,"Never\n2,b\n3,size 5"', /join the lines 2 to 4/],
+  ['id,text,n\n1,"Never,1\n2,short\n3,size 5",2', /join the lines 2 to 4/],
+  ['text,amount\na,1\nTotal,1', /Line 3 .* total/],
+  ['1,a\n2,b', /Line 1 .* read as the header/],
+  ['id,text\n1,"a\nb"', /^$/],
+])('the warnings for %j match %s', async (content, warning) => {
+  writeFileSync(join(folder.path, 'a.csv'), content);
+  expect((await read(join(folder.path, 'a.csv'))).warnings).toMatch(warning);
+});
+
+test('an encoding is detected late in a file, and mixed encodings are refused', async () => {
+  const filler = `1,${'x'.repeat(999)}\r\n`.repeat(1200);
+  const last = latin1('2,Jürgen Müller');
+  const file = (header: string) => Buffer.concat([Buffer.from(header + filler), last]);
+  expect((await rowsOf('a.csv', file('id,text\n'))).at(-1)).toEqual({ id: '2', text: 'Jürgen Müller' });
+  await expect(rowsOf('a.csv', file('id,größe\n'))).rejects.toThrow(/Line 1202 .* not in UTF-8/);
+});
+
+test.each([
+  [
+    'quote.csv',
+    () => `id,text\n0,"oops\n${`1,${'x'.repeat(99)}\n`.repeat(20_000)}`,
+    /line 2, column 2 .* 1 MB/,
+  ],
+  ['line.jsonl', () => `{}\n{"a":"${'x '.repeat(4e6)}"}`, /Line 2 .* 1 MB/],
+  ['deep.jsonl', () => `{}\n{"a":${'['.repeat(1e5)}${']'.repeat(1e5)}}`, /line 2 .* 500 levels/],
+])('oversized %s is refused with the line and the limit', async (name, content, message) => {
+  await expect(rowsOf(name, content())).rejects.toThrow(message);
+});
+
+test('a workbook keeps its values and errors, and unread parts are named', async () => {
+  const { rows, warnings, decimals, place } = await read(WORKBOOK);
+  expect(rows).toEqual([
+    { text: 'Lamp\n red ', amount: '1.234', urgent: 'true', due: '2026-03-04' },
+    { text: '007', amount: '#N/A', urgent: 'false', due: '2026-03-04T09:10:00' },
+    { text: 'Sofa', amount: '', urgent: '', due: '09:30:00' },
+  ]);
+  expect([decimals?.(), place?.(1)]).toEqual([{ amount: '.' }, 'line 4']);
+  expect(warnings).toMatch(/hidden or filtered rows.*without a value \(B6\).*not "Lists"/s);
+});
+
+test('hidden folders and system files are not rows', async () => {
+  const path = join(folder.path, 'vault');
+  mkdirSync(join(path, '.obsidian'), { recursive: true });
+  for (const name of ['.obsidian/app.json', 'Thumbs.db', '~$a.docx', 'a.md'])
+    writeFileSync(join(path, name), 'a');
+  expect((await read(path)).rows).toEqual([{ id: 'a.md', text: 'a' }]);
+});
+
+/** Reads twice in a child process, which has its own standard input and can load unpdf. */
+function rowsInChild(path: string, input: string | Buffer = ''): unknown {
+  const script = `(async () => {
+    const { rowsOfFile } = require(process.argv[1]);
+    for await (const row of (await rowsOfFile(process.argv[2])).rows) break;
+    const rows = [];
+    for await (const row of (await rowsOfFile(process.argv[2])).rows) rows.push(row);
+    console.log(JSON.stringify(rows));
+  })()`;
+  const reader = join(__dirname, '..', '..', '..', '..', 'dist', 'features', 'batch', 'client', 'rows');
+  return JSON.parse(
+    execFileSync(process.execPath, ['-e', script, reader, path], { input, encoding: 'utf8' }),
+  );
+}
+
+test('the format of standard input is detected', () => {
+  expect(rowsInChild('-', '{"text":"piped"}\n')).toEqual([{ text: 'piped' }]);
+  expect(rowsInChild('-', 'id;text\n1;piped\n')).toEqual([{ id: '1', text: 'piped' }]);
+  expect(rowsInChild('-', readFileSync(WORKBOOK))).toHaveLength(3);
+});
+
+test('PDF and DOCX files in a folder give their text', () => {
+  const path = join(folder.path, 'leases');
+  mkdirSync(path);
+  for (const name of ['lease.docx', 'lease.pdf'])
+    copyFileSync(join(__dirname, '..', '..', '..', 'client', 'fixtures', name), join(path, name));
+  expect(rowsInChild(path)).toEqual([
+    { id: 'lease.docx', text: 'The rent is 900 a month.' },
+    { id: 'lease.pdf', text: 'The lease ends in May.' },
+  ]);
+});
+
+test('the legacy reader keeps the faults that the ids of old batches depend on', async () => {
+  const path = join(folder.path, 'old.csv');
+  writeFileSync(path, 'id,text\r\n1,"a\r\nb"\r\n2,Thanks, but no\r\n');
+  const rows: unknown[] = [];
+  for await (const row of (await legacyRowsOfFile(path))?.rows ?? []) rows.push(row);
+  expect(rows).toEqual([
+    { id: '1', text: 'a\nb' },
+    { id: '2', text: 'Thanks' },
+  ]);
+});
