@@ -14,7 +14,7 @@ import { groupHelp, inHelpOrder } from './help-groups';
 const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   init: async () => (await import('./commands/init.js')).initCommand,
   run: async () => (await import('./commands/run.js')).runCommand,
-  chat: async () => (await import('./commands/chat.js')).chatCommand,
+  chat: async () => (await import('../features/thread/cli/chat.js')).chatCommand,
   batch: async () => (await import('../features/batch/cli/batch.js')).batchCommand,
   eval: async () => (await import('./commands/eval.js')).evalCommand,
   tasks: async () => (await import('./commands/tasks.js')).tasksCommand,

@@ -49,7 +49,7 @@ import { type Exported, exportLines, serverSource } from './history/history-expo
 import { type FleetCut, readFleetAt } from './deployment/fleet';
 import { type CadreStatus, type StatusOptions, readStatus, watchStatus } from './status/cadre-status';
 import { TaskHandle } from './task/task-handle';
-import { Thread, type ThreadOptions } from './thread/thread';
+import { Thread, type ThreadOptions } from '../features/thread/client/thread';
 import type { TaskLog } from './history/task-log';
 import { DeprecatedMethods } from './deprecated-methods';
 import { type MethodGroup, methodGroup } from './method-group';

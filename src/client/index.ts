@@ -133,6 +133,6 @@ export { type HistoryFile, fileSource } from './history/history-file';
 export type { ReadProblem } from './history/read-problems';
 export type { ExportHeader } from '../core/log/export-format';
 export type { SaidMessage, SayOptions } from './steering/say';
-export { Thread, type ThreadCost, type ThreadOptions, type ThreadSendOptions } from './thread/thread';
+export { Thread, type ThreadCost, type ThreadOptions, type ThreadSendOptions } from '../features/thread/client/thread';
 export type { MessagePart, ThreadMessage } from '../core/thread/message';
 export type { DeleteOptions, Deletion, KeptData, PruneOptions, PruneReport } from './deletion/report';

@@ -32,7 +32,7 @@ import { ownWorkflowBundle } from './own-bundle';
 import { workflowBundle } from './workflow-bundle';
 import { versioned } from './deployment';
 import { decideLocallyActivity } from '../activities/leadership/decide-locally';
-import { turnActivities } from './thread/turn-activities';
+import { turnActivities } from '../features/thread/worker/turn-activities';
 import { sweep } from './sweep';
 import { resolveTaskActivity } from '../activities/tasks/resolve-task';
 import { passActivity } from '../activities/run/pass-activity';

@@ -11,7 +11,7 @@ import { budget } from './budget/budget';
 import { election } from './election/election';
 import { lock } from './saga/lock';
 import { sweep } from './saga/sweep';
-import { thread } from './thread/thread';
+import { thread } from '../features/thread/workflow/thread';
 
 /** The server refuses a versioning behavior from a worker that has only a build id and no deployment. */
 const moves = (): WorkflowDefinitionOptions =>

@@ -3,7 +3,7 @@ import type { CadreClient } from '../../client/cadre-client';
 import { unlessNotFound } from '../../client/connection/grpc-status';
 import { listed } from '../../client/listing/listed';
 import { mapConcurrently } from '../../client/map-concurrently';
-import { ThreadQueue } from '../../client/thread/thread-queue';
+import { ThreadQueue } from '../../features/thread/client/thread-queue';
 import { addCosts, totalCost } from '../../core/cost';
 import { CadreError } from '../../core/failures';
 import { NEEDS_ATTENTION, THREAD_WORKFLOW, taskQueue } from '../../core/names';

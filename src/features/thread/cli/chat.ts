@@ -1,0 +1,88 @@
+import { randomUUID } from 'node:crypto';
+import type { Command } from 'commander';
+import { isDaily } from '../../../core/budget/account';
+import { inputInvalid } from '../../../core/failures';
+import { omitUndefined } from '../../../core/omit-undefined';
+import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../../../cli/options/budget-flag';
+import { Keyboard } from './keyboard';
+import { followTurn } from './follow-turn';
+import { type CommonFlags, withCommonOptions } from '../../../cli/options/connection-options';
+import type { Execute } from '../../../cli/execute';
+import { EXIT } from '../../../cli/exit';
+import { withTeam } from '../../../cli/task/follow';
+import type { Output } from '../../../cli/output';
+import { CONTEXT_OPTION, type ScopeFlags, TENANT_OPTION, scopeOfFlags } from '../../../cli/options/scope-flags';
+import type { Advise } from '../../../cli/report-error';
+import { configOf } from '../../../cli/session';
+
+interface ChatFlags extends CommonFlags, ScopeFlags {
+  readonly thread?: string;
+  readonly budget?: string;
+  readonly worker: boolean;
+}
+
+const EARLIER_MESSAGES_SHOWN = 10;
+
+export function chatCommand(program: Command, execute: Execute): void {
+  withCommonOptions(
+    program
+      .command('chat')
+      .description('talk to an agent; each line of the input is a message')
+      .argument('<agent>', 'name of an agent')
+      .option('--thread <id>', 'the conversation to start or continue (default: a new one)')
+      .option(BUDGET_FLAG, `limits for all turns together, ${BUDGET_HELP}`)
+      .option(...CONTEXT_OPTION)
+      .option(...TENANT_OPTION)
+      .option('--no-worker', 'start no worker here, and use those that run elsewhere'),
+  ).action((agent: string, flags: ChatFlags) => execute(flags, (output) => chat(agent, flags, output)));
+}
+
+/** Returns advice for failures whose general fix cannot be applied from a chat. */
+function chatAdvice(thread: string): Advise {
+  return ({ type, step, short }) => {
+    if (short !== undefined && !isDaily(short.account))
+      return `End the chat, and start it again with --thread ${thread} and a higher \`${short.limit}\` in --budget.`;
+    return type === 'AgentInputInvalid' && step === 'answer'
+      ? 'A chat sends text. Choose an agent whose input schema accepts a string.'
+      : undefined;
+  };
+}
+
+async function chat(agent: string, flags: ChatFlags, output: Output): Promise<number> {
+  const { thread: id = `chat-${randomUUID().slice(0, 8)}` } = flags;
+  const budget = flags.budget === undefined ? undefined : budgetOf(flags.budget);
+  const options = { agent, ...omitUndefined({ budget }), ...scopeOfFlags(flags) };
+  const names = (await configOf(flags)).agents.map(({ name }) => name);
+  if (flags.worker && !names.includes(agent))
+    throw inputInvalid('the agent', `one of ${names.join(', ')}`, agent);
+  return withTeam(
+    flags,
+    output,
+    async ({ client }, signal) => {
+      const thread = client.thread(id, options);
+      output.line(`  thread  ${id}\n`);
+      for (const { role, text } of await thread.messages({ limit: EARLIER_MESSAGES_SHOWN }))
+        output.line(role === 'user' ? `> ${text}` : `${text}\n`);
+      const keyboard = new Keyboard(output, signal);
+      const open = await thread.openTurns();
+      let code: number = EXIT.done;
+      try {
+        while (code !== EXIT.interrupted) {
+          let turn = open.shift();
+          if (turn === undefined) {
+            const text = await keyboard.read('> ');
+            if (text === undefined) break;
+            turn = await thread.send(text);
+          }
+          code = (await followTurn(turn, keyboard, output, signal, chatAdvice(id))) || code;
+        }
+      } finally {
+        keyboard.close();
+      }
+      output.line(`To continue this conversation, add --thread ${id} to the command.`);
+      output.line(`To see its turns and their cost, run \`cadre cost ${id}\`.`);
+      return signal.aborted ? EXIT.interrupted : code;
+    },
+    { leader: true, keepsLinks: false },
+  );
+}

@@ -1,0 +1,90 @@
+/** Prints a turn while it runs, and lets the person answer its questions. */
+import { TaskFailedError } from '../../../client/task/task-failed-error';
+import type { TaskHandle } from '../../../client/task/task-handle';
+import { isCadreError } from '../../../core/failures';
+import { orAborted } from '../../../core/or-aborted';
+import type { QuestionPart } from '../../../core/streams/part';
+import { ANSWERS, matchingOption } from '../../../core/task/approval';
+import { answerCommand } from '../../../core/task/details';
+import { writeQuestion } from '../../../cli/commands/answer';
+import { EXIT } from '../../../cli/exit';
+import type { Output } from '../../../cli/output';
+import { type Advise, reportError } from '../../../cli/report-error';
+import type { Keyboard } from './keyboard';
+import { TurnLines } from './turn-lines';
+
+/** Returns an exit code. `EXIT.interrupted`: the turn continues without this command. */
+export async function followTurn(
+  turn: TaskHandle<unknown>,
+  keyboard: Keyboard,
+  output: Output,
+  signal: AbortSignal,
+  advise: Advise,
+): Promise<number> {
+  const lines = new TurnLines(output);
+  const cancel = (): void => {
+    // A second Ctrl-C ends the chat, also if the undo takes long.
+    keyboard.onInterrupt = () => process.kill(process.pid, 'SIGINT');
+    turn.cancel().catch((error: unknown) => reportError(error, output));
+  };
+  try {
+    keyboard.onInterrupt = cancel;
+    for await (const part of turn.parts({ signal })) {
+      output.value({ turn: turn.id, ...part });
+      lines.write(part);
+      if (part.type !== 'question') continue;
+      keyboard.onInterrupt = undefined;
+      if (!(await answer(turn, part, keyboard, output))) return EXIT.interrupted;
+      keyboard.onInterrupt = cancel;
+    }
+    const result = await orAborted(turn.result(), signal);
+    lines.end(result);
+    output.value({ turn: turn.id, status: 'completed', answer: result });
+    return EXIT.done;
+  } catch (error) {
+    lines.endLine();
+    if (signal.aborted) return EXIT.interrupted;
+    if (!(error instanceof TaskFailedError)) throw error;
+    if (error.type !== 'Cancelled') {
+      const code = reportError(error, output, { turn: turn.id, task: turn.id, status: 'failed' }, advise);
+      output.line();
+      return code;
+    }
+    output.line('Stopped.\n');
+    output.value({ turn: turn.id, status: 'cancelled' });
+    return EXIT.done;
+  } finally {
+    keyboard.onInterrupt = undefined;
+  }
+}
+
+/** Returns false if the input ends before the question has an answer. */
+async function answer(
+  turn: TaskHandle<unknown>,
+  { step, hash }: QuestionPart,
+  keyboard: Keyboard,
+  output: Output,
+): Promise<boolean> {
+  try {
+    const question = await turn.question(step);
+    if (question.hash !== hash) return true;
+    writeQuestion(question, output);
+    if (question.kind === 'question' && question.from !== undefined) {
+      output.line(`  → ${answerCommand(turn.id, question)}`);
+      return true;
+    }
+    const options = question.kind === 'approval' ? ANSWERS : question.options;
+    for (;;) {
+      const typed = await keyboard.read(options === undefined ? '? ' : `${options.join(' / ')}? `);
+      if (typed === undefined) return false;
+      const chosen = matchingOption(typed, options);
+      if (options?.some((one) => one === chosen) === false) continue;
+      await turn.answer(step, chosen, { hash });
+      return true;
+    }
+  } catch (error) {
+    // Another person has answered, or the question has expired.
+    if (isCadreError(error) && error.type === 'NotAsked') return true;
+    throw error;
+  }
+}

@@ -1,0 +1,46 @@
+import { type Interface, createInterface } from 'node:readline';
+import type { Output } from '../../../cli/output';
+
+/** Reads the lines that a person types, or that a program pipes in. */
+export class Keyboard {
+  /** Runs at Ctrl-C in a terminal. Default: ends the input. */
+  onInterrupt: (() => void) | undefined;
+  private readonly input: Interface;
+  private readonly lines: AsyncIterator<string, undefined>;
+  private isClosed = false;
+
+  constructor(
+    private readonly output: Output,
+    signal: AbortSignal,
+  ) {
+    const terminal = output.json ? process.stderr : process.stdout;
+    this.input = createInterface({
+      input: process.stdin,
+      ...(process.stdin.isTTY ? { output: terminal } : {}),
+      crlfDelay: Infinity,
+      signal,
+    });
+    this.lines = this.input[Symbol.asyncIterator]();
+    this.input.on('SIGINT', () => (this.onInterrupt ?? (() => this.close()))());
+    this.input.on('close', () => (this.isClosed = true));
+  }
+
+  /** Returns the next line that is not empty, or undefined at the end of the input. */
+  async read(prompt: string): Promise<string | undefined> {
+    for (;;) {
+      if (process.stdin.isTTY && !this.isClosed) {
+        this.input.setPrompt(prompt);
+        this.input.prompt(true);
+      }
+      const line = (await this.lines.next()).value?.trim();
+      if (line === '') continue;
+      if (line === undefined && process.stdin.isTTY) this.output.line();
+      if (line !== undefined && !process.stdin.isTTY) this.output.line(`${prompt}${line}`);
+      return line;
+    }
+  }
+
+  close(): void {
+    this.input.close();
+  }
+}

@@ -1,0 +1,71 @@
+import { assertNever, shownJson } from '../../../core/json';
+import type { TaskPart } from '../../../core/streams/part';
+import type { Output } from '../../../cli/output';
+
+/** Prints the parts of one turn: the answer as it arrives, and a line per tool call. */
+export class TurnLines {
+  /** Steps that answer another agent instead of the person. */
+  private readonly delegates = new Set<string>();
+  /** The latest block of the answer, as it was printed. */
+  private last: { readonly block: string; text: string } | undefined;
+  private isInLine = false;
+
+  constructor(private readonly output: Output) {}
+
+  write(part: TaskPart): void {
+    if (
+      part.type === 'step' &&
+      part.caller !== undefined &&
+      (!part.handoff || this.delegates.has(part.caller))
+    )
+      this.delegates.add(part.step);
+    switch (part.type) {
+      case 'text':
+        return this.delegates.has(part.step) ? undefined : this.text(part.block, part.text);
+      case 'toolCall':
+        return this.note(`${part.tool} ${shownJson(part.input)}`);
+      case 'toolResult':
+        return part.error === undefined ? undefined : this.note(`${part.tool} failed`);
+      case 'step':
+        return part.state === 'undone' ? this.note(`${part.agent} was undone`) : undefined;
+      case 'reset':
+        if (this.delegates.has(part.step) || this.last === undefined) return undefined;
+        this.last = undefined;
+        return this.note('The answer starts again.');
+      case 'question':
+        return this.endLine();
+      case 'reasoning':
+        return undefined;
+      default:
+        return assertNever(part);
+    }
+  }
+
+  /** Prints the answer, unless it was streamed. */
+  end(answer: unknown): void {
+    const text = typeof answer === 'string' ? answer : JSON.stringify(answer);
+    if (this.last?.text.trim() !== text.trim()) this.text('', text);
+    this.endLine();
+    this.output.line();
+  }
+
+  endLine(): void {
+    if (this.isInLine) this.output.line();
+    this.isInLine = false;
+  }
+
+  private text(block: string, text: string): void {
+    if (this.last?.block !== block) {
+      this.endLine();
+      this.last = { block, text: '' };
+    }
+    this.last.text += text;
+    this.output.text(text);
+    this.isInLine = !text.endsWith('\n');
+  }
+
+  private note(text: string): void {
+    this.endLine();
+    this.output.line(this.output.paint('dim', `  · ${text}`));
+  }
+}

@@ -1,0 +1,81 @@
+/** The client's calls to the workflow of a thread. */
+import { type Client, WithStartWorkflowOperation, WorkflowUpdateFailedError } from '@temporalio/client';
+import { failureInfo } from '../../../core/failure-info';
+import { DEQUEUE_SIGNAL, ENQUEUE_UPDATE, THREAD_MEMO, THREAD_WORKFLOW, taskQueue } from '../../../core/names';
+import { type QueuedTurn, type ThreadMemo, type ThreadStart, threadWorkflowId } from '../../../core/thread/turn';
+import { GRPC_STATUS, hasStatus, isNotFound, unlessNotFound } from '../../../client/connection/grpc-status';
+import { WORKER_TIME_LIMIT, noAnswerError } from '../../../client/deployment/no-worker';
+import { refusedUpdate } from '../../../client/task/refused-update';
+import { omitUndefined } from '../../../core/omit-undefined';
+import { callerSpan } from '../../../client/telemetry/caller-span';
+
+const TRIES_MAXIMUM = 5;
+
+export class ThreadQueue {
+  readonly workflowId: string;
+
+  constructor(
+    private readonly client: Client,
+    private readonly cadre: string,
+    private readonly key: string,
+  ) {
+    this.workflowId = threadWorkflowId(cadre, key);
+  }
+
+  /** Returns the queued turns, which may include withdrawn and repeated ones. Needs no worker. */
+  async read(): Promise<ThreadMemo> {
+    const found = await this.client.workflow.getHandle(this.workflowId).describe().catch(unlessNotFound);
+    const { ended = 0, turns = [] } = (found?.memo?.[THREAD_MEMO] ?? {}) as Partial<ThreadMemo>;
+    // The run may continue as new while the server describes it.
+    const isOpen = found?.status.name === 'RUNNING' || found?.status.name === 'CONTINUED_AS_NEW';
+    return { ended, turns: isOpen ? turns : [] };
+  }
+
+  /** Adds a turn, and starts the workflow if the thread is idle. Throws MessageRefused, NoWorker. */
+  async add(turn: QueuedTurn): Promise<void> {
+    const message = { ...turn, ...omitUndefined({ caller: callerSpan() }) };
+    const { ended } = await this.read();
+    const deadline = Date.now() + WORKER_TIME_LIMIT;
+    for (let tries = 1; ; tries += 1) {
+      try {
+        return await this.client.withDeadline(deadline, () => this.updateWithStart(message, ended));
+      } catch (error) {
+        if (hasJustEnded(error) && tries < TRIES_MAXIMUM) continue;
+        if (Date.now() < deadline && !hasStatus(error, GRPC_STATUS.deadlineExceeded))
+          throw refusedUpdate(error) ?? error;
+        const hint =
+          '. The turn may still run when a worker starts, so repeat the message only with the same `id`';
+        throw await noAnswerError(error, this.client, 'the thread', hint);
+      }
+    }
+  }
+
+  /** Frees the place of a withdrawn turn. */
+  async remove(turn: string): Promise<void> {
+    await this.client.workflow.getHandle(this.workflowId).signal(DEQUEUE_SIGNAL, turn).catch(unlessNotFound);
+  }
+
+  private updateWithStart(message: QueuedTurn, ended: number): Promise<void> {
+    // A new run has the message in its input, so it cannot end before the update arrives.
+    const start = new WithStartWorkflowOperation(THREAD_WORKFLOW, {
+      workflowId: this.workflowId,
+      taskQueue: taskQueue(this.cadre),
+      args: [{ key: this.key, ended, queue: [message] } satisfies ThreadStart],
+      workflowIdConflictPolicy: 'USE_EXISTING',
+      workflowIdReusePolicy: 'ALLOW_DUPLICATE',
+      workflowTaskTimeout: '3s',
+      memo: { [THREAD_MEMO]: { ended, turns: [message.turn] } satisfies ThreadMemo },
+    });
+    return this.client.workflow.executeUpdateWithStart<never, void, [QueuedTurn]>(ENQUEUE_UPDATE, {
+      args: [message],
+      startWorkflowOperation: start as WithStartWorkflowOperation<never>,
+    });
+  }
+}
+
+/** Returns true if the run ended between the arrival of the update and its delivery. */
+function hasJustEnded(error: unknown): boolean {
+  return error instanceof WorkflowUpdateFailedError
+    ? failureInfo(error.cause).type === 'AcceptedUpdateCompletedWorkflow'
+    : isNotFound(error);
+}

@@ -1,0 +1,213 @@
+/** Serves threads to the AI SDK's `useChat`. */
+import { CadreClient } from '../../../client/cadre-client';
+import type { Thread, ThreadOptions } from '../client/thread';
+import { CadreError, isCadreError } from '../../../core/failures';
+import { shownJson } from '../../../core/json';
+import { omitUndefined } from '../../../core/omit-undefined';
+import { warnOfUnknown } from '../../../storage/warn-of-options';
+import {
+  type OpenAnswer,
+  ending,
+  openApproval,
+  recordedAnswer,
+  streamAnswer,
+  unlessNotAsked,
+} from './answer-stream';
+import { type ChatMessage, toChatMessage } from './chat-message';
+import { type ApprovalResponse, type UserMessage, readChatRequest } from './chat-request';
+import { type ChunkSource, eventStream } from './event-stream';
+import { Refusal } from './refusal';
+import { parseApprovalId } from './turn-view';
+
+/** The thread that a caller may use, and the settings of its turns. */
+export interface ChatAccess extends ThreadOptions {
+  /** Id of the thread. Derive it from the signed-in user, or check that the chat belongs to them. */
+  readonly thread: string;
+  readonly agent: string;
+  /** Name under which the caller approves tool calls. Default: the caller cannot approve, and others do. */
+  readonly approver?: string;
+}
+
+export interface ChatHandlerOptions {
+  /**
+   * Returns the access of the caller, or undefined to refuse the request. It runs for each request. `chatId` is the
+   * `id` of `useChat`, so the browser chooses it. The body of `request` has already been read.
+   */
+  readonly authorize: (
+    request: Request,
+    chat: { readonly chatId: string },
+  ) => ChatAccess | undefined | Promise<ChatAccess | undefined>;
+  /** Returns the client. It is called on first use, and again if it fails. Default: connects to the team `cadre`. */
+  readonly client?: () => CadreClient | Promise<CadreClient>;
+  /** Size limit of the last message as JSON, with its files. Default 4 MiB. */
+  readonly maxMessageBytes?: number;
+  /** Size limit of a request, with the history that `useChat` sends and the handler skips. Default 64 MiB. */
+  readonly maxRequestBytes?: number;
+  /** Receives the errors that the browser sees only as a general message. Default `console.error`. */
+  readonly onError?: (error: unknown) => void;
+}
+
+export interface ChatHandler {
+  /** Handles `POST PATH` (send or approve), `GET PATH/ID/stream` (resume) and `DELETE PATH/ID/stream` (stop). */
+  (request: Request): Promise<Response>;
+  /** Returns the last `limit` messages (default 100) for the first render. Does not call `authorize`. */
+  messages(access: Pick<ChatAccess, 'thread'>, options?: { readonly limit?: number }): Promise<ChatMessage[]>;
+}
+
+const MIB = 1024 * 1024;
+const HISTORY_LIMIT = 100;
+const UNAVAILABLE = 'The chat is not available. Try again later.';
+const NO_STORE = { 'cache-control': 'no-store' };
+
+/**
+ * Returns a handler that speaks the AI SDK's UI message stream. Throws ConfigInvalid.
+ *
+ * @example
+ * const chat = chatHandler({
+ *   async authorize(request, { chatId }) {
+ *     const user = await signedIn(request);
+ *     return user && { thread: `${user.id}/${chatId}`, agent: 'support', approver: user.id };
+ *   },
+ * });
+ */
+export function chatHandler(options: ChatHandlerOptions): ChatHandler {
+  checkOptions(options);
+  const { authorize, client = () => CadreClient.connect(), onError = console.error } = options;
+  const { maxMessageBytes = 4 * MIB, maxRequestBytes = 64 * MIB } = options;
+  let connecting: Promise<CadreClient> | undefined;
+
+  async function threadOf(id: string, settings: ThreadOptions): Promise<Thread> {
+    connecting ??= Promise.resolve()
+      .then(client)
+      .catch((error: unknown) => {
+        connecting = undefined;
+        throw error;
+      });
+    return (await connecting).thread(id, settings);
+  }
+
+  /** Adds the name of the team to NoWorker, because a client for another team is a common cause. */
+  async function rethrowWithTeam(error: unknown): Promise<never> {
+    if (!isCadreError(error) || error.type !== 'NoWorker') throw error;
+    const hint = `The handler uses the team "${(await connecting)?.cadre}". If your team has another name, set \`client\` of chatHandler`;
+    throw new CadreError('NoWorker', `${error.message}. ${hint}`, { details: error.details, cause: error });
+  }
+
+  function refusalOf(error: unknown): Refusal {
+    if (error instanceof Refusal) return error;
+    onError(error);
+    return new Refusal(500, UNAVAILABLE);
+  }
+
+  async function run(request: Request): Promise<ChunkSource | undefined> {
+    const asked = await readChatRequest(request, { maxMessageBytes, maxRequestBytes });
+    const access = await authorize(request, { chatId: asked.chatId });
+    if (!access) throw new Refusal(403, 'You have no access to this chat.');
+    const { thread: id, approver, ...settings } = access;
+    const thread = await threadOf(id, settings);
+    const approves = Boolean(approver);
+    if (asked.type === 'message') return send(thread, asked, approves).catch(rethrowWithTeam);
+    if (asked.type === 'approval') return approve(thread, asked, approver);
+    if (asked.type === 'resume') return resume(thread, approves);
+    for (const turn of (await thread.openTurns()).toReversed()) await turn.cancel();
+    return undefined;
+  }
+
+  async function handle(request: Request): Promise<Response> {
+    try {
+      const source = await run(request);
+      if (source === undefined) return new Response(null, { status: 204, headers: NO_STORE });
+      return eventStream(request, source, (error) => refusalOf(error).message);
+    } catch (error) {
+      const { message, status } = refusalOf(error);
+      const allow = status === 405 ? 'GET, POST, DELETE' : undefined;
+      return new Response(message, { status, headers: { ...NO_STORE, ...omitUndefined({ allow }) } });
+    }
+  }
+
+  const messages: ChatHandler['messages'] = async ({ thread }, given = {}) => {
+    warnOfUnknown('chat.messages', given, { limit: true });
+    const all = await (await threadOf(thread, {})).messages({ limit: given.limit ?? HISTORY_LIMIT });
+    // A resumed stream appends the running answer, so queued messages must not come before it.
+    const ended = all.findLastIndex(({ role }) => role === 'assistant');
+    return all
+      .filter(({ turn }, index) => index <= ended || turn === all[ended + 1]?.turn)
+      .map(toChatMessage);
+  };
+
+  return Object.assign(handle, { messages });
+}
+
+async function send(
+  thread: Thread,
+  { id, text, files }: UserMessage,
+  approves: boolean,
+): Promise<ChunkSource> {
+  const [last] = await thread.messages({ limit: 1 });
+  // `useChat` sends approvals only for its last message, so a second turn could block the first.
+  if (last?.role === 'user' && last.id !== id) {
+    throw new Refusal(409, 'The last answer is not finished. Wait for it, or stop it.');
+  }
+  const turn = await thread.send(text, { id, files }).catch((error: unknown) => {
+    const type = isCadreError(error) ? error.type : undefined;
+    throw type === 'InputTooLarge'
+      ? new Refusal(413, 'The message or one of its files is too large.')
+      : error;
+  });
+  return follow({ thread, turn, approves, start: 'new' });
+}
+
+async function approve(
+  thread: Thread,
+  response: ApprovalResponse,
+  by: string | undefined,
+): Promise<ChunkSource> {
+  if (!by) throw new Refusal(403, 'You cannot approve tool calls.');
+  const { approvalId, earlierIds, approved, reason: note } = response;
+  // The browser names the turn, so only this thread's turns are candidates.
+  const turn = (await thread.openTurns()).find(({ id }) => id === response.turn);
+  if (turn === undefined) return () => [ending('outdated')];
+  const { step, hash } = parseApprovalId(approvalId);
+  // If another tab or person has answered first, the stream shows the result of that answer.
+  if ((await openApproval(turn, { step, hash })) !== undefined) {
+    await turn.answer(step, approved ? 'yes' : 'no', { hash, note, by }).catch(unlessNotAsked);
+  }
+  return follow({ thread, turn, approves: true, start: { approvalId, earlierIds } });
+}
+
+/** Also repeats a finished answer, because it may have ended after the browser got its messages. */
+async function resume(thread: Thread, approves: boolean): Promise<ChunkSource | undefined> {
+  const [turn] = await thread.openTurns();
+  if (turn !== undefined) return follow({ thread, turn, approves, start: 'resume' });
+  const last = (await thread.messages({ limit: 2 })).findLast(({ role }) => role === 'assistant');
+  return last && (() => [recordedAnswer(last)]);
+}
+
+function follow(answer: OpenAnswer): ChunkSource {
+  return (signal) => streamAnswer(answer, signal);
+}
+
+function checkOptions(options: ChatHandlerOptions | undefined): void {
+  const refuse = (name: keyof ChatHandlerOptions, expected: string): never => {
+    const value = options?.[name];
+    const got = typeof value === 'object' ? 'an object' : shownJson(value);
+    const message = `Expected \`${name}\` of chatHandler to be ${expected}, got ${got}`;
+    throw new CadreError('ConfigInvalid', message);
+  };
+  if (typeof options?.authorize !== 'function')
+    return refuse('authorize', "a function that returns the caller's thread");
+  for (const name of ['client', 'onError'] as const) {
+    if (options[name] !== undefined && typeof options[name] !== 'function') refuse(name, 'a function');
+  }
+  for (const name of ['maxMessageBytes', 'maxRequestBytes'] as const) {
+    const limit = options[name];
+    if (limit !== undefined && !(Number.isInteger(limit) && limit > 0)) refuse(name, 'a whole number from 1');
+  }
+  warnOfUnknown('chatHandler', options, {
+    authorize: true,
+    client: true,
+    maxMessageBytes: true,
+    maxRequestBytes: true,
+    onError: true,
+  });
+}

@@ -1,0 +1,120 @@
+/** Parses the requests of the AI SDK's default chat transport. */
+import { isRecord } from '../../../core/json';
+import { type BodyLimits, readBody } from './read-body';
+import { Refusal } from './refusal';
+
+export type ChatRequest = { readonly chatId: string } & (
+  | { readonly type: 'resume' | 'stop' }
+  | UserMessage
+  | ApprovalResponse
+);
+
+export interface UserMessage {
+  readonly type: 'message';
+  readonly id: string;
+  readonly text: string;
+  readonly files: readonly File[];
+}
+
+export interface ApprovalResponse {
+  readonly type: 'approval';
+  /** Id of the assistant's message, which is the id of its turn. */
+  readonly turn: string;
+  readonly approvalId: string;
+  /** Ids of earlier approvals whose calls have no result in the browser yet. */
+  readonly earlierIds: readonly unknown[];
+  readonly approved: boolean;
+  readonly reason: string;
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+const ID_MAXIMUM_LENGTH = 1000;
+/** Limit of `thread.send`. */
+const FILES_MAXIMUM = 20;
+const REASON_MAXIMUM_LENGTH = 500;
+
+/** Throws Refusal. */
+export async function readChatRequest(request: Request, limits: BodyLimits): Promise<ChatRequest> {
+  if (request.method === 'GET') return { type: 'resume', chatId: chatIdOf(request.url) };
+  if (request.method === 'DELETE') return { type: 'stop', chatId: chatIdOf(request.url) };
+  if (request.method !== 'POST') throw new Refusal(405, 'Expected the method GET, POST or DELETE.');
+  // Forms cannot send this type, and scripts of other sites need a CORS preflight for it.
+  if (!/^application\/json\s*(;|$)/i.test(request.headers.get('content-type') ?? '')) {
+    throw new Refusal(415, 'Expected the content type application/json.');
+  }
+  const body = await readBody(request, limits);
+  const last: unknown = isRecord(body) && Array.isArray(body['messages']) ? body['messages'][0] : undefined;
+  if (!isRecord(body) || !isRecord(last) || !Array.isArray(last['parts'])) {
+    throw new Refusal(400, 'Expected `messages` to end with a message that has `parts`.');
+  }
+  const chatId = idOf(body['id'], '`id`');
+  const id = idOf(last['id'], "the message's `id`");
+  const parts = last['parts'].filter(isRecord);
+  if (last['role'] === 'assistant') return { chatId, ...approvalResponse(id, parts) };
+  if (last['role'] !== 'user') throw new Refusal(400, "Expected the message's `role` to be user.");
+  if (body['trigger'] === 'regenerate-message' || typeof body['messageId'] === 'string') {
+    throw new Refusal(400, 'Messages cannot be edited or regenerated. Send a new message.');
+  }
+  return { chatId, ...userMessage(id, parts) };
+}
+
+function chatIdOf(url: string): string {
+  const [, id] = /\/([^/]+)\/stream$/.exec(new URL(url).pathname) ?? [];
+  if (id === undefined) throw new Refusal(404, 'Expected a path that ends with /CHAT_ID/stream.');
+  try {
+    return idOf(decodeURIComponent(id), 'the chat id');
+  } catch {
+    throw new Refusal(400, `Expected a URL-encoded chat id of up to ${ID_MAXIMUM_LENGTH} characters.`);
+  }
+}
+
+function idOf(value: unknown, field: string): string {
+  if (typeof value === 'string' && value !== '' && value.length <= ID_MAXIMUM_LENGTH) return value;
+  throw new Refusal(400, `Expected ${field} to be a string of 1 to ${ID_MAXIMUM_LENGTH} characters.`);
+}
+
+function userMessage(id: string, parts: readonly Fields[]): UserMessage {
+  const texts: string[] = [];
+  const files: File[] = [];
+  for (const part of parts) {
+    if (part['type'] === 'text' && typeof part['text'] === 'string') texts.push(part['text']);
+    else if (part['type'] === 'file') files.push(fileOf(part));
+    else throw new Refusal(400, 'Expected a message with only text and file parts.');
+  }
+  if (files.length > FILES_MAXIMUM)
+    throw new Refusal(413, `Expected a message with up to ${FILES_MAXIMUM} files.`);
+  const text = texts.join('\n');
+  if (text.trim() === '' && files.length === 0) throw new Refusal(400, 'The message is empty.');
+  return { type: 'message', id, text, files };
+}
+
+/** Accepts only data URLs, so that the server never fetches an address from the browser. */
+function fileOf({ url, filename }: Fields): File {
+  const [prefix, type = ''] =
+    (typeof url === 'string' && /^data:([^,;]*)[^,]{0,200};base64,/.exec(url.slice(0, 500))) || [];
+  if (prefix === undefined) throw new Refusal(400, "Expected a file's `url` to be a base64 data URL.");
+  const bytes = Buffer.from(String(url).slice(prefix.length), 'base64');
+  return new File([bytes], typeof filename === 'string' ? filename : 'file', { type });
+}
+
+function approvalResponse(turn: string, parts: readonly Fields[]): ApprovalResponse {
+  // Earlier responses were sent before, because a turn shows one approval at a time.
+  const approvals = parts
+    .filter((part) => part['state'] === 'approval-responded')
+    .map((part) => part['approval']);
+  const approval = approvals.pop();
+  if (!isRecord(approval) || typeof approval['approved'] !== 'boolean') {
+    throw new Refusal(400, 'Expected the last message to be from the user, or to have an approval response.');
+  }
+  const reason = approval['reason'] ?? '';
+  if (typeof reason !== 'string' || reason.length > REASON_MAXIMUM_LENGTH) {
+    throw new Refusal(
+      400,
+      `Expected \`reason\` to be a string of up to ${REASON_MAXIMUM_LENGTH} characters.`,
+    );
+  }
+  const approvalId = idOf(approval['id'], "the approval's `id`");
+  const earlierIds = approvals.filter(isRecord).map((earlier) => earlier['id']);
+  return { type: 'approval', turn, approvalId, earlierIds, approved: approval['approved'], reason };
+}

@@ -1,0 +1,118 @@
+/** Makes the task of a turn: one step of the agent that answers. */
+import { log } from '@temporalio/activity';
+import { checkedInput } from '../../../activities/agent-activity';
+import type { AnyAgent } from '../../../activities/define-agent';
+import { unlessNotFound } from '../../../client/connection/grpc-status';
+import type { Spent } from '../../../core/budget/account';
+import { type Budget, limitsOf, taskAccount } from '../../../core/budget/budget';
+import { scopeOf } from '../../../core/context/task-scope';
+import { budgetId } from '../../../core/names';
+import { omitUndefined } from '../../../core/omit-undefined';
+import { oneLine } from '../../../core/one-line';
+import type { TaskInput } from '../../../core/task/input';
+import type { SentText, ThreadState } from '../../../core/thread/records';
+import { ANSWER_STEP, type BeginTurnRequest, threadWorkflowId } from '../../../core/thread/turn';
+import { totalOf } from '../../../core/usage';
+import { isModelAgent } from '../../../activities/model-agent-mark';
+import { load } from '../../../storage/stored-values';
+import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
+import type { TurnDependencies } from './dependencies';
+
+const GOAL_MAXIMUM_LENGTH = 200;
+
+export async function beginTurn(
+  request: BeginTurnRequest,
+  dependencies: TurnDependencies,
+): Promise<TaskInput | null> {
+  const { artifacts } = dependencies;
+  const { key, turn } = request;
+  const records = new TurnRecords(artifacts, turn);
+  const [isOpen, sent, before] = await Promise.all([
+    records.isOpen(),
+    records.message.read(),
+    new Transcript(artifacts, key).state(request.ended),
+  ]);
+  if (!isOpen) return null;
+  if (sent === undefined) {
+    log.error(
+      `The message of ${turn} is not in this worker's artifact store. Clients and workers must use the same store`,
+    );
+    return null;
+  }
+  const { agent, input, keepsInput } = await chooseAgent(request.agent, sent, before, dependencies);
+  const budget = request.budget ?? before.budget;
+  const limited = budget && (await applyBudget(key, budget, before, dependencies));
+  const task: TaskInput = {
+    goal: oneLine(sent.text, GOAL_MAXIMUM_LENGTH) || 'A message without text',
+    generatedGoal: true,
+    plan: {
+      steps: [{ id: ANSWER_STEP, agent, instruction: 'Answer the message', input }],
+      result: ANSWER_STEP,
+    },
+    ...limited?.task,
+    ...scopeOf(request),
+  };
+  const state = { ...before, ...omitUndefined({ budget, beforeAccount: limited?.beforeAccount }) };
+  const start = await records.start.write({
+    kind: 'started',
+    key,
+    agent: request.agent,
+    state,
+    task,
+    ...omitUndefined({ keepsInput }),
+  });
+  return start.kind === 'started' ? start.task : null;
+}
+
+/** Follows an earlier handoff, unless its agent has left the team or cannot read the message. */
+async function chooseAgent(
+  named: string,
+  { text, files }: SentText,
+  { handoff }: ThreadState,
+  { agents, artifacts }: TurnDependencies,
+): Promise<{ readonly agent: string; readonly input: unknown; readonly keepsInput?: true }> {
+  // Model agents read the files from the turn's records.
+  const inputOf = (agent: AnyAgent | undefined): unknown =>
+    files.length === 0 || (agent !== undefined && isModelAgent(agent)) ? text : { text, files };
+  const next = handoff?.from === named ? agents.get(handoff.to) : undefined;
+  if (handoff !== undefined && next !== undefined) {
+    if (await accepts(next, inputOf(next))) return { agent: next.name, input: inputOf(next) };
+    const input = await load(artifacts, handoff.input);
+    if (isModelAgent(next) && (await accepts(next, input)))
+      return { agent: next.name, input, keepsInput: true };
+  }
+  return { agent: named, input: inputOf(agents.get(named)) };
+}
+
+function accepts(agent: AnyAgent, input: unknown): Promise<boolean> {
+  return checkedInput(agent, input).then(
+    () => true,
+    () => false,
+  );
+}
+
+/**
+ * All turns and their child tasks share one account. If it does not run yet, or has expired, it starts at zero.
+ * Its limits then exclude the usage in the transcript.
+ */
+async function applyBudget(
+  key: string,
+  budget: Budget,
+  state: ThreadState,
+  { temporal, cadre }: TurnDependencies,
+): Promise<{ readonly task: Pick<TaskInput, 'budget' | 'parent'>; readonly beforeAccount: Spent }> {
+  const thread = threadWorkflowId(cadre, key);
+  const account = taskAccount(thread);
+  const found = await temporal.workflow.getHandle(budgetId(cadre, account)).describe().catch(unlessNotFound);
+  const recorded = { ...totalOf(Object.values(state.usage).flat()), steps: state.steps };
+  const beforeAccount = (found?.status.name === 'RUNNING' ? state.beforeAccount : undefined) ?? recorded;
+  const limits = Object.fromEntries(
+    Object.entries(limitsOf(budget)).map(([unit, limit]) => [
+      unit,
+      Math.max(0, limit - beforeAccount[unit as keyof Spent]),
+    ]),
+  );
+  const own = omitUndefined({ wallTime: budget.wallTime, depth: budget.depth });
+  const parent = { task: thread, lines: [{ account, limits, revision: state.ended }] };
+  return { task: { parent, ...(Object.keys(own).length === 0 ? {} : { budget: own }) }, beforeAccount };
+}

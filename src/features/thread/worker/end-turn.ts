@@ -1,0 +1,76 @@
+/** Adds an ended turn to the transcript. The history of its task decides the outcome. */
+import { unlessNotFound } from '../../../client/connection/grpc-status';
+import { knownUsage } from '../../../client/task/task-cost';
+import { describeTask } from '../../../client/task/task-description';
+import { usageByAgent } from '../../../core/cost';
+import { CadreError } from '../../../core/failures';
+import { omitUndefined } from '../../../core/omit-undefined';
+import { INITIAL_TASK_STATE, type TaskState, isOpen } from '../../../core/task/state';
+import type { History, ThreadState } from '../../../core/thread/records';
+import { userMessage } from '../../../core/thread/user-message';
+import { addUsage } from '../../../core/usage';
+import { appendExchange } from '../../../storage/thread/history-blocks';
+import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
+import type { TurnDependencies } from './dependencies';
+import { type TurnReport, reportTurn } from './turn-report';
+
+export async function endTurn(turn: string, dependencies: TurnDependencies): Promise<number> {
+  const { artifacts } = dependencies;
+  const records = new TurnRecords(artifacts, turn);
+  const [start, sent, summarised, task] = await Promise.all([
+    records.start.read(),
+    records.message.read(),
+    records.summarised.read(),
+    finalState(turn, dependencies),
+  ]);
+  if (start?.kind !== 'started' || sent === undefined)
+    throw new CadreError('ArtifactMissing', `The records of ${turn} are not in this worker's artifact store`);
+  const said = await records.said.close();
+  const report = await reportTurn({ turn, start, sent, said, task, records }, dependencies);
+  const transcript = new Transcript(artifacts, start.key);
+  const messages = [...[sent, ...said].map((one) => userMessage(turn, one)), report.answer];
+  let before = start.state;
+  let earlier = summarised ?? before.history;
+  for (;;) {
+    const history = await appendExchange(artifacts, start.key, earlier, report.exchange);
+    const state = nextState(before, history, task, report);
+    const entry = await transcript
+      .entry(state.ended)
+      .write({ turn, messages, outcome: report.outcome, state });
+    if (entry.turn === turn) {
+      await records.end.write(entry.outcome);
+      return state.ended;
+    }
+    // The thread's workflow was terminated during this turn, and other turns have ended since.
+    before = entry.state;
+    earlier = before.history;
+  }
+}
+
+async function finalState(turn: string, { temporal, artifacts }: TurnDependencies): Promise<TaskState> {
+  const described = await describeTask(temporal, turn).catch(unlessNotFound);
+  if (described === undefined)
+    return { ...INITIAL_TASK_STATE, phase: { kind: 'terminated', how: 'terminated' } };
+  if (isOpen(described.state.phase)) throw new Error(`${turn} has not ended yet`);
+  return (await knownUsage({ state: described.state }, artifacts)).state;
+}
+
+function nextState(before: ThreadState, history: History, task: TaskState, report: TurnReport): ThreadState {
+  const usage = new Map(Object.entries(before.usage));
+  for (const [agent, rows] of usageByAgent(task)) usage.set(agent, addUsage(usage.get(agent) ?? [], rows));
+  const { budget, beforeAccount } = before;
+  const { handoff, overflowed } = report;
+  return {
+    ended: before.ended + 1,
+    history,
+    usage: Object.fromEntries(usage),
+    steps: before.steps + Object.values(task.steps).filter(({ kind }) => kind !== 'waiting').length,
+    ...omitUndefined({
+      untrusted: before.untrusted ?? report.untrusted,
+      handoff,
+      overflowed,
+      budget,
+      beforeAccount,
+    }),
+  };
+}

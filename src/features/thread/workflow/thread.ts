@@ -1,0 +1,124 @@
+/**
+ * The workflow of a thread. It holds only the queue; everything else is in the artifact store.
+ *
+ * 1. One turn runs at a time, as a child task. It is in the transcript before the next one starts.
+ * 2. The workflow ends as soon as the queue is empty, without a timer. The next message starts it again.
+ * 3. A repeated message is dropped here if it is in the queue, and by `beginTurn` if its turn has ended.
+ */
+import { ChildWorkflowFailure, WorkflowExecutionAlreadyStartedError } from '@temporalio/common';
+import {
+  CancellationScope,
+  allHandlersFinished,
+  condition,
+  defineSignal,
+  defineUpdate,
+  executeChild,
+  isCancellation,
+  makeContinueAsNewFunc,
+  proxyLocalActivities,
+  setHandler,
+  upsertMemo,
+  workflowInfo,
+} from '@temporalio/workflow';
+import { fairnessOf } from '../../../core/context/task-scope';
+import { withApplicationFailure } from '../../../core/failure-info';
+import { CadreError } from '../../../core/failures';
+import {
+  BEGIN_TURN_ACTIVITY,
+  DEQUEUE_SIGNAL,
+  END_TURN_ACTIVITY,
+  ENQUEUE_UPDATE,
+  TASK_WORKFLOW,
+  THREAD_MEMO,
+} from '../../../core/names';
+import type { TaskInput } from '../../../core/task/input';
+import {
+  type BeginTurn,
+  type EndTurn,
+  QUEUE_MAXIMUM,
+  type QueuedTurn,
+  type ThreadMemo,
+  type ThreadStart,
+  readQueuedTurn,
+} from '../../../core/thread/turn';
+import { inOrder } from '../../../workflows/local-order';
+import { traceMemo } from '../../../core/telemetry/task-trace';
+
+/** History length at which a busy thread continues as new. */
+const HISTORY_MAXIMUM_EVENTS = 500;
+
+const enqueueUpdate = defineUpdate<void, [QueuedTurn]>(ENQUEUE_UPDATE);
+const dequeueSignal = defineSignal<[string]>(DEQUEUE_SIGNAL);
+
+const { [BEGIN_TURN_ACTIVITY]: beginTurn, [END_TURN_ACTIVITY]: endTurn } = proxyLocalActivities<{
+  [BEGIN_TURN_ACTIVITY]: BeginTurn;
+  [END_TURN_ACTIVITY]: EndTurn;
+}>({
+  startToCloseTimeout: '1 minute',
+  retry: { initialInterval: 100, maximumInterval: '30 seconds' },
+  localRetryThreshold: '1 second',
+});
+
+/** Runs the turns of a thread in order. A cancellation cancels the running turn and drops the others. */
+export async function thread(start: ThreadStart): Promise<void> {
+  const { key } = start;
+  let { ended, queue } = start;
+  const memo = (): Record<string, ThreadMemo> => ({
+    [THREAD_MEMO]: { ended, turns: queue.map(({ turn }) => turn) },
+  });
+  const setQueue = (next: readonly QueuedTurn[]): void => {
+    queue = next;
+    upsertMemo(memo());
+  };
+  const isNew = ({ turn }: QueuedTurn): boolean => queue.every((one) => one.turn !== turn);
+  const remove = (id: string): void => setQueue(queue.filter(({ turn }) => turn !== id));
+  const enqueue = (message: QueuedTurn): void => {
+    if (isNew(message)) setQueue([...queue, readQueuedTurn(message)]);
+  };
+  const check = (message: QueuedTurn): void => {
+    if (!isNew(readQueuedTurn(message)) || queue.length < QUEUE_MAXIMUM) return;
+    throw new CadreError(
+      'MessageRefused',
+      `The thread already has ${QUEUE_MAXIMUM} unfinished turns. Wait for their end, or cancel some`,
+    );
+  };
+  setHandler(enqueueUpdate, enqueue, {
+    validator: (message) => withApplicationFailure(() => check(message)),
+    description: 'Adds a turn to the queue',
+  });
+  setHandler(dequeueSignal, remove, { description: 'Removes a withdrawn turn from the queue' });
+
+  for (let [next] = queue; next !== undefined; [next] = queue) {
+    if (workflowInfo().historyLength >= HISTORY_MAXIMUM_EVENTS)
+      await makeContinueAsNewFunc<typeof thread>({ memo: memo() })({ key, ended, queue });
+    const { turn } = next;
+    const input = await inOrder(beginTurn({ ...next, key, ended }));
+    if (input !== null) {
+      await runTurn(next, input);
+      ended = await CancellationScope.nonCancellable(() => inOrder(endTurn(turn)));
+    }
+    remove(turn);
+    await condition(allHandlersFinished);
+  }
+}
+
+/** Resolves when the task has ended in any way. `endTurn` reads the outcome from its history. */
+async function runTurn({ turn: workflowId, caller }: QueuedTurn, input: TaskInput): Promise<void> {
+  try {
+    await executeChild(TASK_WORKFLOW, {
+      workflowId,
+      args: [input],
+      workflowIdReusePolicy: 'REJECT_DUPLICATE',
+      parentClosePolicy: 'REQUEST_CANCEL',
+      workflowTaskTimeout: '3s',
+      memo: { goal: input.goal, ...traceMemo(caller) },
+      staticSummary: input.goal,
+      ...fairnessOf(input),
+    });
+  } catch (error) {
+    // A terminated run of this workflow may have started the task.
+    const isOfTurn =
+      error instanceof ChildWorkflowFailure || error instanceof WorkflowExecutionAlreadyStartedError;
+    if (!isOfTurn && !isCancellation(error)) throw error;
+  }
+}

@@ -1,0 +1,66 @@
+// Runs `cadre chat` against a real server, with its input from a pipe.
+import { join } from 'node:path';
+import { ScriptedModel } from '../../../../src/testing/scripted-model';
+import { ROOT, jsonLines } from '../../../support/cli';
+import { CliStage } from '../../../support/cli-stage';
+
+let cli: CliStage;
+let model: ScriptedModel;
+
+beforeAll(async () => {
+  model = await ScriptedModel.start(
+    ({ messages }) => {
+      const last = messages.at(-1);
+      if (last?.role === 'tool') return last.text.includes('refused') ? 'No refund.' : 'Refunded.';
+      if (last?.text.includes('refund'))
+        return { kind: 'answer', toolCalls: [{ name: 'refund', input: { usd: 40 } }] };
+      if (last?.text.includes('break')) return { kind: 'error', status: 400 };
+      return `Answer ${messages.filter(({ role }) => role === 'user').length}\u001b[2J`;
+    },
+    { strict: true },
+  );
+  cli = await CliStage.start();
+  cli.folder.write(
+    'cadre.config.js',
+    `const { defineConfig, modelAgent } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { z } = require(${JSON.stringify(join(ROOT, 'node_modules', 'zod'))});
+const refund = { description: 'Refunds', input: z.object({ usd: z.number() }), approval: true, run: () => 'paid' };
+module.exports = defineConfig({
+  embedded: false,
+  agents: [modelAgent({ name: 'clerk', description: 'helps', model: 'compatible/scripted', instructions: 'Help.', tools: { refund } })],
+});`,
+  );
+  await cli.start(['worker'], { CADRE_MODEL_URL: model.url }).says(/worker ready/);
+}, 60_000);
+
+afterAll(async () => {
+  await cli.close();
+  await model.close();
+});
+
+function chat(input: string, flags = '') {
+  cli.folder.write('input.txt', input);
+  return cli.shell(`$CADRE chat clerk --no-worker ${flags} < input.txt`);
+}
+
+test('each line is a turn, and a failed turn does not end the chat', async () => {
+  const { code, stdout } = await chat('Hello\r\n\nPlease break\nAgain');
+  expect(stdout).toMatch(/^> Hello\nAnswer 1\[2J\n\n> Please break\n.*400.*^> Again\nAnswer 3/ms);
+  expect(code).toBe(1);
+});
+
+test('an approval stays open when the input ends, and `--thread` continues with it', async () => {
+  const left = await chat('A refund, please\n', '--thread lamp');
+  expect(left.stdout).toMatch(/· refund {"usd":40}.*May the tool refund run.*add --thread lamp/s);
+  expect(left.code).toBe(130);
+  const { code, stdout, stderr } = await chat('perhaps\nYes\n', '--thread lamp --json');
+  expect(stderr).toContain('> A refund, please');
+  expect(jsonLines(stdout).at(-1)).toMatchObject({ status: 'completed', answer: 'Refunded.' });
+  expect(code).toBe(0);
+});
+
+test('an unknown agent is refused with the names of the others', async () => {
+  const { code, stdout } = await cli.run(['chat', 'clark']);
+  expect(stdout).toMatch(/one of .*clerk.*got "clark"/);
+  expect(code).not.toBe(0);
+});
