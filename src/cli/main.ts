@@ -16,7 +16,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   run: async () => (await import('./commands/run.js')).runCommand,
   chat: async () => (await import('../features/thread/cli/chat.js')).chatCommand,
   batch: async () => (await import('../features/batch/cli/batch.js')).batchCommand,
-  eval: async () => (await import('./commands/eval.js')).evalCommand,
+  eval: async () => (await import('../features/evaluation/cli/eval.js')).evalCommand,
   tasks: async () => (await import('./commands/tasks.js')).tasksCommand,
   schedules: async () => (await import('./commands/schedules.js')).schedulesCommand,
   ui: async () => (await import('./commands/ui.js')).uiCommand,

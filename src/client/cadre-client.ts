@@ -35,9 +35,9 @@ import { type CadreCost, type CostOptions, readCost } from './budget/cadre-cost'
 import type * as deleting from './deletion/delete';
 import type * as pruning from './deletion/prune';
 import type { DeleteOptions, Deletion, PruneOptions, PruneReport } from './deletion/report';
-import type * as evaluating from './evaluation/evaluate';
-import type { EvaluationOptions } from './evaluation/evaluation-options';
-import type * as evaluations from './evaluation/read-evaluation';
+import type * as evaluating from '../features/evaluation/client/evaluate';
+import type { EvaluationOptions } from '../features/evaluation/client/evaluation-options';
+import type * as evaluations from '../features/evaluation/client/read-evaluation';
 import { reportLostServer } from './connection/lost-server';
 import { TemporalLocks } from './saga/locks';
 import { type SweepReport, resumeExecution, sweepExecutions } from './task/resume';
@@ -300,12 +300,12 @@ export class CadreClient extends DeprecatedMethods {
    * result. Throws like {@link batch}, TaskNotFound for `compare`, and the cause if the batch stops.
    */
   async evaluate(options: EvaluationOptions): Promise<evaluating.EvaluationResult> {
-    return (require('./evaluation/evaluate') as typeof evaluating).evaluate(this, options);
+    return (require('../features/evaluation/client/evaluate') as typeof evaluating).evaluate(this, options);
   }
 
   /** Returns the stored scores of the evaluation `id`, or undefined if there are none. Needs no worker. */
   async readEvaluation(id: string): Promise<evaluations.Evaluation | undefined> {
-    return (require('./evaluation/read-evaluation') as typeof evaluations).readEvaluation(this, id);
+    return (require('../features/evaluation/client/read-evaluation') as typeof evaluations).readEvaluation(this, id);
   }
 
   /**

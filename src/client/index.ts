@@ -16,11 +16,11 @@ export {
   type RowResult,
   type UndoReport,
 } from '../features/batch/client';
-export type { ChangedRow, Comparison } from './evaluation/compare-evaluations';
-export type { EvaluationResult } from './evaluation/evaluate';
-export type { EvaluationOptions, ScoreFunction, Scorer, Verdict } from './evaluation/evaluation-options';
-export type { Evaluation, ScoredRow } from './evaluation/read-evaluation';
-export type { ScorerInput } from '../core/evaluation/judge-task';
+export type { ChangedRow, Comparison } from '../features/evaluation/client/compare-evaluations';
+export type { EvaluationResult } from '../features/evaluation/client/evaluate';
+export type { EvaluationOptions, ScoreFunction, Scorer, Verdict } from '../features/evaluation/client/evaluation-options';
+export type { Evaluation, ScoredRow } from '../features/evaluation/client/read-evaluation';
+export type { ScorerInput } from '../features/evaluation/core/judge-task';
 export type { BatchTotals } from '../features/batch/core/batch';
 export {
   type ConnectionFlags,

@@ -4,7 +4,7 @@ import type { AgentStatus } from '../client/knowledge/agents';
 import type { BatchStatus, HalfDoneRow } from '../features/batch/client';
 import type { BreakerStatus } from '../client/breaker/breakers';
 import type { CadreCost } from '../client/budget/cadre-cost';
-import type { Evaluation, ScoredRow } from '../client/evaluation/read-evaluation';
+import type { Evaluation, ScoredRow } from '../features/evaluation/client/read-evaluation';
 import type { ForkPreview, Forked } from '../client/task/fork';
 import type { InboxItem } from '../client/task/inbox';
 import type { KnowledgeCheck } from '../client/knowledge/knowledge-check';

@@ -1,7 +1,7 @@
 /** Decides which Temporal worker polls which task queue, with which activities and workflows. */
 import type { WorkerOptions, WorkflowBundleOption } from '@temporalio/worker';
 import { agentsByName } from '../activities/agents-by-name';
-import { withJudgeTask } from '../activities/evaluation/with-judge-task';
+import { withJudgeTask } from '../features/evaluation/worker/with-judge-task';
 import { rangeActivity } from '../features/batch/worker/range-activity';
 import { createActivities } from '../activities/create-activities';
 import { tasksByName } from '../activities/tasks/tasks-by-name';

@@ -8,7 +8,7 @@ import { defineTask } from '../../src/activities/tasks/define-task';
 import { step as planned } from '../../src/activities/tasks/step';
 import { ResultsFile } from '../../src/features/batch/cli/results-file';
 import type { BatchHandle, BatchOptions } from '../../src/features/batch/client';
-import { storedEvaluations } from '../../src/client/evaluation/read-evaluation';
+import { storedEvaluations } from '../../src/features/evaluation/client/read-evaluation';
 import type { RowsRequest } from '../../src/ui/api';
 import { type PageServer, servePage } from '../../src/ui/server/serve-page';
 import { TeamApi } from '../../src/ui/server/team-api';

@@ -3,7 +3,7 @@ import { threadKey, threadWorkflowId } from '../../core/thread/turn';
 import { Transcript } from '../../storage/thread/thread-store';
 import { warnOfUnknown } from '../../storage/warn-of-options';
 import type { BatchClient } from '../../features/batch/client/batch-index';
-import { judgeBatches } from '../evaluation/judge-batches';
+import { judgeBatches } from '../../features/evaluation/client/judge-batches';
 import { describeRun } from './catalog';
 import { reasonOfRefusal } from './refusal';
 import { Removal } from './remove';

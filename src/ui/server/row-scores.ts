@@ -1,5 +1,5 @@
 import type { BatchClient } from '../../features/batch/client/batch-index';
-import { type ScoredRow, readEvaluation } from '../../client/evaluation/read-evaluation';
+import { type ScoredRow, readEvaluation } from '../../features/evaluation/client/read-evaluation';
 import type { TableRow } from '../api';
 
 /** Returns the score of a row that is now in `state`. */

@@ -9,7 +9,7 @@ import { retryBatch } from '../../features/batch/client/retry-batch';
 import { TemporalBreakers } from '../../client/breaker/breakers';
 import { TemporalBudgets } from '../../client/budget/budgets';
 import type { CadreClient } from '../../client/cadre-client';
-import { readEvaluation } from '../../client/evaluation/read-evaluation';
+import { readEvaluation } from '../../features/evaluation/client/read-evaluation';
 import { previewFork } from '../../client/task/fork';
 import { isGone } from '../../client/deployment/queue';
 import { findTeamsWithWorkers } from '../../client/deployment/teams-with-workers';

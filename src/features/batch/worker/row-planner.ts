@@ -1,5 +1,5 @@
 import { type BatchInput, rowRoot } from '../core/batch';
-import { JUDGE_TASK } from '../../../core/evaluation/judge-task';
+import { JUDGE_TASK } from '../../evaluation/core/judge-task';
 import { CadreError } from '../../../core/failures';
 import type { TaskEvent } from '../../../core/task/event';
 import { goalOf } from '../../../core/task/input';

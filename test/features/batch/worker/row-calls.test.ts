@@ -6,7 +6,7 @@ import type { AgentContext } from '../../../../src/activities/agent-context';
 import { rangeActivity } from '../../../../src/features/batch/worker/range-activity';
 import { JOURNALED_MAXIMUM_BYTES } from '../../../../src/features/batch/worker/row-calls';
 import { type AnyAgent, defineAgent } from '../../../../src/activities/define-agent';
-import { withJudgeTask } from '../../../../src/activities/evaluation/with-judge-task';
+import { withJudgeTask } from '../../../../src/features/evaluation/worker/with-judge-task';
 import { FunctionCache } from '../../../../src/activities/run/function-cache';
 import { defineTask } from '../../../../src/activities/tasks/define-task';
 import { step } from '../../../../src/activities/tasks/step';

@@ -3,15 +3,15 @@
  * if its id is given, or if the last one of the same rows is unfinished. In both cases the agents must seem unchanged.
  */
 import { randomBytes } from 'node:crypto';
-import { workKey } from '../../features/batch/core/batch';
-import { CadreError } from '../../core/failures';
-import { taskQueue } from '../../core/names';
-import { type BatchClient, BatchIndex, type KnownBatch } from '../../features/batch/client/batch-index';
-import type { BatchOptions } from '../../features/batch/client/batch-options';
-import { type FoundBatch, givenRanges } from '../../features/batch/client/find-batch';
-import type { GivenRows } from '../../features/batch/client/given-rows';
-import { unlessNotFound } from '../connection/grpc-status';
-import { livePollers, parseIdentity } from '../deployment/queue';
+import { workKey } from '../../batch/core/batch';
+import { CadreError } from '../../../core/failures';
+import { taskQueue } from '../../../core/names';
+import { type BatchClient, BatchIndex, type KnownBatch } from '../../batch/client/batch-index';
+import type { BatchOptions } from '../../batch/client/batch-options';
+import { type FoundBatch, givenRanges } from '../../batch/client/find-batch';
+import type { GivenRows } from '../../batch/client/given-rows';
+import { unlessNotFound } from '../../../client/connection/grpc-status';
+import { livePollers, parseIdentity } from '../../../client/deployment/queue';
 import { judgeBatches } from './judge-batches';
 import { readEvaluation } from './read-evaluation';
 

@@ -1,39 +1,39 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Command, InvalidArgumentError } from 'commander';
-import { rowFileField } from '../../features/batch/worker/row-file-field';
-import type { Task } from '../../activities/tasks/define-task';
-import { taskNamed, tasksByName } from '../../activities/tasks/tasks-by-name';
-import { isServerless } from '../../client/deployment/awake';
-import type { BatchHandle } from '../../features/batch/client';
-import { isFolder } from '../../features/batch/client/batch-options';
-import { type EvaluationContext, runEvaluation } from '../../client/evaluation/evaluate';
-import { type EvaluationOptions, batchOptionsOf } from '../../client/evaluation/evaluation-options';
-import { runningTeams } from '../../client/evaluation/find-evaluation';
-import { failureInfo } from '../../core/failure-info';
-import { CadreError, inputInvalid } from '../../core/failures';
-import { omitUndefined } from '../../core/omit-undefined';
-import type { Cassette } from '../../testing/cassette';
-import { checkRows, refuseWorkflow } from '../../features/batch/worker/check-batch';
-import { teamHash } from '../../workers/team-hash';
-import { checkRowFields } from '../../features/batch/cli/batch-fields';
-import { writeCheck } from '../../features/batch/cli/check';
-import { hasStopped } from '../../features/batch/cli/batch-stop';
-import { writeCauses } from '../../features/batch/cli/batch-format';
-import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../options/budget-flag';
-import { type CommonFlags, withCommonOptions } from '../options/connection-options';
-import { EvaluationProgress } from '../evaluation/evaluation-progress';
-import { type ScorerFlags, scorerOf } from '../evaluation/scorer-flags';
-import { sourceHash } from '../evaluation/source-hash';
-import { writeEvaluation } from '../evaluation/write-evaluation';
-import type { Execute } from '../execute';
-import { EXIT } from '../exit';
-import { type TeamSession, withTeam } from '../task/follow';
-import { warnOfFlag } from '../options/ignored-flags';
-import type { Output } from '../output';
-import { CONTEXT_OPTION, type ScopeFlags, TENANT_OPTION, scopeOfFlags } from '../options/scope-flags';
-import { configOf } from '../session';
-import { wholeNumber } from '../options/whole-number';
+import { rowFileField } from '../../batch/worker/row-file-field';
+import type { Task } from '../../../activities/tasks/define-task';
+import { taskNamed, tasksByName } from '../../../activities/tasks/tasks-by-name';
+import { isServerless } from '../../../client/deployment/awake';
+import type { BatchHandle } from '../../batch/client';
+import { isFolder } from '../../batch/client/batch-options';
+import { type EvaluationContext, runEvaluation } from '../client/evaluate';
+import { type EvaluationOptions, batchOptionsOf } from '../client/evaluation-options';
+import { runningTeams } from '../client/find-evaluation';
+import { failureInfo } from '../../../core/failure-info';
+import { CadreError, inputInvalid } from '../../../core/failures';
+import { omitUndefined } from '../../../core/omit-undefined';
+import type { Cassette } from '../../../testing/cassette';
+import { checkRows, refuseWorkflow } from '../../batch/worker/check-batch';
+import { teamHash } from '../../../workers/team-hash';
+import { checkRowFields } from '../../batch/cli/batch-fields';
+import { writeCheck } from '../../batch/cli/check';
+import { hasStopped } from '../../batch/cli/batch-stop';
+import { writeCauses } from '../../batch/cli/batch-format';
+import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../../../cli/options/budget-flag';
+import { type CommonFlags, withCommonOptions } from '../../../cli/options/connection-options';
+import { EvaluationProgress } from './evaluation-progress';
+import { type ScorerFlags, scorerOf } from './scorer-flags';
+import { sourceHash } from './source-hash';
+import { writeEvaluation } from './write-evaluation';
+import type { Execute } from '../../../cli/execute';
+import { EXIT } from '../../../cli/exit';
+import { type TeamSession, withTeam } from '../../../cli/task/follow';
+import { warnOfFlag } from '../../../cli/options/ignored-flags';
+import type { Output } from '../../../cli/output';
+import { CONTEXT_OPTION, type ScopeFlags, TENANT_OPTION, scopeOfFlags } from '../../../cli/options/scope-flags';
+import { configOf } from '../../../cli/session';
+import { wholeNumber } from '../../../cli/options/whole-number';
 
 interface EvalFlags extends CommonFlags, ScopeFlags, ScorerFlags {
   readonly task: string;
@@ -110,7 +110,7 @@ async function prepare(file: string, flags: EvalFlags): Promise<Prepared> {
   const cassette =
     flags.cassette === undefined
       ? undefined
-      : await (await import('../evaluation/use-cassette.js')).useCassette(flags.cassette);
+      : await (await import('./use-cassette.js')).useCassette(flags.cassette);
   if (cassette?.mode === 'record' && flags.id !== undefined)
     throw new CadreError('InputInvalid', 'A recording must run all rows: leave out --id');
   const { agents, tasks = [] } = await configOf(flags);

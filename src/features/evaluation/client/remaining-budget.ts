@@ -1,8 +1,8 @@
-import { type Budget, taskAccount } from '../../core/budget/budget';
-import { accountRows } from '../../core/budget/format';
-import { MICRO, type ModelUsage, totalOf } from '../../core/usage';
-import type { BatchClient } from '../../features/batch/client/batch-index';
-import { TemporalBudgets } from '../budget/budgets';
+import { type Budget, taskAccount } from '../../../core/budget/budget';
+import { accountRows } from '../../../core/budget/format';
+import { MICRO, type ModelUsage, totalOf } from '../../../core/usage';
+import type { BatchClient } from '../../batch/client/batch-index';
+import { TemporalBudgets } from '../../../client/budget/budgets';
 
 /** The shortest `wallTime` of a budget, in ms. */
 const WALL_TIME_MINIMUM = 1000;

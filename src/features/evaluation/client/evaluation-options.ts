@@ -1,10 +1,10 @@
-import type { ScorerInput } from '../../core/evaluation/judge-task';
-import { inputInvalid } from '../../core/failures';
-import { isRecord } from '../../core/json';
-import { validName, validTaskId } from '../../core/names';
-import { omitUndefined } from '../../core/omit-undefined';
-import { warnOfUnknown } from '../../storage/warn-of-options';
-import { type BatchOptions, checkedOptions } from '../../features/batch/client/batch-options';
+import type { ScorerInput } from '../core/judge-task';
+import { inputInvalid } from '../../../core/failures';
+import { isRecord } from '../../../core/json';
+import { validName, validTaskId } from '../../../core/names';
+import { omitUndefined } from '../../../core/omit-undefined';
+import { warnOfUnknown } from '../../../storage/warn-of-options';
+import { type BatchOptions, checkedOptions } from '../../batch/client/batch-options';
 
 /** The result of a scorer or a judge. Numbers are from 0 to 1, and true is 1. */
 export type Verdict = boolean | number | { readonly score: boolean | number; readonly reason?: string };

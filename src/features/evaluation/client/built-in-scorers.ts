@@ -1,8 +1,8 @@
 /** The scorers `exact` and `fields`. */
-import { CadreError } from '../../core/failures';
-import { folded } from '../../core/folded';
-import { canonicalJson, isRecord, shownJson } from '../../core/json';
-import type { TableFormat } from '../../features/batch/client/given-rows';
+import { CadreError } from '../../../core/failures';
+import { folded } from '../../../core/folded';
+import { canonicalJson, isRecord, shownJson } from '../../../core/json';
+import type { TableFormat } from '../../batch/client/given-rows';
 import type { Case } from './cases';
 import type { Scorer, Verdict } from './evaluation-options';
 import { jsonOf, matchesCell } from './matches-cell';

@@ -1,12 +1,12 @@
 // `cadre eval` against a real server.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { EvaluationResult } from '../../../src/client';
-import { ScriptedModel } from '../../../src/testing/scripted-model';
-import { type Ended, fileAppears } from '../../support/cli';
-import { CliStage } from '../../support/cli-stage';
-import { NEW_KEY, filesIn, storedText } from '../../support/encryption';
-import { longTest } from '../../support/long';
+import type { EvaluationResult } from '../../../../src/client';
+import { ScriptedModel } from '../../../../src/testing/scripted-model';
+import { type Ended, fileAppears } from '../../../support/cli';
+import { CliStage } from '../../../support/cli-stage';
+import { NEW_KEY, filesIn, storedText } from '../../../support/encryption';
+import { longTest } from '../../../support/long';
 
 let cli: CliStage;
 

@@ -2,17 +2,17 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { ApplicationFailure } from '@temporalio/common';
 import { z } from 'zod';
-import type { AgentContext } from '../../../src/activities/agent-context';
-import { defineTask } from '../../../src/activities/tasks/define-task';
-import { step } from '../../../src/activities/tasks/step';
-import { runEvaluation } from '../../../src/client/evaluation/evaluate';
-import type { EvaluationOptions } from '../../../src/client/evaluation/evaluation-options';
-import type { ScorerInput } from '../../../src/core/evaluation/judge-task';
-import { agent } from '../../support/agents';
-import { until } from '../../support/cli';
-import { longTest } from '../../support/long';
-import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
-import { ONE_CALL } from '../../support/usage';
+import type { AgentContext } from '../../../../src/activities/agent-context';
+import { defineTask } from '../../../../src/activities/tasks/define-task';
+import { step } from '../../../../src/activities/tasks/step';
+import { runEvaluation } from '../../../../src/features/evaluation/client/evaluate';
+import type { EvaluationOptions } from '../../../../src/features/evaluation/client/evaluation-options';
+import type { ScorerInput } from '../../../../src/features/evaluation/core/judge-task';
+import { agent } from '../../../support/agents';
+import { until } from '../../../support/cli';
+import { longTest } from '../../../support/long';
+import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
+import { ONE_CALL } from '../../../support/usage';
 
 let cadre: ServerCadre;
 let paid: string[] = [];

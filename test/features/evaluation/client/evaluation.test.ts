@@ -1,18 +1,18 @@
 // Scorers, statistics and comparisons of evaluations, without a server.
-import { sourceOf, formatOf } from '../../src/features/batch/client/given-rows';
+import { sourceOf, formatOf } from '../../../../src/features/batch/client/given-rows';
 import {
   type BuiltInScorer,
   builtInScorer,
   findUnknownField,
-} from '../../src/client/evaluation/built-in-scorers';
-import { type Case, keyOf, withoutExpected } from '../../src/client/evaluation/cases';
-import { compareEvaluations } from '../../src/client/evaluation/compare-evaluations';
-import { type EvaluationOptions, batchOptionsOf } from '../../src/client/evaluation/evaluation-options';
-import type { Evaluation, ScoredRow } from '../../src/client/evaluation/read-evaluation';
-import { scoreOf } from '../../src/client/evaluation/score-of';
-import { summarize } from '../../src/client/evaluation/summarize';
-import { NO_STORE } from '../../src/storage/files/store-file';
-import { TemporaryFolder } from '../support/temporary-folder';
+} from '../../../../src/features/evaluation/client/built-in-scorers';
+import { type Case, keyOf, withoutExpected } from '../../../../src/features/evaluation/client/cases';
+import { compareEvaluations } from '../../../../src/features/evaluation/client/compare-evaluations';
+import { type EvaluationOptions, batchOptionsOf } from '../../../../src/features/evaluation/client/evaluation-options';
+import type { Evaluation, ScoredRow } from '../../../../src/features/evaluation/client/read-evaluation';
+import { scoreOf } from '../../../../src/features/evaluation/client/score-of';
+import { summarize } from '../../../../src/features/evaluation/client/summarize';
+import { NO_STORE } from '../../../../src/storage/files/store-file';
+import { TemporaryFolder } from '../../../support/temporary-folder';
 
 const folder = new TemporaryFolder();
 afterAll(() => folder.remove());

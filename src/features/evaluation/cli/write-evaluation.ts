@@ -1,10 +1,10 @@
 /** Output of an evaluation, for `cadre eval` and `cadre show`. */
-import type { ChangedRow, Comparison } from '../../client/evaluation/compare-evaluations';
-import type { EvaluationResult } from '../../client/evaluation/evaluate';
-import type { Evaluation, ScoredRow } from '../../client/evaluation/read-evaluation';
-import { oneLine } from '../../core/one-line';
-import { formatUsage } from '../../format/usage';
-import { type Output, count, duration, table } from '../output';
+import type { ChangedRow, Comparison } from '../client/compare-evaluations';
+import type { EvaluationResult } from '../client/evaluate';
+import type { Evaluation, ScoredRow } from '../client/read-evaluation';
+import { oneLine } from '../../../core/one-line';
+import { formatUsage } from '../../../format/usage';
+import { type Output, count, duration, table } from '../../../cli/output';
 
 const WORST_SHOWN = 5;
 const CHANGES_SHOWN = 20;

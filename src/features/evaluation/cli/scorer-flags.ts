@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { ScoreFunction, Scorer } from '../../client/evaluation/evaluation-options';
-import { failureInfo } from '../../core/failure-info';
-import { CadreError, inputInvalid } from '../../core/failures';
-import { importModule } from '../../workers/load-module';
+import type { ScoreFunction, Scorer } from '../client/evaluation-options';
+import { failureInfo } from '../../../core/failure-info';
+import { CadreError, inputInvalid } from '../../../core/failures';
+import { importModule } from '../../../workers/load-module';
 
 export interface ScorerFlags {
   readonly scorer?: string;

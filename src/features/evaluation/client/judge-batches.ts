@@ -1,8 +1,8 @@
 /** Lists the batches in which the judges of an evaluation have run. */
-import { batchFolder, batchRoot } from '../../features/batch/core/batch';
-import type { ArtifactStore } from '../../storage/artifact-store';
-import { RecordList } from '../../storage/record-list';
-import { type BatchClient, BatchIndex } from '../../features/batch/client/batch-index';
+import { batchFolder, batchRoot } from '../../batch/core/batch';
+import type { ArtifactStore } from '../../../storage/artifact-store';
+import { RecordList } from '../../../storage/record-list';
+import { type BatchClient, BatchIndex } from '../../batch/client/batch-index';
 
 /** An id is added before its batch starts. */
 export function judgeList(artifacts: ArtifactStore, root: string): RecordList<string> {

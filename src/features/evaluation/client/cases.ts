@@ -1,11 +1,11 @@
 /** Separates the expected values from the rows, before a row is stored or reaches a worker. */
 import { createHash } from 'node:crypto';
-import { CadreError } from '../../core/failures';
-import { folded } from '../../core/folded';
-import { canonicalJson, isRecord } from '../../core/json';
-import { oneLine } from '../../core/one-line';
-import type { RowSource } from '../../features/batch/client/given-rows';
-import { lineOf } from '../../features/batch/client/stored-rows';
+import { CadreError } from '../../../core/failures';
+import { folded } from '../../../core/folded';
+import { canonicalJson, isRecord } from '../../../core/json';
+import { oneLine } from '../../../core/one-line';
+import type { RowSource } from '../../batch/client/given-rows';
+import { lineOf } from '../../batch/client/stored-rows';
 
 /** A row of an evaluation, without its input. */
 export interface Case {

@@ -1,4 +1,4 @@
-import { Cassette } from '../../testing/cassette';
+import { Cassette } from '../../../testing/cassette';
 
 /** Opens a cassette, and sends the model calls of this process to it. */
 export async function useCassette(path: string): Promise<Cassette> {

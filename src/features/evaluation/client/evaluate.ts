@@ -4,25 +4,25 @@
  * 1. A judge runs in a second batch, with the rest of the budget. Only this batch has the expected values.
  * 2. Scores are stored when all rows have one. A batch that stops throws, and leaves no score.
  */
-import { batchId, idOfRow } from '../../features/batch/core/batch';
-import { JUDGE_TASK, type JudgeRow, type ScorerInput } from '../../core/evaluation/judge-task';
-import { failureInfo } from '../../core/failure-info';
-import { CadreError } from '../../core/failures';
-import { canonicalJson } from '../../core/json';
-import { omitUndefined } from '../../core/omit-undefined';
-import { oneLine } from '../../core/one-line';
-import { orAborted } from '../../core/or-aborted';
-import { type ModelUsage, addUsage } from '../../core/usage';
-import { warnOfIgnored } from '../../storage/warn-of-options';
-import type { BatchHandle, RowResult } from '../../features/batch/client';
-import { type BatchClient, BatchIndex } from '../../features/batch/client/batch-index';
-import type { BatchOptions } from '../../features/batch/client/batch-options';
-import { BatchReader } from '../../features/batch/client/batch-reader';
-import type { FoundBatch } from '../../features/batch/client/find-batch';
-import { type GivenRows, sourceOf, storeGiven } from '../../features/batch/client/given-rows';
-import { type StartContext, startFound } from '../../features/batch/client/start-batch';
-import { lineOf } from '../../features/batch/client/stored-rows';
-import { mapConcurrently } from '../map-concurrently';
+import { batchId, idOfRow } from '../../batch/core/batch';
+import { JUDGE_TASK, type JudgeRow, type ScorerInput } from '../core/judge-task';
+import { failureInfo } from '../../../core/failure-info';
+import { CadreError } from '../../../core/failures';
+import { canonicalJson } from '../../../core/json';
+import { omitUndefined } from '../../../core/omit-undefined';
+import { oneLine } from '../../../core/one-line';
+import { orAborted } from '../../../core/or-aborted';
+import { type ModelUsage, addUsage } from '../../../core/usage';
+import { warnOfIgnored } from '../../../storage/warn-of-options';
+import type { BatchHandle, RowResult } from '../../batch/client';
+import { type BatchClient, BatchIndex } from '../../batch/client/batch-index';
+import type { BatchOptions } from '../../batch/client/batch-options';
+import { BatchReader } from '../../batch/client/batch-reader';
+import type { FoundBatch } from '../../batch/client/find-batch';
+import { type GivenRows, sourceOf, storeGiven } from '../../batch/client/given-rows';
+import { type StartContext, startFound } from '../../batch/client/start-batch';
+import { lineOf } from '../../batch/client/stored-rows';
+import { mapConcurrently } from '../../../client/map-concurrently';
 import { builtInScorer, findUnknownField } from './built-in-scorers';
 import { type Case, keyOf, warningsOfColumns, withoutExpected } from './cases';
 import { type Comparison, compareEvaluations } from './compare-evaluations';
