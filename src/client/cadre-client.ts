@@ -32,9 +32,9 @@ import {
   withConnectionPlugins,
 } from './connection/connection';
 import { type CadreCost, type CostOptions, readCost } from './budget/cadre-cost';
-import type * as deleting from './deletion/delete';
-import type * as pruning from './deletion/prune';
-import type { DeleteOptions, Deletion, PruneOptions, PruneReport } from './deletion/report';
+import type * as deleting from '../features/deletion/client/delete';
+import type * as pruning from '../features/deletion/client/prune';
+import type { DeleteOptions, Deletion, PruneOptions, PruneReport } from '../features/deletion/client/report';
 import type * as evaluating from '../features/evaluation/client/evaluate';
 import type { EvaluationOptions } from '../features/evaluation/client/evaluation-options';
 import type * as evaluations from '../features/evaluation/client/read-evaluation';
@@ -349,12 +349,12 @@ export class CadreClient extends DeprecatedMethods {
    * after an error. Needs no worker. Throws DeletionRefused, DeletionUnfinished, InputInvalid, TaskNotFound.
    */
   async delete(id: string, options: DeleteOptions = {}): Promise<Deletion> {
-    return (require('./deletion/delete') as typeof deleting).deleteById(this, id, options);
+    return (require('../features/deletion/client/delete') as typeof deleting).deleteById(this, id, options);
   }
 
   /** Lists old tasks, batches and threads. With `remove`, deletes them like {@link delete}. Throws InputInvalid. */
   async prune(options: PruneOptions): Promise<PruneReport> {
-    return (require('./deletion/prune') as typeof pruning).prune(this, options);
+    return (require('../features/deletion/client/prune') as typeof pruning).prune(this, options);
   }
 
   /** Returns a task with its forks and the tasks that resumed it, starting at the oldest. Needs no worker. */

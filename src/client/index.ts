@@ -135,4 +135,4 @@ export type { ExportHeader } from '../core/log/export-format';
 export type { SaidMessage, SayOptions } from './steering/say';
 export { Thread, type ThreadCost, type ThreadOptions, type ThreadSendOptions } from '../features/thread/client/thread';
 export type { MessagePart, ThreadMessage } from '../core/thread/message';
-export type { DeleteOptions, Deletion, KeptData, PruneOptions, PruneReport } from './deletion/report';
+export type { DeleteOptions, Deletion, KeptData, PruneOptions, PruneReport } from '../features/deletion/client/report';

@@ -1,12 +1,12 @@
 /** Reads the journals of a batch, and finds out whether other teams use its records. */
-import { type BatchInput, batchRoot, rowTaskId } from '../../features/batch/core/batch';
-import { type RowEntry, RowState, entriesByRow } from '../../features/batch/core/row-state';
-import { isCadreError } from '../../core/failures';
-import { BATCH_WORKFLOW } from '../../core/names';
-import { fromRecord } from '../../storage/record-list';
-import { StoredRange, readRanges } from '../../features/batch/storage/stored-range';
-import { BATCH_INDEX_FOLDER, type BatchClient, BatchIndex } from '../../features/batch/client/batch-index';
-import { mapConcurrently } from '../map-concurrently';
+import { type BatchInput, batchRoot, rowTaskId } from '../../batch/core/batch';
+import { type RowEntry, RowState, entriesByRow } from '../../batch/core/row-state';
+import { isCadreError } from '../../../core/failures';
+import { BATCH_WORKFLOW } from '../../../core/names';
+import { fromRecord } from '../../../storage/record-list';
+import { StoredRange, readRanges } from '../../batch/storage/stored-range';
+import { BATCH_INDEX_FOLDER, type BatchClient, BatchIndex } from '../../batch/client/batch-index';
+import { mapConcurrently } from '../../../client/map-concurrently';
 import type { Catalog } from './catalog';
 import type { Footprint } from './footprint';
 import type { DeletingStore } from './stored-owners';

@@ -1,11 +1,11 @@
 /** Collects the roots, actions and artifacts that histories and journals mention. */
-import { AGGREGATE_STEP, PLAN_STEP } from '../../core/names';
-import type { TaskEvent } from '../../core/task/event';
-import { TaskFold } from '../../core/task/fold';
-import { type TaskState, agentOf, stepState } from '../../core/task/state';
-import { ballotStep } from '../../core/task/vote';
-import { recordsOf, undoKey, unreportedUsage, usageKey } from '../../core/task/usage';
-import { ownerOfRoot } from '../../storage/owner-folder';
+import { AGGREGATE_STEP, PLAN_STEP } from '../../../core/names';
+import type { TaskEvent } from '../../../core/task/event';
+import { TaskFold } from '../../../core/task/fold';
+import { type TaskState, agentOf, stepState } from '../../../core/task/state';
+import { ballotStep } from '../../../core/task/vote';
+import { recordsOf, undoKey, unreportedUsage, usageKey } from '../../../core/task/usage';
+import { ownerOfRoot } from '../../../storage/owner-folder';
 
 /** The data of one execution of a task, or of a batch with all its rows. */
 export interface RootData {

@@ -1,9 +1,9 @@
-import { CadreError, inputInvalid } from '../../core/failures';
-import { threadKey, threadWorkflowId } from '../../core/thread/turn';
-import { Transcript } from '../../storage/thread/thread-store';
-import { warnOfUnknown } from '../../storage/warn-of-options';
-import type { BatchClient } from '../../features/batch/client/batch-index';
-import { judgeBatches } from '../../features/evaluation/client/judge-batches';
+import { CadreError, inputInvalid } from '../../../core/failures';
+import { threadKey, threadWorkflowId } from '../../../core/thread/turn';
+import { Transcript } from '../../../storage/thread/thread-store';
+import { warnOfUnknown } from '../../../storage/warn-of-options';
+import type { BatchClient } from '../../batch/client/batch-index';
+import { judgeBatches } from '../../evaluation/client/judge-batches';
 import { describeRun } from './catalog';
 import { reasonOfRefusal } from './refusal';
 import { Removal } from './remove';

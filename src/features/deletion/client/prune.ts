@@ -1,16 +1,16 @@
 /** Finds the tasks, batches and threads that have been inactive for some time, and deletes each like `delete`. */
-import { failureInfo } from '../../core/failure-info';
-import { inputInvalid } from '../../core/failures';
-import { BATCH_WORKFLOW, SAGA_WORKFLOW, TASK_WORKFLOW } from '../../core/names';
-import { msToNumber } from '../../core/sdk-time';
-import { threadKey, threadWorkflowId } from '../../core/thread/turn';
-import { isTurn } from '../../core/thread/turn-of-task';
-import { OWNERS_FOLDER } from '../../storage/owner-folder';
-import { THREADS_FOLDER, Transcript, TurnRecords } from '../../storage/thread/thread-store';
-import { warnOfUnknown } from '../../storage/warn-of-options';
-import type { BatchClient } from '../../features/batch/client/batch-index';
-import { orLostServer } from '../connection/lost-server';
-import { mapConcurrently } from '../map-concurrently';
+import { failureInfo } from '../../../core/failure-info';
+import { inputInvalid } from '../../../core/failures';
+import { BATCH_WORKFLOW, SAGA_WORKFLOW, TASK_WORKFLOW } from '../../../core/names';
+import { msToNumber } from '../../../core/sdk-time';
+import { threadKey, threadWorkflowId } from '../../../core/thread/turn';
+import { isTurn } from '../../../core/thread/turn-of-task';
+import { OWNERS_FOLDER } from '../../../storage/owner-folder';
+import { THREADS_FOLDER, Transcript, TurnRecords } from '../../../storage/thread/thread-store';
+import { warnOfUnknown } from '../../../storage/warn-of-options';
+import type { BatchClient } from '../../batch/client/batch-index';
+import { orLostServer } from '../../../client/connection/lost-server';
+import { mapConcurrently } from '../../../client/map-concurrently';
 import { type Run, listRuns } from './catalog';
 import { holdsQueue, isHold } from './hold';
 import { familyOfParent } from './read-family';

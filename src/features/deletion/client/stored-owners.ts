@@ -1,7 +1,7 @@
 /** Reads which tasks and batches have a folder in the artifact store. */
-import type { ArtifactStore } from '../../storage/artifact-store';
-import { type OwnerNote, linkTarget } from '../../storage/owner-folder';
-import { fromRecord } from '../../storage/record-list';
+import type { ArtifactStore } from '../../../storage/artifact-store';
+import { type OwnerNote, linkTarget } from '../../../storage/owner-folder';
+import { fromRecord } from '../../../storage/record-list';
 
 export type DeletingStore = ArtifactStore &
   Required<Pick<ArtifactStore, 'listRecords' | 'removeRecords' | 'removeRecord'>>;

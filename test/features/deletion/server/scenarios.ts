@@ -1,10 +1,10 @@
 /** Deletions that must work with every store. Each test leaves no records. */
-import { CadreClient } from '../../src/client/cadre-client';
-import { type Run, describeRun, listRuns } from '../../src/client/deletion/catalog';
-import type { DeletingStore } from '../../src/client/deletion/stored-owners';
-import type { EffectLedger } from '../../src/storage/effect-ledger';
-import { until } from '../support/cli';
-import { longTest } from '../support/long';
+import { CadreClient } from '../../../../src/client/cadre-client';
+import { type Run, describeRun, listRuns } from '../../../../src/features/deletion/client/catalog';
+import type { DeletingStore } from '../../../../src/features/deletion/client/stored-owners';
+import type { EffectLedger } from '../../../../src/storage/effect-ledger';
+import { until } from '../../../support/cli';
+import { longTest } from '../../../support/long';
 import type { Stage } from './stage';
 
 const ROWS = [{ text: 'a' }, { text: 'b' }];

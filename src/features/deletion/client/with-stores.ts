@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
-import type { ArtifactStore } from '../../storage/artifact-store';
-import type { EffectLedger } from '../../storage/effect-ledger';
-import { FileLedger } from '../../storage/file-ledger';
-import { openLedger } from '../../storage/open-ledger';
-import { openStreams } from '../../storage/streams/open-streams';
+import type { ArtifactStore } from '../../../storage/artifact-store';
+import type { EffectLedger } from '../../../storage/effect-ledger';
+import { FileLedger } from '../../../storage/file-ledger';
+import { openLedger } from '../../../storage/open-ledger';
+import { openStreams } from '../../../storage/streams/open-streams';
 import type { Stores } from './remove';
 
 /** Opens the ledger and the streams for the time of `work`. Does not create a ledger file. */

@@ -2,14 +2,14 @@
 import { join } from 'node:path';
 import { createClient } from '@redis/client';
 import type { PayloadCodec } from '@temporalio/common';
-import { hasRedis, startRedis } from '../../scripts/redis-server';
-import { CadreClient } from '../../src/client/cadre-client';
-import { TemporalLocks } from '../../src/client/saga/locks';
-import { FileArtifactStore } from '../../src/storage/artifact-store';
-import { FileLedger } from '../../src/storage/file-ledger';
-import { until } from '../support/cli';
-import { OLD_KEY, WRONG_KEY, filesIn } from '../support/encryption';
-import { TemporaryFolder } from '../support/temporary-folder';
+import { hasRedis, startRedis } from '../../../../scripts/redis-server';
+import { CadreClient } from '../../../../src/client/cadre-client';
+import { TemporalLocks } from '../../../../src/client/saga/locks';
+import { FileArtifactStore } from '../../../../src/storage/artifact-store';
+import { FileLedger } from '../../../../src/storage/file-ledger';
+import { until } from '../../../support/cli';
+import { OLD_KEY, WRONG_KEY, filesIn } from '../../../support/encryption';
+import { TemporaryFolder } from '../../../support/temporary-folder';
 import { refused } from './scenarios';
 import { type Stage, startStage } from './stage';
 

@@ -1,12 +1,12 @@
 // Deletions on a real server, with the stores in a folder.
 import { join } from 'node:path';
-import { CadreClient } from '../../src/client/cadre-client';
-import { BatchIndex } from '../../src/features/batch/client/batch-index';
-import { FileArtifactStore } from '../../src/storage/artifact-store';
-import { FileLedger } from '../../src/storage/file-ledger';
-import { Cli, until } from '../support/cli';
-import { longTest } from '../support/long';
-import { TemporaryFolder } from '../support/temporary-folder';
+import { CadreClient } from '../../../../src/client/cadre-client';
+import { BatchIndex } from '../../../../src/features/batch/client/batch-index';
+import { FileArtifactStore } from '../../../../src/storage/artifact-store';
+import { FileLedger } from '../../../../src/storage/file-ledger';
+import { Cli, until } from '../../../support/cli';
+import { longTest } from '../../../support/long';
+import { TemporaryFolder } from '../../../support/temporary-folder';
 import { deletionScenarios, refused } from './scenarios';
 import { type Stage, startStage } from './stage';
 

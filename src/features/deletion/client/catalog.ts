@@ -1,8 +1,8 @@
 /** Finds the workflow runs of a team. It decodes no memos, so an unreadable one cannot hide a run. */
 import type { Client } from '@temporalio/client';
 import type { temporal } from '@temporalio/proto';
-import { taskQueue } from '../../core/names';
-import { unlessNotFound } from '../connection/grpc-status';
+import { taskQueue } from '../../../core/names';
+import { unlessNotFound } from '../../../client/connection/grpc-status';
 
 export interface Run {
   readonly id: string;

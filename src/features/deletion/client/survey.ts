@@ -5,18 +5,18 @@
  * 2. The store is listed before the server is asked, so the records of a run that has just started never look expired.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { type BatchInput, batchFolder, batchRoot, parseRowId } from '../../features/batch/core/batch';
-import { taskAccount } from '../../core/budget/budget';
-import { countOf } from '../../core/count-of';
-import { BATCH_WORKFLOW, SERVICE_WORKFLOWS, budgetId, forkId, resumeId, taskQueue } from '../../core/names';
-import { threadWorkflowId } from '../../core/thread/turn';
-import { isTurn } from '../../core/thread/turn-of-task';
-import { type OwnerNote, idFolder, ownerOfRoot, teamNote } from '../../storage/owner-folder';
-import { Transcript, transcriptFolder, turnFolder } from '../../storage/thread/thread-store';
-import { type BatchClient, BatchIndex } from '../../features/batch/client/batch-index';
-import { unlessNotFound } from '../connection/grpc-status';
-import { findRuns } from '../history/history-reader';
-import { mapConcurrently } from '../map-concurrently';
+import { type BatchInput, batchFolder, batchRoot, parseRowId } from '../../batch/core/batch';
+import { taskAccount } from '../../../core/budget/budget';
+import { countOf } from '../../../core/count-of';
+import { BATCH_WORKFLOW, SERVICE_WORKFLOWS, budgetId, forkId, resumeId, taskQueue } from '../../../core/names';
+import { threadWorkflowId } from '../../../core/thread/turn';
+import { isTurn } from '../../../core/thread/turn-of-task';
+import { type OwnerNote, idFolder, ownerOfRoot, teamNote } from '../../../storage/owner-folder';
+import { Transcript, transcriptFolder, turnFolder } from '../../../storage/thread/thread-store';
+import { type BatchClient, BatchIndex } from '../../batch/client/batch-index';
+import { unlessNotFound } from '../../../client/connection/grpc-status';
+import { findRuns } from '../../../client/history/history-reader';
+import { mapConcurrently } from '../../../client/map-concurrently';
 import { readOtherInputs, readRows } from './batch-data';
 import { Catalog, type Run, baseId, describeRun } from './catalog';
 import { Footprint, type RootData } from './footprint';

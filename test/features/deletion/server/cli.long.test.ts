@@ -1,9 +1,9 @@
 // The commands, with a worker process and a model.
-import type { ScriptedModel } from '../../src/testing';
-import { SECRET, modelEnvironment, startModel, writeTeam } from '../server/telemetry/team';
-import { until } from '../support/cli';
-import { CliStage } from '../support/cli-stage';
-import { filesIn, storedText } from '../support/encryption';
+import type { ScriptedModel } from '../../../../src/testing';
+import { SECRET, modelEnvironment, startModel, writeTeam } from '../../../server/telemetry/team';
+import { until } from '../../../support/cli';
+import { CliStage } from '../../../support/cli-stage';
+import { filesIn, storedText } from '../../../support/encryption';
 
 let stage: CliStage;
 let model: ScriptedModel;

@@ -1,11 +1,11 @@
 import { type Command, Option } from 'commander';
-import type { DeleteOptions, Deletion, KeptData, PruneOptions } from '../../client/deletion/report';
-import { omitUndefined } from '../../core/omit-undefined';
-import { type CommonFlags, withCommonOptions } from '../options/connection-options';
-import type { Execute } from '../execute';
-import { EXIT } from '../exit';
-import { type Output, count, stamp } from '../output';
-import { openSession } from '../session';
+import type { DeleteOptions, Deletion, KeptData, PruneOptions } from '../client/report';
+import { omitUndefined } from '../../../core/omit-undefined';
+import { type CommonFlags, withCommonOptions } from '../../../cli/options/connection-options';
+import type { Execute } from '../../../cli/execute';
+import { EXIT } from '../../../cli/exit';
+import { type Output, count, stamp } from '../../../cli/output';
+import { openSession } from '../../../cli/session';
 
 type DeleteFlags = CommonFlags & Pick<DeleteOptions, 'kind' | 'expired'>;
 type PruneFlags = CommonFlags & Pick<PruneOptions, 'olderThan' | 'expired'> & { readonly yes?: boolean };
