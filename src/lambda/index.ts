@@ -8,4 +8,4 @@ export {
   type LambdaWorkerOptions,
   type ServedInvocation,
   lambdaWorker,
-} from './lambda-worker';
+} from '../features/lambda/worker/lambda-worker';

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CadreClient } from '../../src/client/cadre-client';
 import { connect } from '../../src/client/connection/connection';
-import { deployFunction } from '../../src/client/deployment/functions';
+import { deployFunction } from '../../src/features/lambda/client/functions';
 import { LOCAL_FUNCTIONS } from '../../src/core/names';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { LambdaEmulator, type LambdaFunction } from '../../src/testing';

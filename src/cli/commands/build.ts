@@ -5,7 +5,7 @@ import { removeOtherPlatforms } from '../../workers/prune';
 import { installRuntime } from '../../workers/runtime';
 import { checkSdk, sdkVersion } from '../../client/sdk';
 import { buildWorkflowBundle } from '../../workers/workflow-bundle';
-import { buildLambdaCommand } from './build-lambda';
+import { buildLambdaCommand } from '../../features/lambda/cli/build-lambda';
 import type { CommonFlags } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';

@@ -40,7 +40,7 @@ export function devCommand(program: Command, execute: Execute): void {
   ).action((flags: DevFlags) =>
     execute(flags, async (output) => {
       if (!flags.serverless) return dev(flags, output);
-      const { devServerless } = await import('../serverless/dev-serverless.js');
+      const { devServerless } = await import('../../features/lambda/cli/dev-serverless.js');
       return devServerless(flags, output);
     }),
   );

@@ -1,7 +1,7 @@
 /** The kinds of processes that run the team. */
 import { join } from 'node:path';
 import type { CadreClient } from '../../../src/client/cadre-client';
-import { deployFunction } from '../../../src/client/deployment/functions';
+import { deployFunction } from '../../../src/features/lambda/client/functions';
 import { LOCAL_FUNCTIONS } from '../../../src/core/names';
 import type { LambdaEmulator } from '../../../src/testing/lambda/lambda-emulator';
 import type { Cli } from '../../support/cli';

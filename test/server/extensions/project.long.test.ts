@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from '../../../src/client/connection/connection';
-import { deployFunction } from '../../../src/client/deployment/functions';
+import { deployFunction } from '../../../src/features/lambda/client/functions';
 import { LambdaEmulator } from '../../../src/testing';
 import { Cli } from '../../support/cli';
 import { type DevServer, startDevServer } from '../../support/dev-server';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { CadreClient } from '../../../src/client/cadre-client';
 import { connect } from '../../../src/client/connection/connection';
-import { deployFunction } from '../../../src/client/deployment/functions';
+import { deployFunction } from '../../../src/features/lambda/client/functions';
 import { openArtifacts } from '../../../src/storage/open-artifacts';
 import { LambdaEmulator } from '../../../src/testing';
 import { Cli, until } from '../../support/cli';

@@ -1,0 +1,63 @@
+/** Builds one version of an emulated function from the project's configuration. */
+import { fork } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { CadreError } from '../../../core/failures';
+import { validName } from '../../../core/names';
+import { WORKFLOWS_FILE } from '../../../storage/built-function';
+import { cannotLoad, configFile } from '../../../workers/config';
+import { HANDLER_FILE } from '../worker/bundle-function';
+import { THIS_PLATFORM } from '../worker/copy-packages';
+import { DIST } from '../worker/external-packages';
+import { writeFunction } from '../worker/write-function';
+import type { CommonFlags } from '../../../cli/options/connection-options';
+import { type FunctionCode, MANIFEST } from './function-code';
+import type { ConfigSummary, Inspection } from './inspect-config';
+import { functionWorkflows } from '../worker/function-workflows';
+
+/**
+ * Writes the function to the new folder `folder`. `flags` select the configuration. Throws ConfigInvalid and
+ * NameInvalid. `onModules` receives the workflow module before it is bundled, which may fail.
+ */
+export async function writeCode(
+  flags: CommonFlags,
+  folder: string,
+  onModules?: (files: readonly string[]) => void,
+): Promise<FunctionCode> {
+  await mkdir(folder, { recursive: true });
+  const file = configFile(flags.config, process.cwd());
+  const project = file === undefined ? process.cwd() : dirname(file);
+  const { team, workflowsPath, cadre: configured, workflows: extended } = await inspect(file);
+  onModules?.(workflowsPath === undefined ? [] : [workflowsPath]);
+  const cadre = validName('cadre', flags.cadre ?? configured);
+  const entry = `
+    import { lambdaWorker } from ${JSON.stringify(join(DIST, 'lambda', 'index.js'))};
+    import { defaultOf } from ${JSON.stringify(join(DIST, 'workers', 'config.js'))};
+    ${file === undefined ? 'const config = {}' : `import * as config from ${JSON.stringify(file)}`};
+    export const handler = lambdaWorker({ ...defaultOf(defaultOf(config)), cadre: ${JSON.stringify(cadre)} });`;
+  const workflows = extended ?? (await functionWorkflows(workflowsPath));
+  await writeFunction(
+    { entry, project, team, workflows, local: true, platform: THIS_PLATFORM, include: [] },
+    folder,
+  );
+  const hash = createHash('sha256').update(project);
+  for (const name of [HANDLER_FILE, WORKFLOWS_FILE]) hash.update(await readFile(join(folder, name)));
+  const code = { cadre, project, digest: hash.digest('hex'), handler: HANDLER_FILE };
+  await writeFile(join(folder, MANIFEST), JSON.stringify(code));
+  return code;
+}
+
+function inspect(file: string | undefined): Promise<ConfigSummary> {
+  const program = join(DIST, 'cli', 'serverless', 'inspect-config.js');
+  return new Promise((resolve, reject) => {
+    // Output of the configuration goes to standard error, so that `--json` stays valid.
+    fork(program, file === undefined ? [] : [file], { execArgv: [], stdio: ['ignore', 2, 2, 'ipc'] })
+      .once('message', (result: Inspection) => {
+        if (result.kind === 'loaded') resolve(result);
+        else reject(new CadreError(result.type, result.message));
+      })
+      .once('error', reject)
+      .once('close', (code) => reject(cannotLoad(file ?? 'the team', `its process ended with code ${code}`)));
+  });
+}

@@ -1,0 +1,127 @@
+/** Bundles the JavaScript of a serverless function with esbuild: its handler and the scripts of its threads. */
+import { readFile, writeFile } from 'node:fs/promises';
+import { basename, dirname, join, resolve, sep } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { type BuildFailure, type BuildOptions, type Plugin, build, transform } from 'esbuild';
+import { CadreError } from '../../../core/failures';
+import * as threadTasks from '../../../research/threads/entry';
+import { type BuiltFunction, THREADS_FILE } from '../../../storage/built-function';
+import type { Packages } from './copy-packages';
+import { DIST, ExternalPackages } from './external-packages';
+import { packageOf } from './installed-package';
+
+export interface FunctionSource {
+  /** Code of an ES module that exports `handler`. */
+  readonly entry: string;
+  /** Folder of the project. */
+  readonly project: string;
+  /** True if the function runs on this machine. It can then use the project's files and a SQLite ledger. */
+  readonly local: boolean;
+}
+
+export const HANDLER_FILE = 'index.js';
+/** The SDK looks for this script next to its own code. */
+export const WORKFLOW_THREAD_FILE = 'workflow-worker-thread.js';
+
+/** The scripts are ES modules, to allow top-level `await`. Bundled CommonJS modules need these variables. */
+const COMMON_JS =
+  "var require = process.getBuiltinModule('module').createRequire(import.meta.url), __filename = import.meta.filename, __dirname = import.meta.dirname;";
+const UNUSED = ['jiti', '@temporalio/testing'];
+
+/**
+ * Writes the scripts to `folder`, and returns the packages that must be copied there. Throws ConfigInvalid
+ * with the messages of the bundler.
+ */
+export async function bundleFunction(
+  source: FunctionSource,
+  folder: string,
+  built: BuiltFunction,
+): Promise<Packages> {
+  const { project, local } = source;
+  const external = new ExternalPackages(local ? UNUSED : [...UNUSED, 'libsql']);
+  const sdk = dirname(require.resolve('@temporalio/worker'));
+  const tasks = join(DIST, 'research', 'threads', 'entry.js');
+  const entries = {
+    [HANDLER_FILE]: source.entry,
+    [THREADS_FILE]: `export { ${Object.keys(threadTasks).join()} } from ${JSON.stringify(tasks)};`,
+    [WORKFLOW_THREAD_FILE]: `require(${JSON.stringify(join(sdk, 'workflow', WORKFLOW_THREAD_FILE))});`,
+  };
+  const options = {
+    entryPoints: Object.keys(entries).map((name) => ({ in: `entry:${name}`, out: basename(name, '.js') })),
+    absWorkingDir: project,
+    outdir: folder,
+    bundle: true,
+    platform: 'node',
+    target: 'node20.19',
+    format: 'esm',
+    banner: { js: COMMON_JS },
+    define: { __CADRE_FUNCTION__: JSON.stringify(built) },
+    loader: { '.node': 'copy' },
+    minify: true,
+    // Errors, agents and activities are identified by their names.
+    keepNames: true,
+    // Node prints the whole line of an uncaught error.
+    lineLimit: 500,
+    sourcemap: true,
+    sourcesContent: false,
+    metafile: true,
+    logLevel: 'silent',
+    plugins: [entryModules(entries, project), external.plugin, ...(local ? [projectPaths] : [])],
+  } satisfies BuildOptions;
+  const { metafile } = await build(options).catch(rethrow);
+  const files = Object.keys(metafile.inputs).map((file) => resolve(project, file));
+  if (external.addFileReaders(files)) await build(options).catch(rethrow);
+  await writeFile(join(folder, 'package.json'), '{ "type": "module" }\n');
+  // SDK 1.28 resolves this path when it is loaded. The module's code is in the workflow bundle.
+  await writeFile(join(folder, 'workflow-log-interceptor.js'), '');
+  return external.copied;
+}
+
+/** Provides the code of the entry points. */
+function entryModules(entries: Readonly<Record<string, string>>, resolveDir: string): Plugin {
+  const namespace = 'entry';
+  return {
+    name: 'entry-modules',
+    setup(bundler) {
+      bundler.onResolve({ filter: /^entry:/ }, ({ path }) => ({
+        path: path.slice('entry:'.length),
+        namespace,
+      }));
+      bundler.onLoad({ filter: /./, namespace }, ({ path }) => ({
+        contents: entries[path] ?? '',
+        resolveDir,
+      }));
+    },
+  };
+}
+
+/** Gives the project's modules their original paths, so that they find the files next to them. */
+const projectPaths: Plugin = {
+  name: 'project-paths',
+  setup(bundler) {
+    bundler.onLoad({ filter: /\.[cm]?[jt]s$/, namespace: 'file' }, async ({ path }) => {
+      if (packageOf(path) !== undefined || path.startsWith(DIST + sep)) return undefined;
+      const define = {
+        __filename: JSON.stringify(path),
+        __dirname: JSON.stringify(dirname(path)),
+        'import.meta.filename': JSON.stringify(path),
+        'import.meta.dirname': JSON.stringify(dirname(path)),
+        'import.meta.url': JSON.stringify(pathToFileURL(path)),
+      };
+      const text = await readFile(path, 'utf8');
+      if (!Object.keys(define).some((name) => text.includes(name))) return undefined;
+      const loader = path.endsWith('ts') ? 'ts' : 'js';
+      const { code } = await transform(text, { define, loader, sourcefile: path, sourcemap: 'inline' });
+      return { contents: code, loader };
+    });
+  },
+};
+
+function rethrow(cause: unknown): never {
+  const { errors } = cause as Partial<BuildFailure>;
+  if (errors === undefined) throw cause;
+  const lines = errors.map(({ location: at, text }) =>
+    at === null ? text : `${at.file}:${at.line}: ${text}`,
+  );
+  throw new CadreError('ConfigInvalid', `Cannot bundle the function:\n${lines.join('\n')}`);
+}

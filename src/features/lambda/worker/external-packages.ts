@@ -1,0 +1,124 @@
+/** Decides which imports stay outside of a function's bundle. */
+import { existsSync, readFileSync } from 'node:fs';
+import { isBuiltin } from 'node:module';
+import { dirname, join, relative, sep } from 'node:path';
+import type { OnResolveArgs, OnResolveResult, Plugin, PluginBuild } from 'esbuild';
+import {
+  type InstalledPackage,
+  addonsOf,
+  dependenciesOf,
+  findPackage,
+  manifestOf,
+  packageOf,
+} from './installed-package';
+
+export const DIST = join(__dirname, '..', '..', '..', '..', 'dist');
+
+/** Packages that must exist once per process. The build provides the files that they read. */
+const SINGLETON = /^(?:cadre$|@temporalio\/)/;
+/** Dependencies of the SDK that read their own files only for features that workers do not use. */
+const BUNDLED = /^(?:@grpc\/grpc-js|protobufjs)$/;
+/** Known results of {@link ExternalPackages.addFileReaders}. Listing them saves a second build. */
+const FILE_READERS = new Set(['piscina', 'source-map', 'unpdf']);
+const OWN_PATH =
+  /\b(?:__dirname|__filename|require\.resolve|import\.meta\.(?:url|dirname|filename|resolve))\b/;
+/** Namespace of modules whose path is their code. */
+const GENERATED = 'generated';
+/** Replaces the SDK's workflow bundler, which needs webpack. SDK 1.24 reads this export in each worker. */
+const NO_BUNDLER = 'exports.defaultWorkflowInterceptorModules = [];';
+
+export class ExternalPackages {
+  /** Folders of the packages to copy, by their name in the function's `node_modules`. */
+  readonly copied = new Map<string, string>();
+  private readonly decisions = new Map<string, boolean>();
+
+  /** `unused`: packages that Cadre imports on demand, and that this function does not need. */
+  constructor(private readonly unused: readonly string[]) {}
+
+  readonly plugin: Plugin = {
+    name: 'external-packages',
+    setup: (build) => {
+      build.onLoad({ filter: /./, namespace: GENERATED }, ({ path }) => ({ contents: path }));
+      build.onResolve({ filter: /./, namespace: GENERATED }, () => ({ external: true }));
+      build.onResolve({ filter: /\/bundler(\.js)?$/ }, ({ importer }) =>
+        packageOf(importer)?.name === '@temporalio/worker'
+          ? { path: NO_BUNDLER, namespace: GENERATED }
+          : undefined,
+      );
+      build.onResolve({ filter: /\.node$/ }, ({ importer }) =>
+        packageOf(importer)?.name === '@temporalio/core-bridge' ? { external: true } : undefined,
+      );
+      build.onResolve({ filter: /^[^.#]/ }, (request) => this.resolve(request, build));
+    },
+  };
+
+  /**
+   * Marks packages for copying if one of their bundled `files` uses its own path, which is wrong in a bundle.
+   * Returns true if there are any. The bundle must then be built again.
+   */
+  addFileReaders(files: readonly string[]): boolean {
+    const readers = files.flatMap((file) => {
+      const found = packageOf(file);
+      const isScript = found !== undefined && /\.[cm]?js$/.test(file);
+      return isScript && OWN_PATH.test(readFileSync(file, 'latin1')) && canCopy(found) ? [found] : [];
+    });
+    for (const { folder } of readers) this.decisions.set(folder, true);
+    return readers.length > 0;
+  }
+
+  private async resolve(request: OnResolveArgs, build: PluginBuild): Promise<OnResolveResult | undefined> {
+    const { path, importer, kind, resolveDir } = request;
+    if (request.pluginData === this || isBuiltin(path)) return undefined;
+    const isCadre = importer.startsWith(DIST + sep);
+    if (isCadre && this.unused.includes(path)) return { external: true };
+    if (this.isBundled(request)) return undefined;
+    const { errors, path: file } = await build.resolve(path, {
+      importer,
+      kind,
+      resolveDir,
+      pluginData: this,
+    });
+    // A package may have optional dependencies. A missing import in the project's own code is an error.
+    if (errors.length > 0)
+      return isCadre || packageOf(importer) !== undefined ? { external: true } : undefined;
+    const found = packageOf(file);
+    if (found === undefined || !this.mustCopy(found)) return undefined;
+    const isTaken = (this.copied.get(found.name) ?? found.folder) !== found.folder;
+    const name = isTaken ? `${found.name}@${manifestOf(found.folder).version}` : found.name;
+    this.copied.set(name, found.folder);
+    const copy = ['.', 'node_modules', name, ...relative(found.folder, file).split(sep)].join('/');
+    if (isEsModule(file)) return { path: copy, external: true };
+    // With `import`, Node finds only some of the exports of a CommonJS module.
+    return { path: `module.exports = require(${JSON.stringify(copy)});`, namespace: GENERATED };
+  }
+
+  /** Decides most imports without `build.resolve`, which reads all parent folders again in each call. */
+  private isBundled({ path, resolveDir }: OnResolveArgs): boolean {
+    const name = /^(?:@[^/]+\/)?[^/]+/.exec(path)?.[0];
+    const installed = name === undefined ? undefined : findPackage(name, resolveDir);
+    const found = installed === undefined ? undefined : packageOf(installed.folder);
+    return found !== undefined && !this.mustCopy(found);
+  }
+
+  private mustCopy(found: InstalledPackage): boolean {
+    const decision =
+      this.decisions.get(found.folder) ??
+      (canCopy(found) && (FILE_READERS.has(found.name) || addonsOf(found.folder).length > 0));
+    this.decisions.set(found.folder, decision);
+    return decision;
+  }
+}
+
+function canCopy(found: InstalledPackage): boolean {
+  return (
+    !BUNDLED.test(found.name) &&
+    ![found, ...dependenciesOf(found.folder)].some(({ name }) => SINGLETON.test(name))
+  );
+}
+
+function isEsModule(file: string): boolean {
+  if (!file.endsWith('.js')) return file.endsWith('.mjs');
+  let folder = dirname(file);
+  while (!existsSync(join(folder, 'package.json')) && folder !== dirname(folder)) folder = dirname(folder);
+  return manifestOf(folder).type === 'module';
+}

@@ -1,0 +1,45 @@
+/** The size of a function, and the limits of AWS Lambda. */
+import { readdirSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { join, relative } from 'node:path';
+import { promisify } from 'node:util';
+import { deflateRaw } from 'node:zlib';
+import { CadreError } from '../../../core/failures';
+
+export interface FunctionSize {
+  /** Size of all files. */
+  readonly bytes: number;
+  /** Size of the folder as a ZIP file. */
+  readonly zippedBytes: number;
+}
+
+const MB = 1024 * 1024;
+
+/** Throws ConfigInvalid if a function exceeds AWS's limits for uploading a ZIP file. */
+export function checkSize({ bytes, zippedBytes }: FunctionSize): void {
+  if (zippedBytes <= 50 * MB && bytes <= 250 * MB) return;
+  throw new CadreError(
+    'ConfigInvalid',
+    `Expected a function within AWS's limits of 50 MB zipped and 250 MB unzipped, got ${megabytes(zippedBytes)} and ${megabytes(bytes)}. Remove large dependencies or files, or run their agents on a worker`,
+  );
+}
+
+export function megabytes(bytes: number): string {
+  return `${(bytes / MB).toFixed(1)} MB`;
+}
+
+/** Overhead of a ZIP file per entry in bytes, without the name. */
+const ZIP_HEADERS = 76;
+
+export async function sizeOf(folder: string): Promise<FunctionSize> {
+  const entries = readdirSync(folder, { recursive: true, withFileTypes: true });
+  const files = entries.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
+  const size = { bytes: 0, zippedBytes: 0 };
+  for (const file of files) {
+    const content = await readFile(file);
+    const zipped = await promisify(deflateRaw)(content);
+    size.bytes += content.length;
+    size.zippedBytes += zipped.length + ZIP_HEADERS + 2 * relative(folder, file).length;
+  }
+  return size;
+}

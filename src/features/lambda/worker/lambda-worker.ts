@@ -1,0 +1,208 @@
+/**
+ * A worker of a cadre as an AWS Lambda function. Decides when an invocation ends.
+ *
+ * 1. An invocation polls all task queues of the worker. It ends when there has been no work for a few
+ *    seconds, and leaves nothing running.
+ * 2. It also ends before the function's time limit and at SIGTERM. Unfinished steps are handed back and
+ *    continue in the next invocation.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Duration } from '@temporalio/common';
+import { NativeConnection } from '@temporalio/worker';
+import type { CadreConfig } from '../../../activities/define-config';
+import { durationMs } from '../../../activities/policy-fields';
+import { resolveConnection, withConnectionPlugins } from '../../../client/connection/connection';
+import { CadreError } from '../../../core/failures';
+import { LOCAL_FUNCTIONS } from '../../../core/names';
+import type { Role } from '../../../core/roles';
+import { CONFIGURATIONS } from '../../../storage/built-function';
+import { openArtifacts } from '../../../storage/open-artifacts';
+import { openLedger } from '../../../storage/open-ledger';
+import { S3ArtifactStore } from '../../../storage/s3-artifact-store';
+import { S3Ledger } from '../../../storage/s3-ledger';
+import { CadreWorker } from '../../../workers/cadre-worker';
+import type { CadreWorkerOptions } from '../../../workers/worker-options';
+import { type LoadedConfig, resolveConfig, workerOptions } from '../../../workers/config';
+import type { Deployment } from '../../../workers/deployment';
+import { installRuntime } from '../../../workers/runtime';
+import { WorkflowThreads } from '../../../workers/workflow-threads';
+import { omitUndefined } from '../../../core/omit-undefined';
+import { warnOfIgnored, warnOfUnknown } from '../../../storage/warn-of-options';
+import { flushTraces } from '../../../workers/telemetry/tracing';
+import { FLUSH_TIME_LIMIT } from '../../../workers/telemetry/worker-telemetry';
+
+export interface LambdaWorkerOptions {
+  /** Time without work after which an invocation ends. Default: 3 s. */
+  idle?: Duration;
+  /**
+   * Time before the function's time limit in which agents can finish. Unfinished steps are then handed back.
+   * Default: 3 s.
+   */
+  grace?: Duration;
+  /** Roles of the function, as in `CadreWorker`. Default: all. */
+  roles?: readonly Role[];
+  /** Pools whose agents the function runs, as in `CadreWorker`. Default: all. */
+  serve?: readonly string[];
+  /** Maximum number of agents that run at once. Default: 100. */
+  concurrency?: number;
+}
+
+/** Result of an invocation. It is only visible if you invoke the function yourself. */
+export interface ServedInvocation {
+  /** `idle`: there was no more work. `timeLimit`: the function's time was up. */
+  readonly ended: 'idle' | 'timeLimit';
+  /** Time until the worker polled for work, in ms. */
+  readonly ready: number;
+  /** Total time in ms. */
+  readonly duration: number;
+}
+
+/** The fields of Lambda's context that the handler uses. */
+export interface InvocationContext {
+  readonly functionVersion: string;
+  readonly getRemainingTimeInMillis: () => number;
+}
+
+export type LambdaHandler = (event: unknown, context: InvocationContext) => Promise<ServedInvocation>;
+
+/** Interval in which the handler checks for work, in ms. */
+const LOOK_INTERVAL = 100;
+/** Longest time that the worker takes to close after `grace`, in ms. */
+const CLOSING = 2000;
+/** Time that the export of spans must leave to the invocation, in ms. */
+const AFTER_FLUSH = 300;
+/**
+ * Minimum time for work in an invocation, in ms. The function's time limit must be at least this plus `grace`
+ * and {@link CLOSING}.
+ */
+const SERVING_MINIMUM = 5000;
+
+/**
+ * Returns the handler of a function that runs a cadre. `config` is the configuration that `cadre.config.ts`
+ * exports.
+ *
+ * The function needs the variables `TEMPORAL_ADDRESS`, `TEMPORAL_NAMESPACE` and `TEMPORAL_API_KEY`, and a
+ * bucket for artifacts (`CADRE_ARTIFACTS=s3://BUCKET/PREFIX`). Throws ConfigInvalid if the configuration is
+ * wrong or the artifacts are in a folder. The function then does not start.
+ */
+export function lambdaWorker(config: CadreConfig = {}, options: LambdaWorkerOptions = {}): LambdaHandler {
+  const loaded = resolveConfig(config, process.env['LAMBDA_TASK_ROOT'] ?? process.cwd());
+  warnOfUnknown('lambdaWorker', options, {
+    idle: true,
+    grace: true,
+    roles: true,
+    serve: true,
+    concurrency: true,
+  });
+  if (loaded.leadership === 'elected')
+    warnOfIgnored('the configuration', loaded, ['leadership'], "functions always use 'server'");
+  const idle = milliseconds('idle', options.idle ?? 3000);
+  const grace = milliseconds('grace', options.grace ?? 3000);
+  const { [CONFIGURATIONS]: building } = globalThis as { [CONFIGURATIONS]?: LoadedConfig[] };
+  if (building !== undefined) {
+    building.push(loaded);
+    return () => Promise.reject(new Error('The function is being built'));
+  }
+  const artifacts = openArtifacts();
+  const ledger = openLedger();
+  const isShared = artifacts instanceof S3ArtifactStore && ledger instanceof S3Ledger;
+  if (!isShared && process.env[LOCAL_FUNCTIONS] !== '1') {
+    throw new CadreError(
+      'ConfigInvalid',
+      'The artifacts and the ledger must be in a bucket, because a function loses its folders when it ends. Set CADRE_ARTIFACTS=s3://BUCKET/PREFIX',
+    );
+  }
+  installRuntime('WARN', 'console');
+  // Keep the threads, so that the next invocation in this process starts faster.
+  const threads = new WorkflowThreads(true);
+  return async (_event, context) => {
+    const began = performance.now();
+    const lifetime = context.getRemainingTimeInMillis() - grace - CLOSING;
+    if (lifetime < SERVING_MINIMUM) throw timeLimitTooShort(context, grace);
+    const at = withConnectionPlugins(resolveConnection(), loaded);
+    const terminated = new AbortController();
+    const terminate = (): void => terminated.abort();
+    const connection = await NativeConnection.connect(at);
+    process.once('SIGTERM', terminate);
+    try {
+      const settings: CadreWorkerOptions = {
+        ...workerOptions(loaded),
+        connection,
+        namespace: at.namespace,
+        artifacts,
+        ledger,
+        localLedger: true,
+        deployment: versionOf(loaded.cadre, context),
+        leadership: 'server',
+        sweep: false,
+        lifetime,
+        shutdownGrace: grace,
+        ...chosen(options),
+      };
+      const worker = await CadreWorker.create(settings, threads);
+      const ready = performance.now() - began;
+      const ended = await worker.runUntil(() => untilIdle(worker, idle, began + lifetime, terminated.signal));
+      return { ended, ready: Math.round(ready), duration: Math.round(performance.now() - began) };
+    } catch (error) {
+      // One of the threads may have failed, so do not reuse them.
+      await threads.close();
+      throw error;
+    } finally {
+      process.off('SIGTERM', terminate);
+      // Lambda freezes the process when the handler returns.
+      await flushTraces(Math.min(FLUSH_TIME_LIMIT, context.getRemainingTimeInMillis() - AFTER_FLUSH));
+      await connection.close();
+    }
+  };
+}
+
+/**
+ * Resolves when `worker` has had no work for `idle` ms, when {@link performance.now} reaches `end`, or when
+ * `terminated` aborts.
+ */
+async function untilIdle(
+  worker: CadreWorker,
+  idle: number,
+  end: number,
+  terminated: AbortSignal,
+): Promise<ServedInvocation['ended']> {
+  for (let lastBusy = performance.now(); ; ) {
+    await delay(LOOK_INTERVAL);
+    const now = performance.now();
+    if (now >= end || terminated.aborted) return 'timeLimit';
+    if (worker.isBusy) lastBusy = now;
+    else if (now - lastBusy >= idle) return 'idle';
+  }
+}
+
+/**
+ * Returns the deployment version of the worker. By default its build id is the function's published version,
+ * as in `cadre deploy lambda`. Environment variables can set another one.
+ */
+function versionOf(cadre: string, { functionVersion }: InvocationContext): Deployment {
+  const { TEMPORAL_DEPLOYMENT_NAME: name, TEMPORAL_WORKER_BUILD_ID: buildId } = process.env;
+  return { name: name || cadre, buildId: buildId || functionVersion };
+}
+
+function chosen({ roles, serve, concurrency }: LambdaWorkerOptions): Partial<CadreWorkerOptions> {
+  return {
+    ...omitUndefined({ roles, serve, concurrency }),
+  };
+}
+
+function milliseconds(field: string, value: Duration): number {
+  const result = durationMs(value);
+  if (result >= 0 && result <= 15 * 60_000) return result;
+  throw new CadreError(
+    'ConfigInvalid',
+    `Expected \`${field}\` of lambdaWorker to be up to 15 minutes, got ${JSON.stringify(value)}`,
+  );
+}
+
+function timeLimitTooShort({ getRemainingTimeInMillis }: InvocationContext, grace: number): CadreError {
+  const [has, needs] = [getRemainingTimeInMillis(), SERVING_MINIMUM + grace + CLOSING];
+  return new CadreError(
+    'ConfigInvalid',
+    `Expected the function's time limit to be at least ${needs / 1000} s, got ${Math.round(has / 1000)} s: 60 s or more is better`,
+  );
+}

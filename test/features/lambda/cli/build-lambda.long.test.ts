@@ -1,0 +1,90 @@
+// The files that `cadre build lambda` copies, and the functions that it rejects.
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { LOCAL_FUNCTIONS } from '../../../../src/core/names';
+import { Cli } from '../../../support/cli';
+import { TemporaryFolder } from '../../../support/temporary-folder';
+
+jest.setTimeout(180_000);
+const folder = TemporaryFolder.ofEachTest();
+const READ = `require('node:fs').readFileSync(__dirname + '/data.txt', 'utf8')`;
+const OTHER_ARCH = process.arch === 'x64' ? 'arm64' : 'x64';
+// Other systems have no native addons for Linux installed.
+const onLinux = process.platform === 'linux' ? describe : describe.skip;
+
+function build(source: string, ...args: readonly string[]): ReturnType<Cli['run']> {
+  folder.install('libsql');
+  folder.write('lambda.js', `${source}; exports.handler = require('cadre/lambda').lambdaWorker();`);
+  return new Cli(folder, {}).run([
+    'build',
+    'lambda',
+    'lambda.js',
+    '--out',
+    'out',
+    '--arch',
+    process.arch,
+    ...args,
+  ]);
+}
+
+/** Installs a package that exports its data file, followed by the exports of its dependencies. */
+function writePackage(path: string, data: string, needs: readonly string[] = []): void {
+  const dependencies = Object.fromEntries(needs.map((name) => [name, '*']));
+  const parts = [READ, ...needs.map((name) => `require('${name}')`)];
+  folder.write(`node_modules/${path}/package.json`, JSON.stringify({ dependencies }));
+  folder.write(`node_modules/${path}/data.txt`, data);
+  folder.write(`node_modules/${path}/index.js`, `module.exports = [${parts.join()}].join(' ');`);
+}
+
+onLinux('on Linux', () => {
+  test('native addons, packages with data files and included files work without the project', async () => {
+    writePackage('first', 'a', ['shared']);
+    writePackage('second', 'b', ['shared']);
+    writePackage('shared', 'v1');
+    writePackage('second/node_modules/shared', 'v2');
+    folder.write('data.txt', 'included');
+    const query = `new (require('libsql'))(':memory:').prepare('select 42 as n').get().n`;
+    const built = await build(
+      `console.log(require('first'), require('second'), ${READ}, String(${query}))`,
+      '--include',
+      'data.txt',
+    );
+    expect(built).toMatchObject({ code: 0, stdout: expect.stringContaining('sets no default model') });
+    rmSync(join(folder.path, 'node_modules'), { recursive: true });
+    const options = { cwd: folder.path, env: { ...process.env, [LOCAL_FUNCTIONS]: '1' } };
+    expect(execFileSync(process.execPath, ['out/index.js'], options).toString()).toBe(
+      'a v1 b v2 included 42\n',
+    );
+  });
+});
+
+test("a function that needs the project's packages to load is rejected and removed", async () => {
+  writePackage('first', 'a');
+  const { code, stdout } = await build(`['first'].map((name) => require(name))`);
+  expect(stdout).toContain("does not load: Error: Cannot find module 'first'");
+  expect(code).toBe(2);
+  expect(readdirSync(join(folder.path, 'out'))).toEqual([]);
+});
+
+test('a function for another processor has only its native code, and a local model causes a warning', async () => {
+  const { stdout } = await build('', '--arch', OTHER_ARCH, '--env', 'CADRE_MODEL=ollama/qwen3');
+  expect(stdout).toContain('ollama/qwen3 runs on this machine');
+  expect(readdirSync(join(folder.path, 'out', 'releases'))).toEqual([
+    `${OTHER_ARCH === 'x64' ? 'x86_64' : 'aarch64'}-unknown-linux-gnu`,
+  ]);
+});
+
+test('a native addon that is not installed for the processor is rejected', async () => {
+  const { code, stdout } = await build(`require('libsql')`, '--arch', OTHER_ARCH);
+  expect(stdout).toContain(`Expected native code for linux on ${OTHER_ARCH}`);
+  expect(code).toBe(2);
+});
+
+test('a function that is too large is rejected', async () => {
+  writeFileSync(join(folder.path, 'large'), randomBytes(45e6));
+  const { code, stdout } = await build('', '--include', 'large');
+  expect(stdout).toContain("AWS's limits of 50 MB zipped");
+  expect(code).toBe(2);
+});

@@ -1,0 +1,60 @@
+// Code of an emulated function. Later changes to the project do not affect it.
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { writeCode } from '../../../../src/features/lambda/cli/write-code';
+import { LOCAL_FUNCTIONS } from '../../../../src/core/names';
+import { ROOT } from '../../../support/cli';
+import { longTest } from '../../../support/long';
+import { TemporaryFolder } from '../../../support/temporary-folder';
+
+const folder = TemporaryFolder.ofEachTest();
+
+const CONFIG = `
+import { defineAgent, defineConfig } from ${JSON.stringify(join(ROOT, 'dist'))};
+import { z } from ${JSON.stringify(join(ROOT, 'node_modules', 'zod'))};
+import { Name } from './name';
+const description = await Promise.resolve(__dirname + ' ' + Name.first);
+if (process.env.PRINT) process.stdout.write(description);
+const clerk = defineAgent({ name: 'clerk', description, input: z.unknown(), output: z.unknown(), act: () => 1 });
+export default defineConfig({ cadre: 'shop', agents: [clerk], embedded: false });
+`;
+
+longTest(
+  'a TypeScript configuration is stored as it was, with the files that it imports',
+  async () => {
+    const config = folder.write('project/cadre.config.ts', CONFIG);
+    folder.write('project/name.ts', `export enum Name { first = 'anna' }`);
+    const [first = '', same = '', second = ''] = ['first', 'same', 'second'].map((name) =>
+      join(folder.path, name),
+    );
+    const code = await writeCode({ config }, first);
+    expect(code).toMatchObject({ cadre: 'shop', project: join(folder.path, 'project') });
+    expect(await writeCode({ config }, same)).toEqual(code);
+    folder.write('project/name.ts', `export enum Name { first = 'berta' }`);
+    expect((await writeCode({ config, cadre: 'other' }, second)).cadre).toBe('other');
+    const [before, after] = [first, second].map(descriptionIn);
+    expect([before, after]).toEqual(['anna', 'berta'].map((name) => `${code.project} ${name}`));
+  },
+  300_000,
+);
+
+function descriptionIn(kept: string): string {
+  const env = { ...process.env, PRINT: '1', [LOCAL_FUNCTIONS]: '1' };
+  return execFileSync(process.execPath, [join(kept, 'index.js')], { env, encoding: 'utf8' });
+}
+
+test('an error names the file and the line', async () => {
+  const config = folder.write('cadre.config.ts', 'export default {\n  cadre: ;\n};');
+  const error = writeCode({ config }, join(folder.path, 'code'));
+  await expect(error).rejects.toMatchObject({ type: 'ConfigInvalid' });
+  await expect(error).rejects.toThrow('cadre.config.ts:2:');
+});
+
+test('the workflow module is reported before it is bundled', async () => {
+  const workflows = folder.write('shared/workflows.ts', 'export {');
+  const config = folder.write('team/cadre.config.ts', `export default { workflows: '../shared/workflows' };`);
+  const written = writeCode({ config }, join(folder.path, 'code'), (files) => {
+    throw new Error(`watch ${files.join()}`);
+  });
+  await expect(written).rejects.toThrow(`watch ${workflows}`);
+});
