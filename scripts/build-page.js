@@ -1,13 +1,13 @@
 /**
- * Bundles the page of `cadre ui` into dist/ui/assets, with the licenses of the packages in the bundle. Users of the package
+ * Bundles the page of `cadre ui` into dist/features/page/assets, with the licenses of the packages in the bundle. Users of the package
  * install none of them.
  */
 const { copyFileSync, existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } = require('node:fs');
 const path = require('node:path');
 
 const ROOT = path.join(__dirname, '..');
-const PAGE = path.join(ROOT, 'src', 'ui', 'page');
-const ASSETS = path.join(ROOT, 'dist', 'ui', 'assets');
+const PAGE = path.join(ROOT, 'src', 'features', 'page', 'browser');
+const ASSETS = path.join(ROOT, 'dist', 'features', 'page', 'assets');
 
 async function buildPage() {
   const { build } = require('esbuild');

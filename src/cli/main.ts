@@ -19,7 +19,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   eval: async () => (await import('../features/evaluation/cli/eval.js')).evalCommand,
   tasks: async () => (await import('./commands/tasks.js')).tasksCommand,
   schedules: async () => (await import('./commands/schedules.js')).schedulesCommand,
-  ui: async () => (await import('./commands/ui.js')).uiCommand,
+  ui: async () => (await import('../features/page/cli/ui.js')).uiCommand,
   codec: async () => (await import('./commands/codec.js')).codecCommand,
   status: async () => (await import('./commands/status.js')).statusCommand,
   list: async () => (await import('./commands/list.js')).listCommand,

@@ -5,7 +5,7 @@
 import type { TaskHandle } from '../../client/task/task-handle';
 import type { CadreWorker } from '../../workers/cadre-worker';
 import type { TemporalServer } from '../../workers/server';
-import type { PageServer } from '../../ui/server/serve-page';
+import type { PageServer } from '../../features/page/server/serve-page';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { CommonFlags } from '../options/connection-options';
 import { EventLines } from './event-lines';
@@ -64,7 +64,7 @@ export async function withTeam(
     server = session.server;
     output.line(serverLine(server, output));
     // Loading the page's server takes a moment, so load it only if it is needed.
-    const page = flags.ui && !flags.detach ? await (await import('../page.js')).openPage(session) : undefined;
+    const page = flags.ui && !flags.detach ? await (await import('../../features/page/cli/page.js')).openPage(session) : undefined;
     try {
       const workThenLinger = async () => {
         if (interrupt.signal.aborted) return notStarted(output);

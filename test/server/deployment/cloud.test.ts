@@ -5,7 +5,7 @@ import { CadreClient } from '../../../src/client/cadre-client';
 import { connect } from '../../../src/client/connection/connection';
 import { NOTHING_SPENT } from '../../../src/core/budget/account';
 import { budgetId } from '../../../src/core/names';
-import { TeamApi } from '../../../src/ui/server/team-api';
+import { TeamApi } from '../../../src/features/page/server/team-api';
 import { CadreWorker } from '../../../src/workers/cadre-worker';
 import type { CadreWorkerOptions } from '../../../src/workers/worker-options';
 import { accountQuery } from '../../../src/workflows/messages';

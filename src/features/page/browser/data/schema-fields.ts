@@ -1,0 +1,91 @@
+/** Turns the JSON schema of a task's input into the fields of a form, and the texts of these fields into the input. */
+import { type FileField, fileFieldOf } from '../../../../core/files/file-field';
+import { assertNever, isRecord } from '../../../../core/json';
+
+export interface SchemaField {
+  readonly name: string;
+  readonly description: string | undefined;
+  readonly required: boolean;
+  /** `json`: any other value, which the person writes as JSON. */
+  readonly kind: 'text' | 'date' | 'number' | 'yesNo' | 'choice' | 'lines' | 'json';
+  readonly choices: readonly string[];
+  /** Present if the field takes files. Its text is then the JSON of the stored files. */
+  readonly file?: FileField | undefined;
+  /** Text that the field has at first. */
+  readonly initial: string;
+}
+
+/** Returns undefined if the schema is not one of an object with known fields. */
+export function schemaFields(schema: unknown): SchemaField[] | undefined {
+  if (!isRecord(schema) || !isRecord(schema['properties'])) return undefined;
+  const required = Array.isArray(schema['required']) ? (schema['required'] as unknown[]) : [];
+  return Object.entries(schema['properties']).map(([name, property]) => {
+    const rules = isRecord(property) ? property : {};
+    const { description, default: initial } = rules;
+    const kind = kindOf(rules);
+    return {
+      name,
+      description: typeof description === 'string' ? description : undefined,
+      // A field with a default is optional in the input, even if the schema of the checked input requires it.
+      required: required.includes(name) && initial === undefined,
+      kind,
+      file: fileFieldOf(rules),
+      choices: kind === 'choice' ? (rules['enum'] as unknown[]).map(String) : [],
+      initial: initial === undefined ? '' : initialText(kind, initial),
+    };
+  });
+}
+
+function kindOf({ type, format, enum: choices, items }: Record<string, unknown>): SchemaField['kind'] {
+  if (Array.isArray(choices) && choices.every((one) => typeof one === 'string')) return 'choice';
+  if (type === 'string') return format === 'date' ? 'date' : 'text';
+  if (type === 'number' || type === 'integer') return 'number';
+  if (type === 'boolean') return 'yesNo';
+  return type === 'array' && isRecord(items) && items['type'] === 'string' ? 'lines' : 'json';
+}
+
+function initialText(kind: SchemaField['kind'], value: unknown): string {
+  if (kind === 'lines' && Array.isArray(value)) return value.join('\n');
+  return typeof value === 'string' ? value : JSON.stringify(value);
+}
+
+/** Returns the input. Leaves out empty fields, for which the schema has a default or reports that they are missing. */
+export function inputOf(
+  fields: readonly SchemaField[],
+  texts: Readonly<Record<string, string>>,
+): Record<string, unknown> {
+  return Object.fromEntries(
+    fields.flatMap((field) => {
+      const text = texts[field.name] ?? field.initial;
+      return text === '' ? [] : [[field.name, valueOf(field, text)]];
+    }),
+  );
+}
+
+function valueOf({ kind }: SchemaField, text: string): unknown {
+  switch (kind) {
+    case 'text':
+    case 'date':
+    case 'choice':
+      return text;
+    case 'number':
+      return Number(text);
+    case 'yesNo':
+      return text === 'true';
+    case 'lines':
+      return text.split('\n').filter((line) => line.trim() !== '');
+    case 'json':
+      return jsonOrText(text);
+    default:
+      return assertNever(kind);
+  }
+}
+
+export function jsonOrText(text: string): unknown {
+  try {
+    return JSON.parse(text) as unknown;
+  } catch {
+    // The schema refuses the text, and the error names the field.
+    return text;
+  }
+}

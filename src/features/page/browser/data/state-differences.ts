@@ -1,0 +1,51 @@
+/** Differences between two states of a task, or of a task and its fork, in words that a person can compare. */
+import { canonicalJson } from '../../../../core/json';
+import type { Stored } from '../../../../core/stored';
+import { type TaskState, actorOf, planStep } from '../../../../core/task/state';
+import { phaseLook, stepLook } from '../parts/tone';
+import { inputOfCall } from '../../../../core/delegation/call-results';
+
+export interface StateDifference {
+  /** The step and its field, or a fact about the whole task. */
+  readonly what: string;
+  readonly before: Shown;
+  readonly after: Shown;
+}
+
+/** A text, a value, or an output that may be in the artifact store. */
+export interface Shown {
+  readonly text?: string;
+  readonly output?: Stored;
+}
+
+export function stateDifferences(before: TaskState, after: TaskState): StateDifference[] {
+  const steps = new Set([before, after].flatMap(({ plan }) => plan?.steps.map(({ id }) => id) ?? []));
+  const pairs = [
+    ['Task', { text: phaseLook(before.phase).text }, { text: phaseLook(after.phase).text }],
+    ['Goal', { text: before.goal }, { text: after.goal }],
+    ...[...steps].flatMap((id) => {
+      const [first, second] = [factsOf(before, id), factsOf(after, id)];
+      return Object.keys({ ...first, ...second }).map(
+        (field) => [`${id}${field}`, first[field] ?? {}, second[field] ?? {}] as const,
+      );
+    }),
+  ] as const;
+  return pairs
+    .filter(([, first, second]) => canonicalJson(first) !== canonicalJson(second))
+    .map(([what, first, second]) => ({ what, before: first, after: second }));
+}
+
+/** Returns what is shown of a step, by field. Empty if the plan does not have it. */
+function factsOf(state: TaskState, id: string): Readonly<Record<string, Shown>> {
+  const step = planStep(state, id);
+  if (step === undefined) return {};
+  const now = state.steps[id];
+  const input = inputOfCall(step);
+  return {
+    '': { text: stepLook(state, id).text },
+    ' · agent': { text: actorOf(state, step) },
+    ' · instruction': { text: step.instruction },
+    ...(input === undefined ? {} : { ' · input': { output: input } }),
+    ...(now?.kind === 'completed' ? { ' · output': { output: now.output } } : {}),
+  };
+}

@@ -1,0 +1,100 @@
+/** The page of `cadre ui`. */
+import { type JSX, render } from 'preact';
+import { useContext } from 'preact/hooks';
+import { formatTeamsWithWorkers } from '../../../core/format-teams';
+import { call, keepToken } from './data/call';
+import { taskPath, useRoute } from './data/route';
+import { Team } from './data/team';
+import { usePolled } from './data/use-polled';
+import { Failure } from './parts/failure';
+import { Link } from './parts/link';
+import { BatchView } from './views/batch-view';
+import { InboxView } from './views/inbox-view';
+import { StartView } from './views/start-view';
+import { TaskView } from './views/task-view';
+import { TasksView } from './views/tasks-view';
+import { TeamView } from './views/team-view';
+import { ThreadView } from './views/thread-view';
+import { ThreadsView } from './views/threads-view';
+
+const FACTS_INTERVAL = 3000;
+const WORKERS_INTERVAL = 10_000;
+const WAITING_INTERVAL = 5000;
+
+function Page(): JSX.Element {
+  const [view = 'tasks', id] = useRoute();
+  const { value: team, error } = usePolled(() => call('team'), 'team');
+  const { value: waiting = 0 } = usePolled(() => call('waiting'), 'waiting', WAITING_INTERVAL);
+  document.title = [id, waiting > 0 ? `(${waiting}) Cadre` : 'Cadre'].filter(Boolean).join(' · ');
+  return (
+    <Team.Provider value={team}>
+      <nav aria-label="Page">
+        <Link to="/" class="brand">
+          {team?.cadre ?? 'cadre'}
+        </Link>
+        <Link to="/" current={view === 'tasks'}>
+          Tasks
+        </Link>
+        <Link to="/threads" current={view === 'threads'}>
+          Threads
+        </Link>
+        <Link to="/inbox" current={view === 'inbox'}>
+          Waiting{waiting > 0 && <span class="count">{waiting}</span>}
+        </Link>
+        <Link to="/team" current={view === 'team'}>
+          Team
+        </Link>
+      </nav>
+      {error === undefined && <WorkerWarning />}
+      {error === undefined ? <View view={view} id={id} /> : <Failure failure={error} />}
+    </Team.Provider>
+  );
+}
+
+/** Tasks wait if no worker runs, and nothing else on the page would say why. */
+function WorkerWarning(): JSX.Element | null {
+  const { value: status } = usePolled(() => call('status'), 'status', WORKERS_INTERVAL);
+  const workers = status?.workers.kind === 'read' ? status.workers.value : undefined;
+  if (workers === undefined || workers.functions || workers.workers.length > 0) return null;
+  return <NoWorkerNotice />;
+}
+
+function NoWorkerNotice(): JSX.Element {
+  const team = useContext(Team);
+  const { value: others = [] } = usePolled(() => call('teamsWithWorkers'), 'teams', WORKERS_INTERVAL);
+  return (
+    <p class="notice" role="status">
+      No worker runs{team && ` for the team "${team.cadre}"`}, so tasks wait. Start one with{' '}
+      <code>npx --no-install cadre worker</code>.{others.length > 0 && ` ${formatTeamsWithWorkers(others)}`}
+    </p>
+  );
+}
+
+interface ViewProps {
+  readonly view: string;
+  readonly id: string | undefined;
+}
+
+function View({ view, id }: ViewProps): JSX.Element {
+  if (view === 'inbox') return <InboxView />;
+  if (view === 'team') return <TeamView />;
+  if (view === 'new') return <StartView chosen={id} />;
+  if (view === 'threads') return id === undefined ? <ThreadsView /> : <ThreadView key={id} threadKey={id} />;
+  return id === undefined ? <TasksView /> : <TaskOrBatch key={taskPath(id)} id={id} />;
+}
+
+function TaskOrBatch({ id }: { readonly id: string }): JSX.Element {
+  const { value: facts, error, reload } = usePolled(() => call('task', { id }), id, FACTS_INTERVAL);
+  if (facts === undefined)
+    return error === undefined ? <p class="faint">Reading…</p> : <Failure failure={error} />;
+  const { batch } = facts;
+  return batch === undefined ? (
+    <TaskView id={id} facts={facts} />
+  ) : (
+    <BatchView id={id} facts={{ ...facts, batch }} onChange={reload} />
+  );
+}
+
+keepToken();
+const root = document.getElementById('page');
+if (root !== null) render(<Page />, root);

@@ -1,0 +1,72 @@
+/** The messages that a call has sent to its model, as plain text. */
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { countOf } from '../../../../core/count-of';
+import type { PromptPart } from '../../../../core/prompt-log/prompt-message';
+import { formatFile } from '../../../../format/timeline';
+import { call } from '../data/call';
+import { usePolled } from '../data/use-polled';
+import { Failure } from './failure';
+import { LongText } from './long-text';
+
+/** Number of messages at the end of a prompt that are shown at first. */
+const MESSAGES_SHOWN = 6;
+
+interface CallMessagesProps {
+  readonly id: string;
+  readonly step: string;
+  /** Position of the call among those of the step, from 0. */
+  readonly index: number;
+}
+
+export function CallMessages({ id, step, index }: CallMessagesProps): JSX.Element {
+  const { value: messages, error } = usePolled(
+    () => call('messages', { id, step, index }),
+    `${id} ${step} ${index}`,
+  );
+  const [all, setAll] = useState(false);
+  if (error !== undefined) return <Failure failure={error} />;
+  if (messages === undefined) return <p class="faint">Reading the messages…</p>;
+  if (messages.length === 0) return <p class="faint">The messages of this call were not recorded.</p>;
+  const hidden = all ? 0 : Math.max(0, messages.length - MESSAGES_SHOWN);
+  return (
+    <>
+      {hidden > 0 && (
+        <button type="button" class="quiet" onClick={() => setAll(true)}>
+          Show {countOf(hidden, 'earlier message')}
+        </button>
+      )}
+      <ol class="prompt" aria-label="Messages sent">
+        {messages.slice(hidden).map(({ role, content }, position) => (
+          <li key={hidden + position}>
+            <span class="role">{role}</span>
+            {content.map((part, number) => (
+              <Part key={number} part={part} />
+            ))}
+          </li>
+        ))}
+      </ol>
+    </>
+  );
+}
+
+function Part({ part }: { readonly part: PromptPart }): JSX.Element {
+  if (part.type === 'file') return <p class="literal">{formatFile(part)}</p>;
+  if (part.type === 'tool-call') return <Labelled label={`calls ${part.tool}`} value={part.input} />;
+  if (part.type === 'tool-result')
+    return <Labelled label={`${part.tool} ${part.failed ? 'failed' : 'returned'}`} value={part.output} />;
+  return part.type === 'text' ? (
+    <LongText text={part.text} />
+  ) : (
+    <Labelled label="reasoning" value={part.text} />
+  );
+}
+
+function Labelled({ label, value }: { readonly label: string; readonly value: unknown }): JSX.Element {
+  return (
+    <>
+      <p class="faint">{label}</p>
+      <LongText text={typeof value === 'string' ? value : JSON.stringify(value ?? null)} />
+    </>
+  );
+}

@@ -1,0 +1,112 @@
+/** Compares two moments of a task, or a task with a fork of it. */
+import type { JSX } from 'preact';
+import { useMemo, useState } from 'preact/hooks';
+import { firstDivergence } from '../../../../core/log/diff';
+import { stateDifferences } from '../data/state-differences';
+import type { TaskModel } from '../data/task-model';
+import { useTask } from '../data/use-task';
+import { Differences } from './differences';
+import { PlanGraph } from './plan-graph';
+import { Badge, phaseLook } from './tone';
+
+interface ComparePanelProps {
+  readonly model: TaskModel;
+  /** Number of the shown event. */
+  readonly at: number;
+  /** The forks of the task, its original, and the tasks that resumed it. */
+  readonly relatives: readonly string[];
+}
+
+export function ComparePanel({ model, at, relatives }: ComparePanelProps): JSX.Element {
+  // A fork is compared with its original at first.
+  const original = relatives.find((id) => model.id.startsWith(`${id}.`)) ?? '';
+  const [other, setOther] = useState(original);
+  return (
+    <section class="compare" aria-label="Compare">
+      {relatives.length > 0 && (
+        <label>
+          Compare with
+          <select value={other} onChange={({ currentTarget }) => setOther(currentTarget.value)}>
+            <option value="">another moment of this task</option>
+            {relatives.map((id) => (
+              <option key={id} value={id}>
+                {id}
+              </option>
+            ))}
+          </select>
+        </label>
+      )}
+      {other === '' ? <Moments model={model} at={at} /> : <Tasks model={model} other={other} />}
+    </section>
+  );
+}
+
+function Moments({ model, at }: Pick<ComparePanelProps, 'model' | 'at'>): JSX.Element {
+  // Before the plan, there is nothing to compare.
+  const [from, setFrom] = useState(() => 1 + model.events.findIndex(({ type }) => type === 'planned'));
+  const start = Math.min(from, model.events.length);
+  const differences = useMemo(() => stateDifferences(model.at(start), model.at(at)), [model, start, at]);
+  return (
+    <>
+      <p>
+        What changed from event{' '}
+        <input
+          type="number"
+          aria-label="First event"
+          min={0}
+          max={model.events.length}
+          value={start}
+          onInput={({ currentTarget }) => setFrom(Number(currentTarget.value))}
+        />{' '}
+        to event {at}, which the slider below chooses.{' '}
+        <button type="button" onClick={() => setFrom(at)}>
+          Start at event {at}
+        </button>
+      </p>
+      <Differences differences={differences} before={`event ${start}`} after={`event ${at}`} />
+    </>
+  );
+}
+
+function Tasks({ model, other: id }: { readonly model: TaskModel; readonly other: string }): JSX.Element {
+  const other = useTask(id);
+  const [count, otherCount] = [model.events.length, other.events.length];
+  const parting = useMemo(
+    () => firstDivergence(model.events, other.events),
+    [model, other, count, otherCount],
+  );
+  const ends = stateDifferences(other.at(otherCount), model.at(count));
+  const [selected, setSelected] = useState<string>();
+  const first = parting?.first?.number;
+  const second = parting?.second?.number;
+  return (
+    <>
+      <div class="side-by-side">
+        {[other, model].map((one) => {
+          const state = one.at(one.events.length);
+          return (
+            <div key={one.id}>
+              <h3>{one.id}</h3>
+              <Badge {...phaseLook(state.phase)} />
+              <PlanGraph state={state} pending={one.pending} selected={selected} onSelect={setSelected} />
+            </div>
+          );
+        })}
+      </div>
+      <h3>First difference</h3>
+      {parting === undefined ? (
+        <p class="faint">The logs do not contradict each other.</p>
+      ) : (
+        <>
+          <p>{parting.part}</p>
+          <ul>
+            {first !== undefined && <li>{`${model.id}: ${model.words[first - 1] ?? ''}`}</li>}
+            {second !== undefined && <li>{`${other.id}: ${other.words[second - 1] ?? ''}`}</li>}
+          </ul>
+        </>
+      )}
+      <h3>Differences at the end</h3>
+      <Differences differences={ends} before={other.id} after={model.id} />
+    </>
+  );
+}

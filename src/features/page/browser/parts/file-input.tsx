@@ -1,0 +1,54 @@
+import type { JSX } from 'preact';
+import { useRef, useState } from 'preact/hooks';
+import { type FileField, checkFileSize } from '../../../../core/files/file-field';
+import type { StoredFile } from '../../../../core/files/stored-file';
+import { call } from '../data/call';
+
+interface FileInputProps {
+  readonly field: FileField;
+  /** Gets the stored files as JSON, or an empty text if there are none. */
+  readonly onChange: (json: string) => void;
+  /** Gets true while the choice is not stored, so that no task starts without it. */
+  readonly onPending: (isPending: boolean) => void;
+}
+
+/** Stores files as soon as a person chooses them. */
+export function FileInput({ field: { isList, accept }, onChange, onPending }: FileInputProps): JSX.Element {
+  const [problem, setProblem] = useState<string>();
+  const latest = useRef<File[]>([]);
+  const choose = async (files: File[]): Promise<void> => {
+    latest.current = files;
+    setProblem(undefined);
+    onPending(true);
+    try {
+      const stored = await Promise.all(files.map(upload));
+      if (latest.current !== files) return;
+      onChange(stored.length === 0 ? '' : JSON.stringify(isList ? stored : stored[0]));
+      onPending(false);
+    } catch (error) {
+      if (latest.current === files) setProblem((error as Error).message);
+    }
+  };
+  return (
+    <>
+      {problem !== undefined && <span class="problem">{problem}</span>}
+      <input
+        type="file"
+        multiple={isList}
+        accept={accept.join()}
+        onChange={({ currentTarget }) => void choose([...(currentTarget.files ?? [])])}
+      />
+    </>
+  );
+}
+
+async function upload(file: File): Promise<StoredFile> {
+  checkFileSize(file.name, file.size);
+  const url = await new Promise<string>((resolve, reject) => {
+    const reader = new FileReader();
+    reader.addEventListener('load', () => resolve(reader.result as string));
+    reader.addEventListener('error', () => reject(new Error(`Cannot read the file ${file.name}`)));
+    reader.readAsDataURL(file);
+  });
+  return call('upload', { name: file.name, type: file.type, base64: url.slice(url.lastIndexOf(',') + 1) });
+}

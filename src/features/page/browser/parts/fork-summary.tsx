@@ -1,0 +1,37 @@
+import type { JSX } from 'preact';
+import type { ForkPreview } from '../../../../client/task/fork';
+import { countOf } from '../../../../core/count-of';
+
+const NAMES_SHOWN = 20;
+
+/** Lists the steps that a fork reuses and runs, and warns of effects that may happen twice. */
+export function ForkSummary({ preview }: { readonly preview: ForkPreview }): JSX.Element {
+  const { shared, sharedEffects, runs, undone, repeated } = preview;
+  return (
+    <ul aria-label="Steps of the fork">
+      <li>
+        {shared.length === 0
+          ? 'Reuses no output.'
+          : `Reuses the outputs of ${countOf(shared.length, 'completed step')}: ${names(shared)}.`}
+      </li>
+      {sharedEffects.length > 0 && (
+        <li>Neither repeats nor undoes the effects of: {names(sharedEffects)}.</li>
+      )}
+      <li>
+        Runs {countOf(runs.length, 'step')}: {names(runs)}.
+      </li>
+      {undone.length > 0 && <li>Repeats steps that were undone later: {names(undone)}.</li>}
+      {repeated.length > 0 && (
+        <li class="warning">
+          Repeats steps that already started and were not undone: {names(repeated)}. Their effects, such as a
+          payment, may happen twice.
+        </li>
+      )}
+    </ul>
+  );
+}
+
+function names(steps: readonly string[]): string {
+  const more = steps.length > NAMES_SHOWN ? ` and ${steps.length - NAMES_SHOWN} more` : '';
+  return `${steps.slice(0, NAMES_SHOWN).join(', ')}${more}`;
+}

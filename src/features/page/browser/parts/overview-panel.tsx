@@ -1,0 +1,88 @@
+/** What matters about a task while no step is chosen: its result or failure, and what its agents are saying. */
+import type { JSX } from 'preact';
+import { fixFor } from '../../../../core/failures';
+import { type TaskState, resultOf } from '../../../../core/task/state';
+import { usageRows } from '../../../../core/task/usage';
+import { addRows, totalCost } from '../../../../core/cost';
+import { dollars } from '../../../../format/usage';
+import type { TaskModel } from '../data/task-model';
+import { Failure } from './failure';
+import { Saying, sourceOfTask } from './step-panel';
+import { StoredValue } from './stored-value';
+
+interface OverviewPanelProps {
+  readonly model: TaskModel;
+  readonly state: TaskState;
+  readonly live: boolean;
+}
+
+export function OverviewPanel({ model, state, live }: OverviewPanelProps): JSX.Element {
+  const { phase } = state;
+  const failure = 'failure' in phase ? phase.failure : undefined;
+  // The advice for a failed step is to look at it, which the plan next to this panel does.
+  const fix =
+    failure === undefined || failure.type === 'StepFailed'
+      ? undefined
+      : fixFor(failure.type, { task: model.id, short: failure.short });
+  const said = live ? [...model.said] : [];
+  return (
+    <section class="panel" aria-label="Overview">
+      {failure !== undefined && <Failure failure={{ ...failure, fix, source: sourceOfTask(model, state) }} />}
+      {phase.kind === 'completed' && <Result state={state} />}
+      {said.map(([step, { agent, text }]) => (
+        <Saying key={step} agent={`${step} (${agent})`} text={text} />
+      ))}
+      {phase.kind !== 'completed' && failure === undefined && said.length === 0 && (
+        <p class="faint">Choose a step to see what its agent does.</p>
+      )}
+      <Costs state={state} />
+    </section>
+  );
+}
+
+function Result({ state }: { readonly state: TaskState }): JSX.Element {
+  const { outputs, result } = resultOf(state);
+  const entries = Object.entries(outputs).filter(([id]) => result === undefined || id === result);
+  return (
+    <>
+      <h2>Result</h2>
+      {entries.map(([id, output]) => (
+        <div key={id}>
+          {entries.length > 1 && <h3>{id}</h3>}
+          <StoredValue value={output} />
+        </div>
+      ))}
+    </>
+  );
+}
+
+function Costs({ state }: { readonly state: TaskState }): JSX.Element | null {
+  const rows = addRows(usageRows(state), ({ agent }, model) => `${agent} · ${model}`);
+  if (rows.length === 0) return null;
+  const total = totalCost(rows);
+  return (
+    <>
+      <h2>Cost</h2>
+      <table class="costs">
+        <thead>
+          <tr>
+            <th>Agent and model</th>
+            <th>Calls</th>
+            <th>Tokens</th>
+            <th>Cost</th>
+          </tr>
+        </thead>
+        <tbody>
+          {[...rows, { ...total, key: 'Total' }].map((cost) => (
+            <tr key={cost.key}>
+              <th>{cost.key}</th>
+              <td>{cost.calls.toLocaleString('en')}</td>
+              <td>{cost.tokens.toLocaleString('en')}</td>
+              <td>{cost.unpriced && cost.microUsd === 0 ? 'unknown' : dollars(cost.microUsd)}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </>
+  );
+}

@@ -1,0 +1,167 @@
+/** A question or decision for a person, with everything that the answer depends on. */
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { type Question, isCodeChanged, shortHash } from '../../../../core/task/details';
+import { ANSWERS } from '../../../../core/task/approval';
+import type { Resolution } from '../../../../core/task/compensation-stack';
+import { fixFor } from '../../../../core/failures';
+import { call } from '../data/call';
+import { usePolled } from '../data/use-polled';
+import { usePersonName } from '../data/use-person-name';
+import { Action } from './action';
+import { Failure } from './failure';
+import { Value } from './value';
+
+interface QuestionCardProps {
+  readonly task: string;
+  readonly question: Question;
+  /** Called after an answer was accepted. */
+  readonly onAnswer?: () => void;
+}
+
+export function QuestionCard({ task, question, onAnswer }: QuestionCardProps): JSX.Element {
+  return (
+    <article class="question">
+      {question.kind === 'parked' ? (
+        <Decision task={task} question={question} onAnswer={onAnswer} />
+      ) : (
+        <Answer task={task} question={question} onAnswer={onAnswer} />
+      )}
+    </article>
+  );
+}
+
+interface AnswerProps {
+  readonly task: string;
+  readonly question: Exclude<Question, { kind: 'parked' }>;
+  readonly onAnswer: (() => void) | undefined;
+}
+
+function Answer({ task: id, question, onAnswer }: AnswerProps): JSX.Element {
+  const { step, hash } = question;
+  const { value: asked, error } = usePolled(() => call('question', { id, step }), `${id} ${step} ${hash}`);
+  const [name, setName] = usePersonName();
+  const [note, setNote] = useState('');
+  const [text, setText] = useState('');
+  const options = question.kind === 'approval' ? ANSWERS : question.options;
+  const send = async (answer: string): Promise<void> => {
+    await call('answer', { id, step, answer, hash, note, by: name });
+    onAnswer?.();
+  };
+  return (
+    <>
+      <h2>{question.kind === 'approval' ? `Approve the step ${step}?` : question.question}</h2>
+      {asked !== undefined && (
+        <p class="faint">
+          {asked.agent === step ? step : `${step} (${asked.agent})`}
+          {asked.instruction !== '' && `: ${asked.instruction}`}
+        </p>
+      )}
+      {question.kind === 'question' && <Conditions from={question.from} until={question.until} />}
+      {error !== undefined && <Failure failure={error} />}
+      {asked?.kind === 'approval' && <Value exact value={asked.input} />}
+      {asked?.kind === 'question' && asked.about !== undefined && <Value value={asked.about} />}
+      <div class="fields">
+        <label>
+          Your name
+          <input value={name} maxLength={200} onInput={({ currentTarget }) => setName(currentTarget.value)} />
+        </label>
+        <label>
+          Note, for the log
+          <input value={note} maxLength={500} onInput={({ currentTarget }) => setNote(currentTarget.value)} />
+        </label>
+      </div>
+      {options === undefined && (
+        <label class="answer">
+          Answer
+          <textarea rows={3} value={text} onInput={({ currentTarget }) => setText(currentTarget.value)} />
+        </label>
+      )}
+      <div class="actions">
+        {/* The person must have seen what the answer is about. */}
+        {(options ?? [text]).map((option, index) => (
+          <Action
+            key={index}
+            disabled={asked === undefined || option.trim() === ''}
+            {...(question.kind === 'question' && options !== undefined
+              ? {}
+              : index === 0
+                ? { kind: 'primary' }
+                : {})}
+            run={() => send(option)}
+          >
+            {options === undefined ? 'Send the answer' : labelOf(option, question.kind)}
+          </Action>
+        ))}
+        <span class="faint">
+          {question.kind === 'approval' ? 'input' : 'question'} {shortHash(hash)}
+        </span>
+      </div>
+    </>
+  );
+}
+
+interface ConditionsProps {
+  readonly from: readonly string[] | undefined;
+  readonly until: number | undefined;
+}
+
+/** Who may answer, and until when. */
+function Conditions({ from, until }: ConditionsProps): JSX.Element | null {
+  if (from === undefined && until === undefined) return null;
+  return (
+    <p class="warning">
+      {from !== undefined && `Only ${from.join(', ')} may answer. `}
+      {until !== undefined && `The answer is needed by ${new Date(until).toLocaleString()}.`}
+    </p>
+  );
+}
+
+function labelOf(option: string, kind: Question['kind']): string {
+  if (kind !== 'approval') return option;
+  return option === 'yes' ? 'Approve' : 'Refuse';
+}
+
+interface DecisionProps {
+  readonly task: string;
+  readonly question: Question & { readonly kind: 'parked' };
+  readonly onAnswer: (() => void) | undefined;
+}
+
+const MEANINGS: Readonly<Record<Resolution, readonly [string, string]>> = {
+  retry: ['Try again', 'with new attempts'],
+  skip: ['Skip', 'continue without it'],
+  fail: ['Fail', 'it had no effect: undo the steps before it'],
+};
+
+function Decision({ task: id, question, onAnswer }: DecisionProps): JSX.Element {
+  const { step, failure, undoing, answers } = question;
+  const [note, setNote] = useState('');
+  const decide = async (how: Resolution): Promise<void> => {
+    await call('resolve', { id, step, how, note });
+    onAnswer?.();
+  };
+  const fix = fixFor(failure.type, { task: id, step });
+  const problem = isCodeChanged(failure) ? 'waits for a rollback of its code' : 'has run out of attempts';
+  return (
+    <>
+      <h2>{undoing ? `${step} cannot be undone` : `${step} ${problem}`}</h2>
+      <Failure failure={{ ...failure, fix }} />
+      <label>
+        Note, for the log
+        <input value={note} maxLength={500} onInput={({ currentTarget }) => setNote(currentTarget.value)} />
+      </label>
+      <div class="actions">
+        {answers.map((how) => {
+          const [label, meaning] = MEANINGS[how];
+          return (
+            <Action key={how} run={() => decide(how)} disabled={how !== 'retry' && note.trim() === ''}>
+              {label} <small>{how === 'fail' && isCodeChanged(failure) ? 'undo its calls' : meaning}</small>
+            </Action>
+          );
+        })}
+      </div>
+      <p class="faint">Everything but another try needs a note that says why.</p>
+    </>
+  );
+}

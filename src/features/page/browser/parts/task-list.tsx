@@ -1,0 +1,46 @@
+import type { JSX } from 'preact';
+import type { TaskSummary } from '../../../../client/task/list-tasks';
+import { totalOf } from '../../../../core/usage';
+import { formatRows } from '../../../batch/format/rows';
+import { duration } from '../../../../format/units';
+import { dollars } from '../../../../format/usage';
+import { taskPath } from '../data/route';
+import { GoalTitle } from './task-title';
+import { Link } from './link';
+import { Badge, summaryLook } from './tone';
+
+export function TaskList({ tasks }: { readonly tasks: readonly TaskSummary[] }): JSX.Element {
+  return (
+    <ul class="tasks">
+      {tasks.map((task) => (
+        <li key={task.runId}>
+          <TaskRow task={task} />
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+function TaskRow({ task }: { readonly task: TaskSummary }): JSX.Element {
+  const { id, goal, kind, startedAt, endedAt, rows, usage = [], unreadable } = task;
+  const { microUsd } = totalOf(usage);
+  return (
+    <Link to={taskPath(id)} class="task-row">
+      <Badge {...summaryLook(task)} />
+      <span class="goal">
+        <GoalTitle goal={goal || id} />
+      </span>
+      <span class="faint id">
+        {kind === 'task' ? '' : `${kind} · `}
+        {id}
+        {rows !== undefined && ` · ${formatRows(rows)}`}
+        {unreadable !== undefined && ` · ${unreadable.type}`}
+      </span>
+      <span class="faint cost">{microUsd === 0 ? '' : dollars(microUsd)}</span>
+      <span class="faint took">{duration((endedAt ?? Date.now()) - startedAt)}</span>
+      <time class="faint" dateTime={new Date(startedAt).toISOString()}>
+        {new Date(startedAt).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'short' })}
+      </time>
+    </Link>
+  );
+}

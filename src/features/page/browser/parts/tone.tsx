@@ -1,0 +1,111 @@
+/** The look of a state: a colour and a sign, so that nobody needs to tell colours apart. */
+import type { JSX } from 'preact';
+import type { TaskSummary } from '../../../../client/task/list-tasks';
+import { type StepState, type TaskPhase, type TaskState, planStep } from '../../../../core/task/state';
+import { formatCallState, formatIdle } from '../../../../core/delegation/call-format';
+import { callStep } from '../../../../core/delegation/call-tree';
+import { localTime } from '../data/local-time';
+
+export type Tone = 'idle' | 'busy' | 'asks' | 'done' | 'bad' | 'undone' | 'stopped';
+
+const SIGNS: Readonly<Record<Tone, string>> = {
+  idle: '○',
+  busy: '◐',
+  asks: '?',
+  done: '✓',
+  bad: '✕',
+  undone: '↶',
+  stopped: '–',
+};
+
+export function Sign({ tone }: { readonly tone: Tone }): JSX.Element {
+  return (
+    <span class={`sign ${tone}`} aria-hidden="true">
+      {SIGNS[tone]}
+    </span>
+  );
+}
+
+/** A state as a coloured label. */
+export function Badge({ tone, text }: { readonly tone: Tone; readonly text: string }): JSX.Element {
+  return (
+    <span class={`badge ${tone}`}>
+      <Sign tone={tone} />
+      {text}
+    </span>
+  );
+}
+
+const PHASES = {
+  planning: ['busy', 'planning'],
+  running: ['busy', 'running'],
+  aggregating: ['busy', 'collecting the result'],
+  cancelling: ['undone', 'is stopping'],
+  compensating: ['undone', 'undoes its steps'],
+  awaitingApproval: ['asks', 'waits for your approval'],
+  awaitingAnswer: ['asks', 'waits for your answer'],
+  needsAttention: ['asks', 'waits for your decision'],
+  completed: ['done', 'completed'],
+  failed: ['bad', 'failed'],
+  compensated: ['undone', 'failed and undone'],
+  cancelled: ['stopped', 'cancelled'],
+  terminated: ['bad', 'terminated'],
+} as const satisfies Record<TaskPhase['kind'], readonly [Tone, string]>;
+
+export function phaseLook({ kind }: TaskPhase): { tone: Tone; text: string } {
+  const [tone, text] = PHASES[kind];
+  return { tone, text };
+}
+
+/** Returns the look of a task: its waits if no agent has work, otherwise its phase. */
+export function taskLook(state: TaskState): { tone: Tone; text: string } {
+  const text = formatIdle(state, localTime);
+  return text === undefined ? phaseLook(state.phase) : { tone: 'idle', text };
+}
+
+const STATUSES = {
+  running: ['busy', 'running'],
+  completed: ['done', 'completed'],
+  failed: ['bad', 'failed'],
+  cancelled: ['stopped', 'cancelled'],
+  terminated: ['bad', 'terminated'],
+  timedOut: ['bad', 'timed out'],
+} as const satisfies Record<TaskSummary['status'], readonly [Tone, string]>;
+
+export function summaryLook({ status, needsAttention }: Pick<TaskSummary, 'status' | 'needsAttention'>): {
+  tone: Tone;
+  text: string;
+} {
+  if (needsAttention !== undefined) return { tone: 'asks', text: 'waits for you' };
+  const [tone, text] = STATUSES[status];
+  return { tone, text };
+}
+
+const STEPS = {
+  waiting: ['idle', 'waiting'],
+  awaitingApproval: ['asks', 'needs approval'],
+  asking: ['asks', 'asks you'],
+  refused: ['busy', 'breaker is open'],
+  suspended: ['idle', 'waiting'],
+  scheduled: ['busy', 'running'],
+  voting: ['busy', 'voting'],
+  arbitrating: ['busy', 'the leader decides'],
+  completed: ['done', 'completed'],
+  failed: ['bad', 'failed'],
+  parked: ['asks', 'needs you'],
+  cancelled: ['stopped', 'cancelled'],
+} as const satisfies Record<StepState['kind'], readonly [Tone, string]>;
+
+/** Returns the look of a step. A compensation is more recent than what the step did. */
+export function stepLook(state: TaskState, step: string): { tone: Tone; text: string } {
+  const undoing = state.compensations?.find((one) => one.step === step);
+  if (undoing?.kind === 'undone') return { tone: 'undone', text: 'undone' };
+  if (undoing?.kind === 'running' || undoing?.kind === 'retry')
+    return { tone: 'undone', text: 'being undone' };
+  if (undoing?.kind === 'failed') return { tone: 'asks', text: 'cannot be undone' };
+  const now = state.steps[step] ?? { kind: 'waiting' };
+  if (now.kind === 'completed' && now.skipped !== undefined) return { tone: 'stopped', text: 'skipped' };
+  const [tone, text] = STEPS[now.kind];
+  const planned = callStep(state, step) ?? (now.kind === 'suspended' ? planStep(state, step) : undefined);
+  return { tone, text: (planned && formatCallState(state, planned, localTime)) ?? text };
+}

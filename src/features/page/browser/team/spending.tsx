@@ -1,0 +1,82 @@
+/** The budgets in use, and the cost of all calls of models. */
+import type { JSX } from 'preact';
+import { isDaily } from '../../../../core/budget/account';
+import { formatAmount } from '../../../../core/budget/format';
+import { formatUnreadable } from '../../../../format/unreadable';
+import { dollars } from '../../../../format/usage';
+import { call } from '../data/call';
+import { usePolled } from '../data/use-polled';
+import { Failure } from '../parts/failure';
+import { Section } from './section';
+import { NO_TENANT } from '../../../../core/cost';
+
+const INTERVAL = 10_000;
+const TASKS_SHOWN = 20;
+
+export function Budgets(): JSX.Element {
+  const { value: budgets, error } = usePolled(
+    () => call('budgets', { tasks: TASKS_SHOWN }),
+    'budgets',
+    INTERVAL,
+  );
+  return (
+    <Section title="Budgets">
+      {error !== undefined && <Failure failure={error} />}
+      {budgets?.length === 0 && <p class="faint">No budget is in use.</p>}
+      {budgets?.map(({ account, task, rows, short }) => (
+        <div key={account}>
+          <h3>{task?.id ?? account}</h3>
+          {rows.map(({ unit, allowed, used, reserved }) => (
+            <div key={unit} class="meter">
+              {allowed !== undefined && (
+                <meter
+                  min={0}
+                  max={allowed}
+                  high={0.9 * allowed}
+                  optimum={0}
+                  value={used + reserved}
+                  aria-label={unit}
+                />
+              )}
+              <span class="faint">
+                {formatAmount(unit, used)}
+                {allowed === undefined ? ' used' : ` of ${formatAmount(unit, allowed)} used`}
+                {reserved > 0 && `, ${formatAmount(unit, reserved)} reserved`}
+              </span>
+            </div>
+          ))}
+          {short !== undefined && <p class="warning">{short.message}</p>}
+        </div>
+      ))}
+      {budgets?.filter(({ account }) => !isDaily(account)).length === TASKS_SHOWN && (
+        <p class="faint">
+          Showing {TASKS_SHOWN} tasks. <code>cadre budget</code> lists all.
+        </p>
+      )}
+    </Section>
+  );
+}
+
+export function Costs({ by }: { readonly by: 'model' | 'tenant' }): JSX.Element | null {
+  const { value: cost, error } = usePolled(() => call('cost', { by }), `cost by ${by}`, INTERVAL);
+  if (by === 'tenant' && !cost?.costs.some(({ key }) => key !== NO_TENANT)) return null;
+  return (
+    <Section title={`Cost by ${by}`}>
+      {error !== undefined && <Failure failure={error} />}
+      {cost?.unreadable && <p class="warning">Not included: {formatUnreadable(cost.unreadable)}</p>}
+      {cost?.costs.length === 0 && !cost.unreadable && <p class="faint">No model was called.</p>}
+      <table>
+        <tbody>
+          {cost?.costs.map(({ key, calls, tokens, microUsd }) => (
+            <tr key={key}>
+              <th>{key}</th>
+              <td>{calls.toLocaleString('en')} calls</td>
+              <td>{tokens.toLocaleString('en')} tokens</td>
+              <td>{dollars(microUsd)}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </Section>
+  );
+}

@@ -1,0 +1,110 @@
+/** A batch: its progress, its cost, and its rows. */
+import type { JSX } from 'preact';
+import { totalOf } from '../../../../core/usage';
+import { rowTaskId } from '../../../batch/core/batch';
+import { PAUSE_ADVICE, formatChanges, formatRest } from '../../../batch/format/batch-start';
+import { continueAdvice } from '../../../batch/format/rows';
+import { dollars } from '../../../../format/usage';
+import type { TaskFacts } from '../../api';
+import { DownloadButtons } from '../batch/download-buttons';
+import { Fact } from '../batch/fact';
+import { RetryButton } from '../batch/retry-button';
+import { RowTable } from '../batch/row-table';
+import { Scores } from '../batch/scores';
+import { call } from '../data/call';
+import { usePolled } from '../data/use-polled';
+import { CancelButton } from '../parts/cancel-button';
+import { Commands } from '../parts/commands';
+import { Failure } from '../parts/failure';
+import { HalfDoneRows } from '../parts/half-done-rows';
+import { TaskList } from '../parts/task-list';
+import { Badge, summaryLook } from '../parts/tone';
+import { Trail } from '../parts/trail';
+
+const INTERVAL = 5000;
+const SCORES_INTERVAL = 10_000;
+const ROWS_SHOWN = 100;
+
+interface BatchViewProps {
+  readonly id: string;
+  readonly facts: TaskFacts & { readonly batch: NonNullable<TaskFacts['batch']> };
+  readonly onChange: () => void;
+}
+
+export function BatchView({ id, facts, onChange }: BatchViewProps): JSX.Element {
+  const { batch, webUi } = facts;
+  const { rows, completed, failed, tasks, status, paused, changes } = batch;
+  const ended = completed + failed;
+  const stopped = status !== 'running' && status !== 'completed';
+  const { tokens, microUsd } = totalOf(Object.values(batch.usage).flat());
+  const { value: evaluation, error } = usePolled(
+    async () => (status === 'running' ? null : call('evaluation', { id })),
+    `${status} ${ended} ${failed}`,
+    SCORES_INTERVAL,
+  );
+  return (
+    <main class="batch">
+      <header class="head">
+        <Trail id={id} />
+        <h1>{batch.task}</h1>
+        <p>
+          {paused ? <Badge tone="idle" text="paused" /> : <Badge {...summaryLook({ status })} />}
+          <span class="faint">
+            {evaluation ? 'evaluation' : 'batch'} of {rows.toLocaleString('en')} {rows === 1 ? 'row' : 'rows'}
+          </span>
+          {webUi !== undefined && (
+            <a href={webUi} target="_blank" rel="noreferrer">
+              Open in Temporal
+            </a>
+          )}
+        </p>
+        <div class="actions">
+          {status !== 'running' && failed > 0 && <RetryButton id={id} batch={batch} onStart={onChange} />}
+          {ended > 0 && <DownloadButtons id={id} />}
+          {status === 'running' && (
+            <CancelButton
+              id={id}
+              effect="Rows that have ended are kept. Afterwards you can undo the half-done rows, or continue the batch."
+            />
+          )}
+        </div>
+      </header>
+      {batch.lastFailure !== undefined && (
+        <Failure failure={{ type: 'Tried again', message: batch.lastFailure }} />
+      )}
+      {paused ? <p>{formatRest(paused)}</p> : batch.failure && <Failure failure={batch.failure} />}
+      {changes && <p>Last update: {formatChanges(changes)}.</p>}
+      {stopped && (
+        <p>
+          <Commands text={paused ? PAUSE_ADVICE : continueAdvice(batch.failure)} />
+        </p>
+      )}
+      {error !== undefined && <Failure failure={error} />}
+      {evaluation && <Scores evaluation={evaluation} failed={failed} />}
+      {ended < rows && <progress value={ended} max={rows} aria-label="Rows that have ended" />}
+      <dl class="facts">
+        <Fact name="Ended" value={`${ended.toLocaleString('en')} of ${rows.toLocaleString('en')} rows`} />
+        <Fact name="Failed" value={failed.toLocaleString('en')} />
+        {tasks > 0 && <Fact name="Continue as tasks" value={tasks.toLocaleString('en')} />}
+        <Fact name="Tokens" value={tokens.toLocaleString('en')} />
+        <Fact name="Cost" value={dollars(microUsd)} />
+      </dl>
+      <HalfDoneRows id={id} stopped={stopped} />
+      {tasks > 0 && <RowTasks id={id} />}
+      <RowTable id={id} batch={batch} evaluation={evaluation ?? undefined} />
+    </main>
+  );
+}
+
+/** Rows that continue as ordinary tasks, for example because a person must answer. */
+function RowTasks({ id }: { readonly id: string }): JSX.Element {
+  const search = rowTaskId(id, 1).slice(0, -1);
+  const { value } = usePolled(() => call('tasks', { search, limit: ROWS_SHOWN }), id, INTERVAL);
+  return (
+    <>
+      <h2>Rows that continue as tasks</h2>
+      <TaskList tasks={value?.tasks ?? []} />
+      {value?.more === true && <p class="faint">These are the first {ROWS_SHOWN}.</p>}
+    </>
+  );
+}

@@ -1,0 +1,36 @@
+/** Everything that has waited a person, over all tasks. The longest wait comes first. */
+import type { JSX } from 'preact';
+import { duration } from '../../../../format/units';
+import { call } from '../data/call';
+import { taskPath } from '../data/route';
+import { usePolled } from '../data/use-polled';
+import { Failure } from '../parts/failure';
+import { Link } from '../parts/link';
+import { QuestionCard } from '../parts/question-card';
+import { GoalTitle } from '../parts/task-title';
+
+const INTERVAL = 3000;
+
+export function InboxView(): JSX.Element {
+  const { value: items, error, reload } = usePolled(() => call('inbox'), 'inbox', INTERVAL);
+  return (
+    <main class="inbox">
+      <header class="head">
+        <h1>Waiting for you</h1>
+      </header>
+      {error !== undefined && <Failure failure={error} />}
+      {items?.length === 0 && <p class="empty">Nothing waits for a person.</p>}
+      {items?.map((item) => (
+        <section key={`${item.task} ${item.step} ${item.kind}`}>
+          <p class="trail">
+            <Link to={taskPath(item.task)}>
+              <GoalTitle goal={item.goal || item.task} />
+            </Link>{' '}
+            <span>waits for {duration(Math.max(0, Date.now() - item.since))}</span>
+          </p>
+          <QuestionCard task={item.task} question={item} onAnswer={reload} />
+        </section>
+      ))}
+    </main>
+  );
+}

@@ -1,0 +1,90 @@
+/** The recent threads: active ones first, then those whose last turn ended last. */
+import type { JSX } from 'preact';
+import { useRef, useState } from 'preact/hooks';
+import { countOf } from '../../../../core/count-of';
+import { dollars } from '../../../../format/usage';
+import type { ThreadSummary } from '../../api';
+import { call } from '../data/call';
+import { threadPath } from '../data/route';
+import { usePolled } from '../data/use-polled';
+import { useSettled } from '../data/use-settled';
+import { Failure } from '../parts/failure';
+import { Link } from '../parts/link';
+import { ThreadBadge } from '../thread/thread-badge';
+
+const PAGE = 25;
+const INTERVAL = 5000;
+
+export function ThreadsView(): JSX.Element {
+  const [typed, setTyped] = useState('');
+  const [limit, setLimit] = useState(PAGE);
+  const id = useSettled(typed);
+  const { value: latest, error } = usePolled(
+    () => call('threads', { id, limit }),
+    `${limit} ${id}`,
+    INTERVAL,
+  );
+  const kept = useRef(latest);
+  if (latest !== undefined) kept.current = latest;
+  const page = kept.current;
+  return (
+    <main>
+      <header class="head">
+        <h1>Threads</h1>
+      </header>
+      <div class="filters">
+        <input
+          type="search"
+          placeholder="Find a thread by its exact id"
+          aria-label="Id of a thread"
+          value={typed}
+          onInput={({ currentTarget }) => setTyped(currentTarget.value)}
+        />
+      </div>
+      {error !== undefined && <Failure failure={error} />}
+      {page === undefined && error === undefined && <p class="faint">Reading…</p>}
+      {latest?.threads.length === 0 && <Empty searched={id !== ''} />}
+      <ul class="tasks">
+        {page?.threads.map((thread) => (
+          <li key={thread.key}>
+            <ThreadRow thread={thread} />
+          </li>
+        ))}
+      </ul>
+      {page?.more === true && (
+        <button type="button" class="quiet" onClick={() => setLimit(limit + 2 * PAGE)}>
+          Show more
+        </button>
+      )}
+    </main>
+  );
+}
+
+function ThreadRow({ thread }: { readonly thread: ThreadSummary }): JSX.Element {
+  const { id, key, state, turns, last, microUsd, at } = thread;
+  return (
+    <Link to={threadPath(key)} class="task-row">
+      <ThreadBadge state={state} />
+      <span class="goal">
+        <span class="name">{id}</span>
+      </span>
+      <span class="faint id">{last}</span>
+      <span class="faint cost">{microUsd === 0 ? '' : dollars(microUsd)}</span>
+      <span class="faint took">{turns > 0 && countOf(turns, 'turn')}</span>
+      {at !== undefined && (
+        <time class="faint" dateTime={new Date(at).toISOString()}>
+          {new Date(at).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'short' })}
+        </time>
+      )}
+    </Link>
+  );
+}
+
+function Empty({ searched }: { readonly searched: boolean }): JSX.Element {
+  if (searched) return <p class="empty">No thread has this id.</p>;
+  return (
+    <p class="empty">
+      There are no recent threads. Start one with <code>npx --no-install cadre chat AGENT</code>.
+    </p>
+  );
+}

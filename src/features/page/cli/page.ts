@@ -1,0 +1,38 @@
+/** Opens the page of `cadre ui`, also for `cadre run --ui`. */
+import { readFileSync } from 'node:fs';
+import { userInfo } from 'node:os';
+import { join } from 'node:path';
+import { type PageServer, type PageServerOptions, servePage } from '../server/serve-page';
+import { TeamApi } from '../server/team-api';
+import { omitUndefined } from '../../../core/omit-undefined';
+import { webUiLink } from '../../../cli/links';
+import type { Session } from '../../../cli/session';
+
+/** Serves the page until it is closed. */
+export function openPage(
+  { client, config, at }: Pick<Session, 'client' | 'config' | 'at'>,
+  { port, url }: Pick<PageServerOptions, 'port' | 'url'> = {},
+): Promise<PageServer> {
+  const { version } = JSON.parse(readFileSync(join(__dirname, '..', '..', '..', '..', 'package.json'), 'utf8')) as {
+    version: string;
+  };
+  const api = new TeamApi(client, {
+    info: { version, user: userName() },
+    tasks: config.tasks ?? [],
+    agents: () => config.agents,
+    // Loading the planner takes a moment, and only the form for new tasks needs it.
+    checkGoal: async (input) => (await import('../../../cli/task/plan-check.js')).checkPlanner(config, input),
+    webUi: (id) => webUiLink(at, id),
+  });
+  const token = process.env['CADRE_UI_TOKEN'] || undefined;
+  return servePage(api, omitUndefined({ port, url, token }));
+}
+
+/** In some containers, the user has no name. */
+function userName(): string {
+  try {
+    return userInfo().username;
+  } catch {
+    return '';
+  }
+}

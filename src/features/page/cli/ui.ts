@@ -1,0 +1,59 @@
+import type { Command } from 'commander';
+import type { TemporalServer } from '../../../workers/server';
+import { type CommonFlags, withCommonOptions } from '../../../cli/options/connection-options';
+import type { Execute } from '../../../cli/execute';
+import { EXIT } from '../../../cli/exit';
+import { serverLine } from '../../../cli/task/follow';
+import { onInterrupt, untilAborted } from '../../../cli/interrupt';
+import type { Output } from '../../../cli/output';
+import { openPage } from './page';
+import { openSessionWithServer } from '../../../cli/session';
+import { wholeNumber } from '../../../cli/options/whole-number';
+import { hasWorker } from '../../../cli/with-worker';
+
+interface UiFlags extends CommonFlags {
+  readonly port?: number;
+  readonly url?: string;
+}
+
+export function uiCommand(program: Command, execute: Execute): void {
+  withCommonOptions(
+    program
+      .command('ui')
+      .description('serve a page on this machine that shows the tasks, and answers their questions')
+      .option('--port <port>', 'port of the page (default: 7400, or a free one)', wholeNumber(1, 65_535))
+      .option('--url <url>', 'address under which a tunnel or proxy serves the page'),
+  ).action((flags: UiFlags) => execute(flags, (output) => serve(flags, output)));
+}
+
+async function serve(flags: UiFlags, output: Output): Promise<number> {
+  let server: TemporalServer | undefined;
+  const interrupt = onInterrupt(
+    () => undefined,
+    () => server?.kill(),
+  );
+  const session = await openSessionWithServer(flags, output, interrupt.signal);
+  ({ server } = session);
+  try {
+    output.line(serverLine(server, output));
+    const page = await openPage(session, flags);
+    try {
+      output.line(`${output.paint('green', '✓')} the page of ${session.config.cadre}: ${page.link()}`);
+      output.value({ url: page.link() });
+      if (!(await hasWorker(session))) {
+        output.line(
+          `${output.paint('yellow', '!')} No worker runs: \`npx --no-install cadre worker\` starts one.`,
+        );
+      }
+      output.line('Press Ctrl-C to stop.');
+      await untilAborted(interrupt.signal);
+    } finally {
+      await page.close();
+    }
+  } finally {
+    await session.close();
+    await server.stop();
+    interrupt.release();
+  }
+  return EXIT.done;
+}

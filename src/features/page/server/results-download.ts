@@ -1,0 +1,45 @@
+import type { BatchHandle, RowResult } from '../../batch/client';
+import { resultLine } from '../../batch/client/results/result-line';
+import { ResultsTable } from '../../batch/client/results/results-table';
+import { omitUndefined } from '../../../core/omit-undefined';
+import type { ResultsFormat } from '../api';
+import type { ScoreOf } from './row-scores';
+
+const PIECE_LENGTH = 64 * 1024;
+
+/** Yields the text of the rows that have ended, as `cadre batch --out` writes it, with their scores. */
+export async function* resultsText(
+  batch: BatchHandle,
+  scoreOf: ScoreOf,
+  format: ResultsFormat,
+  signal: AbortSignal,
+): AsyncGenerator<string> {
+  const scores = ({ row, kind }: RowResult): object => {
+    const { expected, score, reason } = scoreOf(row, kind) ?? {};
+    return omitUndefined({ expected, score, reason });
+  };
+  if (format === 'jsonl') {
+    let piece = '';
+    for await (const result of batch.finished()) {
+      piece += resultLine(result, scores(result));
+      if (piece.length < PIECE_LENGTH) continue;
+      yield piece;
+      piece = '';
+    }
+    yield piece;
+    return;
+  }
+  const table = new ResultsTable(',');
+  try {
+    await table.addInputs(batch.inputs(), []);
+    const rows: number[] = [];
+    for await (const result of batch.finished()) {
+      signal.throwIfAborted();
+      table.add(result, scores(result));
+      rows.push(result.row);
+    }
+    yield* table.text(rows);
+  } finally {
+    table.close();
+  }
+}

@@ -1,0 +1,236 @@
+/** Answers the page's requests with a {@link CadreClient}. */
+import { type Task, checkedTaskInput } from '../../../activities/tasks/define-task';
+import type { AnyAgent } from '../../../activities/define-agent';
+import { jsonSchemaOf } from '../../../activities/json-schema';
+import type { HalfDoneRow } from '../../batch/client';
+import { inputOfRun } from '../../batch/client/batch-workflow';
+import { readRow } from '../../batch/client/read-row';
+import { retryBatch } from '../../batch/client/retry-batch';
+import { TemporalBreakers } from '../../../client/breaker/breakers';
+import { TemporalBudgets } from '../../../client/budget/budgets';
+import type { CadreClient } from '../../../client/cadre-client';
+import { readEvaluation } from '../../evaluation/client/read-evaluation';
+import { previewFork } from '../../../client/task/fork';
+import { isGone } from '../../../client/deployment/queue';
+import { findTeamsWithWorkers } from '../../../client/deployment/teams-with-workers';
+import { rowLog } from '../../batch/client/row-log';
+import type { CadreStatus } from '../../../client/status/cadre-status';
+import { CadreError, inputInvalid } from '../../../core/failures';
+import { omitUndefined } from '../../../core/omit-undefined';
+import type { TaskInput } from '../../../core/task/input';
+import { storeFile } from '../../../storage/files/store-file';
+import type {
+  AnswerRequest,
+  BreakerRequest,
+  EvaluationSummary,
+  FeedItem,
+  FeedRequest,
+  ForkRequest,
+  KnowledgeReport,
+  PageApi,
+  ResultsItem,
+  ResultsRequest,
+  StartRequest,
+  TaskFacts,
+  TaskPage,
+  TaskRequest,
+  TasksRequest,
+  TeamInfo,
+} from '../api';
+import { batchRows } from './batch-rows';
+import { resultsText } from './results-download';
+import { readScores } from './row-scores';
+import { storedValue } from './stored-value';
+import { taskFeed } from './task-feed';
+import { taskInput } from './task-input';
+import { TaskSearch } from './task-search';
+import { TeamThreads } from './team-threads';
+
+const WAITING_MAXIMUM = 100;
+
+/** Data for the page that the Temporal server does not have. */
+export interface TeamOptions {
+  readonly info: Pick<TeamInfo, 'version' | 'user'>;
+  /** Rejects if the team cannot make a plan for the goal. */
+  readonly checkGoal: (input: TaskInput) => Promise<void>;
+  readonly tasks: readonly Task[];
+  /** Returns the agents of the configuration, which are loaded on first use. Default: none. */
+  readonly agents?: () => readonly AnyAgent[];
+  /** Returns the link to a workflow in Temporal's Web UI. */
+  readonly webUi: (id: string) => string | undefined;
+}
+
+export class TeamApi implements PageApi {
+  private readonly search: TaskSearch;
+
+  constructor(
+    private readonly client: CadreClient,
+    private readonly options: TeamOptions,
+  ) {
+    this.search = new TaskSearch(client);
+  }
+
+  async team(): Promise<TeamInfo> {
+    const forms = this.options.tasks.map((task) => ({
+      name: task.name,
+      description: task.description,
+      ...omitUndefined({ workflow: task.workflow }),
+      input: jsonSchemaOf(task.input) ?? null,
+    }));
+    const plans = await this.options.checkGoal({ goal: 'any' }).then(
+      () => true,
+      () => false,
+    );
+    const agents = (this.options.agents?.() ?? []).map(({ name, description }) => ({ name, description }));
+    return { cadre: this.client.cadre, ...this.options.info, forms, agents, plans };
+  }
+
+  inbox: PageApi['inbox'] = () => this.client.inbox();
+  teamsWithWorkers: PageApi['teamsWithWorkers'] = () =>
+    findTeamsWithWorkers(this.client.temporal, this.client.cadre);
+  leader: PageApi['leader'] = () => this.client.leader.read();
+  breakers: PageApi['breakers'] = () =>
+    new TemporalBreakers(this.client.temporal, this.client.cadre).listRecorded();
+  budgets: PageApi['budgets'] = ({ tasks }) =>
+    new TemporalBudgets(this.client.temporal, this.client.cadre).latest(tasks);
+  agents: PageApi['agents'] = () => this.client.agents.list();
+  cost: PageApi['cost'] = ({ by }) => this.client.cost({ by });
+  pauseSchedule: PageApi['pauseSchedule'] = ({ task, paused }) =>
+    this.client.schedules[paused ? 'pause' : 'resume'](task);
+
+  /** A page that was started outside the project has no tasks to compare with. */
+  schedules(): ReturnType<PageApi['schedules']> {
+    const { tasks } = this.options;
+    return this.client.schedules.list(tasks.length === 0 ? undefined : tasks);
+  }
+
+  async knowledge(): Promise<KnowledgeReport> {
+    const check = await this.client.knowledge.check();
+    const knowledge = check.replicas.length === 0 ? null : await this.client.knowledge.read();
+    return { knowledge, check };
+  }
+
+  /** The server still lists workers for a minute after their process has ended. */
+  async status(): Promise<CadreStatus> {
+    const status = await this.client.status();
+    const { workers } = status;
+    if (workers.kind === 'unread') return status;
+    const alive = workers.value.workers.filter(({ identity }) => !isGone(identity));
+    return { ...status, workers: { ...workers, value: { ...workers.value, workers: alive } } };
+  }
+
+  async waiting(): Promise<number> {
+    let count = 0;
+    for await (const _task of this.client.list({ needsAttention: true, limit: WAITING_MAXIMUM })) count += 1;
+    return count;
+  }
+
+  tasks({ search = '', limit }: TasksRequest): Promise<TaskPage> {
+    return this.search.find(search, limit);
+  }
+
+  async task({ id }: TaskRequest): Promise<TaskFacts> {
+    const { client } = this;
+    const input = await inputOfRun(client.temporal, id);
+    const status = input && (await (await client.openBatch(id))?.status());
+    const batch = status && { ...status, task: input.task };
+    const family = await client.family(id);
+    if ((await readRow(client, id))?.hasTask === false) return { family, row: true };
+    const thread = await new TeamThreads(client).ofTask(id);
+    return { ...omitUndefined({ webUi: this.options.webUi(id), batch, thread }), family };
+  }
+
+  input: PageApi['input'] = ({ id }) => taskInput(this.client, id);
+  threads: PageApi['threads'] = ({ id = '', limit }) => new TeamThreads(this.client).list(id, limit);
+  thread: PageApi['thread'] = ({ key, limit }) => new TeamThreads(this.client).chat(key, limit);
+
+  async *feed({ id, after }: FeedRequest, signal: AbortSignal): AsyncGenerator<FeedItem> {
+    const row = await rowLog(this.client, id);
+    if (row?.length === 0) throw new CadreError('TaskNotFound', `The row ${id} has not started`);
+    if (row === undefined) yield* taskFeed(this.client.task(id), after, signal);
+    else {
+      yield { kind: 'events', events: row };
+      yield { kind: 'ended' };
+    }
+  }
+
+  async halfDoneRows({ id }: TaskRequest): Promise<readonly HalfDoneRow[]> {
+    return (await this.client.openBatch(id))?.halfDone() ?? [];
+  }
+
+  async evaluation({ id }: TaskRequest): Promise<EvaluationSummary | null> {
+    const evaluation = await readEvaluation(this.client, id);
+    if (evaluation === undefined) return null;
+    const { rows, ...summary } = evaluation;
+    return { ...summary, missed: rows.filter(({ score }) => score < 1).length };
+  }
+
+  rows: PageApi['rows'] = (request, signal) => batchRows(this.client, request, signal);
+  retry: PageApi['retry'] = ({ id }) => retryBatch(this.client, id);
+
+  async *results({ id, format }: ResultsRequest, signal: AbortSignal): AsyncGenerator<ResultsItem> {
+    if (format !== 'csv' && format !== 'jsonl') throw inputInvalid('the format', 'csv or jsonl', format);
+    const batch = await this.client.openBatch(id);
+    if (batch === undefined) throw new CadreError('TaskNotFound', `There is no batch "${id}"`);
+    const scoreOf = await readScores(this.client, id);
+    for await (const text of resultsText(batch, scoreOf, format, signal)) yield { kind: 'piece', text };
+    yield { kind: 'ended' };
+  }
+
+  calls: PageApi['calls'] = ({ id, step }) => this.client.task(id).calls(step);
+  messages: PageApi['messages'] = async ({ id, step, index }) =>
+    (await this.client.task(id).calls(step, { messages: true }))[index]?.messages ?? [];
+  timeline: PageApi['timeline'] = ({ id }) => this.client.task(id).timeline();
+  question: PageApi['question'] = ({ id, step }) => this.client.task(id).question(step);
+  stored: PageApi['stored'] = ({ value }) => storedValue(this.client.artifacts, value);
+
+  upload: PageApi['upload'] = ({ name, type, base64 }) =>
+    storeFile(this.client.artifacts, new File([Buffer.from(base64, 'base64')], name, { type }));
+
+  async start({ task: name, goal = '', docs, input, budget }: StartRequest): Promise<TaskRequest> {
+    const options = omitUndefined({ budget });
+    if (name === undefined) {
+      const given = { goal, ...omitUndefined({ docs }) };
+      await this.options.checkGoal(given);
+      const { id } = await this.client.start(given, options);
+      return { id };
+    }
+    const task = this.options.tasks.find((one) => one.name === name);
+    if (task === undefined) throw inputInvalid('the task', 'a task of the configuration', name);
+    const checked = await checkedTaskInput(task, input);
+    const { id } = await (task.workflow === undefined
+      ? this.client.start(name, input, options)
+      : this.client.startWorkflow(task.workflow, checked, { ...options, parse: false }));
+    return { id };
+  }
+
+  answer({ id, step, answer, by, ...question }: AnswerRequest): Promise<void> {
+    return this.client.task(id).answer(step, answer, { ...question, ...(by === '' ? {} : { by }) });
+  }
+
+  send: PageApi['send'] = ({ id, name, data }) => this.client.task(id).send(name, data);
+  say: PageApi['say'] = ({ id, step, text }) => this.client.task(id).say(text, { step });
+  resolve: PageApi['resolve'] = ({ id, step, how, note }) => this.client.task(id).resolve(step, how, note);
+
+  async cancel({ id, undo }: Parameters<PageApi['cancel']>[0]): Promise<void> {
+    const batch = await this.client.openBatch(id);
+    await (batch?.cancel({ undo: undo === true }) ?? this.client.task(id).cancel());
+  }
+
+  async resume({ id, budget }: Parameters<PageApi['resume']>[0]): Promise<TaskRequest> {
+    const resumed =
+      budget === undefined ? await this.client.resumeSaga(id) : await this.client.task(id).resume({ budget });
+    return { id: resumed.id };
+  }
+
+  forkPreview: PageApi['forkPreview'] = ({ id, number }) =>
+    previewFork(this.client.temporal, this.client.task(id).log, { number });
+
+  fork({ id, number, overrides }: ForkRequest): ReturnType<PageApi['fork']> {
+    return this.client.fork(id, { at: { number }, overrides });
+  }
+
+  operate({ key, how, note }: BreakerRequest): ReturnType<PageApi['operate']> {
+    return this.client.breakers.operate(key, how, { note });
+  }
+}

@@ -1,0 +1,99 @@
+/** Reads the threads of a team. The page names a thread by its key, because its id may be any text. */
+import type { CadreClient } from '../../../client/cadre-client';
+import { unlessNotFound } from '../../../client/connection/grpc-status';
+import { listed } from '../../../client/listing/listed';
+import { mapConcurrently } from '../../../client/map-concurrently';
+import { ThreadQueue } from '../../thread/client/thread-queue';
+import { addCosts, totalCost } from '../../../core/cost';
+import { CadreError } from '../../../core/failures';
+import { NEEDS_ATTENTION, THREAD_WORKFLOW, taskQueue } from '../../../core/names';
+import { omitUndefined } from '../../../core/omit-undefined';
+import { threadKey, threadWorkflowId } from '../../../core/thread/turn';
+import { turnOfTask } from '../../../core/thread/turn-of-task';
+import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
+import { cellOf } from '../../../format/field';
+import type { ThreadChat, ThreadName, ThreadPage, ThreadSummary } from '../api';
+
+/** Maximum number of workflow runs that the list reads. A thread has up to one run per turn. */
+const RUNS_MAXIMUM = 5000;
+const READS_AT_ONCE = 8;
+
+export class TeamThreads {
+  constructor(private readonly client: CadreClient) {}
+
+  /** Lists the active threads first, then those whose last turn ended last. With `id`, finds that thread at any age. */
+  async list(id: string, limit: number): Promise<ThreadPage> {
+    const times = id === '' ? await this.recent(limit + 1) : new Map([[this.keyOf(id), undefined]]);
+    const found = await mapConcurrently([...times].slice(0, limit), READS_AT_ONCE, async ([key, at]) => {
+      const summary = await this.summary(key);
+      return summary === undefined ? [] : [{ ...summary, ...omitUndefined({ at }) }];
+    });
+    return { threads: found.flat(), more: times.size > limit };
+  }
+
+  /** Returns the last `limit` messages of a thread. Throws TaskNotFound. */
+  async chat(key: string, limit: number): Promise<ThreadChat> {
+    const summary = /^[0-9a-f]{32}$/.test(key) ? await this.summary(key) : undefined;
+    if (summary === undefined)
+      throw new CadreError('TaskNotFound', `There is no thread with the key "${key}"`);
+    const thread = this.client.thread(summary.id);
+    // A turn that ends between the two reads has its answer in the messages.
+    const open = (await thread.openTurns()).map(({ id }) => id);
+    const messages = await thread.messages({ limit: limit + 1 });
+    return { ...summary, open, messages: messages.slice(-limit), more: messages.length > limit };
+  }
+
+  /** Returns the thread of a turn or of its fork. Undefined for other tasks. */
+  async ofTask(task: string): Promise<ThreadName | undefined> {
+    const turn = turnOfTask(task);
+    const id = turn && (await new TurnRecords(this.client.artifacts, turn).message.read())?.thread;
+    return id === undefined ? undefined : { id, key: this.keyOf(id) };
+  }
+
+  /** Returns the keys of up to `limit` threads, with the time of their last activity. */
+  private async recent(limit: number): Promise<Map<string, number>> {
+    const { temporal, cadre } = this.client;
+    const query = `WorkflowType = "${THREAD_WORKFLOW}" AND TaskQueue = "${taskQueue(cadre)}"`;
+    const times = new Map<string, number>();
+    let runs = 0;
+    for await (const { workflowId, startTime, closeTime } of listed(temporal, { query, pageSize: 200 })) {
+      const key = workflowId.slice(threadWorkflowId(cadre, '').length);
+      if (!times.has(key)) times.set(key, (closeTime ?? startTime).getTime());
+      if (times.size >= limit || ++runs >= RUNS_MAXIMUM) break;
+    }
+    return times;
+  }
+
+  /** Returns undefined for a thread without messages, and for one of another team that shares the store. */
+  private async summary(key: string): Promise<ThreadSummary | undefined> {
+    const { temporal, cadre, artifacts } = this.client;
+    const queue = await new ThreadQueue(temporal, cadre, key).read();
+    const transcript = new Transcript(artifacts, key);
+    const { ended, usage } = await transcript.state(queue.ended);
+    const entry = ended === 0 ? undefined : await transcript.entry(ended).read();
+    const running = queue.turns.find((turn) => turn !== entry?.turn);
+    const turn = running ?? entry?.turn;
+    const sent = turn === undefined ? undefined : await new TurnRecords(artifacts, turn).message.read();
+    if (sent?.thread === undefined || this.keyOf(sent.thread) !== key) return undefined;
+    const hasFailed = entry !== undefined && 'failure' in entry.outcome;
+    const costs = addCosts([{ task: '', day: '', usage: new Map(Object.entries(usage)) }], 'model');
+    return {
+      id: sent.thread,
+      key,
+      state: running === undefined ? (hasFailed ? 'failed' : 'answered') : await this.stateOf(running),
+      turns: ended,
+      last: cellOf(sent.text),
+      microUsd: totalCost(costs).microUsd,
+    };
+  }
+
+  private async stateOf(turn: string): Promise<ThreadSummary['state']> {
+    const task = await this.client.temporal.workflow.getHandle(turn).describe().catch(unlessNotFound);
+    if (task === undefined) return 'queued';
+    return typeof task.memo?.[NEEDS_ATTENTION] === 'string' ? 'waiting' : 'running';
+  }
+
+  private keyOf(id: string): string {
+    return threadKey(this.client.temporal.options.namespace, this.client.cadre, id);
+  }
+}
