@@ -24,7 +24,7 @@ async function main() {
   const { defineAgent, defineTask, step: stepOf } = require('../dist');
   const { CadreClient, connect, FileArtifactStore } = require('../dist/client');
   const { CadreWorker, embeddedAgents } = require('../dist/workers');
-  const { fetchServerBinary, pickPort, startEmbeddedServer } = require('../dist/workers/server');
+  const { fetchServerBinary, pickPort, startEmbeddedServer } = require('../dist/features/dev-server/worker');
   const { cacheFolder } = require('../dist/storage/folders');
   const { installRuntime } = require('../dist/workers/runtime');
   const { NativeConnection } = require('@temporalio/worker');

@@ -89,7 +89,7 @@ function checkBrowser() {
 }
 
 async function fetchServers() {
-  const { fetchTestServerBinary } = require('../dist/workers/server');
+  const { fetchTestServerBinary } = require('../dist/features/dev-server/worker');
   const { cacheFolder } = require('../dist/storage/folders');
   const options = { cacheFolder: cacheFolder(), say };
   return { ...(await fetchServer(options)), CADRE_TEST_SERVER_BINARY: await fetchTestServerBinary(options) };
@@ -100,7 +100,7 @@ async function fetchServers() {
  * skipped. CI must not skip them, so there it is an error.
  */
 async function fetchServer(options) {
-  const { fetchServerBinary } = require('../dist/workers/server');
+  const { fetchServerBinary } = require('../dist/features/dev-server/worker');
   try {
     return { CADRE_TEMPORAL_BINARY: await fetchServerBinary({ ...options, minServer: CONTROLLER_SERVER }) };
   } catch (error) {

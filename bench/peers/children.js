@@ -5,7 +5,7 @@ const { writeFileSync } = require('node:fs');
 const { join } = require('node:path');
 const { Connection } = require('@temporalio/client');
 const { cacheFolder } = require('../../dist/storage/folders');
-const { fetchServerBinary, pickPort, startEmbeddedServer } = require('../../dist/workers/server');
+const { fetchServerBinary, pickPort, startEmbeddedServer } = require('../../dist/features/dev-server/worker');
 
 const START_TIMEOUT = 60_000;
 

@@ -40,7 +40,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   delete: async () => (await import('../features/deletion/cli/delete.js')).deleteCommand,
   prune: async () => (await import('../features/deletion/cli/delete.js')).pruneCommand,
   worker: async () => (await import('./commands/worker.js')).workerCommand,
-  dev: async () => (await import('./commands/dev.js')).devCommand,
+  dev: async () => (await import('../features/dev-server/cli/dev.js')).devCommand,
   leader: async () => (await import('./commands/leader.js')).leaderCommand,
   agents: async () => (await import('./commands/agents.js')).agentsCommand,
   agent: async () => (await import('./commands/agents.js')).agentCommand,
@@ -50,7 +50,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   cost: async () => (await import('./commands/cost.js')).costCommand,
   budget: async () => (await import('./commands/budget.js')).budgetCommand,
   deploy: async () => (await import('../features/lambda/cli/deploy.js')).deployCommand,
-  server: async () => (await import('./commands/server.js')).serverCommand,
+  server: async () => (await import('../features/dev-server/cli/server.js')).serverCommand,
   build: async () => (await import('./commands/build.js')).buildCommand,
   doctor: async () => (await import('./commands/doctor/index.js')).doctorCommand,
 };

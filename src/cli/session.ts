@@ -18,11 +18,11 @@ import {
   findOrStartServer,
   findRunningServer,
   recordedWebUi,
-} from '../workers/server';
+} from '../features/dev-server/worker';
 import { type CommonFlags, connectionFlags } from './options/connection-options';
 import type { Output } from './output';
 import { omitUndefined } from '../core/omit-undefined';
-import { configChannel } from './dev/config-channel';
+import { configChannel } from '../features/dev-server/cli/config-channel';
 import { type TemporalExtensions, extensionsIn } from '../storage/temporal-extensions';
 
 export interface Session {

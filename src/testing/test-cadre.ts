@@ -21,7 +21,7 @@ import { cacheFolder } from '../storage/folders';
 import { MemoryLedger } from '../storage/memory-ledger';
 import { CadreWorker } from '../workers/cadre-worker';
 import { installRuntime } from '../workers/runtime';
-import { fetchTestServerBinary } from '../workers/server';
+import { fetchTestServerBinary } from '../features/dev-server/worker';
 import { omitUndefined } from '../core/omit-undefined';
 import { warnOfUnknown } from '../storage/warn-of-options';
 import type { TenantBudget } from '../activities/budget/tenant-budget';

@@ -3,10 +3,10 @@ import { basename } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
 import { CadreError } from '../core/failures';
-import { findOnPath } from '../workers/server/install-methods';
-import { pickPort } from '../workers/server/ports';
-import { probe } from '../workers/server/probe';
-import { JAVA_START_SCRIPT } from '../workers/server/test-server';
+import { findOnPath } from '../features/dev-server/worker/install-methods';
+import { pickPort } from '../workers/ports';
+import { probe } from '../features/dev-server/worker/probe';
+import { JAVA_START_SCRIPT } from '../features/dev-server/worker/test-server';
 
 /** Time limit of the start, and the interval between checks, in ms. */
 const START_TIMEOUT = 60_000;

@@ -138,7 +138,7 @@ describe('test.js', () => {
 
   beforeEach(() => {
     checkout.write(
-      'dist/workers/server/index.js',
+      'dist/features/dev-server/worker/index.js',
       `exports.fetchServerBinary = async ({ say }) => { say('fetching'); return '/bin/temporal'; };
        exports.fetchTestServerBinary = async () => '/bin/test-server';`,
     );
@@ -207,7 +207,7 @@ describe('test.js', () => {
     beforeEach(() => {
       fakeJest(PASSED, 0);
       checkout.write(
-        'dist/workers/server/index.js',
+        'dist/features/dev-server/worker/index.js',
         `exports.fetchServerBinary = async ({ minServer }) => {
            if (minServer === undefined) return '/bin/old';
            throw new Error('no server ' + minServer);

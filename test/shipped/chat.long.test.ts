@@ -5,7 +5,7 @@ import type { Locator, Page } from 'playwright-core';
 import { supportScript } from '../../examples/chat/script';
 import { cacheFolder } from '../../src/storage/folders';
 import { ScriptedModel } from '../../src/testing/scripted-model';
-import { pickPort } from '../../src/workers/server';
+import { pickPort } from '../../src/features/dev-server/worker';
 import { browserTest, useBrowser } from '../support/browser';
 import { Cli, type CliProcess, until } from '../support/cli';
 import { type DevServer, startDevServer } from '../support/dev-server';

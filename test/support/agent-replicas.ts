@@ -20,7 +20,7 @@ import type { HistoryFact } from '../../src/core/history-facts';
 import { GOSSIP_SIGNAL, agentId } from '../../src/core/names';
 import type { Role } from '../../src/core/roles';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
-import type { ServerArguments } from '../../src/workers/server';
+import type { ServerArguments } from '../../src/features/dev-server/worker';
 import { gossipSignal, rememberSignal } from '../../src/workflows/messages';
 import { Cli, type CliProcess, ROOT, until } from './cli';
 import { type DevServer, startDevServer } from './dev-server';

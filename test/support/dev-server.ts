@@ -8,7 +8,7 @@ import {
   fetchServerBinary,
   pickPort,
   startEmbeddedServer,
-} from '../../src/workers/server';
+} from '../../src/features/dev-server/worker';
 
 /** A real Temporal server for a test file. */
 export interface DevServer {

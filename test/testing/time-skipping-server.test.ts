@@ -1,8 +1,8 @@
 import { chmodSync } from 'node:fs';
 import { cacheFolder } from '../../src/storage/folders';
 import { startTimeSkippingServer } from '../../src/testing/time-skipping-server';
-import { fetchTestServerBinary } from '../../src/workers/server';
-import { probe } from '../../src/workers/server/probe';
+import { fetchTestServerBinary } from '../../src/features/dev-server/worker';
+import { probe } from '../../src/features/dev-server/worker/probe';
 import { TemporaryFolder } from '../support/temporary-folder';
 
 const folder = TemporaryFolder.ofEachTest();

@@ -23,4 +23,4 @@ runs:
     - uses: actions/cache@v4
       with:
         path: ~/.cache/cadre
-        key: cadre-${{ runner.os }}-${{ hashFiles('src/workers/server/*.ts', 'package-lock.json') }}
+        key: cadre-${{ runner.os }}-${{ hashFiles('src/features/dev-server/worker/*.ts', 'package-lock.json') }}

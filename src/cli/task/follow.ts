@@ -4,7 +4,7 @@
  */
 import type { TaskHandle } from '../../client/task/task-handle';
 import type { CadreWorker } from '../../workers/cadre-worker';
-import type { TemporalServer } from '../../workers/server';
+import type { TemporalServer } from '../../features/dev-server/worker';
 import type { PageServer } from '../../features/page/server/serve-page';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { CommonFlags } from '../options/connection-options';

@@ -4,7 +4,7 @@ import type { AgentStatus } from '../../../src/client/knowledge/agents';
 import type { CadreClient } from '../../../src/client/cadre-client';
 import type { DatedDecision } from '../../../src/core/agent/agent-state';
 import { MESSAGE_VERSION } from '../../../src/core/agent/agent-messages';
-import { pickPort } from '../../../src/workers/server';
+import { pickPort } from '../../../src/features/dev-server/worker';
 import { step } from '../../support/agents';
 import { type CliProcess, type Ended, jsonLines, sane, until } from '../../support/cli';
 import { memorySource } from '../../support/cli-memory';

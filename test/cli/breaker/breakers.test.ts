@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import type { CadreClient } from '../../../src/client/cadre-client';
 import type { BreakerStatus } from '../../../src/client/breaker/breakers';
-import { pickPort } from '../../../src/workers/server';
+import { pickPort } from '../../../src/features/dev-server/worker';
 import { step } from '../../support/agents';
 import { type CliProcess, type Ended, ROOT, json, jsonLines, sane, until } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';

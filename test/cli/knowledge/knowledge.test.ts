@@ -5,7 +5,7 @@ import type { KnowledgeStatus } from '../../../src/client/knowledge/knowledge-st
 import type { CadreClient } from '../../../src/client/cadre-client';
 import { MESSAGE_VERSION } from '../../../src/core/agent/agent-messages';
 import { Replica } from '../../../src/knowledge/replica';
-import { pickPort } from '../../../src/workers/server';
+import { pickPort } from '../../../src/features/dev-server/worker';
 import { step } from '../../support/agents';
 import { type CliProcess, type Ended, json, jsonLines, sane, until } from '../../support/cli';
 import { memorySource } from '../../support/cli-memory';

@@ -1,7 +1,7 @@
 // Runs `cadre state --fleet` against a real server, with real worker processes.
 import type { CadreClient } from '../../../src/client/cadre-client';
 import type { FleetCut } from '../../../src/client/deployment/fleet';
-import { pickPort } from '../../../src/workers/server';
+import { pickPort } from '../../../src/features/dev-server/worker';
 import { step } from '../../support/agents';
 import { type Ended, json, sane, until } from '../../support/cli';
 import { memorySource } from '../../support/cli-memory';

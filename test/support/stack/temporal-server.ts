@@ -7,12 +7,12 @@ import { temporal } from '@temporalio/proto';
 import { stringify } from 'yaml';
 import { freePort } from '../../../examples/fleet/s3-server';
 import { NEEDS_ATTENTION_ATTRIBUTE } from '../../../src/core/names';
-import { pickPort } from '../../../src/workers/server';
+import { pickPort } from '../../../src/features/dev-server/worker';
 import {
   type ControllerOptions,
   controllerEnvironment,
   serverArguments,
-} from '../../../src/workers/server/settings';
+} from '../../../src/features/dev-server/worker/settings';
 import type { TemporaryFolder } from '../temporary-folder';
 import { type Certificates, SERVER_NAME, createCertificates } from './certificates';
 import { installTemporal, run } from './install';

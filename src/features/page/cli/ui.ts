@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import type { TemporalServer } from '../../../workers/server';
+import type { TemporalServer } from '../../dev-server/worker';
 import { type CommonFlags, withCommonOptions } from '../../../cli/options/connection-options';
 import type { Execute } from '../../../cli/execute';
 import { EXIT } from '../../../cli/exit';

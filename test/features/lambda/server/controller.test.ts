@@ -4,7 +4,7 @@ import { Client, Connection } from '@temporalio/client';
 import { defaultPayloadConverter } from '@temporalio/common';
 import { DefaultLogger, bundleWorkflowCode } from '@temporalio/worker';
 import { LambdaEmulator } from '../../../../src/testing';
-import { pickPort } from '../../../../src/workers/server';
+import { pickPort } from '../../../../src/features/dev-server/worker';
 import { controllerTest } from '../../../support/controller';
 import { type DevServer, startDevServer } from '../../../support/dev-server';
 import { DEPLOYMENT, TASK_QUEUE } from '../../../support/hello-function';

@@ -1,17 +1,17 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import { resolveConnection } from '../../client/connection/connection';
-import type { TemporalServer } from '../../workers/server';
-import { connectionFlags, withCommonOptions } from '../options/connection-options';
-import type { Execute } from '../execute';
-import { EXIT } from '../exit';
-import { serverLine } from '../task/follow';
-import { onInterrupt } from '../interrupt';
-import type { Output } from '../output';
-import { startServer } from '../session';
-import { type WatchFlags, watchProject } from '../dev/watch-project';
-import { wholeNumber } from '../options/whole-number';
+import { resolveConnection } from '../../../client/connection/connection';
+import type { TemporalServer } from '../worker';
+import { connectionFlags, withCommonOptions } from '../../../cli/options/connection-options';
+import type { Execute } from '../../../cli/execute';
+import { EXIT } from '../../../cli/exit';
+import { serverLine } from '../../../cli/task/follow';
+import { onInterrupt } from '../../../cli/interrupt';
+import type { Output } from '../../../cli/output';
+import { startServer } from '../../../cli/session';
+import { type WatchFlags, watchProject } from './watch-project';
+import { wholeNumber } from '../../../cli/options/whole-number';
 
 interface DevFlags extends WatchFlags {
   readonly serverless?: boolean;
@@ -40,7 +40,7 @@ export function devCommand(program: Command, execute: Execute): void {
   ).action((flags: DevFlags) =>
     execute(flags, async (output) => {
       if (!flags.serverless) return dev(flags, output);
-      const { devServerless } = await import('../../features/lambda/cli/dev-serverless.js');
+      const { devServerless } = await import('../../lambda/cli/dev-serverless.js');
       return devServerless(flags, output);
     }),
   );
@@ -94,7 +94,7 @@ class Workers {
     // The worker has its own process group, so Ctrl-C only reaches it through this process.
     const worker = spawn(
       process.execPath,
-      [join(__dirname, '..', 'dev-worker.js'), ...argumentsOf(this.flags)],
+      [join(__dirname, 'dev-worker.js'), ...argumentsOf(this.flags)],
       {
         stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
         detached: true,

@@ -2,9 +2,9 @@
  * Worker process of `cadre dev`. It runs `cadre worker`, and stops when its parent disconnects or ends, as
  * after Ctrl-C.
  */
-import { EXIT } from './exit';
-import type { LoadedConfig } from '../workers/config';
-import { configChannel } from './dev/config-channel';
+import { EXIT } from '../../../cli/exit';
+import type { LoadedConfig } from '../../../workers/config';
+import { configChannel } from './config-channel';
 
 process.once('disconnect', () => {
   // Until the worker is ready, there is no handler for Ctrl-C.
@@ -18,4 +18,4 @@ configChannel.subscribe((config) => {
   process.send?.(Object.keys(require.cache).concat(workflowsPath), () => undefined);
 });
 
-void import('./main.js');
+void import('../../../cli/main.js');

@@ -1,11 +1,11 @@
 import { statSync, watchFile } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
-import { inputInvalid } from '../../core/failures';
-import { dataFolder } from '../../storage/folders';
-import type { CommonFlags } from '../options/connection-options';
+import { inputInvalid } from '../../../core/failures';
+import { dataFolder } from '../../../storage/folders';
+import type { CommonFlags } from '../../../cli/options/connection-options';
 import { SKIPPED, watchFiles } from './watch-files';
-import { RC_FILE, envFileOf, reloadEnvFile } from '../../storage/env-file';
-import { configFile } from '../../workers/config';
+import { RC_FILE, envFileOf, reloadEnvFile } from '../../../storage/env-file';
+import { configFile } from '../../../workers/config';
 import { importedFiles, isProjectFile } from './imported-files';
 
 export interface WatchFlags extends CommonFlags {

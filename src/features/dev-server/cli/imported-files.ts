@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join, resolve, sep } from 'node:path';
 import { type BuildFailure, type Message, type Plugin, build } from 'esbuild';
 
-const DIST = join(__dirname, '..', '..', '..', 'dist') + sep;
+const DIST = join(__dirname, '..', '..', '..', '..', 'dist') + sep;
 
 /** Returns false for the files of Cadre and of installed packages. Linked packages belong to the project. */
 export function isProjectFile(realPath: string): boolean {

@@ -1,6 +1,6 @@
 // Unit tests with local sockets, without a server.
 import { type AddressInfo, type Server, createServer } from 'node:net';
-import { pickPort } from '../../../src/workers/server';
+import { pickPort } from '../../src/features/dev-server/worker';
 
 async function listen(): Promise<{ server: Server; port: number }> {
   const server = createServer();

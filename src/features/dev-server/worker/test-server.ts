@@ -3,7 +3,7 @@ import { chmod, mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { withFileLock } from './file-lock';
-import { pickPort } from './ports';
+import { pickPort } from '../../../workers/ports';
 import { probe } from './probe';
 import { type Environment, killGroup, runCommand } from './run-command';
 import { downloadWithSdk } from './sdk-download';

@@ -1,18 +1,18 @@
 import type { Command } from 'commander';
-import { type ResolvedConnection, resolveConnection } from '../../client/connection/connection';
-import { CadreError, inputInvalid } from '../../core/failures';
-import { cacheFolder } from '../../storage/folders';
-import { type TemporalServer, fetchServerBinary, fetchTestServerBinary } from '../../workers/server';
-import { type CommonFlags, connectionFlags, withCommonOptions } from '../options/connection-options';
-import type { Execute } from '../execute';
-import { EXIT } from '../exit';
-import { onInterrupt } from '../interrupt';
-import { localPort, portIn } from '../local-port';
-import type { Output } from '../output';
-import { startServer } from '../session';
-import { wholeNumber } from '../options/whole-number';
-import { omitUndefined } from '../../core/omit-undefined';
-import { warnOfFlag } from '../options/ignored-flags';
+import { type ResolvedConnection, resolveConnection } from '../../../client/connection/connection';
+import { CadreError, inputInvalid } from '../../../core/failures';
+import { cacheFolder } from '../../../storage/folders';
+import { type TemporalServer, fetchServerBinary, fetchTestServerBinary } from '../worker';
+import { type CommonFlags, connectionFlags, withCommonOptions } from '../../../cli/options/connection-options';
+import type { Execute } from '../../../cli/execute';
+import { EXIT } from '../../../cli/exit';
+import { onInterrupt } from '../../../cli/interrupt';
+import { localPort, portIn } from '../../../cli/local-port';
+import type { Output } from '../../../cli/output';
+import { startServer } from '../../../cli/session';
+import { wholeNumber } from '../../../cli/options/whole-number';
+import { omitUndefined } from '../../../core/omit-undefined';
+import { warnOfFlag } from '../../../cli/options/ignored-flags';
 
 interface ServerFlags extends CommonFlags {
   readonly port?: number;

@@ -2,12 +2,12 @@
 // CLI.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { cacheFolder } from '../../src/storage/folders';
-import { fetchServerBinary, pickPort } from '../../src/workers/server';
-import { CLI, Cli, type CliProcess, answers, sane, until } from '../support/cli';
-import { isAlive } from '../support/programs';
-import { TemporaryFolder } from '../support/temporary-folder';
-import { longTest } from '../support/long';
+import { cacheFolder } from '../../../../src/storage/folders';
+import { fetchServerBinary, pickPort } from '../../../../src/features/dev-server/worker';
+import { CLI, Cli, type CliProcess, answers, sane, until } from '../../../support/cli';
+import { isAlive } from '../../../support/programs';
+import { TemporaryFolder } from '../../../support/temporary-folder';
+import { longTest } from '../../../support/long';
 
 let binary: string;
 let folder: TemporaryFolder;

@@ -1,7 +1,7 @@
 import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { Cli, ROOT, until } from '../../support/cli';
-import { TemporaryFolder } from '../../support/temporary-folder';
+import { Cli, ROOT, until } from '../../../support/cli';
+import { TemporaryFolder } from '../../../support/temporary-folder';
 
 const folder = TemporaryFolder.ofEachTest();
 const cli = new Cli(folder, {});
@@ -27,7 +27,7 @@ test('cadre dev watches imported files anywhere, and reloads .env', async () => 
   const watcher = cli.spawn(process.execPath, [
     '-e',
     program,
-    join(ROOT, 'dist/cli/dev/watch-project.js'),
+    join(ROOT, 'dist/features/dev-server/cli/watch-project.js'),
     workflows,
   ]);
   // The watcher does not report when it is ready, so write until it notices.

@@ -1,9 +1,9 @@
 // `cadre dev`: a worker that restarts when a file of the project changes.
 import { readFileSync, writeFileSync } from 'node:fs';
-import { step } from '../../support/agents';
-import { type CliProcess, jsonLines, until } from '../../support/cli';
-import { CliStage } from '../../support/cli-stage';
-import { CliTeam } from '../../support/cli-team';
+import { step } from '../../../support/agents';
+import { type CliProcess, jsonLines, until } from '../../../support/cli';
+import { CliStage } from '../../../support/cli-stage';
+import { CliTeam } from '../../../support/cli-team';
 
 let cli: CliStage;
 let team: CliTeam;

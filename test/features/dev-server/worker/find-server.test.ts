@@ -1,12 +1,12 @@
 // Needs a real Temporal CLI in CADRE_TEMPORAL_BINARY, on PATH or in the cache. Its servers listen on free
 // ports.
-import { fixFor } from '../../../src/core/failures';
+import { fixFor } from '../../../../src/core/failures';
 import { readFileSync, rmSync } from 'node:fs';
 import { type AddressInfo, type Server, type Socket, createServer } from 'node:net';
 import { join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
-import type { CadreError } from '../../../src/core/failures';
-import { cacheFolder } from '../../../src/storage/folders';
+import type { CadreError } from '../../../../src/core/failures';
+import { cacheFolder } from '../../../../src/storage/folders';
 import {
   type EmbeddedServer,
   type FindServerOptions,
@@ -15,9 +15,9 @@ import {
   findOrStartServer,
   pickPort,
   startEmbeddedServer,
-} from '../../../src/workers/server';
-import { TemporaryFolder } from '../../support/temporary-folder';
-import { longTest } from '../../support/long';
+} from '../../../../src/features/dev-server/worker';
+import { TemporaryFolder } from '../../../support/temporary-folder';
+import { longTest } from '../../../support/long';
 
 const DAY_SECONDS = 24 * 60 * 60;
 
