@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { Duration } from '@temporalio/common';
-import type * as agents from '../research/agents';
+import type * as agents from '../features/research/worker/agents';
 import type * as persons from '../activities/person';
 import { checkBreakers } from '../activities/breaker/breakers';
 import type { AnyAgent } from '../activities/define-agent';
@@ -16,8 +16,8 @@ import { isRecord } from '../core/json';
 import { DEFAULT_CADRE, validName } from '../core/names';
 import { builtFunction } from '../storage/built-function';
 import { chosenModel } from '../models/providers/providers';
-import type * as models from '../research/model-team';
-import type * as planners from '../research/model-team/planner';
+import type * as models from '../features/research/worker/model-team';
+import type * as planners from '../features/research/worker/model-team/planner';
 import type { CadreWorkerOptions } from './worker-options';
 import { importModule, requireModule } from './load-module';
 import { omitUndefined } from '../core/omit-undefined';
@@ -113,8 +113,8 @@ function embeddedTeam(): LoadedConfig {
 
 function teamOf(model: string | undefined): readonly AnyAgent[] {
   return model === undefined
-    ? (require('../research/agents') as typeof agents).embeddedAgents
-    : (require('../research/model-team') as typeof models).modelTeam(model);
+    ? (require('../features/research/worker/agents') as typeof agents).embeddedAgents
+    : (require('../features/research/worker/model-team') as typeof models).modelTeam(model);
 }
 
 /** Returns `agents` and those of `others` that have different names. */
@@ -135,7 +135,7 @@ function withPlanner(team: readonly AnyAgent[]): readonly AnyAgent[] {
   if (model === undefined) return team;
   return [
     ...team,
-    (require('../research/model-team/planner') as typeof planners).modelPlanner(model, undefined, []),
+    (require('../features/research/worker/model-team/planner') as typeof planners).modelPlanner(model, undefined, []),
   ];
 }
 

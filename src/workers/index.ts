@@ -4,7 +4,7 @@ export { CadreWorker } from './cadre-worker';
 export type { CadreWorkerOptions } from './worker-options';
 export { MAIN } from '../core/names';
 export { type LoadedConfig, importConfig, loadConfig } from './config';
-export { embeddedAgents } from '../research/agents';
+export { embeddedAgents } from '../features/research/worker/agents';
 export { person } from '../activities/person';
 export { type ArtifactStore, FileArtifactStore } from '../storage/artifact-store';
 export { artifactsFolder, ledgerFile } from '../storage/folders';

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { analyse } from '../../src/research/threads/analyse';
-import { answer as answerNow } from '../research/agents/answer';
-import { standsInSource } from '../research/agents/stands-in-source';
+import { analyse } from '../../src/features/research/worker/worker-threads/analyse';
+import { answer as answerNow } from '../features/research/agents/answer';
+import { standsInSource } from '../features/research/agents/stands-in-source';
 import { LONG } from '../support/long';
 
 // Asks questions that the built-in agents must be able to answer, without threads or a server.

@@ -1,7 +1,7 @@
 import { type Stats, statSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { type Command, Help, Option } from 'commander';
-import type * as readers from '../../research/documents/readers';
+import type * as readers from '../../features/research/worker/documents/readers';
 import { type Task, checkedTaskInput, planOf } from '../../activities/tasks/define-task';
 import type { CadreClient, StartOptions } from '../../client/cadre-client';
 import type { TaskHandle } from '../../client/task/task-handle';
@@ -220,7 +220,7 @@ function checkDocuments(docs: string): void {
   if (status?.isDirectory()) return;
   if (!status?.isFile()) throw new CadreError('DocumentsUnreadable', `There is no folder or file ${docs}`);
   // This import loads the readers for all formats, so it is done only if it is needed.
-  const { isReadable } = require('../../research/documents/readers') as typeof readers;
+  const { isReadable } = require('../../features/research/worker/documents/readers') as typeof readers;
   if (isReadable(docs)) return;
   throw new CadreError(
     'DocumentsUnreadable',

@@ -13,7 +13,7 @@ export async function checkPlanner(
   const planner = agents.find(({ name }) => name === 'planner');
   const team = rosterAgents(agentsByName(agents));
   if (planner === undefined) return void planWithoutPlanner(goal, candidatesOf(team));
-  const embedded = await import('../../research/agents/planner.js');
+  const embedded = await import('../../features/research/worker/agents/planner.js');
   if (planner !== embedded.planner || docs !== undefined) return;
   const own = embedded.ownAgents(team);
   if (own.length > 0) planWithoutPlanner(goal, candidatesOf(own));

@@ -1,5 +1,5 @@
 // Tests a worker with all roles on a real server. Its agents' work must not cost it its term as leader.
-import { embeddedAgents } from '../../../src/research/agents';
+import { embeddedAgents } from '../../../src/features/research/worker/agents';
 import { agent, step } from '../../support/agents';
 import { until } from '../../support/cli';
 import { longTest, rounds } from '../../support/long';

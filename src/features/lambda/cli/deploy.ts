@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { embeddedAgents } from '../../../research/agents';
+import { embeddedAgents } from '../../research/worker/agents';
 import type { AnyAgent } from '../../../activities/define-agent';
 import { type FunctionSettings, readFunctionSettings } from '../client/function-settings';
 import { type FunctionOptions, deployFunction, functionVersion } from '../client/functions';

@@ -4,7 +4,7 @@ import { basename, dirname, join, resolve, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { type BuildFailure, type BuildOptions, type Plugin, build, transform } from 'esbuild';
 import { CadreError } from '../../../core/failures';
-import * as threadTasks from '../../../research/threads/entry';
+import * as threadTasks from '../../research/worker/worker-threads/entry';
 import { type BuiltFunction, THREADS_FILE } from '../../../storage/built-function';
 import type { Packages } from './copy-packages';
 import { DIST, ExternalPackages } from './external-packages';

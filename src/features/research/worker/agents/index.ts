@@ -1,0 +1,9 @@
+import type { AnyAgent } from '../../../../activities/define-agent';
+import { analysis } from './analysis';
+import { person } from '../../../../activities/person';
+import { planner } from './planner';
+import { research } from './research';
+import { writer } from './writer';
+
+/** Agents that are built into Cadre and need no model, API key or network. */
+export const embeddedAgents: readonly AnyAgent[] = [planner, research, analysis, writer, person];

@@ -1,0 +1,73 @@
+import { type DecodedText, decodeText } from '../../../../storage/text-file';
+import type { Block, ReadDocument } from './document';
+import { readDocx } from './docx';
+import { extensionOf } from './locator';
+import { readHtml } from './html';
+import { readMarkdown } from './markdown';
+import { readPdf } from './pdf';
+import { readPlainText } from './plain-text';
+
+/** A supported document format. */
+export interface Format {
+  /** Converts the content of a file to blocks. Must not throw for any content. */
+  readonly read: (bytes: Buffer) => ReadDocument | Promise<ReadDocument>;
+  /** Maximum size. Larger files are skipped. */
+  readonly maximumBytes: number;
+  /** Parsing time relative to Markdown of the same size. */
+  readonly effort: number;
+}
+
+const MEGABYTE = 1024 * 1024;
+const MARKDOWN = text(readMarkdown);
+const PLAIN_TEXT = text(readPlainText);
+const HTML = text(readHtml);
+
+/** Supported formats by file extension. */
+const FORMATS: Readonly<Record<string, Format>> = {
+  md: MARKDOWN,
+  markdown: MARKDOWN,
+  mdx: MARKDOWN,
+  txt: PLAIN_TEXT,
+  text: PLAIN_TEXT,
+  html: HTML,
+  htm: HTML,
+  pdf: { read: readPdf, maximumBytes: 32 * MEGABYTE, effort: 4 },
+  docx: { read: readDocx, maximumBytes: 32 * MEGABYTE, effort: 4 },
+};
+
+/** Parses the content of a document. The extension of `file` selects the parser. */
+export async function parseDocument(file: string, bytes: Buffer): Promise<ReadDocument> {
+  const format = formatOf(file);
+  if (format === undefined) return { kind: 'skipped', problem: 'not a supported format' };
+  if (bytes.byteLength === 0) return { kind: 'skipped', problem: 'is empty' };
+  return format.read(bytes);
+}
+
+function text(reader: (text: string) => Block[]): Format {
+  return { read: (bytes) => readText(bytes, reader), maximumBytes: 8 * MEGABYTE, effort: 1 };
+}
+
+function readText(bytes: Buffer, reader: (text: string) => Block[]): ReadDocument {
+  const decoded = decodeText(bytes);
+  if (decoded.kind === 'binary') return { kind: 'skipped', problem: 'is not text' };
+  const blocks = reader(decoded.text);
+  const flaws = flawsOf(decoded);
+  return { kind: 'read', blocks, ...(flaws.length === 0 ? {} : { flaw: flaws.join('; ') }) };
+}
+
+function flawsOf({ encoding, unreadable }: DecodedText & { kind: 'text' }): string[] {
+  const flaws = encoding.startsWith('UTF-') ? [] : [`is not UTF-8, so it was read as ${encoding}`];
+  if (unreadable === 0) return flaws;
+  const characters = unreadable === 1 ? '1 character' : `${unreadable} characters`;
+  return [...flaws, `${characters} not valid ${encoding}; sentences with them are left out`];
+}
+
+export function isReadable(file: string): boolean {
+  return formatOf(file) !== undefined;
+}
+
+/** Returns the format for a file's extension, or undefined if it is not supported. */
+export function formatOf(file: string): Format | undefined {
+  const extension = extensionOf(file);
+  return Object.hasOwn(FORMATS, extension) ? FORMATS[extension] : undefined;
+}

@@ -1,0 +1,61 @@
+import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
+import { Piscina } from 'piscina';
+import { THREADS_FILE, builtFunction } from '../../../storage/built-function';
+import type * as tasks from './worker-threads/entry';
+
+/**
+ * Runs the tasks in `threads/entry` in worker threads, so that the main thread can send heartbeats in time.
+ * Everything that may take more than 50 ms belongs there. The pool starts with the first task and does not
+ * keep the process alive.
+ */
+
+type Tasks = typeof tasks;
+export type ThreadTask = keyof Tasks;
+
+/**
+ * Path of the compiled JavaScript, since threads cannot load TypeScript. It is the same from `src` and from
+ * `dist`.
+ */
+const ENTRY = join(
+  __dirname,
+  builtFunction === undefined ? '../../dist/research/threads/entry.js' : THREADS_FILE,
+);
+const THREADS_MAXIMUM = 2;
+const IDLE_MILLISECONDS = 5000;
+
+let pool: Piscina | undefined;
+
+/** Returns the maximum number of concurrent tasks. */
+export function threadCount(): number {
+  return Math.max(1, Math.min(THREADS_MAXIMUM, availableParallelism()));
+}
+
+/**
+ * Runs a task in a worker thread and returns its result. If `signal` aborts, the thread is stopped and the
+ * promise rejects. Errors lose their class between threads, so tasks return expected errors as values.
+ */
+export async function runInThread<Task extends ThreadTask>(
+  task: Task,
+  payload: Parameters<Tasks[Task]>[0],
+  signal: AbortSignal,
+): Promise<Awaited<ReturnType<Tasks[Task]>>> {
+  signal.throwIfAborted();
+  pool ??= new Piscina({
+    filename: ENTRY,
+    minThreads: 0,
+    maxThreads: threadCount(),
+    idleTimeout: IDLE_MILLISECONDS,
+    atomics: 'disabled',
+  });
+  return (await pool.run(payload, { name: task, signal })) as Awaited<ReturnType<Tasks[Task]>>;
+}
+
+/**
+ * Stops the threads. Without this call, they stop after 5 s without a task. The next task starts new ones.
+ */
+export async function closeThreads(): Promise<void> {
+  const closing = pool;
+  pool = undefined;
+  await closing?.destroy();
+}
