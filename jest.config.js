@@ -21,7 +21,7 @@ module.exports = {
   workerIdleMemoryLimit: '400MB',
   // Limits `test.concurrent` in one file. Such tests mostly wait.
   maxConcurrency: 8,
-  setupFilesAfterEnv: ['<rootDir>/test/support/close-threads.ts'],
+  setupFilesAfterEnv: ['<rootDir>/test/support/close-worker-threads.ts'],
   transform: {
     '^.+\\.ts$': [
       '@swc/jest',

@@ -1,5 +1,5 @@
 /** `cadre`: define agents and configure a cadre. */
-export type { EndEvent, EndOutcome, HookQuestion, Hooks, QuestionEvent } from './activities/hooks/hooks';
+export type { EndEvent, EndOutcome, HookQuestion, Hooks, QuestionEvent } from './activities/hooks';
 export {
   type Agent,
   type AgentDefinition,
@@ -15,7 +15,7 @@ export {
   type CommandContext,
   commandAgent,
 } from './activities/command-agent';
-export type { TaskContext } from './core/context/task-scope';
+export type { TaskContext } from './core/task-scope';
 export type { TenantBudget } from './activities/budget/tenant-budget';
 export type { Budget, DailyBudget, ParentTask } from './core/budget/budget';
 export type { BreakerPolicy, OnOpenPolicy } from './activities/breaker/policy';
@@ -77,9 +77,9 @@ export type { Ballot, CastBallot, Quorum, Vote, VoteOutcome } from './core/task/
 export type { OpenBreaker, Roster, RosterEntry } from './core/policy';
 /** Temporal's own: `throw ApplicationFailure.nonRetryable('no such city', 'CityUnknown')`. */
 export { ApplicationFailure } from '@temporalio/common';
-export { type FileOptions, file } from './activities/files/file';
-export type { StoredFile } from './core/files/stored-file';
-export { storeFile } from './storage/files/store-file';
+export { type FileOptions, file } from './activities/file';
+export type { StoredFile } from './core/stored-file';
+export { storeFile } from './storage/store-file';
 export type { ArtifactStore } from './storage/artifact-store';
 export type { ArtifactReference, Stored } from './core/stored';
 export type { EncryptionKeys } from './storage/encryption/keyring';

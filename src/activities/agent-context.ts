@@ -5,11 +5,11 @@ import type { ArtifactStore } from '../storage/artifact-store';
 import type { AgentLog } from './agent-log';
 import type { Ask } from './ask';
 import type { RecordedCalls } from './calls/call';
-import type { ModelAccess } from './model-access/model-access';
+import type { ModelAccess } from './model-access';
 import type { Once } from './once';
 import type { CallAgent } from './delegation/call';
 import type { Stored } from '../core/stored';
-import type { ScopeFields } from '../core/context/task-scope';
+import type { ScopeFields } from '../core/task-scope';
 
 /** Context of one attempt: the second argument of an agent's `act` and `compensate`. */
 export interface AgentContext extends ScopeFields {

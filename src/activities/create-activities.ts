@@ -19,7 +19,7 @@ import {
   compensateActivity,
 } from './agent-activity';
 import { agentsByName } from './agents-by-name';
-import { withEarlierAttempts } from './attempt';
+import { withEarlierAttempts } from './attempt/attempt';
 import type { AnyAgent } from './define-agent';
 import { Memory } from './knowledge/memory';
 import {

@@ -18,7 +18,7 @@ import {
 import { resolveBreaker } from './breaker/policy';
 import { refuseUnknown } from './policy-fields';
 import { omitUndefined } from '../core/omit-undefined';
-import { warnOfIgnored, warnOfUnknown } from '../storage/warn-of-options';
+import { warnOfIgnored, warnOfUnknown } from '../util/warn-of-options';
 
 /** Definition of an agent, for {@link defineAgent}. `Input` and `Output` are inferred from the schemas. */
 export interface AgentDefinition<Input, Output> {

@@ -1,6 +1,6 @@
 import type { BatchSource } from '../features/batch/client/read-row';
-import { failedHooksOf } from '../client/hooks/failed-hooks';
-import type { FailedHook } from '../core/hooks/hook-request';
+import { failedHooksOf } from '../client/task/failed-hooks';
+import type { FailedHook } from '../core/hook-request';
 import { oneLine } from '../core/one-line';
 import type { Output } from './output';
 

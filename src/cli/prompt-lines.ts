@@ -1,7 +1,7 @@
 /** `cadre show --step ID --messages`. */
-import type { TaskHandle } from '../client/task/task-handle';
+import type { TaskHandle } from '../assembly/task-handle';
 import { countOf } from '../core/count-of';
-import { type PromptMessage, type PromptPart, sharedLength } from '../core/prompt-log/prompt-message';
+import { type PromptMessage, type PromptPart, sharedLength } from '../core/prompt-message';
 import { formatFile } from '../format/timeline';
 import type { Output } from './output';
 

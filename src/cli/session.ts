@@ -7,10 +7,10 @@ import {
   withConnectionPlugins,
 } from '../client/connection/connection';
 import { hasAttentionAttribute } from '../client/task/attention-attribute';
-import { CadreClient } from '../client/cadre-client';
+import { CadreClient } from '../assembly/cadre-client';
 import { validName } from '../core/names';
 import { cacheFolder, dataFolder } from '../storage/folders';
-import { type LoadedConfig, importConfig } from '../workers/config';
+import { type LoadedConfig, importConfig } from '../assembly/config';
 import {
   type FindServerOptions,
   type TemporalServer,

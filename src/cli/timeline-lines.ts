@@ -1,5 +1,5 @@
 /** `cadre show --timeline`. */
-import type { TaskHandle } from '../client/task/task-handle';
+import type { TaskHandle } from '../assembly/task-handle';
 import { oneLine } from '../core/one-line';
 import { flatSpans } from '../core/timeline/span';
 import { spanCost, spanDuration, spanName, spanOutcome } from '../format/timeline';

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { CadreClient } from '../client/cadre-client';
+import type { CadreClient } from '../assembly/cadre-client';
 import type { CommonFlags } from './options/connection-options';
 import { EXIT } from './exit';
 import { onInterrupt } from './interrupt';

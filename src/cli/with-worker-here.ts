@@ -1,7 +1,7 @@
 import { NativeConnection } from '@temporalio/worker';
 import { loadPrices } from '../models/prices';
-import { CadreWorker } from '../workers/cadre-worker';
-import { workerOptions } from '../workers/config';
+import { CadreWorker } from '../assembly/cadre-worker';
+import { workerOptions } from '../assembly/config';
 import { installRuntime } from '../workers/runtime';
 import { logLevel } from './options/log-level';
 import type { Output } from './output';

@@ -1,13 +1,13 @@
 import { setTimeout } from 'node:timers/promises';
-import type { CadreClient } from '../client/cadre-client';
+import type { CadreClient } from '../assembly/cadre-client';
 import { isServerless } from '../client/deployment/awake';
 import { type Poller, currentVersion, livePollers, parseIdentity } from '../client/deployment/queue';
 import { currentCommand, readVersions } from '../client/deployment/versions';
 import { taskQueue } from '../core/names';
 import { buildId } from '../workers/build-id';
-import type { LoadedConfig } from '../workers/config';
+import type { LoadedConfig } from '../assembly/config';
 import { teamHash } from '../workers/team-hash';
-import type { CadreWorker } from '../workers/cadre-worker';
+import type { CadreWorker } from '../assembly/cadre-worker';
 import { warnWithoutWorker } from './no-worker-warning';
 import type { Output } from './output';
 import type { Session } from './session';

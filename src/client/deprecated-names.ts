@@ -2,7 +2,7 @@
 import { type Divergence, firstDivergence } from '../core/log/diff';
 import type { AgentStatus, ReplicaStatus } from './knowledge/agents';
 import type { CrdtStatus, EntryStatus, KnowledgeStatus } from './knowledge/knowledge-status';
-import type { BreakerStatus } from './breaker/breakers';
+import type { BreakerStatus } from './breakers';
 import type { AccountStatus } from './budget/budgets';
 import type { TaskLineage } from './task/task-lineage';
 

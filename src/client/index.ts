@@ -5,7 +5,7 @@ export {
   type CadreClientOptions,
   type StartOptions,
   type StartWorkflowOptions,
-} from './cadre-client';
+} from '../assembly/cadre-client';
 export type { TaskSummary } from './task/list-tasks';
 export {
   BatchHandle,
@@ -33,20 +33,20 @@ export type { KnowledgeCheck } from './knowledge/knowledge-check';
 export type { CrdtStatus, EntryStatus, KnowledgeStatus, Written } from './knowledge/knowledge-status';
 export type { Exchange } from './knowledge/shared-knowledge';
 export type { DatedDecision } from '../core/agent/agent-state';
-export type { BreakerStatus } from './breaker/breakers';
+export type { BreakerStatus } from './breakers';
 export type { BreakerPhase, BreakerReason, BreakerState } from '../core/breaker/breaker';
 export type { BreakerCommandKind } from '../core/breaker/report';
 export type { BreakerSettings } from '../core/breaker/settings';
 export type { Schedule, ScheduleChange, ScheduleStatus } from '../core/schedule';
 export type { AccountStatus, AccountTask } from './budget/budgets';
 export type { AccountRow } from '../core/budget/format';
-export type { TaskContext } from '../core/context/task-scope';
+export type { TaskContext } from '../core/task-scope';
 export type { Budget, ParentTask } from '../core/budget/budget';
 export type { CadreCost, CostOptions } from './budget/cadre-cost';
 export type { CostChain, StepCost, TaskCost } from './task/task-cost';
 export type { Cost, CostKey } from '../core/cost';
 export type { ModelUsage } from '../core/usage';
-export type { Candidacy, LeaderReport } from './election/leader';
+export type { Candidacy, LeaderReport } from './leader';
 export type { AgentAt, BreakerAt, FleetCut, FleetReach, TaskAt, UnreadAt } from './deployment/fleet';
 export type { CutSignals, SignalCount } from '../core/log/fleet';
 export type { AgentsStatus, CadreStatus, OpenBreakerStatus, StatusOptions } from './status/cadre-status';
@@ -61,13 +61,13 @@ export type { SweepReport, SweptExecution } from './task/resume';
 export type { Announcement, PastTerm, TermEnd } from '../core/election/election';
 export type { Ballot, CastBallot, Quorum, Tally, Vote, VoteOutcome } from '../core/task/vote';
 export type { CallsOptions, StepCall } from './task/step-calls';
-export type { PromptMessage, PromptPart } from '../core/prompt-log/prompt-message';
+export type { PromptMessage, PromptPart } from '../core/prompt-message';
 export type { TimelineSpan } from '../core/timeline/span';
 export type { AgentQuestion, ApprovalQuestion, StepQuestion } from './task/step-question';
 export type { PendingStep, TaskDescription } from './task/task-description';
 export { TaskFailedError } from './task/task-failed-error';
 export type { SendOptions, SentMessage } from './task/send-message';
-export { type AnswerOptions, TaskHandle } from './task/task-handle';
+export { type AnswerOptions, TaskHandle } from '../assembly/task-handle';
 export type { InboxItem } from './task/inbox';
 export { type ArtifactStore, FileArtifactStore } from '../storage/artifact-store';
 export { openArtifacts } from '../storage/open-artifacts';
@@ -132,7 +132,7 @@ export type { Exported } from './history/history-export';
 export { type HistoryFile, fileSource } from './history/history-file';
 export type { ReadProblem } from './history/read-problems';
 export type { ExportHeader } from '../core/log/export-format';
-export type { SaidMessage, SayOptions } from './steering/say';
+export type { SaidMessage, SayOptions } from './task/say';
 export { Thread, type ThreadCost, type ThreadOptions, type ThreadSendOptions } from '../features/thread/client/thread';
 export type { MessagePart, ThreadMessage } from '../core/thread/message';
 export type { DeleteOptions, Deletion, KeptData, PruneOptions, PruneReport } from '../features/deletion/client/report';

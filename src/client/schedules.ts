@@ -22,8 +22,8 @@ import { type TaskInput, goalOf, parseTaskInput } from '../core/task/input';
 import { hasAttentionAttribute } from './task/attention-attribute';
 import { GRPC_STATUS, hasStatus } from './connection/grpc-status';
 import { reportLostServer } from './connection/lost-server';
-import { mapConcurrently } from './map-concurrently';
-import { fairnessOf } from '../core/context/task-scope';
+import { mapConcurrently } from '../util/map-concurrently';
+import { fairnessOf } from '../core/task-scope';
 import { opaquePriority } from '../core/opaque-names';
 import { keyringOf } from './extensions/extend-client';
 

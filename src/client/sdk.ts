@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { CadreError } from '../core/failures';
-import { builtFunction } from '../storage/built-function';
+import { builtFunction } from '../util/built-function';
 
 const MINIMUM = [1, 24] as const;
 /** The packages that Cadre loads in every worker. */

@@ -1,6 +1,6 @@
 import type { Spending } from './budget/budget';
 import { LEADER_WORK, type LeaderWork } from './names';
-import type { TaskScope } from './context/task-scope';
+import type { TaskScope } from './task-scope';
 
 /**
  * The purpose of an activity: an agent's action, its compensation, the leader's work, the leadership itself,

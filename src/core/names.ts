@@ -2,7 +2,7 @@ import { sha256 } from '@noble/hashes/sha2';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils';
 import { defineSearchAttributeKey } from '@temporalio/common';
 import { CadreError } from './failures';
-import { HOOK_WORKFLOW } from './hooks/names';
+import { HOOK_WORKFLOW } from './hook-names';
 
 const NAME = /^[a-z][a-z0-9-]{0,62}$/;
 /** Temporal allows 1,000 characters. This leaves room for the suffixes of forks and resumes. */

@@ -1,5 +1,5 @@
 import type { Budget } from './budget/budget';
-import type { TaskScope } from './context/task-scope';
+import type { TaskScope } from './task-scope';
 
 /** Times at which Temporal starts a task. */
 export interface Schedule<Input = unknown> extends TaskScope {

@@ -1,4 +1,4 @@
-import { isStoredFile } from '../core/files/stored-file';
+import { isStoredFile } from '../core/stored-file';
 import { isRecord } from '../core/json';
 import { oneLine } from '../core/one-line';
 

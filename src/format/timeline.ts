@@ -1,5 +1,5 @@
 /** Describes the spans of a timeline and the messages of a prompt, for the command line and the page. */
-import type { PromptPart } from '../core/prompt-log/prompt-message';
+import type { PromptPart } from '../core/prompt-message';
 import type { TimelineSpan } from '../core/timeline/span';
 import { totalOf } from '../core/usage';
 import { duration, size } from './units';

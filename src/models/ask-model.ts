@@ -9,7 +9,7 @@ import type {
   LanguageModelV3Message,
 } from '@ai-sdk/provider';
 import { isRecord } from '../core/json';
-import { hashJson } from '../storage/hash-json';
+import { hashJson } from '../util/hash-json';
 import { type Ask, withAnswerTool } from './output/answer-tool';
 import { finished } from './output/finish-reason';
 import { withValidReasoning } from './providers/bound-reasoning';

@@ -47,7 +47,7 @@ import { type ToolRights, type ToolRun, recordedTool } from './tools/tool-run';
 import { UNTRUSTED_RULE, holdsUntrusted } from './tools/untrusted';
 import { omitUndefined } from '../core/omit-undefined';
 import type { Delegation } from './delegation/delegation';
-import { Steering } from './steering/steering';
+import { Steering } from './steering';
 
 /** A model object of the AI SDK, or `provider/model` with a provider that Cadre supports. */
 export type Model = string | ModelObject;

@@ -1,6 +1,6 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { AgentContext } from '../activities/agent-context';
-import { warnOfUnknown } from '../storage/warn-of-options';
+import { warnOfUnknown } from '../util/warn-of-options';
 import { aiSdk } from './ai-sdk';
 import { type Model, converse, modelName } from './conversation';
 import { languageModel } from './providers/model-object';
@@ -10,9 +10,9 @@ import { requireModel } from './providers/providers';
 import { structured } from './output/structured';
 import { ToolRun } from './tools/tool-run';
 import { omitUndefined } from '../core/omit-undefined';
-import { NO_MODELS } from '../activities/model-access/attempt-models';
+import { NO_MODELS } from '../activities/attempt/attempt-models';
 import { refuseCall } from '../activities/delegation/agent-calls';
-import { scopeFields } from '../core/context/task-scope';
+import { scopeFields } from '../core/task-scope';
 
 /** Options of {@link generate}. */
 export interface Generation<Value> {

@@ -11,7 +11,7 @@ import { type JsonSchema, jsonSchemaOf } from '../activities/json-schema';
 import { CadreError } from '../core/failures';
 import { failureInfo } from '../core/failure-info';
 import { canonicalJson, isRecord } from '../core/json';
-import { warnOfIgnored } from '../storage/warn-of-options';
+import { warnOfIgnored } from '../util/warn-of-options';
 import { aiSdk } from './ai-sdk';
 import {
   type Answer,
@@ -23,7 +23,7 @@ import {
   converse,
   modelName,
 } from './conversation';
-import { withHandedFiles } from './files/handed-files';
+import { withHandedFiles } from './handed-files';
 import { openMcpTools } from './mcp/mcp-tools';
 import { type McpServers, checkServers } from './mcp/mcp-server';
 import { type AnyTools, type ModelTools, aiTools, checkAllRights, checkTools } from './tools/model-tools';
@@ -44,7 +44,7 @@ import { omitUndefined } from '../core/omit-undefined';
 import { withModel } from './agent-model';
 import { Delegation } from './delegation/delegation';
 import { type Delegate, readDelegates } from './delegation/delegates';
-import { markParsed } from '../activities/parsed-values';
+import { markParsed } from '../activities/attempt/parsed-values';
 import type { OutputOf } from '../activities/tasks/step';
 import { markModelAgent } from '../activities/model-agent-mark';
 import { Turn } from './thread/turn';

@@ -9,10 +9,10 @@ import { isArrayBuffer, isUint8Array } from 'node:util/types';
 import type { FilePart, ImagePart, ModelMessage, TextPart } from 'ai';
 import type { AgentContext } from '../activities/agent-context';
 import { CadreError } from '../core/failures';
-import type { StoredFile } from '../core/files/stored-file';
+import type { StoredFile } from '../core/stored-file';
 import { isRecord, shownJson } from '../core/json';
 import { aiSdk } from './ai-sdk';
-import { type MessageWithFiles, withEmptyFiles } from './files/file-parts';
+import { type MessageWithFiles, withEmptyFiles } from './file-parts';
 
 /** Context of the functions `instructions` and `prompt`. They cannot call other agents. */
 export type PromptContext = Omit<AgentContext, 'call'>;

@@ -1,9 +1,9 @@
 import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../activities/agent-context';
-import { filesIn } from '../core/files/stored-file';
+import { filesIn } from '../core/stored-file';
 import { isRecord } from '../core/json';
 import { WORKFLOW_CODE } from '../core/task/step-inputs';
-import { withFileContents } from './files/file-parts';
+import { withFileContents } from './file-parts';
 import { type PromptFunction, PromptFunctions } from './prompt-functions';
 import { load } from '../storage/stored-values';
 import { untrusted } from './tools/untrusted';

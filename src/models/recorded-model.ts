@@ -29,8 +29,8 @@ import { billedSearches, reservedSearches } from './cost/searches';
 import { type ServiceTier, reportedTier, requestedTier } from './cost/service-tier';
 import { type Tokens, dearestOutput, priceInTier, priceOf, reserveFor, usageOf } from './prices';
 import { omitUndefined } from '../core/omit-undefined';
-import { chatTrace } from './telemetry/chat-trace';
-import { promptMessages } from './prompt-log/prompt-messages';
+import { chatTrace } from './chat-trace';
+import { promptMessages } from './prompt-messages';
 
 /** Options and hooks for the calls of a model. */
 export interface ModelWatch {

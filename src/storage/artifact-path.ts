@@ -4,7 +4,7 @@
  */
 import { CadreError, inputInvalid } from '../core/failures';
 import type { ArtifactReference } from '../core/stored';
-import { sha256 } from './sha256';
+import { sha256 } from '../util/digest';
 
 const RECORD_NAME_MAXIMUM_LENGTH = 500;
 const RECORD_NAME = /^[a-z0-9][a-z0-9._-]*(\/[a-z0-9][a-z0-9._-]*)*$/;

@@ -14,10 +14,10 @@ import type { MaximumCost } from '../core/budget/account';
 import { CadreError } from '../core/failures';
 import { type ModelUsage, NOTHING, addUsage } from '../core/usage';
 import type { ArtifactStore } from './artifact-store';
-import { hashJson } from './hash-json';
+import { hashJson } from '../util/hash-json';
 import { type OwnerNote, ownerFolder, ownerOfAction, usesEarlierLayout } from './owner-folder';
 import { omitUndefined } from '../core/omit-undefined';
-import type { SentPrompt } from '../core/prompt-log/sent-prompts';
+import type { SentPrompt } from '../core/sent-prompts';
 
 /** The part of a store that holds the records of calls. */
 export type CallStore = Pick<ArtifactStore, 'record' | 'recall'>;

@@ -1,7 +1,7 @@
 /** Hooks that have run out of attempts. They are in the artifact store, because their task may have ended. */
-import type { FailedHook, FailedHookRequest } from '../core/hooks/hook-request';
+import type { FailedHook, FailedHookRequest } from '../core/hook-request';
 import type { ArtifactStore } from './artifact-store';
-import { hashJson } from './hash-json';
+import { hashJson } from '../util/hash-json';
 import { RecordList } from './record-list';
 
 type Task = Omit<FailedHookRequest, 'failed'>;

@@ -3,7 +3,7 @@
  * send its heartbeats.
  */
 import { lossOf, formatLoss } from '../core/strict-json';
-import { Pauses } from './pauses';
+import { Pauses } from '../util/pauses';
 
 /** Size of a part in characters or bytes. It takes about 10 ms. */
 const PART = 1024 * 1024;

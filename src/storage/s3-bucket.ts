@@ -14,7 +14,7 @@ import { CadreError, type FailureType, inputInvalid } from '../core/failures';
 import type { ListedRecord } from './artifact-store';
 import { type AwsCredentials, awsSigner, lacksCredentials } from './aws-credentials';
 import { parseListing } from './s3-listing';
-import { sha256 } from './sha256';
+import { sha256 } from '../util/digest';
 import { omitUndefined } from '../core/omit-undefined';
 
 export type S3Credentials = AwsCredentials;

@@ -5,7 +5,7 @@
  * 2. The position of a text in a conversation is durable before the model is called with it.
  */
 import type { ArtifactStore } from './artifact-store';
-import { hashJson } from './hash-json';
+import { hashJson } from '../util/hash-json';
 import { RecordList, fromRecord, toRecord } from './record-list';
 
 export interface SaidText {

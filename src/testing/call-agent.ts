@@ -13,7 +13,7 @@ import type { AgentContext } from '../activities/agent-context';
 import { type Answer, readQuestion } from '../activities/ask';
 import type { Agent, AnyAgent, Undo } from '../activities/define-agent';
 import { Memory } from '../activities/knowledge/memory';
-import { rebindModels } from '../activities/model-access/attempt-models';
+import { rebindModels } from '../activities/attempt/attempt-models';
 import { openModelAccess } from '../models/frameworks/open-model-access';
 import type { Decision } from '../core/decision';
 import type { Envelope } from '../core/envelope';
@@ -24,10 +24,10 @@ import type { EffectLedger } from '../storage/effect-ledger';
 import type { Stored } from '../core/stored';
 import type { ModelUsage } from '../core/usage';
 import { Replica } from '../knowledge/replica';
-import { warnOfIgnored, warnOfUnknown } from '../storage/warn-of-options';
+import { warnOfIgnored, warnOfUnknown } from '../util/warn-of-options';
 import { MemoryLedger } from '../storage/memory-ledger';
 import { omitUndefined } from '../core/omit-undefined';
-import { type TaskScope, readScope } from '../core/context/task-scope';
+import { type TaskScope, readScope } from '../core/task-scope';
 
 /** Root of the idempotency keys in tests. */
 export const TEST_ROOT = 'test/run';

@@ -6,7 +6,7 @@ import type { TaskEvent } from '../core/task/event';
 import type { InputOfTask, TypedTask } from '../core/typed-task';
 import type { Replica } from '../knowledge/replica';
 import { load } from '../storage/stored-values';
-import { warnOfUnknown } from '../storage/warn-of-options';
+import { warnOfUnknown } from '../util/warn-of-options';
 import { type CallOptions, storesOf } from './call-agent';
 import { executeRun } from './local-task/execute-run';
 import { LocalTask, type LocalTaskOptions, type ResultOrAny } from './local-task/local-task';

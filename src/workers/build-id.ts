@@ -4,7 +4,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { AnyAgent } from '../activities/define-agent';
 import type { Task } from '../activities/tasks/define-task';
-import { builtFunction } from '../storage/built-function';
+import { builtFunction } from '../util/built-function';
 import { teamHash } from './team-hash';
 
 const packageRoot = join(__dirname, '..', '..');

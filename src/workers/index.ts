@@ -1,9 +1,9 @@
 /** The package entry point `cadre/worker`: runs a cadre's agents and workflows in your own process. */
 import './check-sdk';
-export { CadreWorker } from './cadre-worker';
+export { CadreWorker } from '../assembly/cadre-worker';
 export type { CadreWorkerOptions } from './worker-options';
 export { MAIN } from '../core/names';
-export { type LoadedConfig, importConfig, loadConfig } from './config';
+export { type LoadedConfig, importConfig, loadConfig } from '../assembly/config';
 export { embeddedAgents } from '../features/research/worker/agents';
 export { person } from '../activities/person';
 export { type ArtifactStore, FileArtifactStore } from '../storage/artifact-store';

@@ -22,7 +22,7 @@ import {
   taskQueue,
   PASS_ACTIVITY,
 } from '../core/names';
-import { builtFunction } from '../storage/built-function';
+import { builtFunction } from '../util/built-function';
 import type { Role } from '../core/roles';
 import { PREBUILT_BUNDLE } from './build-id';
 import type { TemporalExtensions } from '../storage/temporal-extensions';
@@ -36,7 +36,7 @@ import { turnActivities } from '../features/thread/worker/turn-activities';
 import { sweep } from './sweep';
 import { resolveTaskActivity } from '../activities/tasks/resolve-task';
 import { passActivity } from '../activities/run/pass-activity';
-import { hookActivities } from '../activities/hooks/hook-activities';
+import { hookActivities } from '../activities/hook-activities';
 import { type CadreWorkerOptions, type Settled, CONCURRENCY } from './worker-options';
 
 export type Server = WorkerOptions & { readonly taskQueue: string };

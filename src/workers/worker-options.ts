@@ -7,7 +7,7 @@ import type { Task } from '../activities/tasks/define-task';
 import type { Breakers } from '../activities/breaker/breakers';
 import type { Budgets } from '../activities/budget/budgets';
 import type { TemporalReplicas } from '../client/knowledge/temporal-replicas';
-import type { PartWriters } from '../activities/streams/part-writers';
+import type { PartWriters } from '../activities/part-writers';
 import type { DailyBudget } from '../core/budget/budget';
 import type { ArtifactStore } from '../storage/artifact-store';
 import type { EffectLedger } from '../storage/effect-ledger';
@@ -17,9 +17,9 @@ import type { Deployment } from './deployment';
 import type { PresentTerm } from './leadership/leader-worker';
 import type { QueueStatus } from '../activities/leadership/roster';
 import { electionPrice } from '../client/connection/cloud';
-import { warnOfIgnored, warnOfUnknown } from '../storage/warn-of-options';
+import { warnOfIgnored, warnOfUnknown } from '../util/warn-of-options';
 import type { TenantBudget } from '../activities/budget/tenant-budget';
-import type { Hooks } from '../activities/hooks/hooks';
+import type { Hooks } from '../activities/hooks';
 
 export interface CadreWorkerOptions extends Hooks, TemporalExtensions {
   readonly connection: NativeConnection;

@@ -7,7 +7,7 @@ import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { DefaultLogger, Runtime, bundleWorkflowCode } from '@temporalio/worker';
 import { isRecord } from '../core/json';
-import { WORKFLOWS_FILE, builtFunction } from '../storage/built-function';
+import { WORKFLOWS_FILE, builtFunction } from '../util/built-function';
 import { cacheFolder } from '../storage/folders';
 import { PREBUILT_BUNDLE, buildId } from './build-id';
 import { withoutStackTraces } from './stack-traces';

@@ -22,8 +22,8 @@ import { guard } from './saga/saga-guard';
 import { delayUpdates, restoreSignals } from './early-messages';
 import { resolveTask } from './task/resolve-task';
 import { thisRun } from './this-run';
-import { scopeOf } from '../core/context/task-scope';
-import { HOOK_WORKFLOW } from '../core/hooks/names';
+import { scopeOf } from '../core/task-scope';
+import { HOOK_WORKFLOW } from '../core/hook-names';
 
 export const applySettings: WorkflowInboundCallsInterceptor = {
   execute(input, next) {

@@ -9,7 +9,7 @@ import { BUILT_IN_WORKFLOWS, TASK_WORKFLOW } from '../core/names';
 import { guard, inHandler } from './saga/saga-guard';
 import { applySettings, passSettings, startState } from './apply-settings';
 import { startByName } from './task/start-by-name';
-import type { StoredOutcome } from '../core/hooks/hook-request';
+import type { StoredOutcome } from '../core/hook-request';
 import { outcomeOfError, outcomeOfValue, startEndHook } from './hooks/end-hook';
 import { failureOf } from './failure-of';
 

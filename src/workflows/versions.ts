@@ -6,9 +6,9 @@
 import type { WorkflowDefinitionOptions } from '@temporalio/common';
 import { setWorkflowOptions, workflowInfo } from '@temporalio/workflow';
 import { agent } from './knowledge/agent';
-import { breaker } from './breaker/breaker';
-import { budget } from './budget/budget';
-import { election } from './election/election';
+import { breaker } from './breaker';
+import { budget } from './budget';
+import { election } from './election';
 import { lock } from './saga/lock';
 import { sweep } from './saga/sweep';
 import { thread } from '../features/thread/workflow/thread';

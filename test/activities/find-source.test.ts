@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { findSource, markSource } from '../../src/activities/source/find-source';
+import { findSource, markSource } from '../../src/activities/find-source';
 import { toApplicationFailure } from '../../src/core/failure-info';
 import { sourceOfFailure } from '../../src/core/source/error-source';
 import { logLine } from '../../src/workers/telemetry/log-line';

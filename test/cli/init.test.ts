@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { tarballName } from '../../src/cli/init/pack-cadre';
+import { tarballName } from '../../src/cli/pack-cadre';
 import { HostedCli } from '../support/hosted-cli';
 import { json } from '../support/cli';
 import { TemporaryFolder } from '../support/temporary-folder';

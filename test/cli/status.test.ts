@@ -1,6 +1,6 @@
 // Runs `cadre status` against a real server, with real worker processes.
 import { join } from 'node:path';
-import type { CadreClient } from '../../src/client/cadre-client';
+import type { CadreClient } from '../../src/assembly/cadre-client';
 import { describeQueue } from '../../src/client/deployment/queue';
 import type { CadreStatus } from '../../src/client/status/cadre-status';
 import type { Part } from '../../src/client/status/part';

@@ -2,10 +2,10 @@
 import { getEventListeners } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { ApplicationFailure } from '@temporalio/common';
-import { CadreClient } from '../../src/client/cadre-client';
+import { CadreClient } from '../../src/assembly/cadre-client';
 import { connect } from '../../src/client/connection/connection';
 import { TaskFailedError } from '../../src/client/task/task-failed-error';
-import type { TaskHandle } from '../../src/client/task/task-handle';
+import type { TaskHandle } from '../../src/assembly/task-handle';
 import type { LoggedTaskEvent } from '../../src/core/task/projection';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { agent, step } from '../support/agents';

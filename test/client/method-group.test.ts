@@ -1,5 +1,5 @@
 import { ServiceError } from '@temporalio/client';
-import { methodGroup } from '../../src/client/method-group';
+import { methodGroup } from '../../src/assembly/method-group';
 
 class Lamps {
   private readonly lit = ['hall'];

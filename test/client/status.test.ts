@@ -1,5 +1,5 @@
 // Tests the status of a team if the server answers late, partly or not at all.
-import { CadreClient } from '../../src/client/cadre-client';
+import { CadreClient } from '../../src/assembly/cadre-client';
 import { connect } from '../../src/client/connection/connection';
 import type { CadreStatus } from '../../src/client/status/cadre-status';
 import { until } from '../support/cli';

@@ -3,12 +3,12 @@ import { z } from 'zod';
 import { defineAgent, defineTask } from '../../src';
 import { tenantLine } from '../../src/activities/budget/tenant-budget';
 import { takeScopeFlags } from '../../src/cli/options/scope-flags';
-import { readScope } from '../../src/core/context/task-scope';
+import { readScope } from '../../src/core/task-scope';
 import { foldTask } from '../../src/core/task/fold';
 import { parseTaskInput } from '../../src/core/task/input';
 import { startEvents } from '../../src/core/task/start-events';
 import { callAgent, callTask } from '../../src/testing';
-import { resolveConfig } from '../../src/workers/config';
+import { resolveConfig } from '../../src/assembly/config';
 import { shortfallFix } from '../../src/core/budget/format';
 
 const context = { user: { id: 'ada' } };

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
-import type { PromptMessage } from '../../src/core/prompt-log/prompt-message';
-import { type PromptEntry, packPrompt, readPrompts } from '../../src/core/prompt-log/sent-prompts';
-import { promptMessages } from '../../src/models/prompt-log/prompt-messages';
+import type { PromptMessage } from '../../src/core/prompt-message';
+import { type PromptEntry, packPrompt, readPrompts } from '../../src/core/sent-prompts';
+import { promptMessages } from '../../src/models/prompt-messages';
 
 const message = (text: string): PromptMessage => ({ role: 'user', content: [{ type: 'text', text }] });
 

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { ApplicationFailure, defineAgent, defineTask, file } from '../../src';
 import { withStoredFiles } from '../../src/cli/task/file-fields';
 import { fieldsUsage, readFields } from '../../src/cli/task/task-fields';
-import { NO_STORE, storeFile, storeFiles, storePath } from '../../src/storage/files/store-file';
+import { NO_STORE, storeFile, storeFiles, storePath } from '../../src/storage/store-file';
 import { callTask } from '../../src/testing';
 import { checkBatch } from '../../src/features/batch/worker/check-batch';
 import { until } from '../support/cli';

@@ -4,7 +4,7 @@ import { randomInt } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { CadreClient } from '../../src/client/cadre-client';
+import { CadreClient } from '../../src/assembly/cadre-client';
 import { S3ArtifactStore } from '../../src/storage/s3-artifact-store';
 import { until } from '../support/cli';
 import { type DevServer, startDevServer } from '../support/dev-server';

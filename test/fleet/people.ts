@@ -1,8 +1,8 @@
 /** The users who start jobs and answer questions. They repeat a request that fails during an outage. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { FailureInfo, QuestionEvent } from 'cadre';
-import type { CadreClient } from '../../src/client/cadre-client';
-import type { TaskHandle } from '../../src/client/task/task-handle';
+import type { CadreClient } from '../../src/assembly/cadre-client';
+import type { TaskHandle } from '../../src/assembly/task-handle';
 import { type Chat, type Job, flatten } from './program';
 import type { World } from './world';
 

@@ -1,7 +1,7 @@
 // Calls next to pivots, cancellations, time limits, terminations and forks.
 import { WithStartWorkflowOperation } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
-import type { TaskHandle } from '../../src/client/task/task-handle';
+import type { TaskHandle } from '../../src/assembly/task-handle';
 import type { CadreError } from '../../src/core/failures';
 import { agent } from '../support/agents';
 import { until } from '../support/cli';

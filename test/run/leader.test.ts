@@ -12,7 +12,7 @@ import { tasksByName } from '../../src/activities/tasks/tasks-by-name';
 import type { LocalWork } from '../../src/core/task/local-decisions';
 import type { TaskState } from '../../src/core/task/state';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
-import { CadreWorker } from '../../src/workers/cadre-worker';
+import { CadreWorker } from '../../src/assembly/cadre-worker';
 import { agent } from '../support/agents';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
 

@@ -7,7 +7,7 @@ import type { AgentContext } from '../../src/activities/agent-context';
 import type { AnyAgent } from '../../src/activities/define-agent';
 import type { RunContext } from '../../src/activities/run/run-context';
 import { defineTask } from '../../src/activities/tasks/define-task';
-import type { TaskHandle } from '../../src/client/task/task-handle';
+import type { TaskHandle } from '../../src/assembly/task-handle';
 import type { Budget } from '../../src/core/budget/budget';
 import type { TaskState } from '../../src/core/task/state';
 import { agent } from '../support/agents';

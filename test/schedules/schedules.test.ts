@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { defineTask } from '../../src/activities/tasks/define-task';
 import { step } from '../../src/activities/tasks/step';
-import { CadreClient } from '../../src/client/cadre-client';
+import { CadreClient } from '../../src/assembly/cadre-client';
 import type { Schedule } from '../../src/core/schedule';
 import { agent } from '../support/agents';
 import { Cli, ROOT, until } from '../support/cli';

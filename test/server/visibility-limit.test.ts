@@ -1,6 +1,6 @@
 // Temporal limits calls that list workflows: by default to 10 per second for all clients of a namespace.
 import { setTimeout as delay } from 'node:timers/promises';
-import { CadreClient } from '../../src/client/cadre-client';
+import { CadreClient } from '../../src/assembly/cadre-client';
 import type { CadreStatus } from '../../src/client/status/cadre-status';
 import { agent, step } from '../support/agents';
 import { until } from '../support/cli';

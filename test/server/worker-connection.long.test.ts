@@ -1,7 +1,7 @@
 // A client that uses the connection of a worker. Its calls cannot be cancelled.
 import { setTimeout as delay } from 'node:timers/promises';
 import { Client } from '@temporalio/client';
-import { CadreClient } from '../../src/client/cadre-client';
+import { CadreClient } from '../../src/assembly/cadre-client';
 import { agent } from '../support/agents';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
 

@@ -2,7 +2,7 @@
 import { cpSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Client } from '@temporalio/client';
-import { CadreClient } from '../../src/client/cadre-client';
+import { CadreClient } from '../../src/assembly/cadre-client';
 import { connect } from '../../src/client/connection/connection';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { ScriptedModel, type ScriptedReply } from '../../src/testing/scripted-model';

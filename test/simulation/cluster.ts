@@ -24,7 +24,7 @@ import type { TaskState } from '../../src/core/task/state';
 import type { ArtifactStore } from '../../src/storage/artifact-store';
 import { MemoryLedger } from '../../src/storage/memory-ledger';
 import type { Random } from '../support/random';
-import { FaultPoints } from '../../src/testing/faults/fault-points';
+import { FaultPoints } from '../../src/testing/fault-points';
 import type { Scenario } from './scenario';
 import { SCRIPTED_TASKS, scriptedAgents } from './scripted-team';
 import { SimulatedTask } from './simulated-task';

@@ -1,10 +1,10 @@
-import type { TaskHandle } from '../../src/client/task/task-handle';
+import type { TaskHandle } from '../../src/assembly/task-handle';
 import { failureInfo } from '../../src/core/failure-info';
 import { isParked } from '../../src/core/task/human-input';
 import { type TaskState, isOpen, stepState } from '../../src/core/task/state';
 import { rounds } from '../support/long';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
-import { FaultPoints } from '../../src/testing/faults/fault-points';
+import { FaultPoints } from '../../src/testing/fault-points';
 import { runSimulation } from './run-simulation';
 import { type RowScript, type StepScript, randomScenario, scriptOf } from './scenario';
 import { SCRIPTED_TASKS, scriptedAgents } from './scripted-team';

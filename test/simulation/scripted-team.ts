@@ -6,7 +6,7 @@ import { type AnyAgent, type Undo, defineAgent } from '../../src/activities/defi
 import { defineTask } from '../../src/activities/tasks/define-task';
 import { type PlannedStep, type StepOptions, step } from '../../src/activities/tasks/step';
 import { failureInfo } from '../../src/core/failure-info';
-import type { FaultPoints } from '../../src/testing/faults/fault-points';
+import type { FaultPoints } from '../../src/testing/fault-points';
 import type { RowScript, StepScript } from './scenario';
 import { sleep } from './virtual-clock';
 import type { Outputs, World } from './world';

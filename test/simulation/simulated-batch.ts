@@ -13,7 +13,7 @@ import { StoredRange } from '../../src/features/batch/storage/stored-range';
 import { load } from '../../src/storage/stored-values';
 import { Random } from '../support/random';
 import { BATCH_ID, Cluster, type Fault } from './cluster';
-import { MemoryArtifacts } from '../../src/testing/faults/memory-artifacts';
+import { MemoryArtifacts } from '../../src/testing/memory-artifacts';
 import { type RowScript, type Scenario, type StepScript, allSteps, mayFail, scriptOf } from './scenario';
 import { World } from './world';
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { CadreClient } from '../../src/client/cadre-client';
+import type { CadreClient } from '../../src/assembly/cadre-client';
 import { openQuestions } from '../../src/core/task/details';
 import { ScriptedModel, type ScriptedReply, type ScriptedRequest } from '../../src/testing/scripted-model';
 import { Cli, until } from '../support/cli';

@@ -1,6 +1,6 @@
 // Steering and failed hooks from the command line and the page.
 import { ApplicationFailure } from '@temporalio/common';
-import type { TaskHandle } from '../../src/client/task/task-handle';
+import type { TaskHandle } from '../../src/assembly/task-handle';
 import { modelAgent } from '../../src/models/model-agent';
 import type { FileArtifactStore } from '../../src/storage/artifact-store';
 import type { ScriptedModel } from '../../src/testing/scripted-model';

@@ -1,7 +1,7 @@
 // `task.say` on a real server, with a scripted model over HTTP.
 import { z } from 'zod';
 import type { SaidMessage, SayOptions } from '../../src/client';
-import type { TaskHandle } from '../../src/client/task/task-handle';
+import type { TaskHandle } from '../../src/assembly/task-handle';
 import { idempotencyKey } from '../../src/core/envelope';
 import { modelAgent } from '../../src/models/model-agent';
 import { StepInbox } from '../../src/storage/step-inbox';

@@ -3,9 +3,9 @@ import type { AgentContext } from '../../src/activities/agent-context';
 import { startLearning } from '../../src/activities/knowledge/learning';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import type { Decision } from '../../src/core/decision';
-import { NO_MODELS } from '../../src/activities/model-access/attempt-models';
+import { NO_MODELS } from '../../src/activities/attempt/attempt-models';
 import { refuseCall } from '../../src/activities/delegation/agent-calls';
-import { scopeFields } from '../../src/core/context/task-scope';
+import { scopeFields } from '../../src/core/task-scope';
 
 /** {@link AgentContext} that stores the agent's decisions. */
 export interface FakeAgentContext extends AgentContext {

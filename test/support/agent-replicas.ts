@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { temporal } from '@temporalio/proto';
 import type { KnowledgeCheck } from '../../src/client/knowledge/knowledge-check';
 import { TemporalReplicas } from '../../src/client/knowledge/temporal-replicas';
-import { CadreClient } from '../../src/client/cadre-client';
+import { CadreClient } from '../../src/assembly/cadre-client';
 import { connect } from '../../src/client/connection/connection';
 import { isNotFound } from '../../src/client/connection/grpc-status';
 import { PRESENT_RUN, readFacts } from '../../src/client/history/history-reader';

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import type { BreakerPolicy } from '../../src/activities/breaker/policy';
 import type { AgentPolicy } from '../../src/activities/agent-policy';
-import type { CadreClient } from '../../src/client/cadre-client';
-import type { TaskHandle } from '../../src/client/task/task-handle';
+import type { CadreClient } from '../../src/assembly/cadre-client';
+import type { TaskHandle } from '../../src/assembly/task-handle';
 import type { BreakerState } from '../../src/core/breaker/breaker';
 import type { Role } from '../../src/core/roles';
 import { type CliProcess, ROOT, jsonLines } from './cli';

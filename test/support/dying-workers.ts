@@ -3,7 +3,7 @@
  * continue their tasks.
  */
 import { join } from 'node:path';
-import type { TaskHandle } from '../../src/client/task/task-handle';
+import type { TaskHandle } from '../../src/assembly/task-handle';
 import { type Cli, ROOT } from './cli';
 import { logOf } from './team-processes';
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CadreClient } from '../../src/client/cadre-client';
+import { CadreClient } from '../../src/assembly/cadre-client';
 import { connect } from '../../src/client/connection/connection';
 import { deployFunction } from '../../src/features/lambda/client/functions';
 import { LOCAL_FUNCTIONS } from '../../src/core/names';

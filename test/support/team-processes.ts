@@ -1,8 +1,8 @@
 import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { CadreClient } from '../../src/client/cadre-client';
-import type { TaskHandle } from '../../src/client/task/task-handle';
+import type { CadreClient } from '../../src/assembly/cadre-client';
+import type { TaskHandle } from '../../src/assembly/task-handle';
 import type { CadreWorkerOptions } from '../../src/workers/worker-options';
 import type { ElectionState } from '../../src/core/election/election';
 import type { LoggedTaskEvent } from '../../src/core/task/projection';

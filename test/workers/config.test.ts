@@ -1,7 +1,7 @@
 // Loads configurations in Node.js itself, from the built code, because Jest would use its own loader.
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { loadConfig } from '../../src/workers/config';
+import { loadConfig } from '../../src/assembly/config';
 import { ROOT } from '../support/cli';
 import { TemporaryFolder } from '../support/temporary-folder';
 import { longTest } from '../support/long';
@@ -9,7 +9,7 @@ import { longTest } from '../support/long';
 const CADRE = JSON.stringify(join(ROOT, 'dist', 'index.js'));
 const SCHEMA = "{ '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } }";
 const LOAD = `
-const { importConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'workers', 'config.js'))});
+const { importConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'assembly', 'config.js'))});
 const [folder, path] = process.argv.slice(1);
 importConfig(path, folder)
   .then(({ agents, ...rest }) =>

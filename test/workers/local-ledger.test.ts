@@ -4,7 +4,7 @@ import { connect } from '../../src/client/connection/connection';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { FileLedger } from '../../src/storage/file-ledger';
 import { MemoryLedger } from '../../src/storage/memory-ledger';
-import { CadreWorker } from '../../src/workers/cadre-worker';
+import { CadreWorker } from '../../src/assembly/cadre-worker';
 import type { CadreWorkerOptions } from '../../src/workers/worker-options';
 import { otherHosts } from '../../src/workers/local-ledger';
 import { installRuntime } from '../../src/workers/runtime';

@@ -1,6 +1,6 @@
 // Agents ask people, on the time-skipping server.
 import { TestCadre } from '../../src/testing/test-cadre';
-import type { TaskHandle } from '../../src/client/task/task-handle';
+import type { TaskHandle } from '../../src/assembly/task-handle';
 import { person } from '../../src/activities/person';
 import type { LoggedTaskEvent } from '../../src/core/task/projection';
 import { agent, step } from '../support/agents';

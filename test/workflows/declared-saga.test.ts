@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { ApplicationFailure } from '@temporalio/common';
 import { TaskFailedError } from '../../src/client/task/task-failed-error';
-import type { TaskHandle } from '../../src/client/task/task-handle';
+import type { TaskHandle } from '../../src/assembly/task-handle';
 import { inputHash } from '../../src/core/task/approval';
 import { ANSWER_UPDATE, SAGA_WORKFLOW } from '../../src/core/names';
 import type { SagaInput, SagaStep } from '../../src/core/task/saga-input';

@@ -2,7 +2,7 @@
 // time-skipping server.
 import { randomUUID } from 'node:crypto';
 import { ApplicationFailure } from '@temporalio/common';
-import type { TaskHandle } from '../../src/client/task/task-handle';
+import type { TaskHandle } from '../../src/assembly/task-handle';
 import { SAGA_WORKFLOW } from '../../src/core/names';
 import type { SagaStep } from '../../src/core/task/saga-input';
 import type { TaskEvent } from '../../src/core/task/event';

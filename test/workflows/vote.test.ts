@@ -2,13 +2,13 @@
 // server fails if an activity is cancelled as it completes.
 import { ApplicationFailure } from '@temporalio/common';
 import { readFacts } from '../../src/client/history/history-reader';
-import type { TaskHandle } from '../../src/client/task/task-handle';
+import type { TaskHandle } from '../../src/assembly/task-handle';
 import type { HistoryFact } from '../../src/core/history-facts';
 import { MAIN } from '../../src/core/names';
 import type { Step } from '../../src/core/task/plan';
 import type { TaskState } from '../../src/core/task/state';
 import { TaskProjection } from '../../src/core/task/projection';
-import { CadreWorker } from '../../src/workers/cadre-worker';
+import { CadreWorker } from '../../src/assembly/cadre-worker';
 import type { CadreWorkerOptions } from '../../src/workers/worker-options';
 import { agent, step } from '../support/agents';
 import { until } from '../support/cli';

@@ -34,7 +34,7 @@ import type { Charge } from './charge';
 import { ConcurrentCalls, type ConcurrentCallsOptions } from './concurrent-calls';
 import { withLateResults } from './late-results';
 import { changedDecision, repeatedDecisions } from './repeated-calls';
-import { packPrompt } from '../../core/prompt-log/sent-prompts';
+import { packPrompt } from '../../core/sent-prompts';
 
 /** Action to which the calls belong, and the dependencies of its attempt. */
 export interface CallScope extends Pick<ConcurrentCallsOptions, 'onHeld' | 'signal'> {

@@ -13,7 +13,7 @@ import { Deliveries } from './deliveries';
 import { FunctionCache } from './function-cache';
 import { replay } from './replay';
 import type { TaskFunction } from './task-function';
-import { logThrown } from '../source/log-thrown';
+import { logThrown } from '../log-thrown';
 
 /** Runs one pass of a task's function. It has no effects, and rejects only if the artifact store fails. */
 export type PassActivity = (request: PassRequest) => Promise<PassOutcome>;

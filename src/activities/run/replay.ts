@@ -8,7 +8,7 @@ import { type Task, checkedTaskInput } from '../tasks/define-task';
 import { loadFor, settledOf } from './deliveries';
 import { TaskFunction } from './task-function';
 import { formatRead } from './unrecorded-reads';
-import { scopeFields } from '../../core/context/task-scope';
+import { scopeFields } from '../../core/task-scope';
 
 /** Runs a task's function from its start, with the recorded results. Throws CodeChanged if it takes another path. */
 export async function replay(

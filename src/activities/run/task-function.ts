@@ -14,7 +14,7 @@ import type { AgentLike } from '../tasks/step';
 import type { ReceiveOptions, RunContext } from './run-context';
 import { Turns } from './turns';
 import { type UnrecordedRead, warnOfRead } from './unrecorded-reads';
-import type { ScopeFields } from '../../core/context/task-scope';
+import type { ScopeFields } from '../../core/task-scope';
 
 export type Settled = { readonly value: unknown } | { readonly error: unknown };
 

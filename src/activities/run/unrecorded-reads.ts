@@ -1,7 +1,7 @@
 /** Detects that a task's function reads the clock or a random number, which differ in a replay. */
 import { runInThisContext } from 'node:vm';
 import type { SourceField } from '../../core/source/error-source';
-import { findSource } from '../source/find-source';
+import { findSource } from '../find-source';
 
 export interface UnrecordedRead extends SourceField {
   /** The expression, such as `Date.now()`. */

@@ -4,7 +4,7 @@ import { CadreError } from '../../core/failures';
 import { type FieldProblem, isRecord, shownJson, valueAt } from '../../core/json';
 import type { DeclaredSchedule, Schedule } from '../../core/schedule';
 import { validate } from '../validate';
-import { type TaskScope, readScope } from '../../core/context/task-scope';
+import { type TaskScope, readScope } from '../../core/task-scope';
 
 const FIELDS: readonly string[] = [
   'cron',

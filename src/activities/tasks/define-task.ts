@@ -6,7 +6,7 @@ import type { DeclaredSchedule, Schedule } from '../../core/schedule';
 import { declareSchedule } from './declare-schedule';
 import { validate } from '../validate';
 import { type PlannedStep, collectPlan } from './step';
-import { warnOfUnknown } from '../../storage/warn-of-options';
+import { warnOfUnknown } from '../../util/warn-of-options';
 import type { RunContext } from '../run/run-context';
 
 interface CommonDefinition<Schema extends StandardSchemaV1, Name extends string> {

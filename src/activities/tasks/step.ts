@@ -5,7 +5,7 @@ import type { Approval } from '../../core/task/approval';
 import type { AgentStep, CompensatingAgent, Plan, Step } from '../../core/task/plan';
 import type { Vote, VoteOutcome } from '../../core/task/vote';
 import { type OutputReference, type WithReferences, outputOf, writeReferences } from './output';
-import { warnOfUnknown } from '../../storage/warn-of-options';
+import { warnOfUnknown } from '../../util/warn-of-options';
 
 /** The parts of an agent that give a step its types. */
 export interface AgentLike {

@@ -1,7 +1,7 @@
 /** Reports calls of models and tools. Only `run` is observed, so a call with a recorded result reports nothing. */
 import type { Span, SpanOptions } from '@opentelemetry/api';
 import { MICRO, type ModelUsage, readUsage, wholeAmounts } from '../../core/usage';
-import { otelApi } from '../../storage/telemetry/otel-api';
+import { otelApi } from '../../util/otel-api';
 import type { Call, RecordedCalls } from '../calls/call';
 import type { CallFacts, CallTrace } from './call-trace';
 import { workScope } from './observe-attempt';

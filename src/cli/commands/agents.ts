@@ -5,7 +5,7 @@ import type { DatedDecision } from '../../core/agent/agent-state';
 import { inputInvalid } from '../../core/failures';
 import { agentId, validName } from '../../core/names';
 import { oneLine } from '../../core/one-line';
-import { noReplicaText, readIfKnown } from '../knowledge/agent-lookup';
+import { noReplicaText, readIfKnown } from '../agent-lookup';
 import { concern, knownEntries, plain, replicaFacts } from '../../format/agent';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';

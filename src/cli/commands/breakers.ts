@@ -1,6 +1,6 @@
 import { Argument, type Command } from 'commander';
 import type { AnyAgent } from '../../activities/define-agent';
-import { type BreakerStatus, checkCommand } from '../../client/breaker/breakers';
+import { type BreakerStatus, checkCommand } from '../../client/breakers';
 import { BREAKER_COMMANDS, type BreakerCommandKind } from '../../core/breaker/report';
 import type { BreakerSettings } from '../../core/breaker/settings';
 import { CadreError, inputInvalid, isCadreError } from '../../core/failures';

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { converterFor, keyringFor } from '../../client/extensions/extend-client';
 import { CadreError, inputInvalid } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';
-import { serveCodec } from '../codec/codec-server';
+import { serveCodec } from '../codec-server';
 import type { CommonFlags } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';

@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import type { CadreCost } from '../../client/budget/cadre-cost';
-import type { CadreClient } from '../../client/cadre-client';
-import { mapConcurrently } from '../../client/map-concurrently';
+import type { CadreClient } from '../../assembly/cadre-client';
+import { mapConcurrently } from '../../util/map-concurrently';
 import type { CostChain, TaskCost } from '../../client/task/task-cost';
 import { COST_KEYS, type Cost, type CostKey, totalCost } from '../../core/cost';
 import { inputInvalid, isCadreError } from '../../core/failures';

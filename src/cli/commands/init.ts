@@ -5,7 +5,7 @@ import { basename, join, relative, resolve } from 'node:path';
 import type { Command } from 'commander';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
-import { PACKAGE, cadreManifest, packCadre, tarballName } from '../init/pack-cadre';
+import { PACKAGE, cadreManifest, packCadre, tarballName } from '../pack-cadre';
 import type { Output } from '../output';
 import { RC_FILE, rcText } from '../../storage/env-file';
 

@@ -1,10 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Command } from 'commander';
 import type { CrdtStatus, EntryStatus, KnowledgeStatus } from '../../client/knowledge/knowledge-status';
-import type { CadreClient } from '../../client/cadre-client';
+import type { CadreClient } from '../../assembly/cadre-client';
 import { inputInvalid, isCadreError } from '../../core/failures';
 import { agentId, validName } from '../../core/names';
-import { noReplicaText, readIfKnown } from '../knowledge/agent-lookup';
+import { noReplicaText, readIfKnown } from '../agent-lookup';
 import {
   agreementLine,
   formatBy,

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import type { CadreClient } from '../../client/cadre-client';
-import type { Candidacy, LeaderReport } from '../../client/election/leader';
+import type { CadreClient } from '../../assembly/cadre-client';
+import type { Candidacy, LeaderReport } from '../../client/leader';
 import type { PastTerm } from '../../core/election/election';
 import { formatTermEnd } from '../../core/election/details';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';

@@ -2,7 +2,7 @@ import { type Command, Option } from 'commander';
 import { readRow } from '../../features/batch/client/read-row';
 import { rowLog } from '../../features/batch/client/row-log';
 import type { PendingStep, TaskDescription } from '../../client/task/task-description';
-import type { TaskHandle } from '../../client/task/task-handle';
+import type { TaskHandle } from '../../assembly/task-handle';
 import { CadreError, fixFor } from '../../core/failures';
 import { assertNever } from '../../core/json';
 import { waitsFor, whyWaiting } from '../../core/breaker/refusal';

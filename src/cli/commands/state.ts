@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { readLeader } from '../../client/election/leader';
+import { readLeader } from '../../client/leader';
 import type { Decision } from '../../core/decision';
 import { inputInvalid } from '../../core/failures';
 import type { TaskMoment } from '../../core/log/point';

@@ -1,7 +1,7 @@
 /** Parses the options `--context` and `--tenant`. */
 import { inputSchemaOf } from '../../activities/tasks/input-schema';
 import type { Task } from '../../activities/tasks/define-task';
-import { type TaskScope, readScope } from '../../core/context/task-scope';
+import { type TaskScope, readScope } from '../../core/task-scope';
 import { CadreError } from '../../core/failures';
 import { isRecord } from '../../core/json';
 import { parseJsonOption } from './json-option';

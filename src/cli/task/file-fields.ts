@@ -1,9 +1,9 @@
 /** Fields of a task that take files, which the command line names by path. */
 import type { Task } from '../../activities/tasks/define-task';
 import { inputSchemaOf } from '../../activities/tasks/input-schema';
-import { fileFieldOf } from '../../core/files/file-field';
+import { fileFieldOf } from '../../core/file-field';
 import { isRecord } from '../../core/json';
-import { type FileStore, storePath } from '../../storage/files/store-file';
+import { type FileStore, storePath } from '../../storage/store-file';
 
 /** Stores the files whose paths are in the task's file fields, at any depth. Throws InputInvalid and InputTooLarge. */
 export function withStoredFiles(task: Task, input: unknown, artifacts: () => FileStore): Promise<unknown> {

@@ -2,8 +2,8 @@
  * Shared parts of commands that start a task and follow it to its end, such as `run`, `saga run` and
  * `saga resume`.
  */
-import type { TaskHandle } from '../../client/task/task-handle';
-import type { CadreWorker } from '../../workers/cadre-worker';
+import type { TaskHandle } from '../../assembly/task-handle';
+import type { CadreWorker } from '../../assembly/cadre-worker';
 import type { TemporalServer } from '../../features/dev-server/worker';
 import type { PageServer } from '../../features/page/server/serve-page';
 import { omitUndefined } from '../../core/omit-undefined';

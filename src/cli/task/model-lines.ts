@@ -1,5 +1,5 @@
 import { chosenModel, modelConfigError } from '../../models/providers/providers';
-import type { LoadedConfig } from '../../workers/config';
+import type { LoadedConfig } from '../../assembly/config';
 import type { Output } from '../output';
 import { withEnvFileHint } from '../../storage/env-file';
 

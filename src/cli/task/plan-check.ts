@@ -2,7 +2,7 @@ import { agentsByName } from '../../activities/agents-by-name';
 import { rosterAgents } from '../../activities/leadership/roster';
 import { candidatesOf, planWithoutPlanner } from '../../activities/leadership/without-planner';
 import type { TaskInput } from '../../core/task/input';
-import type { LoadedConfig } from '../../workers/config';
+import type { LoadedConfig } from '../../assembly/config';
 
 /** Throws PlanMissing before anything starts if a configured team cannot make a plan for the goal. */
 export async function checkPlanner(

@@ -1,4 +1,4 @@
-import type { StartOptions } from '../../client/cadre-client';
+import type { StartOptions } from '../../assembly/cadre-client';
 import { validTaskId } from '../../core/names';
 import { budgetOf } from '../options/budget-flag';
 import { type ScopeFlags, scopeOfFlags } from '../options/scope-flags';

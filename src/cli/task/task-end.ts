@@ -1,8 +1,8 @@
 /** Follows a task to its end, and writes its result. */
 import { TaskFailedError } from '../../client/task/task-failed-error';
-import type { TaskHandle } from '../../client/task/task-handle';
+import type { TaskHandle } from '../../assembly/task-handle';
 import { isRecord } from '../../core/json';
-import { agreementAfter, agreementValue, writeAgreement } from '../knowledge/agreement';
+import { agreementAfter, agreementValue, writeAgreement } from '../knowledge-agreement';
 import { EXIT } from '../exit';
 import { follow } from './follow';
 import { type Output, duration } from '../output';

@@ -5,7 +5,7 @@ import type { Task } from '../../activities/tasks/define-task';
 import { CadreError, inputInvalid } from '../../core/failures';
 import { isRecord } from '../../core/json';
 import { correctNumber } from '../../core/typed-number';
-import { fileFieldOf } from '../../core/files/file-field';
+import { fileFieldOf } from '../../core/file-field';
 import { parseJsonOption } from '../options/json-option';
 
 /** Options of `cadre run`. A field with one of these names must be passed in `--input`. */

@@ -17,7 +17,7 @@ import { taskRoot } from '../../core/task/start-events';
 import { isNotFound, readError } from '../connection/grpc-status';
 import { readAccountHistory } from '../history/account-history';
 import { NOT_A_SERVICE, listed, memosOf } from '../listing/listed';
-import { mapConcurrently } from '../map-concurrently';
+import { mapConcurrently } from '../../util/map-concurrently';
 import { refusedUpdate } from '../task/refused-update';
 import { omitUndefined } from '../../core/omit-undefined';
 import { AccountIds } from './account-ids';

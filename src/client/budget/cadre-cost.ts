@@ -36,7 +36,7 @@ import { isNotFound } from '../connection/grpc-status';
 import { PRESENT_RUN, readFacts } from '../history/history-reader';
 import { type UnreadableTask, readEachTask } from '../listing/unreadable-task';
 import { omitUndefined } from '../../core/omit-undefined';
-import { isTenant } from '../../core/context/task-scope';
+import { isTenant } from '../../core/task-scope';
 
 /** Programs that were written for version 0.1.0 know only these values of `by`. */
 type ReleasedKey = Exclude<CostKey, 'task' | 'tenant'>;

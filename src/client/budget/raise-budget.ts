@@ -29,7 +29,7 @@ import { RESUMES } from '../task/resume';
 import { withoutUndoneByOriginal } from '../saga/undone';
 import { omitUndefined } from '../../core/omit-undefined';
 import { resumeArguments } from '../task/resume-arguments';
-import { fairnessOf } from '../../core/context/task-scope';
+import { fairnessOf } from '../../core/task-scope';
 
 const GOAL_MAXIMUM_LENGTH = 200;
 /** Time in ms for a refusal to reach the task. If the task does not fail by then, its code has handled it. */

@@ -18,7 +18,7 @@ import type { TaskState } from '../../core/task/state';
 import { readFacts } from '../history/history-reader';
 import { compareBy } from '../compare-by';
 import { listExecutions } from '../listing/list-executions';
-import { mapConcurrently } from '../map-concurrently';
+import { mapConcurrently } from '../../util/map-concurrently';
 import { omitUndefined } from '../../core/omit-undefined';
 
 /** Snapshot of a cadre. Times are in ms since 1970, by the server's clock. */

@@ -1,7 +1,7 @@
 /** Finds the teams of a namespace that have workers. A wrong team name is a common reason why a task waits. */
 import type { Client } from '@temporalio/client';
 import { DEFAULT_CADRE } from '../../core/names';
-import { mapConcurrently } from '../map-concurrently';
+import { mapConcurrently } from '../../util/map-concurrently';
 import { livePollers, parseIdentity } from './queue';
 
 const PAGE_SIZE = 200;

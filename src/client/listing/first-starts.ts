@@ -4,7 +4,7 @@
  */
 import type { Client, WorkflowExecutionInfo } from '@temporalio/client';
 import { isNotFound } from '../connection/grpc-status';
-import { mapConcurrently } from '../map-concurrently';
+import { mapConcurrently } from '../../util/map-concurrently';
 import { listed } from './listed';
 
 type Run = Pick<WorkflowExecutionInfo, 'workflowId' | 'runId' | 'startTime'>;

@@ -3,7 +3,7 @@ import { isGrpcServiceError } from '@temporalio/client';
 import type { CadreError } from '../../core/failures';
 import { errorChain } from '../../core/key-failure';
 import { unreadablePayload } from '../extensions/unreadable-payload';
-import { mapConcurrently } from '../map-concurrently';
+import { mapConcurrently } from '../../util/map-concurrently';
 
 /** A task that this client cannot read, for example because it lacks the key or the codec. */
 export interface UnreadableTask {

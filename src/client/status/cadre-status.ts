@@ -4,8 +4,8 @@ import { breakerId } from '../../core/names';
 import { SharedKnowledge } from '../knowledge/shared-knowledge';
 import { agentOf } from '../knowledge/temporal-replicas';
 import type { KnowledgeCheck } from '../knowledge/knowledge-check';
-import { TemporalBreakers } from '../breaker/breakers';
-import { type LeaderReport, readLeader } from '../election/leader';
+import { TemporalBreakers } from '../breakers';
+import { type LeaderReport, readLeader } from '../leader';
 import { type WatchOptions, watchChanges } from '../watch';
 import { omitUndefined } from '../../core/omit-undefined';
 import {

@@ -8,8 +8,8 @@ import { temporal } from '@temporalio/proto';
 import { isRecord } from '../../core/json';
 import { HAS_ATTRIBUTE, LONG_WORKFLOW_TASK_TIMEOUT, NEEDS_ATTENTION_ATTRIBUTE } from '../../core/names';
 import { GRPC_STATUS } from '../connection/grpc-status';
-import { traceMemo } from '../../core/telemetry/task-trace';
-import { callerSpan } from '../telemetry/caller-span';
+import { traceMemo } from '../../core/task-trace';
+import { callerSpan } from '../caller-span';
 
 /** Time limit in ms for asking the server for its search attributes. */
 const TIME_LIMIT = 2000;

@@ -19,7 +19,7 @@ import type { TaskLog } from '../history/task-log';
 import { latestState, undoneSince } from '../saga/undone';
 import { omitUndefined } from '../../core/omit-undefined';
 import { callStep, isClosed } from '../../core/delegation/call-tree';
-import { type TaskScope, fairnessOf } from '../../core/context/task-scope';
+import { type TaskScope, fairnessOf } from '../../core/task-scope';
 
 export interface ForkOptions {
   /**

@@ -8,7 +8,7 @@ import { isNotFound } from '../connection/grpc-status';
 import { readFacts } from '../history/history-reader';
 import { readEachTask } from '../listing/unreadable-task';
 import { omitUndefined } from '../../core/omit-undefined';
-import { warnOnce } from '../../storage/warn-of-options';
+import { warnOnce } from '../../util/warn-of-options';
 
 /**
  * A step that waits for a person: for an approval, for the answer to its agent's question, or for a decision

@@ -39,7 +39,7 @@ import { readFacts } from '../history/history-reader';
 import { listed } from '../listing/listed';
 import { staleLocks } from '../saga/locks';
 import { withoutUndoneByOriginal } from '../saga/undone';
-import { fairnessOf } from '../../core/context/task-scope';
+import { fairnessOf } from '../../core/task-scope';
 
 /** Result of a sweep for one execution that was terminated or timed out. */
 export type SweptExecution = { readonly id: string; readonly runId: string } & (

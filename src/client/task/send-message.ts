@@ -17,7 +17,7 @@ import { formatPhase } from '../../core/task/details';
 import { TaskProjection } from '../../core/task/projection';
 import { type TaskState, isOpen, planStep } from '../../core/task/state';
 import type { ArtifactStore } from '../../storage/artifact-store';
-import { storeFiles } from '../../storage/files/store-file';
+import { storeFiles } from '../../storage/store-file';
 import { store } from '../../storage/stored-values';
 import { type BatchSource, readRow } from '../../features/batch/client/read-row';
 import { isNotFound } from '../connection/grpc-status';

@@ -6,9 +6,9 @@ import { splitMark } from '../../core/streams/entry';
 import { type TaskState, agentOf, planStep, rootOfStep } from '../../core/task/state';
 import type { ModelUsage } from '../../core/usage';
 import { CallJournal, type CallStore } from '../../storage/call-journal';
-import { mapConcurrently } from '../map-concurrently';
-import type { PromptMessage } from '../../core/prompt-log/prompt-message';
-import { readPrompts } from '../../core/prompt-log/sent-prompts';
+import { mapConcurrently } from '../../util/map-concurrently';
+import type { PromptMessage } from '../../core/prompt-message';
+import { readPrompts } from '../../core/sent-prompts';
 
 /** A call of a model or a tool. */
 export interface StepCall {

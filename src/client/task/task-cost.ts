@@ -7,7 +7,7 @@ import { type UsageRecords, recordsOf, unreportedUsage, usageRows } from '../../
 import { type ModelUsage, totalOf } from '../../core/usage';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { CallJournal } from '../../storage/call-journal';
-import { mapConcurrently } from '../map-concurrently';
+import { mapConcurrently } from '../../util/map-concurrently';
 import { isUnreadable } from '../../core/key-failure';
 import { omitUndefined } from '../../core/omit-undefined';
 

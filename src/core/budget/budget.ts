@@ -12,7 +12,7 @@ import { MICRO } from '../usage';
 import type { Limits, Shortfall } from './account';
 import { shortfallMessage } from './format';
 import { omitUndefined } from '../omit-undefined';
-import { type TaskScope, isTenant, readScope } from '../context/task-scope';
+import { type TaskScope, isTenant, readScope } from '../task-scope';
 
 /** Limits for a task and its children. A missing field sets no limit. 0 allows nothing. */
 export interface Budget {

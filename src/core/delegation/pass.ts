@@ -13,7 +13,7 @@ import { omitUndefined } from '../omit-undefined';
 import { awaitedMessages, callRecord, inputOfCall } from './call-results';
 import { callerState, callsOf, openCalls } from './call-tree';
 import { type CallRecord, type CallerState, RUN_STEP, type TaskMessage } from './types';
-import { type TaskScope, scopeOf } from '../context/task-scope';
+import { type TaskScope, scopeOf } from '../task-scope';
 import { type SourceField, withSource } from '../source/error-source';
 
 export interface PassRequest {

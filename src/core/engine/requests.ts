@@ -22,7 +22,7 @@ import {
 import { stepInputs } from '../task/step-inputs';
 import { agentCallRecords } from '../delegation/call-results';
 import { inlineBytesAt } from '../delegation/call-limits';
-import { scopeOf } from '../context/task-scope';
+import { scopeOf } from '../task-scope';
 
 export function envelopeOf(state: TaskState, step: string, kind: Envelope['kind']): Envelope {
   const { term, budget } = state;

@@ -16,7 +16,7 @@ import { withoutUndone } from './undone';
 import { omitUndefined } from '../omit-undefined';
 import { rewindCalls } from '../delegation/rewind';
 import { isClosed } from '../delegation/call-tree';
-import { scopeOf } from '../context/task-scope';
+import { scopeOf } from '../task-scope';
 
 /**
  * Values that a fork changes, by path: `goal`, or a field of a step that is not completed, such as

@@ -25,7 +25,7 @@ import type { TaskState } from './state';
 import type { ModelUsage } from '../usage';
 import type { CastBallot, Undecided, VoteOutcome } from './vote';
 import type { TaskMessage } from '../delegation/types';
-import type { TaskContext } from '../context/task-scope';
+import type { TaskContext } from '../task-scope';
 import type { SourceField } from '../source/source-field';
 
 /** Model usage of all attempts. For failed work, the failure contains it. Absent if there were no calls. */

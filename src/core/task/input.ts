@@ -1,13 +1,13 @@
 import { type Budget, type ParentTask, readBudget, readParent } from '../budget/budget';
 import { CadreError, inputInvalid } from '../failures';
-import { isStoredFile } from '../files/stored-file';
+import { isStoredFile } from '../stored-file';
 import { fieldMessage, isRecord, jsonBytes, shownJson, utf8Bytes } from '../json';
 import { validName } from '../names';
 import { oneLine } from '../one-line';
 import { type Plan, validatePlan } from './plan';
 import { type GivenSagaOptions, sagaOptionProblems } from './compensation-stack';
 import { omitUndefined } from '../omit-undefined';
-import { type TaskScope, readScope } from '../context/task-scope';
+import { type TaskScope, readScope } from '../task-scope';
 
 /** The input that starts a task. Only `goal` is required. */
 export interface TaskInput extends GivenSagaOptions, TaskScope {

@@ -11,7 +11,7 @@ import {
 import { type GivenSagaOptions, sagaOptionProblems } from './compensation-stack';
 import { INPUT_MAXIMUM_BYTES, type TaskInput, inputBytes } from './input';
 import { readBudget, readParent } from '../budget/budget';
-import { readScope } from '../context/task-scope';
+import { readScope } from '../task-scope';
 
 /** The input of the workflow `saga`: steps that either all complete or are undone. */
 export interface SagaInput extends GivenSagaOptions {

@@ -8,7 +8,7 @@ import type { HistoryFact } from '../history-facts';
 import { isRecord } from '../json';
 import { omitUndefined } from '../omit-undefined';
 import type { WorkflowSettings } from './workflow-settings';
-import { type TaskScope, readScope, scopeOf } from '../context/task-scope';
+import { type TaskScope, readScope, scopeOf } from '../task-scope';
 
 /**
  * Returns a run's first events. The workflow and the log share this function. If the input is invalid, the

@@ -15,7 +15,7 @@ import type { HandedBack } from '../handed-back';
 import type { ModelUsage } from '../usage';
 import type { CastBallot, Undecided } from './vote';
 import type { CallsState, Mailbox } from '../delegation/types';
-import type { TaskScope } from '../context/task-scope';
+import type { TaskScope } from '../task-scope';
 
 /** The phase of a task. */
 export type TaskPhase =

@@ -1,6 +1,6 @@
 /** The transcript of a thread, as `thread.messages()` returns it. */
 import type { FailureInfo } from '../failures';
-import type { StoredFile } from '../files/stored-file';
+import type { StoredFile } from '../stored-file';
 
 export interface ThreadMessage {
   /** The id from `send` or `say` for a user's message. The id of the turn for an answer. */

@@ -2,7 +2,7 @@
 import type { Spent } from '../budget/account';
 import type { Budget } from '../budget/budget';
 import type { FailureInfo } from '../failures';
-import type { StoredFile } from '../files/stored-file';
+import type { StoredFile } from '../stored-file';
 import type { ArtifactReference, Stored } from '../stored';
 import type { TaskInput } from '../task/input';
 import type { ModelUsage } from '../usage';

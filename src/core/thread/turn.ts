@@ -2,14 +2,14 @@
 import { sha256 } from '@noble/hashes/sha2';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils';
 import { type Budget, readBudget } from '../budget/budget';
-import { type TaskScope, readScope } from '../context/task-scope';
+import { type TaskScope, readScope } from '../task-scope';
 import { inputInvalid } from '../failures';
 import { isRecord } from '../json';
 import { validName } from '../names';
 import type { TaskInput } from '../task/input';
 import { isTurn } from './turn-of-task';
 import { omitUndefined } from '../omit-undefined';
-import { type SpanReference, readSpanReference } from '../telemetry/task-trace';
+import { type SpanReference, readSpanReference } from '../task-trace';
 
 /** Id of the step that answers in a turn. */
 export const ANSWER_STEP = 'answer';

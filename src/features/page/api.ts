@@ -2,14 +2,14 @@
 import type { AccountStatus } from '../../client/budget/budgets';
 import type { AgentStatus } from '../../client/knowledge/agents';
 import type { BatchStatus, HalfDoneRow } from '../batch/client';
-import type { BreakerStatus } from '../../client/breaker/breakers';
+import type { BreakerStatus } from '../../client/breakers';
 import type { CadreCost } from '../../client/budget/cadre-cost';
 import type { Evaluation, ScoredRow } from '../evaluation/client/read-evaluation';
 import type { ForkPreview, Forked } from '../../client/task/fork';
 import type { InboxItem } from '../../client/task/inbox';
 import type { KnowledgeCheck } from '../../client/knowledge/knowledge-check';
 import type { KnowledgeStatus } from '../../client/knowledge/knowledge-status';
-import type { LeaderReport } from '../../client/election/leader';
+import type { LeaderReport } from '../../client/leader';
 import type { TaskSummary } from '../../client/task/list-tasks';
 import type { CadreStatus } from '../../client/status/cadre-status';
 import type { SentMessage } from '../../client/task/send-message';
@@ -25,11 +25,11 @@ import type { ScheduleStatus } from '../../core/schedule';
 import type { Stored } from '../../core/stored';
 import type { LoggedTaskEvent } from '../../core/task/projection';
 import type { Resolution } from '../../core/task/compensation-stack';
-import type { StoredFile } from '../../core/files/stored-file';
+import type { StoredFile } from '../../core/stored-file';
 import type { ThreadMessage } from '../../core/thread/message';
 import type { Field } from '../../format/field';
-import type { SaidMessage } from '../../client/steering/say';
-import type { PromptMessage } from '../../core/prompt-log/prompt-message';
+import type { SaidMessage } from '../../client/task/say';
+import type { PromptMessage } from '../../core/prompt-message';
 import type { TimelineSpan } from '../../core/timeline/span';
 
 /** Each function is a POST to `/api/NAME` with its request as JSON. */

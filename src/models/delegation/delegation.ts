@@ -11,7 +11,7 @@ import { omitUndefined } from '../../core/omit-undefined';
 import { isCadreError } from '../../core/failures';
 import { store } from '../../storage/stored-values';
 import { RESULT_BYTES, truncateBytes } from '../cut-bytes';
-import { withFilesOf } from '../files/handed-files';
+import { withFilesOf } from '../handed-files';
 import type { ToolRun } from '../tools/tool-run';
 import { untrusted } from '../tools/untrusted';
 import type { Delegate, Delegates } from './delegates';

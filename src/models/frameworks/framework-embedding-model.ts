@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import type { EmbeddingModelV3, EmbeddingModelV3CallOptions, EmbeddingModelV3Result } from '@ai-sdk/provider';
-import type { ModelScope } from '../../activities/model-access/attempt-models';
-import type { EmbeddingModelOption } from '../../activities/model-access/model-access';
+import type { ModelScope } from '../../activities/attempt/attempt-models';
+import type { EmbeddingModelOption } from '../../activities/model-access';
 import { CadreError } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';
 import { compatibleSdk } from '../ai-sdk';

@@ -4,8 +4,8 @@ import type {
   LanguageModelV3GenerateResult,
 } from '@ai-sdk/provider';
 import type { RecordedCalls } from '../../activities/calls/call';
-import type { ModelScope } from '../../activities/model-access/attempt-models';
-import type { LanguageModelOption } from '../../activities/model-access/model-access';
+import type { ModelScope } from '../../activities/attempt/attempt-models';
+import type { LanguageModelOption } from '../../activities/model-access';
 import { CadreError } from '../../core/failures';
 import { modelName } from '../conversation';
 import { logDroppedReasoning } from '../providers/bound-reasoning';

@@ -1,8 +1,8 @@
 import { TemporalFailure } from '@temporalio/common';
-import type { RecordedToolOptions } from '../../activities/model-access/model-access';
+import type { RecordedToolOptions } from '../../activities/model-access';
 import { CadreError, isCadreError } from '../../core/failures';
 import { shownJson } from '../../core/json';
-import { warnOfUnknown } from '../../storage/warn-of-options';
+import { warnOfUnknown } from '../../util/warn-of-options';
 import { isInsideTool } from '../tools/tool-questions';
 import type { ToolContext, ToolRun } from '../tools/tool-run';
 import type { OpenCalls } from './open-calls';

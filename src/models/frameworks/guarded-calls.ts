@@ -1,5 +1,5 @@
 import type { RecordedCalls } from '../../activities/calls/call';
-import type { ModelScope } from '../../activities/model-access/attempt-models';
+import type { ModelScope } from '../../activities/attempt/attempt-models';
 import { isRefusal } from '../../core/breaker/refusal';
 import { isCadreError } from '../../core/failures';
 import { isUnpaid } from '../../core/outcome';

@@ -8,7 +8,7 @@
  * 4. An aborted attempt fails, even if the framework returns a partial result.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import type { ModelScope } from '../../activities/model-access/attempt-models';
+import type { ModelScope } from '../../activities/attempt/attempt-models';
 
 interface Failed {
   readonly error: unknown;

@@ -1,4 +1,4 @@
-import type { ContextModels, ModelScope } from '../../activities/model-access/attempt-models';
+import type { ContextModels, ModelScope } from '../../activities/attempt/attempt-models';
 import { ToolRun } from '../tools/tool-run';
 import { frameworkEmbeddingModel } from './framework-embedding-model';
 import { frameworkModel } from './framework-model';

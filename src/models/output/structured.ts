@@ -5,7 +5,7 @@ import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { OutputInterface as Output } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
 import { jsonSchemaOf } from '../../activities/json-schema';
-import { markParsed } from '../../activities/parsed-values';
+import { markParsed } from '../../activities/attempt/parsed-values';
 import { validate } from '../../activities/validate';
 import { failureInfo } from '../../core/failure-info';
 import type { Reading } from '../conversation';

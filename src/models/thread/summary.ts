@@ -1,7 +1,7 @@
 /** Summarises the older turns of a thread with the agent's model. The calls are recorded, and count in budgets. */
 import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
-import { filesIn } from '../../core/files/stored-file';
+import { filesIn } from '../../core/stored-file';
 import { jsonBytes } from '../../core/json';
 import type { Exchange } from '../../core/thread/records';
 import { aiSdk } from '../ai-sdk';

@@ -17,7 +17,7 @@ import { durationMs } from '../../activities/policy-fields';
 import { CadreError } from '../../core/failures';
 import { isRecord, shownJson } from '../../core/json';
 import { decodeLabelled } from '../../storage/text-file';
-import { warnOfUnknown } from '../../storage/warn-of-options';
+import { warnOfUnknown } from '../../util/warn-of-options';
 import type { ModelTool } from './model-tools';
 import { type AddressKind, addressKind } from './addresses';
 import { type PinnedResponse, hostOf, pinnedRequest } from './pinned-request';

@@ -10,7 +10,7 @@ import { basename, dirname, join, normalize } from 'node:path';
 import type * as zod from 'zod';
 import { byCodeUnit } from '../../core/by-code-unit';
 import { codeOf } from '../../core/error-code';
-import { warnOfUnknown } from '../../storage/warn-of-options';
+import { warnOfUnknown } from '../../util/warn-of-options';
 import { CadreError } from '../../core/failures';
 import { shownJson, utf8Bytes } from '../../core/json';
 import { decodeText } from '../../storage/text-file';

@@ -20,7 +20,7 @@ import { TemporalFailure } from '@temporalio/common';
 import type { ToolSet } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
 import type { Ask } from '../../activities/ask';
-import { partWriterOf } from '../../activities/streams/part-writer';
+import { partWriterOf } from '../../activities/part-writer';
 import type { StreamMark } from '../../core/streams/entry';
 import { omitUndefined } from '../../core/omit-undefined';
 import { isQuestionFailure } from '../../core/task/questions';
@@ -33,8 +33,8 @@ import { RESULT_BYTES, truncateBytes } from '../cut-bytes';
 import { withQuestions } from './tool-questions';
 import { untrusted } from './untrusted';
 import { type ToolApproval, approveCall, approveWrite, needsApproval } from './tool-approval';
-import { toolTrace } from '../telemetry/tool-trace';
-import { logThrown } from '../../activities/source/log-thrown';
+import { toolTrace } from './tool-trace';
+import { logThrown } from '../../activities/log-thrown';
 import type { SourceField } from '../../core/source/error-source';
 
 /** Rights of a tool and limits for its results. All fields are optional. */

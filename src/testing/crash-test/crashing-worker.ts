@@ -15,12 +15,12 @@ import type { LocalAgent, LocalTeam } from '../../activities/local-run/local-tea
 import { RefusedSteps } from '../../activities/local-run/refused-steps';
 import type { RunRecord } from '../../activities/local-run/run-record';
 import type { Work } from '../../activities/local-run/work';
-import { rebindModels } from '../../activities/model-access/attempt-models';
+import { rebindModels } from '../../activities/attempt/attempt-models';
 import { FunctionCache } from '../../activities/run/function-cache';
 import { RUN_STEP } from '../../core/delegation/types';
 import type { RunChange } from '../../core/engine/run-state';
 import { orAborted } from '../../core/or-aborted';
-import { FaultPoints } from '../faults/fault-points';
+import { FaultPoints } from '../fault-points';
 import { executeRun } from '../local-task/execute-run';
 import type { LocalTask } from '../local-task/local-task';
 import { racingTimers } from './early-timers';

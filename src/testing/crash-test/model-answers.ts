@@ -1,5 +1,5 @@
 import type { Call, RecordedCalls } from '../../activities/calls/call';
-import { hashJson } from '../../storage/hash-json';
+import { hashJson } from '../../util/hash-json';
 
 /** The answers of models in all schedules of a test. A model gets each request once. */
 export class ModelAnswers {

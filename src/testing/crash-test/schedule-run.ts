@@ -7,7 +7,7 @@ import { CadreError, type FailureInfo } from '../../core/failures';
 import type { TaskEvent } from '../../core/task/event';
 import type { Step } from '../../core/task/plan';
 import { MemoryLedger } from '../../storage/memory-ledger';
-import { MemoryArtifacts } from '../faults/memory-artifacts';
+import { MemoryArtifacts } from '../memory-artifacts';
 import type { LocalTask } from '../local-task/local-task';
 import { memoryAccounts } from '../local-task/memory-accounts';
 import type { MemoryRecord } from '../local-task/memory-record';

@@ -1,6 +1,6 @@
 import { CONVERTER_MODULES } from '../../client/extensions/load-converter';
 import { CadreError } from '../../core/failures';
-import { builtFunction } from '../../storage/built-function';
+import { builtFunction } from '../../util/built-function';
 import { type TemporalExtensions, extensionsIn } from '../../storage/temporal-extensions';
 import { requireModule } from '../load-module';
 

@@ -1,5 +1,5 @@
 import { type Client, WorkflowExecutionAlreadyStartedError } from '@temporalio/client';
-import { describeElection, readElection } from '../../client/election/leader';
+import { describeElection, readElection } from '../../client/leader';
 import type { ElectionStart } from '../../core/election/election';
 import { ELECTION_WORKFLOW, electionId, taskQueue } from '../../core/names';
 import { omitUndefined } from '../../core/omit-undefined';

@@ -1,6 +1,6 @@
 import type { LogLevel } from '@temporalio/worker';
 import { MODEL_DURATION, STEP_DURATION } from '../../activities/telemetry/metrics';
-import { warnOfUnknown } from '../../storage/warn-of-options';
+import { warnOfUnknown } from '../../util/warn-of-options';
 import { installRuntime } from '../runtime';
 import { pickPort } from '../ports';
 

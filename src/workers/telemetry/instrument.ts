@@ -14,15 +14,15 @@ import { parseRowId } from '../../features/batch/core/batch';
 import { isEnvelope } from '../../core/envelope';
 import { BATCH_WORKFLOW } from '../../core/names';
 import { omitUndefined } from '../../core/omit-undefined';
-import { readHeader } from '../../core/telemetry/headers';
+import { readHeader } from '../../core/trace-headers';
 import {
   TELEMETRY_ACTIVITY,
   TRACE_HEADER,
   type TelemetrySinks,
   readTaskTrace,
   spanOfTask,
-} from '../../core/telemetry/task-trace';
-import { otelApi } from '../../storage/telemetry/otel-api';
+} from '../../core/task-trace';
+import { otelApi } from '../../util/otel-api';
 import { exportTaskSpan } from './task-span';
 import { startTracing } from './tracing';
 

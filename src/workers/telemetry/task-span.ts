@@ -1,6 +1,6 @@
 import { endSpan, contextOf } from '../../activities/telemetry/spans';
 import { telemetry } from '../../activities/telemetry/telemetry';
-import type { TaskEnd, TaskTrace } from '../../core/telemetry/task-trace';
+import type { TaskEnd, TaskTrace } from '../../core/task-trace';
 
 /**
  * Exports the span of a task that has ended. Its steps already refer to its id, but OpenTelemetry's API cannot

@@ -2,7 +2,7 @@
 import type * as hooks from '@opentelemetry/context-async-hooks';
 import { Runtime } from '@temporalio/worker';
 import { telemetry } from '../../activities/telemetry/telemetry';
-import { isRegistered, otelApi } from '../../storage/telemetry/otel-api';
+import { isRegistered, otelApi } from '../../util/otel-api';
 import type * as traceExport from './trace-export';
 import { capturesContent, exporterKind, rootRatio } from './trace-settings';
 

@@ -1,8 +1,8 @@
 import { TemporalFailure } from '@temporalio/common';
 import { isCancellation } from '@temporalio/workflow';
-import type { TaskScope } from '../../core/context/task-scope';
+import type { TaskScope } from '../../core/task-scope';
 import { failureInfo } from '../../core/failure-info';
-import type { EndCall, StoredOutcome } from '../../core/hooks/hook-request';
+import type { EndCall, StoredOutcome } from '../../core/hook-request';
 import { jsonBytes } from '../../core/json';
 import { hasHook, startHook } from './start-hook';
 

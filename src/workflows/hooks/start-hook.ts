@@ -7,10 +7,10 @@ import {
   uuid4,
   workflowInfo,
 } from '@temporalio/workflow';
-import { type TaskScope, scopeOf } from '../../core/context/task-scope';
+import { type TaskScope, scopeOf } from '../../core/task-scope';
 import { failureInfo } from '../../core/failure-info';
-import type { EndCall, HookRequest, QuestionCall } from '../../core/hooks/hook-request';
-import { HOOK_ACTIVITIES, HOOK_WORKFLOW, type HookName } from '../../core/hooks/names';
+import type { EndCall, HookRequest, QuestionCall } from '../../core/hook-request';
+import { HOOK_ACTIVITIES, HOOK_WORKFLOW, type HookName } from '../../core/hook-names';
 import { maybeGetActivator } from '../sdk-activator';
 
 /**

@@ -10,7 +10,7 @@ import { TaskFold, restoreStep } from '../../core/task/fold';
 import { type TaskState, isOpen, stepState } from '../../core/task/state';
 import { showDetails } from '../show-details';
 import { omitUndefined } from '../../core/omit-undefined';
-import { telemetrySink } from '../telemetry/sinks';
+import { telemetrySink } from '../trace-sinks';
 
 /**
  * Patch for histories of abab908d. In those, a step that waits for a person keeps its slot, an approval or a parked

@@ -63,7 +63,7 @@ import { messageSignal } from '../messages';
 import { messageEvent } from '../../core/delegation/waits';
 import { isClosed } from '../../core/delegation/call-tree';
 import { outcomeOfError, startEndHook } from '../hooks/end-hook';
-import type { StoredOutcome } from '../../core/hooks/hook-request';
+import type { StoredOutcome } from '../../core/hook-request';
 
 /** The fields of a task's input from which its plan is made. */
 type GivenPlan = Pick<TaskInput, 'plan' | 'task' | 'input'>;

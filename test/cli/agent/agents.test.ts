@@ -1,7 +1,7 @@
 // Runs `cadre agents` and `cadre agent` against a real server, with real worker processes.
 import { TemporalReplicas } from '../../../src/client/knowledge/temporal-replicas';
 import type { AgentStatus } from '../../../src/client/knowledge/agents';
-import type { CadreClient } from '../../../src/client/cadre-client';
+import type { CadreClient } from '../../../src/assembly/cadre-client';
 import type { DatedDecision } from '../../../src/core/agent/agent-state';
 import { MESSAGE_VERSION } from '../../../src/core/agent/agent-messages';
 import { pickPort } from '../../../src/features/dev-server/worker';

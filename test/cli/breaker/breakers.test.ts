@@ -1,7 +1,7 @@
 // Runs `cadre breakers` and `cadre breaker` against a real server, with real worker processes.
 import { join } from 'node:path';
-import type { CadreClient } from '../../../src/client/cadre-client';
-import type { BreakerStatus } from '../../../src/client/breaker/breakers';
+import type { CadreClient } from '../../../src/assembly/cadre-client';
+import type { BreakerStatus } from '../../../src/client/breakers';
 import { pickPort } from '../../../src/features/dev-server/worker';
 import { step } from '../../support/agents';
 import { type CliProcess, type Ended, ROOT, json, jsonLines, sane, until } from '../../support/cli';

@@ -5,7 +5,7 @@ import {
   type CodecServer,
   type CodecServerOptions,
   serveCodec,
-} from '../../../src/cli/codec/codec-server';
+} from '../../../src/cli/codec-server';
 import { CadreCodec } from '../../../src/client/extensions/payload-codec';
 import { openKeyring } from '../../../src/storage/encryption/keyring';
 

@@ -1,6 +1,6 @@
 // Runs `cadre leader` and `cadre worker --role` against a real server, with real worker processes.
 import type { ElectionState } from '../../../src/core/election/election';
-import type { CadreClient } from '../../../src/client/cadre-client';
+import type { CadreClient } from '../../../src/assembly/cadre-client';
 import { step } from '../../support/agents';
 import { type Ended, json, jsonLines, sane, until } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';

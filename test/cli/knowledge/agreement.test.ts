@@ -2,9 +2,9 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { KnowledgeCheck } from '../../../src/client/knowledge/knowledge-check';
-import type { CadreClient } from '../../../src/client/cadre-client';
-import type { TaskHandle } from '../../../src/client/task/task-handle';
-import { type Agreement, agreementAfter, writeAgreement } from '../../../src/cli/knowledge/agreement';
+import type { CadreClient } from '../../../src/assembly/cadre-client';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
+import { type Agreement, agreementAfter, writeAgreement } from '../../../src/cli/knowledge-agreement';
 import { Output } from '../../../src/cli/output';
 import type { Session } from '../../../src/cli/session';
 import { memberOf, replicaIndex } from '../../../src/core/agent/members';

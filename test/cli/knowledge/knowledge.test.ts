@@ -2,7 +2,7 @@
 import { TemporalReplicas } from '../../../src/client/knowledge/temporal-replicas';
 import type { KnowledgeCheck } from '../../../src/client/knowledge/knowledge-check';
 import type { KnowledgeStatus } from '../../../src/client/knowledge/knowledge-status';
-import type { CadreClient } from '../../../src/client/cadre-client';
+import type { CadreClient } from '../../../src/assembly/cadre-client';
 import { MESSAGE_VERSION } from '../../../src/core/agent/agent-messages';
 import { Replica } from '../../../src/knowledge/replica';
 import { pickPort } from '../../../src/features/dev-server/worker';

@@ -1,5 +1,5 @@
 // Runs `cadre state --fleet` against a real server, with real worker processes.
-import type { CadreClient } from '../../../src/client/cadre-client';
+import type { CadreClient } from '../../../src/assembly/cadre-client';
 import type { FleetCut } from '../../../src/client/deployment/fleet';
 import { pickPort } from '../../../src/features/dev-server/worker';
 import { step } from '../../support/agents';

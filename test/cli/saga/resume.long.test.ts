@@ -2,7 +2,7 @@
 // outside.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CadreClient } from '../../../src/client/cadre-client';
+import { CadreClient } from '../../../src/assembly/cadre-client';
 import type { Plan } from '../../../src/core/task/plan';
 import { step } from '../../support/agents';
 import { Cli, type CliProcess, type Ended, ROOT, json, sane, until } from '../../support/cli';

@@ -1,7 +1,7 @@
 // Calls, waits and messages on the command line, with a real server.
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { TaskHandle } from '../../../src/client/task/task-handle';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { refusalReason } from '../../../src/client/task/send-message';
 import { fixFor } from '../../../src/core/failures';
 import { taskDetails } from '../../../src/core/task/details';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { CadreClient } from '../../../src/client/cadre-client';
+import { CadreClient } from '../../../src/assembly/cadre-client';
 import { readInbox } from '../../../src/client/task/inbox';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { type PageServer, servePage } from '../../../src/features/page/server/serve-page';

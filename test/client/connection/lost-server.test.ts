@@ -1,6 +1,6 @@
 // Tests a client whose Temporal server stops.
 import { connect } from '../../../src/client/connection/connection';
-import { CadreClient } from '../../../src/client/cadre-client';
+import { CadreClient } from '../../../src/assembly/cadre-client';
 import { CadreError } from '../../../src/core/failures';
 import { startDevServer } from '../../support/dev-server';
 

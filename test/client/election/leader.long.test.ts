@@ -6,9 +6,9 @@ import {
   WorkflowUpdateRPCTimeoutOrCancelledError,
 } from '@temporalio/client';
 import { NativeConnection, Worker } from '@temporalio/worker';
-import { CadreClient } from '../../../src/client/cadre-client';
+import { CadreClient } from '../../../src/assembly/cadre-client';
 import { connect } from '../../../src/client/connection/connection';
-import type { LeaderReport } from '../../../src/client/election/leader';
+import type { LeaderReport } from '../../../src/client/leader';
 import {
   type Announcement,
   type ElectionState,

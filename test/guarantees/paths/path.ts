@@ -1,11 +1,11 @@
 import type { Amount, Budget, CadreConfig } from '../../../src';
-import type { CadreClient } from '../../../src/client/cadre-client';
+import type { CadreClient } from '../../../src/assembly/cadre-client';
 import type { Resolution } from '../../../src/core/task/compensation-stack';
 import type { TemporaryFolder } from '../../support/temporary-folder';
 import type { HostKind } from '../stage/hosts';
 import type { Service } from '../stage/service';
 import type { JobStep } from '../team/job';
-import type { TaskScope } from '../../../src/core/context/task-scope';
+import type { TaskScope } from '../../../src/core/task-scope';
 
 /** A column of the table: one way to run steps. */
 export interface Path {

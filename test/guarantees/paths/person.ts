@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { TaskHandle } from '../../../src/client/task/task-handle';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { isCadreError } from '../../../src/core/failures';
 import { type Question, openQuestions } from '../../../src/core/task/details';
 import type { PathContext, RunOptions } from './path';

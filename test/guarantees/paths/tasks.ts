@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { stringify } from 'yaml';
 import type { FailureInfo } from '../../../src';
 import { readSagaFile } from '../../../src/client/saga/saga-file';
-import type { TaskHandle } from '../../../src/client/task/task-handle';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
 import type { Outcome, PathContext, Run, RunOptions, Start } from './path';
 import { Person } from './person';
 

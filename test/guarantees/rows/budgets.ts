@@ -1,5 +1,5 @@
 import type { ParentTask } from '../../../src';
-import type { TaskHandle } from '../../../src/client/task/task-handle';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
 import type { PathId } from '../paths';
 import type { Outcome } from '../paths/path';
 import { type Guarantee, type ScenarioContext, step } from './guarantee';

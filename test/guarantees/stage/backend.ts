@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { CadreClient } from '../../../src/client/cadre-client';
+import { CadreClient } from '../../../src/assembly/cadre-client';
 import { connect } from '../../../src/client/connection/connection';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import type { ControllerOptions } from '../../../src/features/dev-server/worker/settings';

@@ -1,6 +1,6 @@
 /** The kinds of processes that run the team. */
 import { join } from 'node:path';
-import type { CadreClient } from '../../../src/client/cadre-client';
+import type { CadreClient } from '../../../src/assembly/cadre-client';
 import { deployFunction } from '../../../src/features/lambda/client/functions';
 import { LOCAL_FUNCTIONS } from '../../../src/core/names';
 import type { LambdaEmulator } from '../../../src/testing/lambda/lambda-emulator';

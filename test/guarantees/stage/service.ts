@@ -1,6 +1,6 @@
 import type { ParentTask } from '../../../src';
 import { until } from '../../support/cli';
-import type { TaskScope } from '../../../src/core/context/task-scope';
+import type { TaskScope } from '../../../src/core/task-scope';
 
 /** Time limit of a cell in ms. It only ends cells that hang. */
 export const PATIENCE = 90_000;

@@ -1,8 +1,8 @@
 import { rmSync } from 'node:fs';
 import type { CadreConfig } from '../../../src';
-import type { CadreClient } from '../../../src/client/cadre-client';
+import type { CadreClient } from '../../../src/assembly/cadre-client';
 import { orAborted } from '../../../src/core/or-aborted';
-import { hashJson } from '../../../src/storage/hash-json';
+import { hashJson } from '../../../src/util/hash-json';
 import { LambdaEmulator } from '../../../src/testing/lambda/lambda-emulator';
 import { Cli } from '../../support/cli';
 import { TemporaryFolder } from '../../support/temporary-folder';

@@ -1,6 +1,6 @@
 /** The faults that close no connection, and a backend with a real bucket on which they happen. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { CadreClient } from '../../../src/client/cadre-client';
+import { CadreClient } from '../../../src/assembly/cadre-client';
 import { connect } from '../../../src/client/connection/connection';
 import { S3ArtifactStore } from '../../../src/storage/s3-artifact-store';
 import { startDevServer } from '../../support/dev-server';

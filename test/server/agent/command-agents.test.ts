@@ -1,8 +1,8 @@
 // Tests agents that run local programs, with real workers, a real server and the CLI.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { CadreClient } from '../../../src/client/cadre-client';
-import type { TaskHandle } from '../../../src/client/task/task-handle';
+import type { CadreClient } from '../../../src/assembly/cadre-client';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { step } from '../../support/agents';
 import { type CliProcess, ROOT, sane, until } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';

@@ -1,5 +1,5 @@
 // Several worker processes call an agent that fails and recovers. The agent itself counts the calls.
-import type { TaskHandle } from '../../../src/client/task/task-handle';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { BreakerFleet, type BreakerTeam, type GuardedPolicy } from '../../support/breaker-fleet';
 import { until } from '../../support/cli';
 import { type AgentCall, type Behaviour, mostAtOnce } from '../../support/http-agent';

@@ -1,6 +1,6 @@
 // Kills, freezes and disconnects the processes that run the breakers' workflows, in each state of a breaker,
 // while tasks wait.
-import type { TaskHandle } from '../../../src/client/task/task-handle';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
 import type { BreakerPhase, BreakerState } from '../../../src/core/breaker/breaker';
 import { NO_CALLS, type Tally } from '../../../src/core/breaker/window';
 import { breakerId } from '../../../src/core/names';

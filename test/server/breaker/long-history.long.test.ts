@@ -2,7 +2,7 @@
 // server.
 import type { AgentContext } from '../../../src/activities/agent-context';
 import { readFacts } from '../../../src/client/history/history-reader';
-import type { TaskHandle } from '../../../src/client/task/task-handle';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
 import type { SagaInput } from '../../../src/core/task/saga-input';
 import type { TaskEventType } from '../../../src/core/task/event';
 import type { LoggedTaskEvent } from '../../../src/core/task/projection';

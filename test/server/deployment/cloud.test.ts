@@ -1,12 +1,12 @@
 // Behaviour that matters on Temporal Cloud. All connections go to a local server.
 import { msToTs } from '@temporalio/common/lib/time';
 import { TemporalBudgets } from '../../../src/client/budget/budgets';
-import { CadreClient } from '../../../src/client/cadre-client';
+import { CadreClient } from '../../../src/assembly/cadre-client';
 import { connect } from '../../../src/client/connection/connection';
 import { NOTHING_SPENT } from '../../../src/core/budget/account';
 import { budgetId } from '../../../src/core/names';
 import { TeamApi } from '../../../src/features/page/server/team-api';
-import { CadreWorker } from '../../../src/workers/cadre-worker';
+import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import type { CadreWorkerOptions } from '../../../src/workers/worker-options';
 import { accountQuery } from '../../../src/workflows/messages';
 import { agent, step } from '../../support/agents';

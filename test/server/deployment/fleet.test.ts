@@ -7,7 +7,7 @@ import { SharedNetwork } from '../../../examples/fleet/network';
 import { carryOut, makeOrders } from '../../../examples/fleet/orders';
 import { Random } from '../../../examples/fleet/random';
 import { World } from '../../../examples/fleet/world';
-import { CadreClient } from '../../../src/client/cadre-client';
+import { CadreClient } from '../../../src/assembly/cadre-client';
 import { until } from '../../support/cli';
 import { type DevServer, startDevServer } from '../../support/dev-server';
 import { S3Server, S3_CREDENTIALS, S3_REGION } from '../../support/s3-server';

@@ -1,11 +1,11 @@
 // Elections that have lost the record of earlier terms, after a reset or a wrong clock.
 import { randomUUID } from 'node:crypto';
 import type { AgentContext } from '../../../src/activities/agent-context';
-import { CadreClient } from '../../../src/client/cadre-client';
-import type { LeaderReport } from '../../../src/client/election/leader';
-import type { TaskHandle } from '../../../src/client/task/task-handle';
+import { CadreClient } from '../../../src/assembly/cadre-client';
+import type { LeaderReport } from '../../../src/client/leader';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { electionId } from '../../../src/core/names';
-import { CadreWorker } from '../../../src/workers/cadre-worker';
+import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import { agent, step } from '../../support/agents';
 import { until } from '../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';

@@ -1,7 +1,7 @@
 // Three worker processes are killed, paused and disconnected at random while tasks run, on a real server.
 import { setTimeout as delay } from 'node:timers/promises';
 import { readFacts } from '../../../src/client/history/history-reader';
-import type { TaskHandle } from '../../../src/client/task/task-handle';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { isRecord } from '../../../src/core/json';
 import { LEADER_WORK } from '../../../src/core/names';
 import type { LoggedTaskEvent } from '../../../src/core/task/projection';

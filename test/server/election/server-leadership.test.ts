@@ -1,13 +1,13 @@
 // Decisions that Temporal gives to any worker, without an election.
 import { ApplicationFailure } from '@temporalio/common';
 import { NativeConnection } from '@temporalio/worker';
-import { CadreClient } from '../../../src/client/cadre-client';
-import type { TaskHandle } from '../../../src/client/task/task-handle';
+import { CadreClient } from '../../../src/assembly/cadre-client';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
 import type { LoggedTaskEvent } from '../../../src/core/task/projection';
 import { electionId } from '../../../src/core/names';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { MemoryLedger } from '../../../src/storage/memory-ledger';
-import { CadreWorker } from '../../../src/workers/cadre-worker';
+import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import type { CadreWorkerOptions } from '../../../src/workers/worker-options';
 import { installRuntime } from '../../../src/workers/runtime';
 import { agent, step } from '../../support/agents';

@@ -1,14 +1,14 @@
 import { join } from 'node:path';
 import { NativeConnection } from '@temporalio/worker';
-import { CadreClient } from '../../../src/client/cadre-client';
+import { CadreClient } from '../../../src/assembly/cadre-client';
 import { connect } from '../../../src/client/connection/connection';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { MemoryLedger } from '../../../src/storage/memory-ledger';
 import type { TemporalExtensions } from '../../../src/storage/temporal-extensions';
-import { CadreWorker } from '../../../src/workers/cadre-worker';
+import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import type { CadreWorkerOptions } from '../../../src/workers/worker-options';
 import { installRuntime } from '../../../src/workers/runtime';
-import { WorkflowThreads } from '../../../src/workers/workflow-threads';
+import { WorkflowThreads } from '../../../src/workers/workflow-worker-threads';
 import { type DevServer, startDevServer } from '../../support/dev-server';
 import { TemporaryFolder } from '../../support/temporary-folder';
 

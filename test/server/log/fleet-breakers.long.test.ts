@@ -1,6 +1,6 @@
 // Compares the state of breakers, rebuilt from their histories, with their answers to updates and queries and
 // with the start of each run.
-import { TemporalBreakers } from '../../../src/client/breaker/breakers';
+import { TemporalBreakers } from '../../../src/client/breakers';
 import { readFacts } from '../../../src/client/history/history-reader';
 import { restoreBreaker, viewOf } from '../../../src/core/breaker/breaker';
 import { BreakerProjection } from '../../../src/core/breaker/breaker-projection';

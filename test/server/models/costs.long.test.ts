@@ -2,8 +2,8 @@
 // running ones.
 import type { AgentContext } from '../../../src/activities/agent-context';
 import type { TaskCost } from '../../../src/client/task/task-cost';
-import { CadreClient } from '../../../src/client/cadre-client';
-import type { TaskHandle } from '../../../src/client/task/task-handle';
+import { CadreClient } from '../../../src/assembly/cadre-client';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
 import type { CostKey } from '../../../src/core/cost';
 import { USAGE_MEMO } from '../../../src/core/names';
 import type { Plan } from '../../../src/core/task/plan';

@@ -3,8 +3,8 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { CadreClient } from '../../../src/client/cadre-client';
-import type { TaskHandle } from '../../../src/client/task/task-handle';
+import type { CadreClient } from '../../../src/assembly/cadre-client';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { type Script, ScriptedModel } from '../../../src/testing/scripted-model';
 import { step } from '../../support/agents';
 import { ROOT, until } from '../../support/cli';

@@ -1,7 +1,7 @@
 // Model agents run steps of tasks on a real server, with a scripted model over HTTP.
 import { z } from 'zod';
 import { modelAgent } from '../../../src/models/model-agent';
-import type { TaskHandle } from '../../../src/client/task/task-handle';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
 import type { LoggedTaskEvent } from '../../../src/core/task/projection';
 import type { Script, ScriptedModel } from '../../../src/testing/scripted-model';
 import { startModel } from '../../models/scripted';

@@ -1,8 +1,8 @@
 // Kills workers with SIGKILL before and after each call of a model is recorded, on a real server.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { CadreClient } from '../../../src/client/cadre-client';
-import type { TaskHandle } from '../../../src/client/task/task-handle';
+import type { CadreClient } from '../../../src/assembly/cadre-client';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { stepState } from '../../../src/core/task/state';
 import { usageOf } from '../../../src/core/task/usage';
 import { type Script, ScriptedModel } from '../../../src/testing/scripted-model';

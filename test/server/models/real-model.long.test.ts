@@ -1,8 +1,8 @@
 // Agents call a real small model, on a real server. Its answers are unpredictable, but each run must end
 // well.
 import { join } from 'node:path';
-import type { CadreClient } from '../../../src/client/cadre-client';
-import type { TaskHandle } from '../../../src/client/task/task-handle';
+import type { CadreClient } from '../../../src/assembly/cadre-client';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
 import type { CadreError } from '../../../src/core/failures';
 import { valueAt } from '../../../src/core/json';
 import { usageOf } from '../../../src/core/task/usage';

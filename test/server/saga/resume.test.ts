@@ -3,8 +3,8 @@
 // effects.
 import type { AgentContext } from '../../../src/activities/agent-context';
 import type { Undo } from '../../../src/activities/define-agent';
-import type { TaskHandle } from '../../../src/client/task/task-handle';
-import { CadreClient } from '../../../src/client/cadre-client';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
+import { CadreClient } from '../../../src/assembly/cadre-client';
 import { resumeId } from '../../../src/core/names';
 import { taskRoot } from '../../../src/core/task/start-events';
 import type { SagaInput, SagaStep } from '../../../src/core/task/saga-input';

@@ -2,8 +2,8 @@
 // freezes it until its action was undone. A ledger outside Temporal records the effects.
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { CadreClient } from '../../../src/client/cadre-client';
-import type { TaskHandle } from '../../../src/client/task/task-handle';
+import type { CadreClient } from '../../../src/assembly/cadre-client';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
 import type { SagaInput } from '../../../src/core/task/saga-input';
 import type { TaskState } from '../../../src/core/task/state';
 import { step } from '../../support/agents';

@@ -1,7 +1,7 @@
 // Sagas on a real server: compensations after a cancel, and the worker that starts a saga.
 import { Client } from '@temporalio/client';
 import type { Undo } from '../../../src/activities/define-agent';
-import { CadreClient } from '../../../src/client/cadre-client';
+import { CadreClient } from '../../../src/assembly/cadre-client';
 import { agent, step } from '../../support/agents';
 import { until } from '../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';

@@ -1,11 +1,11 @@
 // Sweeps on a real server: with many ended tasks, ten sweeps at once, and sweeps of workers that start.
 import { randomUUID } from 'node:crypto';
 import { Client } from '@temporalio/client';
-import { CadreClient } from '../../../src/client/cadre-client';
+import { CadreClient } from '../../../src/assembly/cadre-client';
 import { TemporalLocks } from '../../../src/client/saga/locks';
 import type { SweepReport, SweptExecution } from '../../../src/client/task/resume';
 import { taskRoot } from '../../../src/core/task/start-events';
-import { CadreWorker } from '../../../src/workers/cadre-worker';
+import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import type { CadreWorkerOptions } from '../../../src/workers/worker-options';
 import { StartingSweep } from '../../../src/workers/sweep';
 import { agent } from '../../support/agents';

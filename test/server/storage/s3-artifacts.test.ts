@@ -2,7 +2,7 @@
 // signatures.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { CadreClient } from '../../../src/client/cadre-client';
+import { CadreClient } from '../../../src/assembly/cadre-client';
 import { openArtifacts } from '../../../src/storage/open-artifacts';
 import { step } from '../../support/agents';
 import { type CliProcess, ROOT } from '../../support/cli';

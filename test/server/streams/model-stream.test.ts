@@ -3,7 +3,7 @@ import { temporal } from '@temporalio/proto';
 import { z } from 'zod';
 import { defineAgent, modelAgent } from '../../../src';
 import type { StreamedText } from '../../../src/client/streams/task-stream';
-import type { TaskHandle } from '../../../src/client/task/task-handle';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
 import type { Script, ScriptedModel } from '../../../src/testing/scripted-model';
 import { startModel } from '../../models/scripted';
 import { step } from '../../support/agents';

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { z } from 'zod';
 import { defineAgent, modelAgent } from '../../../src';
 import type { PartsOptions } from '../../../src/client/streams/task-parts';
-import type { TaskHandle } from '../../../src/client/task/task-handle';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
 import type { TaskPart } from '../../../src/core/streams/part';
 import type { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { streamName } from '../../../src/storage/streams/stream-name';

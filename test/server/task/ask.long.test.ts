@@ -1,8 +1,8 @@
 // Questions to people survive the end of all processes, on a real server.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { CadreClient } from '../../../src/client/cadre-client';
-import type { TaskHandle } from '../../../src/client/task/task-handle';
+import type { CadreClient } from '../../../src/assembly/cadre-client';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
 import type { AgentContext } from '../../../src/activities/agent-context';
 import { stepState } from '../../../src/core/task/state';
 import type { LoggedTaskEvent } from '../../../src/core/task/projection';

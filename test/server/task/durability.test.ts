@@ -1,7 +1,7 @@
 // Kills real processes with SIGKILL, on a real server. A ledger outside Temporal records what really ran.
 import { join } from 'node:path';
-import type { CadreClient } from '../../../src/client/cadre-client';
-import type { TaskHandle } from '../../../src/client/task/task-handle';
+import type { CadreClient } from '../../../src/assembly/cadre-client';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { step } from '../../support/agents';
 import { type CliProcess, ROOT, until } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';

@@ -2,10 +2,10 @@
 import { heartbeat } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import type { AnyAgent } from '../../../src/activities/define-agent';
-import type { TaskHandle } from '../../../src/client/task/task-handle';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { poolQueue } from '../../../src/core/names';
 import type { TaskState } from '../../../src/core/task/state';
-import { CadreWorker } from '../../../src/workers/cadre-worker';
+import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import { agent, step } from '../../support/agents';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 

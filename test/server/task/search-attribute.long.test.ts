@@ -4,7 +4,7 @@ import { Client, Connection } from '@temporalio/client';
 import { temporal } from '@temporalio/proto';
 import { Worker } from '@temporalio/worker';
 import { hasAttentionAttribute } from '../../../src/client/task/attention-attribute';
-import { CadreClient } from '../../../src/client/cadre-client';
+import { CadreClient } from '../../../src/assembly/cadre-client';
 import { NEEDS_ATTENTION, NEEDS_ATTENTION_ATTRIBUTE, SAGA_WORKFLOW } from '../../../src/core/names';
 import type { SagaInput } from '../../../src/core/task/saga-input';
 import { PREBUILT_BUNDLE } from '../../../src/workers/build-id';

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { ApplicationFailure } from '@temporalio/common';
 import fc from 'fast-check';
 import { readFacts } from '../../../src/client/history/history-reader';
-import type { TaskHandle } from '../../../src/client/task/task-handle';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
 import type { HistoryFact } from '../../../src/core/history-facts';
 import type { AgentStep, Plan, Step } from '../../../src/core/task/plan';
 import type { UnwindingOptions } from '../../../src/core/task/compensation-stack';

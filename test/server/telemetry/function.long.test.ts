@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { CadreClient } from '../../../src/client/cadre-client';
+import { CadreClient } from '../../../src/assembly/cadre-client';
 import { connect } from '../../../src/client/connection/connection';
 import { deployFunction } from '../../../src/features/lambda/client/functions';
 import { openArtifacts } from '../../../src/storage/open-artifacts';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Worker } from '@temporalio/worker';
-import type { CadreClient } from '../../../src/client/cadre-client';
+import type { CadreClient } from '../../../src/assembly/cadre-client';
 import type { ScriptedModel } from '../../../src/testing';
 import { PREBUILT_BUNDLE } from '../../../src/workers/build-id';
 import { installRuntime } from '../../../src/workers/runtime';

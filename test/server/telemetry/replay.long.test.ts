@@ -1,7 +1,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Worker } from '@temporalio/worker';
-import { TELEMETRY_ACTIVITY } from '../../../src/core/telemetry/task-trace';
+import { TELEMETRY_ACTIVITY } from '../../../src/core/task-trace';
 import { PREBUILT_BUNDLE } from '../../../src/workers/build-id';
 import { installRuntime } from '../../../src/workers/runtime';
 import { ROOT } from '../../support/cli';

@@ -1,5 +1,5 @@
 // One worker with traces, metrics and JSON logs.
-import type { CadreClient } from '../../../src/client/cadre-client';
+import type { CadreClient } from '../../../src/assembly/cadre-client';
 import type { ScriptedModel } from '../../../src/testing';
 import { step } from '../../support/agents';
 import { type CliProcess, jsonLines, until } from '../../support/cli';

@@ -5,7 +5,7 @@ import { type ArtifactStore, FileArtifactStore } from '../../../src/storage/arti
 import { encryptArtifacts } from '../../../src/storage/encryption/encrypt-artifacts';
 import { type Journal, openJournal } from '../../../src/features/batch/storage/journal';
 import { openArtifacts } from '../../../src/storage/open-artifacts';
-import { MemoryArtifacts } from '../../../src/testing/faults/memory-artifacts';
+import { MemoryArtifacts } from '../../../src/testing/memory-artifacts';
 import { artifactStoreLaws } from '../../support/artifact-store-laws';
 import { NEW_KEY, OLD_KEY, WRONG_KEY, filesIn, keyringOf, storedText } from '../../support/encryption';
 import { TemporaryFolder } from '../../support/temporary-folder';

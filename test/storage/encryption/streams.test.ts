@@ -11,7 +11,7 @@ import { openStreams } from '../../../src/storage/streams/open-streams';
 import { RedisStreamStore } from '../../../src/storage/streams/redis-stream-store';
 import { streamName } from '../../../src/storage/streams/stream-name';
 import type { StreamStore } from '../../../src/storage/streams/stream-store';
-import { MemoryArtifacts } from '../../../src/testing/faults/memory-artifacts';
+import { MemoryArtifacts } from '../../../src/testing/memory-artifacts';
 import { NEW_KEY, OLD_KEY, WRONG_KEY, storedText, withBase64 } from '../../support/encryption';
 import { TemporaryFolder } from '../../support/temporary-folder';
 

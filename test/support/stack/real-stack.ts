@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { BUCKET, CREDENTIALS, freePort } from '../../../examples/fleet/s3-server';
 import { startRedis } from '../../../scripts/redis-server';
-import { CadreClient } from '../../../src/client/cadre-client';
+import { CadreClient } from '../../../src/assembly/cadre-client';
 import { assertNever } from '../../../src/core/json';
 import { addressOf, listen } from '../../../src/testing/loopback';
 import type { ControllerOptions } from '../../../src/features/dev-server/worker/settings';

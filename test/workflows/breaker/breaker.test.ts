@@ -1,7 +1,7 @@
 // Tests cooldowns of hours on the time-skipping server. The time of workflows advances, but a worker's clock
 // does not.
 import { TestCadre } from '../../../src/testing/test-cadre';
-import type { TaskHandle } from '../../../src/client/task/task-handle';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
 import type { TaskEventType } from '../../../src/core/task/event';
 import type { LoggedTaskEvent } from '../../../src/core/task/projection';
 import { agent } from '../../support/agents';

@@ -4,7 +4,7 @@ import { ApplicationFailure } from '@temporalio/common';
 import type { CompensationPolicy } from '../../../src/activities/agent-policy';
 import type { Undo } from '../../../src/activities/define-agent';
 import { TaskFailedError } from '../../../src/client/task/task-failed-error';
-import type { TaskHandle } from '../../../src/client/task/task-handle';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
 import type { Plan, Step } from '../../../src/core/task/plan';
 import { TestCadre } from '../../../src/testing';
 import { agent, step } from '../../support/agents';

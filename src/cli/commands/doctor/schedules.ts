@@ -1,6 +1,6 @@
 import type { Client } from '@temporalio/client';
 import { Schedules } from '../../../client/schedules';
-import type { LoadedConfig } from '../../../workers/config';
+import type { LoadedConfig } from '../../../assembly/config';
 import type { Finding } from './finding';
 
 export async function checkSchedules(

@@ -11,12 +11,12 @@ import { hasAttentionAttribute } from '../../../client/task/attention-attribute'
 import { type ResolvedConnection, connect } from '../../../client/connection/connection';
 import { GRPC_STATUS, hasStatus } from '../../../client/connection/grpc-status';
 import { CadreError } from '../../../core/failures';
-import { type LeaderReport, readLeader } from '../../../client/election/leader';
+import { type LeaderReport, readLeader } from '../../../client/leader';
 import { heartbeatsPerMonth } from '../../../core/election/election';
 import { NEEDS_ATTENTION_ATTRIBUTE, agentQueue, taskQueue } from '../../../core/names';
 import { openLedger } from '../../../storage/open-ledger';
 import { buildId } from '../../../workers/build-id';
-import type { LoadedConfig } from '../../../workers/config';
+import type { LoadedConfig } from '../../../assembly/config';
 import { checkLedgerReach } from '../../../workers/local-ledger';
 import { describeQueue, livePollers, parseIdentity } from '../../../client/deployment/queue';
 import { electionPrice, isCloud } from '../../../client/connection/cloud';

@@ -7,7 +7,7 @@ import { type CommonFlags, withCommonOptions } from '../../options/connection-op
 import type { Execute } from '../../execute';
 import { EXIT } from '../../exit';
 import { type Output, limit } from '../../output';
-import { inputTypes, problemsFor, writeProblems, writeWarnings } from '../../saga/saga-source';
+import { inputTypes, problemsFor, writeProblems, writeWarnings } from './saga-source';
 import { configOf } from '../../session';
 import { omitUndefined } from '../../../core/omit-undefined';
 

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { TaskFailedError } from '../../../client/task/task-failed-error';
-import type { TaskHandle } from '../../../client/task/task-handle';
+import type { TaskHandle } from '../../../assembly/task-handle';
 import type { FailureType } from '../../../core/failures';
 import { safeToResumeAt } from '../../../core/task/saga-resume';
 import { type CommonFlags, withCommonOptions } from '../../options/connection-options';
@@ -11,7 +11,7 @@ import { webUiLink } from '../../links';
 import { type Output, duration } from '../../output';
 import { reportError } from '../../report-error';
 import type { Session } from '../../session';
-import { formatUndone } from '../../saga/undone';
+import { formatUndone } from './undone';
 
 interface ResumeFlags extends CommonFlags {
   readonly detach?: boolean;

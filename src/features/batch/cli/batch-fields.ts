@@ -5,7 +5,7 @@ import { type RowSource, sourceOf } from '../client/given-rows';
 import { CadreError } from '../../../core/failures';
 import { isRecord } from '../../../core/json';
 import { rowFileField } from '../worker/row-file-field';
-import { NO_STORE } from '../../../storage/files/store-file';
+import { NO_STORE } from '../../../storage/store-file';
 
 /** Rows that are checked. One wrong row must not stop the others. */
 const ROWS_CHECKED = 20;

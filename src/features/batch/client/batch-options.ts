@@ -2,8 +2,8 @@ import { existsSync, statSync } from 'node:fs';
 import { type Budget, readBudget } from '../../../core/budget/budget';
 import { inputInvalid } from '../../../core/failures';
 import { validName, validTaskId } from '../../../core/names';
-import { warnOfUnknown } from '../../../storage/warn-of-options';
-import { type TaskScope, readScope } from '../../../core/context/task-scope';
+import { warnOfUnknown } from '../../../util/warn-of-options';
+import { type TaskScope, readScope } from '../../../core/task-scope';
 
 export interface BatchOptions extends TaskScope {
   /** Name of a task of the configuration. Its plan runs for each row. */

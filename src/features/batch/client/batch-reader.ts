@@ -23,7 +23,7 @@ import type { ArtifactStore } from '../../../storage/artifact-store';
 import { type RangeHistory, readHistory } from '../storage/range-history';
 import { StoredRange, readInputs, readRanges } from '../storage/stored-range';
 import { isNotFound, unlessNotFound } from '../../../client/connection/grpc-status';
-import { mapConcurrently } from '../../../client/map-concurrently';
+import { mapConcurrently } from '../../../util/map-concurrently';
 import { lastState } from './temporal-row-tasks';
 
 /** A row that has run some of its steps and has not ended. */

@@ -10,9 +10,9 @@ import type { BatchInput, BatchProgress } from '../core/batch';
 import { failureInfo } from '../../../core/failure-info';
 import { BATCH_MEMO, BATCH_WORKFLOW } from '../../../core/names';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
-import { fairnessOf } from '../../../core/context/task-scope';
-import { traceMemo } from '../../../core/telemetry/task-trace';
-import { callerSpan } from '../../../client/telemetry/caller-span';
+import { fairnessOf } from '../../../core/task-scope';
+import { traceMemo } from '../../../core/task-trace';
+import { callerSpan } from '../../../client/caller-span';
 
 type RunOptions = Pick<WorkflowOptions, 'workflowId' | 'taskQueue' | 'workflowIdReusePolicy'>;
 

@@ -5,7 +5,7 @@ import type { ArtifactStore } from '../../../storage/artifact-store';
 import { type RowsOfFile, rowsOfFile } from './rows';
 import type { BatchOptions } from './batch-options';
 import { StoredRows, storeJson, storeRows } from './stored-rows';
-import { type FileStore, storeFiles } from '../../../storage/files/store-file';
+import { type FileStore, storeFiles } from '../../../storage/store-file';
 
 export type RowSource = Omit<RowsOfFile, 'rows'> & {
   readonly rows: Iterable<unknown> | AsyncIterable<unknown>;

@@ -1,4 +1,4 @@
-import { scopeOf } from '../../../core/context/task-scope';
+import { scopeOf } from '../../../core/task-scope';
 import { CadreError } from '../../../core/failures';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { type BatchClient, BatchIndex } from './batch-index';

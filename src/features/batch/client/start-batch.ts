@@ -9,7 +9,7 @@ import { RETRY_FOLLOWS_SIGNAL, ROW_CHANGED_SIGNAL, taskQueue } from '../../../co
 import { omitUndefined } from '../../../core/omit-undefined';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { readRanges } from '../storage/stored-range';
-import { warnOfIgnored } from '../../../storage/warn-of-options';
+import { warnOfIgnored } from '../../../util/warn-of-options';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { livePollers, parseIdentity } from '../../../client/deployment/queue';
 import { BatchHandle } from './batch-handle';
@@ -23,7 +23,7 @@ import { type FoundBatch, findBatch, givenRanges } from './find-batch';
 import type { TaskView } from './row-meanings';
 import { RowOrder } from './row-order';
 import { updateRows } from './update-rows';
-import { scopeOf } from '../../../core/context/task-scope';
+import { scopeOf } from '../../../core/task-scope';
 
 /** The caller's part in the start of a batch. */
 export interface StartContext {

@@ -27,7 +27,7 @@ import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { PRESENT_RUN, readFacts } from '../../../client/history/history-reader';
 import { resumeExecution } from '../../../client/task/resume';
 import { knownUsage } from '../../../client/task/task-cost';
-import { fairnessOf } from '../../../core/context/task-scope';
+import { fairnessOf } from '../../../core/task-scope';
 
 const MEMO_GOAL_MAXIMUM_LENGTH = 200;
 

@@ -10,7 +10,7 @@ import type { TaskEvent } from '../../../core/task/event';
 import type { DateOrders } from '../../../core/typed-date';
 import type { DecimalSeparator } from '../../../core/typed-number';
 import { type ModelUsage, addUsage } from '../../../core/usage';
-import { type TaskScope, scopeOf } from '../../../core/context/task-scope';
+import { type TaskScope, scopeOf } from '../../../core/task-scope';
 
 /** The input of the workflow. */
 export interface BatchInput extends TaskScope {

@@ -10,7 +10,7 @@ import { failureInfo } from '../../../core/failure-info';
 import { CadreError, isCadreError } from '../../../core/failures';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { rowFileField } from './row-file-field';
-import { NO_STORE } from '../../../storage/files/store-file';
+import { NO_STORE } from '../../../storage/store-file';
 
 export interface BatchCheck {
   readonly rows: number;

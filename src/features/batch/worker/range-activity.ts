@@ -26,7 +26,7 @@ import { StoredRange, readInputs, readRanges } from '../storage/stored-range';
 import { RangeBlocks } from './range-blocks';
 import { Memory } from '../../../activities/knowledge/memory';
 import { type LocalTeam, type LocalTeamOptions, localTeam } from '../../../activities/local-run/local-team';
-import { StoreRetries } from '../../../activities/outages/store-retries';
+import { StoreRetries } from '../../../activities/attempt/store-retries';
 import type { Task } from '../../../activities/tasks/define-task';
 import { shareKnowledge, withSharedReads } from './range-knowledge';
 import { type RangeRows, claimRows } from './range-rows';

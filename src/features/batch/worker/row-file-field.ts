@@ -1,4 +1,4 @@
-import { fileFieldOf } from '../../../core/files/file-field';
+import { fileFieldOf } from '../../../core/file-field';
 import { isRecord } from '../../../core/json';
 import type { Task } from '../../../activities/tasks/define-task';
 import { inputSchemaOf } from '../../../activities/tasks/input-schema';

@@ -12,7 +12,7 @@ import { taskNamed } from '../../../activities/tasks/tasks-by-name';
 import { typedRow } from './typed-row';
 import { functionPlan } from '../../../activities/run/function-plan';
 import type { ArtifactStore } from '../../../storage/artifact-store';
-import { scopeOf } from '../../../core/context/task-scope';
+import { scopeOf } from '../../../core/task-scope';
 
 /** Makes the plans of a batch's rows. */
 export class RowPlanner {

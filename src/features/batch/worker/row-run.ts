@@ -39,7 +39,7 @@ import type { RangeStop } from './range-stop';
 import { RowCalls, inheritedCalls } from './row-calls';
 import type { RowJournal } from './row-journal';
 import type { RowPlanner } from './row-planner';
-import { scopeOf } from '../../../core/context/task-scope';
+import { scopeOf } from '../../../core/task-scope';
 import { observeRow } from './observe-row';
 
 /** The data and services that the rows of a range share. */

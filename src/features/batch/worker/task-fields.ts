@@ -1,5 +1,5 @@
 import { CadreError } from '../../../core/failures';
-import { fileFieldOf } from '../../../core/files/file-field';
+import { fileFieldOf } from '../../../core/file-field';
 import { folded } from '../../../core/folded';
 import { isRecord } from '../../../core/json';
 import type { JsonSchema } from '../../../activities/json-schema';

@@ -6,7 +6,7 @@ import { BATCH_WORKFLOW } from '../../../core/names';
 import { fromRecord } from '../../../storage/record-list';
 import { StoredRange, readRanges } from '../../batch/storage/stored-range';
 import { BATCH_INDEX_FOLDER, type BatchClient, BatchIndex } from '../../batch/client/batch-index';
-import { mapConcurrently } from '../../../client/map-concurrently';
+import { mapConcurrently } from '../../../util/map-concurrently';
 import type { Catalog } from './catalog';
 import type { Footprint } from './footprint';
 import type { DeletingStore } from './stored-owners';

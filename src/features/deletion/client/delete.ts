@@ -1,7 +1,7 @@
 import { CadreError, inputInvalid } from '../../../core/failures';
 import { threadKey, threadWorkflowId } from '../../../core/thread/turn';
 import { Transcript } from '../../../storage/thread/thread-store';
-import { warnOfUnknown } from '../../../storage/warn-of-options';
+import { warnOfUnknown } from '../../../util/warn-of-options';
 import type { BatchClient } from '../../batch/client/batch-index';
 import { judgeBatches } from '../../evaluation/client/judge-batches';
 import { describeRun } from './catalog';

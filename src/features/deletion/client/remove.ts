@@ -18,7 +18,7 @@ import { streamName } from '../../../storage/streams/stream-name';
 import { STREAMS_FOLDER, type StreamStore } from '../../../storage/streams/stream-store';
 import type { BatchClient } from '../../batch/client/batch-index';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
-import { mapConcurrently } from '../../../client/map-concurrently';
+import { mapConcurrently } from '../../../util/map-concurrently';
 import { type Run, describeRun } from './catalog';
 import { takeHold } from './hold';
 import type { Family } from './read-family';

@@ -16,7 +16,7 @@ import { Transcript, transcriptFolder, turnFolder } from '../../../storage/threa
 import { type BatchClient, BatchIndex } from '../../batch/client/batch-index';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { findRuns } from '../../../client/history/history-reader';
-import { mapConcurrently } from '../../../client/map-concurrently';
+import { mapConcurrently } from '../../../util/map-concurrently';
 import { readOtherInputs, readRows } from './batch-data';
 import { Catalog, type Run, baseId, describeRun } from './catalog';
 import { Footprint, type RootData } from './footprint';

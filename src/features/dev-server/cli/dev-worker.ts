@@ -3,7 +3,7 @@
  * after Ctrl-C.
  */
 import { EXIT } from '../../../cli/exit';
-import type { LoadedConfig } from '../../../workers/config';
+import type { LoadedConfig } from '../../../assembly/config';
 import { configChannel } from './config-channel';
 
 process.once('disconnect', () => {

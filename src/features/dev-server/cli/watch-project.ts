@@ -5,7 +5,7 @@ import { dataFolder } from '../../../storage/folders';
 import type { CommonFlags } from '../../../cli/options/connection-options';
 import { SKIPPED, watchFiles } from './watch-files';
 import { RC_FILE, envFileOf, reloadEnvFile } from '../../../storage/env-file';
-import { configFile } from '../../../workers/config';
+import { configFile } from '../../../assembly/config';
 import { importedFiles, isProjectFile } from './imported-files';
 
 export interface WatchFlags extends CommonFlags {

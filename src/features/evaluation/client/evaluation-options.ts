@@ -3,7 +3,7 @@ import { inputInvalid } from '../../../core/failures';
 import { isRecord } from '../../../core/json';
 import { validName, validTaskId } from '../../../core/names';
 import { omitUndefined } from '../../../core/omit-undefined';
-import { warnOfUnknown } from '../../../storage/warn-of-options';
+import { warnOfUnknown } from '../../../util/warn-of-options';
 import { type BatchOptions, checkedOptions } from '../../batch/client/batch-options';
 
 /** The result of a scorer or a judge. Numbers are from 0 to 1, and true is 1. */

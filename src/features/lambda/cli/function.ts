@@ -27,7 +27,7 @@ async function load(folder: string): Promise<LambdaHandler> {
 /** Loads a version that an earlier release has stored, so that its tasks can finish. */
 async function legacyHandler(folder: string, cadre: string): Promise<LambdaHandler> {
   const { lambdaWorker } = await import('../../../lambda/index.js');
-  const { defaultOf } = await import('../../../workers/config.js');
+  const { defaultOf } = await import('../../../assembly/config.js');
   const { BUNDLED } = await import('../../../workers/own-bundle.js');
   const file = join(folder, 'config.cjs');
   const workflows = join(folder, `workflows${BUNDLED}`);

@@ -3,7 +3,7 @@
  * process, because a process loads each module only once.
  */
 import { type FailureType, isCadreError } from '../../../core/failures';
-import { importConfig } from '../../../workers/config';
+import { importConfig } from '../../../assembly/config';
 import { teamHash } from '../../../workers/team-hash';
 import { changesBundle } from '../../../workers/extensions/bundle-extensions';
 import type { FunctionWorkflows } from '../worker/function-workflows';

@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { type BuildFailure, type BuildOptions, type Plugin, build, transform } from 'esbuild';
 import { CadreError } from '../../../core/failures';
 import * as threadTasks from '../../research/worker/worker-threads/entry';
-import { type BuiltFunction, THREADS_FILE } from '../../../storage/built-function';
+import { type BuiltFunction, THREADS_FILE } from '../../../util/built-function';
 import type { Packages } from './copy-packages';
 import { DIST, ExternalPackages } from './external-packages';
 import { packageOf } from './installed-package';

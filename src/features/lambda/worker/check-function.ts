@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { CadreError } from '../../../core/failures';
 import { LOCAL_FUNCTIONS } from '../../../core/names';
-import { THREADS_FILE } from '../../../storage/built-function';
+import { THREADS_FILE } from '../../../util/built-function';
 import { type FunctionSource, HANDLER_FILE, WORKFLOW_THREAD_FILE } from './bundle-function';
 import { type Packages, THIS_PLATFORM, copyPackages } from './copy-packages';
 

@@ -15,19 +15,19 @@ import { resolveConnection, withConnectionPlugins } from '../../../client/connec
 import { CadreError } from '../../../core/failures';
 import { LOCAL_FUNCTIONS } from '../../../core/names';
 import type { Role } from '../../../core/roles';
-import { CONFIGURATIONS } from '../../../storage/built-function';
+import { CONFIGURATIONS } from '../../../util/built-function';
 import { openArtifacts } from '../../../storage/open-artifacts';
 import { openLedger } from '../../../storage/open-ledger';
 import { S3ArtifactStore } from '../../../storage/s3-artifact-store';
 import { S3Ledger } from '../../../storage/s3-ledger';
-import { CadreWorker } from '../../../workers/cadre-worker';
+import { CadreWorker } from '../../../assembly/cadre-worker';
 import type { CadreWorkerOptions } from '../../../workers/worker-options';
-import { type LoadedConfig, resolveConfig, workerOptions } from '../../../workers/config';
+import { type LoadedConfig, resolveConfig, workerOptions } from '../../../assembly/config';
 import type { Deployment } from '../../../workers/deployment';
 import { installRuntime } from '../../../workers/runtime';
-import { WorkflowThreads } from '../../../workers/workflow-threads';
+import { WorkflowThreads } from '../../../workers/workflow-worker-threads';
 import { omitUndefined } from '../../../core/omit-undefined';
-import { warnOfIgnored, warnOfUnknown } from '../../../storage/warn-of-options';
+import { warnOfIgnored, warnOfUnknown } from '../../../util/warn-of-options';
 import { flushTraces } from '../../../workers/telemetry/tracing';
 import { FLUSH_TIME_LIMIT } from '../../../workers/telemetry/worker-telemetry';
 

@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sdkVersion } from '../../../client/sdk';
-import { WORKFLOWS_FILE } from '../../../storage/built-function';
+import { WORKFLOWS_FILE } from '../../../util/built-function';
 import { buildId } from '../../../workers/build-id';
 import { type FunctionSource, bundleFunction } from './bundle-function';
 import { checkFunction } from './check-function';

@@ -3,7 +3,7 @@ import type { BatchClient } from '../../batch/client/batch-index';
 import { BatchReader } from '../../batch/client/batch-reader';
 import { inputOfRun } from '../../batch/client/batch-workflow';
 import { RowOrder } from '../../batch/client/row-order';
-import { mapConcurrently } from '../../../client/map-concurrently';
+import { mapConcurrently } from '../../../util/map-concurrently';
 import { type RowRange, type RowRecord, batchRoot } from '../../batch/core/batch';
 import { isRemoved } from '../../batch/core/row-revisions';
 import { CadreError } from '../../../core/failures';

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { codeOf } from '../../../core/error-code';
 import { CadreError, inputInvalid, isCadreError } from '../../../core/failures';
-import { FILE_MAXIMUM_BYTES } from '../../../core/files/stored-file';
+import { FILE_MAXIMUM_BYTES } from '../../../core/stored-file';
 import { isRecord } from '../../../core/json';
 import type { FeedItem, PageApi, PageFailure } from '../api';
 import { Guard, SECURITY_HEADERS } from './guard';

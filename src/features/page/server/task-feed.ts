@@ -1,6 +1,6 @@
 /** Live updates of a task: its events, the text of its agents, and its running steps. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { TaskHandle } from '../../../client/task/task-handle';
+import type { TaskHandle } from '../../../assembly/task-handle';
 import type { PendingStep } from '../../../client/task/task-description';
 import { isUnreadable } from '../../../core/key-failure';
 import type { LoggedTaskEvent } from '../../../core/task/projection';

@@ -1,5 +1,5 @@
 import { readRow } from '../../batch/client/read-row';
-import type { CadreClient } from '../../../client/cadre-client';
+import type { CadreClient } from '../../../assembly/cadre-client';
 import { isCadreError } from '../../../core/failures';
 import { isRecord } from '../../../core/json';
 import { TASK_WORKFLOW } from '../../../core/names';

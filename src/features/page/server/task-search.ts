@@ -1,4 +1,4 @@
-import type { CadreClient } from '../../../client/cadre-client';
+import type { CadreClient } from '../../../assembly/cadre-client';
 import type { TaskSummary } from '../../../client/task/list-tasks';
 import type { TaskPage } from '../api';
 

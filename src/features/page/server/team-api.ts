@@ -6,9 +6,9 @@ import type { HalfDoneRow } from '../../batch/client';
 import { inputOfRun } from '../../batch/client/batch-workflow';
 import { readRow } from '../../batch/client/read-row';
 import { retryBatch } from '../../batch/client/retry-batch';
-import { TemporalBreakers } from '../../../client/breaker/breakers';
+import { TemporalBreakers } from '../../../client/breakers';
 import { TemporalBudgets } from '../../../client/budget/budgets';
-import type { CadreClient } from '../../../client/cadre-client';
+import type { CadreClient } from '../../../assembly/cadre-client';
 import { readEvaluation } from '../../evaluation/client/read-evaluation';
 import { previewFork } from '../../../client/task/fork';
 import { isGone } from '../../../client/deployment/queue';
@@ -18,7 +18,7 @@ import type { CadreStatus } from '../../../client/status/cadre-status';
 import { CadreError, inputInvalid } from '../../../core/failures';
 import { omitUndefined } from '../../../core/omit-undefined';
 import type { TaskInput } from '../../../core/task/input';
-import { storeFile } from '../../../storage/files/store-file';
+import { storeFile } from '../../../storage/store-file';
 import type {
   AnswerRequest,
   BreakerRequest,

@@ -1,8 +1,8 @@
 /** Reads the threads of a team. The page names a thread by its key, because its id may be any text. */
-import type { CadreClient } from '../../../client/cadre-client';
+import type { CadreClient } from '../../../assembly/cadre-client';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { listed } from '../../../client/listing/listed';
-import { mapConcurrently } from '../../../client/map-concurrently';
+import { mapConcurrently } from '../../../util/map-concurrently';
 import { ThreadQueue } from '../../thread/client/thread-queue';
 import { addCosts, totalCost } from '../../../core/cost';
 import { CadreError } from '../../../core/failures';

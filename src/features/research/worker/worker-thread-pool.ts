@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { Piscina } from 'piscina';
-import { THREADS_FILE, builtFunction } from '../../../storage/built-function';
+import { THREADS_FILE, builtFunction } from '../../../util/built-function';
 import type * as tasks from './worker-threads/entry';
 
 /**

@@ -1,6 +1,6 @@
 /** Prints a turn while it runs, and lets the person answer its questions. */
 import { TaskFailedError } from '../../../client/task/task-failed-error';
-import type { TaskHandle } from '../../../client/task/task-handle';
+import type { TaskHandle } from '../../../assembly/task-handle';
 import { isCadreError } from '../../../core/failures';
 import { orAborted } from '../../../core/or-aborted';
 import type { QuestionPart } from '../../../core/streams/part';

@@ -7,7 +7,7 @@ import { GRPC_STATUS, hasStatus, isNotFound, unlessNotFound } from '../../../cli
 import { WORKER_TIME_LIMIT, noAnswerError } from '../../../client/deployment/no-worker';
 import { refusedUpdate } from '../../../client/task/refused-update';
 import { omitUndefined } from '../../../core/omit-undefined';
-import { callerSpan } from '../../../client/telemetry/caller-span';
+import { callerSpan } from '../../../client/caller-span';
 
 const TRIES_MAXIMUM = 5;
 

@@ -1,22 +1,22 @@
 import { randomUUID } from 'node:crypto';
 import type { Client } from '@temporalio/client';
 import { type Budget, readBudget } from '../../../core/budget/budget';
-import { type TaskScope, readScope } from '../../../core/context/task-scope';
+import { type TaskScope, readScope } from '../../../core/task-scope';
 import { type Cost, addCosts, totalCost } from '../../../core/cost';
 import { CadreError, inputInvalid } from '../../../core/failures';
-import { type StoredFile, isStoredFile } from '../../../core/files/stored-file';
+import { type StoredFile, isStoredFile } from '../../../core/stored-file';
 import { jsonBytes } from '../../../core/json';
 import { validName } from '../../../core/names';
 import type { ThreadMessage } from '../../../core/thread/message';
 import { threadKey, turnId } from '../../../core/thread/turn';
 import { userMessage } from '../../../core/thread/user-message';
 import type { ArtifactStore } from '../../../storage/artifact-store';
-import { storeFiles } from '../../../storage/files/store-file';
+import { storeFiles } from '../../../storage/store-file';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
-import { warnOfUnknown } from '../../../storage/warn-of-options';
+import { warnOfUnknown } from '../../../util/warn-of-options';
 import { reportLostServer } from '../../../client/connection/lost-server';
-import { mapConcurrently } from '../../../client/map-concurrently';
-import type { TaskHandle } from '../../../client/task/task-handle';
+import { mapConcurrently } from '../../../util/map-concurrently';
+import type { TaskHandle } from '../../../assembly/task-handle';
 import { ThreadQueue } from './thread-queue';
 import { TurnHandle } from './turn-handle';
 

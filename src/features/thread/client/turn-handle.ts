@@ -11,7 +11,7 @@ import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { reportLostServer } from '../../../client/connection/lost-server';
 import { withNoWorkerWarning } from '../../../client/deployment/warn-of-no-worker';
 import { TaskFailedError } from '../../../client/task/task-failed-error';
-import { TaskHandle } from '../../../client/task/task-handle';
+import { TaskHandle } from '../../../assembly/task-handle';
 import type { ThreadQueue } from './thread-queue';
 
 const POLL_MINIMUM = 10;

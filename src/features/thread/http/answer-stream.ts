@@ -7,7 +7,7 @@
  * 3. The transcript decides the final text.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { TaskHandle } from '../../../client/task/task-handle';
+import type { TaskHandle } from '../../../assembly/task-handle';
 import type { Thread } from '../client/thread';
 import { isCadreError } from '../../../core/failures';
 import type { QuestionPart, TaskPart } from '../../../core/streams/part';

@@ -1,10 +1,10 @@
 /** Serves threads to the AI SDK's `useChat`. */
-import { CadreClient } from '../../../client/cadre-client';
+import { CadreClient } from '../../../assembly/cadre-client';
 import type { Thread, ThreadOptions } from '../client/thread';
 import { CadreError, isCadreError } from '../../../core/failures';
 import { shownJson } from '../../../core/json';
 import { omitUndefined } from '../../../core/omit-undefined';
-import { warnOfUnknown } from '../../../storage/warn-of-options';
+import { warnOfUnknown } from '../../../util/warn-of-options';
 import {
   type OpenAnswer,
   ending,

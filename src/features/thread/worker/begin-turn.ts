@@ -5,7 +5,7 @@ import type { AnyAgent } from '../../../activities/define-agent';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import type { Spent } from '../../../core/budget/account';
 import { type Budget, limitsOf, taskAccount } from '../../../core/budget/budget';
-import { scopeOf } from '../../../core/context/task-scope';
+import { scopeOf } from '../../../core/task-scope';
 import { budgetId } from '../../../core/names';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { oneLine } from '../../../core/one-line';

@@ -1,6 +1,6 @@
 /** Describes an ended turn for people and for the models of later turns. */
 import { readStepCalls } from '../../../client/task/step-calls';
-import { mapConcurrently } from '../../../client/map-concurrently';
+import { mapConcurrently } from '../../../util/map-concurrently';
 import { idempotencyKey } from '../../../core/envelope';
 import type { FailureInfo } from '../../../core/failures';
 import { isRecord } from '../../../core/json';

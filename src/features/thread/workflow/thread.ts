@@ -20,7 +20,7 @@ import {
   upsertMemo,
   workflowInfo,
 } from '@temporalio/workflow';
-import { fairnessOf } from '../../../core/context/task-scope';
+import { fairnessOf } from '../../../core/task-scope';
 import { withApplicationFailure } from '../../../core/failure-info';
 import { CadreError } from '../../../core/failures';
 import {
@@ -42,7 +42,7 @@ import {
   readQueuedTurn,
 } from '../../../core/thread/turn';
 import { inOrder } from '../../../workflows/local-order';
-import { traceMemo } from '../../../core/telemetry/task-trace';
+import { traceMemo } from '../../../core/task-trace';
 
 /** History length at which a busy thread continues as new. */
 const HISTORY_MAXIMUM_EVENTS = 500;

@@ -77,7 +77,7 @@ async function read(path: string) {
   return { ...file, rows, warnings: file.warnings?.().join('\n') };
 }
 
-const WORKBOOK = join(__dirname, '..', '..', '..', 'client', 'fixtures', 'orders.xlsx');
+const WORKBOOK = join(__dirname, 'fixtures', 'orders.xlsx');
 const latin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
 
 test.each([
@@ -193,7 +193,7 @@ test('PDF and DOCX files in a folder give their text', () => {
   const path = join(folder.path, 'leases');
   mkdirSync(path);
   for (const name of ['lease.docx', 'lease.pdf'])
-    copyFileSync(join(__dirname, '..', '..', '..', 'client', 'fixtures', name), join(path, name));
+    copyFileSync(join(__dirname, 'fixtures', name), join(path, name));
   expect(rowsInChild(path)).toEqual([
     { id: 'lease.docx', text: 'The rent is 900 a month.' },
     { id: 'lease.pdf', text: 'The lease ends in May.' },

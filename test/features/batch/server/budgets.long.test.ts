@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { BatchHandle, BatchOptions } from '../../../../src/features/batch/client';
-import type { CadreClient } from '../../../../src/client/cadre-client';
+import type { CadreClient } from '../../../../src/assembly/cadre-client';
 import type { AccountState } from '../../../../src/core/budget/account';
 import { type CliProcess, ROOT, until } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';

@@ -2,7 +2,7 @@ import { abandonedBlocks } from '../../../../src/features/batch/worker/abandoned
 import type { RowEntry } from '../../../../src/features/batch/core/row-state';
 import type { BlockNotes } from '../../../../src/core/budget/block-notes';
 import { StoredRange } from '../../../../src/features/batch/storage/stored-range';
-import { MemoryArtifacts } from '../../../../src/testing/faults/memory-artifacts';
+import { MemoryArtifacts } from '../../../../src/testing/memory-artifacts';
 
 const COST = { tokens: 10, microUsd: 5, calls: 1, steps: 0 };
 const entry = (blocks: BlockNotes): RowEntry => ({ version: 2, row: 1, at: 0, events: [], blocks });

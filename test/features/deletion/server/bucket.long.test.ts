@@ -1,7 +1,7 @@
 // Deletions on a real server, with the stores in a real S3 server.
 import { S3ArtifactStore } from '../../../../src/storage/s3-artifact-store';
 import { S3Ledger } from '../../../../src/storage/s3-ledger';
-import { mapConcurrently } from '../../../../src/client/map-concurrently';
+import { mapConcurrently } from '../../../../src/util/map-concurrently';
 import { HAS_REAL_S3, RealS3 } from '../../../support/real-s3';
 import { deletionScenarios } from './scenarios';
 import { type Stage, startStage } from './stage';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { createClient } from '@redis/client';
 import type { PayloadCodec } from '@temporalio/common';
 import { hasRedis, startRedis } from '../../../../scripts/redis-server';
-import { CadreClient } from '../../../../src/client/cadre-client';
+import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { TemporalLocks } from '../../../../src/client/saga/locks';
 import { FileArtifactStore } from '../../../../src/storage/artifact-store';
 import { FileLedger } from '../../../../src/storage/file-ledger';

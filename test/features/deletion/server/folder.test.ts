@@ -1,6 +1,6 @@
 // Deletions on a real server, with the stores in a folder.
 import { join } from 'node:path';
-import { CadreClient } from '../../../../src/client/cadre-client';
+import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { BatchIndex } from '../../../../src/features/batch/client/batch-index';
 import { FileArtifactStore } from '../../../../src/storage/artifact-store';
 import { FileLedger } from '../../../../src/storage/file-ledger';

@@ -1,5 +1,5 @@
 /** Deletions that must work with every store. Each test leaves no records. */
-import { CadreClient } from '../../../../src/client/cadre-client';
+import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { type Run, describeRun, listRuns } from '../../../../src/features/deletion/client/catalog';
 import type { DeletingStore } from '../../../../src/features/deletion/client/stored-owners';
 import type { EffectLedger } from '../../../../src/storage/effect-ledger';

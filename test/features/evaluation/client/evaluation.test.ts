@@ -11,7 +11,7 @@ import { type EvaluationOptions, batchOptionsOf } from '../../../../src/features
 import type { Evaluation, ScoredRow } from '../../../../src/features/evaluation/client/read-evaluation';
 import { scoreOf } from '../../../../src/features/evaluation/client/score-of';
 import { summarize } from '../../../../src/features/evaluation/client/summarize';
-import { NO_STORE } from '../../../../src/storage/files/store-file';
+import { NO_STORE } from '../../../../src/storage/store-file';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 
 const folder = new TemporaryFolder();

@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { cpSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { CadreClient } from '../../../../src/client/cadre-client';
+import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { connect } from '../../../../src/client/connection/connection';
 import { deployFunction } from '../../../../src/features/lambda/client/functions';
 import { openArtifacts } from '../../../../src/storage/open-artifacts';

@@ -1,6 +1,6 @@
 // All clients of a namespace share a rate limit for lists, so checks of versions must not list per version.
 import { temporal } from '@temporalio/proto';
-import { CadreClient } from '../../../../src/client/cadre-client';
+import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { currentVersion } from '../../../../src/client/deployment/queue';
 import { readVersions, versionSummaries } from '../../../../src/client/deployment/versions';
 import type { Output } from '../../../../src/cli/output';

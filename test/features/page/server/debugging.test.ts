@@ -1,6 +1,6 @@
 // Explains failures of a TypeScript project on the command line and on the page, with a real worker and browser.
 import { join } from 'node:path';
-import type { CadreClient } from '../../../../src/client/cadre-client';
+import type { CadreClient } from '../../../../src/assembly/cadre-client';
 import { type TimelineSpan, flatSpans } from '../../../../src/core/timeline/span';
 import { totalOf } from '../../../../src/core/usage';
 import { ScriptedModel } from '../../../../src/testing/scripted-model';

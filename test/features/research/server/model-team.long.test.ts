@@ -1,6 +1,6 @@
 // Runs the built-in team with a model on a real server, also if the model fails.
 import { join } from 'node:path';
-import type { TaskHandle } from '../../../../src/client/task/task-handle';
+import type { TaskHandle } from '../../../../src/assembly/task-handle';
 import type { LoggedTaskEvent } from '../../../../src/core/task/projection';
 import { modelTeam } from '../../../../src/features/research/worker/model-team';
 import { type Script, ScriptedModel } from '../../../../src/testing/scripted-model';

@@ -1,9 +1,9 @@
 import { ApplicationFailure } from '@temporalio/common';
 import { z } from 'zod';
 import { type EndEvent, type QuestionEvent, defineAgent, modelAgent } from '../../../../src';
-import { CadreClient } from '../../../../src/client/cadre-client';
+import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { isNotFound } from '../../../../src/client/connection/grpc-status';
-import type { TaskHandle } from '../../../../src/client/task/task-handle';
+import type { TaskHandle } from '../../../../src/assembly/task-handle';
 import type { Thread, ThreadOptions } from '../../../../src/features/thread/client/thread';
 import { taskAccount } from '../../../../src/core/budget/budget';
 import { shortfallFix } from '../../../../src/core/budget/format';

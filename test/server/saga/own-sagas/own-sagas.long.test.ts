@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { WorkflowFailedError } from '@temporalio/client';
 import type { TestWorkflowEnvironment } from '@temporalio/testing';
-import { CadreClient } from '../../../../src/client/cadre-client';
+import { CadreClient } from '../../../../src/assembly/cadre-client';
 import type { TestCadre } from '../../../../src/testing';
 import { until } from '../../../support/cli';
 import type { DevServer } from '../../../support/dev-server';

@@ -4,7 +4,7 @@ import { ApplicationFailure } from '@temporalio/common';
 import { WithStartWorkflowOperation } from '@temporalio/client';
 import { Worker } from '@temporalio/worker';
 import { z } from 'zod';
-import type { CadreClient } from '../../../../src/client/cadre-client';
+import type { CadreClient } from '../../../../src/assembly/cadre-client';
 import { withSettings } from '../../../../src/core/task/workflow-settings';
 import { defineAgent, defineTask, modelAgent, step } from '../../../../src/index';
 import { ScriptedModel } from '../../../../src/testing';

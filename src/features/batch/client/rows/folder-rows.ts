@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { documentText } from './document-text';
 import { cannotRead, fileSource } from './file-source';
 import type { PlacedRow, Source } from './source';
-import { type FileStore, storePath } from '../../../../storage/files/store-file';
+import { type FileStore, storePath } from '../../../../storage/store-file';
 
 /** Hidden files, lock files of Office, and files that operating systems add. */
 const IGNORED =

@@ -1,5 +1,5 @@
 /** Turns the JSON schema of a task's input into the fields of a form, and the texts of these fields into the input. */
-import { type FileField, fileFieldOf } from '../../../../core/files/file-field';
+import { type FileField, fileFieldOf } from '../../../../core/file-field';
 import { assertNever, isRecord } from '../../../../core/json';
 
 export interface SchemaField {

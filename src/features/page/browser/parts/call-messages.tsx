@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { countOf } from '../../../../core/count-of';
-import type { PromptPart } from '../../../../core/prompt-log/prompt-message';
+import type { PromptPart } from '../../../../core/prompt-message';
 import { formatFile } from '../../../../format/timeline';
 import { call } from '../data/call';
 import { usePolled } from '../data/use-polled';

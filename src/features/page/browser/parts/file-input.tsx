@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import { type FileField, checkFileSize } from '../../../../core/files/file-field';
-import type { StoredFile } from '../../../../core/files/stored-file';
+import { type FileField, checkFileSize } from '../../../../core/file-field';
+import type { StoredFile } from '../../../../core/stored-file';
 import { call } from '../data/call';
 
 interface FileInputProps {

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { SaidMessage } from '../../../../client/steering/say';
+import type { SaidMessage } from '../../../../client/task/say';
 import { call } from '../data/call';
 import { Action } from './action';
 

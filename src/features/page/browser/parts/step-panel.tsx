@@ -23,7 +23,7 @@ import { Value } from './value';
 import { inputOfCall } from '../../../../core/delegation/call-results';
 import { callersOf, callsOf } from '../../../../core/delegation/call-tree';
 import { StepLinks } from './step-links';
-import { stepRefusal, taskRefusal } from '../../../../core/steering/listeners';
+import { stepRefusal, taskRefusal } from '../../../../core/task/steering-listeners';
 import { SayForm } from './say-form';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { causingStep } from '../../../../core/source/causing-step';

@@ -1,7 +1,7 @@
 /** Shows any JSON value as a tree, with its texts as Markdown or exactly as they are. */
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { isStoredFile } from '../../../../core/files/stored-file';
+import { isStoredFile } from '../../../../core/stored-file';
 import { isDeeperThan } from '../../../../core/json';
 import { size } from '../../../../format/units';
 import { exactText, visibleText } from '../data/visible-text';

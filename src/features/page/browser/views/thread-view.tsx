@@ -8,8 +8,8 @@ import { taskPath } from '../data/route';
 import { usePolled } from '../data/use-polled';
 import { Failure } from '../parts/failure';
 import { Link } from '../parts/link';
-import { ChatMessage } from '../thread/chat-message';
-import { ThreadBadge } from '../thread/thread-badge';
+import { ChatMessage } from '../parts/chat-message';
+import { ThreadBadge } from '../parts/thread-badge';
 
 const INTERVAL = 2000;
 const PAGE = 50;

@@ -10,7 +10,7 @@ import { usePolled } from '../data/use-polled';
 import { useSettled } from '../data/use-settled';
 import { Failure } from '../parts/failure';
 import { Link } from '../parts/link';
-import { ThreadBadge } from '../thread/thread-badge';
+import { ThreadBadge } from '../parts/thread-badge';
 
 const PAGE = 25;
 const INTERVAL = 5000;

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { builtFunction } from '../../../../storage/built-function';
+import { builtFunction } from '../../../../util/built-function';
 
 /** Folders whose code determines the content of the index. */
 const FOLDERS = [__dirname, join(__dirname, '..', 'text')];

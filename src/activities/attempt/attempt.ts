@@ -1,0 +1,428 @@
+/**
+ * One attempt of an agent's activity: the context that the agent gets, and the way in which the attempt ends.
+ *
+ * 1. Decisions of an attempt are returned only if it succeeds.
+ * 2. An attempt does not count if it ends because the worker stops, because it asks a person, or because it
+ *    waits for its budget or a store. The next attempt gets its checkpoint.
+ */
+import type { Context } from '@temporalio/activity';
+import { ApplicationFailure } from '@temporalio/common';
+import type { GivenAnswer } from '../../core/task/questions';
+import { spendingOf } from '../../core/budget/budget';
+import type { Decision } from '../../core/decision';
+import { type Envelope, idempotencyKey } from '../../core/envelope';
+import { toApplicationFailure } from '../../core/failure-info';
+import { CadreError, EARLIER_ATTEMPT, isCadreError } from '../../core/failures';
+import { isRecord } from '../../core/json';
+import { outageOf } from '../../core/store-outage';
+import { FAILURES_BEFORE_START } from '../../core/task/compensation-stack';
+import { inputSteps } from '../../core/task/step-inputs';
+import type { ActRequest, StepInputs } from '../../core/task/activity-payloads';
+import type { HandedBack } from '../../core/handed-back';
+import type { AgentContext } from '../agent-context';
+import { type Ask, makeAsk, refuseQuestion } from '../ask';
+import { deferForBudget, nextRetryDelay } from '../budget/waiting';
+import { deferForKey, deferForStore, deferUndo } from './defer';
+import type { StoreRetries } from './store-retries';
+import { callStores } from '../calls/call-stores';
+import type { Charge } from '../calls/charge';
+import { AttemptCalls, type CallReport, NO_CALLS } from '../calls/recorded-calls';
+import { Heartbeat } from './heartbeat';
+import { type Learning, startLearning } from '../knowledge/learning';
+import { type Once, makeOnce, refuseEffect } from '../once';
+import type { ArtifactStore } from '../../storage/artifact-store';
+import type { EffectLedger } from '../../storage/effect-ledger';
+import { type TaskGoal, goalFields } from '../../core/task/goal';
+import { omitUndefined } from '../../core/omit-undefined';
+import { type AgentCalls, refuseCall } from '../delegation/agent-calls';
+import type { RecordedCalls } from '../calls/call';
+import { type AttemptModelsOptions, attemptModels } from './attempt-models';
+import { parseRowId } from '../../features/batch/core/batch';
+import { streamName } from '../../storage/streams/stream-name';
+import { PartWriter } from '../part-writer';
+import type { PartWriters } from '../part-writers';
+import { readScope, scopeFields } from '../../core/task-scope';
+import { observedCall } from '../telemetry/observe-calls';
+import { markSource } from '../find-source';
+
+/** Options of an {@link Attempt}. */
+export interface AttemptStart extends TaskGoal {
+  readonly instruction: string;
+  /** Input in the plan, with references to outputs of other steps. */
+  readonly input?: unknown;
+  readonly outputs?: StepInputs['outputs'];
+  readonly madeByCode?: ActRequest['madeByCode'];
+  readonly caller?: string;
+  readonly conversation?: StepInputs['conversation'];
+  readonly untrusted?: string;
+  /** Absent: the agent cannot call other agents. */
+  readonly delegation?: AgentCalls | undefined;
+  /** Present if another agent undoes the step. */
+  readonly undoes?: ActRequest['undoes'];
+  readonly handedBack?: HandedBack | undefined;
+  readonly attemptsAllowed?: ActRequest['attemptsAllowed'];
+  readonly resolutions?: number;
+  /** Signal that also aborts the agent, in addition to the activity's own signal. */
+  readonly signal?: AbortSignal;
+  /** Answers to the step's questions so far. Absent: the agent cannot ask. */
+  readonly answers?: readonly GivenAnswer[] | undefined;
+  /** Knowledge of the agent. Absent: the agent has none and cannot write any. */
+  readonly learning?: Learning | undefined;
+  /** Accounts that pay for the attempt's calls. Absent: no budget applies. */
+  readonly charge?: Charge | undefined;
+  /** Absent: live output is not stored. */
+  readonly streams?: PartWriters | undefined;
+  /** Maximum lifetime of the worker in ms. Absent: no limit. */
+  readonly lifetime?: number | undefined;
+  readonly artifacts: ArtifactStore;
+  /** Present if the outage of a store makes the work wait. Absent: it fails the attempt. */
+  readonly storeRetries?: StoreRetries | undefined;
+  /** Absent: the agent cannot have effects. */
+  readonly effects?: AttemptEffects;
+  /** Absent: the agent cannot use `context.model` and `context.tool`. */
+  readonly models?: AttemptModelsOptions;
+}
+
+/** The agent whose effects are recorded, and the ledger that records them. */
+export interface AttemptEffects {
+  readonly agent: string;
+  readonly ledger: EffectLedger;
+}
+
+/**
+ * Share of the worker's lifetime. An attempt that ran for longer would probably not complete in a full
+ * lifetime either.
+ */
+const LIFETIME_SHARE = 0.8;
+
+export class Attempt {
+  readonly context: AgentContext;
+  /** Decisions of the agent so far. */
+  readonly decisions: Decision[] = [];
+  private readonly began = performance.now();
+  // Many agents need none of these, and each takes time, so they are made on first use.
+  private madeController: AbortController | undefined;
+  private madeCalls: AttemptCalls | undefined;
+  private madeOnce: Once | undefined;
+  /** Stops following the signals that abort this attempt. */
+  private readonly unfollow: (() => void)[] = [];
+  private readonly heartbeat: Heartbeat;
+  private readonly parts: PartWriter | undefined;
+  /** Number of the attempt, starting at 1. */
+  private readonly attempt: number;
+  /** True if this attempt has recorded a call or an effect. */
+  private hasRecorded = false;
+  private endedBy: unknown;
+
+  /** Starts to send heartbeats for `activity`, until {@link stop}. */
+  constructor(
+    private readonly activity: Context,
+    private readonly envelope: Envelope,
+    private readonly start: AttemptStart,
+  ) {
+    const { info } = activity;
+    const { handedBack } = start;
+    const task = info.workflowExecution?.workflowId ?? '';
+    this.attempt = (handedBack?.attemptsUsed ?? 0) + info.attempt;
+    const begun = start.attemptsAllowed !== undefined && this.attempt > 1 ? this.attempt : undefined;
+    this.heartbeat = new Heartbeat(activity, info.heartbeatDetails ?? handedBack, begun);
+    this.parts = this.makePartWriter(task);
+    this.context = this.makeContext(task);
+  }
+
+  /**
+   * Returns the usage of all calls, including those of earlier attempts. `retried`: reads the records of
+   * earlier attempts even if no heartbeat mentions them. Throws ArtifactsUnavailable if this attempt made
+   * calls and their records cannot be read.
+   */
+  async report(retried = false): Promise<CallReport> {
+    const { isLocal, attempt } = this.activity.info;
+    // A retry of a local activity does not get the heartbeat details of earlier attempts.
+    const mayHaveCalled = retried || this.heartbeat.kept.called === true || (isLocal && attempt > 1);
+    if (!mayHaveCalled && this.madeCalls === undefined) return NO_CALLS;
+    return this.calls.report(mayHaveCalled);
+  }
+
+  get calls(): AttemptCalls {
+    return (this.madeCalls ??= this.makeCalls());
+  }
+
+  private get signal(): AbortSignal {
+    return this.controller.signal;
+  }
+
+  private get controller(): AbortController {
+    if (this.madeController === undefined) {
+      this.madeController = new AbortController();
+      this.follow(this.activity.cancellationSignal);
+      if (this.start.signal !== undefined) this.follow(this.start.signal);
+    }
+    return this.madeController;
+  }
+
+  /** Returns the progress that the next attempt gets if this attempt does not count. */
+  kept(): HandedBack {
+    const { held, outages } = this.start.handedBack ?? {};
+    return { ...this.heartbeat.kept, attemptsUsed: this.attempt - 1, ...omitUndefined({ held, outages }) };
+  }
+
+  /** Returns the failure that has ended the attempt, such as a question to a person. Undefined if there is none. */
+  asked(): unknown {
+    return this.endedBy;
+  }
+
+  /** Aborts the agent's signal. */
+  abort(reason: Error): void {
+    this.controller.abort(reason);
+  }
+
+  /** Aborts the attempt together with `source`. Costs less than `AbortSignal.any`. */
+  private follow(source: AbortSignal): void {
+    const abort = (): void => this.controller.abort(source.reason);
+    if (source.aborted) return abort();
+    source.addEventListener('abort', abort, { once: true });
+    this.unfollow.push(() => source.removeEventListener('abort', abort));
+  }
+
+  /** Stores the rest of the live output. Never rejects. */
+  async flushStream(): Promise<void> {
+    await this.parts?.end();
+  }
+
+  /** Stops the heartbeats, and sends deferred costs. */
+  stop(): void {
+    this.start.charge?.flush?.();
+    for (const unfollow of this.unfollow) unfollow();
+    this.heartbeat.stop();
+  }
+
+  /**
+   * Returns the failure that Temporal records for `error`. After a cancellation, every error counts as its
+   * consequence.
+   */
+  async failure(error: unknown): Promise<unknown> {
+    const { cancellationSignal, cancellationDetails } = this.activity;
+    if (!cancellationSignal.aborted) {
+      // An agent that calls Temporal's `heartbeat` itself has replaced the number of this retry.
+      if (this.start.attemptsAllowed !== undefined && this.attempt > 1) this.heartbeat.send();
+      const cause = this.deferred(error) ?? withEarlierAttempts(error, this.attempt);
+      return markSource(toApplicationFailure(cause, await this.reportForFailure(error)), cause);
+    }
+    if (cancellationDetails?.workerShutdown !== true) return cancellationSignal.reason;
+    const ran = performance.now() - this.began;
+    if (this.exceedsLifetime(ran)) {
+      const message = `The agent ran for ${(ran / 1000).toFixed(1)} s until its function reached the time limit, and recorded no progress`;
+      return toApplicationFailure(new CadreError('OutOfTime', message));
+    }
+    return toApplicationFailure(
+      new CadreError('HandedBack', 'The worker is stopping', { details: this.kept() }),
+    );
+  }
+
+  /** Returns the failure with which the work waits, if `error` is not the agent's fault. */
+  private deferred(error: unknown): CadreError | undefined {
+    const { storeRetries } = this.start;
+    const kept = this.kept();
+    if (this.envelope.kind !== 'undo')
+      return deferForKey(error, kept) ?? (storeRetries && deferForStore(error, kept));
+    return storeRetries && deferUndo(error, kept);
+  }
+
+  /** Calls `listener` when a request starts to wait for a store. Returns a function that removes it. */
+  onStoreWait(listener: () => void): () => void {
+    const listeners = this.start.storeRetries?.listeners;
+    listeners?.add(listener);
+    return () => listeners?.delete(listener);
+  }
+
+  /**
+   * Returns the usage of the calls, or no usage if it cannot be read. The failure of the attempt is more
+   * important.
+   */
+  private async reportForFailure(error: unknown): Promise<CallReport | undefined> {
+    // The next attempt reports the calls. Reading them now could exceed the time limit.
+    if (this.start.storeRetries !== undefined && outageOf(error) !== undefined) return undefined;
+    try {
+      return await this.report();
+    } catch (cause) {
+      this.activity.log.warn('The usage of the calls could not be read', { error: cause });
+      return NO_CALLS;
+    }
+  }
+
+  /** True if the attempt recorded no progress and would need more than the worker's whole lifetime. */
+  private exceedsLifetime(ran: number): boolean {
+    const { lifetime } = this.start;
+    const continues = this.hasRecorded || this.heartbeat.hasNewCheckpoint;
+    return !continues && lifetime !== undefined && ran > LIFETIME_SHARE * lifetime;
+  }
+
+  /** Ends the attempt with `error`, even if the agent catches it. */
+  end(error: unknown): void {
+    this.endedBy ??= error;
+    this.controller.abort(error);
+  }
+
+  private makeCalls(): AttemptCalls {
+    const { artifacts, effects, charge } = this.start;
+    return new AttemptCalls({
+      artifacts: callStores.get(this.activity) ?? artifacts,
+      action: idempotencyKey(this.envelope),
+      agent: effects?.agent ?? 'leader',
+      attempt: this.attempt,
+      charge,
+      signal: this.signal,
+      log: this.activity.log,
+      onOpen: () => this.heartbeat.callsBegin(),
+      onRecord: (call, usage, isNew) => {
+        this.hasRecorded ||= isNew;
+        this.heartbeat.callRecorded(call, usage);
+      },
+      // Only steps can wait for a budget, not compensations.
+      ...(this.envelope.kind === 'undo'
+        ? {}
+        : { onHeld: (reached, waited) => this.waitForBudget(reached, waited) }),
+    });
+  }
+
+  /**
+   * Returns the time in ms after which a call asks its budget again. Undefined: the call fails, and the step
+   * waits if it can.
+   */
+  private waitForBudget(reached: CadreError, waited: number): number | undefined {
+    const { isLocal, startToCloseTimeoutMs: limit } = this.activity.info;
+    const over = limit > 0 ? this.began + limit : Number.POSITIVE_INFINITY;
+    // A local activity must not wait, because it blocks the workflow task.
+    const left = isLocal ? 0 : over - performance.now();
+    const wait = nextRetryDelay(waited, left, this.start.handedBack?.held);
+    const refused = wait === undefined ? deferForBudget(reached, this.kept(), waited) : undefined;
+    if (refused !== undefined) this.end(refused);
+    return wait;
+  }
+
+  private makeContext(task: string): AgentContext {
+    const { envelope, heartbeat, start } = this;
+    const signal = (): AbortSignal => this.signal;
+    const { delegation, caller, conversation } = start;
+    const tracked = <Result>(work: () => Promise<Result>): Promise<Result> =>
+      delegation?.uninterrupted(work) ?? work();
+    const calls: RecordedCalls = {
+      run: (call) => tracked(() => this.calls.run(observedCall(call))),
+      ...(callStores.get(this.activity)?.isSteerable === false
+        ? {}
+        : { progress: () => this.calls.progress() }),
+    };
+    const { step, term } = envelope;
+    const { instruction, resolutions = 0, artifacts } = start;
+    const { knowledge } = start.learning ?? startLearning({ refusal: NOTHING_KEPT });
+    return {
+      ...goalFields(start),
+      instruction,
+      inputFrom: inputFrom(envelope, start),
+      step,
+      ...(caller === undefined || delegation === undefined ? {} : omitUndefined({ caller, conversation })),
+      task,
+      ...scopeFields(envelope),
+      parent: { task, ...spendingOf(envelope.budget ?? { lines: [] }), ...readScope(envelope) },
+      get signal() {
+        return signal();
+      },
+      idempotencyKey: idempotencyKey(envelope),
+      term,
+      attempt: this.attempt,
+      resolutions,
+      lastCheckpoint: heartbeat.lastCheckpoint,
+      checkpoint: (value) => heartbeat.checkpoint(value),
+      heartbeat: () => heartbeat.send(),
+      stream: this.parts?.stream ?? (() => undefined),
+      once: (name, run, options) => tracked(() => (this.madeOnce ??= this.makeOnce())(name, run, options)),
+      calls,
+      ...attemptModels(start.models ?? {}, this, this.activity, start.handedBack?.waited === true),
+      call: delegation?.call ?? refuseCall,
+      ask: this.makeAsk(),
+      decide: (decision) => void this.decisions.push(decisionOf(decision)),
+      knowledge,
+      artifacts,
+      log: this.activity.log,
+    };
+  }
+
+  private makePartWriter(task: string): PartWriter | undefined {
+    const { streams } = this.start;
+    if (streams === undefined || parseRowId(task) !== undefined) return undefined;
+    const { namespace, activityType, scheduledTimestampMs, attempt } = this.activity.info;
+    return new PartWriter(streams, () => streamName(namespace, task), {
+      step: this.envelope.step,
+      agent: activityType,
+      kind: this.envelope.kind,
+      scheduled: scheduledTimestampMs,
+      retry: attempt,
+      attempt: this.attempt,
+    });
+  }
+
+  private makeOnce(): Once {
+    const { artifacts, effects, resolutions = 0 } = this.start;
+    if (effects === undefined) return refuseEffect;
+    return makeOnce({
+      ...effects,
+      action: idempotencyKey(this.envelope),
+      resolutions,
+      attemptAt: this.activity.info.currentAttemptScheduledTimestampMs,
+      artifacts,
+      signal: this.signal,
+      log: this.activity.log,
+      onSettled: () => (this.hasRecorded = true),
+    });
+  }
+
+  private makeAsk(): Ask {
+    const { answers, artifacts } = this.start;
+    if (answers === undefined) return refuseQuestion;
+    return makeAsk({ answers, artifacts, kept: () => this.kept(), end: (asked) => this.end(asked) });
+  }
+}
+
+const NOTHING_KEPT = 'Only an agent that runs a step can write to its knowledge';
+
+/** Returns the steps whose outputs are in the agent's input. */
+function inputFrom(
+  { kind, step }: Envelope,
+  { input, outputs = {}, madeByCode, untrusted, undoes }: AttemptStart,
+): readonly string[] {
+  const isOfUndone = kind === 'undo' && (undoes === undefined || input === undefined);
+  return inputSteps({
+    input,
+    outputs,
+    ...omitUndefined({ madeByCode, untrusted }),
+    undone: isOfUndone ? step : undefined,
+  });
+}
+
+function decisionOf(decision: Decision): Decision {
+  if (
+    isRecord(decision) &&
+    typeof decision['type'] === 'string' &&
+    typeof decision['rationale'] === 'string'
+  ) {
+    return { ...decision };
+  }
+  throw new CadreError(
+    'AgentOutputInvalid',
+    `Expected a decision to be { type: string, rationale: string, evidence? }, got ${JSON.stringify(decision)?.slice(0, 80)}`,
+  );
+}
+
+/**
+ * Adds a cause to an error that kept this attempt from starting the agent. The cause says that earlier
+ * attempts did start it, so their effects may have happened.
+ */
+export function withEarlierAttempts(error: unknown, attempt: number): unknown {
+  if (attempt === 1 || !isCadreError(error) || !FAILURES_BEFORE_START.includes(error.type)) return error;
+  const { type, message, details } = error;
+  const cause = ApplicationFailure.create({
+    type: EARLIER_ATTEMPT,
+    message: 'An earlier attempt had started the agent',
+  });
+  return new CadreError(type, message, { details, cause });
+}

@@ -1,0 +1,113 @@
+/**
+ * Heartbeats of one attempt. Each one contains the latest checkpoint and the last recorded call, so a lost
+ * heartbeat does no harm. The details tell the next attempt whether it has to read records of earlier calls.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import type { Context } from '@temporalio/activity';
+import { CadreError } from '../../core/failures';
+import { isRecord, jsonBytes } from '../../core/json';
+import { omitUndefined } from '../../core/omit-undefined';
+import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../core/policy';
+import type { ModelUsage } from '../../core/usage';
+
+const CHECKPOINT_MAXIMUM_BYTES = 4 * 1024;
+/** Two heartbeats fit into the timeout, in case one is lost. */
+const HEARTBEATS_PER_TIMEOUT = 2.5;
+/** Interval in ms with the default timeout. It is shorter, because heartbeats also deliver cancellations. */
+const DEFAULT_INTERVAL = 2000;
+
+/** Details in every heartbeat. */
+interface HeartbeatDetails {
+  readonly checkpoint?: unknown;
+  /** Number of this attempt, if it is a retry that the server has confirmed. */
+  readonly begun?: number;
+  /** Present if this attempt or an earlier one has made a recorded call. */
+  readonly called?: true;
+  /** Last recorded call, and the usage of all known calls so far. */
+  readonly lastCall?: { readonly call: string; readonly usage: readonly ModelUsage[] };
+}
+
+export class Heartbeat {
+  /** Checkpoint of the previous attempt. */
+  readonly lastCheckpoint: unknown;
+  private details: HeartbeatDetails;
+  private readonly timer: NodeJS.Timeout | undefined;
+
+  /** Sends heartbeats until {@link stop}. `last`: details of the previous attempt. */
+  constructor(
+    private readonly activity: Pick<Context, 'info' | 'heartbeat'>,
+    last: unknown,
+    begun?: number,
+  ) {
+    const { isLocal, heartbeatTimeoutMs } = activity.info;
+    this.details = { ...detailsOf(last), ...omitUndefined({ begun }) };
+    this.lastCheckpoint = this.details.checkpoint;
+    if (isLocal || heartbeatTimeoutMs === undefined) return;
+    const isDefault = heartbeatTimeoutMs === DEFAULT_HEARTBEAT_TIMEOUT;
+    this.timer = setInterval(
+      () => this.send(),
+      isDefault ? DEFAULT_INTERVAL : heartbeatTimeoutMs / HEARTBEATS_PER_TIMEOUT,
+    );
+  }
+
+  /** Progress that the next attempt continues from. */
+  get kept(): Pick<HeartbeatDetails, 'checkpoint' | 'called'> {
+    const { checkpoint, called } = this.details;
+    return omitUndefined({ checkpoint, called });
+  }
+
+  get hasNewCheckpoint(): boolean {
+    return !isDeepStrictEqual(this.details.checkpoint, this.lastCheckpoint);
+  }
+
+  send(): void {
+    if (this.activity.info.isLocal) return;
+    const { details } = this;
+    // Temporal Cloud bills each heartbeat, so the interval starts again.
+    this.timer?.refresh();
+    this.activity.heartbeat(Object.keys(details).length === 0 ? undefined : details);
+  }
+
+  /** Throws CheckpointTooLarge. */
+  checkpoint(value: unknown): void {
+    const { checkpoint: _before, ...rest } = this.details;
+    this.details = value === undefined ? rest : { ...rest, checkpoint: copyOf(value) };
+    this.send();
+  }
+
+  /** Reports that this attempt makes recorded calls. */
+  callsBegin(): void {
+    if (this.details.called === true) return;
+    this.details = { ...this.details, called: true };
+    this.send();
+  }
+
+  callRecorded(call: string, usage: readonly ModelUsage[]): void {
+    const hasNewUsage = !isDeepStrictEqual(usage, this.details.lastCall?.usage ?? []);
+    this.details = { ...this.details, lastCall: { call, usage } };
+    if (hasNewUsage) this.send();
+  }
+
+  stop(): void {
+    clearInterval(this.timer);
+  }
+}
+
+/** Returns the details of the previous attempt. */
+export function detailsOf(last: unknown): HeartbeatDetails {
+  const { checkpoint, called, lastCall } = isRecord(last) ? (last as HeartbeatDetails) : {};
+  return omitUndefined({ checkpoint, called: called === true ? called : undefined, lastCall });
+}
+
+/**
+ * Returns a copy of a checkpoint, so that later changes to the agent's object do not reach the heartbeats.
+ */
+function copyOf(value: unknown): unknown {
+  const json = JSON.stringify(value);
+  const bytes = jsonBytes(value);
+  if (bytes <= CHECKPOINT_MAXIMUM_BYTES) return JSON.parse(json);
+  throw new CadreError(
+    'CheckpointTooLarge',
+    `Expected a checkpoint of at most ${CHECKPOINT_MAXIMUM_BYTES} bytes, got ${bytes}`,
+  );
+}

@@ -1,0 +1,69 @@
+/** The hooks of a configuration, and their arguments. */
+import type { ScopeFields } from '../core/task-scope';
+import type { Resolution } from '../core/task/compensation-stack';
+
+/** Hooks run as activities with retries. A task never waits for them, and their failure never fails it. */
+export interface Hooks {
+  /** Called when a task starts to wait for a person: for a question, an approval or a parked step. */
+  readonly onQuestion?: (event: QuestionEvent) => unknown;
+  /** Called when a task or a batch has ended. It is not called for the rows of a batch. */
+  readonly onEnd?: (event: EndEvent) => unknown;
+}
+
+export interface HookEvent extends ScopeFields {
+  /** Id of the task or batch. */
+  readonly task: string;
+  /** Id of the thread, if the task is a turn. */
+  readonly thread?: string;
+  /** The same in each attempt of this call. Pass it to the service that you notify. */
+  readonly idempotencyKey: string;
+}
+
+/** The argument of `onQuestion`. */
+export interface QuestionEvent extends HookEvent {
+  readonly step: string;
+  readonly agent: string;
+  readonly question: HookQuestion;
+}
+
+export type HookQuestion =
+  /** A question of an agent, or the approval of a tool call. Pass `hash` to `task.answer`. */
+  | {
+      readonly kind: 'question';
+      readonly text: string;
+      readonly hash: string;
+      /** Allowed answers. Absent if any text is allowed. */
+      readonly options?: readonly string[];
+      readonly about?: unknown;
+      /** People who may answer. Absent if anyone may. */
+      readonly from?: readonly string[];
+      /** Deadline for the answer in ms since 1970. */
+      readonly until?: number;
+    }
+  /** The approval of a step. `text` is its instruction, and `about` is its input. */
+  | {
+      readonly kind: 'approval';
+      readonly text: string;
+      readonly hash: string;
+      readonly options: readonly string[];
+      readonly about: unknown;
+    }
+  /** A step or its compensation has run out of attempts. `text` is the failure. Call `task.resolve`. */
+  | {
+      readonly kind: 'parked';
+      readonly text: string;
+      readonly options: readonly Resolution[];
+      readonly undoing: boolean;
+    };
+
+/** The argument of `onEnd`. */
+export interface EndEvent extends HookEvent {
+  /** True for a batch. Its result has the numbers of `completed` and `failed` rows. */
+  readonly batch: boolean;
+  readonly outcome: EndOutcome;
+}
+
+export type EndOutcome =
+  | { readonly kind: 'completed'; readonly result: unknown }
+  | { readonly kind: 'failed'; readonly failure: { readonly type: string; readonly message: string } }
+  | { readonly kind: 'cancelled' };

@@ -1,0 +1,465 @@
+import { randomBytes } from 'node:crypto';
+import { type Client, WorkflowExecutionAlreadyStartedError } from '@temporalio/client';
+import { CadreError } from '../core/failures';
+import {
+  BUILT_IN_WORKFLOWS,
+  DEFAULT_CADRE,
+  SAGA_WORKFLOW,
+  TASK_WORKFLOW,
+  newTaskId,
+  taskQueue,
+  validName,
+  validTaskId,
+} from '../core/names';
+import type { CostKey } from '../core/cost';
+import type { LockState } from '../core/lock';
+import { oneLine } from '../core/one-line';
+import { type SagaInput, parseSagaInput } from '../core/task/saga-input';
+import { type TaskInput, goalOf, parseTaskInput } from '../core/task/input';
+import type { InputOfTask, ResultOfTask, TypedTask } from '../core/typed-task';
+import type { ArtifactStore } from '../storage/artifact-store';
+import { encryptArtifacts } from '../storage/encryption/encrypt-artifacts';
+import { EXTENSION_FIELDS, type TemporalExtensions, extensionsIn } from '../storage/temporal-extensions';
+import { extendClient, keyringOf } from '../client/extensions/extend-client';
+import { storeFiles } from '../storage/store-file';
+import { openArtifacts } from '../storage/open-artifacts';
+import { startFindable } from '../client/task/attention-attribute';
+import { type BatchHandle, type BatchOptions, openBatch, startBatch } from '../features/batch/client';
+import {
+  type ConnectionFlags,
+  connect,
+  resolveConnection,
+  withConnectionPlugins,
+} from '../client/connection/connection';
+import { type CadreCost, type CostOptions, readCost } from '../client/budget/cadre-cost';
+import type * as deleting from '../features/deletion/client/delete';
+import type * as pruning from '../features/deletion/client/prune';
+import type { DeleteOptions, Deletion, PruneOptions, PruneReport } from '../features/deletion/client/report';
+import type * as evaluating from '../features/evaluation/client/evaluate';
+import type { EvaluationOptions } from '../features/evaluation/client/evaluation-options';
+import type * as evaluations from '../features/evaluation/client/read-evaluation';
+import { reportLostServer } from '../client/connection/lost-server';
+import { TemporalLocks } from '../client/saga/locks';
+import { type SweepReport, resumeExecution, sweepExecutions } from '../client/task/resume';
+import { type InboxItem, readInbox } from '../client/task/inbox';
+import { type ListOptions, type TaskSummary, listTasks } from '../client/task/list-tasks';
+import { type TaskLineage, readLineage } from '../client/task/task-lineage';
+import { type ForkOptions, type Forked, forkTask } from '../client/task/fork';
+import { type Exported, exportLines, serverSource } from '../client/history/history-export';
+import { type FleetCut, readFleetAt } from '../client/deployment/fleet';
+import { type CadreStatus, type StatusOptions, readStatus, watchStatus } from '../client/status/cadre-status';
+import { TaskHandle } from './task-handle';
+import { Thread, type ThreadOptions } from '../features/thread/client/thread';
+import type { TaskLog } from '../client/history/task-log';
+import { DeprecatedMethods } from './deprecated-methods';
+import { type MethodGroup, methodGroup } from './method-group';
+import { Agents } from '../client/knowledge/agents';
+import { TemporalBreakers } from '../client/breakers';
+import { TemporalBudgets } from '../client/budget/budgets';
+import { Leader } from '../client/leader';
+import { Schedules } from '../client/schedules';
+import { SharedKnowledge } from '../client/knowledge/shared-knowledge';
+import { type Budget, type ParentTask, readBudget, readParent } from '../core/budget/budget';
+import { isRecord } from '../core/json';
+import { findDates } from '../core/task/input-dates';
+import { withSettings } from '../core/task/workflow-settings';
+import { warnOfIgnored, warnOfUnknown } from '../util/warn-of-options';
+import { omitUndefined } from '../core/omit-undefined';
+import { type TaskScope, fairnessOf, readScope, scopeOf } from '../core/task-scope';
+
+export interface CadreClientOptions extends ConnectionFlags, TemporalExtensions {
+  /** Name of the cadre. Default `cadre`. */
+  readonly cadre?: string;
+  /** `opaque`: ids of new tasks contain no words of the goal. Default `slug`, or `opaque` with encryption. */
+  readonly ids?: 'slug' | 'opaque';
+  /**
+   * Artifact store. Must be the same as the workers' store. Default: the store in `CADRE_ARTIFACTS`,
+   * otherwise files in the data folder.
+   */
+  readonly artifacts?: ArtifactStore;
+}
+
+/** Options for starting a task. */
+export interface StartOptions extends TaskScope {
+  /** Id of the task. Default: derived from the goal. */
+  readonly id?: string;
+  /**
+   * For worker versioning. True: the running task moves to each new current version, whose code must be able
+   * to replay the task's history. Default: the task stays on the version on which it started.
+   */
+  readonly upgrade?: boolean;
+  /** Budget of the task and its children. Its limits replace the same limits in the input. Default: no limit. */
+  readonly budget?: Budget;
+  /** The task that starts this one: an agent's `context.parent`. This task inherits its budget, context and tenant. */
+  readonly parent?: ParentTask;
+}
+
+/** Options for starting your own workflow. */
+export interface StartWorkflowOptions extends StartOptions {
+  /** False: the workflow gets the input unchanged. Default: the schema of the workflow's task parses it. */
+  readonly parse?: boolean;
+}
+
+const MEMO_GOAL_MAXIMUM_LENGTH = 200;
+
+/** Starts and watches the tasks and sagas of one cadre. */
+export class CadreClient extends DeprecatedMethods {
+  /** The Temporal client, with the converters, interceptors, plugins and encryption of the options. */
+  readonly temporal: Client;
+  readonly cadre: string;
+  private readonly ids: 'slug' | 'opaque';
+  readonly artifacts: ArtifactStore;
+  /** The leader of the cadre. */
+  readonly leader: MethodGroup<Leader, 'read', 'watch' | 'resign'>;
+  /** The circuit breakers that all workers share. */
+  readonly breakers: MethodGroup<TemporalBreakers, 'list', 'read' | 'watch' | 'operate'>;
+  /** Limits and usage of the budgets. */
+  readonly budgets: MethodGroup<TemporalBudgets, 'list', 'read'>;
+  /** The agents that remember tasks. */
+  readonly agents: MethodGroup<Agents, 'list', 'read' | 'decisions' | 'leave'>;
+  /** The knowledge that the agents share. */
+  readonly knowledge: MethodGroup<SharedKnowledge, 'read', 'watch' | 'check' | 'exchange'>;
+  /** The schedules that start tasks. */
+  readonly schedules: Pick<Schedules, 'list' | 'apply' | 'pause' | 'resume'>;
+
+  /** Uses a Temporal client. The caller must close it. */
+  constructor(client: Client, options: Omit<CadreClientOptions, keyof ConnectionFlags> = {}) {
+    super();
+    warnOfUnknown('CadreClient', options, { cadre: true, ids: true, artifacts: true, ...EXTENSION_FIELDS });
+    const cadre = validName('cadre', options.cadre ?? DEFAULT_CADRE);
+    this.cadre = cadre;
+    const temporal = extendClient(client, options, cadre);
+    const keyring = keyringOf(temporal);
+    this.temporal = temporal;
+    this.ids = options.ids ?? (keyring === undefined ? 'slug' : 'opaque');
+    this.artifacts = encryptArtifacts(options.artifacts ?? openArtifacts(), keyring);
+    this.leader = methodGroup(new Leader(temporal, cadre), 'read', 'watch', 'resign');
+    this.breakers = methodGroup(new TemporalBreakers(temporal, cadre), 'list', 'read', 'watch', 'operate');
+    this.budgets = methodGroup(new TemporalBudgets(temporal, cadre), 'list', 'read');
+    this.agents = methodGroup(new Agents(temporal, cadre), 'list', 'read', 'decisions', 'leave');
+    this.knowledge = methodGroup(new SharedKnowledge(temporal, cadre), 'read', 'watch', 'check', 'exchange');
+    this.schedules = new Schedules(temporal, cadre);
+  }
+
+  /**
+   * Connects with `options`, `TEMPORAL_*` variables or `temporal.toml`. Close the client after use. Throws
+   * ServerUnreachable, ConfigInvalid.
+   *
+   * @example
+   * const client = await CadreClient.connect({ cadre: 'travel' });
+   * const task = await client.start<typeof trip>('trip', { city: 'Oslo' });
+   * console.log(await task.result());
+   * await client.close();
+   */
+  static async connect(options: CadreClientOptions = {}): Promise<CadreClient> {
+    const { cadre, ids, artifacts } = options;
+    warnOfUnknown('CadreClient.connect', options, {
+      address: true,
+      namespace: true,
+      profile: true,
+      cadre: true,
+      ids: true,
+      artifacts: true,
+      ...EXTENSION_FIELDS,
+    });
+    const extensions = extensionsIn(options);
+    const client = await connect(withConnectionPlugins(resolveConnection(options), extensions));
+    try {
+      return new CadreClient(client, { ...extensions, ...omitUndefined({ cadre, ids, artifacts }) });
+    } catch (error) {
+      await client.connection.close();
+      throw error;
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.temporal.connection.close();
+  }
+
+  /**
+   * Starts a task. Without an `id`, the client derives one from the goal. Throws these errors before anything
+   * starts: InputInvalid, InputTooLarge, GoalEmpty, PlanInvalid, TaskExists.
+   */
+  start(input: TaskInput, options?: StartOptions): Promise<TaskHandle>;
+  /**
+   * Starts a task from the configuration by its name:
+   * `client.start<typeof article>('article', { topic: 'tides' })`. The types only need
+   * `import type { article }`. The task fails with InputInvalid if the name is unknown or the input is wrong.
+   */
+  start<Task extends TypedTask>(
+    task: Task['name'],
+    input: InputOfTask<Task>,
+    options?: StartOptions,
+  ): Promise<TaskHandle<ResultOfTask<Task>>>;
+  async start<Result>(
+    task: TaskInput | string,
+    given?: unknown,
+    options?: StartOptions,
+  ): Promise<TaskHandle<Result>> {
+    const named = typeof task === 'string';
+    const stored = await storeFiles(this.artifacts, named ? given : task);
+    const input = parseTaskInput(
+      named ? { goal: goalOf(task, stored), generatedGoal: true, task, input: stored } : stored,
+    );
+    if (input.task !== undefined || input.plan !== undefined)
+      warnOfIgnored(
+        'client.start',
+        input,
+        ['docs'],
+        'only a planner reads it, so pass the folder in the input of a step',
+      );
+    const start = (named ? options : (given as StartOptions | undefined)) ?? {};
+    const first = { ...input, ...settingsOf(start, input.budget) };
+    return this.begin(TASK_WORKFLOW, input.goal, [first], start, first);
+  }
+
+  /**
+   * Starts a saga: steps that either all complete or are undone. A saga needs no leader. Without an `id`, the
+   * client derives one from the name. Throws these errors before anything starts: InputInvalid,
+   * InputTooLarge, PlanInvalid, TaskExists.
+   */
+  async startSaga(input: SagaInput, options: StartOptions = {}): Promise<TaskHandle> {
+    const checked = parseSagaInput(await storeFiles(this.artifacts, input));
+    const first = { ...checked, ...settingsOf(options, checked.budget) };
+    return this.begin(SAGA_WORKFLOW, checked.name, [first], options, first);
+  }
+
+  /**
+   * Starts your own workflow as a task. `workflow` is its type, which is the name of the exported function.
+   * The task waits until a worker with this workflow runs. Throws InputInvalid and TaskExists before anything
+   * starts.
+   */
+  async startWorkflow<Task extends TypedTask>(
+    workflow: string,
+    given: InputOfTask<Task>,
+    { parse = true, ...options }: StartWorkflowOptions = {},
+  ): Promise<TaskHandle<ResultOfTask<Task>>> {
+    const input = await storeFiles(this.artifacts, given);
+    const settings = settingsOf(options);
+    const dates = parse ? [] : findDates(workflow, given, true);
+    const args = BUILT_IN_WORKFLOWS.includes(workflow)
+      ? [isRecord(input) ? { ...input, ...settings } : input]
+      : withSettings([input], {
+          ...settings,
+          ...(parse ? { unparsed: true } : {}),
+          ...(dates.length === 0 ? {} : { dates }),
+        });
+    return this.begin(workflow, goalOf(workflow, input), args, options, settings);
+  }
+
+  private async begin<Result>(
+    type: string,
+    title: string,
+    args: unknown[],
+    options: StartOptions,
+    settings: StartSettings,
+  ): Promise<TaskHandle<Result>> {
+    warnOfUnknown("a task's start", options, {
+      id: true,
+      upgrade: true,
+      budget: true,
+      parent: true,
+      context: true,
+      tenant: true,
+    });
+    const { id: given, upgrade = false } = options;
+    const id = validTaskId(given ?? newTaskId(title, randomBytes(4).toString('hex'), this.ids));
+    const goal = oneLine(title, MEMO_GOAL_MAXIMUM_LENGTH);
+    try {
+      const handle = await startFindable(this.temporal, type, {
+        workflowId: id,
+        taskQueue: taskQueue(this.cadre),
+        args,
+        memo: { goal },
+        staticSummary: goal,
+        ...fairnessOf(scopeOf(settings, settings.parent)),
+        ...(upgrade ? { versioningOverride: 'AUTO_UPGRADE' } : {}),
+      });
+      return new TaskHandle(this.temporal, this.artifacts, id, handle.firstExecutionRunId);
+    } catch (error) {
+      if (!(error instanceof WorkflowExecutionAlreadyStartedError)) throw error;
+      throw new CadreError('TaskExists', `A task "${id}" already exists`, { cause: error });
+    }
+  }
+
+  /**
+   * Runs a task for each row of a list. The handle is an async iterable of the results. Throws, before anything starts:
+   * InputInvalid, InputTooLarge, TaskExists.
+   */
+  async batch(options: BatchOptions): Promise<BatchHandle> {
+    return startBatch(this, options);
+  }
+
+  /** Returns the batch `id`, or undefined if there is none. Needs no worker. */
+  openBatch(id: string): Promise<BatchHandle | undefined> {
+    return openBatch(this, id);
+  }
+
+  /**
+   * Runs a task for each row, and scores the results. The task never gets the field `expected`. Check `passed` of the
+   * result. Throws like {@link batch}, TaskNotFound for `compare`, and the cause if the batch stops.
+   */
+  async evaluate(options: EvaluationOptions): Promise<evaluating.EvaluationResult> {
+    return (require('../features/evaluation/client/evaluate') as typeof evaluating).evaluate(this, options);
+  }
+
+  /** Returns the stored scores of the evaluation `id`, or undefined if there are none. Needs no worker. */
+  async readEvaluation(id: string): Promise<evaluations.Evaluation | undefined> {
+    return (require('../features/evaluation/client/read-evaluation') as typeof evaluations).readEvaluation(this, id);
+  }
+
+  /**
+   * Returns a handle for the task `id`. Makes no call: if there is no such task, the first call of the handle
+   * throws.
+   */
+  task(id: string): TaskHandle {
+    return new TaskHandle(this.temporal, this.artifacts, id);
+  }
+
+  /**
+   * Returns the conversation `id`, which is any text of up to 1,000 characters. Makes no call. `Answer` is the
+   * output of the agent. Throws InputInvalid, InputTooLarge, NameInvalid.
+   */
+  thread<Answer = string>(id: string, options: ThreadOptions = {}): Thread<Answer> {
+    return new Thread(this, id, options);
+  }
+
+  /**
+   * Starts a fork: a new task that shares the log of another task up to one event, and runs from there. The
+   * original task does not change. `of` is the id of a task, or a log, which may come from a file. Throws
+   * ForkRefused, InputInvalid, PlanInvalid, TaskNotFound.
+   */
+  async fork(of: string | TaskLog, options: ForkOptions = {}): Promise<Forked> {
+    warnOfUnknown('client.fork', options, { at: true, overrides: true, budget: true });
+    return forkTask(this.temporal, this.cadre, typeof of === 'string' ? this.task(of).log : of, options);
+  }
+
+  /**
+   * Exports a workflow. Yields the lines of the file without line feeds: the whole history, the log and a
+   * hash chain over both. Returns the last hash, the head. Store the head elsewhere to detect changes of the
+   * file. Read the file with `fileSource`, and check it with `checkExport`. Does not hold the history in
+   * memory. Throws TaskNotFound.
+   */
+  async *export(id: string): AsyncGenerator<string, Exported> {
+    return yield* exportLines(await serverSource(this.temporal, this.cadre, id));
+  }
+
+  /**
+   * Deletes an ended task, batch or thread with its histories and data, and reports what it has kept. Can be repeated
+   * after an error. Needs no worker. Throws DeletionRefused, DeletionUnfinished, InputInvalid, TaskNotFound.
+   */
+  async delete(id: string, options: DeleteOptions = {}): Promise<Deletion> {
+    return (require('../features/deletion/client/delete') as typeof deleting).deleteById(this, id, options);
+  }
+
+  /** Lists old tasks, batches and threads. With `remove`, deletes them like {@link delete}. Throws InputInvalid. */
+  async prune(options: PruneOptions): Promise<PruneReport> {
+    return (require('../features/deletion/client/prune') as typeof pruning).prune(this, options);
+  }
+
+  /** Returns a task with its forks and the tasks that resumed it, starting at the oldest. Needs no worker. */
+  family(id: string): Promise<TaskLineage> {
+    return readLineage(this.temporal, id);
+  }
+
+  /**
+   * Returns the status of the whole cadre: its leader, workers, breakers that are not closed, open tasks, and
+   * tasks that wait for a person. Also checks that the agents' replicas agree. Needs no worker. Each part has
+   * `timeLimit` ms (default 1000). If a part cannot be read, it has the reason, and the other parts are
+   * complete. Never rejects.
+   */
+  status(options: StatusOptions = {}): Promise<CadreStatus> {
+    return readStatus(this.temporal, this.cadre, options);
+  }
+
+  /**
+   * Yields {@link status} now and whenever it changes, until `signal` aborts. Polls every `interval` ms
+   * (default 500).
+   */
+  watchStatus(
+    options: StatusOptions & { signal?: AbortSignal; interval?: number } = {},
+  ): AsyncGenerator<CadreStatus> {
+    return watchStatus(this.temporal, this.cadre, options);
+  }
+
+  /**
+   * Returns a snapshot of the whole cadre at `time`, in ms since 1970 by the server's clock (default: now).
+   * It contains the leader, the agents and their knowledge, breakers, open tasks and sagas. It also reports
+   * how far back the server's histories go, and which parts are not causally consistent. Runs no code and
+   * needs no worker. Throws InputInvalid for a time in the future.
+   */
+  fleetAt(time?: number): Promise<FleetCut> {
+    return readFleetAt(this.temporal, this.cadre, time);
+  }
+
+  /**
+   * Returns the cost of model calls by agent, model, task, day or tenant (see `by`). Includes running tasks and those
+   * that ended after `since`. For one task use `client.task(id).cost()`. Needs no worker. About a second
+   * behind.
+   */
+  cost<By extends CostKey = CadreCost['by']>(options: CostOptions<By> = {}): Promise<CadreCost<By>> {
+    warnOfUnknown('client.cost', options, { by: true, since: true });
+    return readCost(this.temporal, this.cadre, options) as Promise<CadreCost<By>>;
+  }
+
+  /**
+   * Returns the holder of the lock `key`, or undefined if the lock is free. Needs no worker. Throws
+   * InputInvalid.
+   */
+  lockHolder(key: string): Promise<LockState | undefined> {
+    return new TemporalLocks(this.temporal, this.cadre).holderOf(key);
+  }
+
+  /**
+   * Resumes a task, saga or workflow with sagas that was terminated or timed out. The new task `<id>.resume`
+   * undoes the steps, or completes them if the pivot was passed. Returns the handle of that task. If
+   * `<id>.resume` was terminated too, resumes that one. Needs a worker. Safe to repeat. Throws
+   * NothingToResume if the task still runs, ended by itself or left nothing to undo. Also throws
+   * TaskNotFound, InputInvalid.
+   */
+  async resumeSaga(id: string): Promise<TaskHandle> {
+    const resumed = await resumeExecution(this.temporal, this.cadre, id);
+    return new TaskHandle(this.temporal, this.artifacts, resumed.id);
+  }
+
+  /**
+   * Resumes all tasks and sagas of the cadre that need it, as {@link resumeSaga} does, and frees the locks of
+   * ended tasks. Checks the 1,000 that ended last. About a second behind. Does not wait for the resumed
+   * tasks. Safe to repeat and to run concurrently. A worker that runs workflows does this when it starts.
+   */
+  sweepSagas(): Promise<SweepReport> {
+    return sweepExecutions(this.temporal, this.cadre);
+  }
+
+  /**
+   * Lists everything that waits for a person: questions of agents, approvals, and steps or compensations that
+   * have run out of attempts. The longest wait comes first. About a second behind. Needs no worker.
+   */
+  inbox(): Promise<InboxItem[]> {
+    return readInbox(this.temporal, this.list({ limit: Infinity, needsAttention: true }));
+  }
+
+  /**
+   * Lists the tasks and sagas of the cadre. Running ones come first, then those that ended last, up to
+   * `limit` (default 20). About a second behind. With `needsAttention`, lists only those that wait for a
+   * person, including your own workflows.
+   */
+  list(options: ListOptions = {}): AsyncGenerator<TaskSummary> {
+    warnOfUnknown('client.list', options, { limit: true, needsAttention: true });
+    return listTasks(this.temporal, this.cadre, options);
+  }
+}
+
+reportLostServer(CadreClient);
+
+/** The options that become part of a task's input. */
+type StartSettings = Omit<StartOptions, 'id' | 'upgrade'>;
+
+/** Checks the options, and adds the limits of `base`. Throws InputInvalid, InputTooLarge, BudgetReached. */
+function settingsOf({ budget, parent, ...scope }: StartOptions, base?: Budget): StartSettings {
+  return {
+    ...readScope(scope),
+    ...(budget === undefined ? {} : { budget: { ...base, ...readBudget(budget) } }),
+    ...(parent === undefined ? {} : { parent: readParent(parent) }),
+  };
+}

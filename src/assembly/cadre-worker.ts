@@ -1,0 +1,207 @@
+/** Creates, runs and stops the Temporal workers of one process. The caller connects to the server and ends the process. */
+import { NativeConnection, Runtime } from '@temporalio/worker';
+import type { Leadership } from '../activities/define-config';
+import { Breakers } from '../activities/breaker/breakers';
+import { Budgets } from '../activities/budget/budgets';
+import { TemporalReplicas } from '../client/knowledge/temporal-replicas';
+import { TemporalBreakers } from '../client/breakers';
+import { TemporalBudgets } from '../client/budget/budgets';
+import { membersOf } from '../core/agent/members';
+import { PartWriters } from '../activities/part-writers';
+import { isLease } from '../core/election/election';
+import { CadreError } from '../core/failures';
+import { DEFAULT_CADRE, breakersQueue, validName } from '../core/names';
+import { retiredModels } from '../models/retired-models';
+import { warnOfBuckets } from '../storage/s3-check';
+import { ROLES, type Role } from '../core/roles';
+import { openStreams } from '../storage/streams/open-streams';
+import { workerIdentity } from '../workers/build-id';
+import { extendWorker } from '../workers/extensions/extend-worker';
+import { WorkflowThreads } from '../workers/workflow-worker-threads';
+import { StartingLedgerCheck, checkLedgerReach } from '../workers/local-ledger';
+import { deploymentOf } from '../workers/deployment';
+import { checkConnection, checkSdk } from '../client/sdk';
+import { workerTarget } from '../workers/worker-target';
+import { queueStatus } from '../workers/queue-status';
+import { scheduleCheck } from '../workers/schedule-check';
+import { StartingSweep } from '../workers/sweep';
+import { omitUndefined } from '../core/omit-undefined';
+import { wholeTeam } from '../activities/delegation/whole-team';
+import { WorkerTelemetry } from '../workers/telemetry/worker-telemetry';
+import { type CadreWorkerOptions, warnOfElectionPrice, warnOfOptions } from '../workers/worker-options';
+import { type WorkerPart, watching, stoppable, leaderMembers } from '../workers/worker-parts';
+import { type Server, serverOptions, bundles } from '../workers/queue-workers';
+
+/** A worker of a cadre. Create it with {@link CadreWorker.create} and run it once. */
+export class CadreWorker {
+  private constructor(
+    private readonly members: readonly WorkerPart[],
+    /**
+     * The task queues that this worker polls, except those of the breakers. A candidate polls the leader's
+     * queue only while it is the leader.
+     */
+    readonly queues: readonly string[],
+    readonly roles: readonly Role[],
+    readonly identity: string,
+    readonly leadership: Leadership,
+    private readonly breakers: Breakers,
+    private readonly budgets: Budgets,
+    private readonly streams: PartWriters,
+    private readonly telemetry: WorkerTelemetry,
+  ) {}
+
+  /** The port of the option `metrics`, until the worker has stopped. */
+  get metricsPort(): number | undefined {
+    return this.telemetry.port;
+  }
+
+  /**
+   * Creates a worker. Throws NameInvalid, LedgerNotShared or an error of Temporal. Throws ConfigInvalid if
+   * two agents have the same name, a pool has no agents, a workflow or activity has a name that Cadre uses,
+   * or the lease is out of range.
+   */
+  static async create(given: CadreWorkerOptions, threads = new WorkflowThreads()): Promise<CadreWorker> {
+    const options = { ...given, agents: wholeTeam(given.agents, given.tasks) };
+    const cadre = validName('cadre', options.cadre ?? DEFAULT_CADRE);
+    const identity = options.identity ?? workerIdentity(options.agents, options.tasks);
+    const roles = ROLES.filter((role) => (options.roles ?? ROLES).includes(role));
+    const { lease } = options;
+    const { namespace, cloud } = workerTarget(options);
+    if (lease !== undefined && !isLease(lease))
+      throw new CadreError(
+        'ConfigInvalid',
+        `Expected \`lease\` as 1,500 to 600,000 ms, got ${JSON.stringify(lease)}`,
+      );
+    checkSdk();
+    checkConnection(options.connection instanceof NativeConnection);
+    const { connection, client, artifacts, ledger, extensions } = await extendWorker(options, {
+      cadre,
+      namespace,
+    });
+    const telemetry = new WorkerTelemetry(options, client);
+    const breakers = new Breakers(options.agents, new TemporalBreakers(client, cadre), (message) =>
+      Runtime.instance().logger.warn(message, { cadre }),
+    );
+    const accounts = new TemporalBudgets(client, cadre);
+    const budgets = new Budgets(
+      (account, message) => accounts.exchange(account, message),
+      options.budget,
+      undefined,
+      options.tenantBudget,
+    );
+    const replicas = new TemporalReplicas(client, cadre, membersOf(options.agents));
+    const streams = new PartWriters(openStreams(artifacts), (message, error) =>
+      Runtime.instance().logger.warn(message, { cadre, error }),
+    );
+    const deployment = deploymentOf(options.deployment);
+    const stopping = new AbortController();
+    const settled = {
+      ...options,
+      ...omitUndefined({ deployment }),
+      leadership: options.leadership ?? (deployment === undefined ? 'elected' : 'server'),
+      cadre,
+      roles,
+      identity,
+      connection,
+      artifacts,
+      client,
+      breakers,
+      budgets,
+      replicas,
+      streams,
+      ledger,
+      namespace,
+      queueStatus: queueStatus(client, cloud),
+      stopping: stopping.signal,
+      present: { term: undefined },
+    };
+    warnOfOptions(options, settled);
+    for (const { message, fix } of retiredModels(options.agents)) {
+      Runtime.instance().logger.warn(`${message}. ${fix}`, { cadre });
+    }
+    if (cloud) warnOfElectionPrice(settled);
+    const bundled = roles.includes('workflows') ? await bundles(options.workflowsPath, extensions) : {};
+    const servers: Server[] = serverOptions({ ...settled, ...bundled });
+    const queues = servers.map(({ taskQueue: queue }) => queue);
+    // Functions start too often for this check; `cadre deploy lambda` runs it.
+    if (options.lifetime === undefined) await warnOfBuckets(settled, Runtime.instance().logger);
+    const mustShareLedger = roles.includes('agents') && !options.localLedger;
+    if (mustShareLedger) await checkLedgerReach(client, ledger, queues);
+    await telemetry.open();
+    const [leading, serving] = await Promise.all([
+      roles.includes('leader') ? leaderMembers(settled) : [],
+      Promise.all(servers.map(async (server) => stoppable(await threads.create(server)))),
+      breakers.prepare(),
+    ]).catch((error: unknown) => telemetry.close().then(() => Promise.reject(error)));
+    const sweeps = roles.includes('workflows') && options.sweep !== false;
+    const members: WorkerPart[] = [
+      telemetry,
+      ...leading,
+      watching(breakers),
+      ...serving,
+      { run: () => Promise.resolve(), shutdown: () => stopping.abort() },
+      ...(sweeps ? [new StartingSweep(client, cadre)] : []),
+      // Functions start too often for this check; `cadre deploy lambda` runs it.
+      ...(options.lifetime === undefined && options.tasks !== undefined
+        ? [scheduleCheck(client, cadre, options.tasks)]
+        : []),
+      ...(mustShareLedger ? [new StartingLedgerCheck(client, ledger, queues, identity)] : []),
+    ];
+    return new CadreWorker(
+      members,
+      queues.filter((queue) => queue !== breakersQueue(cadre)),
+      roles,
+      identity,
+      settled.leadership,
+      breakers,
+      budgets,
+      streams,
+      telemetry,
+    );
+  }
+
+  /**
+   * Runs until {@link shutdown}, then resolves. Rejects if a Temporal worker fails, and with LedgerNotShared
+   * if a worker on another machine has started at the same time.
+   */
+  async run(): Promise<void> {
+    const running = this.members.map((member) => member.run());
+    try {
+      await Promise.all(running);
+    } finally {
+      // If one part fails, the others must not continue without it.
+      this.shutdown();
+      await Promise.allSettled(running);
+      await Promise.all([this.breakers.settled(), this.budgets.settled(), this.streams.close()]);
+      await this.telemetry.close();
+    }
+  }
+
+  /**
+   * Runs the worker during `work` and returns the result of `work`. Rejects if a Temporal worker fails before
+   * that.
+   */
+  async runUntil<Result>(work: () => Promise<Result>): Promise<Result> {
+    const running = this.run();
+    const brokenDown = new Promise<never>((_resolve, reject) => void running.catch(reject));
+    try {
+      return await Promise.race([work(), brokenDown]);
+    } finally {
+      this.shutdown();
+      await running;
+    }
+  }
+
+  /** True while this worker runs a workflow task, an agent or work of the leader. */
+  get isBusy(): boolean {
+    return this.members.some((member) => member.busy?.() === true);
+  }
+
+  /**
+   * Stops polling, and resigns if this worker is the leader. {@link run} resolves when all running work is
+   * finished or handed back.
+   */
+  shutdown(): void {
+    for (const member of this.members) member.shutdown();
+  }
+}

@@ -1,0 +1,373 @@
+import { type Client, WorkflowFailedError } from '@temporalio/client';
+import type { HumanAnswer } from '../core/task/approval';
+import type { Budget } from '../core/budget/budget';
+import { CadreError } from '../core/failures';
+import { ANSWER_UPDATE, RESOLVE_UPDATE } from '../core/names';
+import type { HistoryFact } from '../core/history-facts';
+import { isRecord } from '../core/json';
+import type { Resolution } from '../core/task/compensation-stack';
+import type { Stored } from '../core/stored';
+import { type TaskResult, type TaskState, resultOf } from '../core/task/state';
+import type { LoggedTaskEvent } from '../core/task/projection';
+import type { HumanDecision } from '../core/task/human-input';
+import type { ArtifactStore } from '../storage/artifact-store';
+import { loadAll } from '../storage/stored-values';
+import {
+  type ChainLink,
+  type KnownUsage,
+  type TaskCost,
+  chainCost,
+  costOfTask,
+  knownUsage,
+} from '../client/task/task-cost';
+import { batchCost } from '../features/batch/client/batch-cost';
+import { readRow } from '../features/batch/client/read-row';
+import { isNotFound } from '../client/connection/grpc-status';
+import { readFacts } from '../client/history/history-reader';
+import { reportLostServer } from '../client/connection/lost-server';
+import { answeredByWorker } from '../client/deployment/no-worker';
+import { withNoWorkerWarning } from '../client/deployment/warn-of-no-worker';
+import { raiseBudget } from '../client/budget/raise-budget';
+import { refusedUpdate } from '../client/task/refused-update';
+import { type FollowOptions, TaskLog } from '../client/history/task-log';
+import type { TaskPart } from '../core/streams/part';
+import type { OutputSource } from '../client/streams/output-reader';
+import { type PartsOptions, readParts } from '../client/streams/task-parts';
+import { type StreamedText, readEventsAndText } from '../client/streams/task-stream';
+import { omitUndefined } from '../core/omit-undefined';
+import {
+  type CallsOptions,
+  type ReadOptions,
+  type StepCall,
+  callStoreOfRow,
+  readStepCalls,
+} from '../client/task/step-calls';
+import { type StepQuestion, questionOf } from '../client/task/step-question';
+import { type PendingStep, type TaskDescription, describeTask } from '../client/task/task-description';
+import { taskFailed } from '../client/task/task-failed-error';
+import { warnOfUnknown } from '../util/warn-of-options';
+import { type SendOptions, type SentMessage, makeMessage, sendMessage } from '../client/task/send-message';
+import { type SaidMessage, type SayOptions, say } from '../client/task/say';
+import { pendingSteps } from '../client/task/pending-steps';
+import type { TimelineSpan } from '../core/timeline/span';
+import { logBeforeTask, rowLog } from '../features/batch/client/row-log';
+import { readTimeline } from '../client/task/read-timeline';
+
+/** Options of {@link TaskHandle.answer}. */
+export type AnswerOptions = Pick<HumanAnswer, 'hash' | 'by'> & Partial<Pick<HumanAnswer, 'note'>>;
+
+/**
+ * A task or saga that runs or has ended. The handle contacts the server only when you call one of its
+ * methods.
+ */
+export class TaskHandle<Result = Record<string, unknown>> {
+  constructor(
+    private readonly client: Client,
+    private readonly artifacts: ArtifactStore,
+    readonly id: string,
+    private readonly firstRunId?: string,
+  ) {}
+
+  /**
+   * Waits for the end of the task and returns its result. For a task of `defineTask`, this is its return
+   * value. For any other task, it is the outputs of the final steps by step id. Throws TaskNotFound. Throws
+   * TaskFailedError if the task failed, was cancelled (`type` is `Cancelled`) or was terminated. Emits the
+   * process warning CADRE_NO_WORKER once if the team has no worker, and continues to wait.
+   */
+  async result(): Promise<Result> {
+    try {
+      const result: unknown = await withNoWorkerWarning(this.client, this.id, () =>
+        this.client.workflow.getHandle(this.id).result(),
+      );
+      // Your own workflows may return any value.
+      if (!isTaskResult(result)) return result as Result;
+      const outputs = await loadAll(this.artifacts, result.outputs);
+      return (result.result === undefined ? outputs : outputs[result.result]) as Result;
+    } catch (error) {
+      throw this.translate(error);
+    }
+  }
+
+  /**
+   * Yields the events of the task's log in order. With `follow`, waits for new events until the task ends or
+   * `signal` aborts. Throws TaskNotFound.
+   */
+  events(options: FollowOptions = {}): AsyncGenerator<LoggedTaskEvent> {
+    return this.log.events(options);
+  }
+
+  /**
+   * Yields the live output of the task from its start, or after the cursor `from`: text, reasoning, tool calls,
+   * questions and the states of steps. Each part comes once, also after the task has ended. Ends when the task ends,
+   * its cancellation is requested, or `signal` aborts. Throws TaskNotFound, and InputInvalid for an invalid cursor.
+   */
+  async *parts(options: PartsOptions = {}): AsyncGenerator<TaskPart> {
+    warnOfUnknown('task.parts', options, { from: true, follow: true, signal: true, waitForTask: true });
+    yield* readParts(this.outputSource(options.follow), options);
+  }
+
+  /**
+   * Yields the text that agents stream: answers of models, and text from `context.stream`. Starts at the start of
+   * the task, and ends when it ends or `signal` aborts. Includes the text of attempts that fail; {@link parts} tells
+   * which text to discard. Throws TaskNotFound.
+   */
+  async *stream({ signal }: Pick<FollowOptions, 'signal'> = {}): AsyncGenerator<StreamedText> {
+    for await (const item of readEventsAndText(this.outputSource(), { signal }))
+      if (!('type' in item)) yield item;
+  }
+
+  private outputSource(follow = true): OutputSource {
+    const { id, artifacts, client } = this;
+    const events: OutputSource['events'] = (signal) => this.events({ follow, signal });
+    return { namespace: client.options.namespace, id, artifacts, events };
+  }
+
+  /** @internal Yields the events and the streamed text in order, for `--follow`. */
+  async *eventsAndText(signal: AbortSignal): AsyncGenerator<LoggedTaskEvent | StreamedText> {
+    yield* readEventsAndText(this.outputSource(), { signal, tolerant: true });
+  }
+
+  /** Returns the log of the task, which also has its earlier states. */
+  get log(): TaskLog {
+    return new TaskLog({ id: this.id, facts: (options) => this.facts(options) });
+  }
+
+  private async *facts(options: FollowOptions = {}): AsyncGenerator<HistoryFact> {
+    const from = this.firstRunId === undefined ? {} : { firstRunId: this.firstRunId };
+    try {
+      yield* readFacts(this.client, this.id, { ...options, ...from });
+    } catch (error) {
+      throw this.translate(error);
+    }
+  }
+
+  /** Returns the current state of the task. Needs no worker. Throws TaskNotFound. */
+  async describe(): Promise<TaskDescription> {
+    try {
+      return await describeTask(this.client, this.id);
+    } catch (error) {
+      throw this.translate(error);
+    }
+  }
+
+  /**
+   * Returns the cost of the task's model calls by step, agent and model. If the task was resumed or resumes
+   * another one, also returns the costs of these tasks. Reads the calls of interrupted steps from the
+   * artifact store. Needs no worker. Throws TaskNotFound.
+   */
+  async cost(): Promise<TaskCost> {
+    const ofBatch = await batchCost({ temporal: this.client, artifacts: this.artifacts }, this.id);
+    if (ofBatch !== undefined) return ofBatch;
+    const look = async (id: string): Promise<ChainLink & KnownUsage> => {
+      const described = await new TaskHandle(this.client, this.artifacts, id).describe();
+      return { ...described, ...(await knownUsage(described, this.artifacts)) };
+    };
+    const known = await look(this.id);
+    const chain = await chainCost(known, look);
+    return { ...costOfTask(this.id, known), ...omitUndefined({ chain }) };
+  }
+
+  /** Returns the activities that run or wait for a worker. Throws TaskNotFound. */
+  async pending(): Promise<PendingStep[]> {
+    try {
+      return await pendingSteps(this.client, await this.client.workflow.getHandle(this.id).describe());
+    } catch (error) {
+      throw this.translate(error);
+    }
+  }
+
+  /**
+   * Returns the outputs of the finished steps by step id, also for a failed task. Throws TaskNotFound,
+   * ArtifactMissing.
+   */
+  async outputs(): Promise<Record<string, unknown>> {
+    const state = await this.stateOfTaskOrRow();
+    const outputs: Record<string, Stored> = {};
+    for (const [id, step] of Object.entries(state.steps))
+      if (step.kind === 'completed') outputs[id] = step.output;
+    return loadAll(this.artifacts, outputs);
+  }
+
+  /**
+   * Returns the calls of models and tools that `step` has made so far, in order. Reads them from the artifact store, which must be
+   * the workers' store. Throws TaskNotFound.
+   */
+  async calls(step: string, options: CallsOptions = {}): Promise<StepCall[]> {
+    warnOfUnknown('task.calls', options, { messages: true });
+    return (await this.callReader())(step, { messages: options.messages === true });
+  }
+
+  /**
+   * Returns the steps, attempts, calls and waits of the task or row so far, nested by caller, with their durations and
+   * cost. Reads the calls from the artifact store. Needs no worker. Throws TaskNotFound.
+   */
+  async timeline(): Promise<TimelineSpan> {
+    const source = { temporal: this.client, artifacts: this.artifacts };
+    const row = await rowLog(source, this.id);
+    const events = row === undefined ? await logBeforeTask(source, this.id) : [];
+    for await (const event of row ?? this.events()) events.push(event);
+    return readTimeline(events, await this.callReader());
+  }
+
+  private async callReader(): Promise<(step: string, options: ReadOptions) => Promise<StepCall[]>> {
+    const row = await readRow({ temporal: this.client, artifacts: this.artifacts }, this.id);
+    const isInJournal = row !== undefined && !row.hasTask;
+    const state = isInJournal ? row.run.state : (await this.describe()).state;
+    const store = isInJournal ? callStoreOfRow(row.run, this.artifacts) : this.artifacts;
+    return (step, options) => readStepCalls(state, step, store, options);
+  }
+
+  private async stateOfTaskOrRow(): Promise<TaskState> {
+    const row = await readRow({ temporal: this.client, artifacts: this.artifacts }, this.id);
+    return row === undefined || row.hasTask ? (await this.describe()).state : row.run.state;
+  }
+
+  /** Returns the result at `state`. For a completed task, this is the same as {@link result}. */
+  async resultOf(state: TaskState): Promise<Record<string, unknown>> {
+    return loadAll(this.artifacts, resultOf(state).outputs);
+  }
+
+  /**
+   * Cancels the task. The `signal` of each running agent aborts with the agent's next heartbeat. Throws
+   * TaskNotFound.
+   */
+  async cancel(): Promise<void> {
+    try {
+      await this.client.workflow.getHandle(this.id).cancel();
+    } catch (error) {
+      throw this.translate(error);
+    }
+  }
+
+  /**
+   * Sends a message to `receive` in the task's function. The task keeps it until the function asks for it.
+   * `data` must be JSON. Needs no worker. Throws MessageRefused if the task has ended, has no function `run`,
+   * or already has 1,000 messages. A repeated `id` is never refused. Also throws InputInvalid, TaskNotFound.
+   */
+  async send(name: string, data?: unknown, options: SendOptions = {}): Promise<SentMessage> {
+    warnOfUnknown('task.send', options, { id: true });
+    const message = await makeMessage(this.artifacts, name, data, options);
+    try {
+      return await sendMessage({ temporal: this.client, artifacts: this.artifacts }, this.id, message);
+    } catch (error) {
+      throw this.translate(error);
+    }
+  }
+
+  /**
+   * Gives a model agent `text` as a user message before its next model call. If the agent runs, waits until it has the
+   * text. Throws MessageRefused if no model will get it. Also throws InputInvalid, TaskNotFound.
+   */
+  async say(text: string, options: SayOptions = {}): Promise<SaidMessage> {
+    try {
+      return await say({ temporal: this.client, artifacts: this.artifacts }, this.id, text, options);
+    } catch (error) {
+      throw this.translate(error);
+    }
+  }
+
+  /**
+   * Decides how to continue after `step`, or its compensation, has run out of attempts. `retry` tries again.
+   * `skip` continues without it. `fail` undoes the earlier steps, and is only allowed if the step certainly
+   * had no effect. The log contains `note` (up to 500 characters). Throws NotParked if the step does not wait
+   * for this decision. Throws NoWorker if no worker runs workflows for 30 s. Also throws InputInvalid,
+   * TaskNotFound, WorkflowStuck.
+   */
+  async resolve(step: string, how: Resolution, note = ''): Promise<void> {
+    await this.update(RESOLVE_UPDATE, { step, how, note });
+  }
+
+  /**
+   * Returns the question of `step`: an approval, or a question of its agent. Needs no worker. Throws NotAsked
+   * if there is no question, ArtifactMissing, TaskNotFound.
+   */
+  async question(step: string): Promise<StepQuestion> {
+    return questionOf(await this.describe(), step, this.artifacts);
+  }
+
+  /**
+   * Answers the question of `step`. For an approval, `answer` is yes or no. For a question of an agent, it is
+   * one of the options or any text. `hash` comes from {@link question}. If it does not match the current
+   * question, the answer is rejected. The log contains `note` (up to 500 characters) and `by`, the name of
+   * the person who answers (up to 200). Throws NotAsked. Throws NoWorker if no worker runs workflows for 30 s.
+   * Also throws InputInvalid, TaskNotFound, WorkflowStuck.
+   */
+  async answer(step: string, answer: string, { hash, note = '', by }: AnswerOptions): Promise<void> {
+    await this.update(ANSWER_UPDATE, { step, answer, hash, note, ...omitUndefined({ by }) });
+  }
+
+  /**
+   * Resumes a task that failed with BudgetReached. `budget` has the new totals. Other limits stay the same,
+   * and time limits start again. Returns the new task, `<id>.resume`. It runs the steps that are not done,
+   * and pays no recorded call again. If the task was resumed before, resumes the last task of the chain. If
+   * that task still runs, only raises its limits, unless it is already failing because of the old ones: then
+   * waits for its end and resumes it. Throws NothingToResume if the task ended in another way or was undone.
+   * Also throws InputInvalid, NoWorker, TaskNotFound.
+   */
+  async resume(options: { readonly budget?: Budget } = {}): Promise<TaskHandle<Result>> {
+    warnOfUnknown('task.resume', options, { budget: true });
+
+    return new TaskHandle(
+      this.client,
+      this.artifacts,
+      await raiseBudget(this.client, this.id, options.budget),
+    );
+  }
+
+  /**
+   * Sends an update to the task. Throws NoWorker, or the error with which the workflow rejected the update.
+   */
+  private async update(name: string, message: HumanAnswer | HumanDecision): Promise<void> {
+    const task = this.client.workflow.getHandle(this.id);
+    const send = (): Promise<unknown> =>
+      task.executeUpdate<unknown, [HumanAnswer | HumanDecision]>(name, { args: [message] });
+    try {
+      const { status, taskQueue: queue } = await task.describe();
+      // The server rejects updates of an ended workflow, so this needs no worker.
+      await (status.name === 'RUNNING'
+        ? answeredByWorker(this.client, { id: this.id, queue }, send)
+        : send());
+    } catch (error) {
+      const refused = refusedUpdate(error, { task: this.id, step: message.step });
+      if (refused !== undefined) throw refused;
+      throw isNotFound(error) ? await this.refusal(name, message, error) : this.translate(error);
+    }
+  }
+
+  /**
+   * Returns the error for an update that found no running workflow: the task has ended, or there is no such
+   * task.
+   */
+  private async refusal(
+    update: string,
+    { step }: HumanAnswer | HumanDecision,
+    error: unknown,
+  ): Promise<unknown> {
+    const { state } = await this.describe();
+    const type = update === ANSWER_UPDATE ? 'NotAsked' : 'NotParked';
+    const details = { task: this.id, step };
+    return new CadreError(type, `${this.id} does not wait for a person: the task is ${state.phase.kind}`, {
+      cause: error,
+      details,
+    });
+  }
+
+  private translate(error: unknown): unknown {
+    if (isNotFound(error)) {
+      return new CadreError(
+        'TaskNotFound',
+        `There is no task "${this.id}" in namespace "${this.client.options.namespace}"`,
+        {
+          cause: error,
+        },
+      );
+    }
+    return error instanceof WorkflowFailedError ? taskFailed(error.cause, error) : error;
+  }
+}
+
+reportLostServer(TaskHandle);
+
+function isTaskResult(result: unknown): result is TaskResult {
+  return isRecord(result) && isRecord(result['outputs']) && typeof result['term'] === 'number';
+}

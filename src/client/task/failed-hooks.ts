@@ -1,0 +1,16 @@
+import type { FailedHook } from '../../core/hook-request';
+import { readFailedHooks } from '../../storage/failed-hooks';
+import type { BatchSource } from '../../features/batch/client/read-row';
+import { PRESENT_RUN, readFacts } from '../history/history-reader';
+
+/** Returns the hooks of a task or batch that have run out of attempts. */
+export async function failedHooksOf(
+  { temporal, artifacts }: BatchSource,
+  task: string,
+): Promise<readonly FailedHook[]> {
+  for await (const fact of readFacts(temporal, task, { firstRunId: PRESENT_RUN })) {
+    if (fact.kind === 'workflowStarted')
+      return readFailedHooks(artifacts, { task, firstRunId: fact.firstRunId });
+  }
+  return [];
+}

@@ -1,0 +1,41 @@
+import type { JSX } from 'preact';
+import type { MessagePart, ThreadMessage } from '../../../../core/thread/message';
+import { taskPath } from '../data/route';
+import { Failure } from './failure';
+import { Link } from './link';
+import { LongText } from './long-text';
+import { Markdown } from './markdown';
+import { Value } from './value';
+
+/** One message of a thread. An answer links to the task of its turn. */
+export function ChatMessage({ message }: { readonly message: ThreadMessage }): JSX.Element {
+  const { role, agent = 'Agent', turn, parts, failure } = message;
+  return (
+    <li class={role}>
+      <p class="speaker">
+        <strong>{role === 'user' ? 'User' : agent}</strong>
+        {role === 'assistant' && <Link to={taskPath(turn)}>Open the task</Link>}
+      </p>
+      {parts.map((part, index) => (
+        <Part key={index} part={part} role={role} />
+      ))}
+      {failure !== undefined && <Failure failure={failure} />}
+    </li>
+  );
+}
+
+function Part({ part, role }: { readonly part: MessagePart } & Pick<ThreadMessage, 'role'>): JSX.Element {
+  if (part.type === 'text')
+    return role === 'user' ? <LongText text={part.text} /> : <Markdown text={part.text} />;
+  if (part.type !== 'tool') return <Value value={part} />;
+  const { tool, input, output = null, error } = part;
+  return (
+    <details class="tool">
+      <summary>
+        Called <code>{tool}</code>
+        {error !== undefined && <span class="warning"> without success</span>}
+      </summary>
+      <Value value={error === undefined ? { input, output } : { input, error }} />
+    </details>
+  );
+}

@@ -1,0 +1,73 @@
+/**
+ * Inserts the texts of `task.say` into a conversation. Its positions are the points between model calls.
+ *
+ * 1. Every attempt inserts a text at its recorded position.
+ * 2. A new text is never inserted before a recorded model call. A recorded call without a text before it therefore
+ *    proves that there was none, and an unsteered step writes nothing.
+ */
+import type { ModelMessage } from 'ai';
+import type { AgentContext } from '../activities/agent-context';
+import { parseRowId } from '../features/batch/core/batch';
+import { oneLine } from '../core/one-line';
+import { StepInbox } from '../storage/step-inbox';
+
+const SHOWN_LENGTH = 500;
+
+export class Steering {
+  private readonly inbox: StepInbox;
+  private position = -1;
+  /** Number of texts that were taken or skipped. */
+  private handled = 0;
+  private due: string[] = [];
+
+  constructor(private readonly context: AgentContext) {
+    this.inbox = new StepInbox(context.artifacts, context.idempotencyKey);
+  }
+
+  /** True if texts wait for {@link insert}. */
+  get isDue(): boolean {
+    return this.due.length > 0;
+  }
+
+  /** Moves to the next position and takes its texts. Returns {@link isDue}. `isEnd`: the model has given its answer. */
+  async check({ isEnd = false } = {}): Promise<boolean> {
+    const { calls, task } = this.context;
+    this.position += 1;
+    // Skipping this read leaves a row with at most one read per model call.
+    const isStartOfRow = this.position === 0 && parseRowId(task) !== undefined;
+    if (calls.progress === undefined || isStartOfRow) return false;
+    for (const { text } of (await this.inbox.texts.read()).slice(this.handled)) {
+      const { agent, isReplaying } = await calls.progress();
+      // After a change of the prompt, the conversation may end before its old records do. No text is left behind then.
+      const isLastChance = isEnd && !this.isDue;
+      const position = await this.positionOfNext(agent, isReplaying && !isLastChance);
+      if (position !== 'withdrawn' && position > this.position && !isLastChance) break;
+      this.handled += 1;
+      if (position === 'withdrawn') continue;
+      this.due.push(text);
+      this.context.decide({ type: 'steered', rationale: `The caller said: ${oneLine(text, SHOWN_LENGTH)}` });
+    }
+    return this.isDue;
+  }
+
+  /** Returns `messages` with the due texts as a user message. Some models refuse two user messages in a row. */
+  insert(messages: readonly ModelMessage[]): ModelMessage[] {
+    const text = this.due.splice(0).join('\n\n');
+    const last = messages.at(-1);
+    if (last?.role !== 'user') return [...messages, { role: 'user', content: text }];
+    const { content } = last;
+    return messages.with(messages.length - 1, {
+      ...last,
+      content: typeof content === 'string' ? `${content}\n\n${text}` : [...content, { type: 'text', text }],
+    });
+  }
+
+  private async positionOfNext(agent: string, isReplaying: boolean): Promise<number | 'withdrawn'> {
+    const { inbox, handled: index } = this;
+    const recorded = await inbox.position(index, agent);
+    if (recorded !== undefined) return recorded;
+    if (isReplaying) return (await inbox.delivery(index)) === 'withdrawn' ? 'withdrawn' : Infinity;
+    if ((await inbox.settle(index, 'delivered')) === 'withdrawn') return 'withdrawn';
+    return inbox.place(index, agent, this.position);
+  }
+}

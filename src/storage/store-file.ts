@@ -1,0 +1,62 @@
+/** Moves the bytes of files to the artifact store. */
+import { readFile, stat } from 'node:fs/promises';
+import { basename } from 'node:path';
+import { codeOf } from '../core/error-code';
+import { CadreError, inputInvalid } from '../core/failures';
+import { checkFileSize } from '../core/file-field';
+import type { StoredFile } from '../core/stored-file';
+import { referenceOf } from './artifact-path';
+import type { ArtifactStore } from './artifact-store';
+import { mediaTypeOf } from './media-type';
+
+export type FileStore = Pick<ArtifactStore, 'put'>;
+
+/** Computes references and stores nothing, for validating inputs. */
+export const NO_STORE: FileStore = { put: referenceOf };
+
+const NAME_MAXIMUM_LENGTH = 255;
+
+/** Stores a `File` or `Blob`, and returns the value for a field of `file()`. Throws InputTooLarge. */
+export async function storeFile(artifacts: FileStore, file: Blob): Promise<StoredFile> {
+  const name = basename((file as Partial<File>).name ?? 'file').slice(-NAME_MAXIMUM_LENGTH);
+  checkFileSize(name, file.size);
+  const content = Buffer.from(await file.arrayBuffer());
+  const mediaType = mediaTypeOf(content, name, file.type);
+  const { artifact, bytes } = await artifacts.put(content);
+  return { type: 'file', name, mediaType, artifact, bytes };
+}
+
+/** Stores the file at `path`. Throws InputInvalid and InputTooLarge. */
+export async function storePath(artifacts: FileStore, path: string): Promise<StoredFile> {
+  const unreadable = (cause: unknown): never => {
+    throw new CadreError('InputInvalid', `Cannot read the file ${path}: ${codeOf(cause)}`, { cause });
+  };
+  const found = await stat(path).catch(unreadable);
+  if (!found.isFile()) throw inputInvalid('the path', 'that of a regular file', path);
+  checkFileSize(path, found.size);
+  return storeFile(artifacts, new File([await readFile(path).catch(unreadable)], basename(path)));
+}
+
+/** Returns `value` with each `File` and `Blob` stored and replaced. Returns the same value if it has none. */
+export async function storeFiles(artifacts: FileStore, value: unknown): Promise<unknown> {
+  const blobs = blobsIn(value);
+  if (blobs.length === 0) return value;
+  const stored = new Map<unknown, StoredFile>();
+  for (const blob of blobs) stored.set(blob, await storeFile(artifacts, blob));
+  return JSON.parse(JSON.stringify(value, (_key, item: unknown) => stored.get(item) ?? item));
+}
+
+/** Does not recurse, because inputs may be deep or cyclic. Later checks refuse those with a clear message. */
+function blobsIn(value: unknown): Blob[] {
+  const seen = new Set([value]);
+  for (const item of seen) {
+    if (typeof item !== 'object' || item === null || isBlob(item) || ArrayBuffer.isView(item)) continue;
+    for (const inner of Object.values(item)) if (typeof inner === 'object') seen.add(inner);
+  }
+  return [...seen].filter(isBlob);
+}
+
+/** Frameworks have their own classes for uploads, so `instanceof` would miss them. */
+function isBlob(value: unknown): value is Blob {
+  return /^\[object (Blob|File)\]$/.test(Object.prototype.toString.call(value));
+}

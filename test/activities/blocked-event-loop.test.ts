@@ -1,0 +1,89 @@
+// Results that came too late because the agent blocked the event loop.
+import { randomUUID } from 'node:crypto';
+import type { Context } from '@temporalio/activity';
+import { withLateAnswer, withLateResult } from '../../src/activities/attempt/blocked-event-loop';
+
+const LIMIT = 150;
+const warnings: string[] = [];
+beforeEach(() => void warnings.splice(0));
+
+function activity(attempt: number, runId: string): Context {
+  const info = {
+    attempt,
+    activityId: 'a',
+    isLocal: false,
+    heartbeatTimeoutMs: LIMIT,
+    workflowExecution: { runId, workflowId: 'w' },
+  };
+  return { info, log: { warn: (text: string) => void warnings.push(text) } } as unknown as Context;
+}
+
+function block(milliseconds: number): void {
+  for (const end = Date.now() + milliseconds; Date.now() < end; );
+}
+
+test('an agent that blocked for too long does not run again, and later attempts return its result', async () => {
+  const run = randomUUID();
+  const late = await withLateResult(activity(1, run), 'counter', async () => {
+    block(2 * LIMIT);
+    return 'noon';
+  });
+  expect(late).toBe('noon');
+  expect(warnings).toEqual([]);
+  const again = jest.fn(async () => 'again');
+  expect(await withLateResult(activity(2, run), 'counter', again)).toBe('noon');
+  expect(warnings).toEqual([expect.stringMatching(/"counter" blocked the event loop .* for 0\.\d s: move/)]);
+  expect(await withLateResult(activity(3, run), 'counter', again)).toBe('noon');
+  expect(again).not.toHaveBeenCalled();
+});
+
+test('failures, and results in time, are not reused', async () => {
+  const run = randomUUID();
+  await expect(
+    withLateResult(activity(1, run), 'counter', async () => {
+      block(2 * LIMIT);
+      throw new Error('no tide');
+    }),
+  ).rejects.toThrow('no tide');
+  expect(await withLateResult(activity(2, run), 'counter', async () => 'second')).toBe('second');
+  expect(await withLateResult(activity(3, run), 'counter', async () => 'third')).toBe('third');
+  expect(warnings).toEqual([]);
+});
+
+test('an answer that came after the loss of leadership is used once, for the same question of the same task', async () => {
+  const about = { name: 'planner', root: randomUUID(), question: { goal: 'a plan' } };
+  const ask = jest.fn(async () => ({ steps: [] }));
+  await withLateAnswer(
+    activity(1, ''),
+    about,
+    () => false,
+    async () => {
+      block(900);
+      return ask();
+    },
+  );
+  await withLateAnswer(activity(1, ''), { ...about, root: 'other' }, () => true, ask);
+  expect(ask).toHaveBeenCalledTimes(2);
+  expect(await withLateAnswer(activity(1, ''), about, () => true, ask)).toEqual({ steps: [] });
+  expect(ask).toHaveBeenCalledTimes(2);
+  await withLateAnswer(activity(1, ''), about, () => true, ask);
+  expect(ask).toHaveBeenCalledTimes(3);
+});
+
+test('an agent of the leader that never ends does not delay the next question', async () => {
+  const about = { name: 'planner', root: randomUUID(), question: { goal: 'a plan' } };
+  void withLateAnswer(
+    activity(1, ''),
+    about,
+    () => false,
+    () => new Promise(() => undefined),
+  );
+  expect(
+    await withLateAnswer(
+      activity(1, ''),
+      about,
+      () => true,
+      async () => 'planned',
+    ),
+  ).toBe('planned');
+});
