@@ -18,17 +18,16 @@ const JEST = path.join(ROOT, 'node_modules', 'jest', 'bin', 'jest.js');
 /** Folders of `test` whose tests start many processes, servers or a browser. */
 const SYSTEM = [
   'cli',
-  'deletion',
   'examples',
+  'features/*/cli',
+  'features/*/http',
+  'features/*/server',
   'guarantees',
   'hooks',
-  'http',
   'released',
   'run',
   'server',
   'steering',
-  'thread',
-  'ui',
 ];
 /** Paths that `--long` leaves out. test/smoke repeats cells of test/guarantees. */
 const NOT_LONG = '(^|/)test/(simulation/simulation\\.|stack/|smoke/)';
@@ -70,7 +69,7 @@ async function main(allArgs) {
 
 /** Replaces this script's flags with the patterns of test paths that they select. */
 function jestArguments(args) {
-  const system = `(^|/)test/(${SYSTEM.join('|')})/`;
+  const system = `(^|/)test/(${SYSTEM.join('|').replaceAll('*', '[^/]+')})/`;
   if (args.length === 0) return [`^(?!.*${system})`];
   if (isOnlyLong(args)) return [`^(?!.*${NOT_LONG})`];
   return args.filter((arg) => arg !== '--long').map((arg) => (arg === '--system' ? `^.*${system}` : arg));

@@ -68,7 +68,7 @@ function pathOf(file: string): string {
 /** Reads the folders of Cadre from a stack trace, because source maps may change its paths. */
 function findOwnFolders(): string[] {
   const [here] = framesOf(new Error('here'));
-  const root = /^(.*)\/(?:dist|src)\/activities\/source\/[^/]+$/.exec(here?.file ?? '')?.[1];
+  const root = /^(.*)\/(?:dist|src)\/activities\/[^/]+$/.exec(here?.file ?? '')?.[1];
   return root === undefined ? [] : [`${root}/dist/`, `${root}/src/`];
 }
 

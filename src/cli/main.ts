@@ -9,6 +9,7 @@ import { EXIT } from './exit';
 import { Output } from './output';
 import { warnOfIgnoredFlags } from './options/ignored-flags';
 import { groupHelp, inHelpOrder } from './help-groups';
+import { PACKAGE } from '../util/package-folders';
 
 /** Functions that add the commands. Only the modules of the called command are loaded. */
 const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
@@ -79,7 +80,7 @@ const execute: Execute = async (flags, body) => {
  * is loaded.
  */
 async function makeProgram(argument: string | undefined): Promise<Command> {
-  const { version } = JSON.parse(readFileSync(join(__dirname, '..', '..', 'package.json'), 'utf8')) as {
+  const { version } = JSON.parse(readFileSync(join(PACKAGE, 'package.json'), 'utf8')) as {
     version: string;
   };
   const program = new Command('cadre')

@@ -5,9 +5,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { CadreError } from '../core/failures';
-
-/** Folder of the running Cadre: a clone or an installed package. */
-export const PACKAGE: string = join(__dirname, '..', '..');
+import { PACKAGE } from '../util/package-folders';
 
 interface Manifest {
   readonly version: string;

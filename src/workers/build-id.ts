@@ -6,13 +6,12 @@ import type { AnyAgent } from '../activities/define-agent';
 import type { Task } from '../activities/tasks/define-task';
 import { builtFunction } from '../util/built-function';
 import { teamHash } from './team-hash';
-
-const packageRoot = join(__dirname, '..', '..');
+import { DIST, PACKAGE } from '../util/package-folders';
 
 /**
  * The workflow bundle that `npm run build` creates. A worker starts faster with it than with a new bundle.
  */
-export const PREBUILT_BUNDLE = join(packageRoot, 'dist', 'workflow-bundle.js');
+export const PREBUILT_BUNDLE = join(DIST, 'workflow-bundle.js');
 
 /**
  * Returns the package's version and a digest of its workflow code. Workers of different builds may not be
@@ -20,7 +19,7 @@ export const PREBUILT_BUNDLE = join(packageRoot, 'dist', 'workflow-bundle.js');
  */
 export function buildId(): string {
   if (builtFunction !== undefined) return builtFunction.build;
-  const { version } = JSON.parse(readFileSync(join(packageRoot, 'package.json'), 'utf8')) as {
+  const { version } = JSON.parse(readFileSync(join(PACKAGE, 'package.json'), 'utf8')) as {
     version: string;
   };
   if (!existsSync(PREBUILT_BUNDLE)) return version;

@@ -9,8 +9,9 @@ import { CadreError } from '../core/failures';
 import { isRecord } from '../core/json';
 import type { TemporalExtensions } from '../storage/temporal-extensions';
 import { extendBundle } from './extensions/bundle-extensions';
+import { CODE } from '../util/package-folders';
 
-const WORKFLOWS = join(__dirname, '..', 'workflows');
+const WORKFLOWS = join(CODE, 'workflows');
 
 export interface OwnBundle {
   readonly code: string;
@@ -30,7 +31,7 @@ export async function bundleOwnWorkflows(
   const options: BundleOptions = {
     workflowsPath: join(WORKFLOWS, 'with-own'),
     workflowInterceptorModules: [
-      join(WORKFLOWS, 'telemetry', 'trace-task'),
+      join(WORKFLOWS, 'trace-task'),
       ...(workflowsPath === undefined ? [] : [join(WORKFLOWS, 'interceptors')]),
     ],
     logger: Runtime.instance().logger,

@@ -70,7 +70,7 @@ export async function buildPrebuilt(): Promise<void> {
 async function writeBundle(file: string): Promise<void> {
   const { code } = await bundleWorkflowCode({
     workflowsPath: join(dist, 'workflows', 'index.js'),
-    workflowInterceptorModules: [join(dist, 'workflows', 'telemetry', 'trace-task.js')],
+    workflowInterceptorModules: [join(dist, 'workflows', 'trace-task.js')],
     preloadModules: sharedModules(),
     logger: new DefaultLogger('WARN'),
     webpackConfigHook: (config) => ({
@@ -103,7 +103,18 @@ function sharedModules(): string[] {
     require.resolve('@noble/hashes/sha2.js'),
     ...scriptsIn(join(dist, 'core')),
     ...scriptsIn(join(dist, 'workflows')).filter((file) => !stateful.has(basename(file))),
+    ...featureScripts(),
   ];
+}
+
+/** Returns the workflow code of the features. Their folder `core` counts only if they have workflows. */
+function featureScripts(): string[] {
+  return readdirSync(join(dist, 'features'))
+    .map((feature) => join(dist, 'features', feature))
+    .filter((feature) => existsSync(join(feature, 'workflow')))
+    .flatMap((feature) => [join(feature, 'core'), join(feature, 'workflow')])
+    .filter((folder) => existsSync(folder))
+    .flatMap(scriptsIn);
 }
 
 function scriptsIn(folder: string): string[] {

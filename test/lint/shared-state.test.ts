@@ -4,13 +4,13 @@ import { join } from 'node:path';
 
 const SOURCE = join(__dirname, '..', '..', 'src');
 
-test.each(['core', 'workflows'])('no module in src/%s has a variable at its top level', (folder) => {
-  const files = (readdirSync(join(SOURCE, folder), { recursive: true }) as string[]).filter((file) =>
-    file.endsWith('.ts'),
+test('no module in a folder `core`, `workflow` or `workflows` has a variable at its top level', () => {
+  const files = (readdirSync(SOURCE, { recursive: true }) as string[]).filter((file) =>
+    /^(features\/[^/]+\/)?(core|workflows?)\/.*\.ts$/.test(file),
   );
-  expect(files.length).toBeGreaterThan(10);
+  expect(files).toEqual(expect.arrayContaining(['workflows/index.ts', 'features/batch/workflow/batch.ts']));
   const withState = files.filter((file) =>
-    /^(?:export )?(?:let|var) /m.test(readFileSync(join(SOURCE, folder, file), 'utf8')),
+    /^(?:export )?(?:let|var) /m.test(readFileSync(join(SOURCE, file), 'utf8')),
   );
   expect(withState).toEqual([]);
 });

@@ -5,9 +5,10 @@ import { basename, join, relative, resolve } from 'node:path';
 import type { Command } from 'commander';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
-import { PACKAGE, cadreManifest, packCadre, tarballName } from '../pack-cadre';
+import { cadreManifest, packCadre, tarballName } from '../pack-cadre';
 import type { Output } from '../output';
 import { RC_FILE, rcText } from '../../storage/env-file';
+import { PACKAGE } from '../../util/package-folders';
 
 interface InitFlags {
   readonly json?: boolean;

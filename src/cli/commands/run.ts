@@ -30,6 +30,7 @@ import { type StartFlags, startOptions } from '../task/start-options';
 import { warnOfFlag } from '../options/ignored-flags';
 import { CONTEXT_OPTION, TENANT_OPTION, scopeOfFlags, takeScopeFlags } from '../options/scope-flags';
 import { keyringFor } from '../../client/extensions/extend-client';
+import { PACKAGE } from '../../util/package-folders';
 
 interface RunFlags extends CommonFlags, StartFlags {
   readonly docs?: string;
@@ -51,7 +52,7 @@ interface TaskStart {
   readonly led: boolean;
 }
 
-const EXAMPLE_DOCS = join(__dirname, '..', '..', '..', 'examples', 'handbook');
+const EXAMPLE_DOCS = join(PACKAGE, 'examples', 'handbook');
 const EXAMPLE_GOAL =
   'When should the on-call engineer fail over the database, who has to approve it, and how often do we rehearse it?';
 

@@ -13,8 +13,9 @@ import { killGroup } from '../../features/dev-server/worker/run-command';
 import { type FunctionDefinition, REGION } from './function';
 import type { FunctionErrorBody, InvokeMessage, RuntimeMessage } from './runtime-messages';
 import { omitUndefined } from '../../core/omit-undefined';
+import { DIST } from '../../util/package-folders';
 
-const RUNTIME = join(__dirname, '../../../dist/testing/lambda/runtime.js');
+const RUNTIME = join(DIST, 'testing', 'lambda', 'runtime.js');
 /** Shell command that waits until its standard input closes, and then kills the process group `$0`. */
 const GUARD = 'trap "" TERM INT HUP; read -r line; kill -s KILL -- "-$0" 2>/dev/null';
 

@@ -1,12 +1,11 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve, sep } from 'node:path';
 import { type BuildFailure, type Message, type Plugin, build } from 'esbuild';
-
-const DIST = join(__dirname, '..', '..', '..', '..', 'dist') + sep;
+import { DIST } from '../../../util/package-folders';
 
 /** Returns false for the files of Cadre and of installed packages. Linked packages belong to the project. */
 export function isProjectFile(realPath: string): boolean {
-  return !realPath.startsWith(DIST) && !realPath.split(sep).includes('node_modules');
+  return !realPath.startsWith(DIST + sep) && !realPath.split(sep).includes('node_modules');
 }
 
 /**

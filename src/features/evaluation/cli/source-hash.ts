@@ -1,13 +1,14 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
-import { dirname, sep } from 'node:path';
+import { sep } from 'node:path';
+import { CODE } from '../../../util/package-folders';
 
 /**
  * Returns a hash of the default model and of the project's modules in `require.cache`. The cache has TypeScript and
  * CommonJS files, but no native ES modules.
  */
 export function sourceHash(): string {
-  const cadre = dirname(dirname(__dirname)) + sep;
+  const cadre = CODE + sep;
   const files = Object.keys(require.cache).filter(
     (file) => !file.startsWith(cadre) && !file.split(sep).includes('node_modules') && existsSync(file),
   );

@@ -9,12 +9,12 @@ import { WORKFLOWS_FILE } from '../../../util/built-function';
 import { cannotLoad, configFile } from '../../../assembly/config';
 import { HANDLER_FILE } from '../worker/bundle-function';
 import { THIS_PLATFORM } from '../worker/copy-packages';
-import { DIST } from '../worker/external-packages';
 import { writeFunction } from '../worker/write-function';
 import type { CommonFlags } from '../../../cli/options/connection-options';
 import { type FunctionCode, MANIFEST } from './function-code';
 import type { ConfigSummary, Inspection } from './inspect-config';
 import { functionWorkflows } from '../worker/function-workflows';
+import { DIST } from '../../../util/package-folders';
 
 /**
  * Writes the function to the new folder `folder`. `flags` select the configuration. Throws ConfigInvalid and
@@ -33,7 +33,7 @@ export async function writeCode(
   const cadre = validName('cadre', flags.cadre ?? configured);
   const entry = `
     import { lambdaWorker } from ${JSON.stringify(join(DIST, 'lambda', 'index.js'))};
-    import { defaultOf } from ${JSON.stringify(join(DIST, 'workers', 'config.js'))};
+    import { defaultOf } from ${JSON.stringify(join(DIST, 'assembly', 'config.js'))};
     ${file === undefined ? 'const config = {}' : `import * as config from ${JSON.stringify(file)}`};
     export const handler = lambdaWorker({ ...defaultOf(defaultOf(config)), cadre: ${JSON.stringify(cadre)} });`;
   const workflows = extended ?? (await functionWorkflows(workflowsPath));
@@ -49,7 +49,7 @@ export async function writeCode(
 }
 
 function inspect(file: string | undefined): Promise<ConfigSummary> {
-  const program = join(DIST, 'cli', 'serverless', 'inspect-config.js');
+  const program = join(DIST, 'features', 'lambda', 'cli', 'inspect-config.js');
   return new Promise((resolve, reject) => {
     // Output of the configuration goes to standard error, so that `--json` stays valid.
     fork(program, file === undefined ? [] : [file], { execArgv: [], stdio: ['ignore', 2, 2, 'ipc'] })

@@ -7,8 +7,9 @@ import { CadreError } from '../../../core/failures';
 import * as threadTasks from '../../research/worker/worker-threads/entry';
 import { type BuiltFunction, THREADS_FILE } from '../../../util/built-function';
 import type { Packages } from './copy-packages';
-import { DIST, ExternalPackages } from './external-packages';
+import { ExternalPackages } from './external-packages';
 import { packageOf } from './installed-package';
+import { DIST } from '../../../util/package-folders';
 
 export interface FunctionSource {
   /** Code of an ES module that exports `handler`. */
@@ -40,7 +41,7 @@ export async function bundleFunction(
   const { project, local } = source;
   const external = new ExternalPackages(local ? UNUSED : [...UNUSED, 'libsql']);
   const sdk = dirname(require.resolve('@temporalio/worker'));
-  const tasks = join(DIST, 'research', 'threads', 'entry.js');
+  const tasks = join(DIST, 'features', 'research', 'worker', 'worker-threads', 'entry.js');
   const entries = {
     [HANDLER_FILE]: source.entry,
     [THREADS_FILE]: `export { ${Object.keys(threadTasks).join()} } from ${JSON.stringify(tasks)};`,

@@ -11,8 +11,7 @@ import {
   manifestOf,
   packageOf,
 } from './installed-package';
-
-export const DIST = join(__dirname, '..', '..', '..', '..', 'dist');
+import { DIST } from '../../../util/package-folders';
 
 /** Packages that must exist once per process. The build provides the files that they read. */
 const SINGLETON = /^(?:cadre$|@temporalio\/)/;

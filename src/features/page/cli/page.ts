@@ -7,13 +7,14 @@ import { TeamApi } from '../server/team-api';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { webUiLink } from '../../../cli/links';
 import type { Session } from '../../../cli/session';
+import { PACKAGE } from '../../../util/package-folders';
 
 /** Serves the page until it is closed. */
 export function openPage(
   { client, config, at }: Pick<Session, 'client' | 'config' | 'at'>,
   { port, url }: Pick<PageServerOptions, 'port' | 'url'> = {},
 ): Promise<PageServer> {
-  const { version } = JSON.parse(readFileSync(join(__dirname, '..', '..', '..', '..', 'package.json'), 'utf8')) as {
+  const { version } = JSON.parse(readFileSync(join(PACKAGE, 'package.json'), 'utf8')) as {
     version: string;
   };
   const api = new TeamApi(client, {

@@ -11,6 +11,7 @@ import { isRecord } from '../../../core/json';
 import type { FeedItem, PageApi, PageFailure } from '../api';
 import { Guard, SECURITY_HEADERS } from './guard';
 import { pageFailure } from './page-failure';
+import { DIST } from '../../../util/package-folders';
 
 export interface PageServerOptions {
   /** Port on 127.0.0.1. Default: {@link DEFAULT_PORT}, or any free port if it is in use. */
@@ -32,7 +33,7 @@ export interface PageServer {
 export const DEFAULT_PORT = 7400;
 const TOKEN_MINIMUM_LENGTH = 16;
 const HOST = '127.0.0.1';
-const ASSETS = join(__dirname, '..', '..', '..', '..', 'dist', 'features', 'page', 'assets');
+const ASSETS = join(DIST, 'features', 'page', 'assets');
 /** Larger requests are refused. The input of a task may have 1 MiB. */
 const BODY_MAXIMUM_BYTES = 2 * 1024 * 1024;
 /** Base64 makes a file a third larger. */

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { Piscina } from 'piscina';
 import { THREADS_FILE, builtFunction } from '../../../util/built-function';
 import type * as tasks from './worker-threads/entry';
+import { DIST } from '../../../util/package-folders';
 
 /**
  * Runs the tasks in `threads/entry` in worker threads, so that the main thread can send heartbeats in time.
@@ -17,10 +18,10 @@ export type ThreadTask = keyof Tasks;
  * Path of the compiled JavaScript, since threads cannot load TypeScript. It is the same from `src` and from
  * `dist`.
  */
-const ENTRY = join(
-  __dirname,
-  builtFunction === undefined ? '../../dist/research/threads/entry.js' : THREADS_FILE,
-);
+const ENTRY =
+  builtFunction === undefined
+    ? join(DIST, 'features', 'research', 'worker', 'worker-threads', 'entry.js')
+    : join(__dirname, THREADS_FILE);
 const THREADS_MAXIMUM = 2;
 const IDLE_MILLISECONDS = 5000;
 

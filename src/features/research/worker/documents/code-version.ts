@@ -2,11 +2,12 @@ import { createHash } from 'node:crypto';
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { builtFunction } from '../../../../util/built-function';
+import { CODE } from '../../../../util/package-folders';
 
 /** Folders whose code determines the content of the index. */
 const FOLDERS = [__dirname, join(__dirname, '..', 'text')];
 /** Path of the text decoder, without its extension. */
-const DECODER = join(__dirname, '..', '..', '..', '..', 'storage', 'text-file');
+const DECODER = join(CODE, 'storage', 'text-file');
 const PACKAGES = ['htmlparser2', 'jschardet', 'mammoth', 'unpdf'];
 
 let known: string | undefined;
