@@ -1,8 +1,6 @@
-import { Context } from '@temporalio/activity';
 import { omitErrorFields } from '../core/error-fields';
 import { failureInfo } from '../core/failure-info';
-import { type Envelope, idempotencyKey } from '../core/envelope';
-import { orAborted } from '../core/or-aborted';
+import type { Envelope } from '../core/envelope';
 import type { Operation } from '../core/crdt/replica';
 import { actInput, inputSteps } from '../core/task/step-inputs';
 import type {
@@ -16,116 +14,82 @@ import type {
 import { usageField } from '../core/usage';
 import { ballotOf } from '../core/task/vote';
 import type { ArtifactStore } from '../storage/artifact-store';
-import { Attempt, type AttemptStart } from './attempt/attempt';
-import type { PartWriters } from './part-writers';
+import { Attempt } from './attempt/attempt';
 import { asAgentError } from './agent-error';
-import type { OpenModelAccess } from './attempt/attempt-models';
-import type { Breakers } from './breaker/breakers';
-import type { Budgets } from './budget/budgets';
-import { callStores } from './calls/call-stores';
-import { confirmRetry } from './attempt/confirm-retry';
-import { runGuarded } from './breaker/guard';
 import type { AnyAgent, Undo } from './define-agent';
 import type { Learning } from './knowledge/learning';
 import { startLearning } from './knowledge/learning';
 import type { Memory } from './knowledge/memory';
-import { withLateResult } from './attempt/blocked-event-loop';
-import { StoreRetries } from './attempt/store-retries';
-import { actionUndone } from './once';
-import type { EffectLedger } from '../storage/effect-ledger';
 import { load, loadAll, store } from '../storage/stored-values';
 import { INLINE_MAXIMUM_BYTES, isArtifactReference } from '../core/stored';
 import { isParsed } from './attempt/parsed-values';
 import { validate } from './validate';
 import { AgentCalls, SUSPENDED } from './delegation/agent-calls';
-import { observeAttempt } from './telemetry/observe-attempt';
+import { type AgentDependencies, type AttemptWork, actionKey, beginAttempt } from './attempt/run-attempt';
+import { type AttemptScope, toActivity } from './attempt/scope';
 
 /** Temporal activity that runs an agent. It has the agent's name. */
 export type AgentActivity = (envelope: Envelope, request: ActRequest) => Promise<ActOutcome>;
 
-/** Stores for the values and effects of agents. */
-export interface AgentStores {
-  readonly artifacts: ArtifactStore;
-  readonly ledger: EffectLedger;
+/** Makes the Temporal activity of `agent`. */
+export function agentActivity(agent: AnyAgent, dependencies: AgentDependencies): AgentActivity {
+  return toActivity((scope, envelope, request) => runStep(scope, agent, envelope, request, dependencies));
 }
 
-/**
- * Dependencies that all agent activities of a worker share. Without a server, the optional ones are absent.
- */
-export interface AgentDependencies extends AgentStores {
-  /** The team, by name. Absent: agents cannot call other agents. */
-  readonly agents?: ReadonlyMap<string, AnyAgent>;
-  /** Absent: agents run without circuit breakers. */
-  readonly breakers?: Breakers | undefined;
-  /** Absent: `context.model`, `context.embeddingModel` and `context.tool` throw. */
-  readonly models?: OpenModelAccess | undefined;
-  /** Absent: no budget applies. */
-  readonly budgets?: Budgets | undefined;
-  /** Absent: agents have no knowledge and store none. */
-  readonly memory?: Memory | undefined;
-  /** Absent: live output is not stored. */
-  readonly streams?: PartWriters | undefined;
-  /** Maximum lifetime of the worker in ms. Absent: no limit. */
-  readonly lifetime?: number | undefined;
-  /** True if steps wait for a store that is down. Absent: the outage fails the attempt. */
-  readonly waitsForStores?: true | undefined;
-}
-
-/**
- * Makes the activity of `agent`. It loads and checks the input, runs the agent, then checks and stores the
- * output.
- */
-export function agentActivity(agent: AnyAgent, around: AgentDependencies): AgentActivity {
-  const { agents, artifacts, memory } = around;
-  return (envelope, request) => {
-    const learning = learningOf(agent, envelope, request, memory);
-    const answers = isStep(envelope, request) ? (request.answers ?? []) : undefined;
-    const delegation =
-      agents &&
-      answers &&
-      new AgentCalls(envelope.step, request.called ?? [], () => inputSteps(request)[0], {
-        agents,
-        artifacts,
-      });
-    return runAttempt(
-      agent,
-      envelope,
-      { ...request, learning, answers, delegation },
-      around,
-      async (attempt) => {
-        const { ballot, undoes } = request;
-        const stored = attempt.context.artifacts;
-        const input =
-          undoes === undefined
-            ? await inputOf(request, stored)
-            : await inputToUndo(envelope, request, undoes, stored);
-        const checked = await (undoes === undefined ? checkedInput : recordedInput)(agent, input);
-        const acting = actOn(agent, checked, attempt);
-        const output = await (delegation?.untilSuspended(acting) ?? acting);
-        if (delegation !== undefined && output === SUSPENDED) return suspend(attempt, delegation);
-        if (ballot !== undefined) {
-          const made = await callReport(attempt, request.inlineMaximum);
-          return { output: { value: ballotOf(output, ballot.choices) }, ...made };
-        }
-        const { operations } = learning;
-        await memory?.checkRoom(agent, envelope.root, operations);
-        return outcomeOf(attempt, agent, output, request, operations);
-      },
-    );
+/** Runs one attempt of a step. It loads and checks the input, runs the agent, then checks and stores the output. */
+export function runStep(
+  scope: AttemptScope,
+  agent: AnyAgent,
+  envelope: Envelope,
+  request: ActRequest,
+  dependencies: AgentDependencies,
+): Promise<ActOutcome> {
+  const { agents, artifacts, memory } = dependencies;
+  const { ballot, undoes } = request;
+  const learning = openLearning(agent, envelope, request, memory);
+  const answers = isStep(envelope, request) ? (request.answers ?? []) : undefined;
+  const delegation =
+    agents &&
+    answers &&
+    new AgentCalls(envelope.step, request.called ?? [], () => inputSteps(request)[0], { agents, artifacts });
+  const work: AttemptWork<unknown, ActOutcome> = {
+    agent,
+    envelope,
+    start: { ...request, learning, answers, delegation },
+    async act(attempt) {
+      const stored = attempt.context.artifacts;
+      const input =
+        undoes === undefined
+          ? await loadInput(request, stored)
+          : await loadInputToUndo(envelope, request, undoes, stored);
+      const checked = await (undoes === undefined ? checkInput : parseRecordedInput)(agent, input);
+      const acting = actOn(agent, checked, attempt);
+      return delegation?.untilSuspended(acting) ?? acting;
+    },
+    async store(attempt, output) {
+      if (delegation !== undefined && output === SUSPENDED) return suspend(attempt, delegation);
+      if (ballot !== undefined) {
+        const made = await reportCalls(attempt, request.inlineMaximum);
+        return { output: { value: ballotOf(output, ballot.choices) }, ...made };
+      }
+      const { operations } = learning;
+      await memory?.checkRoom(agent, envelope.root, operations);
+      return storeOutcome(attempt, agent, output, request, operations);
+    },
   };
+  return beginAttempt(scope, work, dependencies);
 }
 
 /** Ends an attempt that waits for other agents. It does not count, and the next one gets its checkpoint. */
 async function suspend(attempt: Attempt, delegation: AgentCalls): Promise<ActOutcome> {
-  const asked = attempt.asked();
-  if (asked !== undefined) throw asked;
+  if (attempt.endedBy !== undefined) throw attempt.endedBy;
   attempt.abort(new Error('The step waits for the agents that it called'));
   const suspension = { ...(await delegation.suspension()), handedBack: attempt.kept() };
   return { output: { value: null }, suspension, ...usageField(await attempt.report()) };
 }
 
 /** Returns the knowledge for one attempt. Only attempts that run a step can write to it. */
-function learningOf(
+function openLearning(
   agent: AnyAgent,
   envelope: Envelope,
   request: Pick<ActRequest, 'ballot' | 'undoes'>,
@@ -147,24 +111,23 @@ export const READ_ONLY =
 export async function runAgent(
   agent: AnyAgent,
   input: unknown,
-  attempt: Pick<Attempt, 'context' | 'asked'>,
+  attempt: Pick<Attempt, 'context' | 'endedBy'>,
 ): Promise<unknown> {
-  return actOn(agent, await checkedInput(agent, input), attempt);
+  return actOn(agent, await checkInput(agent, input), attempt);
 }
 
 async function actOn(
   agent: AnyAgent,
   input: unknown,
-  attempt: Pick<Attempt, 'context' | 'asked'>,
+  attempt: Pick<Attempt, 'context' | 'endedBy'>,
 ): Promise<unknown> {
   let output: unknown;
   try {
     output = await agent.act(input, attempt.context);
   } catch (error) {
-    throw attempt.asked() ?? asAgentError(error);
+    throw attempt.endedBy ?? asAgentError(error);
   }
-  const asked = attempt.asked();
-  if (asked !== undefined) throw asked;
+  if (attempt.endedBy !== undefined) throw attempt.endedBy;
   if (isParsed(attempt.context, agent.output, output)) return output;
   return validate(agent.output, output, 'AgentOutputInvalid', `The output of agent "${agent.name}"`);
 }
@@ -172,112 +135,38 @@ async function actOn(
 /** Temporal activity that undoes the work of an agent. */
 export type CompensateActivity = (envelope: Envelope, request: CompensateRequest) => Promise<UndoOutcome>;
 
-/** Makes the activity that undoes the work of `agent`. */
-export function compensateActivity(
-  agent: AnyAgent,
-  {
-    artifacts,
-    ledger,
-    budgets,
-    memory,
-    streams,
-    lifetime,
-    models,
-    waitsForStores,
-  }: Omit<AgentDependencies, 'breakers'>,
-): CompensateActivity {
-  return (envelope, request) => {
-    const learning = learningOf(agent, envelope, {}, memory);
-    return runAttempt(
-      agent,
-      envelope,
-      { ...request, learning },
-      { artifacts, ledger, budgets, streams, lifetime, models, waitsForStores },
-      async (attempt) => {
-        const stored = attempt.context.artifacts;
-        const input = await recordedInput(agent, await inputOf(request, stored));
-        await agent.compensate?.(await undoOf(envelope, input, request, stored), attempt.context);
-        const made = await callReport(attempt, INLINE_MAXIMUM_BYTES);
-        return Object.keys(made).length === 0 ? undefined : made;
-      },
-    );
-  };
+/** Makes the Temporal activity that undoes the work of `agent`. */
+export function compensateActivity(agent: AnyAgent, dependencies: AgentDependencies): CompensateActivity {
+  return toActivity((scope, envelope, request) =>
+    runCompensation(scope, agent, envelope, request, dependencies),
+  );
 }
 
-/** Runs one attempt of the activity, or returns the late result of an earlier attempt. */
-function runAttempt<Result>(...of: Parameters<typeof runNewAttempt<Result>>): Promise<Result> {
-  const [{ name }, envelope, request] = of;
-  const { handedBack } = request;
-  const activity = Context.current();
-  return withLateResult(activity, name, async () => {
-    await confirmRetry(activity, request);
-    return observeAttempt(activity, { agent: name, envelope, handedBack }, () => runNewAttempt(...of));
-  });
-}
-
-/**
- * Runs one attempt of `work` and sends heartbeats until it ends. Throws the failure that Temporal records.
- */
-async function runNewAttempt<Result>(
+/** Runs one attempt of the agent's `compensate`. No breaker applies, not even that of a model. */
+export function runCompensation(
+  scope: AttemptScope,
   agent: AnyAgent,
   envelope: Envelope,
-  start: Omit<AttemptStart, 'artifacts'> & Pick<ActRequest, 'undoable'>,
-  { artifacts, ledger, breakers, budgets, streams, lifetime, models, waitsForStores }: AgentDependencies,
-  work: (attempt: Attempt) => Promise<Result>,
-): Promise<Result> {
-  // If two agents tried the step, the compensating agent runs once for each. Its effects are recorded
-  // separately.
-  const actor = start.undoes === undefined ? agent.name : `${agent.name}/${start.undoes.agent}`;
-  const activity = Context.current();
-  const charge = budgets?.chargeOf(
+  request: CompensateRequest,
+  dependencies: AgentDependencies,
+): Promise<UndoOutcome> {
+  const work: AttemptWork<void, UndoOutcome> = {
     agent,
     envelope,
-    activity.cancellationSignal,
-    callStores.get(activity)?.draws,
-  );
-  const storeRetries = waitsForStores && new StoreRetries(activity);
-  const effects = { agent: actor, ledger: storeRetries?.ledger(ledger) ?? ledger };
-  const attempt = new Attempt(activity, envelope, {
-    ...start,
-    charge,
-    streams,
-    lifetime,
-    artifacts: storeRetries?.artifacts(artifacts) ?? artifacts,
-    storeRetries,
-    effects,
-    models: { open: models, guardOf: async (model) => breakers?.guardOfModel(model, agent, envelope.kind) },
-  });
-  try {
-    await charge?.begin();
-    // The step may have been undone while the budget answered, so check this afterwards.
-    await checkTombstone(envelope, agent.compensate !== undefined || start.undoable === true, effects.ledger);
-    // A function is killed at its time limit. An agent that ignores its signal must not keep the function
-    // running until then.
-    const run = (): Promise<Result> =>
-      lifetime === undefined ? work(attempt) : orAborted(work(attempt), activity.cancellationSignal);
-    const guard = envelope.kind === 'act' ? breakers?.guardOf(agent) : undefined;
-    if (guard === undefined) return await run();
-    const waited = start.handedBack?.waited === true;
-    return await runGuarded(guard, activity, attempt, waited, run);
-  } catch (error) {
-    throw await attempt.failure(error);
-  } finally {
-    await attempt.flushStream();
-    attempt.stop();
-  }
+    start: { ...request, learning: openLearning(agent, envelope, {}, dependencies.memory) },
+    async act({ context }) {
+      const input = await parseRecordedInput(agent, await loadInput(request, context.artifacts));
+      await agent.compensate?.(await loadUndo(envelope, input, request, context.artifacts), context);
+    },
+    async store(attempt) {
+      const made = await reportCalls(attempt, INLINE_MAXIMUM_BYTES);
+      return Object.keys(made).length === 0 ? undefined : made;
+    },
+  };
+  return beginAttempt(scope, work, { ...dependencies, breakers: undefined });
 }
 
-/**
- * Marks an action as undone (a tombstone in the ledger) before its compensation runs. Throws ActionUndone for
- * an attempt of the action that starts after that. If nothing can undo the action, the ledger is not asked.
- */
-async function checkTombstone(envelope: Envelope, undoable: boolean, ledger: EffectLedger): Promise<void> {
-  const action = actionKey(envelope);
-  if (envelope.kind === 'undo') return ledger.tombstone(action);
-  if (undoable && (await ledger.isTombstoned(action))) throw actionUndone(action);
-}
-
-export function checkedInput(agent: AnyAgent, input: unknown): Promise<unknown> {
+export function checkInput(agent: AnyAgent, input: unknown): Promise<unknown> {
   const what = `The input of agent "${agent.name}"`;
   return validate(agent.input, input, 'AgentInputInvalid', what, { showsValues: true });
 }
@@ -287,16 +176,16 @@ export function checkedInput(agent: AnyAgent, input: unknown): Promise<unknown> 
  * input that the current schema rejects. That input is passed on as recorded, because undoing must always be
  * possible.
  */
-async function recordedInput(agent: AnyAgent, input: unknown): Promise<unknown> {
+async function parseRecordedInput(agent: AnyAgent, input: unknown): Promise<unknown> {
   try {
-    return await checkedInput(agent, input);
+    return await checkInput(agent, input);
   } catch (error) {
     if (failureInfo(error).type === 'AgentInputInvalid') return input;
     throw error;
   }
 }
 
-async function inputOf(request: StepInputs, artifacts: ArtifactStore): Promise<unknown> {
+async function loadInput(request: StepInputs, artifacts: ArtifactStore): Promise<unknown> {
   if (request.input === undefined && request.storedInput !== undefined)
     return load(artifacts, request.storedInput);
   return actInput(request, await loadAll(artifacts, request.outputs));
@@ -306,7 +195,7 @@ async function inputOf(request: StepInputs, artifacts: ArtifactStore): Promise<u
  * Returns the input of an agent that undoes another agent's step: the input in the plan, or else the argument
  * that `compensate` would get.
  */
-async function inputToUndo(
+async function loadInputToUndo(
   envelope: Envelope,
   request: StepInputs,
   undoes: UndoneStep,
@@ -315,14 +204,14 @@ async function inputToUndo(
   const { step } = envelope;
   const { [step]: done = { value: null }, ...needs } = request.outputs;
   if (request.input !== undefined) {
-    return inputOf({ ...request, outputs: { ...needs, [step]: done } }, artifacts);
+    return loadInput({ ...request, outputs: { ...needs, [step]: done } }, artifacts);
   }
-  const input = await inputOf({ ...request, input: undoes.input, outputs: needs }, artifacts);
+  const input = await loadInput({ ...request, input: undoes.input, outputs: needs }, artifacts);
   // The agent may send its input to a model.
-  return undoOf(envelope, input, { ...undoes, reason: omitErrorFields(undoes.reason) }, artifacts);
+  return loadUndo(envelope, input, { ...undoes, reason: omitErrorFields(undoes.reason) }, artifacts);
 }
 
-async function undoOf(
+async function loadUndo(
   envelope: Envelope,
   input: unknown,
   { outcome, output, reason }: Pick<UndoneStep, 'outcome' | 'output' | 'reason'>,
@@ -337,12 +226,8 @@ async function undoOf(
   };
 }
 
-function actionKey(envelope: Envelope): string {
-  return idempotencyKey({ ...envelope, kind: 'act' });
-}
-
 /** Returns the usage of the attempt's calls, and decisions about calls that may have been paid twice. */
-async function callReport(
+async function reportCalls(
   attempt: Attempt,
   inlineMaximum: number,
 ): Promise<Pick<ActOutcome, 'usage' | 'decisions'>> {
@@ -354,7 +239,7 @@ async function callReport(
   };
 }
 
-async function outcomeOf(
+async function storeOutcome(
   attempt: Attempt,
   { name }: AnyAgent,
   output: unknown,

@@ -13,7 +13,6 @@ import {
 } from '../core/names';
 import {
   type AgentActivity,
-  type AgentDependencies,
   type CompensateActivity,
   agentActivity,
   compensateActivity,
@@ -31,6 +30,7 @@ import {
 import { type LoadActivity, loadActivity } from './load';
 import { type LockActivity, lockActivity } from './lock';
 import { type PinActivity, pinActivity } from './pin';
+import type { AgentDependencies } from './attempt/run-attempt';
 
 type Activity =
   | AgentActivity
@@ -57,7 +57,7 @@ export function createActivities({
   ...rest
 }: ActivityDependencies): Record<string, Activity> {
   const known = agentsByName(agents);
-  const around = {
+  const dependencies = {
     ...rest,
     agents: known,
     memory: replicas === undefined ? undefined : new Memory(replicas),
@@ -65,17 +65,17 @@ export function createActivities({
   const activities: Record<string, Activity> = {
     default: refuseUnknown,
     [PIN_ACTIVITY]: pinActivity(known),
-    [LOAD_ACTIVITY]: loadActivity(around.artifacts),
+    [LOAD_ACTIVITY]: loadActivity(dependencies.artifacts),
   };
   if (locks !== undefined) activities[LOCK_ACTIVITY] = lockActivity(locks);
   if (replicas !== undefined) {
-    activities[REMEMBER_ACTIVITY] = rememberActivity(known, around.artifacts, replicas);
+    activities[REMEMBER_ACTIVITY] = rememberActivity(known, dependencies.artifacts, replicas);
     activities[ENSURE_AGENT_ACTIVITY] = ensureAgentActivity(known, replicas);
   }
   for (const [name, agent] of known) {
-    activities[name] = agentActivity(agent, around);
+    activities[name] = agentActivity(agent, dependencies);
     if (agent.compensate !== undefined) {
-      activities[compensateActivityName(name)] = compensateActivity(agent, around);
+      activities[compensateActivityName(name)] = compensateActivity(agent, dependencies);
     }
   }
   return activities;

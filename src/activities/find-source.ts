@@ -3,6 +3,7 @@ import { isAbsolute, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ApplicationFailure, ApplicationFailureCategory } from '@temporalio/common';
 import { type SourceField, stackWithSource } from '../core/source/error-source';
+import type { AgentLog } from './agent-log';
 
 const CAUSES_MAXIMUM = 3;
 const SOURCE_MAXIMUM_LENGTH = 300;
@@ -31,6 +32,18 @@ export function findSource(error: unknown): SourceField {
     if (frame !== undefined) return { source: `${shownPath(frame.file)}:${frame.line}` };
   }
   return {};
+}
+
+/** Logs an exception of the user's code that ends no activity, so that the SDK does not log it. Returns its source. */
+export function logThrown(
+  log: AgentLog | undefined,
+  message: string,
+  error: unknown,
+  attributes: object = {},
+): SourceField {
+  const found = findSource(error);
+  if (found.source !== undefined) log?.warn(message, { ...attributes, error, ...found });
+  return found;
 }
 
 /** Adds the source of `error` to the failure that was made from it. Questions and refusals get none. */

@@ -30,7 +30,8 @@ import { wholeTeam } from '../activities/delegation/whole-team';
 import { WorkerTelemetry } from '../workers/telemetry/worker-telemetry';
 import { type CadreWorkerOptions, warnOfElectionPrice, warnOfOptions } from '../workers/worker-options';
 import { type WorkerPart, watching, stoppable, leaderMembers } from '../workers/worker-parts';
-import { type Server, serverOptions, bundles } from '../workers/queue-workers';
+import { type Server, bundles, servedPools, serverOptions } from '../workers/queue-workers';
+import { assembleActivities } from './worker-activities';
 
 /** A worker of a cadre. Create it with {@link CadreWorker.create} and run it once. */
 export class CadreWorker {
@@ -121,7 +122,12 @@ export class CadreWorker {
     }
     if (cloud) warnOfElectionPrice(settled);
     const bundled = roles.includes('workflows') ? await bundles(options.workflowsPath, extensions) : {};
-    const servers: Server[] = serverOptions({ ...settled, ...bundled });
+    const serve = roles.includes('agents') ? servedPools(options.agents, options.serve) : [];
+    const servers: Server[] = serverOptions(
+      { ...settled, ...bundled },
+      serve,
+      assembleActivities(settled, serve),
+    );
     const queues = servers.map(({ taskQueue: queue }) => queue);
     // Functions start too often for this check; `cadre deploy lambda` runs it.
     if (options.lifetime === undefined) await warnOfBuckets(settled, Runtime.instance().logger);

@@ -35,13 +35,7 @@ import type { OutputSource } from '../client/streams/output-reader';
 import { type PartsOptions, readParts } from '../client/streams/task-parts';
 import { type StreamedText, readEventsAndText } from '../client/streams/task-stream';
 import { omitUndefined } from '../core/omit-undefined';
-import {
-  type CallsOptions,
-  type ReadOptions,
-  type StepCall,
-  callStoreOfRow,
-  readStepCalls,
-} from '../client/task/step-calls';
+import { type CallsOptions, type ReadOptions, type StepCall, readStepCalls } from '../client/task/step-calls';
 import { type StepQuestion, questionOf } from '../client/task/step-question';
 import { type PendingStep, type TaskDescription, describeTask } from '../client/task/task-description';
 import { taskFailed } from '../client/task/task-failed-error';
@@ -52,6 +46,8 @@ import { pendingSteps } from '../client/task/pending-steps';
 import type { TimelineSpan } from '../core/timeline/span';
 import { logBeforeTask, rowLog } from '../features/batch/client/row-log';
 import { readTimeline } from '../client/task/read-timeline';
+import type { TaskTarget } from '../client/task/task-source';
+import { callStoreOfRow } from '../storage/call-places';
 
 /** Options of {@link TaskHandle.answer}. */
 export type AnswerOptions = Pick<HumanAnswer, 'hash' | 'by'> & Partial<Pick<HumanAnswer, 'note'>>;
@@ -222,6 +218,11 @@ export class TaskHandle<Result = Record<string, unknown>> {
     return row === undefined || row.hasTask ? (await this.describe()).state : row.run.state;
   }
 
+  private target(): TaskTarget {
+    const source = { temporal: this.client, artifacts: this.artifacts };
+    return { ...source, isRow: async () => (await readRow(source, this.id)) !== undefined };
+  }
+
   /** Returns the result at `state`. For a completed task, this is the same as {@link result}. */
   async resultOf(state: TaskState): Promise<Record<string, unknown>> {
     return loadAll(this.artifacts, resultOf(state).outputs);
@@ -248,7 +249,7 @@ export class TaskHandle<Result = Record<string, unknown>> {
     warnOfUnknown('task.send', options, { id: true });
     const message = await makeMessage(this.artifacts, name, data, options);
     try {
-      return await sendMessage({ temporal: this.client, artifacts: this.artifacts }, this.id, message);
+      return await sendMessage(this.target(), this.id, message);
     } catch (error) {
       throw this.translate(error);
     }
@@ -260,7 +261,7 @@ export class TaskHandle<Result = Record<string, unknown>> {
    */
   async say(text: string, options: SayOptions = {}): Promise<SaidMessage> {
     try {
-      return await say({ temporal: this.client, artifacts: this.artifacts }, this.id, text, options);
+      return await say(this.target(), this.id, text, options);
     } catch (error) {
       throw this.translate(error);
     }

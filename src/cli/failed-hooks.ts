@@ -1,14 +1,14 @@
-import type { BatchSource } from '../features/batch/client/read-row';
 import { failedHooksOf } from '../client/task/failed-hooks';
 import type { FailedHook } from '../core/hook-request';
 import { oneLine } from '../core/one-line';
 import type { Output } from './output';
+import type { TaskSource } from '../client/task/task-source';
 
 const MESSAGE_MAXIMUM_LENGTH = 200;
 
 /** Warns of each failed hook of a task or batch, and returns the field for `--json`. */
 export async function reportFailedHooks(
-  client: BatchSource,
+  client: TaskSource,
   task: string,
   output: Output,
 ): Promise<{ failedHooks?: readonly FailedHook[] }> {

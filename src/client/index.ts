@@ -21,7 +21,7 @@ export type { EvaluationResult } from '../features/evaluation/client/evaluate';
 export type { EvaluationOptions, ScoreFunction, Scorer, Verdict } from '../features/evaluation/client/evaluation-options';
 export type { Evaluation, ScoredRow } from '../features/evaluation/client/read-evaluation';
 export type { ScorerInput } from '../features/evaluation/core/judge-task';
-export type { BatchTotals } from '../features/batch/core/batch';
+export type { BatchTotals } from '../core/rows';
 export {
   type ConnectionFlags,
   type ResolvedConnection,

@@ -22,7 +22,6 @@ import type {
   ToolSet,
 } from 'ai';
 import type { AgentContext } from '../activities/agent-context';
-import { parseRowId } from '../features/batch/core/batch';
 import { countOf } from '../core/count-of';
 import { CadreError } from '../core/failures';
 import { oneLine } from '../core/one-line';
@@ -48,6 +47,7 @@ import { UNTRUSTED_RULE, holdsUntrusted } from './tools/untrusted';
 import { omitUndefined } from '../core/omit-undefined';
 import type { Delegation } from './delegation/delegation';
 import { Steering } from './steering';
+import { parseRowId } from '../core/rows';
 
 /** A model object of the AI SDK, or `provider/model` with a provider that Cadre supports. */
 export type Model = string | ModelObject;

@@ -7,9 +7,9 @@
  */
 import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../activities/agent-context';
-import { parseRowId } from '../features/batch/core/batch';
 import { oneLine } from '../core/one-line';
 import { StepInbox } from '../storage/step-inbox';
+import { parseRowId } from '../core/rows';
 
 const SHOWN_LENGTH = 500;
 

@@ -6,21 +6,17 @@
  *    reads the other's.
  * 2. An entry is durable before its call is made, and never changes.
  * 3. A call without an entry was never begun.
- * 4. All records are in one folder: the flat folder of earlier versions if it has an entry, otherwise that of the
- *    task. `open` decides, with one more read per journal.
+ * 4. All records are in one of the folders that `call-places.ts` names. `open` decides, with one more read per journal.
  */
-import { createHash, randomUUID } from 'node:crypto';
+import { randomUUID } from 'node:crypto';
 import type { MaximumCost } from '../core/budget/account';
 import { CadreError } from '../core/failures';
 import { type ModelUsage, NOTHING, addUsage } from '../core/usage';
-import type { ArtifactStore } from './artifact-store';
 import { hashJson } from '../util/hash-json';
-import { type OwnerNote, ownerFolder, ownerOfAction, usesEarlierLayout } from './owner-folder';
+import { type OwnerNote, ownerOfAction } from './owner-folder';
 import { omitUndefined } from '../core/omit-undefined';
 import type { SentPrompt } from '../core/sent-prompts';
-
-/** The part of a store that holds the records of calls. */
-export type CallStore = Pick<ArtifactStore, 'record' | 'recall'>;
+import { type CallStore, chooseCallFolder, listCallFolders } from './call-places';
 
 /** A call that is about to be made. */
 export interface CallEntry {
@@ -84,23 +80,6 @@ export function callIndex(call: string): number {
   return Number.parseInt(call, 10);
 }
 
-/** Returns the folder in which earlier versions record the calls of an agent for an action. */
-export function flatCallsFolder(action: string, agent: string): string {
-  return `calls/${createHash('sha256').update(`${action}\n${agent}`).digest('hex')}`;
-}
-
-const ENTRY_NAME = /begun-\d+$/;
-
-/** Returns true if the record `name` is an entry, which begins a call. */
-export function isEntryName(name: string): boolean {
-  return ENTRY_NAME.test(name);
-}
-
-/** Returns the name of the result of the call that the record `name` begins. Undefined if it is not an entry. */
-export function resultNameOf(name: string, json: string): string | undefined {
-  return isEntryName(name) ? name.replace(ENTRY_NAME, (JSON.parse(json) as CallEntry).call) : undefined;
-}
-
 export class CallJournal {
   private readonly entries: CallEntry[] = [];
   private readonly triesBy = new Map<string, number>();
@@ -114,19 +93,13 @@ export class CallJournal {
     private readonly artifacts: CallStore,
     private readonly action: string,
     private readonly agent: string,
-    private readonly team?: () => Omit<OwnerNote, 'id'> | undefined,
+    private readonly team?: Omit<OwnerNote, 'id'> | undefined,
   ) {}
 
   /** Computed when the first call needs it, because most steps of a batch make none. */
   private get folder(): string {
-    this.place ??= usesEarlierLayout() ? flatCallsFolder(this.action, this.agent) : this.ownedFolder();
+    this.place ??= chooseCallFolder(this.action, this.agent);
     return this.place;
-  }
-
-  private ownedFolder(): string {
-    const owner = ownerOfAction(this.action);
-    const flat = flatCallsFolder(this.action, this.agent);
-    return owner === undefined ? flat : `${ownerFolder(owner)}/${flat}`;
   }
 
   /** True if the entries have been read or are being read. */
@@ -228,12 +201,12 @@ export class CallJournal {
   }
 
   private withOwner(entry: BegunEntry): BegunEntry {
-    const [team, owner] = [this.team?.(), ownerOfAction(this.action)];
+    const [team, owner] = [this.team, ownerOfAction(this.action)];
     return team && owner ? { ...entry, owner: { ...team, id: owner.id } } : entry;
   }
 
   private async readEntries(): Promise<void> {
-    const folders = [...new Set([flatCallsFolder(this.action, this.agent), this.ownedFolder()])];
+    const folders = listCallFolders(this.action, this.agent);
     const firsts = await Promise.all(
       folders.map((folder) => this.artifacts.recall(`${folder}/${entryName(1)}`)),
     );

@@ -3,12 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
-import {
-  type AgentStores,
-  agentActivity,
-  checkedInput,
-  compensateActivity,
-} from '../activities/agent-activity';
+import { agentActivity, checkInput, compensateActivity } from '../activities/agent-activity';
 import type { AgentContext } from '../activities/agent-context';
 import { type Answer, readQuestion } from '../activities/ask';
 import type { Agent, AnyAgent, Undo } from '../activities/define-agent';
@@ -28,6 +23,7 @@ import { warnOfIgnored, warnOfUnknown } from '../util/warn-of-options';
 import { MemoryLedger } from '../storage/memory-ledger';
 import { omitUndefined } from '../core/omit-undefined';
 import { type TaskScope, readScope } from '../core/task-scope';
+import type { AgentStores } from '../activities/attempt/run-attempt';
 
 /** Root of the idempotency keys in tests. */
 export const TEST_ROOT = 'test/run';
@@ -163,7 +159,7 @@ export async function compensateAgent<Input, Output>(
   warnOfUnknown('compensateAgent', options, CALL_OPTIONS);
   warnOfIgnored('compensateAgent', options, ['answers', 'inputFrom'], 'it applies only to `act`');
   // Reject an invalid input. A worker accepts one that was recorded, but in a test it is a mistake.
-  await checkedInput(agent, input);
+  await checkInput(agent, input);
   const request: CompensateRequest = {
     ...inputsOf(input, options),
     outcome,

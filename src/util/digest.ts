@@ -1,6 +1,11 @@
 import { createHash } from 'node:crypto';
 import { Pauses } from './pauses';
 
+/** Returns the SHA-256 of `content` in hexadecimal, or its first `length` digits. Stored names contain these digests. */
+export function digest(content: string | Uint8Array, length?: number): string {
+  return createHash('sha256').update(content).digest('hex').slice(0, length);
+}
+
 /** Number of bytes to hash at once, which takes about 10 ms. */
 const PART = 4 * 1024 * 1024;
 

@@ -1,43 +1,24 @@
 /** Decides which Temporal worker polls which task queue, with which activities and workflows. */
 import type { WorkerOptions, WorkflowBundleOption } from '@temporalio/worker';
-import { agentsByName } from '../activities/agents-by-name';
-import { withJudgeTask } from '../features/evaluation/worker/with-judge-task';
-import { rangeActivity } from '../features/batch/worker/range-activity';
-import { createActivities } from '../activities/create-activities';
-import { tasksByName } from '../activities/tasks/tasks-by-name';
-import { isCancelRequested } from '../features/batch/client/batch-workflow';
-import { TemporalRowTasks } from '../features/batch/client/temporal-row-tasks';
 import type { AnyAgent } from '../activities/define-agent';
-import { openModelAccess } from '../models/frameworks/open-model-access';
-import { TemporalLocks } from '../client/saga/locks';
 import { CadreError } from '../core/failures';
-import {
-  DECIDE_ACTIVITY,
-  MAIN,
-  RANGE_ACTIVITY,
-  RESOLVE_TASK_ACTIVITY,
-  SWEEP_WORKFLOW,
-  breakersQueue,
-  poolQueue,
-  taskQueue,
-  PASS_ACTIVITY,
-} from '../core/names';
+import { MAIN, breakersQueue, poolQueue, taskQueue } from '../core/names';
 import { builtFunction } from '../util/built-function';
 import type { Role } from '../core/roles';
 import { PREBUILT_BUNDLE } from './build-id';
 import type { TemporalExtensions } from '../storage/temporal-extensions';
 import { changesBundle } from './extensions/bundle-extensions';
-import { ownActivities } from './own-activities';
 import { ownWorkflowBundle } from './own-bundle';
 import { workflowBundle } from './workflow-bundle';
 import { versioned } from './deployment';
-import { decideLocallyActivity } from '../activities/leadership/decide-locally';
-import { turnActivities } from '../features/thread/worker/turn-activities';
-import { sweep } from './sweep';
-import { resolveTaskActivity } from '../activities/tasks/resolve-task';
-import { passActivity } from '../activities/run/pass-activity';
-import { hookActivities } from '../activities/hook-activities';
 import { type CadreWorkerOptions, type Settled, CONCURRENCY } from './worker-options';
+
+/** The activities of a worker, by name. */
+export interface WorkerActivities {
+  readonly all: object;
+  /** Those that the queue of a pool needs: the agents and their compensations. */
+  readonly ofPools: object;
+}
 
 export type Server = WorkerOptions & { readonly taskQueue: string };
 
@@ -66,58 +47,15 @@ export function servedPools(agents: readonly AnyAgent[], wanted?: readonly strin
 
 /**
  * Returns the options of one Temporal worker per task queue. Workflows and the agents without a pool share a
- * queue, so that steps can start eagerly.
+ * queue, so that steps can start eagerly. `serve`: the pools that the worker serves.
  */
-export function serverOptions(options: Settled & Bundled & { readonly roles: readonly Role[] }): Server[] {
-  const { agents, artifacts, cadre, roles, breakers, budgets, replicas, streams, ledger } = options;
+export function serverOptions(
+  options: Settled & Bundled & { readonly roles: readonly Role[] },
+  serve: readonly string[],
+  { all, ofPools }: WorkerActivities,
+): Server[] {
+  const { cadre, roles } = options;
   const servers: Server[] = [];
-  const serve = roles.includes('agents') ? servedPools(agents, options.serve) : [];
-  const locks = serve.includes(MAIN) ? new TemporalLocks(options.client, cadre) : undefined;
-  const activities = createActivities({
-    agents,
-    artifacts,
-    ledger,
-    locks,
-    breakers,
-    budgets,
-    replicas,
-    streams,
-    models: openModelAccess,
-    lifetime: options.lifetime,
-    waitsForStores: true,
-  });
-  const own = ownActivities(options.activities, activities);
-  const team = { agents: agentsByName(agents), tasks: tasksByName(options.tasks ?? []) };
-  const batchTasks = withJudgeTask(team.tasks);
-  // A plugin can set a payload converter too.
-  const mayConvert = Boolean(options.dataConverter?.payloadConverterPath ?? options.plugins?.length);
-  const all = {
-    ...own,
-    ...activities,
-    ...hookActivities(options, artifacts),
-    ...turnActivities({ temporal: options.client, cadre, artifacts, agents: team.agents }),
-    [SWEEP_WORKFLOW]: () => sweep(options.client, cadre),
-    [RESOLVE_TASK_ACTIVITY]: resolveTaskActivity(options.tasks ?? [], mayConvert),
-    [DECIDE_ACTIVITY]: decideLocallyActivity({ ...options, ...team, term: () => options.present.term }),
-    [PASS_ACTIVITY]: passActivity({ ...team, tasks: batchTasks, artifacts }),
-    [RANGE_ACTIVITY]: rangeActivity({
-      ...team,
-      tasks: batchTasks,
-      rowTasks: new TemporalRowTasks(options.client, cadre, artifacts),
-      cadre,
-      queueStatus: options.queueStatus,
-      artifacts,
-      ledger,
-      breakers,
-      budgets,
-      replicas,
-      models: openModelAccess,
-      lifetime: options.lifetime,
-      waitsForStores: true,
-      stopping: options.stopping,
-      isCancelled: (batch) => isCancelRequested(options.client, batch),
-    }),
-  };
   const code = options.ownBundle ?? { codePath: options.bundle ?? PREBUILT_BUNDLE };
   const workflows = roles.includes('workflows');
   if (workflows || serve.includes(MAIN)) {
@@ -142,7 +80,8 @@ export function serverOptions(options: Settled & Bundled & { readonly roles: rea
     });
   }
   for (const pool of serve) {
-    if (pool !== MAIN) servers.push({ ...commonOptions(options, poolQueue(cadre, pool)), activities });
+    if (pool !== MAIN)
+      servers.push({ ...commonOptions(options, poolQueue(cadre, pool)), activities: ofPools });
   }
   return servers;
 }

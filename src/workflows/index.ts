@@ -6,8 +6,8 @@ export {
   election,
   lock,
   sweep as cadreSweep,
-  thread as cadreThread,
 } from './versions';
+export { thread as cadreThread } from '../features/thread/workflow/thread';
 export { cadreBatch } from '../features/batch/workflow/batch';
 export { cadreHook } from './hooks/hook';
 export { saga } from './saga/saga';

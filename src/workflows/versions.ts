@@ -11,18 +11,16 @@ import { budget } from './budget';
 import { election } from './election';
 import { lock } from './saga/lock';
 import { sweep } from './saga/sweep';
-import { thread } from '../features/thread/workflow/thread';
 
 /** The server refuses a versioning behavior from a worker that has only a build id and no deployment. */
 const moves = (): WorkflowDefinitionOptions =>
   workflowInfo().currentDeploymentVersion?.deploymentName ? { versioningBehavior: 'AUTO_UPGRADE' } : {};
 
-setWorkflowOptions(moves, agent);
-setWorkflowOptions(moves, breaker);
-setWorkflowOptions(moves, budget);
-setWorkflowOptions(moves, election);
-setWorkflowOptions(moves, lock);
-setWorkflowOptions(moves, sweep);
-setWorkflowOptions(moves, thread);
+/** Lets a workflow move to the current version. Call it when the module is loaded. */
+export function followCurrentVersion(workflow: Parameters<typeof setWorkflowOptions>[1]): void {
+  setWorkflowOptions(moves, workflow);
+}
 
-export { agent, breaker, budget, election, lock, sweep, thread };
+for (const workflow of [agent, breaker, budget, election, lock, sweep]) followCurrentVersion(workflow);
+
+export { agent, breaker, budget, election, lock, sweep };

@@ -1,13 +1,14 @@
 // Results that came too late because the agent blocked the event loop.
 import { randomUUID } from 'node:crypto';
 import type { Context } from '@temporalio/activity';
-import { withLateAnswer, withLateResult } from '../../src/activities/attempt/blocked-event-loop';
+import { reuseBlockedAnswer, reuseBlockedResult } from '../../src/activities/attempt/blocked-event-loop';
+import { type AttemptScope, makeActivityScope } from '../../src/activities/attempt/scope';
 
 const LIMIT = 150;
 const warnings: string[] = [];
 beforeEach(() => void warnings.splice(0));
 
-function activity(attempt: number, runId: string): Context {
+function activity(attempt: number, runId: string): AttemptScope {
   const info = {
     attempt,
     activityId: 'a',
@@ -15,7 +16,10 @@ function activity(attempt: number, runId: string): Context {
     heartbeatTimeoutMs: LIMIT,
     workflowExecution: { runId, workflowId: 'w' },
   };
-  return { info, log: { warn: (text: string) => void warnings.push(text) } } as unknown as Context;
+  return makeActivityScope({
+    info,
+    log: { warn: (text: string) => void warnings.push(text) },
+  } as unknown as Context);
 }
 
 function block(milliseconds: number): void {
@@ -24,36 +28,36 @@ function block(milliseconds: number): void {
 
 test('an agent that blocked for too long does not run again, and later attempts return its result', async () => {
   const run = randomUUID();
-  const late = await withLateResult(activity(1, run), 'counter', async () => {
+  const late = await reuseBlockedResult(activity(1, run), 'counter', async () => {
     block(2 * LIMIT);
     return 'noon';
   });
   expect(late).toBe('noon');
   expect(warnings).toEqual([]);
   const again = jest.fn(async () => 'again');
-  expect(await withLateResult(activity(2, run), 'counter', again)).toBe('noon');
+  expect(await reuseBlockedResult(activity(2, run), 'counter', again)).toBe('noon');
   expect(warnings).toEqual([expect.stringMatching(/"counter" blocked the event loop .* for 0\.\d s: move/)]);
-  expect(await withLateResult(activity(3, run), 'counter', again)).toBe('noon');
+  expect(await reuseBlockedResult(activity(3, run), 'counter', again)).toBe('noon');
   expect(again).not.toHaveBeenCalled();
 });
 
 test('failures, and results in time, are not reused', async () => {
   const run = randomUUID();
   await expect(
-    withLateResult(activity(1, run), 'counter', async () => {
+    reuseBlockedResult(activity(1, run), 'counter', async () => {
       block(2 * LIMIT);
       throw new Error('no tide');
     }),
   ).rejects.toThrow('no tide');
-  expect(await withLateResult(activity(2, run), 'counter', async () => 'second')).toBe('second');
-  expect(await withLateResult(activity(3, run), 'counter', async () => 'third')).toBe('third');
+  expect(await reuseBlockedResult(activity(2, run), 'counter', async () => 'second')).toBe('second');
+  expect(await reuseBlockedResult(activity(3, run), 'counter', async () => 'third')).toBe('third');
   expect(warnings).toEqual([]);
 });
 
 test('an answer that came after the loss of leadership is used once, for the same question of the same task', async () => {
   const about = { name: 'planner', root: randomUUID(), question: { goal: 'a plan' } };
   const ask = jest.fn(async () => ({ steps: [] }));
-  await withLateAnswer(
+  await reuseBlockedAnswer(
     activity(1, ''),
     about,
     () => false,
@@ -62,24 +66,24 @@ test('an answer that came after the loss of leadership is used once, for the sam
       return ask();
     },
   );
-  await withLateAnswer(activity(1, ''), { ...about, root: 'other' }, () => true, ask);
+  await reuseBlockedAnswer(activity(1, ''), { ...about, root: 'other' }, () => true, ask);
   expect(ask).toHaveBeenCalledTimes(2);
-  expect(await withLateAnswer(activity(1, ''), about, () => true, ask)).toEqual({ steps: [] });
+  expect(await reuseBlockedAnswer(activity(1, ''), about, () => true, ask)).toEqual({ steps: [] });
   expect(ask).toHaveBeenCalledTimes(2);
-  await withLateAnswer(activity(1, ''), about, () => true, ask);
+  await reuseBlockedAnswer(activity(1, ''), about, () => true, ask);
   expect(ask).toHaveBeenCalledTimes(3);
 });
 
 test('an agent of the leader that never ends does not delay the next question', async () => {
   const about = { name: 'planner', root: randomUUID(), question: { goal: 'a plan' } };
-  void withLateAnswer(
+  void reuseBlockedAnswer(
     activity(1, ''),
     about,
     () => false,
     () => new Promise(() => undefined),
   );
   expect(
-    await withLateAnswer(
+    await reuseBlockedAnswer(
       activity(1, ''),
       about,
       () => true,

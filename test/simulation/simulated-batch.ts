@@ -4,7 +4,6 @@ import {
   type RangeOutcome,
   type RowRecord,
   batchRoot,
-  rowTaskId,
 } from '../../src/features/batch/core/batch';
 import { type RowEntry, RowState, entriesByRow } from '../../src/features/batch/core/row-state';
 import { taskAccount } from '../../src/core/budget/budget';
@@ -16,6 +15,7 @@ import { BATCH_ID, Cluster, type Fault } from './cluster';
 import { MemoryArtifacts } from '../../src/testing/memory-artifacts';
 import { type RowScript, type Scenario, type StepScript, allSteps, mayFail, scriptOf } from './scenario';
 import { World } from './world';
+import { rowTaskId } from '../../src/core/rows';
 
 /** A batch that stops or waits more often than this counts as endless. */
 const ROUNDS_MAXIMUM = 100;

@@ -2,7 +2,6 @@
  * Connects an attempt to `context.model`, `context.embeddingModel` and `context.tool`. Activities cannot import
  * `src/models`, so the worker passes in an {@link OpenModelAccess}.
  */
-import type { Context } from '@temporalio/activity';
 import { isRefusal } from '../../core/breaker/refusal';
 import { CadreError, isCadreError } from '../../core/failures';
 import type { HandedBack } from '../../core/handed-back';
@@ -10,6 +9,8 @@ import type { AgentContext } from '../agent-context';
 import { asAgentError } from '../agent-error';
 import { type Guard, runGuarded } from '../breaker/guard';
 import type { ModelAccess } from '../model-access';
+import type { AttemptScope } from './scope';
+import { readAttemptState } from './attempt-state';
 
 export type ContextModels = Pick<AgentContext, keyof ModelAccess<never>>;
 
@@ -45,33 +46,27 @@ export interface ModelAttempt {
   end(error: unknown): void;
 }
 
-/** Functions that bind the models of a context to another context, by the context's `model` function. */
-const BINDERS = new WeakMap<object, (context: () => AgentContext) => ContextModels>();
-
 /** Returns the functions for an attempt's context. They open the model access on first use. `waited`: the step was refused before. */
-export function attemptModels(
+export function bindModels(
   options: AttemptModelsOptions,
   attempt: ModelAttempt,
-  activity: Context,
+  scope: AttemptScope,
   waited: boolean,
-  context = (): AgentContext => attempt.context,
+  context: () => AgentContext,
 ): ContextModels {
   let opened: ContextModels | undefined;
   const access = (): ContextModels =>
-    (opened ??= options.open?.(scopeOf(options, attempt, activity, waited, context())) ?? NO_MODELS);
-  const models: ContextModels = {
+    (opened ??= options.open?.(makeModelScope(options, attempt, scope, waited, context())) ?? NO_MODELS);
+  return {
     model: (model) => access().model(model),
     embeddingModel: (model) => access().embeddingModel(model),
     tool: (name, run, settings) => access().tool(name, run, settings),
   };
-  if (options.open !== undefined)
-    BINDERS.set(models.model, (other) => attemptModels(options, attempt, activity, waited, other));
-  return models;
 }
 
 /** Returns a changed copy of a context with models and tools that use the changes, such as another `ask`. */
 export function rebindModels(copy: AgentContext): AgentContext {
-  const bound: AgentContext = { ...copy, ...BINDERS.get(copy.model)?.(() => bound) };
+  const bound: AgentContext = { ...copy, ...readAttemptState(copy).bindModels?.(() => bound) };
   return bound;
 }
 
@@ -85,10 +80,10 @@ function refuse(): never {
 /** Functions for a context without model access. */
 export const NO_MODELS: ContextModels = { model: refuse, embeddingModel: refuse, tool: refuse };
 
-function scopeOf(
+function makeModelScope(
   { guardOf }: AttemptModelsOptions,
   attempt: ModelAttempt,
-  activity: Context,
+  scope: AttemptScope,
   hasWaited: boolean,
   context: AgentContext,
 ): ModelScope {
@@ -111,7 +106,7 @@ function scopeOf(
       // If a probe hangs, its refusal ends the attempt, which aborts the request.
       const guardedAttempt = { kept: () => attempt.kept(), abort: () => undefined };
       try {
-        const result = await runGuarded({ ...guard, classify }, activity, guardedAttempt, waited, watched);
+        const result = await runGuarded({ ...guard, classify }, scope, guardedAttempt, waited, watched);
         waited = false;
         return result;
       } catch (error) {

@@ -5,7 +5,6 @@
  * 2. An attempt does not count if it ends because the worker stops, because it asks a person, or because it
  *    waits for its budget or a store. The next attempt gets its checkpoint.
  */
-import type { Context } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import type { GivenAnswer } from '../../core/task/questions';
 import { spendingOf } from '../../core/budget/budget';
@@ -24,7 +23,6 @@ import { type Ask, makeAsk, refuseQuestion } from '../ask';
 import { deferForBudget, nextRetryDelay } from '../budget/waiting';
 import { deferForKey, deferForStore, deferUndo } from './defer';
 import type { StoreRetries } from './store-retries';
-import { callStores } from '../calls/call-stores';
 import type { Charge } from '../calls/charge';
 import { AttemptCalls, type CallReport, NO_CALLS } from '../calls/recorded-calls';
 import { Heartbeat } from './heartbeat';
@@ -36,14 +34,16 @@ import { type TaskGoal, goalFields } from '../../core/task/goal';
 import { omitUndefined } from '../../core/omit-undefined';
 import { type AgentCalls, refuseCall } from '../delegation/agent-calls';
 import type { RecordedCalls } from '../calls/call';
-import { type AttemptModelsOptions, attemptModels } from './attempt-models';
-import { parseRowId } from '../../features/batch/core/batch';
+import { type AttemptModelsOptions, type ContextModels, bindModels } from './attempt-models';
 import { streamName } from '../../storage/streams/stream-name';
 import { PartWriter } from '../part-writer';
 import type { PartWriters } from '../part-writers';
 import { readScope, scopeFields } from '../../core/task-scope';
 import { observedCall } from '../telemetry/observe-calls';
 import { markSource } from '../find-source';
+import { parseRowId } from '../../core/rows';
+import type { AttemptScope } from './scope';
+import { ATTEMPT_STATE, type AttemptState } from './attempt-state';
 
 /** Options of an {@link Attempt}. */
 export interface AttemptStart extends TaskGoal {
@@ -99,6 +99,8 @@ export class Attempt {
   readonly context: AgentContext;
   /** Decisions of the agent so far. */
   readonly decisions: Decision[] = [];
+  /** The failure that has ended the attempt, such as a question to a person. Undefined if there is none. */
+  endedBy: unknown;
   private readonly began = performance.now();
   // Many agents need none of these, and each takes time, so they are made on first use.
   private madeController: AbortController | undefined;
@@ -112,22 +114,19 @@ export class Attempt {
   private readonly attempt: number;
   /** True if this attempt has recorded a call or an effect. */
   private hasRecorded = false;
-  private endedBy: unknown;
 
-  /** Starts to send heartbeats for `activity`, until {@link stop}. */
+  /** Starts to send heartbeats, until {@link stop}. */
   constructor(
-    private readonly activity: Context,
+    private readonly scope: AttemptScope,
     private readonly envelope: Envelope,
     private readonly start: AttemptStart,
   ) {
-    const { info } = activity;
     const { handedBack } = start;
-    const task = info.workflowExecution?.workflowId ?? '';
-    this.attempt = (handedBack?.attemptsUsed ?? 0) + info.attempt;
+    this.attempt = (handedBack?.attemptsUsed ?? 0) + scope.attempt;
     const begun = start.attemptsAllowed !== undefined && this.attempt > 1 ? this.attempt : undefined;
-    this.heartbeat = new Heartbeat(activity, info.heartbeatDetails ?? handedBack, begun);
-    this.parts = this.makePartWriter(task);
-    this.context = this.makeContext(task);
+    this.heartbeat = new Heartbeat(scope, scope.lastHeartbeat ?? handedBack, begun);
+    this.parts = this.makePartWriter();
+    this.context = this.makeContext();
   }
 
   /**
@@ -136,7 +135,7 @@ export class Attempt {
    * calls and their records cannot be read.
    */
   async report(retried = false): Promise<CallReport> {
-    const { isLocal, attempt } = this.activity.info;
+    const { isLocal, attempt } = this.scope;
     // A retry of a local activity does not get the heartbeat details of earlier attempts.
     const mayHaveCalled = retried || this.heartbeat.kept.called === true || (isLocal && attempt > 1);
     if (!mayHaveCalled && this.madeCalls === undefined) return NO_CALLS;
@@ -154,7 +153,7 @@ export class Attempt {
   private get controller(): AbortController {
     if (this.madeController === undefined) {
       this.madeController = new AbortController();
-      this.follow(this.activity.cancellationSignal);
+      this.follow(this.scope.signal);
       if (this.start.signal !== undefined) this.follow(this.start.signal);
     }
     return this.madeController;
@@ -164,11 +163,6 @@ export class Attempt {
   kept(): HandedBack {
     const { held, outages } = this.start.handedBack ?? {};
     return { ...this.heartbeat.kept, attemptsUsed: this.attempt - 1, ...omitUndefined({ held, outages }) };
-  }
-
-  /** Returns the failure that has ended the attempt, such as a question to a person. Undefined if there is none. */
-  asked(): unknown {
-    return this.endedBy;
   }
 
   /** Aborts the agent's signal. */
@@ -200,15 +194,15 @@ export class Attempt {
    * Returns the failure that Temporal records for `error`. After a cancellation, every error counts as its
    * consequence.
    */
-  async failure(error: unknown): Promise<unknown> {
-    const { cancellationSignal, cancellationDetails } = this.activity;
-    if (!cancellationSignal.aborted) {
+  async toFailure(error: unknown): Promise<unknown> {
+    const { signal, readCancellation } = this.scope;
+    if (!signal.aborted) {
       // An agent that calls Temporal's `heartbeat` itself has replaced the number of this retry.
       if (this.start.attemptsAllowed !== undefined && this.attempt > 1) this.heartbeat.send();
-      const cause = this.deferred(error) ?? withEarlierAttempts(error, this.attempt);
+      const cause = this.deferIfNotAtFault(error) ?? withEarlierAttempts(error, this.attempt);
       return markSource(toApplicationFailure(cause, await this.reportForFailure(error)), cause);
     }
-    if (cancellationDetails?.workerShutdown !== true) return cancellationSignal.reason;
+    if (readCancellation()?.workerShutdown !== true) return signal.reason;
     const ran = performance.now() - this.began;
     if (this.exceedsLifetime(ran)) {
       const message = `The agent ran for ${(ran / 1000).toFixed(1)} s until its function reached the time limit, and recorded no progress`;
@@ -220,7 +214,7 @@ export class Attempt {
   }
 
   /** Returns the failure with which the work waits, if `error` is not the agent's fault. */
-  private deferred(error: unknown): CadreError | undefined {
+  private deferIfNotAtFault(error: unknown): CadreError | undefined {
     const { storeRetries } = this.start;
     const kept = this.kept();
     if (this.envelope.kind !== 'undo')
@@ -245,7 +239,7 @@ export class Attempt {
     try {
       return await this.report();
     } catch (cause) {
-      this.activity.log.warn('The usage of the calls could not be read', { error: cause });
+      this.scope.log.warn('The usage of the calls could not be read', { error: cause });
       return NO_CALLS;
     }
   }
@@ -265,14 +259,17 @@ export class Attempt {
 
   private makeCalls(): AttemptCalls {
     const { artifacts, effects, charge } = this.start;
+    const { namespace, taskQueue, rowCalls } = this.scope;
     return new AttemptCalls({
-      artifacts: callStores.get(this.activity) ?? artifacts,
+      artifacts: rowCalls ?? artifacts,
+      // Each task queue of a team starts with its name, which has no dot.
+      team: { namespace, cadre: taskQueue.replace(/\..*/s, '') },
       action: idempotencyKey(this.envelope),
       agent: effects?.agent ?? 'leader',
       attempt: this.attempt,
       charge,
       signal: this.signal,
-      log: this.activity.log,
+      log: this.scope.log,
       onOpen: () => this.heartbeat.callsBegin(),
       onRecord: (call, usage, isNew) => {
         this.hasRecorded ||= isNew;
@@ -290,27 +287,27 @@ export class Attempt {
    * waits if it can.
    */
   private waitForBudget(reached: CadreError, waited: number): number | undefined {
-    const { isLocal, startToCloseTimeoutMs: limit } = this.activity.info;
-    const over = limit > 0 ? this.began + limit : Number.POSITIVE_INFINITY;
+    const { isLocal, timeLimit } = this.scope;
     // A local activity must not wait, because it blocks the workflow task.
-    const left = isLocal ? 0 : over - performance.now();
+    const left = isLocal ? 0 : this.began + timeLimit - performance.now();
     const wait = nextRetryDelay(waited, left, this.start.handedBack?.held);
     const refused = wait === undefined ? deferForBudget(reached, this.kept(), waited) : undefined;
     if (refused !== undefined) this.end(refused);
     return wait;
   }
 
-  private makeContext(task: string): AgentContext {
-    const { envelope, heartbeat, start } = this;
+  private makeContext(): AgentContext & { readonly [ATTEMPT_STATE]: AttemptState } {
+    const { scope, envelope, heartbeat, start } = this;
+    const { task } = scope;
+    const bind = (context: () => AgentContext): ContextModels =>
+      bindModels(start.models ?? {}, this, scope, start.handedBack?.waited === true, context);
     const signal = (): AbortSignal => this.signal;
     const { delegation, caller, conversation } = start;
     const tracked = <Result>(work: () => Promise<Result>): Promise<Result> =>
       delegation?.uninterrupted(work) ?? work();
     const calls: RecordedCalls = {
       run: (call) => tracked(() => this.calls.run(observedCall(call))),
-      ...(callStores.get(this.activity)?.isSteerable === false
-        ? {}
-        : { progress: () => this.calls.progress() }),
+      ...(scope.rowCalls?.isSteerable === false ? {} : { progress: () => this.calls.progress() }),
     };
     const { step, term } = envelope;
     const { instruction, resolutions = 0, artifacts } = start;
@@ -318,7 +315,7 @@ export class Attempt {
     return {
       ...goalFields(start),
       instruction,
-      inputFrom: inputFrom(envelope, start),
+      inputFrom: listInputSteps(envelope, start),
       step,
       ...(caller === undefined || delegation === undefined ? {} : omitUndefined({ caller, conversation })),
       task,
@@ -337,25 +334,26 @@ export class Attempt {
       stream: this.parts?.stream ?? (() => undefined),
       once: (name, run, options) => tracked(() => (this.madeOnce ??= this.makeOnce())(name, run, options)),
       calls,
-      ...attemptModels(start.models ?? {}, this, this.activity, start.handedBack?.waited === true),
+      ...bind(() => this.context),
       call: delegation?.call ?? refuseCall,
       ask: this.makeAsk(),
-      decide: (decision) => void this.decisions.push(decisionOf(decision)),
+      decide: (decision) => void this.decisions.push(checkDecision(decision)),
       knowledge,
       artifacts,
-      log: this.activity.log,
+      log: scope.log,
+      [ATTEMPT_STATE]: { scope, ...(start.models?.open && { bindModels: bind }) },
     };
   }
 
-  private makePartWriter(task: string): PartWriter | undefined {
+  private makePartWriter(): PartWriter | undefined {
     const { streams } = this.start;
+    const { namespace, task, activityType, firstScheduledAt, attempt } = this.scope;
     if (streams === undefined || parseRowId(task) !== undefined) return undefined;
-    const { namespace, activityType, scheduledTimestampMs, attempt } = this.activity.info;
     return new PartWriter(streams, () => streamName(namespace, task), {
       step: this.envelope.step,
       agent: activityType,
       kind: this.envelope.kind,
-      scheduled: scheduledTimestampMs,
+      scheduled: firstScheduledAt,
       retry: attempt,
       attempt: this.attempt,
     });
@@ -368,10 +366,10 @@ export class Attempt {
       ...effects,
       action: idempotencyKey(this.envelope),
       resolutions,
-      attemptAt: this.activity.info.currentAttemptScheduledTimestampMs,
+      attemptAt: this.scope.scheduledAt,
       artifacts,
       signal: this.signal,
-      log: this.activity.log,
+      log: this.scope.log,
       onSettled: () => (this.hasRecorded = true),
     });
   }
@@ -386,7 +384,7 @@ export class Attempt {
 const NOTHING_KEPT = 'Only an agent that runs a step can write to its knowledge';
 
 /** Returns the steps whose outputs are in the agent's input. */
-function inputFrom(
+function listInputSteps(
   { kind, step }: Envelope,
   { input, outputs = {}, madeByCode, untrusted, undoes }: AttemptStart,
 ): readonly string[] {
@@ -399,7 +397,7 @@ function inputFrom(
   });
 }
 
-function decisionOf(decision: Decision): Decision {
+function checkDecision(decision: Decision): Decision {
   if (
     isRecord(decision) &&
     typeof decision['type'] === 'string' &&

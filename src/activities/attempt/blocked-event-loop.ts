@@ -5,9 +5,9 @@
  */
 import { createHash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Context } from '@temporalio/activity';
 import { LEASE_DURATION } from '../../core/election/election';
 import { canonicalJson } from '../../core/json';
+import type { AttemptScope } from './scope';
 
 /** Maximum time in ms that an attempt waits for an earlier attempt in the same process. */
 const EARLIER_ATTEMPT_WAIT = 1000;
@@ -26,16 +26,13 @@ interface Result {
 /** Results that may be too late, by attempt or question. Undefined if the result was in time. */
 const results = new Map<string, Promise<Result | undefined>>();
 
-/** Runs an attempt of the agent `name`, or returns the late result of an earlier attempt. */
-export async function withLateResult<Value>(
-  { info, log }: Context,
+/** Runs an attempt of the agent `name`, or returns the result of an earlier attempt that blocked. */
+export async function reuseBlockedResult<Value>(
+  { heartbeatTimeout: limit, attempt, activityKey: key, log }: AttemptScope,
   name: string,
   run: () => Promise<Value>,
 ): Promise<Value> {
-  const { heartbeatTimeoutMs: limit, attempt, isLocal } = info;
-  if (isLocal || limit === undefined) return run();
-  // A step keeps its activity id when it continues after a question or a delegation.
-  const key = `${info.workflowExecution?.runId}/${info.activityId}/${info.scheduledTimestampMs}`;
+  if (limit === undefined) return run();
   if (attempt > 1) {
     // Keep the result, because this attempt may be late, too.
     const earlier = await Promise.race([
@@ -54,8 +51,8 @@ export async function withLateResult<Value>(
  * Asks an agent of the leader. An agent that blocks the event loop may cost the worker its leadership. If the
  * worker leads again and asks the same `question` for the same task, it gets the late answer.
  */
-export async function withLateAnswer(
-  { log }: Context,
+export async function reuseBlockedAnswer(
+  { log }: Pick<AttemptScope, 'log'>,
   { name, root, question }: { readonly name: string; readonly root: string; readonly question: unknown },
   isLeading: () => boolean,
   ask: () => Promise<unknown>,

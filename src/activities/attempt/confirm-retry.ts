@@ -1,9 +1,9 @@
-import type { Context } from '@temporalio/activity';
 import { toApplicationFailure } from '../../core/failure-info';
 import { CadreError } from '../../core/failures';
 import { begunAttempts } from '../../core/missed-retries';
 import type { AttemptStart } from './attempt';
-import { detailsOf } from './heartbeat';
+import { readDetails } from './heartbeat';
+import type { AttemptScope } from './scope';
 
 /** Errors after a heartbeat that the server has accepted. The SDK reports these requests with its next one. */
 const ACCEPTED: readonly string[] = ['ActivityCancelledError', 'ActivityPausedError', 'ActivityResetError'];
@@ -13,31 +13,18 @@ const ACCEPTED: readonly string[] = ['ActivityCancelledError', 'ActivityPausedEr
  * began, or if the server does not accept the heartbeat, for example because it has given up on this attempt.
  */
 export async function confirmRetry(
-  activity: Context,
+  { attempt, lastHeartbeat, confirmHeartbeat }: AttemptScope,
   request: Pick<AttemptStart, 'attemptsAllowed' | 'handedBack'>,
 ): Promise<void> {
-  const { attempt, heartbeatDetails, taskToken, namespace, activityId, workflowExecution } = activity.info;
   const counted = (request.handedBack?.attemptsUsed ?? 0) + attempt - 1;
   if (request.attemptsAllowed === undefined || counted === 0) return;
-  const details = begunAttempts(request, heartbeatDetails, attempt === 1);
+  const details = begunAttempts(request, lastHeartbeat, attempt === 1);
   const handBack = (message: string, cause?: unknown): unknown =>
     toApplicationFailure(new CadreError('HandedBack', message, { details, cause }));
   if (details.attemptsUsed < counted)
     throw handBack('Earlier retries went to a worker that did not begin them');
   try {
-    await activity.client.activity.heartbeat(
-      taskToken,
-      { ...detailsOf(heartbeatDetails ?? request.handedBack), begun: counted + 1 },
-      {
-        serializationContext: {
-          type: 'activity',
-          namespace,
-          activityId,
-          workflowId: workflowExecution?.workflowId ?? '',
-          isLocal: false,
-        },
-      },
-    );
+    await confirmHeartbeat?.({ ...readDetails(lastHeartbeat ?? request.handedBack), begun: counted + 1 });
   } catch (error) {
     if (error instanceof Error && ACCEPTED.includes(error.name)) return;
     throw handBack('The server did not confirm the retry', error);

@@ -3,12 +3,12 @@
  * heartbeat does no harm. The details tell the next attempt whether it has to read records of earlier calls.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { Context } from '@temporalio/activity';
 import { CadreError } from '../../core/failures';
 import { isRecord, jsonBytes } from '../../core/json';
 import { omitUndefined } from '../../core/omit-undefined';
 import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../core/policy';
 import type { ModelUsage } from '../../core/usage';
+import type { AttemptScope } from './scope';
 
 const CHECKPOINT_MAXIMUM_BYTES = 4 * 1024;
 /** Two heartbeats fit into the timeout, in case one is lost. */
@@ -35,18 +35,18 @@ export class Heartbeat {
 
   /** Sends heartbeats until {@link stop}. `last`: details of the previous attempt. */
   constructor(
-    private readonly activity: Pick<Context, 'info' | 'heartbeat'>,
+    private readonly scope: Pick<AttemptScope, 'heartbeatTimeout' | 'heartbeat'>,
     last: unknown,
     begun?: number,
   ) {
-    const { isLocal, heartbeatTimeoutMs } = activity.info;
-    this.details = { ...detailsOf(last), ...omitUndefined({ begun }) };
+    const { heartbeatTimeout } = scope;
+    this.details = { ...readDetails(last), ...omitUndefined({ begun }) };
     this.lastCheckpoint = this.details.checkpoint;
-    if (isLocal || heartbeatTimeoutMs === undefined) return;
-    const isDefault = heartbeatTimeoutMs === DEFAULT_HEARTBEAT_TIMEOUT;
+    if (heartbeatTimeout === undefined) return;
+    const isDefault = heartbeatTimeout === DEFAULT_HEARTBEAT_TIMEOUT;
     this.timer = setInterval(
       () => this.send(),
-      isDefault ? DEFAULT_INTERVAL : heartbeatTimeoutMs / HEARTBEATS_PER_TIMEOUT,
+      isDefault ? DEFAULT_INTERVAL : heartbeatTimeout / HEARTBEATS_PER_TIMEOUT,
     );
   }
 
@@ -61,17 +61,16 @@ export class Heartbeat {
   }
 
   send(): void {
-    if (this.activity.info.isLocal) return;
     const { details } = this;
     // Temporal Cloud bills each heartbeat, so the interval starts again.
     this.timer?.refresh();
-    this.activity.heartbeat(Object.keys(details).length === 0 ? undefined : details);
+    this.scope.heartbeat(Object.keys(details).length === 0 ? undefined : details);
   }
 
   /** Throws CheckpointTooLarge. */
   checkpoint(value: unknown): void {
     const { checkpoint: _before, ...rest } = this.details;
-    this.details = value === undefined ? rest : { ...rest, checkpoint: copyOf(value) };
+    this.details = value === undefined ? rest : { ...rest, checkpoint: copyCheckpoint(value) };
     this.send();
   }
 
@@ -94,7 +93,7 @@ export class Heartbeat {
 }
 
 /** Returns the details of the previous attempt. */
-export function detailsOf(last: unknown): HeartbeatDetails {
+export function readDetails(last: unknown): HeartbeatDetails {
   const { checkpoint, called, lastCall } = isRecord(last) ? (last as HeartbeatDetails) : {};
   return omitUndefined({ checkpoint, called: called === true ? called : undefined, lastCall });
 }
@@ -102,7 +101,7 @@ export function detailsOf(last: unknown): HeartbeatDetails {
 /**
  * Returns a copy of a checkpoint, so that later changes to the agent's object do not reach the heartbeats.
  */
-function copyOf(value: unknown): unknown {
+function copyCheckpoint(value: unknown): unknown {
   const json = JSON.stringify(value);
   const bytes = jsonBytes(value);
   if (bytes <= CHECKPOINT_MAXIMUM_BYTES) return JSON.parse(json);

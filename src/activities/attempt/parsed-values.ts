@@ -6,20 +6,18 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { canonicalJson } from '../../core/json';
 import type { AgentContext } from '../agent-context';
-import { perAttempt } from '../per-attempt';
-
-const parsedIn = perAttempt(() => new Map<StandardSchemaV1, Set<unknown>>());
+import { readAttemptState } from './attempt-state';
 
 export function markParsed(context: AgentContext, schema: StandardSchemaV1, value: unknown): void {
-  const parsed = parsedIn(context);
-  parsed.set(schema, (parsed.get(schema) ?? new Set()).add(keyOf(value)));
+  const parsed = (readAttemptState(context).parsed ??= new Map<StandardSchemaV1, Set<unknown>>());
+  parsed.set(schema, (parsed.get(schema) ?? new Set()).add(toComparable(value)));
 }
 
 export function isParsed(context: AgentContext, schema: StandardSchemaV1, value: unknown): boolean {
-  return parsedIn(context).get(schema)?.has(keyOf(value)) === true;
+  return readAttemptState(context).parsed?.get(schema)?.has(toComparable(value)) === true;
 }
 
-function keyOf(value: unknown): unknown {
+function toComparable(value: unknown): unknown {
   try {
     return canonicalJson(value);
   } catch {

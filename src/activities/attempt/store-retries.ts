@@ -1,6 +1,5 @@
 /** Repeats the requests to a store that is down or full, so that the worker keeps the results that it has to write. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Context } from '@temporalio/activity';
 import { backoff } from '../../core/backoff';
 import { orAborted } from '../../core/or-aborted';
 import { CadreError } from '../../core/failures';
@@ -8,6 +7,7 @@ import { STORES, type StoreOutage, outageOf } from '../../core/store-outage';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import type { EffectLedger } from '../../storage/effect-ledger';
 import { telemetry } from '../telemetry/telemetry';
+import type { AttemptScope } from './scope';
 
 /** First and longest pause between two tries, in ms. */
 const PAUSES = [100, 2000] as const;
@@ -25,17 +25,16 @@ export class StoreRetries {
   readonly listeners = new Set<() => void>();
   private readonly began = performance.now();
 
-  /** `maximum`: longest time in ms for one request. The activity's time limit and its cancellation also end it. */
+  /** `maximum`: longest time in ms for one request. The attempt's time limit and its cancellation also end it. */
   constructor(
-    private readonly activity: Pick<Context, 'info' | 'cancellationSignal' | 'log'>,
+    private readonly scope: Pick<AttemptScope, 'isLocal' | 'timeLimit' | 'signal' | 'log'>,
     private readonly maximum = REQUEST_MAXIMUM,
   ) {}
 
   /** Time in ms for which the attempt can still wait. A local activity must not, since it blocks its workflow. */
   private get timeLeft(): number {
-    const { isLocal, startToCloseTimeoutMs: limit } = this.activity.info;
-    if (isLocal) return 0;
-    return limit > 0 ? this.began + limit * LIMIT_SHARE - performance.now() : Infinity;
+    const { isLocal, timeLimit } = this.scope;
+    return isLocal ? 0 : this.began + timeLimit * LIMIT_SHARE - performance.now();
   }
 
   /** Runs `request` until its store answers. Rejects with the outage if that takes too long. */
@@ -50,7 +49,7 @@ export class StoreRetries {
   /** Runs `request`, but reports an outage if it would outlast the attempt. A bucket has its own retries of 20 s. */
   private runOnce<Result>(type: OutageType, request: () => Promise<Result>): Promise<Result> {
     const left = this.timeLeft;
-    if (left > REQUEST_MAXIMUM || this.activity.info.isLocal) return request();
+    if (left > REQUEST_MAXIMUM || this.scope.isLocal) return request();
     return new Promise((resolve, reject) => {
       const giveUp = (): void => reject(new CadreError(type, `The ${STORES[type]} did not answer in time`));
       const timer = setTimeout(giveUp, Math.max(left, REQUEST_MINIMUM));
@@ -99,14 +98,14 @@ export class StoreRetries {
     { store }: StoreOutage,
     first: unknown,
   ): Promise<Result> {
-    const { cancellationSignal, log } = this.activity;
+    const { log } = this.scope;
     const left = Math.min(this.maximum, this.timeLeft);
     for (const listener of this.listeners) listener();
     if (left <= 0) throw first;
     log.warn(`The ${store} cannot be used, so the worker waits and tries again`, { error: first });
     const over = new AbortController();
     const timer = setTimeout(() => over.abort(), left);
-    const signal = AbortSignal.any([cancellationSignal, over.signal]);
+    const signal = AbortSignal.any([this.scope.signal, over.signal]);
     try {
       for (let failures = 1; ; failures += 1) {
         telemetry.metrics?.storeFailed(store);

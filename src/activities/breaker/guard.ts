@@ -1,5 +1,4 @@
 /** Runs an agent's call through its circuit breaker: asks for admission first, and reports the outcome. */
-import type { Context } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import { formatReason } from '../../core/breaker/details';
 import { REFUSAL_WORDS, type Refusal, isRefusal } from '../../core/breaker/refusal';
@@ -8,6 +7,7 @@ import { CadreError, isCadreError } from '../../core/failures';
 import type { HandedBack } from '../../core/handed-back';
 import { type KnownOutcome, type Outcome, outcomeOf } from '../../core/outcome';
 import type { Admission, LocalBreaker } from './local-breaker';
+import type { AttemptScope } from '../attempt/scope';
 
 /** Breaker of one agent on one worker, with the agent's settings for it. */
 export interface Guard {
@@ -35,23 +35,22 @@ interface GuardedAttempt {
  */
 export async function runGuarded<Result>(
   { key, breaker, fails, classify }: Guard,
-  activity: Context,
+  scope: AttemptScope,
   attempt: GuardedAttempt,
   waited: boolean,
   work: () => Promise<Result>,
 ): Promise<Result> {
-  const limit = activity.info.startToCloseTimeoutMs;
-  const over = performance.now() + (limit > 0 ? limit : Number.POSITIVE_INFINITY);
+  const over = performance.now() + scope.timeLimit;
   const admitted = breaker.admit(waited);
   const admission = admitted instanceof Promise ? await admitted : admitted;
-  if (admission.kind === 'refused') throw refused(key, admission, attempt);
+  if (admission.kind === 'refused') throw refusalError(key, admission, attempt);
   const left = over - performance.now();
-  const call = new Call(activity, breaker, admission, left);
+  const call = new Call(scope, breaker, admission, left);
   // The duration of such a call says nothing about the provider.
   const unwatch = attempt.onStoreWait?.(() => call.end('ignored'));
   try {
     // If the attempt was cancelled while it asked for admission, its permit goes to another call.
-    activity.cancellationSignal.throwIfAborted();
+    scope.signal.throwIfAborted();
     const result = await (admission.probe === undefined
       ? work()
       : withTimeLimit(work, withMargin(Math.min(left, breaker.maxProbeTime))));
@@ -60,17 +59,17 @@ export async function runGuarded<Result>(
   } catch (error) {
     const outcome = call.fail(error, classify);
     if (typeof outcome === 'object') {
-      throw refused(key, breaker.refuse('paced', outcome.paced), attempt, error);
+      throw refusalError(key, breaker.refuse('paced', outcome.paced), attempt, error);
     }
     const turnedAway = outcome === 'limited' ? breaker.afterTurnedAway() : undefined;
-    if (turnedAway !== undefined) throw refused(key, turnedAway, attempt, error);
+    if (turnedAway !== undefined) throw refusalError(key, turnedAway, attempt, error);
     const hung = error instanceof ProbeHung;
     if (hung) attempt.abort(error);
     if (admission.probe !== undefined && outcome === 'failure' && (hung || !fails)) {
       // A failed probe does not use up an attempt. Otherwise a long outage would use up all attempts of the
       // steps that probe.
       const again = await breaker.afterProbe(!hung);
-      if (!fails || again.why !== 'failing') throw refused(key, again, attempt, error);
+      if (!fails || again.why !== 'failing') throw refusalError(key, again, attempt, error);
     }
     throw outcome === 'final' ? asNonRetryable(error) : error;
   } finally {
@@ -115,7 +114,7 @@ class Call {
   private readonly timer: NodeJS.Timeout | undefined;
 
   constructor(
-    private readonly activity: Context,
+    private readonly scope: AttemptScope,
     private readonly breaker: LocalBreaker,
     private readonly admission: Admission & { kind: 'admitted' },
     /** Time limit in ms. */
@@ -133,8 +132,8 @@ class Call {
   }
 
   fail(error: unknown, classify: Guard['classify']): KnownOutcome {
-    const { aborted } = this.activity.cancellationSignal;
-    const timedOut = this.activity.cancellationDetails?.timedOut === true;
+    const { aborted } = this.scope.signal;
+    const timedOut = this.scope.readCancellation()?.timedOut === true;
     const outcome = aborted ? (timedOut ? 'failure' : 'ignored') : classifyError(error, classify);
     this.end(outcome, timedOut ? 'Timed out' : failureInfo(error).message);
     return outcome;
@@ -159,7 +158,7 @@ function classifyError(error: unknown, classify: Guard['classify']): KnownOutcom
   }
 }
 
-function refused(
+function refusalError(
   breaker: string,
   { why, retryAfter, because }: Admission & { kind: 'refused' },
   attempt: GuardedAttempt,
@@ -169,11 +168,11 @@ function refused(
   const began = cause !== undefined || kept.attemptsUsed > 0 ? { began: true as const } : {};
   const details: Refusal = { breaker, why, retryAfter: Math.ceil(retryAfter), ...kept, ...began };
   const reason = because === undefined ? '' : ` (${formatReason(because)})`;
-  const message = `The breaker "${breaker}" refuses the call: ${REFUSAL_WORDS[why]}${reason}; next try in ${durationText(retryAfter)}`;
+  const message = `The breaker "${breaker}" refuses the call: ${REFUSAL_WORDS[why]}${reason}; next try in ${formatWait(retryAfter)}`;
   return new CadreError(why === 'paced' ? 'Paced' : 'BreakerOpen', message, { details, cause });
 }
 
-function durationText(milliseconds: number): string {
+function formatWait(milliseconds: number): string {
   const seconds = Math.ceil(milliseconds / 1000);
   return seconds < 120 ? `${seconds} s` : `${Math.ceil(seconds / 60)} min`;
 }

@@ -8,7 +8,6 @@
  *    `unseen`, and the log has a warning.
  */
 import { randomUUID } from 'node:crypto';
-import { currentTeam } from './current-team';
 import type { MaximumCost } from '../../core/budget/account';
 import type { Decision } from '../../core/decision';
 import { failureInfo } from '../../core/failure-info';
@@ -21,7 +20,6 @@ import {
   type CallEntry,
   CallJournal,
   type CallRecord,
-  type CallStore,
   callIndex,
   usageOfCalls,
 } from '../../storage/call-journal';
@@ -29,12 +27,12 @@ import type { AgentLog } from '../agent-log';
 import type { Call, CallProgress, RecordedCalls } from './call';
 import { CallCharges } from './call-charges';
 import { CallKeys } from './call-keys';
-import { isAttemptCallStore } from './call-stores';
 import type { Charge } from './charge';
 import { ConcurrentCalls, type ConcurrentCallsOptions } from './concurrent-calls';
-import { withLateResults } from './late-results';
 import { changedDecision, repeatedDecisions } from './repeated-calls';
 import { packPrompt } from '../../core/sent-prompts';
+import { type CallStore, openCallStore } from '../../storage/call-places';
+import type { OwnerNote } from '../../storage/owner-folder';
 
 /** Action to which the calls belong, and the dependencies of its attempt. */
 export interface CallScope extends Pick<ConcurrentCallsOptions, 'onHeld' | 'signal'> {
@@ -42,6 +40,8 @@ export interface CallScope extends Pick<ConcurrentCallsOptions, 'onHeld' | 'sign
   /** Idempotency key of the action. */
   readonly action: string;
   readonly agent: string;
+  /** The team that makes the calls, by which `prune` recognises their records. */
+  readonly team?: Omit<OwnerNote, 'id'>;
   /** Number of the attempt, from 1. */
   readonly attempt?: number;
   /** Accounts that pay for the calls. Absent if no budget applies. */
@@ -82,8 +82,7 @@ export class AttemptCalls implements RecordedCalls {
 
   constructor(private readonly scope: CallScope) {
     const { artifacts, action, agent, charge, log, signal, onHeld } = scope;
-    const store = isAttemptCallStore(artifacts) ? artifacts : withLateResults(artifacts);
-    this.journal = new CallJournal(store, action, agent, currentTeam);
+    this.journal = new CallJournal(openCallStore(artifacts), action, agent, scope.team);
     this.charges = new CallCharges(charge, log);
     this.concurrent = new ConcurrentCalls({
       reserve: (entry) => this.charges.reserve(entry),

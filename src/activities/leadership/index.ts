@@ -8,6 +8,7 @@ import { arbitrateActivity } from './arbitrate';
 import { assignActivity } from './assign';
 import type { LeaderDependencies } from './leader-activity';
 import { planActivity } from './plan';
+import { toActivity } from '../attempt/scope';
 
 export type { LeaderTerm } from './leader-activity';
 
@@ -24,9 +25,9 @@ export interface LeaderActivitiesOptions extends Omit<LeaderDependencies, 'agent
 export function createLeaderActivities({ agents, tasks = [], ...rest }: LeaderActivitiesOptions) {
   const all: LeaderDependencies = { ...rest, agents: agentsByName(agents), tasks: tasksByName(tasks) };
   return {
-    plan: planActivity(all),
-    assign: assignActivity(all),
-    arbitrate: arbitrateActivity(all),
-    aggregate: aggregateActivity(all),
+    plan: toActivity(planActivity(all)),
+    assign: toActivity(assignActivity(all)),
+    arbitrate: toActivity(arbitrateActivity(all)),
+    aggregate: toActivity(aggregateActivity(all)),
   } satisfies Record<LeaderWork, unknown>;
 }

@@ -1,5 +1,3 @@
-import { Context } from '@temporalio/activity';
-import type { Envelope } from '../../core/envelope';
 import { isShortRefusal, isRefusal, readRefusal } from '../../core/breaker/refusal';
 import { outageOf } from '../../core/store-outage';
 import { StoreRetries } from '../attempt/store-retries';
@@ -23,7 +21,7 @@ import type { Budgets } from '../budget/budgets';
 import type { Charge } from '../calls/charge';
 import { runGuarded } from '../breaker/guard';
 import type { AnyAgent } from '../define-agent';
-import { withLateAnswer } from '../attempt/blocked-event-loop';
+import { reuseBlockedAnswer } from '../attempt/blocked-event-loop';
 import type { Task } from '../tasks/define-task';
 import type { Memory } from '../knowledge/memory';
 import { orAborted } from '../../core/or-aborted';
@@ -31,6 +29,7 @@ import type { LeaderAgent, RosterDependencies } from './roster';
 import { omitUndefined } from '../../core/omit-undefined';
 import { observeAttempt } from '../telemetry/observe-attempt';
 import { observedCalls } from '../telemetry/observe-calls';
+import type { AttemptScope, ScopedActivity } from '../attempt/scope';
 
 /** Term in which this worker leads. */
 export interface LeaderTerm {
@@ -61,7 +60,7 @@ export interface LeaderDependencies extends RosterDependencies {
 }
 
 /** Activity of the leader. Its outcome contains the leader's term. */
-export type LeaderActivity<Request, Outcome> = (envelope: Envelope, request: Request) => Promise<Outcome>;
+export type LeaderActivity<Request, Outcome> = ScopedActivity<Request, Outcome>;
 
 /** The leader's agents, for one activity. */
 export interface LeaderAgents {
@@ -100,8 +99,7 @@ export function leaderActivity<Asking extends WorkRequest, Body>(
   work: (request: Omit<Asking, 'generatedGoal'>, leaderAgents: LeaderAgents) => Promise<Body>,
 ): LeaderActivity<Asking, InTerm<Body>> {
   const { agents, artifacts, budgets, streams } = dependencies;
-  const decide: LeaderActivity<Asking, InTerm<Body>> = async (envelope, request) => {
-    const activity = Context.current();
+  const decide: LeaderActivity<Asking, InTerm<Body>> = async (scope, envelope, request) => {
     const lead = dependencies.term();
     if (lead === undefined || !lead.held()) throw notLeading();
     const { term = envelope.term, over } = lead;
@@ -110,16 +108,16 @@ export function leaderActivity<Asking extends WorkRequest, Body>(
       throw notLeading();
     }
     const payer = agents.get(AGENT_FOR_WORK[envelope.kind as LeaderWork]);
-    const signal = AbortSignal.any([activity.cancellationSignal, over]);
+    const signal = AbortSignal.any([scope.signal, over]);
     const charge = payer && budgets?.chargeOf(payer, envelope, signal);
     const { waited, held } = request;
     const handedBack = {
       attemptsUsed: 0,
       ...omitUndefined({ waited, held }),
     };
-    const storeRetries = new StoreRetries(activity);
+    const storeRetries = new StoreRetries(scope);
     const attempt = new Attempt(
-      activity,
+      scope,
       { ...envelope, term },
       {
         ...goalFields(request),
@@ -135,7 +133,7 @@ export function leaderActivity<Asking extends WorkRequest, Body>(
     try {
       const chargeOf = (agent: AnyAgent): Charge | undefined => budgets?.chargeOf(agent, envelope, signal);
       const leading = { ...request, root: envelope.root, payer, chargeOf, isLeading: lead.held };
-      const leaderAgents = makeLeaderAgents(dependencies, activity, attempt, leading);
+      const leaderAgents = makeLeaderAgents(dependencies, scope, attempt, leading);
       const body = await orAborted(work(withoutGeneratedGoal(request), leaderAgents), signal);
       // A fallback may have made no calls, although earlier attempts did.
       const fellBack = attempt.decisions.some(({ type }) => type === FELL_BACK);
@@ -154,14 +152,14 @@ export function leaderActivity<Asking extends WorkRequest, Body>(
       if (!lead.held()) throw notLeading();
       return outcome;
     } catch (error) {
-      throw over.aborted ? notLeading() : await attempt.failure(error);
+      throw over.aborted ? notLeading() : await attempt.toFailure(error);
     } finally {
       await attempt.flushStream();
       attempt.stop();
     }
   };
-  return (envelope, request) =>
-    observeAttempt(Context.current(), { agent: 'leader', envelope }, () => decide(envelope, request));
+  return (scope, envelope, request) =>
+    observeAttempt(scope, { agent: 'leader', envelope }, () => decide(scope, envelope, request));
 }
 
 /** Agent that does each part of the leader's work. */
@@ -189,7 +187,7 @@ interface AgentCallOptions extends LeaderRequest {
 
 function makeLeaderAgents(
   { agents, breakers, memory }: LeaderDependencies,
-  activity: Context,
+  scope: AttemptScope,
   attempt: Attempt,
   { root, waited, last, payer, chargeOf, isLeading }: AgentCallOptions,
 ): LeaderAgents {
@@ -201,11 +199,16 @@ function makeLeaderAgents(
     // The roster contains queue lengths, which change. The question is the same without it.
     const question = isRecord(input) ? { ...input, roster: undefined } : input;
     const run = (): Promise<unknown> =>
-      withLateAnswer(activity, { name: agent.name, root, question }, isLeading, () =>
-        runAgent(agent, input, { context, asked: () => attempt.asked() }),
+      reuseBlockedAnswer(scope, { name: agent.name, root, question }, isLeading, () =>
+        runAgent(agent, input, {
+          context,
+          get endedBy() {
+            return attempt.endedBy;
+          },
+        }),
       );
     const guard = breakers?.guardOf(agent);
-    return guard === undefined ? run() : runGuarded(guard, activity, attempt, waited === true, run);
+    return guard === undefined ? run() : runGuarded(guard, scope, attempt, waited === true, run);
   };
   const ask = async (name: string, input: unknown): Promise<AgentAnswer> => {
     const agent = agents.get(name);
@@ -218,7 +221,7 @@ function makeLeaderAgents(
       if (fallback === undefined || signal.aborted || !usesFallback(error, last === true)) throw error;
       const asked = await ask(fallback, input).catch(() => {
         // If the fallback waits for its budget, the attempt ends.
-        throw attempt.asked() ?? error;
+        throw attempt.endedBy ?? error;
       });
       const { type, message } = failureInfo(error);
       decide({

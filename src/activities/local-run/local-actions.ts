@@ -17,7 +17,6 @@ import { StepClocks } from '../../core/engine/step-clocks';
 import type { Envelope } from '../../core/envelope';
 import { failureDetails, failureInfo } from '../../core/failure-info';
 import { CadreError, type FailureInfo, isHandedBack } from '../../core/failures';
-import type { HandedBack } from '../../core/handed-back';
 import { type ResolvedPolicy, policyOfStep } from '../../core/policy';
 import type { ActOutcome } from '../../core/task/activity-payloads';
 import { inputHash } from '../../core/task/approval';
@@ -33,13 +32,13 @@ import { outcomeEvents, compensatedEvent, failureEvent, refusalEvents } from '..
 import { approvalSubject } from '../../core/task/step-inputs';
 import { recordsOf, undoKey, usageKey } from '../../core/task/usage';
 import { usageField } from '../../core/usage';
-import type { AttemptCallStore } from '../calls/call-stores';
 import type { LocalAgent, LocalTeam } from './local-team';
 import { type ActivityCall, type ActivityEnd, Retries } from './retries';
 import type { RunRecord } from './run-record';
 import type { HostActivity, Work } from './work';
 import { passEvents, passRequest } from '../../core/delegation/pass';
 import { sourceOfFailure, withSource } from '../../core/source/error-source';
+import type { RowCallScope } from '../attempt/scope';
 
 export interface LocalRunOptions {
   readonly host: HostActivity;
@@ -51,7 +50,7 @@ export interface LocalRunOptions {
   /** Present for a row. The budget of its batch applies, and reaching any budget pauses the run. */
   readonly batch?: { readonly budget: Spending | undefined };
   /** Holds the records of calls. Default: the artifact store. */
-  readonly calls?: AttemptCallStore;
+  readonly calls?: RowCallScope;
   /** Answers the approval of a step. Default: an approval blocks the run. */
   readonly approves?: (step: string) => boolean;
   /**
@@ -136,8 +135,9 @@ export class LocalActions {
       resumes,
       handedBack:
         now.kind === 'refused' ? afterRefusal(now) : 'handedBack' in now ? now.handedBack : undefined,
-      run: (handedBack) =>
+      run: (scope, handedBack) =>
         act(
+          scope,
           this.envelope(id, 'act'),
           actRequest(this.state, step, this.options.inlineMaximum, handedBack, this.reassigns),
         ),
@@ -151,6 +151,7 @@ export class LocalActions {
     const { token, reassigns } = this;
     const outcome = await this.options.team.pass(
       passRequest(this.state, step as AgentStep, { now: Date.now(), token, reassigns }),
+      this.options.host.log,
     );
     this.token = outcome.token;
     if (!outcome.missed) this.record(...passEvents(this.state, outcome));
@@ -183,7 +184,9 @@ export class LocalActions {
       onHeartbeat: () => undefined,
     };
     try {
-      const outcome = await work.run(info, () => team.assign(this.envelope(id, 'assign'), request));
+      const outcome = await work.run(info, (scope) =>
+        team.assign(scope, this.envelope(id, 'assign'), request),
+      );
       this.record(...assignEvents(id, outcome, this.state));
     } catch (error) {
       const reason = failureInfo(error);
@@ -216,10 +219,10 @@ export class LocalActions {
       agent,
       policy: other ? policy : (policy.compensation ?? policy),
       resumes,
-      run: (handedBack: HandedBack) =>
+      run: (scope, handedBack) =>
         other
-          ? act(envelope, { ...undoRequest(this.state, one, other.input), handedBack })
-          : compensate(envelope, { ...compensateRequest(this.state, one), handedBack }),
+          ? act(scope, envelope, { ...undoRequest(this.state, one, other.input), handedBack })
+          : compensate(scope, envelope, { ...compensateRequest(this.state, one), handedBack }),
       ended: (end) => {
         if (end.kind === 'completed') this.record(compensatedEvent(entry, end.result));
         if (end.kind === 'failed')

@@ -1,27 +1,29 @@
 /** The activities of a team, for tasks that run in this process. */
-import type { Envelope } from '../../core/envelope';
 import type { AssignOutcome, AssignRequest } from '../../core/task/leader-requests';
 import type { TaskState } from '../../core/task/state';
 import type { UsageRecords } from '../../core/task/usage';
 import type { ModelUsage } from '../../core/usage';
-import { CallJournal, type CallStore } from '../../storage/call-journal';
-import {
-  type AgentActivity,
-  type AgentDependencies,
-  type CompensateActivity,
-  agentActivity,
-  compensateActivity,
-} from '../agent-activity';
+import { CallJournal } from '../../storage/call-journal';
+import { runCompensation, runStep } from '../agent-activity';
 import { assignActivity } from '../leadership/assign';
 import type { LeaderActivity } from '../leadership/leader-activity';
 import type { RosterDependencies } from '../leadership/roster';
 import { Isolation } from './isolation';
 import { RefusedSteps } from './refused-steps';
 import { type PassActivity, type PassDependencies, passActivity } from '../run/pass-activity';
+import type { CallStore } from '../../storage/call-places';
+import type { ScopedActivity } from '../attempt/scope';
+import type {
+  ActOutcome,
+  ActRequest,
+  CompensateRequest,
+  UndoOutcome,
+} from '../../core/task/activity-payloads';
+import type { AgentDependencies } from '../attempt/run-attempt';
 
 export interface LocalAgent {
-  readonly act: AgentActivity;
-  readonly compensate: CompensateActivity;
+  readonly act: ScopedActivity<ActRequest, ActOutcome>;
+  readonly compensate: ScopedActivity<CompensateRequest, UndoOutcome>;
 }
 
 export interface LocalTeam {
@@ -44,8 +46,10 @@ export function localTeam(options: LocalTeamOptions): LocalTeam {
   for (const [name, agent] of options.agents) {
     if (agent.pool !== undefined) continue;
     agents.set(name, {
-      act: withCopies(agentActivity(agent, options)),
-      compensate: withCopies(compensateActivity(agent, options)),
+      act: withCopies((scope, envelope, request) => runStep(scope, agent, envelope, request, options)),
+      compensate: withCopies((scope, envelope, request) =>
+        runCompensation(scope, agent, envelope, request, options),
+      ),
     });
   }
   return {
@@ -67,7 +71,8 @@ export function localTeam(options: LocalTeamOptions): LocalTeam {
 
 /** Passes a copy of the request, as Temporal does. An agent that changes its input must not change the state. */
 function withCopies<Request extends object, Result>(
-  activity: (envelope: Envelope, request: Request) => Result,
+  activity: ScopedActivity<Request, Result>,
 ): typeof activity {
-  return (envelope, request) => activity(envelope, JSON.parse(JSON.stringify(request)) as Request);
+  return (scope, envelope, request) =>
+    activity(scope, envelope, JSON.parse(JSON.stringify(request)) as Request);
 }

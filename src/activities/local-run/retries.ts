@@ -19,6 +19,7 @@ import { type ModelUsage, usageField } from '../../core/usage';
 import type { Isolation } from './isolation';
 import type { RunRecord } from './run-record';
 import type { AttemptInfo, Work } from './work';
+import type { AttemptScope } from '../attempt/scope';
 
 export interface ActivityCall<Result> extends Pick<AttemptInfo, 'id' | 'agent' | 'task'> {
   /** Key of the attempts in the record. */
@@ -28,7 +29,7 @@ export interface ActivityCall<Result> extends Pick<AttemptInfo, 'id' | 'agent' |
   readonly resumes: boolean;
   /** Progress that the state of the step has for its next attempt. */
   readonly handedBack?: HandedBack | undefined;
-  run(handedBack: HandedBack): Promise<Result>;
+  run(scope: AttemptScope, handedBack: HandedBack): Promise<Result>;
   /** Reads the usage of the activity's calls from their records. */
   recordedUsage(): Promise<readonly ModelUsage[]>;
   /** Returns true if `error` interrupts the activity instead of failing it. */
@@ -130,7 +131,9 @@ export class Retries<Result> {
     let isOver = false;
     const onHeartbeat = (details: unknown): void => (isOver ? undefined : this.keep(details));
     try {
-      const result = await work.run({ id, agent, task, timeout, onHeartbeat }, () => call.run(handedBack));
+      const result = await work.run({ id, agent, task, timeout, onHeartbeat }, (scope) =>
+        call.run(scope, handedBack),
+      );
       return { kind: 'completed', result };
     } catch (error) {
       return this.failed(error, deadline);

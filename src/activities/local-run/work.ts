@@ -1,15 +1,12 @@
 /** Runs the attempts and pauses of one step or compensation inside another activity. */
 import { Context, asyncLocalStorage } from '@temporalio/activity';
 import { TimeoutFailure } from '@temporalio/common';
-import { type AttemptCallStore, callStores } from '../calls/call-stores';
+import { type AttemptScope, type RowCallScope, makeActivityScope } from '../attempt/scope';
 
 /** The activity in which the work runs. */
-export type HostActivity = Pick<
-  Context,
-  'info' | 'cancelled' | 'cancellationDetails' | 'log' | 'metricMeter'
->;
+export type HostActivity = Context;
 
-/** The facts that an attempt reads from its context. */
+/** The facts in which an attempt differs from the activity in which it runs. */
 export interface AttemptInfo {
   readonly id: string;
   readonly agent: string;
@@ -35,7 +32,7 @@ export class Work {
   constructor(
     private readonly host: HostActivity,
     readonly isShielded: boolean,
-    private readonly calls?: AttemptCallStore,
+    private readonly calls?: RowCallScope,
   ) {}
 
   /** Ends a pause, and lets a running attempt finish. */
@@ -76,8 +73,8 @@ export class Work {
     return this.isStopped && !(error instanceof TimeoutFailure) && this.attempt?.signal.reason === error;
   }
 
-  /** Runs `activity` with its own context. Rejects with a TimeoutFailure if it takes too long. */
-  async run<Result>(info: AttemptInfo, activity: () => Promise<Result>): Promise<Result> {
+  /** Runs `activity` with its own scope. Rejects with a TimeoutFailure if it takes too long. */
+  async run<Result>(info: AttemptInfo, activity: (scope: AttemptScope) => Promise<Result>): Promise<Result> {
     const controller = (this.attempt = new AbortController());
     let timer: NodeJS.Timeout | undefined;
     try {
@@ -88,16 +85,35 @@ export class Work {
           reject(late);
         };
         timer = setTimeout(timeOut, Math.min(info.timeout, TIMER_MAXIMUM));
-        const context = this.contextOf(info, controller.signal);
-        if (this.calls !== undefined) callStores.set(context, this.calls);
-        asyncLocalStorage.run(context, activity).then(resolve, reject);
+        const { signal } = controller;
+        asyncLocalStorage
+          .run(this.makeContext(info, signal), activity, this.makeScope(info, signal))
+          .then(resolve, reject);
       });
     } finally {
       clearTimeout(timer);
     }
   }
 
-  private contextOf({ id, agent, task, timeout, onHeartbeat }: AttemptInfo, signal: AbortSignal): Context {
+  private makeScope({ agent, task, timeout, onHeartbeat }: AttemptInfo, signal: AbortSignal): AttemptScope {
+    const { confirmHeartbeat: _ofHost, ...host } = makeActivityScope(this.host);
+    return {
+      ...host,
+      task,
+      activityType: agent,
+      // The request has the earlier attempts and their checkpoint.
+      attempt: 1,
+      lastHeartbeat: undefined,
+      timeLimit: timeout,
+      signal,
+      heartbeatTimeout: undefined,
+      heartbeat: onHeartbeat,
+      rowCalls: this.calls,
+    };
+  }
+
+  /** Returns the same facts as Temporal's `Context`, for agents that call `Context.current()` or `heartbeat`. */
+  private makeContext({ id, agent, task, timeout, onHeartbeat }: AttemptInfo, signal: AbortSignal): Context {
     const { host } = this;
     const { heartbeatTimeoutMs: _heartbeatTimeoutMs, ...info } = host.info;
     return new Context(
@@ -105,7 +121,6 @@ export class Work {
         ...info,
         activityId: id,
         activityType: agent,
-        // The request has the earlier attempts and their checkpoint.
         attempt: 1,
         heartbeatDetails: undefined,
         startToCloseTimeoutMs: timeout,

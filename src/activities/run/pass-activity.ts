@@ -13,10 +13,11 @@ import { Deliveries } from './deliveries';
 import { FunctionCache } from './function-cache';
 import { replay } from './replay';
 import type { TaskFunction } from './task-function';
-import { logThrown } from '../log-thrown';
+import { logThrown } from '../find-source';
+import type { AgentLog } from '../agent-log';
 
 /** Runs one pass of a task's function. It has no effects, and rejects only if the artifact store fails. */
-export type PassActivity = (request: PassRequest) => Promise<PassOutcome>;
+export type PassActivity = (request: PassRequest, log?: AgentLog) => Promise<PassOutcome>;
 
 export interface PassDependencies extends CallDependencies {
   readonly tasks: ReadonlyMap<string, Task>;
@@ -30,7 +31,7 @@ export function passActivity({
   ...dependencies
 }: PassDependencies): PassActivity {
   const { artifacts } = dependencies;
-  return async (request) => {
+  return async (request, log) => {
     const { from } = request;
     try {
       const running =
@@ -41,27 +42,28 @@ export function passActivity({
       const deliveries = new Deliveries(running, request, artifacts);
       const problem = await deliveries.execute();
       if (problem !== undefined) throw new CadreError('CodeChanged', problem);
-      const outcome = await outcomeOf(running, deliveries, dependencies);
+      const outcome = await reportPass(running, deliveries, dependencies, log);
       const token = outcome.output || outcome.failure ? undefined : functions.keep(running);
       const { receipts } = deliveries;
       return { ...outcome, ...omitUndefined({ token }), ...(receipts.length === 0 ? {} : { receipts }) };
     } catch (error) {
       if (!isCadreError(error) || error.retryable) throw toApplicationFailure(error);
       // The function is not at fault if its stored data is damaged.
-      return failed(error, DAMAGED.includes(error.type) ? { needsPerson: true } : {});
+      return toFailedPass(error, DAMAGED.includes(error.type) ? { needsPerson: true } : {});
     }
   };
 }
 
-async function outcomeOf(
+async function reportPass(
   running: TaskFunction,
   deliveries: Deliveries,
   dependencies: CallDependencies,
+  log: AgentLog | undefined,
 ): Promise<PassOutcome> {
   const { matcher, since } = running;
   const end = running.end();
   if (end !== undefined && 'error' in end)
-    return { ...failed(end.error), ...logThrown('The function of a task threw', end.error) };
+    return { ...toFailedPass(end.error), ...logThrown(log, 'The function of a task threw', end.error) };
   const unfinished = end && orUndefined(deliveries.unfinished());
   const added = matcher.added.splice(0);
   const first = matcher.count - added.length + 1;
@@ -75,18 +77,18 @@ async function outcomeOf(
   // The log shows the calls that the function did not await as cancelled.
   const suspension = { ...prepared, since, delivered: [], ...omitUndefined({ unfinished }) };
   const unawaited = added.length === 0 && unfinished === undefined ? {} : { suspension };
-  return { ...unawaited, output: await storedResult(running.task, end.value, dependencies) };
+  return { ...unawaited, output: await storeResult(running.task, end.value, dependencies) };
 }
 
 function orUndefined(list: string[]): string[] | undefined {
   return list.length === 0 ? undefined : list;
 }
 
-function storedResult(task: string, value: unknown, { artifacts }: CallDependencies): Promise<Stored> {
+function storeResult(task: string, value: unknown, { artifacts }: CallDependencies): Promise<Stored> {
   return store(artifacts, value ?? null, INLINE_MAXIMUM_BYTES, `The result of the task "${task}"`);
 }
 
-function failed(error: unknown, parks: Pick<FailureInfo, 'needsPerson'> = {}): PassOutcome {
+function toFailedPass(error: unknown, parks: Pick<FailureInfo, 'needsPerson'> = {}): PassOutcome {
   const { type, message } = failureInfo(toApplicationFailure(error));
   return { failure: { type, message, final: true, ...parks, ...errorFields(error) } };
 }

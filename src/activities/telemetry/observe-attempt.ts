@@ -1,14 +1,14 @@
 /** Reports one attempt of a step, a compensation or a decision of the leader as a span and in metrics. */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import type { Context } from '@temporalio/activity';
 import type { Envelope } from '../../core/envelope';
 import type { HandedBack } from '../../core/handed-back';
 import { isRecord } from '../../core/json';
 import { type WorkEnd, endOfError, endSpan, inSpan } from './spans';
 import { hidesContent, isTelemetryOn, telemetry } from './telemetry';
+import type { AttemptScope } from '../attempt/scope';
 
-/** The activity or batch step in which code runs. */
-export interface WorkScope {
+/** The activity or batch step in which code runs, for spans and log lines. It decides nothing. */
+export interface ObservedWork {
   readonly task?: string | undefined;
   readonly step?: string | undefined;
   readonly agent?: string | undefined;
@@ -16,7 +16,7 @@ export interface WorkScope {
   readonly thread?: string | undefined;
 }
 
-export const workScope = new AsyncLocalStorage<WorkScope>();
+export const observedWork = new AsyncLocalStorage<ObservedWork>();
 
 export interface ObservedAttempt {
   readonly agent: string;
@@ -25,22 +25,22 @@ export interface ObservedAttempt {
 }
 
 export function observeAttempt<Result>(
-  { info }: Context,
+  { task, attempt }: AttemptScope,
   { agent, envelope, handedBack }: ObservedAttempt,
   work: () => Promise<Result>,
 ): Promise<Result> {
   if (!isTelemetryOn()) return work();
   const { step, kind, tenant } = envelope;
-  const scope = { ...workScope.getStore(), task: info.workflowExecution?.workflowId, step, agent };
+  const observed = { ...observedWork.getStore(), task, step, agent };
   const operation = kind === 'plan' ? 'plan' : 'invoke_agent';
   const attributes = {
     'gen_ai.operation.name': operation,
     'gen_ai.agent.name': agent,
-    'gen_ai.conversation.id': scope.thread,
-    'cadre.task.id': scope.task,
+    'gen_ai.conversation.id': observed.thread,
+    'cadre.task.id': observed.task,
     'cadre.step.id': step,
     'cadre.step.kind': kind,
-    'cadre.step.attempt': (handedBack?.attemptsUsed ?? 0) + info.attempt,
+    'cadre.step.attempt': (handedBack?.attemptsUsed ?? 0) + attempt,
     'cadre.tenant': hidesContent() ? undefined : tenant,
   };
   const began = performance.now();
@@ -50,7 +50,7 @@ export function observeAttempt<Result>(
       telemetry.metrics?.attemptEnded(agent, kind, how.outcome, (performance.now() - began) / 1000);
     };
     try {
-      const result = await workScope.run(scope, work);
+      const result = await observedWork.run(observed, work);
       const delegates = isRecord(result) && result['suspension'] !== undefined;
       end(delegates ? { outcome: 'waiting', type: 'Delegated' } : { outcome: 'completed' });
       return result;

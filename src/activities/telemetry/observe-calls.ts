@@ -4,7 +4,7 @@ import { MICRO, type ModelUsage, readUsage, wholeAmounts } from '../../core/usag
 import { otelApi } from '../../util/otel-api';
 import type { Call, RecordedCalls } from '../calls/call';
 import type { CallFacts, CallTrace } from './call-trace';
-import { workScope } from './observe-attempt';
+import { observedWork } from './observe-attempt';
 import { type WorkEnd, addContent, endOfError, endSpan, inSpan } from './spans';
 import { telemetry } from './telemetry';
 import { omitUndefined } from '../../core/omit-undefined';
@@ -23,7 +23,7 @@ const PROVIDERS = new Map([
 export function observedCall<Result>(call: Call<Result>, payer?: string): Call<Result> {
   const { tracing, metrics } = telemetry;
   if ((tracing === undefined && metrics === undefined) || call.trace === false) return call;
-  const { agent: own = 'other', thread } = workScope.getStore() ?? {};
+  const { agent: own = 'other', thread } = observedWork.getStore() ?? {};
   const trace = call.trace ?? defaultTrace(call);
   const [name, options] = spanOf(call, trace, thread);
   return {

@@ -1,6 +1,5 @@
 import type { Command } from 'commander';
 import type { AccountStatus } from '../../client/budget/budgets';
-import { parseRowId } from '../../features/batch/core/batch';
 import { isAccount, taskAccount } from '../../core/budget/budget';
 import { formatAccount, formatAmount } from '../../core/budget/format';
 import { isCadreError } from '../../core/failures';
@@ -12,6 +11,7 @@ import { webUiLink } from '../links';
 import { type Output, count, stamp } from '../output';
 import { type Session, openSession } from '../session';
 import { omitUndefined } from '../../core/omit-undefined';
+import { parseRowId } from '../../core/rows';
 
 export function budgetCommand(program: Command, execute: Execute): void {
   withCommonOptions(

@@ -18,7 +18,6 @@ import {
   subtractUsage,
   usageByAgent,
 } from '../../core/cost';
-import type { BatchInput } from '../../features/batch/core/batch';
 import { totalOf } from '../../core/usage';
 import {
   BATCH_MEMO,
@@ -144,12 +143,18 @@ async function find(client: Client, cadre: string, since: number | undefined): P
   };
 }
 
+/** The fields of a batch's input that its memo must have for costs. */
+interface BatchMemo {
+  readonly retries?: number;
+  readonly tenant?: string;
+}
+
 /** A batch that continues after a stop counts its earlier calls again, so keep only its run with the most calls. */
 function withoutRepeatedBatches(executions: readonly ListedExecution[]): ListedExecution[] {
   const calls = (one: ListedExecution): number => totalOf([...(memoOf(one)?.values() ?? [])].flat()).calls;
   const kept = new Map<string, ListedExecution>();
   for (const one of executions) {
-    const batch = one.memo?.[BATCH_MEMO] as BatchInput | undefined;
+    const batch = one.memo?.[BATCH_MEMO] as BatchMemo | undefined;
     const key = `${one.workflowId} ${batch === undefined ? one.runId : (batch.retries ?? 0)}`;
     const other = kept.get(key);
     if (other === undefined || calls(one) > calls(other)) kept.set(key, one);
@@ -183,7 +188,7 @@ function isCutOff(execution: ListedExecution): boolean {
 async function ofMemo(client: Client, execution: ListedExecution): Promise<TaskUsage> {
   const { memo = {}, unreadable } = execution;
   if (unreadable !== undefined) throw unreadable;
-  const tenant = (memo[BATCH_MEMO] as BatchInput | undefined)?.tenant ?? memo[TENANT_MEMO];
+  const tenant = (memo[BATCH_MEMO] as BatchMemo | undefined)?.tenant ?? memo[TENANT_MEMO];
   const usage = await newUsage(client, execution, memoOf(execution) ?? new Map());
   return isTenant(tenant) ? { ...usage, tenant } : usage;
 }

@@ -1,11 +1,11 @@
 import type { FailedHook } from '../../core/hook-request';
 import { readFailedHooks } from '../../storage/failed-hooks';
-import type { BatchSource } from '../../features/batch/client/read-row';
 import { PRESENT_RUN, readFacts } from '../history/history-reader';
+import type { TaskSource } from './task-source';
 
 /** Returns the hooks of a task or batch that have run out of attempts. */
 export async function failedHooksOf(
-  { temporal, artifacts }: BatchSource,
+  { temporal, artifacts }: TaskSource,
   task: string,
 ): Promise<readonly FailedHook[]> {
   for await (const fact of readFacts(temporal, task, { firstRunId: PRESENT_RUN })) {

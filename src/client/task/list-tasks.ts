@@ -9,7 +9,6 @@ import {
   USAGE_MEMO,
   taskQueue,
 } from '../../core/names';
-import { type BatchTotals, NO_ROWS } from '../../features/batch/core/batch';
 import { readUsageMemo } from '../../core/cost';
 import { isRecord } from '../../core/json';
 import { type ModelUsage, addUsage } from '../../core/usage';
@@ -18,6 +17,7 @@ import { type ExecutionStatus, executionStatus } from '../listing/execution-stat
 import { firstStarts } from '../listing/first-starts';
 import { type ListedExecution, listExecutions } from '../listing/list-executions';
 import { NOT_A_SERVICE } from '../listing/listed';
+import { type BatchTotals, NO_ROWS } from '../../core/rows';
 
 /** A task or saga in a list. */
 export interface TaskSummary {

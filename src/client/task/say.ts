@@ -15,9 +15,9 @@ import { fromRecord, toRecord } from '../../storage/record-list';
 import { StepInbox, saidIdRecord } from '../../storage/step-inbox';
 import { SaidTexts } from '../../storage/thread/said-texts';
 import { warnOfUnknown } from '../../util/warn-of-options';
-import { type BatchSource, readRow } from '../../features/batch/client/read-row';
 import { isNotFound } from '../connection/grpc-status';
 import { type TaskDescription, describeTask } from './task-description';
+import type { TaskSource, TaskTarget } from './task-source';
 
 /** Options of `task.say`. */
 export interface SayOptions {
@@ -50,7 +50,7 @@ const POLLS_PER_DESCRIPTION = 10;
 
 /** Throws InputInvalid, MessageRefused, or the server's error for an unknown task. */
 export async function say(
-  source: BatchSource,
+  source: TaskTarget,
   task: string,
   text: string,
   options: SayOptions,
@@ -93,11 +93,11 @@ function checkArguments(text: unknown, id: unknown, step: unknown): void {
 }
 
 /** Returns the state of the task. Waits for the first steps of a task that has just started. */
-async function plannedState(source: BatchSource, task: string): Promise<TaskState> {
+async function plannedState(source: TaskTarget, task: string): Promise<TaskState> {
   const deadline = Date.now() + PLAN_WAIT;
   for (;;) {
     const { state } = await describeTask(source.temporal, task).catch(async (error: unknown) => {
-      const isRow = isNotFound(error) && (await readRow(source, task)) !== undefined;
+      const isRow = isNotFound(error) && (await source.isRow());
       throw isRow ? refused(task, 'a row of a batch accepts texts only if it continues as a task') : error;
     });
     const hasSteps =
@@ -120,7 +120,7 @@ function chooseStep(task: string, state: TaskState, given: string | undefined): 
 }
 
 async function awaitDelivery(
-  { temporal }: BatchSource,
+  { temporal }: TaskSource,
   task: string,
   step: string,
   inbox: StepInbox,

@@ -19,9 +19,9 @@ import { type TaskState, isOpen, planStep } from '../../core/task/state';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { storeFiles } from '../../storage/store-file';
 import { store } from '../../storage/stored-values';
-import { type BatchSource, readRow } from '../../features/batch/client/read-row';
 import { isNotFound } from '../connection/grpc-status';
 import { readFacts } from '../history/history-reader';
+import type { TaskTarget } from './task-source';
 
 /** Options of `task.send`. */
 export interface SendOptions {
@@ -62,7 +62,7 @@ async function storeData(artifacts: ArtifactStore, data: unknown): Promise<Store
 
 /** Sends a message unless the task already has it. Throws MessageRefused, or the server's error for an unknown task. */
 export async function sendMessage(
-  source: BatchSource,
+  source: TaskTarget,
   task: string,
   message: TaskMessage,
 ): Promise<SentMessage> {
@@ -72,7 +72,7 @@ export async function sendMessage(
       details: { task },
     });
   const recipient = await readRecipient(source.temporal, task).catch(async (error: unknown) => {
-    const isRow = isNotFound(error) && (await readRow(source, task)) !== undefined;
+    const isRow = isNotFound(error) && (await source.isRow());
     throw isRow ? refused('a row of a batch accepts messages only while it waits') : error;
   });
   // The first delivery may have ended the task, and its retry must still succeed.

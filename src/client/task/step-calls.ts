@@ -1,14 +1,14 @@
 /** Reads the calls of models and tools that a step has made. */
-import type { RowState } from '../../features/batch/core/row-state';
 import { idempotencyKey } from '../../core/envelope';
 import { omitUndefined } from '../../core/omit-undefined';
 import { splitMark } from '../../core/streams/entry';
 import { type TaskState, agentOf, planStep, rootOfStep } from '../../core/task/state';
 import type { ModelUsage } from '../../core/usage';
-import { CallJournal, type CallStore } from '../../storage/call-journal';
+import { CallJournal } from '../../storage/call-journal';
 import { mapConcurrently } from '../../util/map-concurrently';
 import type { PromptMessage } from '../../core/prompt-message';
 import { readPrompts } from '../../core/sent-prompts';
+import type { CallStore } from '../../storage/call-places';
 
 /** A call of a model or a tool. */
 export interface StepCall {
@@ -39,15 +39,6 @@ export interface CallsOptions {
 export type ReadOptions = CallsOptions & { readonly agent?: string };
 
 const READ_AT_ONCE = 8;
-
-/** Returns the store that has the records of a row's calls. */
-export function callStoreOfRow({ facts, calls }: RowState, artifacts: CallStore): CallStore {
-  if (!facts.journalsCalls) return artifacts;
-  return {
-    record: () => Promise.reject(new Error('Only the worker of a range writes to its journal')),
-    recall: async (name) => (calls[name] === undefined ? undefined : Buffer.from(calls[name])),
-  };
-}
 
 /** Returns the calls of `step` by its current agent, in the order of their starts. Empty if it made none. */
 export async function readStepCalls(

@@ -5,7 +5,6 @@
  * 2. After untrusted text in this turn or an earlier one, write tools ask a person.
  * 3. The new messages are stored before the step completes. They enter the transcript only if the task does.
  */
-import { activityInfo } from '@temporalio/activity';
 import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
 import { CadreError } from '../../core/failures';
@@ -25,6 +24,7 @@ import type { ToolRights, ToolRun } from '../tools/tool-run';
 import { untrusted } from '../tools/untrusted';
 import { earlierMessages, partsOf } from './earlier-turns';
 import { type EarlierTurns, HISTORY_MAXIMUM_BYTES, sizeOf, summarise } from './summary';
+import { readAttemptState } from '../../activities/attempt/attempt-state';
 
 interface Speaker<Input> {
   readonly name: string;
@@ -111,7 +111,7 @@ export class Turn<Input> {
       const reply = {
         messages: [...appendedTo(earlier, all), ...all.slice(earlier.length)].map(withReferences),
         untrusted: tools.hasReadUntrusted,
-        scheduledAt: activityInfo().currentAttemptScheduledTimestampMs,
+        scheduledAt: readAttemptState(this.context).scope?.scheduledAt ?? Date.now(),
       };
       return this.records.addReply(idempotencyKey, this.speaker.name, reply);
     };

@@ -12,9 +12,9 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { createHash } from 'node:crypto';
 import type { AgentContext } from '../../activities/agent-context';
 import type { Answer, Ask, Question } from '../../activities/ask';
-import { perAttempt } from '../../activities/per-attempt';
 import { canonicalJson } from '../../core/json';
 import { linkToOwner, ownerOfAction } from '../../storage/owner-folder';
+import { readAttemptState } from '../../activities/attempt/attempt-state';
 
 export interface AskingCall {
   readonly agent: string;
@@ -26,9 +26,6 @@ export interface AskingCall {
   /** True if equal calls must not share an answer. */
   readonly exclusive: boolean;
 }
-
-/** State of all conversations in an attempt: the counts of equal calls, and the end of the last turn. */
-const stateOf = perAttempt(() => ({ counts: new Map<string, number>(), turn: Promise.resolve() }));
 
 /** The tool call in which code runs. */
 const CURRENT = new AsyncLocalStorage<{ readonly hasTurn: () => boolean }>();
@@ -43,7 +40,7 @@ export async function withQuestions<Result>(
   { agent, tool, input, place, exclusive }: AskingCall,
   run: (ask: Ask) => Promise<Result>,
 ): Promise<Result> {
-  const state = stateOf(context);
+  const state = (readAttemptState(context).toolQuestions ??= { counts: new Map(), last: Promise.resolve() });
   const hash = hashOf({ agent, tool, input });
   const nth = (state.counts.get(hash) ?? 0) + 1;
   state.counts.set(hash, nth);
@@ -58,8 +55,8 @@ export async function withQuestions<Result>(
   const hasTurn = (): boolean => turn !== undefined || outer?.hasTurn() === true;
   const ask = async (question: Question): Promise<Answer> => {
     if (!hasTurn()) {
-      ({ turn } = state);
-      state.turn = turn.then(() => ended);
+      turn = state.last;
+      state.last = turn.then(() => ended);
     }
     await turn;
     context.signal.throwIfAborted();

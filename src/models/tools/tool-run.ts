@@ -34,8 +34,8 @@ import { withQuestions } from './tool-questions';
 import { untrusted } from './untrusted';
 import { type ToolApproval, approveCall, approveWrite, needsApproval } from './tool-approval';
 import { toolTrace } from './tool-trace';
-import { logThrown } from '../../activities/log-thrown';
 import type { SourceField } from '../../core/source/error-source';
+import { logThrown } from '../../activities/find-source';
 
 /** Rights of a tool and limits for its results. All fields are optional. */
 export interface ToolRights<Input = unknown> {
@@ -332,7 +332,7 @@ export class ToolRun {
       if (this.endsAttempt(error)) throw error;
       return {
         error: failureInfo(error).message,
-        ...logThrown('A tool threw', error, { tool: name }),
+        ...logThrown(this.context.log, 'A tool threw', error, { tool: name }),
         ...kept(),
       };
     }

@@ -4,9 +4,7 @@
  * 1. After its crash, the worker records nothing, and no request of an agent returns.
  * 2. `execute` ends only when the user's code on this worker has ended or is blocked.
  */
-import { Context } from '@temporalio/activity';
 import { CancelledFailure } from '@temporalio/common';
-import type { AgentStores } from '../../activities/agent-activity';
 import type { AgentContext } from '../../activities/agent-context';
 import type { SendToAccount } from '../../activities/budget/local-account';
 import type { AnyAgent } from '../../activities/define-agent';
@@ -28,6 +26,8 @@ import { withLaterDate } from './later-date';
 import type { ModelAnswers } from './model-answers';
 import { RunningCode } from './running-code';
 import { type Place, QUESTION, TIMER } from './schedule';
+import type { AttemptScope } from '../../activities/attempt/scope';
+import type { AgentStores } from '../../activities/attempt/run-attempt';
 
 /** The data that outlives a worker, and the schedule that decides its faults. */
 export interface Surroundings extends AgentStores {
@@ -135,17 +135,21 @@ export class CrashingWorker {
   private team(team: LocalTeam): LocalTeam {
     const untilDeath = <Result>(work: Promise<Result>): Promise<Result> => orAborted(work, this.death.signal);
     const attempt = <Result>(place: Place, activity: () => Promise<Result>): Promise<Result> => {
-      // An attempt waits for its budget only within a share of this time. Without it, the step waits instead.
-      Object.assign(Context.current().info, { startToCloseTimeoutMs: 1 });
       return this.refused.during(untilDeath(this.code.run(place, activity))).finally(() => {
         if (!this.points.isDead) this.around.onEnd(place);
       });
     };
+    // An attempt waits for its budget only within a share of its time limit. Without time, the step waits instead.
+    const hurried = (scope: AttemptScope): AttemptScope => ({ ...scope, timeLimit: 1 });
     const wrapped = ({ act, compensate }: LocalAgent): LocalAgent => ({
-      act: (envelope, request) =>
-        attempt({ step: envelope.step, undoes: request.undoes?.outcome }, () => act(envelope, request)),
-      compensate: (envelope, request) =>
-        attempt({ step: envelope.step, undoes: request.outcome }, () => compensate(envelope, request)),
+      act: (scope, envelope, request) =>
+        attempt({ step: envelope.step, undoes: request.undoes?.outcome }, () =>
+          act(hurried(scope), envelope, request),
+        ),
+      compensate: (scope, envelope, request) =>
+        attempt({ step: envelope.step, undoes: request.outcome }, () =>
+          compensate(hurried(scope), envelope, request),
+        ),
     });
     return {
       ...team,

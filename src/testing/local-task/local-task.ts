@@ -1,7 +1,6 @@
 /** Prepares a task of the configuration for runs in the test process. `callTask` and `crashTest` share it. */
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
-import type { AgentStores } from '../../activities/agent-activity';
 import { agentsByName } from '../../activities/agents-by-name';
 import { Budgets } from '../../activities/budget/budgets';
 import type { SendToAccount } from '../../activities/budget/local-account';
@@ -35,6 +34,7 @@ import { warnOfIgnored } from '../../util/warn-of-options';
 import { type LoadedConfig, importConfig, resolveConfig } from '../../assembly/config';
 import { type CallOptions, TEST_ROOT, answering, memoryOf } from '../call-agent';
 import { MemoryRecord } from './memory-record';
+import type { AgentStores } from '../../activities/attempt/run-attempt';
 
 /** Options that `callTask` and `crashTest` have in common. */
 export interface LocalTaskOptions extends Pick<CallOptions, 'answers' | 'context' | 'tenant'> {

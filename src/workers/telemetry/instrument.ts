@@ -7,10 +7,9 @@ import {
   type WorkerOptions,
 } from '@temporalio/worker';
 import { Metrics } from '../../activities/telemetry/metrics';
-import { type WorkScope, workScope } from '../../activities/telemetry/observe-attempt';
+import { type ObservedWork, observedWork } from '../../activities/telemetry/observe-attempt';
 import { contextOf } from '../../activities/telemetry/spans';
 import { isTelemetryOn, telemetry } from '../../activities/telemetry/telemetry';
-import { parseRowId } from '../../features/batch/core/batch';
 import { isEnvelope } from '../../core/envelope';
 import { BATCH_WORKFLOW } from '../../core/names';
 import { omitUndefined } from '../../core/omit-undefined';
@@ -25,6 +24,7 @@ import {
 import { otelApi } from '../../util/otel-api';
 import { exportTaskSpan } from './task-span';
 import { startTracing } from './tracing';
+import { parseRowId } from '../../core/rows';
 
 /** Creates a worker of the class `workers`, with the telemetry of this process. */
 export async function createInstrumented(workers: typeof Worker, options: WorkerOptions): Promise<Worker> {
@@ -69,7 +69,7 @@ const SINKS: InjectedSinks<TelemetrySinks> = {
 /** Runs an activity in the span of its task, and adds task, step and trace to its log entries. */
 const inTaskTrace: ActivityInterceptorsFactory = ({ info }) => {
   // The SDK logs the end of an activity outside of `execute`.
-  let scope: WorkScope = {};
+  let scope: ObservedWork = {};
   let parent: { readonly traceId: string; readonly spanId: string } | undefined;
   return {
     inbound: {
@@ -78,7 +78,7 @@ const inTaskTrace: ActivityInterceptorsFactory = ({ info }) => {
         const envelope = isEnvelope(first) ? first : undefined;
         const trace = readTaskTrace(readHeader(input.headers, TRACE_HEADER));
         scope = { task: info.workflowExecution?.workflowId, step: envelope?.step, thread: trace?.thread };
-        const run = (): Promise<unknown> => workScope.run(scope, () => next(input));
+        const run = (): Promise<unknown> => observedWork.run(scope, () => next(input));
         if (telemetry.tracing === undefined) return run();
         // The header is absent if a worker without telemetry has scheduled the activity.
         parent = trace ?? (envelope && spanOfTask(envelope.root, undefined));
@@ -88,7 +88,7 @@ const inTaskTrace: ActivityInterceptorsFactory = ({ info }) => {
     },
     outbound: {
       getLogAttributes(input, next) {
-        const current = workScope.getStore();
+        const current = observedWork.getStore();
         const { task, step, agent } = current ?? scope;
         const active = current && telemetry.tracing && otelApi().trace.getActiveSpan()?.spanContext();
         const { traceId, spanId } = active ?? parent ?? {};

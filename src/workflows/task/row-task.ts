@@ -14,7 +14,6 @@ import {
   upsertMemo,
   workflowInfo,
 } from '@temporalio/workflow';
-import { rowTaskId } from '../../features/batch/core/batch';
 import { failureInfo } from '../../core/failure-info';
 import { CadreError } from '../../core/failures';
 import { NEEDS_SLOT_MEMO, WAITS_MEMO } from '../../core/names';
@@ -22,6 +21,7 @@ import { type RowAddress, mustComplete } from '../../core/task/state';
 import type { HumanInput } from './human-input';
 import { batchStoppedSignal, rowChangedSignal, slotGrantedSignal } from '../messages';
 import type { TaskRecord } from './task-record';
+import { rowTaskId } from '../../core/rows';
 
 export class RowTask {
   /** Number of waits for a person that had ended when the row last got a slot. */

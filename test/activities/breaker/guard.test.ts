@@ -5,6 +5,7 @@ import { type Guard, runGuarded } from '../../../src/activities/breaker/guard';
 import { LocalBreaker } from '../../../src/activities/breaker/local-breaker';
 import { BREAKER_DEFAULTS } from '../../../src/core/breaker/settings';
 import type { BreakerReply, BreakerReport } from '../../../src/core/breaker/report';
+import { makeActivityScope } from '../../../src/activities/attempt/scope';
 
 const attempt = { kept: () => ({ attemptsUsed: 0 }), abort: () => undefined };
 
@@ -23,7 +24,7 @@ test('an agent does not start if its activity was cancelled while it asked the b
   const environment = new MockActivityEnvironment();
   let begun = false;
   const call = environment.run(() =>
-    runGuarded(guard, Context.current(), attempt, true, async () => {
+    runGuarded(guard, makeActivityScope(Context.current()), attempt, true, async () => {
       begun = true;
       return Promise.resolve('done');
     }),

@@ -1,12 +1,12 @@
 /** The paths that run the steps as the only row of a batch. */
 import { randomUUID } from 'node:crypto';
 import type { BatchHandle, BatchOptions, RowResult } from '../../../src/features/batch/client';
-import { rowTaskId } from '../../../src/features/batch/core/batch';
 import { totalOf } from '../../../src/core/usage';
 import { until } from '../../support/cli';
 import type { Outcome, PathContext, Run, Start } from './path';
 import { Person } from './person';
 import { outcomeOfError } from './tasks';
+import { rowTaskId } from '../../../src/core/rows';
 
 /** With `asTask`, the second step needs an approval. The first step then runs in the batch, and the others in a task. */
 export function batchRow(context: PathContext, { asTask }: { readonly asTask: boolean }): Start {

@@ -17,6 +17,7 @@ import { agent, step } from '../../support/agents';
 import { until } from '../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 import { TemporaryFolder } from '../../support/temporary-folder';
+import { makeActivityScope } from '../../../src/activities/attempt/scope';
 
 const model = modelOfFile();
 const folder = TemporaryFolder.ofEachTest();
@@ -171,7 +172,7 @@ test("a batch's journal in a folder writes each line once across an outage", asy
     cancellationSignal: new AbortController().signal,
     log: { warn: () => undefined },
   };
-  const retries = new StoreRetries(activity as unknown as Context);
+  const retries = new StoreRetries(makeActivityScope(activity as unknown as Context));
   retries.listeners.add(() => void point(disk));
   const store = new FileArtifactStore(link);
   const journal = openJournal(store, 'batches/journal', (write) =>

@@ -6,7 +6,6 @@ import { temporal as proto } from '@temporalio/proto';
 import { z } from 'zod';
 import { type Agent, defineAgent, defineTask, modelAgent, step } from '../../../src';
 import type { BatchOptions } from '../../../src/features/batch/client';
-import { parseRowId } from '../../../src/features/batch/core/batch';
 import type { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { TestCadre } from '../../../src/testing';
 import { relay } from '../../context/workflows';
@@ -15,6 +14,7 @@ import { HostedCli } from '../../support/hosted-cli';
 import { until } from '../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 import { TemporaryFolder } from '../../support/temporary-folder';
+import { parseRowId } from '../../../src/core/rows';
 
 const SCOPE = { context: { user: { id: 'ada' } }, tenant: 'acme' };
 const SEEN = { ...SCOPE, fairnessKey: 'acme' };

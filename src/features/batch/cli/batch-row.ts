@@ -2,18 +2,20 @@
 import type { FailedRow, RowResult } from '../client';
 import { rowResult } from '../client/batch-handle';
 import { halfDoneRow } from '../client/batch-reader';
-import type { BatchSource, FoundRow } from '../client/read-row';
-import { type RowEvents, rowTaskId } from '../core/batch';
+import type { FoundRow } from '../client/read-row';
+import type { RowEvents } from '../core/batch';
 import { CadreError } from '../../../core/failures';
 import { oneLine } from '../../../core/one-line';
 import { formatHalfDone } from '../format/rows';
 import { EXIT } from '../../../cli/exit';
 import { type Output, stamp } from '../../../cli/output';
 import { isStepFailure } from '../../../core/source/error-source';
+import { rowTaskId } from '../../../core/rows';
+import type { TaskSource } from '../../../client/task/task-source';
 
 const INPUT_MAXIMUM_LENGTH = 1000;
 
-export async function showRow(source: BatchSource, found: FoundRow, output: Output): Promise<void> {
+export async function showRow(source: TaskSource, found: FoundRow, output: Output): Promise<void> {
   const { batch, row, input, events, run } = found;
   const result = await resultOf(source, found);
   const halfDone = result === undefined ? halfDoneRow(row, run) : undefined;
@@ -40,7 +42,7 @@ export async function showRow(source: BatchSource, found: FoundRow, output: Outp
 }
 
 /** Writes only the result, and returns the exit code. */
-export async function showRowResult(source: BatchSource, found: FoundRow, output: Output): Promise<number> {
+export async function showRowResult(source: TaskSource, found: FoundRow, output: Output): Promise<number> {
   const task = rowTaskId(found.batch, found.row);
   const result = await resultOf(source, found);
   if (result === undefined) throw new CadreError('InputInvalid', `The row ${task} has no result yet`);
@@ -54,7 +56,7 @@ export async function showRowResult(source: BatchSource, found: FoundRow, output
   return EXIT.done;
 }
 
-async function resultOf({ artifacts }: BatchSource, { record }: FoundRow): Promise<RowResult | undefined> {
+async function resultOf({ artifacts }: TaskSource, { record }: FoundRow): Promise<RowResult | undefined> {
   return record === undefined || record.kind === 'task' ? undefined : rowResult(artifacts, record);
 }
 

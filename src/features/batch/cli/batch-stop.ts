@@ -1,8 +1,8 @@
 /** Output of a batch that has stopped before its end. */
 import type { BatchStatus, HalfDoneRow } from '../client';
-import { rowTaskId } from '../core/batch';
 import { continueAdvice, formatHalfDone, needsUndo, formatRows } from '../format/rows';
 import { type Output, count, table } from '../../../cli/output';
+import { rowTaskId } from '../../../core/rows';
 
 const ROWS_SHOWN = 10;
 

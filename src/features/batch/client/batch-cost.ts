@@ -1,11 +1,12 @@
-import type { BatchTotals } from '../core/batch';
 import { addCosts, totalCost } from '../../../core/cost';
 import { type TaskCost, costOfTask } from '../../../client/task/task-cost';
-import { type BatchSource, readRow } from './read-row';
+import { readRow } from './read-row';
 import { openBatch } from './start-batch';
+import type { BatchTotals } from '../../../core/rows';
+import type { TaskSource } from '../../../client/task/task-source';
 
 /** Returns the cost of a batch or of a row. Undefined for any other id, and for a row that is still in a task. */
-export async function batchCost(source: BatchSource, id: string): Promise<TaskCost | undefined> {
+export async function batchCost(source: TaskSource, id: string): Promise<TaskCost | undefined> {
   const batch = await (await openBatch(source, id))?.status();
   if (batch !== undefined) {
     return { id, running: batch.status === 'running', steps: [], ...sums(batch.usage), unread: [] };

@@ -2,8 +2,6 @@ import type { Client, WorkflowHandle } from '@temporalio/client';
 import { temporal as proto } from '@temporalio/proto';
 import {
   type BatchInput,
-  type BatchTotals,
-  NO_ROWS,
   type RowChanges,
   type RowEvents,
   type RowRecord,
@@ -31,6 +29,7 @@ import { RowOrder } from './row-order';
 import { StoredRows } from './stored-rows';
 import { type UndoReport, undoReport } from './undo-report';
 import { contextOfPending, lastFailureOf } from '../../../client/task/pending-steps';
+import { type BatchTotals, NO_ROWS } from '../../../core/rows';
 
 /** The result of one row. */
 export type RowResult = {

@@ -2,15 +2,12 @@
 import type { Client } from '@temporalio/client';
 import {
   type BatchInput,
-  type BatchTotals,
-  NO_ROWS,
   type RowEvents,
   type RowRange,
   type RowRecord,
   addTotals,
   countRow,
   idOfRow,
-  rowTaskId,
 } from '../core/batch';
 import { isRemoved, keepsResult } from '../core/row-revisions';
 import { lostTask, outcomeOfTask, resumedEvent } from '../core/row-snapshots';
@@ -25,6 +22,7 @@ import { StoredRange, readInputs, readRanges } from '../storage/stored-range';
 import { isNotFound, unlessNotFound } from '../../../client/connection/grpc-status';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { lastState } from './temporal-row-tasks';
+import { type BatchTotals, NO_ROWS, rowTaskId } from '../../../core/rows';
 
 /** A row that has run some of its steps and has not ended. */
 export interface HalfDoneRow {

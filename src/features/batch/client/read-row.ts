@@ -1,14 +1,9 @@
-import type { Client } from '@temporalio/client';
-import { batchRoot, parseRowId } from '../core/batch';
-import type { ArtifactStore } from '../../../storage/artifact-store';
+import { batchRoot } from '../core/batch';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { BatchReader, type StoredRow } from './batch-reader';
 import { inputOfRun } from './batch-workflow';
-
-export interface BatchSource {
-  readonly temporal: Client;
-  readonly artifacts: ArtifactStore;
-}
+import { parseRowId } from '../../../core/rows';
+import type { TaskSource } from '../../../client/task/task-source';
 
 export interface FoundRow extends StoredRow {
   readonly batch: string;
@@ -18,7 +13,7 @@ export interface FoundRow extends StoredRow {
 
 /** Reads a row in any state. Returns undefined if `id` is not the id of a row. */
 export async function readRow(
-  { temporal, artifacts }: BatchSource,
+  { temporal, artifacts }: TaskSource,
   id: string,
 ): Promise<FoundRow | undefined> {
   const of = parseRowId(id);

@@ -1,15 +1,16 @@
 import type { TaskEvent } from '../../../core/task/event';
 import type { LoggedTaskEvent } from '../../../core/task/projection';
-import { type BatchSource, type FoundRow, readRow } from './read-row';
+import { type FoundRow, readRow } from './read-row';
+import type { TaskSource } from '../../../client/task/task-source';
 
 /** Returns the events of a batch's row so far. Undefined if `id` is not a row, or if its task has the log. */
-export async function rowLog(source: BatchSource, id: string): Promise<LoggedTaskEvent[] | undefined> {
+export async function rowLog(source: TaskSource, id: string): Promise<LoggedTaskEvent[] | undefined> {
   const row = await readRow(source, id);
   return row === undefined || row.hasTask ? undefined : eventsOf(row);
 }
 
 /** Returns the events of a row before it became a task. Empty if `id` is not such a row. */
-export async function logBeforeTask(source: BatchSource, id: string): Promise<LoggedTaskEvent[]> {
+export async function logBeforeTask(source: TaskSource, id: string): Promise<LoggedTaskEvent[]> {
   const row = await readRow(source, id);
   if (!row?.hasTask) return [];
   const events = eventsOf({ ...row, record: undefined });

@@ -1,11 +1,5 @@
 /** Applies changed rows to a batch that does not run. Rows keep their numbers, and therefore their idempotency keys. */
-import {
-  type BatchInput,
-  type BatchUpdate,
-  type RowRange,
-  type RowRecord,
-  rowTaskId,
-} from '../core/batch';
+import type { BatchInput, BatchUpdate, RowRange, RowRecord } from '../core/batch';
 import { isRemoved, standingSteps } from '../core/row-revisions';
 import { RowState } from '../core/row-state';
 import { CadreError } from '../../../core/failures';
@@ -18,6 +12,7 @@ import { matchRows } from './match-rows';
 import { RowMeanings, type TaskView } from './row-meanings';
 import { RowOrder } from './row-order';
 import { StoredRows, storeJson, storeRows } from './stored-rows';
+import { rowTaskId } from '../../../core/rows';
 
 interface UpdateOptions {
   readonly id: string;

@@ -11,6 +11,7 @@ import type { DateOrders } from '../../../core/typed-date';
 import type { DecimalSeparator } from '../../../core/typed-number';
 import { type ModelUsage, addUsage } from '../../../core/usage';
 import { type TaskScope, scopeOf } from '../../../core/task-scope';
+import type { BatchTotals } from '../../../core/rows';
 
 /** The input of the workflow. */
 export interface BatchInput extends TaskScope {
@@ -100,19 +101,7 @@ export interface RowRange {
   readonly removed?: readonly number[];
 }
 
-/** Counts of rows, and their cost. */
-export interface BatchTotals {
-  readonly completed: number;
-  readonly failed: number;
-  /** Rows that continue as ordinary tasks and have not ended, for example because a person must answer. */
-  readonly tasks: number;
-  /** Cost of the calls of models, by agent. */
-  readonly usage: Readonly<Record<string, readonly ModelUsage[]>>;
-}
-
 const NEW_LINE = 10;
-
-export const NO_ROWS: BatchTotals = { completed: 0, failed: 0, tasks: 0, usage: {} };
 
 /** The input of the activity that runs a range. */
 export interface RangeRequest {
@@ -261,17 +250,6 @@ export function workKey(work: BatchWork): string {
 /** Returns the root of a row's envelopes. */
 export function rowRoot(root: string, row: number): string {
   return `${root}/${row}`;
-}
-
-/** Returns the parts of a row's id, or undefined for any other id. */
-export function parseRowId(id: string): { readonly batch: string; readonly row: number } | undefined {
-  const [, batch, row] = /^(.+)\.row-([1-9]\d*)$/.exec(id) ?? [];
-  return batch === undefined ? undefined : { batch, row: Number(row) };
-}
-
-/** Returns the id of a row. The ordinary task that continues the row has the same id. */
-export function rowTaskId(batch: string, row: number): string {
-  return `${batch}.row-${row}`;
 }
 
 /** Records of a range: its results, the events of its rows, and a journal until the range is finished. */

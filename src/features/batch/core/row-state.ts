@@ -1,16 +1,10 @@
 /** The recorded state of a row, computed from its entries in the journal of its range. */
-import {
-  type BatchTotals,
-  type RowEvents,
-  type RowOutcome,
-  type RowRecord,
-  addByAgent,
-  subtractByAgent,
-} from './batch';
+import { type RowEvents, type RowOutcome, type RowRecord, addByAgent, subtractByAgent } from './batch';
 import type { BlockNotes } from '../../../core/budget/block-notes';
 import { usageMemo } from '../../../core/cost';
 import { type RunChange, RunState } from '../../../core/engine/run-state';
 import { mustComplete } from '../../../core/task/state';
+import type { BatchTotals } from '../../../core/rows';
 
 type Usage = BatchTotals['usage'];
 

@@ -3,7 +3,6 @@ import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
 import {
   type BatchInput,
-  type BatchTotals,
   type RangeRecordKind,
   type RowRange,
   type RowRecord,
@@ -13,6 +12,7 @@ import {
 import type { RowEntry } from '../core/row-state';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { type Journal, type RepeatRequest, openJournal } from './journal';
+import type { BatchTotals } from '../../../core/rows';
 
 export class StoredRange {
   /** The entries of the rows, until the range is finished. */

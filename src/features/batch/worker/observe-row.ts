@@ -1,5 +1,5 @@
 import type { RowOutcome } from '../core/batch';
-import { workScope } from '../../../activities/telemetry/observe-attempt';
+import { observedWork } from '../../../activities/telemetry/observe-attempt';
 import { type WorkEnd, endOfError, endSpan, inSpan } from '../../../activities/telemetry/spans';
 import { isTelemetryOn, telemetry } from '../../../activities/telemetry/telemetry';
 
@@ -23,7 +23,7 @@ export function observeRow({ name, task, row, end }: ObservedRow, work: () => Pr
   };
   return inSpan(`invoke_workflow ${name}`, { attributes }, async (span) => {
     try {
-      await workScope.run({ task }, work);
+      await observedWork.run({ task }, work);
     } catch (error) {
       endSpan(span, endOfError(error));
       throw error;

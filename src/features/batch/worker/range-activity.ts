@@ -6,8 +6,6 @@ import { Context } from '@temporalio/activity';
 import { ApplicationFailure, ApplicationFailureCategory } from '@temporalio/common';
 import type { Replicas } from '../../../core/agent/replicas';
 import {
-  type BatchTotals,
-  NO_ROWS,
   type RangeOutcome,
   type RangeRequest,
   type RowRange,
@@ -33,6 +31,8 @@ import { type RangeRows, claimRows } from './range-rows';
 import { RangeRun } from './range-run';
 import { RangeStop } from './range-stop';
 import { RowPlanner } from './row-planner';
+import { type BatchTotals, NO_ROWS } from '../../../core/rows';
+import { makeActivityScope } from '../../../activities/attempt/scope';
 
 const HEARTBEAT_INTERVAL = 1000;
 /** Longest time in ms for which a write of the journal waits for the store. */
@@ -101,7 +101,9 @@ class RangeAttempt {
     this.root = batchRoot(this.batchId, request.batch);
     // Without its journal, the range would lose the attempts of all running rows. A batch that stops does not wait.
     const retries =
-      dependencies.waitsForStores && !request.stop ? new StoreRetries(activity, JOURNAL_WAIT) : undefined;
+      dependencies.waitsForStores && !request.stop
+        ? new StoreRetries(makeActivityScope(activity), JOURNAL_WAIT)
+        : undefined;
     const retry: RepeatRequest | undefined =
       retries && ((write) => retries.run('ArtifactsUnavailable', write));
     this.stored = new StoredRange(

@@ -2,11 +2,16 @@
 import { randomUUID } from 'node:crypto';
 import type { Member } from '../../../core/agent/members';
 import type { Replicas } from '../../../core/agent/replicas';
-import { rowTaskId } from '../core/batch';
 import { mergeOperations } from '../../../core/crdt/merge-operations';
 import { rememberRequest } from '../../../core/task/memory';
-import { type Learned, type RememberDependencies, loadLearned, sendLearned } from '../../../activities/knowledge/remember';
+import {
+  type Learned,
+  type RememberDependencies,
+  loadLearned,
+  sendLearned,
+} from '../../../activities/knowledge/remember';
 import type { RowJournal } from './row-journal';
+import { rowTaskId } from '../../../core/rows';
 
 /** Time in ms for which rows share one read of a replica. */
 const READ_AGE_MAXIMUM = 1000;

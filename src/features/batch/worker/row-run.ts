@@ -9,7 +9,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { backoff } from '../../../core/backoff';
-import { type RangeRequest, type RowOutcome, type RowRecord, idOfRow, rowTaskId } from '../core/batch';
+import { type RangeRequest, type RowOutcome, type RowRecord, idOfRow } from '../core/batch';
 import {
   lostTask,
   outcomeOfRow,
@@ -41,6 +41,7 @@ import type { RowJournal } from './row-journal';
 import type { RowPlanner } from './row-planner';
 import { scopeOf } from '../../../core/task-scope';
 import { observeRow } from './observe-row';
+import { rowTaskId } from '../../../core/rows';
 
 /** The data and services that the rows of a range share. */
 export interface RowDependencies {

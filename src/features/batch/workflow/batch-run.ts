@@ -24,8 +24,6 @@ import {
 import {
   type BatchInput,
   type BatchProgress,
-  type BatchTotals,
-  NO_ROWS,
   type OpenRange,
   type RangeOutcome,
   type RangeRequest,
@@ -39,6 +37,7 @@ import { CadreError } from '../../../core/failures';
 import { PROGRESS_MEMO, RANGE_ACTIVITY, USAGE_MEMO } from '../../../core/names';
 import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../../core/policy';
 import type { RowAddress } from '../../../core/task/state';
+import { type BatchTotals, NO_ROWS } from '../../../core/rows';
 
 type RangeActivities = { [RANGE_ACTIVITY](request: RangeRequest): Promise<RangeOutcome> };
 

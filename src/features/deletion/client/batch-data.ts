@@ -1,5 +1,5 @@
 /** Reads the journals of a batch, and finds out whether other teams use its records. */
-import { type BatchInput, batchRoot, rowTaskId } from '../../batch/core/batch';
+import { type BatchInput, batchRoot } from '../../batch/core/batch';
 import { type RowEntry, RowState, entriesByRow } from '../../batch/core/row-state';
 import { isCadreError } from '../../../core/failures';
 import { BATCH_WORKFLOW } from '../../../core/names';
@@ -10,6 +10,7 @@ import { mapConcurrently } from '../../../util/map-concurrently';
 import type { Catalog } from './catalog';
 import type { Footprint } from './footprint';
 import type { DeletingStore } from './stored-owners';
+import { rowTaskId } from '../../../core/rows';
 
 const READS_AT_ONCE = 16;
 

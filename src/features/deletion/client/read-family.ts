@@ -1,6 +1,6 @@
 /** Reads a family: all runs of one workflow id, and of the tasks that resumed it. */
 import type { Client } from '@temporalio/client';
-import { type BatchInput, parseRowId } from '../../batch/core/batch';
+import type { BatchInput } from '../../batch/core/batch';
 import type { HistoryFact } from '../../../core/history-facts';
 import { isRecord } from '../../../core/json';
 import { BATCH_WORKFLOW, SERVICE_WORKFLOWS, THREAD_WORKFLOW, resumeId, taskQueue } from '../../../core/names';
@@ -20,6 +20,7 @@ import { type Run, describeRun } from './catalog';
 import { Footprint } from './footprint';
 import { isHold } from './hold';
 import { refusal } from './refusal';
+import { parseRowId } from '../../../core/rows';
 
 export interface Family {
   readonly id: string;

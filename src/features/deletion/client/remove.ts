@@ -8,7 +8,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
 import { CadreError } from '../../../core/failures';
-import { flatCallsFolder } from '../../../storage/call-journal';
 import type { EffectLedger } from '../../../storage/effect-ledger';
 import { ownerFolder, teamNote } from '../../../storage/owner-folder';
 import { toRecord } from '../../../storage/record-list';
@@ -26,6 +25,7 @@ import { refusal } from './refusal';
 import type { Deletion, KeptData } from './report';
 import { type DeletingStore, canDelete } from './stored-owners';
 import { type Inventory, type OwnedData, historiesOf } from './survey';
+import { flatCallsFolder } from '../../../storage/call-places';
 
 const AT_ONCE = 16;
 /** Number of removals between two checks of the hold. */

@@ -5,10 +5,17 @@
  * 2. The store is listed before the server is asked, so the records of a run that has just started never look expired.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { type BatchInput, batchFolder, batchRoot, parseRowId } from '../../batch/core/batch';
+import { type BatchInput, batchFolder, batchRoot } from '../../batch/core/batch';
 import { taskAccount } from '../../../core/budget/budget';
 import { countOf } from '../../../core/count-of';
-import { BATCH_WORKFLOW, SERVICE_WORKFLOWS, budgetId, forkId, resumeId, taskQueue } from '../../../core/names';
+import {
+  BATCH_WORKFLOW,
+  SERVICE_WORKFLOWS,
+  budgetId,
+  forkId,
+  resumeId,
+  taskQueue,
+} from '../../../core/names';
 import { threadWorkflowId } from '../../../core/thread/turn';
 import { isTurn } from '../../../core/thread/turn-of-task';
 import { type OwnerNote, idFolder, ownerOfRoot, teamNote } from '../../../storage/owner-folder';
@@ -25,6 +32,7 @@ import { type Family, readFamily, readParent } from './read-family';
 import { refusal } from './refusal';
 import type { Deletion, KeptData } from './report';
 import { type StoredOwner, canDelete, listOwners, readNotes } from './stored-owners';
+import { parseRowId } from '../../../core/rows';
 
 /** Time in ms after which the server's list has the tasks that an ended task started. */
 const LIST_DELAY = 2000;

@@ -1,6 +1,6 @@
 /** Makes the task of a turn: one step of the agent that answers. */
 import { log } from '@temporalio/activity';
-import { checkedInput } from '../../../activities/agent-activity';
+import { checkInput } from '../../../activities/agent-activity';
 import type { AnyAgent } from '../../../activities/define-agent';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import type { Spent } from '../../../core/budget/account';
@@ -85,7 +85,7 @@ async function chooseAgent(
 }
 
 function accepts(agent: AnyAgent, input: unknown): Promise<boolean> {
-  return checkedInput(agent, input).then(
+  return checkInput(agent, input).then(
     () => true,
     () => false,
   );

@@ -43,6 +43,7 @@ import {
 } from '../../../core/thread/turn';
 import { inOrder } from '../../../workflows/local-order';
 import { traceMemo } from '../../../core/task-trace';
+import { followCurrentVersion } from '../../../workflows/versions';
 
 /** History length at which a busy thread continues as new. */
 const HISTORY_MAXIMUM_EVENTS = 500;
@@ -122,3 +123,5 @@ async function runTurn({ turn: workflowId, caller }: QueuedTurn, input: TaskInpu
     if (!isOfTurn && !isCancellation(error)) throw error;
   }
 }
+
+followCurrentVersion(thread);

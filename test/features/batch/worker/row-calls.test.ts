@@ -4,14 +4,13 @@ import { noopMetricMeter } from '@temporalio/common';
 import { z } from 'zod';
 import type { AgentContext } from '../../../../src/activities/agent-context';
 import { rangeActivity } from '../../../../src/features/batch/worker/range-activity';
-import { JOURNALED_MAXIMUM_BYTES } from '../../../../src/features/batch/worker/row-calls';
 import { type AnyAgent, defineAgent } from '../../../../src/activities/define-agent';
 import { withJudgeTask } from '../../../../src/features/evaluation/worker/with-judge-task';
 import { FunctionCache } from '../../../../src/activities/run/function-cache';
 import { defineTask } from '../../../../src/activities/tasks/define-task';
 import { step } from '../../../../src/activities/tasks/step';
 import { BatchReader } from '../../../../src/features/batch/client/batch-reader';
-import { callStoreOfRow, readStepCalls } from '../../../../src/client/task/step-calls';
+import { readStepCalls } from '../../../../src/client/task/step-calls';
 import type { Replicas } from '../../../../src/core/agent/replicas';
 import { type BatchInput, type RangeOutcome, batchRoot } from '../../../../src/features/batch/core/batch';
 import { RowState } from '../../../../src/features/batch/core/row-state';
@@ -27,6 +26,7 @@ import { StoredRange } from '../../../../src/features/batch/storage/stored-range
 import { ScriptedModel } from '../../../../src/testing/scripted-model';
 import { NEW_KEY, filesIn, keyringOf, storedText } from '../../../support/encryption';
 import { TemporaryFolder } from '../../../support/temporary-folder';
+import { JOURNALED_MAXIMUM_BYTES, callStoreOfRow } from '../../../../src/storage/call-places';
 
 const folder = TemporaryFolder.ofEachTest();
 const ignore = (): undefined => undefined;

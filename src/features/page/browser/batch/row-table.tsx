@@ -2,7 +2,6 @@
 import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import type { BatchStatus } from '../../../batch/client';
-import { rowTaskId } from '../../../batch/core/batch';
 import { FIELDS_MAXIMUM, type Field } from '../../../../format/field';
 import { dollars } from '../../../../format/usage';
 import type { EvaluationSummary, RowsRequest, TableRow } from '../../api';
@@ -13,6 +12,7 @@ import { useSettled } from '../data/use-settled';
 import { Failure } from '../parts/failure';
 import { Link } from '../parts/link';
 import { Badge, type Tone } from '../parts/tone';
+import { rowTaskId } from '../../../../core/rows';
 
 const INTERVAL = 5000;
 /** Longer texts wrap in their cells. */

@@ -1,6 +1,5 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { rowTaskId } from '../../../batch/core/batch';
 import { formatHalfDone, needsUndo } from '../../../batch/format/rows';
 import { call } from '../data/call';
 import { taskPath } from '../data/route';
@@ -10,6 +9,7 @@ import { Dialog } from './dialog';
 import { Failure } from './failure';
 import { Link } from './link';
 import { Badge } from './tone';
+import { rowTaskId } from '../../../../core/rows';
 
 const INTERVAL = 10_000;
 const ROWS_SHOWN = 100;

@@ -1,7 +1,6 @@
 /** The title of a task: its name with its input below, or its goal if it has no name. */
 import type { JSX } from 'preact';
 import { useContext, useMemo } from 'preact/hooks';
-import { parseRowId } from '../../../batch/core/batch';
 import { isRecord } from '../../../../core/json';
 import type { TaskGoal } from '../../../../core/task/goal';
 import { type Field, fieldsOf } from '../../../../format/field';
@@ -10,6 +9,7 @@ import { splitGoal } from '../data/split-goal';
 import { Team } from '../data/team';
 import { usePolled } from '../data/use-polled';
 import { Value } from './value';
+import { parseRowId } from '../../../../core/rows';
 
 const FIELDS_SHOWN = 6;
 /** Longer values may be cut off in the title. */

@@ -1,8 +1,8 @@
 import type { JSX } from 'preact';
-import { parseRowId } from '../../../batch/core/batch';
 import type { ThreadName } from '../../api';
 import { taskPath, threadPath } from '../data/route';
 import { Link } from './link';
+import { parseRowId } from '../../../../core/rows';
 
 interface TrailProps {
   readonly id: string;

@@ -1,7 +1,6 @@
 /** A batch: its progress, its cost, and its rows. */
 import type { JSX } from 'preact';
 import { totalOf } from '../../../../core/usage';
-import { rowTaskId } from '../../../batch/core/batch';
 import { PAUSE_ADVICE, formatChanges, formatRest } from '../../../batch/format/batch-start';
 import { continueAdvice } from '../../../batch/format/rows';
 import { dollars } from '../../../../format/usage';
@@ -20,6 +19,7 @@ import { HalfDoneRows } from '../parts/half-done-rows';
 import { TaskList } from '../parts/task-list';
 import { Badge, summaryLook } from '../parts/tone';
 import { Trail } from '../parts/trail';
+import { rowTaskId } from '../../../../core/rows';
 
 const INTERVAL = 5000;
 const SCORES_INTERVAL = 10_000;

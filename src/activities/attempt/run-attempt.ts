@@ -1,0 +1,146 @@
+/** One attempt of a step or a compensation, from top to bottom. Tasks and batch rows both run it. */
+import { type Envelope, idempotencyKey } from '../../core/envelope';
+import { orAborted } from '../../core/or-aborted';
+import type { ActRequest } from '../../core/task/activity-payloads';
+import type { ArtifactStore } from '../../storage/artifact-store';
+import { Attempt, type AttemptStart } from './attempt';
+import type { PartWriters } from '../part-writers';
+import type { OpenModelAccess } from './attempt-models';
+import type { Breakers } from '../breaker/breakers';
+import type { Budgets } from '../budget/budgets';
+import { confirmRetry } from './confirm-retry';
+import { runGuarded } from '../breaker/guard';
+import type { AnyAgent } from '../define-agent';
+import type { Memory } from '../knowledge/memory';
+import { StoreRetries } from './store-retries';
+import { actionUndone } from '../once';
+import type { EffectLedger } from '../../storage/effect-ledger';
+import { observeAttempt } from '../telemetry/observe-attempt';
+import type { AttemptScope } from './scope';
+import { reuseBlockedResult } from './blocked-event-loop';
+import type { Charge } from '../calls/charge';
+
+/** Stores for the values and effects of agents. */
+export interface AgentStores {
+  readonly artifacts: ArtifactStore;
+  readonly ledger: EffectLedger;
+}
+
+/**
+ * Dependencies that all agent activities of a worker share. Without a server, the optional ones are absent.
+ */
+export interface AgentDependencies extends AgentStores {
+  /** The team, by name. Absent: agents cannot call other agents. */
+  readonly agents?: ReadonlyMap<string, AnyAgent>;
+  /** Absent: agents run without circuit breakers. */
+  readonly breakers?: Breakers | undefined;
+  /** Absent: `context.model`, `context.embeddingModel` and `context.tool` throw. */
+  readonly models?: OpenModelAccess | undefined;
+  /** Absent: no budget applies. */
+  readonly budgets?: Budgets | undefined;
+  /** Absent: agents have no knowledge and store none. */
+  readonly memory?: Memory | undefined;
+  /** Absent: live output is not stored. */
+  readonly streams?: PartWriters | undefined;
+  /** Maximum lifetime of the worker in ms. Absent: no limit. */
+  readonly lifetime?: number | undefined;
+  /** True if steps wait for a store that is down. Absent: the outage fails the attempt. */
+  readonly waitsForStores?: true | undefined;
+}
+
+/** The parts in which a step and a compensation differ. */
+export interface AttemptWork<Output, Result> {
+  readonly agent: AnyAgent;
+  readonly envelope: Envelope;
+  readonly start: Omit<AttemptStart, 'artifacts'> & Pick<ActRequest, 'undoable'>;
+  /** Loads the input, and runs the agent's `act` or `compensate`. */
+  act(attempt: Attempt): Promise<Output>;
+  /** Stores the output, and returns the result of the activity. */
+  store(attempt: Attempt, output: Output): Promise<Result>;
+}
+
+/** Throws the failure that the task records. */
+async function runAttempt<Output, Result>(
+  scope: AttemptScope,
+  work: AttemptWork<Output, Result>,
+  dependencies: AgentDependencies,
+): Promise<Result> {
+  const { agent, envelope, start } = work;
+  const { breakers, budgets, lifetime } = dependencies;
+  const charge = budgets?.chargeOf(agent, envelope, scope.signal, scope.rowCalls?.draws);
+  const { attempt, ledger } = openAttempt(scope, work, dependencies, charge);
+  const actAndStore = async (): Promise<Result> => work.store(attempt, await work.act(attempt));
+  // A function is killed at its time limit. An agent that ignores its signal must not keep it running until then.
+  const run = (): Promise<Result> =>
+    lifetime === undefined ? actAndStore() : orAborted(actAndStore(), scope.signal);
+  try {
+    // 1. The budget counts the step. Each model call later reserves its own cost.
+    await charge?.begin();
+    // 2. The tombstone comes second, because the step may have been undone while the budget answered.
+    await checkTombstone(envelope, agent.compensate !== undefined || start.undoable === true, ledger);
+    // 3. The breaker admits a step. A compensation does not ask it.
+    const guard = envelope.kind === 'act' ? breakers?.guardOf(agent) : undefined;
+    // 4. The agent acts, and its output is stored.
+    if (guard === undefined) return await run();
+    return await runGuarded(guard, scope, attempt, start.handedBack?.waited === true, run);
+  } catch (error) {
+    throw await attempt.toFailure(error);
+  } finally {
+    await attempt.flushStream();
+    attempt.stop();
+  }
+}
+
+/** Runs {@link runAttempt} in a span, unless an earlier attempt has left its result or the server refuses a retry. */
+export function beginAttempt<Output, Result>(
+  scope: AttemptScope,
+  work: AttemptWork<Output, Result>,
+  dependencies: AgentDependencies,
+): Promise<Result> {
+  const { agent, envelope, start } = work;
+  return reuseBlockedResult(scope, agent.name, async () => {
+    await confirmRetry(scope, start);
+    const observed = { agent: agent.name, envelope, handedBack: start.handedBack };
+    return observeAttempt(scope, observed, () => runAttempt(scope, work, dependencies));
+  });
+}
+
+/** Makes the agent's context, and starts the heartbeats. Its stores and the returned ledger wait through an outage. */
+function openAttempt(
+  scope: AttemptScope,
+  { agent, envelope, start }: Pick<AttemptWork<unknown, unknown>, 'agent' | 'envelope' | 'start'>,
+  { artifacts, ledger, breakers, streams, lifetime, models, waitsForStores }: AgentDependencies,
+  charge: Charge | undefined,
+): { attempt: Attempt; ledger: EffectLedger } {
+  // If two agents tried the step, the compensating agent runs once for each. Its effects are recorded
+  // separately.
+  const actor = start.undoes === undefined ? agent.name : `${agent.name}/${start.undoes.agent}`;
+  const storeRetries = waitsForStores && new StoreRetries(scope);
+  const effects = { agent: actor, ledger: storeRetries?.ledger(ledger) ?? ledger };
+  const attempt = new Attempt(scope, envelope, {
+    ...start,
+    charge,
+    streams,
+    lifetime,
+    artifacts: storeRetries?.artifacts(artifacts) ?? artifacts,
+    storeRetries,
+    effects,
+    models: { open: models, guardOf: async (model) => breakers?.guardOfModel(model, agent, envelope.kind) },
+  });
+  return { attempt, ledger: effects.ledger };
+}
+
+/**
+ * Marks an action as undone (a tombstone in the ledger) before its compensation runs. Throws ActionUndone for
+ * an attempt of the action that starts after that. If nothing can undo the action, the ledger is not asked.
+ */
+async function checkTombstone(envelope: Envelope, undoable: boolean, ledger: EffectLedger): Promise<void> {
+  const action = actionKey(envelope);
+  if (envelope.kind === 'undo') return ledger.tombstone(action);
+  if (undoable && (await ledger.isTombstoned(action))) throw actionUndone(action);
+}
+
+/** Returns the idempotency key of the step's `act`, also for its compensation. */
+export function actionKey(envelope: Envelope): string {
+  return idempotencyKey({ ...envelope, kind: 'act' });
+}

@@ -1,0 +1,94 @@
+/**
+ * What an attempt knows of the place in which it runs. A Temporal activity builds its scope here, and a batch row in
+ * `local-run/work.ts`. Our code reads the scope, and never Temporal's `Context`.
+ */
+import { Context } from '@temporalio/activity';
+import type { Envelope } from '../../core/envelope';
+import type { CallStore } from '../../storage/call-places';
+import type { AgentLog } from '../agent-log';
+import type { Draws } from '../budget/budgets';
+
+export interface AttemptScope {
+  readonly namespace: string;
+  readonly taskQueue: string;
+  /** The id that the task has, or would have. */
+  readonly task: string;
+  /** Name of the activity, which is usually that of the agent. */
+  readonly activityType: string;
+  /** The same for all attempts since the activity was last scheduled. */
+  readonly activityKey: string;
+  /** Number of the attempt since then, from 1. The request has the attempts before that. */
+  readonly attempt: number;
+  /** Times at which the activity and this attempt were scheduled, in ms since 1970. */
+  readonly firstScheduledAt: number;
+  readonly scheduledAt: number;
+  /** Longest duration of the attempt in ms, or Infinity. */
+  readonly timeLimit: number;
+  /** True for a local activity, which must not wait, because it blocks its workflow. */
+  readonly isLocal: boolean;
+  /** Aborts when the attempt must end. */
+  readonly signal: AbortSignal;
+  /** Returns the cause, after `signal` has aborted. */
+  readonly readCancellation: () => Context['cancellationDetails'];
+  readonly log: AgentLog;
+  /** In ms. Undefined: the attempt needs no regular heartbeats. */
+  readonly heartbeatTimeout: number | undefined;
+  /** Details in the last heartbeat of the previous attempt. */
+  readonly lastHeartbeat: unknown;
+  readonly heartbeat: (details: unknown) => void;
+  /** Sends a heartbeat, and waits until the server has accepted it. Absent if no server counts the attempts. */
+  readonly confirmHeartbeat?: (details: unknown) => Promise<void>;
+  /** Present in a batch row. Absent: calls are recorded in the artifact store. */
+  readonly rowCalls?: RowCallScope | undefined;
+}
+
+/** The store of a row's calls. */
+export interface RowCallScope extends CallStore {
+  /** False if `task.say` cannot have sent a text to the row's steps. */
+  readonly isSteerable: boolean;
+  /** Absent: each call makes its own reservation. */
+  readonly draws?: Draws | undefined;
+}
+
+/** Work that runs as one attempt, in a Temporal activity or in a row. */
+export type ScopedActivity<Request, Result> = (
+  scope: AttemptScope,
+  envelope: Envelope,
+  request: Request,
+) => Promise<Result>;
+
+/** Returns `work` as a function that a Temporal worker can register. */
+export function toActivity<Request, Result>(
+  work: ScopedActivity<Request, Result>,
+): (envelope: Envelope, request: Request) => Promise<Result> {
+  return (envelope, request) => work(makeActivityScope(Context.current()), envelope, request);
+}
+
+export function makeActivityScope(activity: Context): AttemptScope {
+  const { info, cancellationSignal: signal, log } = activity;
+  const { namespace, taskQueue, activityType, activityId, attempt, isLocal, workflowExecution } = info;
+  const task = workflowExecution?.workflowId ?? '';
+  return {
+    namespace,
+    taskQueue,
+    task,
+    activityType,
+    // A step keeps its activity id when it continues after a question or a delegation.
+    activityKey: `${workflowExecution?.runId}/${activityId}/${info.scheduledTimestampMs}`,
+    attempt,
+    firstScheduledAt: info.scheduledTimestampMs,
+    scheduledAt: info.currentAttemptScheduledTimestampMs,
+    timeLimit: info.startToCloseTimeoutMs > 0 ? info.startToCloseTimeoutMs : Infinity,
+    isLocal,
+    signal,
+    readCancellation: () => activity.cancellationDetails,
+    log,
+    heartbeatTimeout: isLocal ? undefined : info.heartbeatTimeoutMs,
+    lastHeartbeat: info.heartbeatDetails,
+    heartbeat: (details) => (isLocal ? undefined : activity.heartbeat(details)),
+    confirmHeartbeat: (details) =>
+      activity.client.activity.heartbeat(info.taskToken, details, {
+        serializationContext: { type: 'activity', namespace, activityId, workflowId: task, isLocal: false },
+      }),
+  };
+}

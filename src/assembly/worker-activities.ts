@@ -1,0 +1,82 @@
+/** Assembles the activities of a worker from the kernel, the features and the project. */
+import { log } from '@temporalio/activity';
+import { agentsByName } from '../activities/agents-by-name';
+import { withJudgeTask } from '../features/evaluation/worker/with-judge-task';
+import { rangeActivity } from '../features/batch/worker/range-activity';
+import { createActivities } from '../activities/create-activities';
+import { tasksByName } from '../activities/tasks/tasks-by-name';
+import { isCancelRequested } from '../features/batch/client/batch-workflow';
+import { TemporalRowTasks } from '../features/batch/client/temporal-row-tasks';
+import { openModelAccess } from '../models/frameworks/open-model-access';
+import { TemporalLocks } from '../client/saga/locks';
+import {
+  DECIDE_ACTIVITY,
+  MAIN,
+  RANGE_ACTIVITY,
+  RESOLVE_TASK_ACTIVITY,
+  SWEEP_WORKFLOW,
+  PASS_ACTIVITY,
+} from '../core/names';
+import { ownActivities } from '../workers/own-activities';
+import { decideLocallyActivity } from '../activities/leadership/decide-locally';
+import { turnActivities } from '../features/thread/worker/turn-activities';
+import { sweep } from '../workers/sweep';
+import { resolveTaskActivity } from '../activities/tasks/resolve-task';
+import { passActivity } from '../activities/run/pass-activity';
+import { hookActivities } from '../activities/hook-activities';
+import type { Settled } from '../workers/worker-options';
+import type { WorkerActivities } from '../workers/queue-workers';
+import type { PassRequest } from '../core/delegation/pass';
+
+/** `serve`: the pools that the worker serves. Throws ConfigInvalid if two activities have the same name. */
+export function assembleActivities(options: Settled, serve: readonly string[]): WorkerActivities {
+  const { agents, artifacts, cadre, breakers, budgets, replicas, streams, ledger } = options;
+  const locks = serve.includes(MAIN) ? new TemporalLocks(options.client, cadre) : undefined;
+  const activities = createActivities({
+    agents,
+    artifacts,
+    ledger,
+    locks,
+    breakers,
+    budgets,
+    replicas,
+    streams,
+    models: openModelAccess,
+    lifetime: options.lifetime,
+    waitsForStores: true,
+  });
+  const own = ownActivities(options.activities, activities);
+  const team = { agents: agentsByName(agents), tasks: tasksByName(options.tasks ?? []) };
+  const batchTasks = withJudgeTask(team.tasks);
+  // A plugin can set a payload converter too.
+  const mayConvert = Boolean(options.dataConverter?.payloadConverterPath ?? options.plugins?.length);
+  const pass = passActivity({ ...team, tasks: batchTasks, artifacts });
+  const all = {
+    ...own,
+    ...activities,
+    ...hookActivities(options, artifacts),
+    ...turnActivities({ temporal: options.client, cadre, artifacts, agents: team.agents }),
+    [SWEEP_WORKFLOW]: () => sweep(options.client, cadre),
+    [RESOLVE_TASK_ACTIVITY]: resolveTaskActivity(options.tasks ?? [], mayConvert),
+    [DECIDE_ACTIVITY]: decideLocallyActivity({ ...options, ...team, term: () => options.present.term }),
+    [PASS_ACTIVITY]: (request: PassRequest) => pass(request, log),
+    [RANGE_ACTIVITY]: rangeActivity({
+      ...team,
+      tasks: batchTasks,
+      rowTasks: new TemporalRowTasks(options.client, cadre, artifacts),
+      cadre,
+      queueStatus: options.queueStatus,
+      artifacts,
+      ledger,
+      breakers,
+      budgets,
+      replicas,
+      models: openModelAccess,
+      lifetime: options.lifetime,
+      waitsForStores: true,
+      stopping: options.stopping,
+      isCancelled: (batch) => isCancelRequested(options.client, batch),
+    }),
+  };
+  return { all, ofPools: activities };
+}

@@ -1,0 +1,25 @@
+/** What the kernel knows of the rows of a batch: their ids, and the totals in the batch's memo. */
+import type { ModelUsage } from './usage';
+
+/** Counts of rows, and their cost. */
+export interface BatchTotals {
+  readonly completed: number;
+  readonly failed: number;
+  /** Rows that continue as ordinary tasks and have not ended, for example because a person must answer. */
+  readonly tasks: number;
+  /** Cost of the calls of models, by agent. */
+  readonly usage: Readonly<Record<string, readonly ModelUsage[]>>;
+}
+
+export const NO_ROWS: BatchTotals = { completed: 0, failed: 0, tasks: 0, usage: {} };
+
+/** Returns the parts of a row's id, or undefined for any other id. */
+export function parseRowId(id: string): { readonly batch: string; readonly row: number } | undefined {
+  const [, batch, row] = /^(.+)\.row-([1-9]\d*)$/.exec(id) ?? [];
+  return batch === undefined ? undefined : { batch, row: Number(row) };
+}
+
+/** Returns the id of a row. The ordinary task that continues the row has the same id. */
+export function rowTaskId(batch: string, row: number): string {
+  return `${batch}.row-${row}`;
+}
