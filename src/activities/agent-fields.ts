@@ -1,7 +1,6 @@
 /** Helpers to define kinds of agents that have additional fields, such as `commandAgent`. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { CadreError } from '../core/failures';
-import { shownJson } from '../core/json';
+import { CadreError, fieldError } from '../core/failures';
 
 /** Schema that accepts any value and returns it unchanged. */
 export const ANYTHING: StandardSchemaV1 = {
@@ -20,8 +19,5 @@ export function without<Fields extends object, Own extends string>(
 
 /** Returns a ConfigInvalid error that names the field. */
 export function invalid(agent: string, field: string, expected: string, got: unknown): CadreError {
-  return new CadreError(
-    'ConfigInvalid',
-    `Expected \`${field}\` of agent "${agent}" to be ${expected}, got ${shownJson(got)}`,
-  );
+  return fieldError('ConfigInvalid', `\`${field}\` of agent "${agent}"`, expected, got);
 }

@@ -8,8 +8,8 @@ import {
   QUESTIONS_MAXIMUM,
   questionHash,
 } from '../core/task/questions';
-import { CadreError } from '../core/failures';
-import { isRecord, jsonBytes, shownJson } from '../core/json';
+import { CadreError, fieldError } from '../core/failures';
+import { isRecord, jsonBytes } from '../core/json';
 import type { HandedBack } from '../core/handed-back';
 import type { ArtifactStore } from '../storage/artifact-store';
 import { store } from '../storage/stored-values';
@@ -210,9 +210,5 @@ function checkRoom(answers: readonly GivenAnswer[]): void {
 }
 
 function invalid(field: string, expected: string, given: Record<string, unknown>): CadreError {
-  const got = shownJson(given[field]);
-  return new CadreError(
-    'QuestionInvalid',
-    `Expected \`${field}\` of a question to be ${expected}, got ${got}`,
-  );
+  return fieldError('QuestionInvalid', `\`${field}\` of a question`, expected, given[field]);
 }

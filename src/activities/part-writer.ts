@@ -1,10 +1,10 @@
 /** Writes the live output of one attempt. No method throws, and only `end` waits for the store. */
 import { randomBytes } from 'node:crypto';
-import { setTimeout as delay } from 'node:timers/promises';
 import type { StreamEntry, StreamItem, StreamMark, TextKind, ToolOutcome } from '../core/streams/entry';
 import { type AnswerContent, answerItems, resultItem } from '../core/streams/items';
 import type { AgentContext } from './agent-context';
 import type { PartWriters } from './part-writers';
+import { pause } from '../util/waiting';
 
 /** Number of unsent characters from which further output is dropped. */
 const BUFFER_MAXIMUM = 4 * 1024 * 1024;
@@ -121,8 +121,7 @@ export class PartWriter {
         this.buffered -= buffered;
       }
       const wait = isStored ? began + this.store.interval - performance.now() : RETRY_INTERVAL;
-      if (wait > 0 && !this.hasEnded)
-        await delay(Math.ceil(wait), undefined, { signal }).catch(() => undefined);
+      if (wait > 0 && !this.hasEnded) await pause(Math.ceil(wait), signal);
     }
     this.sending = undefined;
   }

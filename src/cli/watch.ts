@@ -1,10 +1,10 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import type { CadreClient } from '../assembly/cadre-client';
 import type { CommonFlags } from './options/connection-options';
 import { EXIT } from './exit';
 import { onInterrupt } from './interrupt';
 import type { Output } from './output';
 import { openSession } from './session';
+import { pause } from '../util/waiting';
 
 /** Time in ms before the next attempt if a server or a worker does not answer. */
 const RETRY_INTERVAL = 1000;
@@ -34,7 +34,7 @@ export async function watchUntilInterrupted<Value>(
         if (!signal.aborted) output.line(`${instant(Date.now())}  ${noAnswerText(error)}; trying again`);
       }
       if (signal.aborted) return EXIT.done;
-      await delay(RETRY_INTERVAL, undefined, { signal }).catch(() => undefined);
+      await pause(RETRY_INTERVAL, signal);
     }
   } finally {
     interrupt.release();

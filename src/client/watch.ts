@@ -1,4 +1,4 @@
-import { setTimeout as delay } from 'node:timers/promises';
+import { pause } from '../util/waiting';
 
 export interface WatchOptions {
   /** Ends the watch when it aborts. */
@@ -23,6 +23,6 @@ export async function* watchChanges<Value>(
     const now = JSON.stringify(seen(value));
     if (now !== last) yield value;
     last = now;
-    await delay(interval, undefined, signal === undefined ? {} : { signal }).catch(() => undefined);
+    await pause(interval, signal);
   }
 }

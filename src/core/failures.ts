@@ -373,9 +373,13 @@ export class CadreError extends Error {
   }
 }
 
-/** Returns an InputInvalid error that names the field, the expected value and the actual value. */
+/** Returns an error that names a field or an option, the expected value and the actual value. */
+export function fieldError(type: FailureType, what: string, expected: string, got: unknown): CadreError {
+  return new CadreError(type, `Expected ${what} to be ${expected}, got ${shownJson(got)}`);
+}
+
 export function inputInvalid(what: string, expected: string, got: unknown): CadreError {
-  return new CadreError('InputInvalid', `Expected ${what} to be ${expected}, got ${shownJson(got)}`);
+  return fieldError('InputInvalid', what, expected, got);
 }
 
 /** Returns true for a {@link CadreError}, also from another copy of this module. */

@@ -77,6 +77,15 @@ export function shownJson(value: unknown): string {
   }
 }
 
+/** Parses `text`. Returns `otherwise` if it is not JSON. */
+export function parseJson(text: string, otherwise?: unknown): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return otherwise;
+  }
+}
+
 /** A problem with a field of an object: the field's path and the expected value. */
 export type FieldProblem = readonly [path: readonly string[], expected: string];
 

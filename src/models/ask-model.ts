@@ -8,7 +8,7 @@ import type {
   LanguageModelV3GenerateResult,
   LanguageModelV3Message,
 } from '@ai-sdk/provider';
-import { isRecord } from '../core/json';
+import { isRecord, parseJson } from '../core/json';
 import { hashJson } from '../util/hash-json';
 import { type Ask, withAnswerTool } from './output/answer-tool';
 import { finished } from './output/finish-reason';
@@ -59,7 +59,7 @@ function wholeAnswers(model: LanguageModelV3): Ask {
 /** Returns the refusal in an error of the Responses API, which the AI SDK cannot parse. */
 function refusalOf(error: unknown): LanguageModelV3GenerateResult | undefined {
   if (!isRecord(error) || typeof error['responseBody'] !== 'string') return undefined;
-  const body = parsed(error['responseBody']);
+  const body = parseJson(error['responseBody']);
   const refusal = refusalIn(body);
   if (refusal === '' || !isRecord(body)) return undefined;
   const usage = isRecord(body['usage']) ? body['usage'] : {};
@@ -79,14 +79,6 @@ function refusalOf(error: unknown): LanguageModelV3GenerateResult | undefined {
     },
     warnings: [],
   });
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 /**

@@ -4,7 +4,7 @@
  */
 import { TemporalFailure } from '@temporalio/common';
 import { CadreError, isCadreError } from '../core/failures';
-import { isRecord, valueAt } from '../core/json';
+import { isRecord, parseJson, valueAt } from '../core/json';
 import { oneLine } from '../core/one-line';
 import { NOT_SENT, codesOf, isOutOfCredit, isUnpaid, outcomeOf } from '../core/outcome';
 import { SECRET_NAME, Secrets } from '../core/secrets';
@@ -86,7 +86,9 @@ function providerError(error: unknown): ProviderError {
 function reasonIn(error: unknown): string | undefined {
   if (!isRecord(error) || typeof error['responseBody'] !== 'string') return undefined;
   const { statusCode, responseBody } = error;
-  return typeof statusCode === 'number' && statusCode >= 400 ? wordsOf(parsed(responseBody)) : undefined;
+  return typeof statusCode === 'number' && statusCode >= 400
+    ? wordsOf(parseJson(String(responseBody)))
+    : undefined;
 }
 
 /** Collects the messages in an error body. FastAPI uses `msg` for the problem with a field. */
@@ -100,25 +102,19 @@ function wordsOf(body: unknown): string | undefined {
   const words = [body['error'], body['message'], body['detail'], body['msg']].map(wordsOf).find(Boolean);
   // OpenRouter passes on the response of the model's provider.
   const raw = valueAt(body, ['metadata', 'raw']);
-  return typeof raw === 'string' ? [words, wordsOf(parsed(raw)) ?? raw].filter(Boolean).join(': ') : words;
+  return typeof raw === 'string'
+    ? [words, wordsOf(parseJson(String(raw))) ?? raw].filter(Boolean).join(': ')
+    : words;
 }
 
 /** Returns all codes and types in a response, or in an error event of a stream, whose HTTP status says nothing. */
 function codesIn(data: unknown, responseBody: unknown): string[] {
   // OpenAI's event `response.failed` has the error in `response`.
-  const error = valueAt(data, ['response', 'error']) ?? parsed(responseBody);
+  const error = valueAt(data, ['response', 'error']) ?? parseJson(String(responseBody));
   // OpenRouter gives the status as the code.
   const statuses = [data, error].map((body) => valueAt(body, ['error', 'code']) ?? valueAt(body, ['code']));
   const codes = codesOf({ data, responseBody, error }).filter((code) => /^\w{1,64}$/.test(code));
   return statuses.includes(402) ? [...codes, 'payment_required'] : codes;
-}
-
-function parsed(body: unknown): unknown {
-  try {
-    return JSON.parse(String(body));
-  } catch {
-    return undefined;
-  }
 }
 
 /** Returns the provider's error code, or its error type if there is no code. */

@@ -2,8 +2,8 @@
  * The folder with the records of one task or batch: `tasks/HASH/RUN`. Workers derive it from an idempotency key.
  * It lets a deletion find the records after Temporal has removed the history.
  */
-import { createHash } from 'node:crypto';
 import type { ArtifactStore } from './artifact-store';
+import { digest } from '../util/digest';
 
 export const OWNERS_FOLDER = 'tasks';
 
@@ -43,7 +43,7 @@ export function ownerOfAction(action: string): Owner | undefined {
 
 /** Returns the folder of all owners with this id. */
 export function idFolder(id: string): string {
-  return `${OWNERS_FOLDER}/${createHash('sha256').update(id).digest('hex').slice(0, 32)}`;
+  return `${OWNERS_FOLDER}/${digest(id, 32)}`;
 }
 
 export function ownerFolder({ id, run }: Owner): string {
@@ -72,6 +72,6 @@ export function linkTarget(object: string): string | undefined {
 
 /** Returns the name of the note that a team has this batch. Teams that run the same batch share its records. */
 export function teamNote(owner: Owner, { namespace, cadre }: Omit<OwnerNote, 'id'>): string {
-  const team = createHash('sha256').update(`${namespace}\n${cadre}`).digest('hex').slice(0, 32);
+  const team = digest(`${namespace}\n${cadre}`, 32);
   return `${ownerFolder(owner)}/teams/${team}/note`;
 }

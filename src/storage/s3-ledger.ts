@@ -3,7 +3,6 @@
  * replaces the whole object, but only if its version is still the one that was read (`If-Match`). If two
  * workers write at the same time, one of them starts over.
  */
-import { createHash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { CadreError } from '../core/failures';
 import type { Stored } from '../core/stored';
@@ -19,6 +18,7 @@ import type {
 import { storedName } from './encryption/effect-name';
 import { S3Bucket, type S3BucketOptions, type S3Object } from './s3-bucket';
 import { omitUndefined } from '../core/omit-undefined';
+import { digest } from '../util/digest';
 
 /** Content of an action's object. */
 interface ActionObject extends ActionRecord {
@@ -190,8 +190,8 @@ export class S3Ledger implements EffectLedger {
  * that are not allowed in a path.
  */
 function pathOf(action: string): string {
-  const digest = createHash('sha256').update(action).digest('hex');
-  return `effects/${digest.slice(0, 2)}/${digest.slice(2)}.json`;
+  const hash = digest(action);
+  return `effects/${hash.slice(0, 2)}/${hash.slice(2)}.json`;
 }
 
 function encode(action: string, { undoneAt, effects }: ActionRecord): Uint8Array {

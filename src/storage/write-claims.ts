@@ -6,11 +6,11 @@
  * 2. A process takes a claim by removing its file, so only one process can take it.
  * 3. Losing a claim is harmless: the next writer gets a new id. So do not back up claims.
  */
-import { createHash } from 'node:crypto';
 import { lstatSync, mkdirSync, readFileSync, readdirSync, rmSync, unlinkSync, writeFileSync } from 'node:fs';
 import { hostname, tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import type { Dot } from '../core/crdt/causal-context';
+import { digest } from '../util/digest';
 
 /** Maximum number of claims. When it is reached, the folder is emptied. */
 const CLAIMS_MAXIMUM = 1000;
@@ -53,7 +53,7 @@ function claimsFolder(): string {
 
 function nameOf([replica, counter]: Dot): string {
   const text = JSON.stringify([replica, counter, hostname(), lastStart()]);
-  return createHash('sha256').update(text).digest('hex').slice(0, 32);
+  return digest(text, 32);
 }
 
 /**

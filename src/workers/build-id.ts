@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
@@ -7,6 +6,7 @@ import type { Task } from '../activities/tasks/define-task';
 import { builtFunction } from '../util/built-function';
 import { teamHash } from './team-hash';
 import { DIST, PACKAGE } from '../util/package-folders';
+import { digest } from '../util/digest';
 
 /**
  * The workflow bundle that `npm run build` creates. A worker starts faster with it than with a new bundle.
@@ -24,7 +24,7 @@ export function buildId(): string {
   };
   if (!existsSync(PREBUILT_BUNDLE)) return version;
   const { code } = codeOf(readFileSync(PREBUILT_BUNDLE, 'utf8'));
-  return `${version}+${createHash('sha256').update(code).digest('hex').slice(0, 8)}`;
+  return `${version}+${digest(code, 8)}`;
 }
 
 /**

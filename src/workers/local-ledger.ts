@@ -3,12 +3,12 @@
  * so an effect that is retried there would happen twice.
  */
 import { hostname } from 'node:os';
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
 import { describeQueue, parseIdentity } from '../client/deployment/queue';
 import { CadreError } from '../core/failures';
 import type { EffectLedger } from '../storage/effect-ledger';
 import { FileLedger } from '../storage/file-ledger';
+import { pause } from '../util/waiting';
 
 /**
  * Returns the other machines whose workers have polled `queues` in the last 70 s. Ignores the worker `own`.
@@ -82,7 +82,7 @@ export class StartingLedgerCheck {
 
   private async check(signal: AbortSignal): Promise<void> {
     for (let look = 0; look < LOOKS_MAXIMUM && !signal.aborted; look += 1) {
-      await delay(LOOK_INTERVAL, undefined, { signal }).catch(() => undefined);
+      await pause(LOOK_INTERVAL, signal);
       if (signal.aborted || !(await identities(this.client, this.queues)).includes(this.identity)) continue;
       return checkLedgerReach(this.client, this.ledger, this.queues, this.identity);
     }

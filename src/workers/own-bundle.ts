@@ -11,6 +11,7 @@ import { sdkVersion } from '../client/sdk';
 import { BUILT, replaceFile } from './workflow-bundle';
 import type { TemporalExtensions } from '../storage/temporal-extensions';
 import { bundledModules, changesBundle } from './extensions/bundle-extensions';
+import { digest } from '../util/digest';
 
 interface Manifest {
   /** The source files of the bundle. */
@@ -57,10 +58,7 @@ export async function buildOwnWorkflowBundle(
 function fileOf(workflowsPath: string | undefined, extensions: TemporalExtensions): string {
   const plugins = extensions.plugins?.map(({ name }) => name);
   const added = changesBundle(extensions) ? JSON.stringify([bundledModules(extensions), plugins]) : '';
-  return join(
-    BUILT,
-    `own-${createHash('sha256').update(`${workflowsPath}${added}`).digest('hex').slice(0, 16)}.js`,
-  );
+  return join(BUILT, `own-${digest(`${workflowsPath}${added}`, 16)}.js`);
 }
 
 async function digestOf(files: readonly string[]): Promise<string> {

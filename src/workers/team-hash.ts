@@ -1,9 +1,9 @@
-import { createHash } from 'node:crypto';
 import type { AnyAgent } from '../activities/define-agent';
 import { jsonSchemaOf } from '../activities/json-schema';
 import type { Task } from '../activities/tasks/define-task';
 import { canonicalJson } from '../core/json';
 import type { ResolvedPolicy } from '../core/policy';
+import { digest } from '../util/digest';
 
 /**
  * Returns 8 hex digits that identify a team: a hash of the names, schemas, policies and functions of its
@@ -18,7 +18,7 @@ export function teamHash(agents: readonly AnyAgent[], tasks: readonly Task[] = [
     ]),
   ];
   const text = canonicalJson(Object.fromEntries(team));
-  return createHash('sha256').update(text).digest('hex').slice(0, 8);
+  return digest(text, 8);
 }
 
 function describe(agent: AnyAgent): unknown {

@@ -3,11 +3,11 @@
  * started another attempt. Without these results, the agent would compute for just as long, and be late
  * again.
  */
-import { createHash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { LEASE_DURATION } from '../../core/election/election';
 import { canonicalJson } from '../../core/json';
 import type { AttemptScope } from './scope';
+import { digest } from '../../util/digest';
 
 /** Maximum time in ms that an attempt waits for an earlier attempt in the same process. */
 const EARLIER_ATTEMPT_WAIT = 1000;
@@ -57,7 +57,7 @@ export async function reuseBlockedAnswer(
   isLeading: () => boolean,
   ask: () => Promise<unknown>,
 ): Promise<unknown> {
-  const key = createHash('sha256').update(canonicalJson({ name, root, question })).digest('hex');
+  const key = digest(canonicalJson({ name, root, question }));
   // Do not wait for an answer that is not there yet, because its agent may never end.
   const earlier = await Promise.race([results.get(key), Promise.resolve(undefined)]);
   results.delete(key);

@@ -8,6 +8,7 @@ import type { HandedBack } from '../../core/handed-back';
 import { type KnownOutcome, type Outcome, outcomeOf } from '../../core/outcome';
 import type { Admission, LocalBreaker } from './local-breaker';
 import type { AttemptScope } from '../attempt/scope';
+import { LATE, TIMER_MAXIMUM, within } from '../../util/waiting';
 
 /** Breaker of one agent on one worker, with the agent's settings for it. */
 export interface Guard {
@@ -98,14 +99,9 @@ class ProbeHung extends Error {
  * running.
  */
 async function withTimeLimit<Result>(work: () => Promise<Result>, limit: number): Promise<Result> {
-  let timer: NodeJS.Timeout | undefined;
-  const over = new Promise<never>((_resolve, reject) => {
-    const hung = new ProbeHung(`The probe took longer than ${Math.round(limit)} ms`);
-    if (limit <= TIMER_MAXIMUM) timer = setTimeout(() => reject(hung), limit);
-  });
-  const working = work();
-  working.catch(() => undefined);
-  return Promise.race([working, over]).finally(() => clearTimeout(timer));
+  const result = await within(work(), limit);
+  if (result === LATE) throw new ProbeHung(`The probe took longer than ${Math.round(limit)} ms`);
+  return result;
 }
 
 /** Call that the breaker admitted. It is counted once: when it ends or when its time is over. */
@@ -143,9 +139,6 @@ class Call {
     clearTimeout(this.timer);
   }
 }
-
-/** Maximum delay of a Node.js timer in ms. */
-const TIMER_MAXIMUM = 2 ** 31 - 1;
 
 /** Classifies an error. If the agent's `classify` throws, the default table applies. */
 function classifyError(error: unknown, classify: Guard['classify']): KnownOutcome {

@@ -1,13 +1,12 @@
 /** Time limits for the answers of budget accounts. */
 import { CadreError } from '../../core/failures';
 import { orAborted } from '../../core/or-aborted';
+import { LATE, within } from '../../util/waiting';
 
 /** Time in ms after which an attempt fails with NoWorker because an account does not answer. */
 const ANSWER_TIME_LIMIT = 30_000;
 /** Maximum time in ms that a call, or a stopping worker, waits until the accounts have received the latest costs. */
 const SETTLING_MAXIMUM = 2000;
-
-const LATE = Symbol('late');
 
 /** Returns the answer of an account. Throws if `signal` aborts first or the answer takes too long. */
 export async function answerInTime<Answer>(
@@ -15,7 +14,7 @@ export async function answerInTime<Answer>(
   answer: Promise<Answer>,
   signal: AbortSignal,
 ): Promise<Answer> {
-  const first = await within(orAborted(answer, signal), ANSWER_TIME_LIMIT);
+  const first = await within(orAborted(answer, signal), ANSWER_TIME_LIMIT, { ref: false });
   if (first !== LATE) return first;
   throw new CadreError(
     'NoWorker',
@@ -25,16 +24,5 @@ export async function answerInTime<Answer>(
 
 /** Waits up to 2 s for `settling`. Returns false if it takes longer. */
 export async function settlesSoon(settling: Promise<unknown>): Promise<boolean> {
-  return (await within(settling, SETTLING_MAXIMUM)) !== LATE;
-}
-
-/** Returns the result of `work`, or {@link LATE} if that takes longer than `limit` ms. */
-async function within<Result>(work: Promise<Result>, limit: number): Promise<Result | typeof LATE> {
-  let timer: NodeJS.Timeout | undefined;
-  work.catch(() => undefined);
-  const late = new Promise<typeof LATE>((resolve) => {
-    timer = setTimeout(() => resolve(LATE), limit);
-    timer.unref();
-  });
-  return Promise.race([work, late]).finally(() => clearTimeout(timer));
+  return (await within(settling, SETTLING_MAXIMUM, { ref: false })) !== LATE;
 }

@@ -1,5 +1,5 @@
 /** Budget accounts that a worker asks before agents make calls or start steps. */
-import { createHash, randomUUID } from 'node:crypto';
+import { randomUUID } from 'node:crypto';
 import {
   type AccountOperation,
   type MaximumCost,
@@ -24,6 +24,7 @@ import type { AnyAgent } from '../define-agent';
 import { answerInTime, settlesSoon } from './answer-in-time';
 import { type AccountDependencies, LocalAccount, type SendToAccount } from './local-account';
 import { type TenantBudget, tenantLine } from './tenant-budget';
+import { digest } from '../../util/digest';
 
 /**
  * Makes the dependencies of accounts with a new worker id. An account ignores messages of a worker that
@@ -202,7 +203,7 @@ function spentOf({ tokens, microUsd, calls }: Amount): Spent {
 }
 
 function hash(text: string): string {
-  return createHash('sha256').update(text).digest('hex').slice(0, 32);
+  return digest(text, 32);
 }
 
 function priceUnknown(

@@ -10,7 +10,7 @@
  */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { setTimeout as delay } from 'node:timers/promises';
+import { pollUntil, within } from '../../util/waiting';
 
 export interface Program {
   /** Name that is looked up in the PATH of `environment`, or an absolute path. */
@@ -110,10 +110,7 @@ async function started(program: Program): Promise<Start> {
 async function endOf(child: Child): Promise<number | NodeJS.Signals> {
   const closed = once(child, 'close');
   const [code, by] = (await once(child, 'exit')) as [number | null, NodeJS.Signals | null];
-  const waiting = new AbortController();
-  const waited = delay(GRACE, undefined, { signal: waiting.signal }).catch(() => undefined);
-  await Promise.race([closed, waited]);
-  waiting.abort();
+  await within(closed, GRACE);
   return by ?? code ?? 0;
 }
 
@@ -178,13 +175,8 @@ class ProcessGroup {
   }
 
   /** Waits until no process of the group is left. Returns false if that takes longer than `wait` ms. */
-  private async isGone(wait: number): Promise<boolean> {
-    const until = performance.now() + wait;
-    while (performance.now() < until) {
-      if (!send(this.leader, 0)) return true;
-      await delay(POLL_INTERVAL);
-    }
-    return false;
+  private isGone(wait: number): Promise<boolean> {
+    return pollUntil(() => !send(this.leader, 0), { interval: POLL_INTERVAL, timeLimit: wait });
   }
 }
 

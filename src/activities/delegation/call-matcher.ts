@@ -1,15 +1,15 @@
 /** Matches the calls that a caller makes with those that its task has recorded, and collects the new ones. */
-import { createHash } from 'node:crypto';
 import { CALLS_MAXIMUM, tooManyCalls } from '../../core/delegation/call-limits';
 import type { CallRecord, Wait } from '../../core/delegation/types';
 import { failureInfo } from '../../core/failure-info';
-import { CadreError } from '../../core/failures';
-import { canonicalJson, shownJson } from '../../core/json';
+import { CadreError, fieldError } from '../../core/failures';
+import { canonicalJson } from '../../core/json';
 import { omitUndefined } from '../../core/omit-undefined';
 import { strictJson } from '../../core/strict-json';
 import type { Step } from '../../core/task/plan';
 import { type AgentLike, checkAgents, makeStep } from '../tasks/step';
 import type { HandoffOptions, VoteCallOptions } from './call';
+import { digest } from '../../util/digest';
 
 /** A call that the caller has made. `record`: absent for a new call. */
 export interface MatchedCall {
@@ -142,10 +142,7 @@ export class CallMatcher {
 }
 
 export function invalidCall(name: string, field: string, expected: string, got: unknown): CadreError {
-  return new CadreError(
-    'CallInvalid',
-    `Expected ${field} of the call of ${name} to be ${expected}, got ${shownJson(got)}`,
-  );
+  return fieldError('CallInvalid', `${field} of the call of ${name}`, expected, got);
 }
 
 /** Copies an input, so that later changes by the caller do not reach the agent. */
@@ -162,5 +159,5 @@ function jsonCopy(name: string, input: unknown): unknown {
 }
 
 function hashOf(text: string): string {
-  return createHash('sha256').update(text).digest('hex').slice(0, 24);
+  return digest(text, 24);
 }

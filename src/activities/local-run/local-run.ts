@@ -15,10 +15,11 @@ import type { Step } from '../../core/task/plan';
 import { isUnwinding, stepState } from '../../core/task/state';
 import { LocalActions, type LocalRunOptions } from './local-actions';
 import type { RunRecord } from './run-record';
-import { TIMER_MAXIMUM, Work } from './work';
+import { Work } from './work';
 import { isShielded, type StepAction } from '../../core/engine/step-action';
 import { waitOverEvents } from '../../core/delegation/waits';
 import { isApprovalFailure } from '../../core/task/approval';
+import { TIMER_MAXIMUM } from '../../util/waiting';
 
 /** The end of a run. `blocked`: the action that this process cannot carry out. */
 export type LocalOutcome = Ending | { readonly kind: 'blocked'; readonly action: Action };

@@ -2,6 +2,7 @@
 import { Context, asyncLocalStorage } from '@temporalio/activity';
 import { TimeoutFailure } from '@temporalio/common';
 import { type AttemptScope, type RowCallScope, makeActivityScope } from '../attempt/scope';
+import { TIMER_MAXIMUM } from '../../util/waiting';
 
 /** The activity in which the work runs. */
 export type HostActivity = Context;
@@ -16,9 +17,6 @@ export interface AttemptInfo {
   readonly timeout: number;
   readonly onHeartbeat: (details: unknown) => void;
 }
-
-/** The longest delay that Node's timers support, in ms. */
-export const TIMER_MAXIMUM = 2 ** 31 - 1;
 
 export class Work {
   /** True once no further attempt may start. */

@@ -1,7 +1,7 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { budgetProblems, readBudget } from '../../core/budget/budget';
-import { CadreError } from '../../core/failures';
-import { type FieldProblem, isRecord, shownJson, valueAt } from '../../core/json';
+import { CadreError, fieldError } from '../../core/failures';
+import { type FieldProblem, isRecord, valueAt } from '../../core/json';
 import type { DeclaredSchedule, Schedule } from '../../core/schedule';
 import { validate } from '../validate';
 import { type TaskScope, readScope } from '../../core/task-scope';
@@ -20,9 +20,11 @@ export function declareSchedule(task: string, schema: StandardSchemaV1, given: S
   const [problem] = problemsOf(given);
   if (problem !== undefined) {
     const [path, expected] = problem;
-    throw new CadreError(
+    throw fieldError(
       'ConfigInvalid',
-      `Expected \`${['schedule', ...path].join('.')}\` of the task "${task}" to be ${expected}, got ${shownJson(valueAt(given, path))}`,
+      `\`${['schedule', ...path].join('.')}\` of the task "${task}"`,
+      expected,
+      valueAt(given, path),
     );
   }
   const { cron, timeZone = 'UTC', input, budget } = given;

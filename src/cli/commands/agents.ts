@@ -1,4 +1,3 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import { Argument, type Command } from 'commander';
 import type { AgentStatus } from '../../client/knowledge/agents';
 import type { DatedDecision } from '../../core/agent/agent-state';
@@ -15,6 +14,7 @@ import { type Output, count, size, stamp, table } from '../output';
 import { type Session, openSession } from '../session';
 import { parseWhen } from '../log/when';
 import { omitUndefined } from '../../core/omit-undefined';
+import { pollUntil } from '../../util/waiting';
 
 /** Number of decisions shown. `cadre agent NAME decisions` shows all. */
 const DECISIONS_SHOWN = 10;
@@ -258,10 +258,9 @@ async function hasEnded(members: readonly string[], { client, config }: Session)
   const deadline = Date.now() + LEAVING_TIME_LIMIT;
   for (const member of members) {
     const handle = client.temporal.workflow.getHandle(agentId(config.cadre, member));
-    while ((await handle.describe()).status.name === 'RUNNING') {
-      if (Date.now() > deadline) return false;
-      await delay(LEAVING_INTERVAL);
-    }
+    const isOver = async (): Promise<boolean> => (await handle.describe()).status.name !== 'RUNNING';
+    if (!(await pollUntil(isOver, { interval: LEAVING_INTERVAL, timeLimit: deadline - Date.now() })))
+      return false;
   }
   return true;
 }

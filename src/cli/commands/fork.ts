@@ -13,6 +13,7 @@ import { type Output, count } from '../output';
 import { parsePoint } from '../log/point';
 import { reportError } from '../report-error';
 import type { Session } from '../session';
+import { parseJson } from '../../core/json';
 
 interface ForkFlags extends CommonFlags {
   readonly at?: string;
@@ -131,11 +132,7 @@ function pairOf(option: string, text: string): [string, string] {
 
 /** Parses `text` as JSON. Returns the text itself if it is not JSON. */
 function valueOf(text: string): unknown {
-  try {
-    return JSON.parse(text) as unknown;
-  } catch {
-    return text;
-  }
+  return parseJson(text, text);
 }
 
 function collect(text: string, before: readonly string[] = []): readonly string[] {

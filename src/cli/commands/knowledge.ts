@@ -1,4 +1,3 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Command } from 'commander';
 import type { CrdtStatus, EntryStatus, KnowledgeStatus } from '../../client/knowledge/knowledge-status';
 import type { CadreClient } from '../../assembly/cadre-client';
@@ -25,6 +24,7 @@ import { type Output, count, stamp } from '../output';
 import { type Session, openSession } from '../session';
 import { instant, watchUntilInterrupted } from '../watch';
 import { omitUndefined } from '../../core/omit-undefined';
+import { pause } from '../../util/waiting';
 
 /** Number of entries of a collection shown without `--all`. */
 const ENTRIES_SHOWN = 3;
@@ -220,7 +220,7 @@ async function* changes(
       if (!isAgentNotFound(error)) throw error;
       if (!reportedNone) yield undefined;
       reportedNone = true;
-      await delay(BEGIN_INTERVAL, undefined, { signal }).catch(() => undefined);
+      await pause(BEGIN_INTERVAL, signal);
     }
   }
 }

@@ -9,6 +9,7 @@ import { openSession } from '../session';
 import { hasWorker } from '../with-worker';
 import { warnWithoutWorker } from '../no-worker-warning';
 import { warnOfFlag } from '../options/ignored-flags';
+import { parseJson } from '../../core/json';
 
 interface SendFlags extends CommonFlags {
   readonly id?: string;
@@ -60,11 +61,9 @@ async function say(task: string, text: string, flags: SendFlags, output: Output)
 }
 
 function parseData(text = 'null'): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    throw inputInvalid('DATA', `JSON, such as '{"by":"Ada"}' or '"a text"'`, text);
-  }
+  const data = parseJson(text);
+  if (data === undefined) throw inputInvalid('DATA', `JSON, such as '{"by":"Ada"}' or '"a text"'`, text);
+  return data;
 }
 
 async function send(

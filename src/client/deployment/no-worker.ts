@@ -14,6 +14,7 @@ import { isServerless } from './awake';
 import { answers } from '../connection/grpc-status';
 import { livePollers } from './queue';
 import { throwIfStuck } from '../task/stuck-workflow';
+import { pollUntil } from '../../util/waiting';
 
 /** Interval between two checks for workers, in ms. */
 const LOOK_INTERVAL = 1000;
@@ -79,18 +80,17 @@ async function untilNoWorker(
 }
 
 /** Returns true as soon as a worker runs the workflow `to`, and false if none does within `timeLimit` ms. */
-async function waitForWorker(
+function waitForWorker(
   client: Client,
   to: Addressee,
   timeLimit: number,
   signal?: AbortSignal,
 ): Promise<boolean> {
-  const deadline = performance.now() + timeLimit;
-  while (await hasNoWorker(client, to)) {
-    if (performance.now() >= deadline) return false;
-    await delay(LOOK_INTERVAL, undefined, { signal });
-  }
-  return true;
+  return pollUntil(async () => !(await hasNoWorker(client, to)), {
+    interval: LOOK_INTERVAL,
+    timeLimit,
+    signal,
+  });
 }
 
 /**

@@ -6,7 +6,7 @@
  */
 import type { LoadedDataConverter } from '@temporalio/common';
 import { CadreError } from '../../core/failures';
-import { canonicalJson, isRecord } from '../../core/json';
+import { canonicalJson, isRecord, parseJson } from '../../core/json';
 import {
   type ExportEnd,
   type ExportHeader,
@@ -283,17 +283,9 @@ const CUT_OFF: Readonly<Record<Exclude<ExportEnd, 'complete'>, string>> = {
 };
 
 function numberIn(text: string, field: string): number | undefined {
-  const value = parsed(text);
+  const value = parseJson(text);
   const number = isRecord(value) ? Number(value[field] ?? NaN) : NaN;
   return Number.isSafeInteger(number) ? number : undefined;
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 /** Projects the events of a file, and compares the result with the log in the file. */
@@ -314,7 +306,7 @@ async function compareLog(
       if (problem !== undefined && undecoded > 0) break;
       const run = { workflowId, runId: part.runId, contexts };
       // The hashes can be checked without a key.
-      const facts = await factsOfJson(converter, parsed(part.text), run).catch(() => undefined);
+      const facts = await factsOfJson(converter, parseJson(part.text), run).catch(() => undefined);
       if (facts === undefined) undecoded += 1;
       for (const fact of facts ?? []) {
         for (const event of projection?.next(fact) ?? []) {
@@ -350,7 +342,7 @@ function logProblem(line: number, number: number | undefined, why: string): Expo
 function isSame(event: LoggedTaskEvent, text: string): boolean {
   const projected = JSON.stringify(event);
   if (projected === text) return true;
-  const logged = canonicalJson(parsed(text));
+  const logged = canonicalJson(parseJson(text));
   // Earlier versions logged an approval without its time.
   const forms = event.type === 'approvalAnswered' ? [event, { ...event, at: undefined }] : [event];
   return forms.some((form) => canonicalJson(parsed(JSON.stringify(form))) === logged);

@@ -6,7 +6,7 @@ import { open } from 'node:fs/promises';
 import type { LoadedDataConverter } from '@temporalio/common';
 import { CadreError, isCadreError } from '../../core/failures';
 import type { HistoryFact } from '../../core/history-facts';
-import { isRecord, valueAt } from '../../core/json';
+import { isRecord, parseJson, valueAt } from '../../core/json';
 import {
   EXPORT_FORMAT,
   type ExportEnd,
@@ -68,7 +68,7 @@ export async function fileSource(
 }
 
 function isExportInOneLine(line: string): boolean {
-  return line.includes(',"events":[') && isRecord(parsed(line));
+  return line.includes(',"events":[') && isRecord(parseJson(line));
 }
 
 /** An export, which is read line by line. */
@@ -110,7 +110,7 @@ class ExportFile implements HistoryFile {
       for (const part of parser.next(text)) {
         if (part.kind === 'misplaced') problems.damaged(number, part.message);
         if (part.kind !== 'event') continue;
-        const json = parsed(part.text);
+        const json = parseJson(part.text);
         if (json === undefined) {
           if (ended) problems.damaged(number, 'an event that is no JSON');
           continue;
@@ -262,15 +262,6 @@ async function lastLine(path: string): Promise<string> {
     return bytes.toString('utf8').trimEnd().split('\n').at(-1) ?? '';
   } finally {
     await file.close();
-  }
-}
-
-/** Parses JSON. Returns undefined if the text is not JSON. */
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
   }
 }
 

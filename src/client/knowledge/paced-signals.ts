@@ -5,9 +5,9 @@
  * 1. After a burst of signals, the next one waits until the workflow has no workflow task in progress.
  * 2. Signals to a workflow without a worker do not wait: the server does not buffer them.
  */
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
 import { temporal } from '@temporalio/proto';
+import { pollUntil } from '../../util/waiting';
 
 /**
  * Number of signals that one process sends to a workflow before it checks for a workflow task in progress.
@@ -55,7 +55,7 @@ export class PacedSignals {
 
   private async nextBurst(workflowId: string, receiver: Receiver): Promise<void> {
     await Promise.allSettled(receiver.sending);
-    while (await this.isBusy(workflowId)) await delay(INTERVAL);
+    await pollUntil(async () => !(await this.isBusy(workflowId)), { interval: INTERVAL });
     receiver.left = BURST;
     receiver.ready = undefined;
   }

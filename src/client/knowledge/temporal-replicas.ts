@@ -1,5 +1,4 @@
 /** The replicas of a cadre's agents, each of which is a workflow on the server. */
-import { setTimeout as delay } from 'node:timers/promises';
 import {
   type Client,
   WorkflowExecutionAlreadyStartedError,
@@ -37,6 +36,7 @@ import { PRESENT_RUN, readFacts } from '../history/history-reader';
 import { listed, runningOf } from '../listing/listed';
 import { listRunning } from '../listing/list-running';
 import { PacedSignals } from './paced-signals';
+import { pollFor, pollUntil } from '../../util/waiting';
 
 /**
  * Time in ms for which a read waits for a replica to process its messages, and the interval between two
@@ -173,12 +173,8 @@ export class TemporalReplicas implements Replicas {
    * other.
    */
   private async joined(member: Member): Promise<void> {
-    const deadline = Date.now() + JOINING_TIME_LIMIT;
-    while (Date.now() < deadline) {
-      const report = await this.report(member);
-      if (report?.searching === false) return;
-      await delay(JOINING_INTERVAL);
-    }
+    const hasJoined = async (): Promise<boolean> => (await this.report(member))?.searching === false;
+    await pollUntil(hasJoined, { interval: JOINING_INTERVAL, timeLimit: JOINING_TIME_LIMIT });
   }
 
   private handle(member: Member): WorkflowHandle {
@@ -202,15 +198,14 @@ export class TemporalReplicas implements Replicas {
    * has unprocessed messages. Returns undefined if it does not run. Throws ServerUnreachable.
    */
   private async look(member: Member): Promise<Found | undefined> {
-    const deadline = Date.now() + SETTLING_TIME_LIMIT;
-    for (;;) {
-      const projection = await this.project(member);
-      if (projection?.state === undefined || projection.hasEnded) return undefined;
-      const { isBusy: busy, isSearching: searching, historyLength, takenAt: at } = projection;
-      if (!busy || Date.now() >= deadline)
-        return { state: projection.state, busy, at, run: { searching, historyLength } };
-      await delay(SETTLING_INTERVAL);
-    }
+    const projection = await pollFor(
+      () => this.project(member),
+      (one) => one?.state === undefined || one.hasEnded || !one.isBusy,
+      { interval: SETTLING_INTERVAL, timeLimit: SETTLING_TIME_LIMIT },
+    );
+    if (projection?.state === undefined || projection.hasEnded) return undefined;
+    const { isBusy: busy, isSearching: searching, historyLength, takenAt: at } = projection;
+    return { state: projection.state, busy, at, run: { searching, historyLength } };
   }
 
   /** Reads the current run, which starts with the state of the earlier runs. */

@@ -1,5 +1,6 @@
 import { type Document, isMap, isScalar, isSeq } from 'yaml';
 import type { Malformed, Path } from './json-text';
+import { parseJson } from '../../core/json';
 
 /**
  * Returns the JSON types that the agent of a step accepts at a path of its input. Returns an empty list if
@@ -60,10 +61,5 @@ export function ambiguousNumbers(
 const JSON_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[-+]?\d+)?$/i;
 
 function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
+  return parseJson(text) !== undefined;
 }

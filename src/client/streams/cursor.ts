@@ -1,5 +1,5 @@
-import { createHash } from 'node:crypto';
 import { type CadreError, inputInvalid } from '../../core/failures';
+import { digest } from '../../util/digest';
 
 /** The place of a part. An event of the log or a line of the stream has produced it, possibly with other parts. */
 export interface Cursor {
@@ -23,7 +23,7 @@ export function formatCursor(task: string, cursor: Cursor): string {
   const { startedAt, events, lines, checksum, source, remaining, seen } = cursor;
   const numbers = [startedAt, events, lines, checksum, source === 'event' ? 0 : 1, remaining, seen];
   const body = numbers.map((number) => Math.trunc(number).toString(36)).join('-');
-  return `${body}-${createHash('sha256').update(`${task}\n${body}`).digest('hex').slice(0, 8)}`;
+  return `${body}-${digest(`${task}\n${body}`, 8)}`;
 }
 
 /** Throws InputInvalid. */

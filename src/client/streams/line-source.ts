@@ -1,7 +1,7 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import { isUnreadable } from '../../core/key-failure';
 import { orAborted } from '../../core/or-aborted';
 import type { StreamStore } from '../../storage/streams/stream-store';
+import { pause } from '../../util/waiting';
 
 /** Time in ms after which a store that does not answer counts as down. */
 const READ_TIME = 5000;
@@ -58,7 +58,7 @@ export class LineSource {
         this.isDown = false;
       } catch (error) {
         if (isUnreadable(error)) throw error;
-        await delay(RETRY_INTERVAL, undefined, { signal }).catch(() => undefined);
+        await pause(RETRY_INTERVAL, signal);
       }
     }
   }

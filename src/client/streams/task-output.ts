@@ -1,5 +1,4 @@
 /** Turns the events of a task and the entries of its stream into parts. The same input gives the same parts. */
-import { createHash } from 'node:crypto';
 import type { EnvelopeKind } from '../../core/envelope';
 import { isRecord } from '../../core/json';
 import { omitUndefined } from '../../core/omit-undefined';
@@ -14,6 +13,7 @@ import { load } from '../../storage/stored-values';
 import { type StepCall, readMarkedCalls } from '../task/step-calls';
 import { lastAnswerText, recordedItems } from './recorded-items';
 import { type PartBody, StepOutput } from './step-output';
+import { digest } from '../../util/digest';
 
 /** A part before it gets its cursor. */
 export interface SourcedPart {
@@ -116,7 +116,7 @@ export class TaskOutput {
     // An answer that was not streamed may be shown now, but only if it is the output.
     const text = shown.hasAnswers ? '' : lastAnswerText(calls);
     if (text !== '' && text === (await load(this.artifacts, output))) {
-      const block = createHash('sha256').update(`${this.startedAt}/${step}`).digest('hex').slice(0, 16);
+      const block = digest(`${this.startedAt}/${step}`, 16);
       bodies.push({ type: 'text', block, text, unstreamed: true });
     }
     return [...start, ...this.of(step, bodies), ...this.change(step, 'completed')];

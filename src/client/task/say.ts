@@ -18,6 +18,7 @@ import { warnOfUnknown } from '../../util/warn-of-options';
 import { isNotFound } from '../connection/grpc-status';
 import { type TaskDescription, describeTask } from './task-description';
 import type { TaskSource, TaskTarget } from './task-source';
+import { pollFor } from '../../util/waiting';
 
 /** Options of `task.say`. */
 export interface SayOptions {
@@ -94,17 +95,15 @@ function checkArguments(text: unknown, id: unknown, step: unknown): void {
 
 /** Returns the state of the task. Waits for the first steps of a task that has just started. */
 async function plannedState(source: TaskTarget, task: string): Promise<TaskState> {
-  const deadline = Date.now() + PLAN_WAIT;
-  for (;;) {
-    const { state } = await describeTask(source.temporal, task).catch(async (error: unknown) => {
+  const read = (): Promise<TaskDescription> =>
+    describeTask(source.temporal, task).catch(async (error: unknown) => {
       const isRow = isNotFound(error) && (await source.isRow());
       throw isRow ? refused(task, 'a row of a batch accepts texts only if it continues as a task') : error;
     });
-    const hasSteps =
-      state.plan?.steps.some(({ run }) => run === undefined) && Object.keys(state.policies).length > 0;
-    if (hasSteps || taskRefusal(state) !== undefined || Date.now() >= deadline) return state;
-    await delay(POLL_INTERVAL);
-  }
+  const isSettled = ({ state }: TaskDescription): boolean =>
+    (state.plan?.steps.some(({ run }) => run === undefined) && Object.keys(state.policies).length > 0) ||
+    taskRefusal(state) !== undefined;
+  return (await pollFor(read, isSettled, { interval: POLL_INTERVAL, timeLimit: PLAN_WAIT })).state;
 }
 
 function chooseStep(task: string, state: TaskState, given: string | undefined): string {

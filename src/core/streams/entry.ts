@@ -1,6 +1,6 @@
 /** The format in which attempts write their live output. Readers turn it into the parts of `part.ts`. */
 import type { EnvelopeKind } from '../envelope';
-import { isRecord } from '../json';
+import { isRecord, parseJson } from '../json';
 
 /** One line of a stream: the output of one attempt since its last line. A line may be stored twice. */
 export interface StreamEntry {
@@ -59,12 +59,8 @@ export interface StreamMark {
 
 /** Parses a line. Returns undefined for a line that a crash has cut off. */
 export function parseEntry(line: string): StreamEntry | undefined {
-  try {
-    const entry: unknown = JSON.parse(line);
-    return isRecord(entry) && Array.isArray(entry['items']) ? (entry as unknown as StreamEntry) : undefined;
-  } catch {
-    return undefined;
-  }
+  const entry = parseJson(line);
+  return isRecord(entry) && Array.isArray(entry['items']) ? (entry as unknown as StreamEntry) : undefined;
 }
 
 /** Separates the mark from the recorded result of a call. */

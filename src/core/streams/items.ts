@@ -1,5 +1,6 @@
 /** Makes the items of a stream from the results of calls. Writers and readers must get the same items. */
 import type { AnswerItem, StreamItem, ToolOutcome, ToolResultItem } from './entry';
+import { parseJson } from '../json';
 
 /** The fields of the AI SDK's content parts that a stream shows. */
 export interface AnswerContent {
@@ -21,7 +22,7 @@ export function answerItems(id: string, content: readonly AnswerContent[]): [Ans
   const calls = ofType('tool-call').map(({ toolCallId = '', toolName = '', input = '' }) => ({
     toolCallId,
     tool: toolName,
-    input: limited(parsed(input)),
+    input: limited(parseInput(input)),
   }));
   return [
     { type: 'answer', id, reasoning: joined('reasoning'), text: joined('text'), calls },
@@ -38,12 +39,8 @@ export function resultItem(id: string, toolCallId: string, { output, error }: To
   return { type: 'result', id, toolCallId, ...outcome };
 }
 
-function parsed(input: string): unknown {
-  try {
-    return input.trim() === '' ? {} : JSON.parse(input);
-  } catch {
-    return input;
-  }
+function parseInput(input: string): unknown {
+  return input.trim() === '' ? {} : parseJson(input, input);
 }
 
 function limited(value: unknown): unknown {

@@ -7,7 +7,6 @@
  * 3. A connection without calls is closed after a minute. Server programs end with the process at the latest.
  * 4. Errors never contain secrets.
  */
-import { createHash } from 'node:crypto';
 import type { AuthProvider } from '@modelcontextprotocol/client';
 import { optionalPackage } from '../../activities/optional-package';
 import { orAborted } from '../../core/or-aborted';
@@ -19,6 +18,7 @@ import { Secrets } from '../../core/secrets';
 import { HIDDEN, OAuthWatch } from './mcp-oauth';
 import type { McpAddress, McpProgram, McpServer } from './mcp-server';
 import { omitUndefined } from '../../core/omit-undefined';
+import { digest } from '../../util/digest';
 
 const IDLE_MILLISECONDS = 60_000;
 /** Starting a program may include its download. */
@@ -239,9 +239,7 @@ let lastNumber = 0;
 function keyOf(server: McpServer): string {
   if ('url' in server) return `${server.url} ${numberOf(server.headers)} ${numberOf(server.authProvider)}`;
   const { command, args = [], env = {}, cwd = '' } = server;
-  return createHash('sha256')
-    .update(canonicalJson([command, args, env, cwd]))
-    .digest('hex');
+  return digest(canonicalJson([command, args, env, cwd]));
 }
 
 function numberOf(option: object | undefined): number {

@@ -5,7 +5,6 @@
  * 2. If `pinned` is set, the tools are offered only if their descriptions match it.
  * 3. A call is never sent twice. If it fails, the model gets the error.
  */
-import { createHash } from 'node:crypto';
 import type { JSONSchema7 } from '@ai-sdk/provider';
 import type { CallToolResult, ContentBlock } from '@modelcontextprotocol/client';
 import type { AgentContext } from '../../activities/agent-context';
@@ -17,6 +16,7 @@ import { truncateBytes } from '../cut-bytes';
 import type { AiTool, ToolOptions, ToolRights } from '../tools/tool-run';
 import { CONNECTIONS } from './mcp-connections';
 import { type McpServer, type McpServers, resultBytesOf, timeoutOf } from './mcp-server';
+import { digest } from '../../util/digest';
 
 /** Description of a tool by its server. */
 interface ToolDescription {
@@ -169,7 +169,7 @@ function hashesOf(list: readonly ToolDescription[]): Map<string, string> {
   return new Map(
     list.map(({ name, description, inputSchema }) => {
       const said = canonicalJson({ description, inputSchema });
-      const hash = createHash('sha256').update(said).digest('hex');
+      const hash = digest(said);
       return [encodeURIComponent(name), hash.slice(0, PIN_LENGTH)];
     }),
   );

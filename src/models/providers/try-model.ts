@@ -3,7 +3,7 @@ import type {
   LanguageModelV3CallOptions,
   LanguageModelV3GenerateResult,
 } from '@ai-sdk/provider';
-import { isRecord } from '../../core/json';
+import { isRecord, parseJson } from '../../core/json';
 import { createAsk } from '../ask-model';
 import { billedUsage } from '../cost/billed-usage';
 import { modelFailure } from '../model-failure';
@@ -94,12 +94,8 @@ function schemaProblem({ content }: LanguageModelV3GenerateResult): string | und
 }
 
 function hasCity(json: string): boolean {
-  try {
-    const value: unknown = JSON.parse(json);
-    return isRecord(value) && typeof value['city'] === 'string';
-  } catch {
-    return false;
-  }
+  const value = parseJson(json);
+  return isRecord(value) && typeof value['city'] === 'string';
 }
 
 async function asked(

@@ -2,6 +2,7 @@ import type { ModelMessage, ToolResultPart } from 'ai';
 import type { MessagePart } from '../../core/thread/message';
 import type { ChatMessage } from '../../core/thread/records';
 import { partsOf } from './earlier-turns';
+import { parseJson } from '../../core/json';
 
 /**
  * Returns the parts before the final answer: tool calls with their results and text, and answers that one of the
@@ -48,7 +49,7 @@ function outcomeOf(output: ToolResultPart['output']): { output: unknown } | { er
   if (output.type === 'execution-denied') return { error: output.reason ?? 'The call was refused' };
   if (output.type === 'error-text') return { error: withoutMarks(output.value) };
   if (output.type === 'error-json') return { error: JSON.stringify(output.value) };
-  return { output: output.type === 'text' ? parsed(withoutMarks(output.value)) : output.value };
+  return { output: output.type === 'text' ? parseResult(withoutMarks(output.value)) : output.value };
 }
 
 function withoutMarks(text: string): string {
@@ -56,10 +57,6 @@ function withoutMarks(text: string): string {
 }
 
 /** Models get objects and lists as JSON text. */
-function parsed(text: string): unknown {
-  try {
-    return /^[[{]/.test(text) ? JSON.parse(text) : text;
-  } catch {
-    return text;
-  }
+function parseResult(text: string): unknown {
+  return /^[[{]/.test(text) ? parseJson(text, text) : text;
 }

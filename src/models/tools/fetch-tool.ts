@@ -14,7 +14,7 @@ import type * as zod from 'zod';
 import { codeOf } from '../../core/error-code';
 import { orAborted } from '../../core/or-aborted';
 import { durationMs } from '../../activities/policy-fields';
-import { CadreError } from '../../core/failures';
+import { CadreError, fieldError } from '../../core/failures';
 import { isRecord, shownJson } from '../../core/json';
 import { decodeLabelled } from '../../storage/text-file';
 import { warnOfUnknown } from '../../util/warn-of-options';
@@ -264,8 +264,5 @@ function checkWhole(field: string, value: number, [minimum, maximum]: readonly [
 
 function check(fits: boolean, field: string, expected: string, got: unknown): void {
   if (fits) return;
-  throw new CadreError(
-    'ConfigInvalid',
-    `Expected \`${field}\` of fetchTool to be ${expected}, got ${shownJson(got)}`,
-  );
+  throw fieldError('ConfigInvalid', `\`${field}\` of fetchTool`, expected, got);
 }

@@ -11,7 +11,7 @@ import type * as zod from 'zod';
 import { byCodeUnit } from '../../core/by-code-unit';
 import { codeOf } from '../../core/error-code';
 import { warnOfUnknown } from '../../util/warn-of-options';
-import { CadreError } from '../../core/failures';
+import { fieldError } from '../../core/failures';
 import { shownJson, utf8Bytes } from '../../core/json';
 import { decodeText } from '../../storage/text-file';
 import type { ModelTool } from './model-tools';
@@ -310,8 +310,5 @@ function schemas(): typeof zod.z {
 
 function check(fits: boolean, field: string, expected: string, got: unknown): void {
   if (fits) return;
-  throw new CadreError(
-    'ConfigInvalid',
-    `Expected \`${field}\` of fileTools to be ${expected}, got ${shownJson(got)}`,
-  );
+  throw fieldError('ConfigInvalid', `\`${field}\` of fileTools`, expected, got);
 }

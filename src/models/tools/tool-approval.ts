@@ -1,7 +1,7 @@
 /** Asks a person before a tool runs. */
 import type { AgentContext } from '../../activities/agent-context';
 import { CadreError } from '../../core/failures';
-import { shownJson } from '../../core/json';
+import { parseJson, shownJson } from '../../core/json';
 
 /** Rule for the calls of a tool that need approval: all, none, or those for which a function returns true. */
 export type ToolApproval<Input = unknown> =
@@ -73,7 +73,7 @@ export async function approveWrite(
   sent: unknown,
 ): Promise<void> {
   const warning = ' The model has read untrusted text from another step.';
-  const refusal = await refusalOf(context, tool, warning, parsed(sent));
+  const refusal = await refusalOf(context, tool, warning, parseSent(sent));
   if (refusal !== undefined) throw new Error(refusal);
 }
 
@@ -95,11 +95,7 @@ async function refusalOf(
   return rationale;
 }
 
-function parsed(sent: unknown): unknown {
-  try {
-    return typeof sent === 'string' ? JSON.parse(sent) : sent;
-  } catch {
-    // A hook of the agent may have repaired the call.
-    return sent;
-  }
+function parseSent(sent: unknown): unknown {
+  // A hook of the agent may have repaired a call that is not JSON.
+  return typeof sent === 'string' ? parseJson(sent, sent) : sent;
 }

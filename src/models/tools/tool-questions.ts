@@ -9,12 +9,12 @@
  *    A call inside a call that has the turn shares that turn.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { createHash } from 'node:crypto';
 import type { AgentContext } from '../../activities/agent-context';
 import type { Answer, Ask, Question } from '../../activities/ask';
 import { canonicalJson } from '../../core/json';
 import { linkToOwner, ownerOfAction } from '../../storage/owner-folder';
 import { readAttemptState } from '../../activities/attempt/attempt-state';
+import { digest } from '../../util/digest';
 
 export interface AskingCall {
   readonly agent: string;
@@ -85,5 +85,5 @@ async function claim(
 }
 
 function hashOf(value: unknown): string {
-  return createHash('sha256').update(canonicalJson(value)).digest('hex');
+  return digest(canonicalJson(value));
 }

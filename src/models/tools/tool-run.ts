@@ -13,7 +13,6 @@
  *    next model call.
  * 5. A question ends the attempt. So a call asks for approval only when the calls that do not ask have ended.
  */
-import { createHash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import type { LanguageModelV3ToolCall } from '@ai-sdk/provider';
 import { TemporalFailure } from '@temporalio/common';
@@ -36,6 +35,7 @@ import { type ToolApproval, approveCall, approveWrite, needsApproval } from './t
 import { toolTrace } from './tool-trace';
 import type { SourceField } from '../../core/source/error-source';
 import { logThrown } from '../../activities/find-source';
+import { digest } from '../../util/digest';
 
 /** Rights of a tool and limits for its results. All fields are optional. */
 export interface ToolRights<Input = unknown> {
@@ -285,7 +285,7 @@ export class ToolRun {
     input: unknown,
     place: number,
   ): { readonly id: string; readonly firstPlace: number } {
-    const hash = createHash('sha256').update(canonicalJson({ name, input })).digest('hex').slice(0, 16);
+    const hash = digest(canonicalJson({ name, input }), 16);
     const nth = (this.alike.get(hash) ?? 0) + 1;
     this.alike.set(hash, nth);
     const firstPlace = this.firstPlaces.get(hash) ?? place;

@@ -2,8 +2,8 @@
  * With encryption, the built-in ledgers store a hash of an effect's name, which may contain a user's text. The
  * hash does not depend on a key, and every process looks for both forms. So all processes find the same entry.
  */
-import { createHash } from 'node:crypto';
 import type { Effect } from '../effect-ledger';
+import { digest } from '../../util/digest';
 
 /** A symbol, so that a user's ledger that uses the JSON of an effect as its key sees no change. */
 const HIDDEN = Symbol.for('cadre.encryption.hiddenName');
@@ -16,9 +16,7 @@ export function withHiddenName(effect: Effect): Effect {
 /** Returns the name of the effect's entry. `exists`: true if the ledger has an entry with that name. */
 export function storedName(effect: Effect, exists: (name: string) => boolean): string {
   const { action, agent, name } = effect;
-  const hash = `sha256:${createHash('sha256')
-    .update(JSON.stringify([action, agent, name]))
-    .digest('hex')}`;
+  const hash = `sha256:${digest(JSON.stringify([action, agent, name]))}`;
   const [preferred, other] = HIDDEN in effect ? [hash, name] : [name, hash];
   return exists(other) ? other : preferred;
 }

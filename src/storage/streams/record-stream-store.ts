@@ -7,7 +7,6 @@
  * 3. All others list the stream. A writer continues after the highest number that is left, so it may use the number
  *    of an expired record again. Readers tell the two apart by the time of the write.
  */
-import { setTimeout as delay } from 'node:timers/promises';
 import type { ArtifactStore } from '../artifact-store';
 import {
   STREAMS_FOLDER,
@@ -16,6 +15,7 @@ import {
   type StreamReadOptions,
   type StreamStore,
 } from './stream-store';
+import { pause } from '../../util/waiting';
 
 /** Range of the interval in ms between reads. It grows while a stream is silent. */
 const POLL_MINIMUM = 250;
@@ -90,7 +90,7 @@ export class RecordStreamStore implements StreamStore {
       }
       const maximum = this.needsListing(place) ? POLL_MAXIMUM_OLD : POLL_MAXIMUM;
       const wait = Math.min(maximum, Math.max(POLL_MINIMUM, silent / 20));
-      await delay(wait, undefined, { signal: waitUntil }).catch(() => undefined);
+      await pause(wait, waitUntil);
       if (waitUntil.aborted) return { lines: [], position: after };
       silent += wait;
     }

@@ -1,6 +1,6 @@
-import { createHash } from 'node:crypto';
+import { digest } from '../../util/digest';
 
 /** Returns the name of the stream with the live output of a task. */
 export function streamName(namespace: string, task: string): string {
-  return createHash('sha256').update(`${namespace}\n${task}`).digest('hex').slice(0, 40);
+  return digest(`${namespace}\n${task}`, 40);
 }

@@ -1,4 +1,3 @@
-import { TIMER_MAXIMUM } from '../../activities/local-run/work';
 import { resultOutput } from '../../core/engine/ending';
 import { CadreError, inputInvalid } from '../../core/failures';
 import type { InputOfTask, TypedTask } from '../../core/typed-task';
@@ -21,6 +20,7 @@ import {
   recoveryFix,
   usualFix,
 } from './usual-fix';
+import { TIMER_MAXIMUM } from '../../util/waiting';
 
 /** The end of one schedule, for `check`. `error`: the error with which `task.result()` would reject. */
 export type CrashTestEnd<Result = unknown> = { readonly schedule: string } & (

@@ -5,10 +5,10 @@
  *    refused.
  * 2. After a new deployment, processes of the old version are not used again.
  */
-import { setTimeout as delay } from 'node:timers/promises';
 import { type Answer, ExecutionEnvironment } from './execution-environment';
 import type { FunctionDefinition } from './function';
 import { type LambdaInvocation, gbSeconds } from './invocation';
+import { pause } from '../../util/waiting';
 
 /** An invocation from an API request. */
 export interface InvocationRequest {
@@ -97,7 +97,7 @@ export class FunctionPool {
   async enqueue(request: InvocationRequest): Promise<void> {
     const { signal } = this.stopping;
     for (const [index, pause] of [0, ...this.options.retryPauses].entries()) {
-      if (pause > 0) await delay(pause, undefined, { signal }).catch(() => undefined);
+      if (pause > 0) await pause(pause, signal);
       while (!this.hasRoom && !signal.aborted)
         await new Promise<void>((resolve) => {
           this.waiting.push(resolve);

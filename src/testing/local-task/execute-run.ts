@@ -1,8 +1,8 @@
 import { CancelledFailure } from '@temporalio/common';
 import type { LocalOutcome, LocalRun } from '../../activities/local-run/local-run';
-import { TIMER_MAXIMUM } from '../../activities/local-run/work';
 import { timeLimitReached } from '../../core/engine/ending';
 import type { TaskState } from '../../core/task/state';
+import { TIMER_MAXIMUM } from '../../util/waiting';
 
 /** Executes `run`, and stops it at `signal` or at the end of `wallTime`. `full`: a stopped task is undone. */
 export async function executeRun(

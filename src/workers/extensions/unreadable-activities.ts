@@ -6,7 +6,6 @@
  * 3. The failure is not encrypted, because other workers may lack this worker's key. It has no user data except
  *    the original payloads, which stay encrypted.
  */
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Context } from '@temporalio/activity';
 import {
   ApplicationFailure,
@@ -27,6 +26,7 @@ import { type HandedBackUnread, handedBackIn } from '../../core/handed-back';
 import { isKeyError } from '../../core/key-failure';
 import { LEADER_WORK, compensateActivityName } from '../../core/names';
 import { omitUndefined } from '../../core/omit-undefined';
+import { pause } from '../../util/waiting';
 
 const PLACEHOLDER = 'binary/cadre-placeholder';
 /** Bounds of the pause before a step is returned again, in ms. The pause keeps the history short. */
@@ -155,7 +155,7 @@ export class UnreadableActivities {
     const limits = [info.startToCloseTimeoutMs, info.scheduleToCloseTimeoutMs].filter((ms) => ms > 0);
     const wait = Math.min(backoff(count, ...PAUSES), ...limits.map((ms) => ms / 4));
     const beating = setInterval(() => heartbeat(), PAUSES[0]);
-    await delay(wait, undefined, { signal: cancellationSignal }).catch(() => undefined);
+    await pause(wait, cancellationSignal);
     clearInterval(beating);
   }
 

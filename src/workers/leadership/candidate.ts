@@ -32,6 +32,7 @@ import { stopWorker } from '../stop-worker';
 import { Lease, type Renewal } from './lease';
 import { termBeforeReset } from './term-before-reset';
 import { omitUndefined } from '../../core/omit-undefined';
+import { pause } from '../../util/waiting';
 
 export interface CandidateOptions {
   readonly connection: NativeConnection;
@@ -71,7 +72,7 @@ export class Candidate {
         await running;
         // If the election has ended with the term, start a new one at once instead of at the next check.
         if (!signal.aborted) await this.ensureElection();
-        await delay(CANDIDACY_PAUSE, undefined, { signal }).catch(() => undefined);
+        await pause(CANDIDACY_PAUSE, signal);
         // A cancelled election closes shortly after its term, so check again.
         if (!signal.aborted) void this.ensureElection();
       }
@@ -209,7 +210,7 @@ export class Candidate {
     const { signal } = this.stopping;
     while (!signal.aborted) {
       await this.ensureElection();
-      await delay(LOOK_INTERVAL * (0.5 + Math.random() / 2), undefined, { signal }).catch(() => undefined);
+      await pause(LOOK_INTERVAL * (0.5 + Math.random() / 2), signal);
     }
   }
 

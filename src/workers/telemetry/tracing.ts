@@ -5,6 +5,7 @@ import { telemetry } from '../../activities/telemetry/telemetry';
 import { isRegistered, otelApi } from '../../util/otel-api';
 import type * as traceExport from './trace-export';
 import { capturesContent, exporterKind, rootRatio } from './trace-settings';
+import { LATE, within } from '../../util/waiting';
 
 let provider: traceExport.FlushingProvider | undefined;
 let hasReadEnvironment = false;
@@ -28,13 +29,9 @@ export function startTracing(): void {
 /** Exports the ended spans, and waits for at most `limit` ms. Never rejects. */
 export async function flushTraces(limit: number): Promise<void> {
   if (provider?.forceFlush === undefined) return;
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<void>((resolve) => {
-    timer = setTimeout(() => resolve(warn(`Spans were not exported within ${Math.round(limit)} ms`)), limit);
-  });
   // The exporter reports its own failures.
-  await Promise.race([provider.forceFlush().catch(() => undefined), late]);
-  clearTimeout(timer);
+  const flushed = provider.forceFlush().catch(() => undefined);
+  if ((await within(flushed, limit)) === LATE) warn(`Spans were not exported within ${Math.round(limit)} ms`);
 }
 
 /** The API wraps the registered provider in a proxy that cannot flush. */

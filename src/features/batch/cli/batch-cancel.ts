@@ -1,5 +1,4 @@
 /** `cadre cancel` for a batch. */
-import { setTimeout as delay } from 'node:timers/promises';
 import type { BatchHandle, BatchStatus, UndoReport } from '../client';
 import { formatRows } from '../format/rows';
 import { hasStopped, writeHalfDone, writeStop } from './batch-stop';
@@ -11,6 +10,7 @@ import { type Output, count } from '../../../cli/output';
 import type { Session } from '../../../cli/session';
 import { hasWorker, withWorker } from '../../../cli/with-worker';
 import { warnWithoutWorker } from '../../../cli/no-worker-warning';
+import { pollFor } from '../../../util/waiting';
 
 /** Longest wait for the stop, and the time between two checks, in ms. */
 const STOP_WAIT = 15_000;
@@ -56,13 +56,13 @@ export async function cancelBatch(
   return report !== undefined && report.waiting.length + report.failed.length > 0 ? EXIT.failed : EXIT.done;
 }
 
-async function waitForStop(batch: BatchHandle): Promise<BatchStatus> {
-  const until = Date.now() + STOP_WAIT;
-  for (;;) {
-    const status = await batch.status();
-    if (status.status !== 'running' || Date.now() > until) return status;
-    await delay(CHECK_INTERVAL);
-  }
+function waitForStop(batch: BatchHandle): Promise<BatchStatus> {
+  const options = { interval: CHECK_INTERVAL, timeLimit: STOP_WAIT };
+  return pollFor(
+    () => batch.status(),
+    ({ status }) => status !== 'running',
+    options,
+  );
 }
 
 /** Undoes the half-done rows, with a worker here if none runs. Returns undefined after Ctrl-C. */

@@ -32,7 +32,13 @@ import { ResultsFile, checkResultsPath, checkWritable } from './results-file';
 import { configOf, openSessionWithServer } from '../../../cli/session';
 import { wholeNumber } from '../../../cli/options/whole-number';
 import { hasWorker } from '../../../cli/with-worker';
-import { CONTEXT_OPTION, type ScopeFlags, TENANT_OPTION, scopeOfFlags } from '../../../cli/options/scope-flags';
+import {
+  CONTEXT_OPTION,
+  type ScopeFlags,
+  TENANT_OPTION,
+  scopeOfFlags,
+} from '../../../cli/options/scope-flags';
+import { pollUntil } from '../../../util/waiting';
 
 interface BatchFlags extends CommonFlags, ScopeFlags {
   readonly task: string;
@@ -161,7 +167,7 @@ async function runBatch(file: string, flags: BatchFlags, output: StartOutput): P
         if (!signal.aborted) return await stopped(started, results, error, output);
         // A second Ctrl-C ends the process at once. Otherwise more rows can end while the worker stops.
         await results.addAll(started.finished());
-        while (session.worker()?.isBusy) await delay(IDLE_CHECK_INTERVAL);
+        await pollUntil(() => !session.worker()?.isBusy, { interval: IDLE_CHECK_INTERVAL });
         await results.addAll(started.finished());
         return await left(started.id, session, output, writeFinished(results, output));
       } finally {

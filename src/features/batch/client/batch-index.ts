@@ -1,5 +1,4 @@
 /** Finds batches by id or by another name, such as their file. The index outlasts the server's retention. */
-import { createHash } from 'node:crypto';
 import type { Client } from '@temporalio/client';
 import { type BatchInput, batchRoot } from '../core/batch';
 import { canonicalJson } from '../../../core/json';
@@ -8,6 +7,7 @@ import type { ArtifactStore } from '../../../storage/artifact-store';
 import { ownerOfRoot, teamNote } from '../../../storage/owner-folder';
 import { toRecord } from '../../../storage/record-list';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
+import { digest } from '../../../util/digest';
 
 export const BATCH_INDEX_FOLDER = 'batches/index';
 
@@ -100,7 +100,7 @@ export class BatchIndex {
 
   private recordOf(key: string, number: number): string {
     const { temporal, cadre } = this.client;
-    const hash = createHash('sha256').update(`${temporal.options.namespace}\n${cadre}\n${key}`).digest('hex');
+    const hash = digest(`${temporal.options.namespace}\n${cadre}\n${key}`);
     return `${BATCH_INDEX_FOLDER}/${hash.slice(0, 32)}-${number}`;
   }
 }

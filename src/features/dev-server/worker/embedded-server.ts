@@ -21,6 +21,7 @@ import {
   serverArguments,
 } from './settings';
 import { isOlder, serverVersionOf } from './temporal-binary';
+import { LATE, within } from '../../../util/waiting';
 
 const START_TIMEOUT = 60_000;
 const GRACE = 10_000;
@@ -231,11 +232,7 @@ function classify(log: string): StartFailure {
 async function stopProcess(child: ChildProcess, ended: Promise<void>, grace: number): Promise<void> {
   if (!isRunning(child)) return;
   killGroup(child.pid, 'SIGTERM');
-  const timer = new AbortController();
-  const late = delay(grace, 'late', { signal: timer.signal }).catch(() => undefined);
-  if ((await Promise.race([ended, late])) === 'late') {
-    killGroup(child.pid, 'SIGKILL');
-    await ended;
-  }
-  timer.abort();
+  if ((await within(ended, grace)) !== LATE) return;
+  killGroup(child.pid, 'SIGKILL');
+  await ended;
 }

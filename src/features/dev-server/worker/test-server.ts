@@ -1,7 +1,6 @@
 import { spawn } from 'node:child_process';
 import { chmod, mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { withFileLock } from './file-lock';
 import { pickPort } from '../../../workers/ports';
 import { probe } from './probe';
@@ -9,6 +8,7 @@ import { type Environment, killGroup, runCommand } from './run-command';
 import { downloadWithSdk } from './sdk-download';
 import { type BinaryOptions, givenBinary } from './temporal-binary';
 import { type InstallMethod, findOnPath, firstThatWorks, installAt, isExecutable } from './install-methods';
+import { pollUntil, within } from '../../../util/waiting';
 
 const JAVA_SERVER_VERSION = '1.38.0';
 const JAVA_MAIN_CLASS = 'io.temporal.testserver.TestServer';
@@ -199,12 +199,11 @@ async function archiveClasses(folder: string, environment: Environment): Promise
   const ended = new Promise<void>((resolve) =>
     child.once('exit', () => resolve()).once('error', () => resolve()),
   );
-  const deadline = Date.now() + ARCHIVE_TIMEOUT;
-  while (child.exitCode === null && Date.now() < deadline && (await probe(port)).kind !== 'temporal')
-    await delay(50);
+  const isOver = async (): Promise<boolean> =>
+    child.exitCode !== null || (await probe(port)).kind === 'temporal';
+  await pollUntil(isOver, { interval: 50, timeLimit: ARCHIVE_TIMEOUT });
   killGroup(child.pid, 'SIGTERM');
-  const late = delay(ARCHIVE_TIMEOUT, undefined, { ref: false });
-  await Promise.race([ended, late]);
+  await within(ended, ARCHIVE_TIMEOUT, { ref: false });
   killGroup(child.pid, 'SIGKILL');
   await rename(made, join(folder, 'classes.jsa'));
 }

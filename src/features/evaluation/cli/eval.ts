@@ -1,5 +1,4 @@
 import { randomUUID } from 'node:crypto';
-import { setTimeout as delay } from 'node:timers/promises';
 import { type Command, InvalidArgumentError } from 'commander';
 import { rowFileField } from '../../batch/worker/row-file-field';
 import type { Task } from '../../../activities/tasks/define-task';
@@ -31,9 +30,15 @@ import { EXIT } from '../../../cli/exit';
 import { type TeamSession, withTeam } from '../../../cli/task/follow';
 import { warnOfFlag } from '../../../cli/options/ignored-flags';
 import type { Output } from '../../../cli/output';
-import { CONTEXT_OPTION, type ScopeFlags, TENANT_OPTION, scopeOfFlags } from '../../../cli/options/scope-flags';
+import {
+  CONTEXT_OPTION,
+  type ScopeFlags,
+  TENANT_OPTION,
+  scopeOfFlags,
+} from '../../../cli/options/scope-flags';
 import { configOf } from '../../../cli/session';
 import { wholeNumber } from '../../../cli/options/whole-number';
+import { pollUntil } from '../../../util/waiting';
 
 interface EvalFlags extends CommonFlags, ScopeFlags, ScorerFlags {
   readonly task: string;
@@ -225,7 +230,7 @@ async function interrupted(
   last: BatchHandle | undefined,
   output: Output,
 ): Promise<number> {
-  while (session.worker()?.isBusy) await delay(IDLE_CHECK_INTERVAL);
+  await pollUntil(() => !session.worker()?.isBusy, { interval: IDLE_CHECK_INTERVAL });
   await last?.cancel();
   output.line(first === undefined ? 'Stopped: nothing was started.' : `Stopped. ${CONTINUE}`);
   output.value({ id: first?.id, passed: false, status: 'cancelled' });

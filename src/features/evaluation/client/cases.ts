@@ -1,11 +1,11 @@
 /** Separates the expected values from the rows, before a row is stored or reaches a worker. */
-import { createHash } from 'node:crypto';
 import { CadreError } from '../../../core/failures';
 import { folded } from '../../../core/folded';
 import { canonicalJson, isRecord } from '../../../core/json';
 import { oneLine } from '../../../core/one-line';
 import type { RowSource } from '../../batch/client/given-rows';
 import { lineOf } from '../../batch/client/stored-rows';
+import { digest } from '../../../util/digest';
 
 /** A row of an evaluation, without its input. */
 export interface Case {
@@ -74,7 +74,7 @@ export function keyOf(input: unknown): string {
         .map(([name, cell]) => JSON.stringify([folded(name), textOf(cell)]))
         .sort()
     : canonicalJson(input);
-  return createHash('sha256').update(JSON.stringify(cells)).digest('hex').slice(0, 32);
+  return digest(JSON.stringify(cells), 32);
 }
 
 function textOf(cell: unknown): string {

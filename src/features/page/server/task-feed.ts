@@ -7,6 +7,7 @@ import type { LoggedTaskEvent } from '../../../core/task/projection';
 import type { FeedItem } from '../api';
 import { Channel } from './channel';
 import { pageFailure } from './page-failure';
+import { pause } from '../../../util/waiting';
 
 /** Maximum number of events in one item. */
 const EVENTS_MAXIMUM = 500;
@@ -47,7 +48,7 @@ async function retrying(read: () => Promise<void>, signal: AbortSignal): Promise
       return await read();
     } catch (error) {
       if (isUnreadable(error)) throw error;
-      await delay(LOOK_INTERVAL, undefined, { signal }).catch(() => undefined);
+      await pause(LOOK_INTERVAL, signal);
     }
   }
 }

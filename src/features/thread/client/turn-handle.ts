@@ -1,5 +1,4 @@
 /** The handle of a turn. Its task does not exist while the turn is queued, and after Temporal's retention. */
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
 import { CadreError, isCadreError } from '../../../core/failures';
 import { isRecord } from '../../../core/json';
@@ -13,6 +12,7 @@ import { withNoWorkerWarning } from '../../../client/deployment/warn-of-no-worke
 import { TaskFailedError } from '../../../client/task/task-failed-error';
 import { TaskHandle } from '../../../assembly/task-handle';
 import type { ThreadQueue } from './thread-queue';
+import { pause } from '../../../util/waiting';
 
 const POLL_MINIMUM = 10;
 const POLL_MAXIMUM = 1000;
@@ -147,6 +147,6 @@ async function poll(signal: AbortSignal | undefined, isDone: () => Promise<boole
   for (;;) {
     if (signal?.aborted || (await isDone())) return;
     const interval = Math.min(Math.max((performance.now() - began) / 5, POLL_MINIMUM), POLL_MAXIMUM);
-    await delay(interval, undefined, { signal }).catch(() => undefined);
+    await pause(interval, signal);
   }
 }

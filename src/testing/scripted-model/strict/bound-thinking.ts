@@ -8,9 +8,9 @@
  *    from the middle.
  * 3. Nothing is stored, so any process can check a signature.
  */
-import { createHash } from 'node:crypto';
 import { canonicalJson, isRecord } from '../../../core/json';
 import { BadRequest, listOf, textOf } from '../request';
+import { digest } from '../../../util/digest';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -144,5 +144,5 @@ function blocksOf(content: unknown): Fields[] {
 }
 
 function hash(value: unknown): string {
-  return createHash('sha256').update(canonicalJson(value)).digest('hex').slice(0, 12);
+  return digest(canonicalJson(value), 12);
 }

@@ -1,6 +1,6 @@
 /** Turns the JSON schema of a task's input into the fields of a form, and the texts of these fields into the input. */
 import { type FileField, fileFieldOf } from '../../../../core/file-field';
-import { assertNever, isRecord } from '../../../../core/json';
+import { assertNever, isRecord, parseJson } from '../../../../core/json';
 
 export interface SchemaField {
   readonly name: string;
@@ -82,10 +82,6 @@ function valueOf({ kind }: SchemaField, text: string): unknown {
 }
 
 export function jsonOrText(text: string): unknown {
-  try {
-    return JSON.parse(text) as unknown;
-  } catch {
-    // The schema refuses the text, and the error names the field.
-    return text;
-  }
+  // If the schema refuses the text, the error names the field.
+  return parseJson(text, text);
 }

@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { codeVersion } from './code-version';
 import { fingerprintOf, readContent } from './content';
@@ -6,6 +5,7 @@ import { IndexCache } from './index-cache';
 import { type Indexed, decodeIndexed, encodeIndexed, indexDocument } from './indexed-document';
 import { extensionOf } from './locator';
 import { formatOf, parseDocument } from './readers';
+import { digest } from '../../../../util/digest';
 
 /**
  * Reads the documents of a folder, from the index if possible. A file is unchanged if its status (size,
@@ -68,7 +68,7 @@ function isTemporary(indexed: Indexed): boolean {
 }
 
 function keyOf(file: string, bytes: Buffer): string {
-  return `${createHash('sha256').update(bytes).digest('hex')} ${versionOf(file)}`;
+  return `${digest(bytes)} ${versionOf(file)}`;
 }
 
 /** Returns the file's extension, which selects the parser, and the version of the code. */
