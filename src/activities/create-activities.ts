@@ -1,4 +1,4 @@
-import { Context } from '@temporalio/activity';
+import { Context, activityInfo } from '@temporalio/activity';
 import { toApplicationFailure } from '../core/failure-info';
 import { CadreError } from '../core/failures';
 import type { Replicas } from '../core/agent/replicas';
@@ -27,10 +27,13 @@ import {
   ensureAgentActivity,
   rememberActivity,
 } from './knowledge/remember';
-import { type LoadActivity, loadActivity } from './load';
 import { type LockActivity, lockActivity } from './lock';
 import { type PinActivity, pinActivity } from './pin';
 import type { AgentDependencies } from './attempt/run-attempt';
+import { outageOf } from '../core/store-outage';
+import type { Stored } from '../core/stored';
+import type { ArtifactStore } from '../storage/artifact-store';
+import { load } from '../storage/stored-values';
 
 type Activity =
   | AgentActivity
@@ -90,3 +93,23 @@ const refuseUnknown: AgentActivity = () => {
   const error = new CadreError('AgentUnknown', `The worker on ${taskQueue} has no agent "${activityType}"`);
   return Promise.reject(toApplicationFailure(withEarlierAttempts(error, attempt)));
 };
+
+/**
+ * Local activity that reads a value from the artifact store for workflow code. Fails with ArtifactMissing.
+ */
+type LoadActivity = (stored: Stored) => Promise<unknown>;
+
+/** Attempts after which a failure is final, unless the store is down. */
+const ATTEMPTS_MAXIMUM = 5;
+
+function loadActivity(artifacts: ArtifactStore): LoadActivity {
+  return async (stored) => {
+    try {
+      return await load(artifacts, stored);
+    } catch (error) {
+      const failure = toApplicationFailure(error);
+      const isLast = outageOf(error) === undefined && activityInfo().attempt >= ATTEMPTS_MAXIMUM;
+      throw isLast ? Object.assign(failure as object, { nonRetryable: true }) : failure;
+    }
+  };
+}

@@ -23,7 +23,6 @@ import { EXTENSION_FIELDS, type TemporalExtensions, extensionsIn } from '../stor
 import { extendClient, keyringOf } from '../client/extensions/extend-client';
 import { storeFiles } from '../storage/store-file';
 import { openArtifacts } from '../storage/open-artifacts';
-import { startFindable } from '../client/task/attention-attribute';
 import { type BatchHandle, type BatchOptions, openBatch, startBatch } from '../features/batch/client';
 import {
   type ConnectionFlags,
@@ -66,6 +65,7 @@ import { withSettings } from '../core/task/workflow-settings';
 import { warnOfIgnored, warnOfUnknown } from '../util/warn-of-options';
 import { omitUndefined } from '../core/omit-undefined';
 import { type TaskScope, fairnessOf, readScope, scopeOf } from '../core/task-scope';
+import { startFindable } from '../client/task/start-workflow';
 
 export interface CadreClientOptions extends ConnectionFlags, TemporalExtensions {
   /** Name of the cadre. Default `cadre`. */
@@ -305,7 +305,10 @@ export class CadreClient extends DeprecatedMethods {
 
   /** Returns the stored scores of the evaluation `id`, or undefined if there are none. Needs no worker. */
   async readEvaluation(id: string): Promise<evaluations.Evaluation | undefined> {
-    return (require('../features/evaluation/client/read-evaluation') as typeof evaluations).readEvaluation(this, id);
+    return (require('../features/evaluation/client/read-evaluation') as typeof evaluations).readEvaluation(
+      this,
+      id,
+    );
   }
 
   /**

@@ -1,7 +1,8 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { CadreError } from '../../core/failures';
 import { type FieldPath, writePath, writeReference } from '../../core/output-reference';
-import { isOptionalField } from './optional-field';
+import { isRecord, valueAt } from '../../core/json';
+import { type JsonSchema, jsonSchemaOf } from '../json-schema';
 
 declare const VALUE: unique symbol;
 
@@ -89,4 +90,24 @@ export function writeReferences(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(writeReferences);
   if (typeof value === 'function' || 'toJSON' in value) return value;
   return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, writeReferences(item)]));
+}
+
+/** A batch makes one plan per row, so each schema is converted only once. */
+const converted = new WeakMap<StandardSchemaV1, JsonSchema>();
+
+/** Returns true if `schema` declares the last field of `path` as optional. */
+function isOptionalField(schema: StandardSchemaV1 | undefined, path: FieldPath): boolean {
+  if (schema === undefined || path.length === 0) return false;
+  if (!converted.has(schema)) converted.set(schema, jsonSchemaOf(schema) ?? {});
+  return isOptional(converted.get(schema), path);
+}
+
+function isOptional(schema: unknown, path: FieldPath): boolean {
+  if (!isRecord(schema)) return false;
+  const { anyOf, oneOf, items, required } = schema;
+  if ([anyOf, oneOf].flat().some((one) => isOptional(one, path))) return true;
+  const [name = '', ...rest] = path;
+  const field = valueAt(schema, ['properties', name]);
+  if (rest.length > 0) return isOptional(field ?? items, rest);
+  return isRecord(field) && !('default' in field) && ![required].flat().includes(name);
 }

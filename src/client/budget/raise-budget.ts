@@ -19,7 +19,6 @@ import { oneLine } from '../../core/one-line';
 import { TaskProjection } from '../../core/task/projection';
 import { type TaskState, isOpen } from '../../core/task/state';
 import { isTurn } from '../../core/thread/turn-of-task';
-import { startFindable } from '../task/attention-attribute';
 import { answerBy } from '../deployment/awake';
 import { ACCOUNT_TIME_LIMIT, TemporalBudgets } from './budgets';
 import { isNotFound } from '../connection/grpc-status';
@@ -30,6 +29,7 @@ import { withoutUndoneByOriginal } from '../saga/undone';
 import { omitUndefined } from '../../core/omit-undefined';
 import { resumeArguments } from '../task/resume-arguments';
 import { fairnessOf } from '../../core/task-scope';
+import { startFindable } from '../task/start-workflow';
 
 const GOAL_MAXIMUM_LENGTH = 200;
 /** Time in ms for a refusal to reach the task. If the task does not fail by then, its code has handled it. */

@@ -1,12 +1,11 @@
 import {
+  type ConnectionOptions,
   Client,
   Connection,
-  type ConnectionOptions,
   defaultGrpcRetryOptions,
   makeGrpcRetryInterceptor,
 } from '@temporalio/client';
 import { CadreError } from '../../core/failures';
-import { endClosedCalls } from './closed-calls';
 import { GRPC_STATUS, hasStatus } from './grpc-status';
 import { LOOPBACK, type ProxyConnection, proxyTo } from './proxy';
 import { type TemporalConfig, readTemporalConfig } from './temporal-config';
@@ -172,3 +171,26 @@ function isBusy({ code }: { readonly code: number }): boolean {
 
 const repeatCall = makeGrpcRetryInterceptor(retryOptions(CALL_ATTEMPTS));
 const repeatWait = makeGrpcRetryInterceptor(retryOptions(WAIT_ATTEMPTS));
+
+type Interceptor = NonNullable<ConnectionOptions['interceptors']>[number];
+type Call = ReturnType<Interceptor>;
+type Listener = NonNullable<Parameters<Call['start']>[1]>;
+type Status = Parameters<NonNullable<Listener['onReceiveStatus']>>[0];
+
+/**
+ * Ends calls that start after the connection was closed. The SDK retries calls from a timer, and gRPC would
+ * throw there and end the process. This interceptor must come after the one that retries.
+ */
+const endClosedCalls: Interceptor = (options, nextCall) => {
+  try {
+    return nextCall(options) as Call;
+  } catch (error) {
+    const details = error instanceof Error ? error.message : String(error);
+    // oxlint-disable-next-line typescript/no-unsafe-enum-assignment -- the SDK does not export gRPC's enum.
+    const code = GRPC_STATUS.cancelled as Status['code'];
+    const start = (metadata: Status['metadata'], listener?: Partial<Listener>): void =>
+      listener?.onReceiveStatus?.({ code, details, metadata });
+    const nothing = (): void => undefined;
+    return { start, sendMessage: nothing, halfClose: nothing, cancelWithStatus: nothing } as unknown as Call;
+  }
+};

@@ -345,7 +345,7 @@ function isSame(event: LoggedTaskEvent, text: string): boolean {
   const logged = canonicalJson(parseJson(text));
   // Earlier versions logged an approval without its time.
   const forms = event.type === 'approvalAnswered' ? [event, { ...event, at: undefined }] : [event];
-  return forms.some((form) => canonicalJson(parsed(JSON.stringify(form))) === logged);
+  return forms.some((form) => canonicalJson(parseJson(JSON.stringify(form))) === logged);
 }
 
 /** Yields the items of one kind in the order of the file. */

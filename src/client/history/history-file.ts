@@ -190,7 +190,7 @@ const STARTED = 'workflowExecutionStartedEventAttributes';
 
 /** Reads a whole file: an export that another tool has reformatted, or a history, which has a single run. */
 async function readRuns(path: string): Promise<{ header: ExportHeader; runs: readonly Run[] }> {
-  const value = parsed(await readWhole(path));
+  const value = parseJson(await readWhole(path));
   const { cadre, earlier, events }: Record<string, unknown> = isRecord(value) ? value : { events: value };
   if (!Array.isArray(events))
     throw invalid(path, 'it is neither an export of Cadre nor a history of Temporal');

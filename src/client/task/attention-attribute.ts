@@ -1,15 +1,6 @@
-import {
-  type Client,
-  InternalConnectionLikeSymbol,
-  type WorkflowHandleWithFirstExecutionRunId,
-  type WorkflowStartOptions,
-} from '@temporalio/client';
+import type { Client } from '@temporalio/client';
 import { temporal } from '@temporalio/proto';
-import { isRecord } from '../../core/json';
-import { HAS_ATTRIBUTE, LONG_WORKFLOW_TASK_TIMEOUT, NEEDS_ATTENTION_ATTRIBUTE } from '../../core/names';
-import { GRPC_STATUS } from '../connection/grpc-status';
-import { traceMemo } from '../../core/task-trace';
-import { callerSpan } from '../caller-span';
+import { NEEDS_ATTENTION_ATTRIBUTE } from '../../core/names';
 
 /** Time limit in ms for asking the server for its search attributes. */
 const TIME_LIMIT = 2000;
@@ -64,72 +55,7 @@ async function isAlias({ connection, options: { namespace } }: Client): Promise<
   return aliases.some(([column, alias]) => alias === ATTRIBUTE && /^Keyword\d+$/.test(column));
 }
 
-/** By default, the id of a task or saga is never reused. */
-const TASK_OPTIONS = {
-  workflowIdReusePolicy: 'REJECT_DUPLICATE',
-  workflowIdConflictPolicy: 'FAIL',
-} as const;
-
-/**
- * Returns the timeout of a workflow task. If a worker is killed, another worker gets its task after this
- * time, so the timeout is short. Long histories need more than 3 s to replay, and a replay that times out
- * starts again. The length is unknown for a task that is started by its name or has a function `run`.
- */
-function workflowTaskTimeout([input]: readonly unknown[] = []): '3s' | typeof LONG_WORKFLOW_TASK_TIMEOUT {
-  const state = isRecord(input) ? (input['snapshot'] ?? input) : undefined;
-  const plan = isRecord(state) ? (state['plan'] ?? state) : undefined;
-  const steps = isRecord(plan) ? plan['steps'] : undefined;
-  const mayBeLong = Array.isArray(steps)
-    ? steps.length > FEW_STEPS || steps.some((step) => isRecord(step) && step['run'] !== undefined)
-    : isRecord(input) && input['task'] !== undefined;
-  return mayBeLong ? LONG_WORKFLOW_TASK_TIMEOUT : '3s';
-}
-
-const FEW_STEPS = 100;
-
-/**
- * Returns true if the client uses the connection of a worker in this process. That worker can then start new
- * workflows at once (Temporal's eager start).
- */
-function startsEagerly({ connection }: Client): boolean {
-  type Internal = { readonly [InternalConnectionLikeSymbol]?: { readonly supportsEagerStart?: boolean } };
-  return (connection as Internal)[InternalConnectionLikeSymbol]?.supportsEagerStart === true;
-}
-
-/**
- * Starts a task or saga. Sets the search attribute to `no` if the namespace has it. If the server rejects the
- * attribute, starts without it: the attribute may be new or just removed. Throws what the start throws.
- */
-export async function startFindable(
-  client: Client,
-  type: string,
-  given: Omit<WorkflowStartOptions, 'workflowIdConflictPolicy' | 'workflowTaskTimeout'>,
-): Promise<WorkflowHandleWithFirstExecutionRunId> {
-  const caller = callerSpan();
-  const options: WorkflowStartOptions = {
-    ...TASK_OPTIONS,
-    ...given,
-    ...(caller === undefined ? {} : { memo: { ...given.memo, ...traceMemo(caller) } }),
-    workflowTaskTimeout: workflowTaskTimeout(given.args),
-    ...(startsEagerly(client) ? { requestEagerStart: true } : {}),
-  };
-  if (!(await hasAttentionAttribute(client))) return client.workflow.start(type, options);
-  try {
-    return await client.workflow.start(type, {
-      ...options,
-      memo: { ...options.memo, [HAS_ATTRIBUTE]: true },
-      typedSearchAttributes: [{ key: NEEDS_ATTENTION_ATTRIBUTE, value: 'no' }],
-    });
-  } catch (error) {
-    if (!isInvalidArgument(error)) throw error;
-    const handle = await client.workflow.start(type, options);
-    answers.set(client, Promise.resolve(false));
-    return handle;
-  }
-}
-
-/** The SDK may wrap the server's error. */
-function isInvalidArgument(error: unknown): boolean {
-  if (!(error instanceof Error)) return false;
-  return ((error.cause ?? error) as { code?: unknown }).code === GRPC_STATUS.invalidArgument;
+/** Makes {@link hasAttentionAttribute} return false, after the server has rejected the attribute. */
+export function forgetAttentionAttribute(client: Client): void {
+  answers.set(client, Promise.resolve(false));
 }

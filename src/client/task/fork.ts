@@ -14,12 +14,12 @@ import { goalOf } from '../../core/task/input';
 import { TaskProjection } from '../../core/task/projection';
 import { readResume } from '../../core/task/resume';
 import { type TaskState, INITIAL_TASK_STATE, isUnwinding, pivotPassed } from '../../core/task/state';
-import { startFindable } from './attention-attribute';
 import type { TaskLog } from '../history/task-log';
 import { latestState, undoneSince } from '../saga/undone';
 import { omitUndefined } from '../../core/omit-undefined';
 import { callStep, isClosed } from '../../core/delegation/call-tree';
 import { type TaskScope, fairnessOf } from '../../core/task-scope';
+import { startFindable } from './start-workflow';
 
 export interface ForkOptions {
   /**

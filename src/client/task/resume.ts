@@ -33,13 +33,13 @@ import type { TaskState } from '../../core/task/state';
 import { TaskProjection } from '../../core/task/projection';
 import { rootOf } from '../../core/task/start-events';
 import { readResume } from '../../core/task/resume';
-import { startFindable } from './attention-attribute';
 import { isNotFound } from '../connection/grpc-status';
 import { readFacts } from '../history/history-reader';
 import { listed } from '../listing/listed';
 import { staleLocks } from '../saga/locks';
 import { withoutUndoneByOriginal } from '../saga/undone';
 import { fairnessOf } from '../../core/task-scope';
+import { startFindable } from './start-workflow';
 
 /** Result of a sweep for one execution that was terminated or timed out. */
 export type SweptExecution = { readonly id: string; readonly runId: string } & (

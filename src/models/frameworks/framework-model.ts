@@ -16,7 +16,7 @@ import { recordedModel } from '../recorded-model';
 import { answerStream } from './answer-stream';
 import { guardedCalls, requestSignal } from './guarded-calls';
 import type { OpenCalls } from './open-calls';
-import { stableRequest } from './stable-request';
+import { isRecord } from '../../core/json';
 
 /**
  * Implements `context.model`. The text of a streamed call goes to the task's readers at once. The framework gets
@@ -79,4 +79,30 @@ function checked(model: LanguageModelOption): string | LanguageModelV3 {
     'ModelUnknown',
     `Expected the argument of context.model to be provider/model, or ${MODEL_OBJECTS}`,
   );
+}
+
+/**
+ * Returns a request without the fields that frameworks set differently in each run, so that a retry finds its
+ * record. Ids of tool calls become numbers, results are sorted by them, and metadata of messages is left out.
+ */
+function stableRequest(request: unknown): unknown {
+  if (!isRecord(request) || !Array.isArray(request['prompt'])) return request;
+  const numbers = new Map<unknown, number>();
+  const partOf = ({
+    providerOptions: _metadata,
+    ...part
+  }: Record<string, unknown>): Record<string, unknown> => {
+    const { toolCallId: id } = part;
+    if (id === undefined) return part;
+    if (!numbers.has(id)) numbers.set(id, numbers.size);
+    return { ...part, toolCallId: numbers.get(id) };
+  };
+  const prompt = (request['prompt'] as Record<string, unknown>[]).map(({ role, content }) => {
+    if (!Array.isArray(content)) return { role, content };
+    const parts = (content as Record<string, unknown>[]).map(partOf);
+    if (role === 'tool') parts.sort((one, other) => Number(one['toolCallId']) - Number(other['toolCallId']));
+    return { role, content: parts };
+  });
+  const { includeRawChunks: _raw, ...rest } = request;
+  return { ...rest, prompt };
 }

@@ -8,7 +8,6 @@ import type {
   LanguageModelV3StreamPart,
 } from '@ai-sdk/provider';
 import { isRecord } from '../../core/json';
-import { withRequests } from './change-request';
 import { strictSchema } from '../output/strict-schema';
 
 /**
@@ -150,4 +149,19 @@ function lacksResponses(error: unknown): boolean {
   if (statusCode !== 404) return false;
   const { type, code } = isRecord(data) && isRecord(data['error']) ? data['error'] : {};
   return (!type && !code) || /\/responses|\burl\b|endpoint|route/i.test(String(message));
+}
+
+/** Returns the same model, with `change` applied to each request before it is sent. */
+function withRequests(
+  model: LanguageModelV3,
+  change: (options: LanguageModelV3CallOptions) => LanguageModelV3CallOptions,
+): LanguageModelV3 {
+  return {
+    specificationVersion: 'v3',
+    provider: model.provider,
+    modelId: model.modelId,
+    supportedUrls: model.supportedUrls,
+    doGenerate: (options) => model.doGenerate(change(options)),
+    doStream: (options) => model.doStream(change(options)),
+  };
 }

@@ -14,7 +14,7 @@ import type * as zod from 'zod';
 import { codeOf } from '../../core/error-code';
 import { orAborted } from '../../core/or-aborted';
 import { durationMs } from '../../activities/policy-fields';
-import { CadreError, fieldError } from '../../core/failures';
+import { fieldError } from '../../core/failures';
 import { isRecord, shownJson } from '../../core/json';
 import { decodeLabelled } from '../../storage/text-file';
 import { warnOfUnknown } from '../../util/warn-of-options';

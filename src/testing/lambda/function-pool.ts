@@ -97,7 +97,7 @@ export class FunctionPool {
   async enqueue(request: InvocationRequest): Promise<void> {
     const { signal } = this.stopping;
     for (const [index, pause] of [0, ...this.options.retryPauses].entries()) {
-      if (pause > 0) await pause(pause, signal);
+      if (wait > 0) await pause(wait, signal);
       while (!this.hasRoom && !signal.aborted)
         await new Promise<void>((resolve) => {
           this.waiting.push(resolve);

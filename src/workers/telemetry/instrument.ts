@@ -8,21 +8,22 @@ import {
 } from '@temporalio/worker';
 import { Metrics } from '../../activities/telemetry/metrics';
 import { type ObservedWork, observedWork } from '../../activities/telemetry/observe-attempt';
-import { contextOf } from '../../activities/telemetry/spans';
+import { contextOf, endSpan } from '../../activities/telemetry/spans';
 import { isTelemetryOn, telemetry } from '../../activities/telemetry/telemetry';
 import { isEnvelope } from '../../core/envelope';
 import { BATCH_WORKFLOW } from '../../core/names';
 import { omitUndefined } from '../../core/omit-undefined';
 import { readHeader } from '../../core/trace-headers';
 import {
+  type TaskEnd,
+  type TaskTrace,
+  type TelemetrySinks,
   TELEMETRY_ACTIVITY,
   TRACE_HEADER,
-  type TelemetrySinks,
   readTaskTrace,
   spanOfTask,
 } from '../../core/task-trace';
 import { otelApi } from '../../util/otel-api';
-import { exportTaskSpan } from './task-span';
 import { startTracing } from './tracing';
 import { parseRowId } from '../../core/rows';
 
@@ -97,3 +98,28 @@ const inTaskTrace: ActivityInterceptorsFactory = ({ info }) => {
     },
   };
 };
+
+/**
+ * Exports the span of a task that has ended. Its steps already refer to its id, but OpenTelemetry's API cannot
+ * set ids. So they are changed in the started span, which works with providers of OpenTelemetry's SDK.
+ */
+function exportTaskSpan(task: string, trace: TaskTrace, end: TaskEnd): void {
+  const { name, spanId, parentSpanId, startedAt, thread } = trace;
+  const attributes = {
+    'gen_ai.operation.name': 'invoke_workflow',
+    'gen_ai.agent.name': name,
+    'gen_ai.conversation.id': thread,
+    'cadre.task.id': task,
+  };
+  // A root span also starts with a parent, which gives it the trace id and the sampling decision of its steps.
+  const parent = contextOf({ ...trace, spanId: parentSpanId ?? spanId });
+  const options = { attributes, startTime: new Date(startedAt) };
+  const span = telemetry.tracing?.tracer.startSpan(`invoke_workflow ${name}`, options, parent);
+  if (!span?.isRecording()) return;
+  Reflect.set(span.spanContext(), 'spanId', spanId);
+  if (parentSpanId === undefined) {
+    // The names of this field in versions 1 and 2 of the SDK.
+    for (const field of ['parentSpanId', 'parentSpanContext']) Reflect.set(span, field, undefined);
+  }
+  endSpan(span, end);
+}

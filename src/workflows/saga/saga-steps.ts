@@ -1,6 +1,6 @@
 /** The steps of a `Saga`: checks each one, runs it, and keeps its output. */
 import { CancelledFailure } from '@temporalio/common';
-import { CancellationScope, log, patched } from '@temporalio/workflow';
+import { CancellationScope, log, patched, proxyLocalActivities } from '@temporalio/workflow';
 import { deepCopy } from '../../core/deep-copy';
 import { rootCause } from '../../core/engine/ending';
 import { toApplicationFailure } from '../../core/failure-info';
@@ -21,13 +21,13 @@ import {
 import { type TaskState, isUnwinding, pivotPassed, planStep, stepState } from '../../core/task/state';
 import type { AnyTeam } from '../../core/team';
 import type { HumanInput } from '../task/human-input';
-import { loadStored } from '../task/load';
 import type { CompensationContext, SagaCompensation, SagaStep } from './saga-step';
 import { StepRun } from '../task/step-run';
 import type { TaskRecord } from '../task/task-record';
 import { unknownOptions } from '../../core/ignored-options';
 import { StepScheduler } from '../task/step-scheduler';
 import { callsOf } from '../../core/delegation/call-tree';
+import { LOAD_ACTIVITY } from '../../core/names';
 
 /** Larger outputs cannot enter a workflow: Temporal's limit is 2 MB. */
 const OUTPUT_MAXIMUM_BYTES = 1024 * 1024;
@@ -255,4 +255,21 @@ function tooLate(id: string): unknown {
 
 export function refused(message: string): unknown {
   return toApplicationFailure(new CadreError('InputInvalid', message));
+}
+
+type LoadActivities = { [LOAD_ACTIVITY](stored: Stored): Promise<unknown> };
+
+/**
+ * Returns a stored value. Loads it with a local activity if the state has only a reference. Fails as
+ * ArtifactMissing if no store has it after 5 attempts. Waits while the store is down.
+ */
+async function loadStored(stored: Stored, what: string): Promise<unknown> {
+  if ('value' in stored) return stored.value;
+  const { [LOAD_ACTIVITY]: load } = proxyLocalActivities<LoadActivities>({
+    startToCloseTimeout: '10 seconds',
+    retry: { initialInterval: 100, maximumInterval: '10 seconds' },
+    localRetryThreshold: '5 seconds',
+    summary: what,
+  });
+  return load(stored);
 }

@@ -6,7 +6,9 @@ import {
   ActivityCancellationType,
   CancellationScope,
   isCancellation,
+  patched,
   proxyActivities,
+  proxyLocalActivities,
   sleep,
   workflowInfo,
 } from '@temporalio/workflow';
@@ -18,16 +20,16 @@ import type { Envelope } from '../../core/envelope';
 import { failureDetails, failureInfo } from '../../core/failure-info';
 import type { FailureInfo } from '../../core/failures';
 import { type LeaderRequest, returnReason, returnedEvent } from '../../core/task/leader-requests';
-import { type LeaderWork, leaderQueue } from '../../core/names';
+import { type LeaderWork, DECIDE_ACTIVITY, leaderQueue } from '../../core/names';
 import { oneLine } from '../../core/one-line';
 import { SUMMARY_MAXIMUM_LENGTH } from '../../core/task/activity-payloads';
 import type { TaskEvent } from '../../core/task/event';
 import { LEADER_FAILURES_MAXIMUM, type TaskState } from '../../core/task/state';
-import type { LocalWork } from '../../core/task/local-decisions';
-import { decideLocally, decidesLocally } from './decide-locally';
+import type { LocalDecision, LocalDecisionRequest, LocalWork } from '../../core/task/local-decisions';
 import type { TaskRecord } from './task-record';
 import { omitUndefined } from '../../core/omit-undefined';
 import { storedActivityId } from '../opaque-ids';
+import { inOrder } from '../local-order';
 
 export interface LeaderCall<Request, Outcome> {
   readonly work: LeaderWork;
@@ -173,4 +175,20 @@ function retryFields(
 function isFinal(error: unknown): boolean {
   const cause = error instanceof ActivityFailure ? error.cause : error;
   return cause instanceof ApplicationFailure && cause.nonRetryable === true;
+}
+
+/** Returns false for histories in which a task from `defineTask` sent all decisions to the leader's queue. */
+export function decidesLocally(): boolean {
+  return patched('local-decisions');
+}
+
+/** Asks this worker for a decision. Resolves to null if the work must go to the leader's queue. */
+export function decideLocally<Outcome>(
+  request: LocalDecisionRequest,
+  summary: string,
+): Promise<LocalDecision<Outcome> | null> {
+  const { [DECIDE_ACTIVITY]: decide } = proxyLocalActivities<{
+    [DECIDE_ACTIVITY](request: LocalDecisionRequest): Promise<LocalDecision<Outcome> | null>;
+  }>({ startToCloseTimeout: '10 seconds', retry: { maximumAttempts: 1 }, summary });
+  return CancellationScope.nonCancellable(() => inOrder(decide(request))).catch(() => null);
 }

@@ -21,13 +21,13 @@ import type { Resume } from '../../../core/resume';
 import { TaskProjection } from '../../../core/task/projection';
 import type { TaskState } from '../../../core/task/state';
 import type { ArtifactStore } from '../../../storage/artifact-store';
-import { startFindable } from '../../../client/task/attention-attribute';
 import { executionStatus } from '../../../client/listing/execution-status';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { PRESENT_RUN, readFacts } from '../../../client/history/history-reader';
 import { resumeExecution } from '../../../client/task/resume';
 import { knownUsage } from '../../../client/task/task-cost';
 import { fairnessOf } from '../../../core/task-scope';
+import { startFindable } from '../../../client/task/start-workflow';
 
 const MEMO_GOAL_MAXIMUM_LENGTH = 200;
 

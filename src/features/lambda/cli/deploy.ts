@@ -12,9 +12,9 @@ import { type CommonFlags, withCommonOptions } from '../../../cli/options/connec
 import type { Execute } from '../../../cli/execute';
 import { EXIT } from '../../../cli/exit';
 import { type Output, duration } from '../../../cli/output';
-import { warnOfSchedules } from './schedule-warnings';
-import { openSession } from '../../../cli/session';
+import { type Session, openSession } from '../../../cli/session';
 import { omitUndefined } from '../../../core/omit-undefined';
+import { Schedules } from '../../../client/schedules';
 
 interface DeployFlags extends CommonFlags {
   readonly arn: string;
@@ -137,4 +137,11 @@ function check(
   output.line(
     `${output.paint('yellow', '!')} These agents may take longer than that: ${names}. Let them save checkpoints and set \`resumable\`, or increase the time limit of the function.`,
   );
+}
+
+/** Writes a warning for each schedule that differs from the configuration file. */
+async function warnOfSchedules({ client, config }: Session, output: Output): Promise<void> {
+  if (config.file === undefined) return;
+  for (const warning of await new Schedules(client.temporal, client.cadre).warnings(config.tasks))
+    output.line(`${output.paint('yellow', '!')} ${warning}`);
 }

@@ -1,14 +1,14 @@
 /** Writes the folder of a function, for `cadre build lambda` and `cadre dev --serverless`. */
-import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { cp, writeFile } from 'node:fs/promises';
+import { join, relative, sep } from 'node:path';
 import { sdkVersion } from '../../../client/sdk';
 import { WORKFLOWS_FILE } from '../../../util/built-function';
 import { buildId } from '../../../workers/build-id';
 import { type FunctionSource, bundleFunction } from './bundle-function';
 import { checkFunction } from './check-function';
 import { type Platform, copyPackages } from './copy-packages';
-import { includeFiles } from './include-files';
 import type { FunctionWorkflows } from './function-workflows';
+import { CadreError } from '../../../core/failures';
 
 export interface FunctionBuild extends FunctionSource {
   readonly platform: Platform;
@@ -33,4 +33,25 @@ export async function writeFunction(source: FunctionBuild, folder: string): Prom
   await includeFiles(source.include, source.project, folder);
   await checkFunction(source, folder, packages);
   await copyPackages(packages, folder, source.platform);
+}
+
+/** Copies `paths` from `project` to the same place in the function's `folder`. Throws ConfigInvalid. */
+async function includeFiles(paths: readonly string[], project: string, folder: string): Promise<void> {
+  for (const path of paths) {
+    const name = relative(project, path);
+    if (name.split(sep)[0] === '..')
+      throw new CadreError('ConfigInvalid', `Expected --include to be a path in ${project}, got ${path}`);
+    try {
+      await cp(path, join(folder, name), {
+        recursive: true,
+        dereference: true,
+        force: false,
+        errorOnExist: true,
+      });
+    } catch (cause) {
+      throw new CadreError('ConfigInvalid', `Cannot copy --include ${path}: ${(cause as Error).message}`, {
+        cause,
+      });
+    }
+  }
 }
