@@ -15,7 +15,7 @@ import type { CostKey } from '../core/cost';
 import type { LockState } from '../core/lock';
 import { oneLine } from '../core/one-line';
 import { type SagaInput, parseSagaInput } from '../core/task/saga-input';
-import { type TaskInput, goalOf, parseTaskInput } from '../core/task/input';
+import { type TaskInput, makeGoal, parseTaskInput } from '../core/task/input';
 import type { InputOfTask, ResultOfTask, TypedTask } from '../core/typed-task';
 import type { ArtifactStore } from '../storage/artifact-store';
 import { encryptArtifacts } from '../storage/encryption/encrypt-artifacts';
@@ -65,7 +65,7 @@ import { withSettings } from '../core/task/workflow-settings';
 import { warnOfIgnored, warnOfUnknown } from '../util/warn-of-options';
 import { omitUndefined } from '../core/omit-undefined';
 import { type TaskScope, fairnessOf, readScope, scopeOf } from '../core/task-scope';
-import { startFindable } from '../client/task/start-workflow';
+import { startTaskWorkflow } from '../client/task/start-workflow';
 
 export interface CadreClientOptions extends ConnectionFlags, TemporalExtensions {
   /** Name of the cadre. Default `cadre`. */
@@ -199,7 +199,7 @@ export class CadreClient extends DeprecatedMethods {
     const named = typeof task === 'string';
     const stored = await storeFiles(this.artifacts, named ? given : task);
     const input = parseTaskInput(
-      named ? { goal: goalOf(task, stored), generatedGoal: true, task, input: stored } : stored,
+      named ? { goal: makeGoal(task, stored), generatedGoal: true, task, input: stored } : stored,
     );
     if (input.task !== undefined || input.plan !== undefined)
       warnOfIgnored(
@@ -209,7 +209,7 @@ export class CadreClient extends DeprecatedMethods {
         'only a planner reads it, so pass the folder in the input of a step',
       );
     const start = (named ? options : (given as StartOptions | undefined)) ?? {};
-    const first = { ...input, ...settingsOf(start, input.budget) };
+    const first = { ...input, ...readStartSettings(start, input.budget) };
     return this.begin(TASK_WORKFLOW, input.goal, [first], start, first);
   }
 
@@ -220,7 +220,7 @@ export class CadreClient extends DeprecatedMethods {
    */
   async startSaga(input: SagaInput, options: StartOptions = {}): Promise<TaskHandle> {
     const checked = parseSagaInput(await storeFiles(this.artifacts, input));
-    const first = { ...checked, ...settingsOf(options, checked.budget) };
+    const first = { ...checked, ...readStartSettings(options, checked.budget) };
     return this.begin(SAGA_WORKFLOW, checked.name, [first], options, first);
   }
 
@@ -235,7 +235,7 @@ export class CadreClient extends DeprecatedMethods {
     { parse = true, ...options }: StartWorkflowOptions = {},
   ): Promise<TaskHandle<ResultOfTask<Task>>> {
     const input = await storeFiles(this.artifacts, given);
-    const settings = settingsOf(options);
+    const settings = readStartSettings(options);
     const dates = parse ? [] : findDates(workflow, given, true);
     const args = BUILT_IN_WORKFLOWS.includes(workflow)
       ? [isRecord(input) ? { ...input, ...settings } : input]
@@ -244,7 +244,7 @@ export class CadreClient extends DeprecatedMethods {
           ...(parse ? { unparsed: true } : {}),
           ...(dates.length === 0 ? {} : { dates }),
         });
-    return this.begin(workflow, goalOf(workflow, input), args, options, settings);
+    return this.begin(workflow, makeGoal(workflow, input), args, options, settings);
   }
 
   private async begin<Result>(
@@ -266,7 +266,7 @@ export class CadreClient extends DeprecatedMethods {
     const id = validTaskId(given ?? newTaskId(title, randomBytes(4).toString('hex'), this.ids));
     const goal = oneLine(title, MEMO_GOAL_MAXIMUM_LENGTH);
     try {
-      const handle = await startFindable(this.temporal, type, {
+      const handle = await startTaskWorkflow(this.temporal, type, {
         workflowId: id,
         taskQueue: taskQueue(this.cadre),
         args,
@@ -459,7 +459,7 @@ reportLostServer(CadreClient);
 type StartSettings = Omit<StartOptions, 'id' | 'upgrade'>;
 
 /** Checks the options, and adds the limits of `base`. Throws InputInvalid, InputTooLarge, BudgetReached. */
-function settingsOf({ budget, parent, ...scope }: StartOptions, base?: Budget): StartSettings {
+function readStartSettings({ budget, parent, ...scope }: StartOptions, base?: Budget): StartSettings {
   return {
     ...readScope(scope),
     ...(budget === undefined ? {} : { budget: { ...base, ...readBudget(budget) } }),

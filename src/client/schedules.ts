@@ -18,7 +18,7 @@ import {
   type ScheduleStatus,
   scheduleWarning,
 } from '../core/schedule';
-import { type TaskInput, goalOf, parseTaskInput } from '../core/task/input';
+import { type TaskInput, makeGoal, parseTaskInput } from '../core/task/input';
 import { hasAttentionAttribute } from './task/attention-attribute';
 import { GRPC_STATUS, hasStatus } from './connection/grpc-status';
 import { reportLostServer } from './connection/lost-server';
@@ -149,7 +149,7 @@ export class Schedules {
     task: string,
     { cron, timeZone, input, budget, ...scope }: Settings,
   ): Promise<ScheduleOptions> {
-    const goal = goalOf(task, input);
+    const goal = makeGoal(task, input);
     const hasAttribute = await hasAttentionAttribute(this.client);
     const { priority } = fairnessOf(scope);
     return {

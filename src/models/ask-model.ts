@@ -49,7 +49,7 @@ function wholeAnswers(model: LanguageModelV3): Ask {
       const refusal = refusalIn(answer.response?.body);
       return refusal === '' ? answer : refusalAnswer(refusal, answer);
     } catch (error) {
-      const refusal = refusalOf(error);
+      const refusal = readRefusal(error);
       if (refusal === undefined) throw error;
       return refusal;
     }
@@ -57,7 +57,7 @@ function wholeAnswers(model: LanguageModelV3): Ask {
 }
 
 /** Returns the refusal in an error of the Responses API, which the AI SDK cannot parse. */
-function refusalOf(error: unknown): LanguageModelV3GenerateResult | undefined {
+function readRefusal(error: unknown): LanguageModelV3GenerateResult | undefined {
   if (!isRecord(error) || typeof error['responseBody'] !== 'string') return undefined;
   const body = parseJson(error['responseBody']);
   const refusal = refusalIn(body);

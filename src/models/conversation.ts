@@ -117,7 +117,7 @@ export async function converse<Value>(conversation: Conversation<Value>): Promis
   };
   readEarlierResults(conversation);
   const steering = new Steering(context);
-  const loop = conversation.loop(recorded(conversation, limits, steering));
+  const loop = conversation.loop(recordModel(conversation, limits, steering));
   const fixed = conversation.settings.maxOutputTokens !== undefined;
   let messages = typeof prompt === 'string' ? undefined : prompt;
   /** Text so far of an answer that comes in several parts. */
@@ -125,7 +125,7 @@ export async function converse<Value>(conversation: Conversation<Value>): Promis
   let { resolutions } = context;
   for (let repairs = 0; ; repairs += 1) {
     if (steering.isDue || (await steering.check())) {
-      messages = steering.insert(messages ?? messagesOf(prompt));
+      messages = steering.insert(messages ?? toMessages(prompt));
       // The model may call tools once, and then answer.
       limits.steps = Math.max(limits.steps, 2);
       repairs = 0;
@@ -133,7 +133,7 @@ export async function converse<Value>(conversation: Conversation<Value>): Promis
     limits.last = repairs === REPAIRS_MAXIMUM;
     const request = messages === undefined ? { prompt } : { messages };
     const { answer, added } = await askUntilFinished(loop, request, limits, conversation);
-    messages ??= messagesOf(prompt);
+    messages ??= toMessages(prompt);
     const all = [...messages, ...added];
     // JSON is never split by a pause.
     const text = conversation.settings.output === undefined ? wholeText(added) : answer.text;
@@ -155,7 +155,7 @@ export async function converse<Value>(conversation: Conversation<Value>): Promis
     }
     const { problem } = reading;
     if (reading.final === true || repairs === REPAIRS_MAXIMUM || limits.steps <= 0) {
-      if (limits.made || resolutions === 0) throw invalid(reading, repairs);
+      if (limits.made || resolutions === 0) throw invalidAnswerError(reading, repairs);
       // All calls came from the record, so this step has failed with the same answers before. A person
       // retried it and wants a new answer.
       resolutions -= 1;
@@ -168,22 +168,22 @@ export async function converse<Value>(conversation: Conversation<Value>): Promis
     before = continues ? before + text : '';
     if (cut && !fixed) {
       limits.outputTokens = moreOutputTokens(limits.outputTokens);
-      messages = [...messages, ...usableMessages(answer, added)];
+      messages = [...messages, ...keepUsableMessages(answer, added)];
     } else if (continues) {
       messages = withUserText(all, CONTINUE);
     } else {
-      messages = withUserText([...messages, ...usableMessages(answer, added)], repairText(problem));
+      messages = withUserText([...messages, ...keepUsableMessages(answer, added)], repairText(problem));
     }
   }
 }
 
-export function messagesOf(prompt: string | ModelMessage[]): ModelMessage[] {
+export function toMessages(prompt: string | ModelMessage[]): ModelMessage[] {
   return typeof prompt === 'string' ? [{ role: 'user', content: prompt }] : prompt;
 }
 
 /** Applies the rule on untrusted text to tool results that the prompt already contains. */
 function readEarlierResults<Value>({ prompt, rights, tools, turn }: Conversation<Value>): void {
-  for (const { content } of messagesOf(prompt).slice(turn?.earlier)) {
+  for (const { content } of toMessages(prompt).slice(turn?.earlier)) {
     for (const part of typeof content === 'string' ? [] : content) {
       if (part.type === 'tool-result' && rights(part.toolName).trusted !== true)
         tools.reads('the result of a tool in its prompt');
@@ -223,7 +223,7 @@ async function askUntilFinished<Value>(
   limits: Limits,
   { context, tools }: Conversation<Value>,
 ): Promise<{ readonly answer: Answer; readonly added: ModelMessage[] }> {
-  const earlier = 'prompt' in first ? messagesOf(first.prompt) : first.messages;
+  const earlier = 'prompt' in first ? toMessages(first.prompt) : first.messages;
   const added: ModelMessage[] = [];
   for (let request = first; ; request = { messages: [...earlier, ...added] }) {
     const answer = await ask(loop, request, context.signal);
@@ -311,7 +311,7 @@ async function readAnswer<Value>(
   return { problem, final: true };
 }
 
-function invalid({ problem, final }: Problem, repairs: number): CadreError {
+function invalidAnswerError({ problem, final }: Problem, repairs: number): CadreError {
   if (final === true) return new CadreError('ModelOutputInvalid', problem);
   const after = repairs === 0 ? '' : ` after ${countOf(repairs, 'repair')}`;
   return new CadreError(
@@ -329,7 +329,7 @@ function repairText(problem: string): string {
  * Returns the messages of an answer that the next call can build on. Leaves out the last one, with the paused
  * ones that it continues, if it is empty, was cut off or has tool calls without results.
  */
-function usableMessages(answer: Answer, messages: ModelMessage[]): ModelMessage[] {
+function keepUsableMessages(answer: Answer, messages: ModelMessage[]): ModelMessage[] {
   const isBroken =
     answer.finishReason === 'length' ||
     isPaused(answer) ||
@@ -341,14 +341,14 @@ function usableMessages(answer: Answer, messages: ModelMessage[]): ModelMessage[
 }
 
 /** Returns the settings with all model and tool calls recorded. Hooks in the settings run as before. */
-function recorded<Value>(
+function recordModel<Value>(
   conversation: Conversation<Value>,
   limits: Limits,
   steering: Steering,
 ): LoopSettings {
   const { context, tools, delegation, settings, rights, system, prompt, stream } = conversation;
   const hasMarks = conversation.hasMarkedInstructions === true || holdsUntrusted(JSON.stringify(prompt));
-  const record = recorder(context, tools, limits, stream);
+  const record = makeRecorder(context, tools, limits, stream);
   const { prepareCall, prepareStep, output } = settings;
   const stopsEarly: StopCondition<ToolSet> = async ({ steps }) => {
     tools.throwIfEnded();
@@ -385,7 +385,7 @@ function recorded<Value>(
     },
     prepareCall: async (options) => {
       const prepared = (await prepareCall?.(options)) ?? options;
-      const own = recordedTools(prepared.tools, rights, tools);
+      const own = recordTools(prepared.tools, rights, tools);
       offered = delegation === undefined ? own : { ...own, ...delegation.tools };
       const marks = offered !== undefined || hasMarks ? [UNTRUSTED_RULE] : [];
       instructions = withParagraphs(prepared.instructions, [...system, ...marks]);
@@ -406,7 +406,7 @@ function recorded<Value>(
  * Returns a function that opens a model and records its calls. A model that is already recorded is returned
  * unchanged.
  */
-function recorder(
+function makeRecorder(
   context: AgentContext,
   tools: ToolRun,
   limits: Limits,
@@ -432,7 +432,7 @@ function recorder(
   const recordings = new WeakSet<object>();
   return async (model) => {
     if (typeof model === 'object' && recordings.has(model)) return model as LanguageModelV3;
-    const recording = await recordedModel(await opened(model), modelName(model), context, {
+    const recording = await recordedModel(await openLanguageModel(model), modelName(model), context, {
       ...watch,
       stream:
         stream ?? (typeof model === 'string' && (parseRowId(context.task) === undefined || 'ifRequired')),
@@ -445,7 +445,7 @@ function recorder(
 /** Types of content that hold results of the provider's own tools, such as a web search. */
 const LOOKED_UP: readonly string[] = ['tool-result', 'source'];
 
-async function opened(model: LanguageModel): Promise<LanguageModelV3> {
+async function openLanguageModel(model: LanguageModel): Promise<LanguageModelV3> {
   if (typeof model === 'string') return openModel(model);
   if (isModelObject(model)) return openModelObject(model);
   throw new CadreError(
@@ -465,7 +465,7 @@ function stopsAt(limits: Limits): StopCondition<ToolSet> {
   return ({ steps }) => steps.length >= limits.steps;
 }
 
-function recordedTools(
+function recordTools(
   tools: ToolSet | undefined,
   rights: (tool: string) => ToolRights,
   run: ToolRun,

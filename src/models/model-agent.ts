@@ -192,7 +192,7 @@ export function modelAgent<Input, Output, Name extends string>(
     throw invalid(definition.name, 'prompt', 'a function of the input', definition.prompt);
   if (output !== undefined) checkOutput(definition.name, output);
   warnOfUnused(definition.name, { ...definition });
-  const factory = 'agent' in definition ? loopOfAgent(definition) : loopOfModel(definition);
+  const factory = 'agent' in definition ? makeAgentLoop(definition) : makeModelLoop(definition);
   const toolNames = Object.keys(('agent' in definition ? definition.rights : definition.tools) ?? {});
   const delegates = readDelegates(definition.name, definition, toolNames);
   const agent = defineAgent<Input, Output, Name>({
@@ -205,9 +205,9 @@ export function modelAgent<Input, Output, Name extends string>(
     ...(delegates.size === 0 ? {} : { agents: [...delegates.values()].map((one) => one.agent) }),
     settings: [
       factory.model,
-      ...('agent' in definition ? [] : settingsOf(definition)),
+      ...('agent' in definition ? [] : readSettings(definition)),
       ...delegates.keys(),
-      ...functionsOf(definition),
+      ...readPromptFunctions(definition),
     ],
     act: async (given, context) => {
       const asked = output === undefined ? undefined : structured(context, output);
@@ -229,7 +229,8 @@ export function modelAgent<Input, Output, Name extends string>(
         hasMarkedInstructions: holdsUntrusted(instructions ?? ''),
         maxSteps,
         ...omitUndefined({ stream, delegation }),
-        read: asked === undefined ? readerOf<Output>(said.settings) : (_answer, text) => asked.read(text),
+        read:
+          asked === undefined ? makeAnswerReader<Output>(said.settings) : (_answer, text) => asked.read(text),
       };
       const turn = await Turn.of(definition, given, context);
       const answer = await (turn?.converse(conversation) ??
@@ -257,7 +258,7 @@ function warnOfUnused(name: string, definition: Record<string, unknown>): void {
 }
 
 /** Returns the settings that distinguish two agents with the same `act` function. */
-function settingsOf<Input, Output>({
+function readSettings<Input, Output>({
   instructions,
   temperature,
   maxOutputTokens,
@@ -272,7 +273,7 @@ function settingsOf<Input, Output>({
 }
 
 /** Returns the source code of the prompt functions and the approval rules, each with its name. */
-function functionsOf<Input, Output>(
+function readPromptFunctions<Input, Output>(
   definition: ModelAgentDefinition<Input, Output, unknown> | WrappedAgentDefinition<Input, Output>,
 ): string[] {
   const { instructions, prompt } = definition;
@@ -313,7 +314,7 @@ interface LoopFactory {
   ) => Promise<Pick<Conversation<unknown>, 'settings' | 'loop' | 'rights'>>;
 }
 
-function loopOfModel<Input, Output>(definition: ModelAgentDefinition<Input, Output, unknown>): LoopFactory {
+function makeModelLoop<Input, Output>(definition: ModelAgentDefinition<Input, Output, unknown>): LoopFactory {
   const { name, model, instructions, temperature, maxOutputTokens, reasoningEffort } = definition;
   const tools = (definition.tools ?? {}) as AnyTools;
   const { mcp = {} } = definition;
@@ -360,7 +361,7 @@ function loopOfModel<Input, Output>(definition: ModelAgentDefinition<Input, Outp
 }
 
 /** Creates a new agent of the same class from the settings of `agent`, so that its calls can be recorded. */
-function loopOfAgent<Input, Output>({
+function makeAgentLoop<Input, Output>({
   name,
   agent,
   rights = {},
@@ -393,7 +394,7 @@ function loopOfAgent<Input, Output>({
  * Returns the function that reads an answer if the definition has no `output`: with the agent's own output,
  * or as text.
  */
-function readerOf<Output>({
+function makeAnswerReader<Output>({
   output,
 }: LoopSettings): (answer: Answer, text: string) => Promise<Reading<Output>> {
   return async ({ response, usage, finishReason }, text) => {
@@ -426,12 +427,12 @@ function checkOutput(agent: string, output: StandardSchemaV1): void {
   const text = schema['type'] === 'string' ? ', or leave out `output` to get text' : '';
   throw new CadreError(
     'ConfigInvalid',
-    `Expected \`output\` of agent "${agent}" to be the schema of an object, got the schema of ${rootOf(schema)}. Put the value into a field, as in z.object({ answer: ... })${text}`,
+    `Expected \`output\` of agent "${agent}" to be the schema of an object, got the schema of ${readSchemaRoot(schema)}. Put the value into a field, as in z.object({ answer: ... })${text}`,
   );
 }
 
 /** Describes the root type of a schema that is not an object. */
-function rootOf({ type, anyOf, oneOf }: JsonSchema): string {
+function readSchemaRoot({ type, anyOf, oneOf }: JsonSchema): string {
   if (typeof type === 'string') return `${/^[aeiou]/.test(type) ? 'an' : 'a'} ${type}`;
   return anyOf === undefined && oneOf === undefined ? 'any value' : 'several types';
 }

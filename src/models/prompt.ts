@@ -67,18 +67,18 @@ export function stepPrompt(
 }
 
 function inputText(input: unknown, inputFrom: readonly string[]): string[] {
-  const needs = needsOf(input);
+  const needs = listNeeds(input);
   if (needs !== undefined) {
     return Object.entries(needs).map(
-      ([step, output]) => `Output of step ${step}:\n${untrusted(`step ${step}`, textOf(output))}`,
+      ([step, output]) => `Output of step ${step}:\n${untrusted(`step ${step}`, toText(output))}`,
     );
   }
   if (input === undefined || input === null) return [];
-  if (inputFrom.length === 0) return [`Input:\n${textOf(input)}`];
-  return [`Input:\n${untrusted(originOf(inputFrom), textOf(input))}`];
+  if (inputFrom.length === 0) return [`Input:\n${toText(input)}`];
+  return [`Input:\n${untrusted(describeOrigin(inputFrom), toText(input))}`];
 }
 
-function originOf(inputFrom: readonly string[]): string {
+function describeOrigin(inputFrom: readonly string[]): string {
   const steps = inputFrom.filter((step) => step !== WORKFLOW_CODE);
   if (steps.length === 0) return WORKFLOW_CODE;
   return `${steps.length === 1 ? 'step' : 'steps'} ${steps.join(', ')}`;
@@ -88,11 +88,11 @@ function originOf(inputFrom: readonly string[]): string {
  * Returns the outputs of earlier steps in a default input. A step gets the default input
  * `{ goal, instruction, needs }` if the plan sets none.
  */
-function needsOf(input: unknown): Record<string, unknown> | undefined {
+function listNeeds(input: unknown): Record<string, unknown> | undefined {
   if (!isRecord(input) || Object.keys(input).join() !== 'goal,instruction,needs') return undefined;
   return isRecord(input['needs']) ? input['needs'] : undefined;
 }
 
-function textOf(value: unknown): string {
+function toText(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value);
 }

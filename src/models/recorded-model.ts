@@ -62,23 +62,26 @@ export async function recordedModel(
     const limit = options.maxOutputTokens ?? maxOutputTokens();
     const params = { ...options, maxOutputTokens: limit };
     onCall(JSON.stringify(splitFiles(params.prompt).text));
-    const most = maximumOf(params, name, limit);
+    const most = estimateMaximumCost(params, name, limit);
     const price = priceInTier(name, listed, most.tier);
     showToolResults(context, params.prompt);
     const recorded = await context.calls.run<LanguageModelV3GenerateResult>({
       kind: 'model',
       name,
-      request: { ...requestOf(params), maxOutputTokens: options.maxOutputTokens ?? limitInKey(name, limit) },
+      request: {
+        ...describeRequest(params),
+        maxOutputTokens: options.maxOutputTokens ?? limitInKey(name, limit),
+      },
       reserves: { ...reserveFor(most, price), ...(price === undefined ? { unpriced: true } : {}) },
       reservesLess: (asked, short) => smallerReservation(asked, short, most, price),
       run: (reserved) => {
         onMake();
         const limited = withSupportedEffort(withReservedLimit(params, most, reserved), name, model.provider);
         const request = (onPiece?: OnPiece | 'ifRequired'): Promise<LanguageModelV3GenerateResult> =>
-          answerOf(() => createAsk(model, name, onPiece)(limited), name, context.signal);
+          readAnswer(() => createAsk(model, name, onPiece)(limited), name, context.signal);
         return stream === true ? showPieces(context, request) : request(stream || undefined);
       },
-      usageOf: (given) => usageOfAnswer(given, params, name, most, listed),
+      usageOf: (given) => priceAnswer(given, params, name, most, listed),
       trace: chatTrace(params),
       messages: () => promptMessages(params.prompt),
     });
@@ -106,7 +109,11 @@ export async function recordedModel(
 }
 
 /** Returns the part of a request that identifies it. Headers are left out, since they contain secrets. */
-function requestOf({ abortSignal: _signal, headers: _headers, ...request }: LanguageModelV3CallOptions) {
+function describeRequest({
+  abortSignal: _signal,
+  headers: _headers,
+  ...request
+}: LanguageModelV3CallOptions) {
   return request;
 }
 
@@ -125,9 +132,9 @@ interface Maximum {
 }
 
 /** Returns the maximum number of tokens of a call. A token is at least one byte long. */
-function maximumOf(params: LanguageModelV3CallOptions, name: string, limit: number): Maximum {
+function estimateMaximumCost(params: LanguageModelV3CallOptions, name: string, limit: number): Maximum {
   const { text, files } = splitFiles(params.prompt);
-  const bytes = Buffer.byteLength(JSON.stringify(requestOf({ ...params, prompt: text })));
+  const bytes = Buffer.byteLength(JSON.stringify(describeRequest({ ...params, prompt: text })));
   const inputTokens = files.reduce((sum, file) => sum + fileTokens(name, file), bytes + TEMPLATE_TOKENS);
   const thought = thinkingTokens(params);
   return {
@@ -197,7 +204,7 @@ function thinkingTokens({ providerOptions }: LanguageModelV3CallOptions): number
 }
 
 /** Requests an answer and returns it without headers and bodies. */
-async function answerOf(
+async function readAnswer(
   ask: () => PromiseLike<LanguageModelV3GenerateResult>,
   name: string,
   signal: AbortSignal,
@@ -236,21 +243,21 @@ function withDate(answer: LanguageModelV3GenerateResult): LanguageModelV3Generat
 }
 
 /** Returns the usage of an answer. Charges the maximum if the provider reports no tokens. */
-function usageOfAnswer(
+function priceAnswer(
   answer: LanguageModelV3GenerateResult,
   params: LanguageModelV3CallOptions,
   name: string,
   most: Maximum,
   listed: Price | undefined,
 ): ModelUsage {
-  const used = { ...tokensOf(answer.usage, most), searches: billedSearches(name, params, answer) };
+  const used = { ...countTokens(answer.usage, most), searches: billedSearches(name, params, answer) };
   // A server that reports no tier may have ignored the request for one, so no discount is assumed.
   const tier = reportedTier(answer.providerMetadata) ?? (most.tier === 'flex' ? 'standard' : most.tier);
   return usageOf(name, used, priceInTier(name, listed, tier));
 }
 
 /** Returns the tokens that the provider reports, or `most` if it reports none. */
-export function tokensOf(
+export function countTokens(
   { inputTokens, outputTokens, cacheWrite1h }: BilledUsage,
   most: Pick<Maximum, 'inputTokens' | 'outputTokens'> & Partial<Pick<Maximum, 'forAnHour'>>,
 ): Tokens {

@@ -102,7 +102,7 @@ class Answer {
     switch (part.type) {
       case 'text-start':
       case 'reasoning-start':
-        this.open.delete(keyOf(part));
+        this.open.delete(makePartKey(part));
         this.piece(part);
         return;
       case 'text-delta':
@@ -112,7 +112,7 @@ class Answer {
       case 'text-end':
       case 'reasoning-end':
         this.piece(part);
-        this.open.delete(keyOf(part));
+        this.open.delete(makePartKey(part));
         return;
       case 'tool-result':
         // Skip preliminary results, since a later result replaces them.
@@ -134,7 +134,7 @@ class Answer {
         return;
       case 'error':
         // If the answer had started, the call may have been charged, whatever the status of the error.
-        throw failureIn(part.error, this.content.length > 0);
+        throw findFailure(part.error, this.content.length > 0);
       // Tool calls contain the whole input, and warnings are not recorded.
       case 'tool-input-start':
       case 'tool-input-delta':
@@ -148,11 +148,11 @@ class Answer {
 
   /** Returns the complete answer. Throws if the stream ended too early. */
   whole(): LanguageModelV3GenerateResult {
-    if (this.finish === undefined) throw brokenOff('the stream ended before the answer was complete');
+    if (this.finish === undefined) throw brokenOffError('the stream ended before the answer was complete');
     const { finishReason, usage, providerMetadata } = this.finish;
     // The AI SDK reports this finish reason if the last event of the Responses API is missing.
     if (finishReason.unified === 'other' && finishReason.raw === undefined && this.refusal === '') {
-      throw brokenOff('the stream ended before the answer was complete');
+      throw brokenOffError('the stream ended before the answer was complete');
     }
     const answer = {
       usage,
@@ -166,8 +166,8 @@ class Answer {
 
   /** Returns the text or reasoning that `part` belongs to, with the latest provider metadata. */
   private piece(part: PiecePart): Piece {
-    const key = keyOf(part);
-    const piece: Piece = this.open.get(key) ?? { type: kindOf(part), text: '' };
+    const key = makePartKey(part);
+    const piece: Piece = this.open.get(key) ?? { type: readKind(part), text: '' };
     if (!this.open.has(key)) {
       this.open.set(key, piece);
       this.content.push(piece);
@@ -182,30 +182,30 @@ type PiecePart = Extract<
   { readonly type: `${'text' | 'reasoning'}-${'start' | 'delta' | 'end'}` }
 >;
 
-function kindOf({ type }: PiecePart): Piece['type'] {
+function readKind({ type }: PiecePart): Piece['type'] {
   return type.startsWith('text') ? 'text' : 'reasoning';
 }
 
-function keyOf(part: PiecePart): string {
-  return `${kindOf(part)} ${part.id}`;
+function makePartKey(part: PiecePart): string {
+  return `${readKind(part)} ${part.id}`;
 }
 
 /**
  * Creates an error with status 200, since the provider started to answer and may have charged for the call.
  */
-function brokenOff(message: string, data?: unknown): Error {
+function brokenOffError(message: string, data?: unknown): Error {
   return Object.assign(new Error(message), { statusCode: 200, data });
 }
 
 /** Converts an error in a stream: a message of the provider, or a parse error of the AI SDK. */
-function failureIn(error: unknown, begun: boolean): Error {
+function findFailure(error: unknown, begun: boolean): Error {
   if (error instanceof Error) {
     // Leave out the original message, since it contains the invalid data.
-    if (UNREADABLE.includes(error.name)) return brokenOff('the stream contains invalid data');
-    return 'statusCode' in error && !begun ? error : brokenOff(error.message);
+    if (UNREADABLE.includes(error.name)) return brokenOffError('the stream contains invalid data');
+    return 'statusCode' in error && !begun ? error : brokenOffError(error.message);
   }
   const message = isRecord(error) ? error['message'] : error;
-  return brokenOff(typeof message === 'string' ? message : 'the stream ended with an error', { error });
+  return brokenOffError(typeof message === 'string' ? message : 'the stream ended with an error', { error });
 }
 
 const UNREADABLE: readonly string[] = ['AI_JSONParseError', 'AI_TypeValidationError'];

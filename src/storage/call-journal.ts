@@ -72,7 +72,7 @@ const PARALLEL_READS = 16;
  * call is the number of earlier calls with the same request.
  */
 export function callKey(index: number, asked: unknown): string {
-  return `${digits(index)}-${hashJson(asked)}`;
+  return `${padNumber(index)}-${hashJson(asked)}`;
 }
 
 /** Returns the index in a {@link callKey}. */
@@ -122,7 +122,7 @@ export class CallJournal {
   }
 
   /** Returns how often the call has begun. */
-  triesOf(call: string): number {
+  countTries(call: string): number {
     return this.triesBy.get(call) ?? 0;
   }
 
@@ -147,20 +147,20 @@ export class CallJournal {
    */
   async record(call: string, record: CallRecord): Promise<CallRecord> {
     const content = Buffer.from(JSON.stringify(record));
-    const stored = await this.artifacts.record(this.nameOf(call), content);
+    const stored = await this.artifacts.record(this.pathTo(call), content);
     return stored === content ? record : (this.parse(call, stored) as CallRecord);
   }
 
   /** Records that the call of this entry failed and was certainly not charged. */
   async markUnpaid(entry: CallEntry): Promise<void> {
-    const mark = markOf(entry);
+    const mark = unpaidMarkName(entry);
     this.unpaid.add(mark);
-    await this.artifacts.record(this.nameOf(mark), new Uint8Array());
+    await this.artifacts.record(this.pathTo(mark), new Uint8Array());
   }
 
   async isMarkedUnpaid(entry: CallEntry): Promise<boolean> {
-    const mark = markOf(entry);
-    return this.unpaid.has(mark) || (await this.artifacts.recall(this.nameOf(mark))) !== undefined;
+    const mark = unpaidMarkName(entry);
+    return this.unpaid.has(mark) || (await this.artifacts.recall(this.pathTo(mark))) !== undefined;
   }
 
   /**
@@ -191,10 +191,10 @@ export class CallJournal {
   private async append(entry: CallEntry): Promise<boolean> {
     const own: BegunEntry = { ...entry, id: randomUUID() };
     for (;;) {
-      if (this.triesOf(entry.call) >= entry.try) return false;
+      if (this.countTries(entry.call) >= entry.try) return false;
       const name = entryName(this.entries.length + 1);
       const content = Buffer.from(JSON.stringify(this.entries.length === 0 ? this.withOwner(own) : own));
-      const standing = this.parse(name, await this.artifacts.record(this.nameOf(name), content));
+      const standing = this.parse(name, await this.artifacts.record(this.pathTo(name), content));
       this.add(standing as BegunEntry);
       if ((standing as BegunEntry).id === own.id) return true;
     }
@@ -228,11 +228,11 @@ export class CallJournal {
 
   private add(entry: CallEntry): void {
     this.entries.push(entry);
-    this.triesBy.set(entry.call, Math.max(entry.try, this.triesOf(entry.call)));
+    this.triesBy.set(entry.call, Math.max(entry.try, this.countTries(entry.call)));
   }
 
   private async read(name: string): Promise<unknown> {
-    const content = await this.artifacts.recall(this.nameOf(name));
+    const content = await this.artifacts.recall(this.pathTo(name));
     return content === undefined ? undefined : this.parse(name, content);
   }
 
@@ -240,11 +240,11 @@ export class CallJournal {
     try {
       return JSON.parse(Buffer.from(content).toString('utf8'));
     } catch (cause) {
-      throw new CadreError('ArtifactMissing', `The record ${this.nameOf(name)} was changed`, { cause });
+      throw new CadreError('ArtifactMissing', `The record ${this.pathTo(name)} was changed`, { cause });
     }
   }
 
-  private nameOf(name: string): string {
+  private pathTo(name: string): string {
     return `${this.folder}/${name}`;
   }
 }
@@ -275,13 +275,13 @@ function unseenUsage({ name, reserves = NOTHING }: CallEntry): ModelUsage {
 }
 
 function entryName(number: number): string {
-  return `begun-${digits(number)}`;
+  return `begun-${padNumber(number)}`;
 }
 
-function markOf({ call, try: number }: CallEntry): string {
+function unpaidMarkName({ call, try: number }: CallEntry): string {
   return `${call}.unpaid-${number}`;
 }
 
-function digits(number: number): string {
+function padNumber(number: number): string {
   return String(number).padStart(6, '0');
 }

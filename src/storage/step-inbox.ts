@@ -16,7 +16,7 @@ export interface SaidText {
 export type Delivery = 'delivered' | 'withdrawn';
 
 /** Returns the name of the record that assigns the text with this id to a step. */
-export function saidIdRecord(root: string, id: string): string {
+export function nameSaidIdRecord(root: string, id: string): string {
   return `steering/ids/${hashJson([root, id])}`;
 }
 

@@ -39,7 +39,7 @@ export async function storePath(artifacts: FileStore, path: string): Promise<Sto
 
 /** Returns `value` with each `File` and `Blob` stored and replaced. Returns the same value if it has none. */
 export async function storeFiles(artifacts: FileStore, value: unknown): Promise<unknown> {
-  const blobs = blobsIn(value);
+  const blobs = findBlobs(value);
   if (blobs.length === 0) return value;
   const stored = new Map<unknown, StoredFile>();
   for (const blob of blobs) stored.set(blob, await storeFile(artifacts, blob));
@@ -47,7 +47,7 @@ export async function storeFiles(artifacts: FileStore, value: unknown): Promise<
 }
 
 /** Does not recurse, because inputs may be deep or cyclic. Later checks refuse those with a clear message. */
-function blobsIn(value: unknown): Blob[] {
+function findBlobs(value: unknown): Blob[] {
   const seen = new Set([value]);
   for (const item of seen) {
     if (typeof item !== 'object' || item === null || isBlob(item) || ArrayBuffer.isView(item)) continue;

@@ -23,14 +23,14 @@ export async function store<Value>(
   what = "The agent's output or decision",
 ): Promise<Stored<Value>> {
   const json = await toJson(value, what);
-  if (typeof json === 'number') throw tooLarge(what, json);
+  if (typeof json === 'number') throw tooLargeError(what, json);
   // Return the parsed JSON, not `value`, so that callers get the same result in both cases.
   return Buffer.byteLength(json) <= inlineMaximum
     ? { value: JSON.parse(json.toString()) as Value }
     : artifacts.put(typeof json === 'string' ? Buffer.from(json) : json);
 }
 
-function tooLarge(what: string, bytes: number): CadreError {
+function tooLargeError(what: string, bytes: number): CadreError {
   const message = `${what} has ${bytes} bytes of JSON or more; the limit is ${VALUE_MAXIMUM_BYTES}`;
   return new CadreError('OutputTooLarge', message);
 }

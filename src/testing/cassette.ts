@@ -111,15 +111,15 @@ export class Cassette {
     const tape =
       mode === 'record' ? Tape.empty(path, ignore) : await Tape.load(path, ignore, mode === 'auto');
     const access = {
-      openai: Cassette.accessOf('openai'),
-      anthropic: Cassette.accessOf('anthropic'),
-      compatible: Cassette.accessOf('compatible'),
+      openai: Cassette.readAccess('openai'),
+      anthropic: Cassette.readAccess('anthropic'),
+      compatible: Cassette.readAccess('compatible'),
     };
     return new Cassette(await listen(), mode, ignore, tape, access, secretsIn(process.env));
   }
 
-  private static accessOf(provider: CassetteProvider): Access {
-    const found = accessOf(provider);
+  private static readAccess(provider: CassetteProvider): Access {
+    const found = readAccess(provider);
     return ('url' in found ? Cassette.behind.get(found.url) : undefined) ?? found;
   }
 
@@ -262,7 +262,7 @@ function modeOf(mode: string): CassetteMode {
   return found;
 }
 
-function accessOf(provider: CassetteProvider): Access {
+function readAccess(provider: CassetteProvider): Access {
   try {
     return providerAccess(provider);
   } catch (error) {

@@ -72,7 +72,7 @@ export function serverOptions(
     servers.push({
       ...commonOptions(options, breakersQueue(cadre)),
       ...workflowOptions(code, options),
-      // Workers with the same activities share one workflow thread.
+      // Workers with the same activities share one worker thread for workflows.
       activities: all,
       enableNonLocalActivities: false,
       workflowThreadPoolSize: 1,

@@ -16,7 +16,7 @@ import type { Bundle, Workflow, WorkflowCreator } from './sdk-workflows';
 import { withStackTracesIfDebugging } from './stack-traces';
 import { createInstrumented } from './telemetry/instrument';
 
-interface SharedThread {
+interface SharedWorkerThread {
   readonly creator: Promise<WorkflowCreator>;
   users: number;
 }
@@ -24,7 +24,7 @@ interface SharedThread {
 export class WorkflowThreads {
   /** The bundles, by file or code. */
   private readonly bundles = new Map<string, Promise<Bundle | undefined>>();
-  private readonly threads = new Map<string, SharedThread>();
+  private readonly threads = new Map<string, SharedWorkerThread>();
   private readonly workers: typeof Worker;
 
   /** `keep`: true to keep threads for later workers after their last worker has ended. */

@@ -237,7 +237,7 @@ describe("a leader's agent with a fallback", () => {
   const refusing = (why: string): LeaderDependencies['breakers'] =>
     ({
       notClosed: () => Promise.resolve([]),
-      guardOf: ({ name }: AnyAgent) =>
+      findGuard: ({ name }: AnyAgent) =>
         name === 'planner'
           ? {
               key: 'a model',

@@ -1,4 +1,4 @@
 // Runs in every test file. Idle threads would keep Jest's process alive for seconds.
-import { closeThreads } from '../../src/features/research/worker/worker-thread-pool';
+import { closeWorkerThreads } from '../../src/features/research/worker/worker-thread-pool';
 
-afterAll(closeThreads);
+afterAll(closeWorkerThreads);

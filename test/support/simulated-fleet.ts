@@ -294,7 +294,7 @@ export class SimulatedFleet {
     const worker: WorkerProcess = {
       id,
       now: around.now,
-      guard: () => found(breakers.guardOf(this.agent)),
+      guard: () => found(breakers.findGuard(this.agent)),
       at: new Map(),
       alive: true,
       answered: true,

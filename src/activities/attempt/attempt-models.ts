@@ -36,7 +36,7 @@ export interface AttemptModelsOptions {
   /** Absent: the context's functions throw. */
   readonly open?: OpenModelAccess | undefined;
   /** Returns the breaker of a model. Undefined: its calls need no admission. */
-  readonly guardOf?: ((model: string) => Promise<Guard | undefined>) | undefined;
+  readonly findGuard?: ((model: string) => Promise<Guard | undefined>) | undefined;
 }
 
 /** The attempt that makes the calls. */
@@ -81,7 +81,7 @@ function refuse(): never {
 export const NO_MODELS: ContextModels = { model: refuse, embeddingModel: refuse, tool: refuse };
 
 function makeModelScope(
-  { guardOf }: AttemptModelsOptions,
+  { findGuard }: AttemptModelsOptions,
   attempt: ModelAttempt,
   scope: AttemptScope,
   hasWaited: boolean,
@@ -94,7 +94,7 @@ function makeModelScope(
     context,
     end: (error) => attempt.end(refusals.has(error) ? error : asAgentError(error)),
     guarded: async (model, signal, request) => {
-      const guard = await guardOf?.(model);
+      const guard = await findGuard?.(model);
       if (guard === undefined) return request();
       const classify: Guard['classify'] = () => (signal.aborted ? 'ignored' : undefined);
       let failure: unknown;

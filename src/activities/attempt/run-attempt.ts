@@ -67,7 +67,7 @@ async function runAttempt<Output, Result>(
 ): Promise<Result> {
   const { agent, envelope, start } = work;
   const { breakers, budgets, lifetime } = dependencies;
-  const charge = budgets?.chargeOf(agent, envelope, scope.signal, scope.rowCalls?.draws);
+  const charge = budgets?.openCharge(agent, envelope, scope.signal, scope.rowCalls?.draws);
   const { attempt, ledger } = openAttempt(scope, work, dependencies, charge);
   const actAndStore = async (): Promise<Result> => work.store(attempt, await work.act(attempt));
   // A function is killed at its time limit. An agent that ignores its signal must not keep it running until then.
@@ -79,7 +79,7 @@ async function runAttempt<Output, Result>(
     // 2. The tombstone comes second, because the step may have been undone while the budget answered.
     await checkTombstone(envelope, agent.compensate !== undefined || start.undoable === true, ledger);
     // 3. The breaker admits a step. A compensation does not ask it.
-    const guard = envelope.kind === 'act' ? breakers?.guardOf(agent) : undefined;
+    const guard = envelope.kind === 'act' ? breakers?.findGuard(agent) : undefined;
     // 4. The agent acts, and its output is stored.
     if (guard === undefined) return await run();
     return await runGuarded(guard, scope, attempt, start.handedBack?.waited === true, run);
@@ -125,7 +125,10 @@ function openAttempt(
     artifacts: storeRetries?.artifacts(artifacts) ?? artifacts,
     storeRetries,
     effects,
-    models: { open: models, guardOf: async (model) => breakers?.guardOfModel(model, agent, envelope.kind) },
+    models: {
+      open: models,
+      findGuard: async (model) => breakers?.findModelGuard(model, agent, envelope.kind),
+    },
   });
   return { attempt, ledger: effects.ledger };
 }

@@ -75,7 +75,7 @@ export class Breakers {
    * Returns the breaker for one call of `model` by `agent`. It has the default settings, unless an agent of the
    * team uses the same key. Undefined if the agent's whole attempt already runs behind this breaker, or undoes a step.
    */
-  async guardOfModel(model: string, agent: AnyAgent, kind: Envelope['kind']): Promise<Guard | undefined> {
+  async findModelGuard(model: string, agent: AnyAgent, kind: Envelope['kind']): Promise<Guard | undefined> {
     const { key, onOpen } = agent.resolvedPolicy.breaker ?? {};
     if (key === model || kind !== 'act') return undefined;
     let breaker = this.byKey.get(model);
@@ -89,7 +89,7 @@ export class Breakers {
   }
 
   /** Returns the breaker of `agent` and its settings. Undefined if the agent has no breaker. */
-  guardOf(agent: AnyAgent): Guard | undefined {
+  findGuard(agent: AnyAgent): Guard | undefined {
     const { key, onOpen } = agent.resolvedPolicy.breaker ?? {};
     const breaker = this.byKey.get(key ?? '');
     if (key === undefined || breaker === undefined) return undefined;

@@ -71,7 +71,7 @@ export class Budgets {
    * tenants do not pay for compensations, because a used-up budget must not prevent them.
    * `signal` aborts when the attempt ends.
    */
-  chargeOf(
+  openCharge(
     agent: Pick<AnyAgent, 'name' | 'budget'>,
     envelope: Envelope,
     signal: AbortSignal,
@@ -107,7 +107,7 @@ export class Budgets {
       },
       settle: async (id, used, isDeferred) => {
         const own = `${calls}/${id}`;
-        if (!draws?.use(own, spentOf(used))) await this.settle(all, own, used, isDeferred);
+        if (!draws?.use(own, toSpent(used))) await this.settle(all, own, used, isDeferred);
       },
       flush: () => {
         for (const { account } of all) this.accounts.get(account)?.flush();
@@ -169,7 +169,7 @@ export class Budgets {
     used: Amount,
     isDeferred = false,
   ): Promise<void> {
-    await settlesSoon(this.send(lines, { do: 'settle', id, amount: spentOf(used) }, isDeferred));
+    await settlesSoon(this.send(lines, { do: 'settle', id, amount: toSpent(used) }, isDeferred));
   }
 
   private send(
@@ -198,7 +198,7 @@ export class Budgets {
   }
 }
 
-function spentOf({ tokens, microUsd, calls }: Amount): Spent {
+function toSpent({ tokens, microUsd, calls }: Amount): Spent {
   return { tokens, microUsd, calls, steps: 0 };
 }
 

@@ -23,13 +23,18 @@ export class CallCharges {
 
   async reserve(entry: CallEntry): Promise<void> {
     const { name, reserves } = entry;
-    if (reserves !== undefined) await this.chargeOf(entry)?.reserve(reservationOf(entry), reserves, name);
+    if (reserves !== undefined)
+      await this.findCharge(entry)?.reserve(makeReservationId(entry), reserves, name);
   }
 
   settle(entry: CallEntry, { tokens, microUsd, calls }: Amount): void {
     if (entry.reserves === undefined) return;
     const used = { tokens, microUsd, calls };
-    const settled = this.chargeOf(entry)?.settle(reservationOf(entry), used, mayDefer(used, entry.reserves));
+    const settled = this.findCharge(entry)?.settle(
+      makeReservationId(entry),
+      used,
+      mayDefer(used, entry.reserves),
+    );
     settled?.catch((error: unknown) => this.log.warn('The cost of a call could not be charged', { error }));
     if (settled !== undefined) this.settling.push(settled);
   }
@@ -40,7 +45,7 @@ export class CallCharges {
     await Promise.allSettled(this.settling);
   }
 
-  private chargeOf({ payer }: CallEntry): Charge | undefined {
+  private findCharge({ payer }: CallEntry): Charge | undefined {
     return payer === undefined ? this.charge : this.payers.get(payer);
   }
 }
@@ -60,6 +65,6 @@ const KEY_LENGTH = 6 + 1 + 12;
  * Returns an id for a reservation. Each attempt has its own, so that it cannot release the reservation of
  * another attempt.
  */
-function reservationOf({ call, try: number, by }: CallEntry): string {
+function makeReservationId({ call, try: number, by }: CallEntry): string {
   return `${call.slice(0, KEY_LENGTH)}.${number}.${by}`;
 }

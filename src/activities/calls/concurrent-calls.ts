@@ -124,7 +124,7 @@ export class ConcurrentCalls {
       try {
         return await this.ask(asked, siblings);
       } catch (error) {
-        const short = shortfallOf(error);
+        const short = findShortfall(error);
         if (short === undefined) throw error;
         const reached = error as CadreError;
         refused ??= budgetReached(short);
@@ -178,6 +178,6 @@ export class ConcurrentCalls {
   }
 }
 
-function shortfallOf(error: unknown): Shortfall | undefined {
+function findShortfall(error: unknown): Shortfall | undefined {
   return isCadreError(error) && error.type === 'BudgetReached' ? readShortfall(error.details) : undefined;
 }

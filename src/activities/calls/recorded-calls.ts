@@ -119,19 +119,19 @@ export class AttemptCalls implements RecordedCalls {
 
   private ask<Result>(call: Call<Result>, payer?: string): Promise<Result> {
     // The key is made before the first `await`, so that concurrent calls keep their order.
-    return this.resultOf(this.keys.next(call), call, payer);
+    return this.recallOrPay(this.keys.next(call), call, payer);
   }
 
-  private async resultOf<Result>(key: string, call: Call<Result>, payer?: string): Promise<Result> {
+  private async recallOrPay<Result>(key: string, call: Call<Result>, payer?: string): Promise<Result> {
     this.scope.signal.throwIfAborted();
     await this.journal.open();
     this.scope.onOpen?.();
-    const tries = this.journal.triesOf(key);
+    const tries = this.journal.countTries(key);
     const known = tries === 0 ? undefined : await this.recall(key);
     if (known !== undefined) return known.result as Result;
     if (await this.mayBePaid(key, tries)) this.warn(key, call);
     const { kind, name } = call;
-    const reserves = reservesOf(call);
+    const reserves = readReserves(call);
     const unordered: CallEntry['unordered'] =
       call.unordered && (this.concurrent.isInsideCall ? 'nested' : 'direct');
     this.madeUnordered ||= unordered === 'direct';
@@ -148,7 +148,7 @@ export class AttemptCalls implements RecordedCalls {
   private async pay<Result>(call: Call<Result>, entry: CallEntry): Promise<Result> {
     const made = await this.concurrent.run(entry, call.reservesLess, (reserved) => this.make(call, reserved));
     // If another attempt has started the same call, its result may be recorded by now.
-    return made === undefined ? this.resultOf(entry.call, call, entry.payer) : (made.result as Result);
+    return made === undefined ? this.recallOrPay(entry.call, call, entry.payer) : (made.result as Result);
   }
 
   /**
@@ -207,9 +207,9 @@ export class AttemptCalls implements RecordedCalls {
     if (!(await this.begin({ ...entry, ...shown }))) return undefined;
     const result = await this.send(call, entry);
     const given = call.usageOf?.(result);
-    const usage = given && wholeOf(given, 'the result of `usageOf`', call);
+    const usage = given && roundUp(given, 'the result of `usageOf`', call);
     const record = { result, try: entry.try, ms: Math.max(0, Date.now() - at), ...omitUndefined({ usage }) };
-    const standing = await this.journal.record(entry.call, jsonOf(record, call));
+    const standing = await this.journal.record(entry.call, copyAsJson(record, call));
     this.charges.settle(entry, usage ?? NOTHING);
     this.keep(entry.call, standing, true);
     return standing;
@@ -248,7 +248,7 @@ export class AttemptCalls implements RecordedCalls {
     if (kept !== undefined) return kept;
     const record = await this.journal.recall(key);
     if (record === undefined) return undefined;
-    const entry = this.entryOf(key, record.try);
+    const entry = this.findEntry(key, record.try);
     // The worker may have died before the accounts received the cost.
     if (entry !== undefined) this.charges.settle(entry, record.usage ?? NOTHING);
     this.keep(key, record, false);
@@ -257,11 +257,11 @@ export class AttemptCalls implements RecordedCalls {
 
   /** True if the last try of a call without a record may have been paid. */
   private async mayBePaid(key: string, tries: number): Promise<boolean> {
-    const entry = this.entryOf(key, tries);
+    const entry = this.findEntry(key, tries);
     return entry !== undefined && !(await this.journal.isMarkedUnpaid(entry));
   }
 
-  private entryOf(key: string, tryNumber: number): CallEntry | undefined {
+  private findEntry(key: string, tryNumber: number): CallEntry | undefined {
     return this.journal.begun.find(({ call, try: number }) => call === key && number === tryNumber);
   }
 
@@ -300,17 +300,17 @@ export class AttemptCalls implements RecordedCalls {
  * Returns the amount to reserve. A call that is charged only afterwards reserves zero, because accounts
  * accept costs only for a reservation.
  */
-function reservesOf(
+function readReserves(
   call: Pick<Call<unknown>, 'name' | 'reserves'> & { usageOf?: unknown },
 ): MaximumCost | undefined {
   const { reserves = call.usageOf === undefined ? undefined : NOTHING } = call;
-  return reserves && wholeOf(reserves, '`reserves`', call);
+  return reserves && roundUp(reserves, '`reserves`', call);
 }
 
 /**
  * Rounds amounts up to whole numbers, as accounts need them. Throws AgentOutputInvalid for an invalid amount.
  */
-function wholeOf<Given extends Amount>(given: Given, what: string, { name }: { name: string }): Given {
+function roundUp<Given extends Amount>(given: Given, what: string, { name }: { name: string }): Given {
   const whole = wholeAmounts(given);
   if (whole !== undefined) return whole;
   throw new CadreError(
@@ -323,7 +323,7 @@ function wholeOf<Given extends Amount>(given: Given, what: string, { name }: { n
  * Returns a JSON copy of the record, so that every attempt returns the same result. Throws
  * AgentOutputInvalid.
  */
-function jsonOf<Result>(record: CallRecord, { kind, name }: Call<Result>): CallRecord {
+function copyAsJson<Result>(record: CallRecord, { kind, name }: Call<Result>): CallRecord {
   try {
     // Only results of tools are checked strictly, because an agent cannot correct the answer of a provider.
     const json = kind === 'tool' ? strictJson(record) : JSON.stringify(record);

@@ -36,7 +36,7 @@ export function repeatedDecisions(unseen: readonly CallEntry[], journal: CallJou
     const [{ name, kind, unordered } = { name: '', kind: 'model', unordered: undefined }] = lost;
     const isNumbered = kind === 'model' && unordered === undefined;
     const unnumbered = `A call of ${kind === 'tool' ? 'the tool ' : ''}${name}`;
-    const tries = journal.triesOf(key);
+    const tries = journal.countTries(key);
     if (tries < 2) return [];
     const times = lost.length === 1 ? 'once' : `${lost.length} times`;
     return [

@@ -68,7 +68,7 @@ export class CallMatcher {
       throw invalidCall(name, '`trusted`', 'true or false', trusted);
     if (own !== undefined && !OWN_ID.test(own))
       throw invalidCall(name, '`id`', 'up to 63 letters, digits, "_" or "-"', own);
-    const input = jsonCopy(name, given);
+    const input = copyAsJson(name, given);
     const agents = 'name' in who ? name : who.map((one) => one.name);
     const untrusted = trusted ? undefined : (this.untrusted ?? (trusted === false ? this.caller : undefined));
     return this.match(
@@ -106,17 +106,17 @@ export class CallMatcher {
     untrusted: string | undefined,
     make: (id: string) => Step,
   ): MatchedCall {
-    const key = hashOf(canonicalJson(identity));
+    const key = hashText(canonicalJson(identity));
     const record = this.unmatched.get(key)?.shift();
     if (record !== undefined && !record.spare) return { id: record.id, record };
-    const id = record?.id ?? this.correctedId(name) ?? this.freeId(name);
+    const id = record?.id ?? this.correctId(name) ?? this.findFreeId(name);
     const call = { by: this.caller, key, after: this.results, ...omitUndefined({ untrusted }) };
     this.added.push({ ...make(id), call });
     return { id };
   }
 
   /** Takes the id of the next unrepeated call of that name, if that call is correctable. */
-  private correctedId(name: string): string | undefined {
+  private correctId(name: string): string | undefined {
     if (!this.recorded.some(({ correctable }) => correctable)) return undefined;
     const next = this.recorded.find(
       (record) =>
@@ -127,12 +127,12 @@ export class CallMatcher {
   }
 
   /** Takes the first free one of `name`, `name-2`, `name-3` and so on. */
-  private freeId(name: string): string {
+  private findFreeId(name: string): string {
     if (this.count >= CALLS_MAXIMUM) throw tooManyCalls();
     for (let number = this.numbers.get(name) ?? 1; ; number += 1) {
       const whole = `${this.prefix}${name}${number === 1 ? '' : `-${number}`}`;
       const id =
-        whole.length <= ID_LENGTH ? whole : `${hashOf(whole).slice(0, 8)}.${whole.slice(9 - ID_LENGTH)}`;
+        whole.length <= ID_LENGTH ? whole : `${hashText(whole).slice(0, 8)}.${whole.slice(9 - ID_LENGTH)}`;
       if (this.ids.has(id)) continue;
       this.numbers.set(name, number);
       this.ids.add(id);
@@ -146,7 +146,7 @@ export function invalidCall(name: string, field: string, expected: string, got: 
 }
 
 /** Copies an input, so that later changes by the caller do not reach the agent. */
-function jsonCopy(name: string, input: unknown): unknown {
+function copyAsJson(name: string, input: unknown): unknown {
   try {
     const json = strictJson(input);
     return json === undefined ? undefined : JSON.parse(json);
@@ -158,6 +158,6 @@ function jsonCopy(name: string, input: unknown): unknown {
   }
 }
 
-function hashOf(text: string): string {
+function hashText(text: string): string {
   return digest(text, 24);
 }

@@ -10,7 +10,7 @@ import { assertNever } from '../../core/json';
 import { plurality } from './arbitrate';
 import { assignBySkills, hasCandidate } from './assign';
 import type { LeaderDependencies } from './leader-activity';
-import { definedPlan } from './plan';
+import { planDefinedTask } from './plan';
 
 export function decideLocallyActivity(
   dependencies: LeaderDependencies,
@@ -38,7 +38,7 @@ async function decide(work: LocalWork, dependencies: LeaderDependencies): Promis
   const { agents } = dependencies;
   switch (work.kind) {
     case 'plan':
-      return definedPlan(work.request, dependencies);
+      return planDefinedTask(work.request, dependencies);
     case 'assign':
       return agents.has('assigner') ? undefined : assignBySkills(work.request, dependencies);
     case 'arbitrate':

@@ -109,7 +109,7 @@ export function leaderActivity<Asking extends WorkRequest, Body>(
     }
     const payer = agents.get(AGENT_FOR_WORK[envelope.kind as LeaderWork]);
     const signal = AbortSignal.any([scope.signal, over]);
-    const charge = payer && budgets?.chargeOf(payer, envelope, signal);
+    const charge = payer && budgets?.openCharge(payer, envelope, signal);
     const { waited, held } = request;
     const handedBack = {
       attemptsUsed: 0,
@@ -131,8 +131,9 @@ export function leaderActivity<Asking extends WorkRequest, Body>(
       },
     );
     try {
-      const chargeOf = (agent: AnyAgent): Charge | undefined => budgets?.chargeOf(agent, envelope, signal);
-      const leading = { ...request, root: envelope.root, payer, chargeOf, isLeading: lead.held };
+      const openCharge = (agent: AnyAgent): Charge | undefined =>
+        budgets?.openCharge(agent, envelope, signal);
+      const leading = { ...request, root: envelope.root, payer, openCharge, isLeading: lead.held };
       const leaderAgents = makeLeaderAgents(dependencies, scope, attempt, leading);
       const body = await orAborted(work(withoutGeneratedGoal(request), leaderAgents), signal);
       // A fallback may have made no calls, although earlier attempts did.
@@ -181,7 +182,7 @@ interface AgentCallOptions extends LeaderRequest {
   readonly root: string;
   /** Agent whose accounts pay for calls, except for those of a fallback. */
   readonly payer: AnyAgent | undefined;
-  readonly chargeOf: (agent: AnyAgent) => Charge | undefined;
+  readonly openCharge: (agent: AnyAgent) => Charge | undefined;
   readonly isLeading: () => boolean;
 }
 
@@ -189,11 +190,11 @@ function makeLeaderAgents(
   { agents, breakers, memory }: LeaderDependencies,
   scope: AttemptScope,
   attempt: Attempt,
-  { root, waited, last, payer, chargeOf, isLeading }: AgentCallOptions,
+  { root, waited, last, payer, openCharge, isLeading }: AgentCallOptions,
 ): LeaderAgents {
   const act = (agent: AnyAgent, input: unknown): Promise<unknown> => {
     const knowledge = memory?.learning(agent, root, READ_ONLY).knowledge;
-    const paid = agent === payer ? attempt.calls : attempt.calls.paidBy(agent.name, chargeOf(agent));
+    const paid = agent === payer ? attempt.calls : attempt.calls.paidBy(agent.name, openCharge(agent));
     const calls = observedCalls(paid, agent.name);
     const context = { ...attempt.context, calls, ...omitUndefined({ knowledge }) };
     // The roster contains queue lengths, which change. The question is the same without it.
@@ -207,7 +208,7 @@ function makeLeaderAgents(
           },
         }),
       );
-    const guard = breakers?.guardOf(agent);
+    const guard = breakers?.findGuard(agent);
     return guard === undefined ? run() : runGuarded(guard, scope, attempt, waited === true, run);
   };
   const ask = async (name: string, input: unknown): Promise<AgentAnswer> => {

@@ -13,7 +13,7 @@ import { taskNamed } from '../tasks/tasks-by-name';
 import { makeRoster, rosterAgents } from './roster';
 import { candidatesOf, planWithoutPlanner } from './without-planner';
 import { omitUndefined } from '../../core/omit-undefined';
-import { functionPlan } from '../run/function-plan';
+import { planFunction } from '../run/function-plan';
 
 /**
  * Makes the activity that plans a task. The plan comes from the caller, from a task of the configuration, or
@@ -21,29 +21,29 @@ import { functionPlan } from '../run/function-plan';
  */
 export function planActivity(dependencies: LeaderDependencies): LeaderActivity<PlanRequest, PlanOutcome> {
   return leaderActivity(dependencies, 'make a plan', async (request: PlanRequest, leaderAgents) => {
-    const defined = await definedPlan(request, dependencies);
+    const defined = await planDefinedTask(request, dependencies);
     if (defined !== undefined) return defined;
     const { output, by } = await makePlan(request, leaderAgents, dependencies);
-    return { ...checked(output, dependencies), by };
+    return { ...checkPlan(output, dependencies), by };
   });
 }
 
 /** Plans a turn or a task of the configuration. No agent takes part. Returns undefined for other tasks. */
-export async function definedPlan(
+export async function planDefinedTask(
   { task: name, input, plan, turn }: PlanRequest,
   dependencies: LeaderDependencies,
 ): Promise<Omit<PlanOutcome, 'term'> | undefined> {
-  if (turn) return { ...checked(plan, dependencies), by: 'caller', defined: true };
+  if (turn) return { ...checkPlan(plan, dependencies), by: 'caller', defined: true };
   if (name === undefined) return undefined;
   const task = taskNamed(dependencies.tasks, name);
   const planned =
     task.run === undefined
-      ? checked(await planOf(task, input), dependencies)
-      : { plan: await functionPlan(task, input, dependencies.artifacts), policies: {} };
+      ? checkPlan(await planOf(task, input), dependencies)
+      : { plan: await planFunction(task, input, dependencies.artifacts), policies: {} };
   return { ...planned, by: name, defined: true };
 }
 
-function checked(output: unknown, { agents }: LeaderDependencies): Pick<PlanOutcome, 'plan' | 'policies'> {
+function checkPlan(output: unknown, { agents }: LeaderDependencies): Pick<PlanOutcome, 'plan' | 'policies'> {
   const plan = validatePlan(output, new Set(rosterAgents(agents).map(({ name }) => name)));
   const policies = policiesOf(plan.steps.flatMap(agentsOf), agents);
   const problem = kindProblem(plan, policies);

@@ -8,7 +8,7 @@ import type { Action } from '../../core/engine/next-actions';
 import {
   actRequest,
   compensateRequest,
-  envelopeOf,
+  makeEnvelope,
   stepToUndo,
   undoRequest,
 } from '../../core/engine/requests';
@@ -295,7 +295,7 @@ export class LocalActions {
   }
 
   private envelope(step: string, kind: Envelope['kind']): Envelope {
-    const envelope = envelopeOf(this.state, step, kind);
+    const envelope = makeEnvelope(this.state, step, kind);
     const budget = this.options.batch?.budget;
     return budget === undefined ? envelope : { ...envelope, budget };
   }

@@ -9,7 +9,7 @@
  */
 import { CancelledFailure } from '@temporalio/common';
 import type { Ending } from '../../core/engine/ending';
-import { type Action, nextActions, endingIn } from '../../core/engine/next-actions';
+import { type Action, nextActions, findEnding } from '../../core/engine/next-actions';
 import { assertNever } from '../../core/json';
 import type { Step } from '../../core/task/plan';
 import { isUnwinding, stepState } from '../../core/task/state';
@@ -59,13 +59,13 @@ export class LocalRun {
       const isUndoing = this.works.size > 0 && isUnwinding(log.state);
       const next = isUndoing ? [] : nextActions(log.state, { running, reassigns: this.actions.reassigns });
       const [first] = next;
-      if (this.options.retries === 'never') this.throwIfFailed(endingIn(first));
+      if (this.options.retries === 'never') this.throwIfFailed(findEnding(first));
       if (first?.kind === 'end' && !this.isBroken) return first.ending;
       if (first?.kind === 'cancel') this.cancelSteps();
       else if (this.paused === undefined) this.carryOut(next);
       const wait = this.paused === undefined && this.blockedBy === undefined ? earliestWait(next) : undefined;
       const [caller, deadline = Infinity] =
-        (endingIn(first) === undefined && !isUndoing && this.earliestDeadline()) || [];
+        (findEnding(first) === undefined && !isUndoing && this.earliestDeadline()) || [];
       const left = (wait?.step.wait?.until ?? Infinity) - Date.now();
       const skips = this.options.retries !== undefined && this.works.size === 0 && left < Infinity;
       if (caller !== undefined && deadline <= Date.now()) this.actions.timeOut(caller);

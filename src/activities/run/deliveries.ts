@@ -88,7 +88,7 @@ export class Deliveries {
 
   private async deliverMessages(sentBy: number): Promise<void> {
     for (const message of this.unread) {
-      const step = message.sentAt <= sentBy ? this.receiverOf(message)?.id : undefined;
+      const step = message.sentAt <= sentBy ? this.findReceiver(message)?.id : undefined;
       if (step === undefined || this.running.end() !== undefined) continue;
       this.unread.delete(message);
       const problem = await this.deliver(
@@ -100,13 +100,13 @@ export class Deliveries {
   }
 
   /**
-   * Returns the first `receive` of the latest turn, because an older one may have lost a race. Undefined if that
+   * Returns the first `receive` of the latest burst, because an older one may have lost a race. Undefined if that
    * one is not recorded yet: the next pass then delivers the message.
    */
-  private receiverOf({ name, sentAt }: TaskMessage): OpenCall | undefined {
+  private findReceiver({ name, sentAt }: TaskMessage): OpenCall | undefined {
     let receiver: OpenCall | undefined;
     for (const call of this.running.open.values()) {
-      if (call.message !== name || call.turn <= (receiver?.turn ?? -1) || call.hasLost()) continue;
+      if (call.message !== name || call.burst <= (receiver?.burst ?? -1) || call.hasLost()) continue;
       const ended = this.request.ended.find(({ id }) => id === call.id);
       const isOver = ended !== undefined && (hasOutput(ended) || sentAt > (ended.wait?.until ?? Infinity));
       if (!isOver) receiver = call;

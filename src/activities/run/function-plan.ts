@@ -10,7 +10,7 @@ import { isJson } from '../../core/json';
  * Returns the first plan of a task with `run`: one step, which adds the others. Throws InputInvalid. The step has
  * the parsed input, so that generated defaults stay the same. If JSON cannot hold that, each replay parses again.
  */
-export async function functionPlan(task: Task, input: unknown, artifacts: ArtifactStore): Promise<Plan> {
+export async function planFunction(task: Task, input: unknown, artifacts: ArtifactStore): Promise<Plan> {
   const parsed = await checkedTaskInput(task, input);
   const run = isJson(parsed) ? {} : { parses: true as const };
   const fields = await inputFields(artifacts, run.parses ? input : parsed, inlineBytesAt(0));

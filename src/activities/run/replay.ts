@@ -33,7 +33,7 @@ export async function replay(
     return new CadreError('CodeChanged', `${error.message}. ${hint}`);
   };
   const given = past.input && (await loadFor(running, past.input, artifacts));
-  const input = past.parses ? await parsedAgain(task, given) : given;
+  const input = past.parses ? await parseAgain(task, given) : given;
   await running.start((context) => run(input, { ...context, ...scopeFields(past) }));
   const open = new Map(past.calls.filter(({ spare }) => !spare).map((record) => [record.id, record]));
   for (const { step, at } of past.delivered) {
@@ -57,7 +57,7 @@ export async function replay(
   return running;
 }
 
-function parsedAgain(task: Task, input: unknown): Promise<unknown> {
+function parseAgain(task: Task, input: unknown): Promise<unknown> {
   return checkedTaskInput(task, input).catch((error: unknown) => {
     throw new CadreError('CodeChanged', failureInfo(error).message);
   });

@@ -12,7 +12,7 @@ import { CallMatcher, type MatchedCall, invalidCall } from '../delegation/call-m
 import { durationMs } from '../policy-fields';
 import type { AgentLike } from '../tasks/step';
 import type { ReceiveOptions, RunContext } from './run-context';
-import { Turns } from './turns';
+import { Bursts } from './bursts';
 import { type UnrecordedRead, warnOfRead } from './unrecorded-reads';
 import type { ScopeFields } from '../../core/task-scope';
 
@@ -23,8 +23,8 @@ type RunOperations = Omit<RunContext, keyof ScopeFields>;
 /** A call whose promise is pending. */
 export interface OpenCall {
   readonly id: string;
-  /** Number of the turn in which the function made the call. */
-  readonly turn: number;
+  /** Number of the burst in which the function made the call. */
+  readonly burst: number;
   /** Present if the call is neither a wait nor a question. */
   readonly isAgent?: true;
   /** Name and schema of the awaited message. */
@@ -42,8 +42,8 @@ export class TaskFunction {
   readonly open = new Map<string, OpenCall>();
   /** Estimated size of the values that the function may hold, in bytes. */
   bytes = 0;
-  private readonly turns = new Turns();
-  private turn = 0;
+  private readonly bursts = new Bursts();
+  private burst = 0;
   private clock: number;
   private draws = 0;
   private returned: Settled | undefined;
@@ -67,7 +67,7 @@ export class TaskFunction {
   }
 
   get unrecordedRead(): UnrecordedRead | undefined {
-    return this.turns.unrecordedRead;
+    return this.bursts.unrecordedRead;
   }
 
   /** Returns how the function has ended, or undefined if it waits for a call. */
@@ -75,7 +75,7 @@ export class TaskFunction {
     const { misuse, returned } = this;
     if (misuse !== undefined) return misuse;
     if (returned === undefined) return this.open.size > 0 ? undefined : { error: this.foreignAwait() };
-    return 'error' in returned ? returned : (this.turns.unhandled() ?? returned);
+    return 'error' in returned ? returned : (this.bursts.unhandled() ?? returned);
   }
 
   /** Returns the names of messages for which only losers of a race wait. */
@@ -88,9 +88,9 @@ export class TaskFunction {
 
   start(run: (context: RunOperations) => unknown): Promise<void> {
     const ended = (settled: Settled): void => {
-      this.returned = this.turns.isActive ? settled : { error: this.foreignAwait() };
+      this.returned = this.bursts.isActive ? settled : { error: this.foreignAwait() };
     };
-    return this.takeTurn(() => {
+    return this.runBurst(() => {
       new Promise((resolve) => resolve(run(this.context))).then(
         (value) => ended({ value }),
         (error: unknown) => ended({ error }),
@@ -104,12 +104,12 @@ export class TaskFunction {
     this.open.delete(record.id);
     this.matcher.received(record);
     this.clock = at;
-    this.turn += 1;
-    return this.takeTurn(() => call?.settle(result));
+    this.burst += 1;
+    return this.runBurst(() => call?.settle(result));
   }
 
-  private async takeTurn(start: () => void): Promise<void> {
-    await this.turns.take(start);
+  private async runBurst(start: () => void): Promise<void> {
+    await this.bursts.take(start);
     if (this.unrecordedRead !== undefined) warnOfRead(this.task, this.unrecordedRead);
   }
 
@@ -139,16 +139,16 @@ export class TaskFunction {
     const promise: Promise<unknown> = new Promise((resolve, reject) => {
       if (this.misuse !== undefined) return;
       try {
-        if (!this.turns.isActive) throw this.foreignAwait();
+        if (!this.bursts.isActive) throw this.foreignAwait();
         const { id } = match();
         const settle = (result: Settled): void =>
           'error' in result ? reject(result.error) : resolve(result.value);
         this.open.set(id, {
           id,
-          turn: this.turn,
+          burst: this.burst,
           ...awaited,
           settle,
-          hasLost: () => this.turns.hasLost(promise),
+          hasLost: () => this.bursts.hasLost(promise),
         });
       } catch (error) {
         this.misuse = { error };

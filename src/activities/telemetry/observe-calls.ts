@@ -25,7 +25,7 @@ export function observedCall<Result>(call: Call<Result>, payer?: string): Call<R
   if ((tracing === undefined && metrics === undefined) || call.trace === false) return call;
   const { agent: own = 'other', thread } = observedWork.getStore() ?? {};
   const trace = call.trace ?? defaultTrace(call);
-  const [name, options] = spanOf(call, trace, thread);
+  const [name, options] = describeSpan(call, trace, thread);
   return {
     ...call,
     run: (reserved) =>
@@ -70,7 +70,7 @@ function defaultTrace<Result>({ kind }: Call<Result>): CallTrace<Result> {
     : {};
 }
 
-function spanOf<Result>(
+function describeSpan<Result>(
   { kind, name }: Call<Result>,
   { operation }: CallTrace<Result>,
   thread: string | undefined,

@@ -75,7 +75,7 @@ async function showThread(client: CadreClient, id: string, output: Output): Prom
     cost: await turnCost(client, turn),
   }));
   output.value({ thread: id, ...total, latest });
-  output.line(`${output.paint('bold', id)}  ${count(total.turns, 'turn')}, ${words(total.total)}`);
+  output.line(`${output.paint('bold', id)}  ${count(total.turns, 'turn')}, ${formatTotal(total.total)}`);
   if (latest.length > 0) {
     output.table([
       ['TURN', 'STATUS', 'MESSAGE', ...COLUMNS],
@@ -125,7 +125,7 @@ function writeTask(cost: TaskCost, output: Output): void {
 }
 
 function writeCalls({ id, running, steps, agents, models, total }: TaskCost, output: Output): void {
-  output.line(`${output.paint('bold', id)}  ${words(total)}`);
+  output.line(`${output.paint('bold', id)}  ${formatTotal(total)}`);
   // A batch has no steps. A row has none for work that was undone before a retry.
   const isItemized = totalCost(steps).calls === total.calls;
   if (steps.length > 0)
@@ -148,7 +148,7 @@ function writeChain(id: string, { tasks, total }: CostChain, output: Output): vo
   if (before.length > 0) {
     output.line(`  It resumes ${before.join(', ')}, whose calls are included in its numbers.`);
   }
-  if (after.length > 0) output.line(`  It was resumed as ${after.join(', ')}. Total: ${words(total)}.`);
+  if (after.length > 0) output.line(`  It was resumed as ${after.join(', ')}. Total: ${formatTotal(total)}.`);
 }
 
 async function showTotal({ by, since, ...flags }: CostFlags, output: Output): Promise<number> {
@@ -174,7 +174,7 @@ function writeAll(
   if (tasks === 0)
     output.line(`No ${warning ? 'readable ' : ''}task of the cadre "${cadre}" has called a model${when}.`);
   else {
-    output.line(`${count(tasks, 'task')} of ${cadre}${when}: ${words(total)}`);
+    output.line(`${count(tasks, 'task')} of ${cadre}${when}: ${formatTotal(total)}`);
     const sorted = by === 'day' ? costs : [...costs].sort(byCost);
     const shown = by === 'task' ? sorted.slice(0, TASKS_MAXIMUM) : sorted;
     writeCosts(by.toUpperCase(), shown, output);
@@ -221,7 +221,7 @@ function grouped(value: number): string {
   return value.toLocaleString('en-US');
 }
 
-function words(total: Cost): string {
+function formatTotal(total: Cost): string {
   return [count(total.calls, 'call'), formatToken(total.tokens), money(total)].join(', ');
 }
 

@@ -8,7 +8,7 @@ import type { TaskHandle } from '../../assembly/task-handle';
 import { CadreError } from '../../core/failures';
 import { findDates } from '../../core/task/input-dates';
 import { shownJson } from '../../core/json';
-import { type TaskInput, goalOf, parseTaskInput } from '../../core/task/input';
+import { type TaskInput, makeGoal, parseTaskInput } from '../../core/task/input';
 import { validatePlan } from '../../core/task/plan';
 import { readJsonFile } from '../../storage/text-file';
 import { openArtifacts } from '../../storage/open-artifacts';
@@ -162,7 +162,7 @@ async function namedStart(
   const given = await withStoredFiles(task, readFields(fields, flags.input, task), () =>
     openArtifacts(process.env, keyringFor(config.encryptionKeys)),
   );
-  const goal = goalOf(name, given);
+  const goal = makeGoal(name, given);
   const checked = await checkedTaskInput(task, given).catch((error) => {
     throw withUsage(error, task, given);
   });

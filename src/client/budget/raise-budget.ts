@@ -29,7 +29,7 @@ import { withoutUndoneByOriginal } from '../saga/undone';
 import { omitUndefined } from '../../core/omit-undefined';
 import { resumeArguments } from '../task/resume-arguments';
 import { fairnessOf } from '../../core/task-scope';
-import { startFindable } from '../task/start-workflow';
+import { startTaskWorkflow } from '../task/start-workflow';
 
 const GOAL_MAXIMUM_LENGTH = 200;
 /** Time in ms for a refusal to reach the task. If the task does not fail by then, its code has handled it. */
@@ -260,7 +260,7 @@ async function start(
   const title = typeof memo?.['goal'] === 'string' ? memo['goal'] : snapshot.goal;
   const goal = oneLine(title, GOAL_MAXIMUM_LENGTH) || workflowId;
   try {
-    await startFindable(client, type, {
+    await startTaskWorkflow(client, type, {
       workflowId: resumeId(workflowId),
       taskQueue,
       args,

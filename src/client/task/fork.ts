@@ -10,7 +10,7 @@ import { SAGA_WORKFLOW, TASK_WORKFLOW, forkId, taskQueue } from '../../core/name
 import { oneLine } from '../../core/one-line';
 import type { Resume } from '../../core/resume';
 import { TaskFold } from '../../core/task/fold';
-import { goalOf } from '../../core/task/input';
+import { makeGoal } from '../../core/task/input';
 import { TaskProjection } from '../../core/task/projection';
 import { readResume } from '../../core/task/resume';
 import { type TaskState, INITIAL_TASK_STATE, isUnwinding, pivotPassed } from '../../core/task/state';
@@ -19,7 +19,7 @@ import { latestState, undoneSince } from '../saga/undone';
 import { omitUndefined } from '../../core/omit-undefined';
 import { callStep, isClosed } from '../../core/delegation/call-tree';
 import { type TaskScope, fairnessOf } from '../../core/task-scope';
-import { startFindable } from './start-workflow';
+import { startTaskWorkflow } from './start-workflow';
 
 export interface ForkOptions {
   /**
@@ -149,7 +149,7 @@ async function startFork(
   for (let index = 1; index <= FORKS_MAXIMUM; index += 1) {
     const forked = forkId(id, index);
     try {
-      await startFindable(client, type, {
+      await startTaskWorkflow(client, type, {
         workflowId: forked,
         taskQueue: taskQueue(cadre),
         args: [startOf(`${forked}/${randomBytes(8).toString('hex')}`)],
@@ -193,7 +193,7 @@ export function forkMemo(
 function markGeneratedGoal(past: Past): Past {
   const { input, state } = past;
   if (!isRecord(input) || typeof input['task'] !== 'string') return past;
-  if (state.goal !== goalOf(input['task'], input['input'])) return past;
+  if (state.goal !== makeGoal(input['task'], input['input'])) return past;
   return { ...past, input: { ...input, generatedGoal: true }, state: { ...state, generatedGoal: true } };
 }
 

@@ -31,7 +31,7 @@ import { needsResume, safeToResumeAt } from '../../core/task/saga-resume';
 import type { TaskEventType } from '../../core/task/event';
 import type { TaskState } from '../../core/task/state';
 import { TaskProjection } from '../../core/task/projection';
-import { rootOf } from '../../core/task/start-events';
+import { makeRoot } from '../../core/task/start-events';
 import { readResume } from '../../core/task/resume';
 import { isNotFound } from '../connection/grpc-status';
 import { readFacts } from '../history/history-reader';
@@ -39,7 +39,7 @@ import { listed } from '../listing/listed';
 import { staleLocks } from '../saga/locks';
 import { withoutUndoneByOriginal } from '../saga/undone';
 import { fairnessOf } from '../../core/task-scope';
-import { startFindable } from './start-workflow';
+import { startTaskWorkflow } from './start-workflow';
 
 /** Result of a sweep for one execution that was terminated or timed out. */
 export type SweptExecution = { readonly id: string; readonly runId: string } & (
@@ -195,7 +195,7 @@ async function start(client: Client, cadre: string, cut: CutOffExecution): Promi
   const id = resumeId(workflowId);
   const goal = oneLine(resume.snapshot.goal, GOAL_MAXIMUM_LENGTH) || workflowId;
   try {
-    await startFindable(client, type === TASK_WORKFLOW ? TASK_WORKFLOW : SAGA_WORKFLOW, {
+    await startTaskWorkflow(client, type === TASK_WORKFLOW ? TASK_WORKFLOW : SAGA_WORKFLOW, {
       workflowId: id,
       taskQueue: queue,
       args: [resume],
@@ -274,7 +274,7 @@ function isCutOff({ status }: WorkflowExecutionDescription): boolean {
 async function rootOfRun(client: Client, workflowId: string, runId: string): Promise<string | undefined> {
   try {
     for await (const fact of readFacts(client, workflowId, { firstRunId: runId })) {
-      return fact.kind === 'workflowStarted' ? rootOf(fact) : undefined;
+      return fact.kind === 'workflowStarted' ? makeRoot(fact) : undefined;
     }
   } catch (error) {
     throw isNotFound(error) ? notFound(client, workflowId) : error;

@@ -12,7 +12,7 @@ import { type TaskState, rootOfStep, stepState } from '../../core/task/state';
 import { isTurn } from '../../core/thread/turn-of-task';
 import { linkToOwner, ownerOfRoot } from '../../storage/owner-folder';
 import { fromRecord, toRecord } from '../../storage/record-list';
-import { StepInbox, saidIdRecord } from '../../storage/step-inbox';
+import { StepInbox, nameSaidIdRecord } from '../../storage/step-inbox';
 import { SaidTexts } from '../../storage/thread/said-texts';
 import { warnOfUnknown } from '../../util/warn-of-options';
 import { isNotFound } from '../connection/grpc-status';
@@ -61,7 +61,7 @@ export async function say(
   checkArguments(text, id, options.step);
   const { artifacts } = source;
   const state = await plannedState(source, task);
-  const name = saidIdRecord(state.root, id);
+  const name = nameSaidIdRecord(state.root, id);
   const earlier = await artifacts.recall(name);
   const actionOf = (step: string): string =>
     idempotencyKey({ root: rootOfStep(state, step), step, kind: 'act' });

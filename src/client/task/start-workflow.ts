@@ -23,7 +23,9 @@ const TASK_OPTIONS = {
  * time, so the timeout is short. Long histories need more than 3 s to replay, and a replay that times out
  * starts again. The length is unknown for a task that is started by its name or has a function `run`.
  */
-function workflowTaskTimeout([input]: readonly unknown[] = []): '3s' | typeof LONG_WORKFLOW_TASK_TIMEOUT {
+function chooseWorkflowTaskTimeout([input]: readonly unknown[] = []):
+  | '3s'
+  | typeof LONG_WORKFLOW_TASK_TIMEOUT {
   const state = isRecord(input) ? (input['snapshot'] ?? input) : undefined;
   const plan = isRecord(state) ? (state['plan'] ?? state) : undefined;
   const steps = isRecord(plan) ? plan['steps'] : undefined;
@@ -48,7 +50,7 @@ function startsEagerly({ connection }: Client): boolean {
  * Starts a task or saga. Sets the search attribute to `no` if the namespace has it. If the server rejects the
  * attribute, starts without it: the attribute may be new or just removed. Throws what the start throws.
  */
-export async function startFindable(
+export async function startTaskWorkflow(
   client: Client,
   type: string,
   given: Omit<WorkflowStartOptions, 'workflowIdConflictPolicy' | 'workflowTaskTimeout'>,
@@ -58,7 +60,7 @@ export async function startFindable(
     ...TASK_OPTIONS,
     ...given,
     ...(caller === undefined ? {} : { memo: { ...given.memo, ...traceMemo(caller) } }),
-    workflowTaskTimeout: workflowTaskTimeout(given.args),
+    workflowTaskTimeout: chooseWorkflowTaskTimeout(given.args),
     ...(startsEagerly(client) ? { requestEagerStart: true } : {}),
   };
   if (!(await hasAttentionAttribute(client))) return client.workflow.start(type, options);

@@ -35,7 +35,8 @@ export function nextActions(state: TaskState, driver: Driver): readonly Action[]
   const stop = stopOf(state, driver);
   const isBusy = driver.running.size > 0;
   if (stop !== undefined && isBusy) return [{ kind: 'cancel', stop }];
-  const actions = stop === undefined ? [...stepActions(state, driver), ...abandonment(state, driver)] : [];
+  const actions =
+    stop === undefined ? [...stepActions(state, driver), ...findAbandonAction(state, driver)] : [];
   if (actions.length > 0 || isBusy) return actions;
   const ending = stop ?? endingOf(state);
   const { stack = [] } = state;
@@ -62,12 +63,12 @@ export function isStepAction(action: Action): action is StepAction {
 }
 
 /** Returns why the task stops or ends, or undefined if `action` continues it. */
-export function endingIn(action: Action | undefined): Ending | undefined {
+export function findEnding(action: Action | undefined): Ending | undefined {
   if (action === undefined || isStepAction(action) || action.kind === 'abandon') return undefined;
   return action.kind === 'end' ? action.ending : action.stop;
 }
 
-function abandonment(state: TaskState, { running }: Driver): Action[] {
+function findAbandonAction(state: TaskState, { running }: Driver): Action[] {
   const steps = state.calls === undefined ? [] : [...running].filter((id) => isClosed(state, id));
   return steps.length === 0 ? [] : [{ kind: 'abandon', steps }];
 }
@@ -79,7 +80,7 @@ function stepActions(state: TaskState, driver: Driver): StepAction[] {
   for (const step of stepsOf(state, driver)) {
     if (running.has(step.id)) continue;
     const action = stepAction(state, step, reassigns, pivotYields);
-    if (action !== undefined && needsOf(step).every(isDone)) actions.push(action);
+    if (action !== undefined && listNeeds(step).every(isDone)) actions.push(action);
   }
   return actions;
 }
@@ -87,7 +88,7 @@ function stepActions(state: TaskState, driver: Driver): StepAction[] {
 /** Steps never change, and finding their needs walks their whole input. */
 const NEEDS = new WeakMap<Step, readonly string[]>();
 
-function needsOf(step: Step): readonly string[] {
+function listNeeds(step: Step): readonly string[] {
   let needs = NEEDS.get(step);
   if (needs === undefined) NEEDS.set(step, (needs = stepNeeds(step)));
   return needs;

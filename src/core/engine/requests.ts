@@ -24,7 +24,7 @@ import { agentCallRecords } from '../delegation/call-results';
 import { inlineBytesAt } from '../delegation/call-limits';
 import { scopeOf } from '../task-scope';
 
-export function envelopeOf(state: TaskState, step: string, kind: Envelope['kind']): Envelope {
+export function makeEnvelope(state: TaskState, step: string, kind: Envelope['kind']): Envelope {
   const { term, budget } = state;
   const spending = budget === undefined ? {} : { budget: spendingOf(budget) };
   return { root: rootOfStep(state, step), step, kind, term, version: 1, ...spending, ...scopeOf(state) };
@@ -43,7 +43,7 @@ export function actRequest(
   const called = agentCallRecords(state, id, reassigns);
   return {
     ...stepInputs(state, step),
-    inlineMaximum: inlineMaximumOf(state, step, inlineMaximum),
+    inlineMaximum: chooseInlineMaximum(state, step, inlineMaximum),
     ...(called.length === 0 ? {} : { called }),
     ...(isUndoable(state, { step: id, agent: agentOf(state, step) ?? step.agent }) ? { undoable: true } : {}),
     ...resolutionsField(state, id),
@@ -53,7 +53,7 @@ export function actRequest(
 }
 
 /** Returns the largest inline output of `step`, in bytes. `ofPlan`: the limit for steps that are no calls. */
-export function inlineMaximumOf({ plan }: TaskState, { id, call }: Step, ofPlan: number): number {
+export function chooseInlineMaximum({ plan }: TaskState, { id, call }: Step, ofPlan: number): number {
   return call === undefined
     ? ofPlan
     : inlineBytesAt(plan?.steps.findLastIndex((step) => step.id === id) ?? 0);

@@ -86,8 +86,8 @@ const CHANGES: Changes<TaskEventType> = {
     aggregated: { term, by, ...omitUndefined({ outputs, decisions }) },
   }),
   remembered: (state) => ({ ...state, remembered: true }),
-  cancelRequested: (state) => cancelled(state, state.cancellation ?? 'requested'),
-  timeLimitReached: (state) => cancelled(state, 'timeLimit'),
+  cancelRequested: (state) => markCancelled(state, state.cancellation ?? 'requested'),
+  timeLimitReached: (state) => markCancelled(state, 'timeLimit'),
   notAssigned: (state, { step }) => withFailure(state, { step, final: true }),
   assignFailed: withLeaderFailure,
   taskCompleted: (state) => ({ ...state, phase: { kind: 'completed' } }),
@@ -114,7 +114,7 @@ const CHANGES: Changes<TaskEventType> = {
   stepStarted: unchanged,
 };
 
-function cancelled(state: TaskState, cancellation: NonNullable<TaskState['cancellation']>): TaskState {
+function markCancelled(state: TaskState, cancellation: NonNullable<TaskState['cancellation']>): TaskState {
   return mayBeCancelled(state) ? { ...state, cancellation, phase: { kind: 'cancelling' } } : state;
 }
 

@@ -59,7 +59,7 @@ const FIELDS = [
  * GoalEmpty, PlanInvalid, or BudgetReached if the parent may not start more children.
  */
 export function parseTaskInput(candidate: unknown): TaskInput {
-  const bytes = inputBytes(candidate);
+  const bytes = countInputBytes(candidate);
   if (bytes > INPUT_MAXIMUM_BYTES) {
     throw new CadreError(
       'InputTooLarge',
@@ -111,20 +111,20 @@ function readGeneratedGoal({ generatedGoal }: Record<string, unknown>): Pick<Tas
 }
 
 /** Returns the title of a task that is started by name, such as `article: topic lighthouses`. */
-export function goalOf(task: string, input: unknown): string {
+export function makeGoal(task: string, input: unknown): string {
   const fields = isRecord(input) ? Object.entries(input) : [];
-  const shown = fields.map(([field, value]) => `${field} ${titleOf(value)}`);
+  const shown = fields.map(([field, value]) => `${field} ${makeTitle(value)}`);
   return oneLine(shown.length === 0 ? task : `${task}: ${shown.join(', ')}`, GOAL_SHOWN_LENGTH);
 }
 
-function titleOf(value: unknown): string {
-  if (Array.isArray(value) && value.some(isStoredFile)) return value.map(titleOf).join(' ');
+function makeTitle(value: unknown): string {
+  if (Array.isArray(value) && value.some(isStoredFile)) return value.map(makeTitle).join(' ');
   if (isStoredFile(value)) return value.name;
   return typeof value === 'string' ? value : shownJson(value);
 }
 
 /** Returns the length of `candidate` as JSON, in bytes. Throws InputInvalid if it is not JSON. */
-export function inputBytes(candidate: unknown): number {
+export function countInputBytes(candidate: unknown): number {
   try {
     return jsonBytes(candidate);
   } catch (cause) {

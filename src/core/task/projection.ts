@@ -53,7 +53,7 @@ import {
 } from './activity-payloads';
 import { outcomeEvents, compensatedEvent, ballotRefusal, failureEvent, refusalEvents } from './step-events';
 import type { TaskEvent } from './event';
-import { rootOf, startEvents } from './start-events';
+import { makeRoot, startEvents } from './start-events';
 import { TaskFold } from './fold';
 import { type LocalDecision, resultEvents } from './local-decisions';
 import { rememberedEvent } from './memory';
@@ -231,7 +231,7 @@ export class TaskProjection {
     const { workflowType: type = TASK_WORKFLOW } = fact;
     const own = type === TASK_WORKFLOW || type === SAGA_WORKFLOW ? undefined : (fact.settings ?? {});
     this.isOwn = own !== undefined;
-    for (const event of startEvents(fact.input, rootOf(fact), fact.time + (fact.delay ?? 0), own)) {
+    for (const event of startEvents(fact.input, makeRoot(fact), fact.time + (fact.delay ?? 0), own)) {
       if (event.type === 'taskResumed') yield { event, actor: 'task', cause: this.lastOutcome };
       else yield { event, actor: 'caller', cause: this.begun };
     }

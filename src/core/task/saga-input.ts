@@ -9,7 +9,7 @@ import {
   stepNeeds,
 } from './plan';
 import { type GivenSagaOptions, sagaOptionProblems } from './compensation-stack';
-import { INPUT_MAXIMUM_BYTES, type TaskInput, inputBytes } from './input';
+import { INPUT_MAXIMUM_BYTES, type TaskInput, countInputBytes } from './input';
 import { readBudget, readParent } from '../budget/budget';
 import { readScope } from '../task-scope';
 
@@ -76,7 +76,7 @@ export function sagaProblems(candidate: unknown): SagaProblem[] {
  * the first 50 problems.
  */
 export function parseSagaInput(candidate: unknown): SagaStart {
-  const bytes = inputBytes(candidate);
+  const bytes = countInputBytes(candidate);
   if (bytes > INPUT_MAXIMUM_BYTES) {
     throw new CadreError(
       'InputTooLarge',

@@ -28,9 +28,9 @@ export function startEvents(
   const fields = isRecord(input) ? input : {};
   const given: Record<string, unknown> = { ...fields, ...own };
   const { goal, name, docs } = given;
-  const options = optionsOf(given);
+  const options = readStartOptions(given);
   const title = goal ?? name;
-  const budget = budgetOf(own ?? given, root, at);
+  const budget = makeStartBudget(own ?? given, root, at);
   const deadline = earliest(
     options?.timeLimit === undefined ? undefined : at + options.timeLimit,
     budget?.until,
@@ -51,7 +51,7 @@ export function startEvents(
   return [begun, { type: 'planned', plan, policies: {}, by: 'caller', term: 0 }];
 }
 
-function budgetOf(
+function makeStartBudget(
   { budget, parent }: { readonly budget?: unknown; readonly parent?: unknown },
   root: string,
   at: number,
@@ -80,7 +80,7 @@ export function earliest(a: number | undefined, b: number | undefined): number |
   return a === undefined ? b : Math.min(a, b ?? a);
 }
 
-function optionsOf(input: Record<string, unknown>): SagaOptions | undefined {
+function readStartOptions(input: Record<string, unknown>): SagaOptions | undefined {
   if (sagaOptionProblems(input).length > 0) return undefined;
   const options = storedSagaOptions(input);
   return Object.keys(options).length === 0 ? undefined : options;
@@ -92,7 +92,7 @@ export function taskRoot(workflowId: string, firstRunId: string, continuedFrom?:
 }
 
 /** Returns the root of an execution from its first history fact. */
-export function rootOf(fact: HistoryFact & { kind: 'workflowStarted' }): string {
+export function makeRoot(fact: HistoryFact & { kind: 'workflowStarted' }): string {
   const { workflowId, firstRunId, continuedFrom, input, settings } = fact;
   return (
     findResume(input)?.snapshot.root ??

@@ -30,7 +30,7 @@ export function frameworkTool<Input, Output>(
   return (input) => {
     const execute = async (): Promise<unknown> => {
       // An approval waits until the running tools have ended, and the outer tool would wait for this one.
-      if (approval !== false && isInsideTool()) throw nested(name);
+      if (approval !== false && isInsideTool()) throw nestedApprovalError(name);
       return tools.execute({
         toolCallId: '',
         name,
@@ -56,7 +56,7 @@ function isToolError(error: unknown, tools: ToolRun): boolean {
   }
 }
 
-function nested(name: string): CadreError {
+function nestedApprovalError(name: string): CadreError {
   return new CadreError(
     'ConfigInvalid',
     `The tool ${name} has \`approval\` and cannot run inside another tool. Set \`approval\` on the outer tool`,

@@ -168,10 +168,10 @@ export function providerAccess(
   environment: Environment = process.env,
 ): ProviderAccess {
   const provider: Provider = PROVIDERS[name];
-  const key = keyOf(name, provider, environment);
+  const key = readApiKey(name, provider, environment);
   return {
     wire: provider.wire,
-    url: addressOf(name, provider, environment),
+    url: readAddress(name, provider, environment),
     ...omitUndefined({ key }),
   };
 }
@@ -202,20 +202,20 @@ function parse(name: string): { readonly provider: keyof typeof PROVIDERS; reado
   );
 }
 
-function addressOf(name: string, { url, urlFrom }: Provider, environment: Environment): string {
+function readAddress(name: string, { url, urlFrom }: Provider, environment: Environment): string {
   const address = (urlFrom === undefined ? undefined : environment[urlFrom]) || url;
-  if (address !== undefined && /^https?:$/.test(protocolOf(address))) return address;
+  if (address !== undefined && /^https?:$/.test(readProtocol(address))) return address;
   throw new CadreError(
     'ModelUnknown',
     withEnvFileHint(`Expected ${urlFrom} to be the http or https address of the provider "${name}"`),
   );
 }
 
-function protocolOf(address: string): string {
+function readProtocol(address: string): string {
   return URL.canParse(address) ? new URL(address).protocol : '';
 }
 
-function keyOf(
+function readApiKey(
   name: string,
   { keyFrom, keyed, wire, urlFrom }: Provider,
   environment: Environment,
@@ -246,7 +246,7 @@ function requestBody(
     ...rest,
     ...(filesAsImages ? { messages: (body['messages'] as ChatMessage[]).map(withFilesAsImages) } : {}),
     ...omitUndefined({ [limit]: max_tokens }),
-    ...(response_format === undefined ? {} : { response_format: looser(response_format) }),
+    ...(response_format === undefined ? {} : { response_format: loosen(response_format) }),
   };
 }
 
@@ -265,7 +265,7 @@ function withFilesAsImages(message: ChatMessage): object {
   return { ...message, content: parts };
 }
 
-function looser(format: unknown): unknown {
+function loosen(format: unknown): unknown {
   const { json_schema: schema } = format as { json_schema?: Record<string, unknown> };
   return schema === undefined ? format : { ...(format as object), json_schema: { ...schema, strict: false } };
 }

@@ -9,7 +9,7 @@ import { billedUsage } from '../cost/billed-usage';
 import { modelFailure } from '../model-failure';
 import { openModel } from './providers';
 import type { Tokens } from '../prices';
-import { tokensOf } from '../recorded-model';
+import { countTokens } from '../recorded-model';
 import { omitUndefined } from '../../core/omit-undefined';
 
 /** Time limit in ms. A local server may have to load the model first. */
@@ -115,7 +115,7 @@ async function asked(
       abortSignal: AbortSignal.timeout(TIME_LIMIT),
       ...options,
     });
-    const tokens = tokensOf(billedUsage(answer.usage), UNSAID);
+    const tokens = countTokens(billedUsage(answer.usage), UNSAID);
     return { milliseconds: performance.now() - began, tokens, answer };
   } catch (error) {
     throw modelFailure(error, name);

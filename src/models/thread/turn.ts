@@ -15,7 +15,7 @@ import { userMessage } from '../../core/thread/user-message';
 import { readExchanges, writeBlock } from '../../storage/thread/history-blocks';
 import { TurnRecords } from '../../storage/thread/thread-store';
 import { isOverflow } from '../context-overflow';
-import { type Conversation, converse, messagesOf } from '../conversation';
+import { type Conversation, converse, toMessages } from '../conversation';
 import { withFileContents } from '../file-parts';
 import { withHandedFiles } from '../handed-files';
 import { buildPrompt, withOpening } from '../prompt';
@@ -64,14 +64,14 @@ export class Turn<Input> {
     if (start.state.untrusted) tools.readsAgent();
     if (context.step !== ANSWER_STEP) {
       const handed = await withHandedFiles(await buildPrompt(this.speaker, this.input, context), context);
-      return this.run(conversation, messagesOf(handed), []);
+      return this.run(conversation, toMessages(handed), []);
     }
 
     const { history, overflowed } = start.state;
     const added = await this.newMessages();
     const earlier = { summary: history.summary, exchanges: await readExchanges(context.artifacts, history) };
     const afterSummary = async (): Promise<Value> =>
-      this.run(conversation, await this.messagesOf(await this.summarise(earlier, given)), added);
+      this.run(conversation, await this.loadMessages(await this.summarise(earlier, given)), added);
     const hasTurns = earlier.exchanges.length > 0;
     if (hasTurns && (overflowed || sizeOf(earlier.exchanges) > HISTORY_MAXIMUM_BYTES)) return afterSummary();
     let calls = 0;
@@ -83,7 +83,7 @@ export class Turn<Input> {
       },
     };
     try {
-      return await this.run({ ...conversation, settings: counted }, await this.messagesOf(earlier), added);
+      return await this.run({ ...conversation, settings: counted }, await this.loadMessages(earlier), added);
     } catch (error) {
       // A new start after the first answer could run a tool twice. The next turn summarises in that case.
       if (!isOverflow(error) || !hasTurns || calls > 1) throw error;
@@ -141,7 +141,7 @@ export class Turn<Input> {
       : [...made, fromUser(sent.files)];
   }
 
-  private async messagesOf({ summary, exchanges }: EarlierTurns): Promise<ModelMessage[]> {
+  private async loadMessages({ summary, exchanges }: EarlierTurns): Promise<ModelMessage[]> {
     const messages = await withFileContents(
       earlierMessages(this.speaker.name, exchanges),
       this.context.artifacts,

@@ -5,8 +5,8 @@
  *    share their answers.
  * 2. A question is named after the position of its call. After a change of the prompt or the agent, another
  *    call may have that position. So the first call that gets an answer claims it, and other calls ask again.
- * 3. Calls that ask take turns. An open question ends the attempt, and must not interrupt an approved call.
- *    A call inside a call that has the turn shares that turn.
+ * 3. Calls that ask hold a lock, one at a time. An open question ends the attempt, and must not interrupt an approved call.
+ *    A call inside a call that holds the lock shares it.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { AgentContext } from '../../activities/agent-context';
@@ -28,7 +28,7 @@ export interface AskingCall {
 }
 
 /** The tool call in which code runs. */
-const CURRENT = new AsyncLocalStorage<{ readonly hasTurn: () => boolean }>();
+const CURRENT = new AsyncLocalStorage<{ readonly holdsLock: () => boolean }>();
 
 export function isInsideTool(): boolean {
   return CURRENT.getStore() !== undefined;
@@ -41,24 +41,24 @@ export async function withQuestions<Result>(
   run: (ask: Ask) => Promise<Result>,
 ): Promise<Result> {
   const state = (readAttemptState(context).toolQuestions ??= { counts: new Map(), last: Promise.resolve() });
-  const hash = hashOf({ agent, tool, input });
+  const hash = hashCanonical({ agent, tool, input });
   const nth = (state.counts.get(hash) ?? 0) + 1;
   state.counts.set(hash, nth);
   const prefix = exclusive && nth > 1 ? `${place}-${nth}` : `${place}`;
   const call = `${hash.slice(0, 16)}-${nth}`;
-  let endTurn: (() => void) | undefined;
+  let unlock: (() => void) | undefined;
   const ended = new Promise<void>((resolve) => {
-    endTurn = resolve;
+    unlock = resolve;
   });
-  let turn: Promise<void> | undefined;
+  let locked: Promise<void> | undefined;
   const outer = CURRENT.getStore();
-  const hasTurn = (): boolean => turn !== undefined || outer?.hasTurn() === true;
+  const holdsLock = (): boolean => locked !== undefined || outer?.holdsLock() === true;
   const ask = async (question: Question): Promise<Answer> => {
-    if (!hasTurn()) {
-      turn = state.last;
-      state.last = turn.then(() => ended);
+    if (!holdsLock()) {
+      locked = state.last;
+      state.last = locked.then(() => ended);
     }
-    await turn;
+    await locked;
     context.signal.throwIfAborted();
     const named = { ...question, name: `${prefix}.${question.name}` };
     const answer = await context.ask(named);
@@ -66,9 +66,9 @@ export async function withQuestions<Result>(
     return context.ask({ ...question, name: `${call}.${question.name}` });
   };
   try {
-    return await CURRENT.run({ hasTurn }, run, ask);
+    return await CURRENT.run({ holdsLock }, run, ask);
   } finally {
-    endTurn?.();
+    unlock?.();
   }
 }
 
@@ -79,11 +79,11 @@ async function claim(
   call: string,
 ): Promise<boolean> {
   const content = Buffer.from(JSON.stringify({ call }));
-  const name = `answers/${hashOf({ idempotencyKey, question })}`;
+  const name = `answers/${hashCanonical({ idempotencyKey, question })}`;
   await linkToOwner(artifacts, ownerOfAction(idempotencyKey), name);
   return content.equals(await artifacts.record(name, content));
 }
 
-function hashOf(value: unknown): string {
+function hashCanonical(value: unknown): string {
   return digest(canonicalJson(value));
 }

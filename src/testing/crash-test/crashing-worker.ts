@@ -61,7 +61,7 @@ export class CrashingWorker {
   private readonly points = new FaultPoints(
     async (name) => {
       const { place } = this.code;
-      if (place !== undefined) this.around.onPoint(name, place);
+      if (place !== undefined) this.dependencies.onPoint(name, place);
       // A cancellation reaches the agent's signal before the agent continues.
       if (name.startsWith('act:')) await new Promise((resolve) => setImmediate(resolve));
       return undefined;
@@ -70,10 +70,10 @@ export class CrashingWorker {
   );
 
   constructor(
-    private readonly around: Surroundings,
+    private readonly dependencies: Surroundings,
     private readonly isRestart: boolean,
   ) {
-    const { log, task, accounts } = around;
+    const { log, task, accounts } = dependencies;
     const record: RunRecord = {
       get state() {
         return log.state;
@@ -84,8 +84,8 @@ export class CrashingWorker {
     };
     this.run = task.newRun(record, {
       full: true,
-      artifacts: this.points.artifacts(around.artifacts),
-      ledger: this.points.ledger(around.ledger),
+      artifacts: this.points.artifacts(dependencies.artifacts),
+      ledger: this.points.ledger(dependencies.ledger),
       accounts,
       // Only a crash causes a replay, so a clock in `run` fails the same schedule each time.
       functions: new FunctionCache(FUNCTIONS),
@@ -96,7 +96,7 @@ export class CrashingWorker {
 
   /** Continues the task. Resolves to undefined if the worker has crashed. */
   async execute(): Promise<LocalOutcome | undefined> {
-    const { log, signal } = this.around;
+    const { log, signal } = this.dependencies;
     const crash = (): void => this.crash();
     signal.addEventListener('abort', crash);
     try {
@@ -122,12 +122,13 @@ export class CrashingWorker {
 
   private record(change: RunChange): void {
     if (this.points.isDead) return;
-    this.around.log.record(change);
+    this.dependencies.log.record(change);
     for (const event of change.events ?? []) {
       if (event.type === 'stepCompleted' && event.step !== RUN_STEP)
-        this.around.onPoint('recorded', { step: event.step });
+        this.dependencies.onPoint('recorded', { step: event.step });
       if (event.type === 'stepSuspended' && event.step === RUN_STEP)
-        for (const step of racingTimers(this.around.log.state)) this.around.onPoint(TIMER, { step });
+        for (const step of racingTimers(this.dependencies.log.state))
+          this.dependencies.onPoint(TIMER, { step });
     }
   }
 
@@ -136,7 +137,7 @@ export class CrashingWorker {
     const untilDeath = <Result>(work: Promise<Result>): Promise<Result> => orAborted(work, this.death.signal);
     const attempt = <Result>(place: Place, activity: () => Promise<Result>): Promise<Result> => {
       return this.refused.during(untilDeath(this.code.run(place, activity))).finally(() => {
-        if (!this.points.isDead) this.around.onEnd(place);
+        if (!this.points.isDead) this.dependencies.onEnd(place);
       });
     };
     // An attempt waits for its budget only within a share of its time limit. Without time, the step waits instead.
@@ -156,7 +157,7 @@ export class CrashingWorker {
       agents: new Map([...team.agents].map(([name, agent]) => [name, wrapped(agent)])),
       pass: (given) => {
         // The messages of a test are there from the start. They come late if a timer is to win.
-        const isEarly = given.ended.some(({ id }) => this.around.earlyTimers.has(id));
+        const isEarly = given.ended.some(({ id }) => this.dependencies.earlyTimers.has(id));
         const request = isEarly ? { ...given, messages: [] } : given;
         const pass = (): ReturnType<LocalTeam['pass']> => untilDeath(team.pass(request));
         return this.isRestart ? withLaterDate(pass) : pass();
@@ -174,11 +175,11 @@ export class CrashingWorker {
     ): Promise<Result> => {
       const { place } = this.code;
       return this.points.write(place?.undoes === undefined ? 'act' : 'undo', () => {
-        if (place !== undefined) this.around.onStart(place, context.attempt);
+        if (place !== undefined) this.dependencies.onStart(place, context.attempt);
         return this.points
           .request(async () => run(this.context(context, agent.name)))
           .catch((error: unknown) => {
-            if (place !== undefined && !this.points.isDead) this.around.onError(place, error);
+            if (place !== undefined && !this.points.isDead) this.dependencies.onError(place, error);
             throw error;
           });
       });
@@ -193,13 +194,13 @@ export class CrashingWorker {
   }
 
   private context(context: AgentContext, agent: string): AgentContext {
-    const calls = this.around.answers.reusing(context.calls, `${context.idempotencyKey} ${agent}`);
+    const calls = this.dependencies.answers.reusing(context.calls, `${context.idempotencyKey} ${agent}`);
     return rebindModels({
       ...context,
       ask: async (question) => {
         const { place } = this.code;
         if (place !== undefined && place.undoes === undefined && question?.answerWithin !== undefined)
-          this.around.onPoint(QUESTION, place);
+          this.dependencies.onPoint(QUESTION, place);
         return context.ask(question);
       },
       once: (name, run, options) =>

@@ -96,7 +96,7 @@ export class FunctionPool {
    */
   async enqueue(request: InvocationRequest): Promise<void> {
     const { signal } = this.stopping;
-    for (const [index, pause] of [0, ...this.options.retryPauses].entries()) {
+    for (const [index, wait] of [0, ...this.options.retryPauses].entries()) {
       if (wait > 0) await pause(wait, signal);
       while (!this.hasRoom && !signal.aborted)
         await new Promise<void>((resolve) => {

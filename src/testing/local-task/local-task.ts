@@ -12,7 +12,7 @@ import type { RunRecord } from '../../activities/local-run/run-record';
 import { rebindModels } from '../../activities/attempt/attempt-models';
 import { checkedPolicies } from '../../activities/pin';
 import type { FunctionCache } from '../../activities/run/function-cache';
-import { functionPlan } from '../../activities/run/function-plan';
+import { planFunction } from '../../activities/run/function-plan';
 import { planOf } from '../../activities/tasks/define-task';
 import { taskNamed, tasksByName } from '../../activities/tasks/tasks-by-name';
 import { makeMessage } from '../../client/task/send-message';
@@ -21,7 +21,7 @@ import { readScope } from '../../core/task-scope';
 import { CadreError, inputInvalid, isCadreError } from '../../core/failures';
 import { PERSON } from '../../core/names';
 import type { TaskEvent } from '../../core/task/event';
-import { goalOf } from '../../core/task/input';
+import { makeGoal } from '../../core/task/input';
 import type { Plan } from '../../core/task/plan';
 import { startEvents } from '../../core/task/start-events';
 import type { TaskState } from '../../core/task/state';
@@ -100,10 +100,10 @@ export class LocalTask {
     }
     const defined = taskNamed(tasks, task);
     const input = await storeFiles(artifacts, given);
-    const plan = await (defined.run ? functionPlan(defined, input, artifacts) : planOf(defined, input));
+    const plan = await (defined.run ? planFunction(defined, input, artifacts) : planOf(defined, input));
     const policies = defined.run ? {} : checkedPolicies(plan, agents);
     checkSteps(plan, options.approvals ?? {}, false);
-    const start = { goal: goalOf(task, input), generatedGoal: true, budget, ...readScope(options) };
+    const start = { goal: makeGoal(task, input), generatedGoal: true, budget, ...readScope(options) };
     const events: TaskEvent[] = [{ type: 'planned', plan, policies, by: task, term: 1 }];
     for (const [index, { name, data }] of (options.messages ?? []).entries()) {
       const message = await makeMessage(artifacts, name, data, { id: `${index + 1}` });

@@ -64,10 +64,10 @@ export function onLeader<Request, Outcome>(
 ): Promise<void> {
   const { local } = call;
   const isLocal = local !== undefined && !CancellationScope.current().consideredCancelled && decidesLocally();
-  return isLocal ? locallyFirst(task, call, local) : onLeaderQueue(task, call);
+  return isLocal ? tryLocallyFirst(task, call, local) : askLeaderQueue(task, call);
 }
 
-async function locallyFirst<Request, Outcome>(
+async function tryLocallyFirst<Request, Outcome>(
   task: TaskRecord,
   call: LeaderCall<Request, Outcome>,
   work: LocalWork,
@@ -83,10 +83,10 @@ async function locallyFirst<Request, Outcome>(
     for (const event of events) task.record(event);
     if (events[0]?.type !== 'leaderWorkReturned') return;
   }
-  await onLeaderQueue(task, call);
+  await askLeaderQueue(task, call);
 }
 
-async function onLeaderQueue<Request, Outcome>(
+async function askLeaderQueue<Request, Outcome>(
   task: TaskRecord,
   call: LeaderCall<Request, Outcome>,
 ): Promise<void> {
@@ -101,7 +101,7 @@ async function onLeaderQueue<Request, Outcome>(
     let returned: boolean;
     try {
       const events = call.succeeded(
-        await schedule(task, call, retryFields(refusedFor, held, failures)),
+        await schedule(task, call, makeRetryFields(refusedFor, held, failures)),
         task.state,
       );
       for (const event of events) task.record(event);
@@ -159,7 +159,7 @@ function schedule<Request, Outcome>(
 }
 
 /** Returns the extra fields of the request, which depend on earlier failures and refusals. */
-function retryFields(
+function makeRetryFields(
   refusedFor: number | undefined,
   held: number | undefined,
   failures: number,

@@ -10,7 +10,7 @@ import { ApplicationFailure, CancellationScope, isCancellation, patched } from '
 import { failureInfo } from '../../core/failure-info';
 import type { FailureInfo } from '../../core/failures';
 import { type Driver, type Ending, type Stop, stepFailure, stopOf } from '../../core/engine/ending';
-import { endingIn, isStepAction, nextActions } from '../../core/engine/next-actions';
+import { findEnding, isStepAction, nextActions } from '../../core/engine/next-actions';
 import { assignRequest, stepAction } from '../../core/engine/step-action';
 import { type AssignOutcome, type AssignRequest, assignEvents } from '../../core/task/leader-requests';
 import {
@@ -34,7 +34,7 @@ import type { TaskRecord } from './task-record';
 import { VoteRun } from './vote-run';
 import { omitUndefined } from '../../core/omit-undefined';
 import { CANCELLED } from '../../core/engine/step-failure';
-import { inlineMaximumOf } from '../../core/engine/requests';
+import { chooseInlineMaximum } from '../../core/engine/requests';
 import { isClosed } from '../../core/delegation/call-tree';
 import { withDeferredCancellation } from '../run/deferred-cancellation';
 import { Passes } from '../run/passes';
@@ -190,7 +190,7 @@ export class StepScheduler {
   /** Queues the steps that can advance now. */
   private decide(): void {
     const actions = nextActions(this.state, this.driver);
-    this.ending = endingIn(actions[0]);
+    this.ending = findEnding(actions[0]);
     for (const action of actions) {
       if (action.kind === 'abandon') for (const id of action.steps) this.abandon(id);
       if (!isStepAction(action)) continue;
@@ -250,7 +250,8 @@ export class StepScheduler {
     // The caller may have ended while the step waited for a slot.
     if (isClosed(this.state, step.id)) return Promise.resolve();
     if (step.id === within?.step.id) return within.run.execute();
-    if (step.vote !== undefined) return this.runVote(step, inlineMaximumOf(this.state, step, inlineMaximum));
+    if (step.vote !== undefined)
+      return this.runVote(step, chooseInlineMaximum(this.state, step, inlineMaximum));
     if (step.wait !== undefined) {
       const waiting = runWait(this.task, step);
       return row?.withoutSlot(waiting) ?? waiting;

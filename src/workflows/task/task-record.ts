@@ -1,6 +1,6 @@
 import { patched, upsertMemo, workflowInfo } from '@temporalio/workflow';
 import { usageMemo } from '../../core/cost';
-import { envelopeOf } from '../../core/engine/requests';
+import { makeEnvelope } from '../../core/engine/requests';
 import { StepClocks } from '../../core/engine/step-clocks';
 import type { Envelope } from '../../core/envelope';
 import { TENANT_MEMO, USAGE_MEMO } from '../../core/names';
@@ -70,7 +70,7 @@ export class TaskRecord {
   }
 
   envelope(step: string, kind: Envelope['kind']): Envelope {
-    return envelopeOf(this.state, step, kind);
+    return makeEnvelope(this.state, step, kind);
   }
 
   /**

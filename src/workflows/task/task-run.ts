@@ -19,7 +19,7 @@ import {
 import { failureInfo } from '../../core/failure-info';
 import { CadreError } from '../../core/failures';
 import { type Stop, timeLimitReached } from '../../core/engine/ending';
-import { endingIn, nextActions } from '../../core/engine/next-actions';
+import { findEnding, nextActions } from '../../core/engine/next-actions';
 import {
   type AggregateOutcome,
   type AggregateRequest,
@@ -253,7 +253,7 @@ export class TaskRun {
 
   /** Returns the failed step that keeps the task from completing, if there is one. */
   private finalStop(): Stop | undefined {
-    const ending = endingIn(nextActions(this.state, { running: new Set(), reassigns: false })[0]);
+    const ending = findEnding(nextActions(this.state, { running: new Set(), reassigns: false })[0]);
     return ending?.kind === 'failed' ? ending : undefined;
   }
 

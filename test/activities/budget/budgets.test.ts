@@ -86,15 +86,15 @@ function budgetsOf(cadre?: DailyBudget, waits: number[] = []): Budgets {
 }
 
 test('without a limit, no account is asked', () => {
-  expect(budgetsOf().chargeOf({ name: 'writer' }, envelope(undefined), signal)).toBeUndefined();
+  expect(budgetsOf().openCharge({ name: 'writer' }, envelope(undefined), signal)).toBeUndefined();
   expect(
-    budgetsOf({}).chargeOf({ name: 'writer', budget: {} }, envelope({ lines: [] }), signal),
+    budgetsOf({}).openCharge({ name: 'writer', budget: {} }, envelope({ lines: [] }), signal),
   ).toBeUndefined();
 });
 
 test('the accounts are asked in order: the task, its parents, the agent, the team', async () => {
   const agent = { name: 'writer', budget: { calls: 5 } };
-  const charge = budgetsOf({ money: 1 }).chargeOf(agent, envelope(inTask), signal);
+  const charge = budgetsOf({ money: 1 }).openCharge(agent, envelope(inTask), signal);
   await charge?.reserve('0.1', ASKED);
   expect(accounts.operations).toEqual(
     [TASK, PARENT, 'agent.writer', 'cadre'].map((account) => [account, 'reserve']),
@@ -109,7 +109,7 @@ test('if one account refuses, earlier reservations are released and later accoun
   const agent = { name: 'writer', budget: { calls: 0 } };
   const budgets = budgetsOf({ money: 1 });
   await expect(
-    budgets.chargeOf(agent, envelope(inTask), signal)?.reserve('0.1', ASKED),
+    budgets.openCharge(agent, envelope(inTask), signal)?.reserve('0.1', ASKED),
   ).rejects.toMatchObject({
     type: 'BudgetReached',
     details: { account: 'agent.writer', limit: 'calls', allowed: 0, used: 0, reserved: 0, asked: 1 },
@@ -125,7 +125,7 @@ test('a step that a later account refuses stays counted, because another attempt
   const parent = { lines: [{ account: PARENT, limits: { steps: 0 }, revision: 0 }] };
   const both = taskBudget('root', T, { budget: { steps: 1 }, parent });
   const budgets = budgetsOf();
-  const charge = budgets.chargeOf({ name: 'writer' }, envelope(both), signal);
+  const charge = budgets.openCharge({ name: 'writer' }, envelope(both), signal);
   await expect(charge?.begin()).rejects.toMatchObject({ details: { account: PARENT, limit: 'steps' } });
   await budgets.settled();
   expect(accounts.states.get(TASK)?.reserved.steps).toBe(1);
@@ -136,7 +136,9 @@ test.each([
   ['below 0', { ...ASKED, microUsd: -1 }],
 ])('a refusal that is %s fails only the call of that agent', async (_what, amount) => {
   const budgets = budgetsOf({ tokens: 100 });
-  const [bad, good] = ['bad', 'good'].map((name) => budgets.chargeOf({ name }, envelope(undefined), signal));
+  const [bad, good] = ['bad', 'good'].map((name) =>
+    budgets.openCharge({ name }, envelope(undefined), signal),
+  );
   const asked = bad?.reserve('0.1', amount);
   await Promise.all([
     expect(asked).rejects.toMatchObject({ type: 'InputInvalid' }),
@@ -151,7 +153,7 @@ test('reservations that an account makes after the end of the attempt are releas
   let answer = (): void => undefined;
   accounts.held.set('cadre', new Promise((resolve) => (answer = resolve)));
   const budgets = budgetsOf({ tokens: 100 });
-  const charge = budgets.chargeOf({ name: 'writer' }, envelope(inTask), stop.signal);
+  const charge = budgets.openCharge({ name: 'writer' }, envelope(inTask), stop.signal);
   const asked = charge?.reserve('0.1', ASKED).catch((error: unknown) => error);
   while (!accounts.told.some(({ account }) => account === 'cadre')) await Promise.resolve();
   stop.abort(new Error('cancelled'));
@@ -165,7 +167,7 @@ test('reservations that an account makes after the end of the attempt are releas
 
 test('a compensation is charged only to the agent and the team', async () => {
   const agent = { name: 'writer', budget: { calls: 5 } };
-  const charge = budgetsOf().chargeOf(agent, envelope(inTask, 'undo'), signal);
+  const charge = budgetsOf().openCharge(agent, envelope(inTask, 'undo'), signal);
   await charge?.begin();
   await charge?.reserve('0.1', ASKED);
   expect(accounts.operations).toEqual([['agent.writer', 'reserve']]);
@@ -174,30 +176,30 @@ test('a compensation is charged only to the agent and the team', async () => {
 test('a step counts once over all attempts if steps are limited', async () => {
   const budgets = budgetsOf();
   for (let attempt = 1; attempt <= 3; attempt += 1) {
-    await budgets.chargeOf({ name: 'writer' }, envelope(inTask), signal)?.begin();
+    await budgets.openCharge({ name: 'writer' }, envelope(inTask), signal)?.begin();
   }
   expect(accounts.states.get(TASK)?.reserved.steps).toBe(1);
   expect(accounts.states.has(PARENT)).toBe(false);
-  const other = budgets.chargeOf({ name: 'writer' }, { ...envelope(inTask), step: 'two' }, signal);
+  const other = budgets.openCharge({ name: 'writer' }, { ...envelope(inTask), step: 'two' }, signal);
   await expect(other?.begin()).rejects.toMatchObject({ type: 'BudgetReached', details: { limit: 'steps' } });
 });
 
 test('a model without a price is not called if money is limited', async () => {
   const unpriced = { ...ASKED, unpriced: true } as const;
-  const limited = budgetsOf({ money: 1 }).chargeOf({ name: 'writer' }, envelope(undefined), signal);
+  const limited = budgetsOf({ money: 1 }).openCharge({ name: 'writer' }, envelope(undefined), signal);
   await expect(limited?.reserve('0.1', unpriced, 'own/model')).rejects.toMatchObject({
     type: 'PriceUnknown',
     message: `The budget ${CADRE_ACCOUNT} limits money, but the price of own/model is unknown (agent "writer")`,
   });
   expect(accounts.told).toEqual([]);
-  const free = budgetsOf({ calls: 1 }).chargeOf({ name: 'writer' }, envelope(undefined), signal);
+  const free = budgetsOf({ calls: 1 }).openCharge({ name: 'writer' }, envelope(undefined), signal);
   await expect(free?.reserve('0.1', unpriced)).resolves.toBeUndefined();
 });
 
 test('an unanswered message is repeated unchanged, with growing waits, and counts once', async () => {
   const waits: number[] = [];
   accounts.lost = 3;
-  const charge = budgetsOf({ tokens: 15 }, waits).chargeOf({ name: 'writer' }, envelope(undefined), signal);
+  const charge = budgetsOf({ tokens: 15 }, waits).openCharge({ name: 'writer' }, envelope(undefined), signal);
   await charge?.reserve('0.1', ASKED);
   expect(waits).toEqual([50, 100, 200]);
   const [first, ...others] = accounts.told;
@@ -206,7 +208,7 @@ test('an unanswered message is repeated unchanged, with growing waits, and count
 });
 
 test('simultaneous requests go into one message, and later ones into the next', async () => {
-  const charge = budgetsOf({ tokens: 1000 }).chargeOf({ name: 'writer' }, envelope(undefined), signal);
+  const charge = budgetsOf({ tokens: 1000 }).openCharge({ name: 'writer' }, envelope(undefined), signal);
   const many = Array.from({ length: 50 }, (_, index) => charge?.reserve(`0.${index}`, ASKED));
   await Promise.resolve();
   await Promise.resolve();
@@ -218,7 +220,11 @@ test('simultaneous requests go into one message, and later ones into the next', 
 
 test('an account that rejects a message fails the call', async () => {
   const refuse = (): Promise<AccountReply> => Promise.reject(new CadreError('InputInvalid', 'no message'));
-  const charge = new Budgets(refuse, { calls: 1 }).chargeOf({ name: 'writer' }, envelope(undefined), signal);
+  const charge = new Budgets(refuse, { calls: 1 }).openCharge(
+    { name: 'writer' },
+    envelope(undefined),
+    signal,
+  );
   await expect(charge?.reserve('0.1', ASKED)).rejects.toMatchObject({ type: 'InputInvalid' });
 });
 
@@ -228,7 +234,7 @@ describe('if an account does not answer', () => {
   const silent = (): Promise<AccountReply> => new Promise(() => undefined);
 
   test('the attempt fails after 30 s and can be retried', async () => {
-    const charge = new Budgets(silent, { calls: 1 }).chargeOf(
+    const charge = new Budgets(silent, { calls: 1 }).openCharge(
       { name: 'writer' },
       envelope(undefined),
       signal,
@@ -240,7 +246,7 @@ describe('if an account does not answer', () => {
 
   test('a cancelled call stops waiting', async () => {
     const stop = new AbortController();
-    const charge = new Budgets(silent, { calls: 1 }).chargeOf(
+    const charge = new Budgets(silent, { calls: 1 }).openCharge(
       { name: 'writer' },
       envelope(undefined),
       stop.signal,
@@ -252,7 +258,7 @@ describe('if an account does not answer', () => {
 
   test('costs are still sent in the background, and no call waits for longer than 2 s', async () => {
     const budgets = new Budgets(silent, { calls: 1 });
-    const settled = budgets.chargeOf({ name: 'writer' }, envelope(undefined), signal)?.settle('0.1', ASKED);
+    const settled = budgets.openCharge({ name: 'writer' }, envelope(undefined), signal)?.settle('0.1', ASKED);
     await jest.advanceTimersByTimeAsync(2000);
     await expect(settled).resolves.toBeUndefined();
   });

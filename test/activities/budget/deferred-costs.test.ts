@@ -37,7 +37,7 @@ function setUp(tokens = 100) {
     const envelope = { root: 'root', step, kind: 'act', term: 1, version: 1 } as const;
     const { signal } = new AbortController();
     return new CallCharges(
-      budgets.chargeOf({ name: 'writer', budget: { tokens } }, envelope, signal),
+      budgets.openCharge({ name: 'writer', budget: { tokens } }, envelope, signal),
       console,
     );
   };

@@ -31,7 +31,7 @@ class Worker {
 
   attempt(step: string): StepCharge {
     const envelope: Envelope = { root: 'root', step, kind: 'act', term: 1, version: 1 };
-    return this.budgets.chargeOf({ name: 'writer' }, envelope, signal) as StepCharge;
+    return this.budgets.openCharge({ name: 'writer' }, envelope, signal) as StepCharge;
   }
 }
 

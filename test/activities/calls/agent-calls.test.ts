@@ -278,7 +278,7 @@ describe('a call that waits for reservations of other attempts', () => {
   });
   afterEach(() => void jest.useRealTimers());
   const budgets = {
-    chargeOf: () => ({
+    openCharge: () => ({
       begin: () => Promise.resolve(),
       reserve: () => {
         asked.push(Date.now());
@@ -435,7 +435,7 @@ describe('a fallback of the leader', () => {
   /** Answers of each agent's accounts. Default: the cost fits. */
   let answers: Record<string, Promise<never>>;
   const budgets = {
-    chargeOf: ({ name }: AnyAgent) => ({
+    openCharge: ({ name }: AnyAgent) => ({
       begin: () => Promise.resolve(),
       reserve: async () => {
         charged.push(name);

@@ -32,7 +32,7 @@ describe('a budget', () => {
   const folder = TemporaryFolder.ofEachTest();
 
   /** Returns the account of a task. `others`: tokens that other steps have reserved. */
-  function chargeOf(limits: Limits, others = 0): Charge {
+  function openCharge(limits: Limits, others = 0): Charge {
     let state = newAccount('task.test');
     let turn = 0;
     const tell = (operation: AccountOperation): void => {
@@ -97,38 +97,38 @@ describe('a budget', () => {
   }
 
   it('with enough left does not limit the answer', async () => {
-    await expect(limitSent(chargeOf({ tokens: 50_000 }))).resolves.toBe(32_000);
+    await expect(limitSent(openCharge({ tokens: 50_000 }))).resolves.toBe(32_000);
   });
 
   it('with less left limits the answer to that', async () => {
-    const limit = await limitSent(chargeOf({ tokens: 3000 }));
+    const limit = await limitSent(openCharge({ tokens: 3000 }));
     expect(limit).toBeGreaterThan(1000);
     expect(limit).toBeLessThan(3000);
   });
 
   it('in money limits the answer to the tokens that it can pay for', async () => {
     // 10 dollars per million output tokens.
-    const limit = await limitSent(chargeOf({ microUsd: 50_000 }), 'openai/gpt-5');
+    const limit = await limitSent(openCharge({ microUsd: 50_000 }), 'openai/gpt-5');
     expect(limit).toBeGreaterThan(4000);
     expect(limit).toBeLessThanOrEqual(5000);
   });
 
   it('with room for fewer than 1,000 tokens rejects the call, with the amount that it needs', async () => {
-    await expect(limitSent(chargeOf({ tokens: 1500 }))).rejects.toMatchObject({
+    await expect(limitSent(openCharge({ tokens: 1500 }))).rejects.toMatchObject({
       type: 'BudgetReached',
       details: { limit: 'tokens', allowed: 1500, asked: expect.any(Number) },
     });
-    const failure = await limitSent(chargeOf({ tokens: 1500 })).catch((error: unknown) => error);
+    const failure = await limitSent(openCharge({ tokens: 1500 })).catch((error: unknown) => error);
     expect((failure as { details: { asked: number } }).details.asked).toBeGreaterThan(32_000);
   });
 
   it('with reservations of others limits the answer to the rest', async () => {
-    await expect(limitSent(chargeOf({ tokens: 40_000 }, 20_000))).resolves.toBeGreaterThan(4096);
+    await expect(limitSent(openCharge({ tokens: 40_000 }, 20_000))).resolves.toBeGreaterThan(4096);
   });
 
   it('that others have almost fully reserved makes the call wait instead of allowing fewer than 4,096 tokens', async () => {
     // The call fails at once, because only an attempt can wait.
-    await expect(limitSent(chargeOf({ tokens: 40_000 }, 37_500))).rejects.toMatchObject({
+    await expect(limitSent(openCharge({ tokens: 40_000 }, 37_500))).rejects.toMatchObject({
       type: 'BudgetReached',
     });
   });

@@ -10,7 +10,7 @@ import type { ModelUsage } from '../../../src/core/usage';
 import { modelAgent } from '../../../src/models/model-agent';
 import { withPromptCaching } from '../../../src/models/providers/prompt-caching';
 import { openModel } from '../../../src/models/providers/providers';
-import { tokensOf } from '../../../src/models/recorded-model';
+import { countTokens } from '../../../src/models/recorded-model';
 import { billedUsage } from '../../../src/models/cost/billed-usage';
 import { PromptCache, checkBreakpoints } from '../../../src/testing/scripted-model/prompt-cache';
 import { type ObservedCall, observedCall } from '../observed-call';
@@ -187,7 +187,7 @@ test.each([
     outputTokens: { total: 1, text: 1, reasoning: 0 },
     raw,
   });
-  expect(tokensOf(usage, { inputTokens: 0, outputTokens: 0, forAnHour: true }).cacheWrite1hTokens).toBe(
+  expect(countTokens(usage, { inputTokens: 0, outputTokens: 0, forAnHour: true }).cacheWrite1hTokens).toBe(
     tokens,
   );
 });

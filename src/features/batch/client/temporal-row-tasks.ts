@@ -27,7 +27,7 @@ import { PRESENT_RUN, readFacts } from '../../../client/history/history-reader';
 import { resumeExecution } from '../../../client/task/resume';
 import { knownUsage } from '../../../client/task/task-cost';
 import { fairnessOf } from '../../../core/task-scope';
-import { startFindable } from '../../../client/task/start-workflow';
+import { startTaskWorkflow } from '../../../client/task/start-workflow';
 
 const MEMO_GOAL_MAXIMUM_LENGTH = 200;
 
@@ -44,7 +44,7 @@ export class TemporalRowTasks implements RowTasks {
     const goal = oneLine(state.goal, MEMO_GOAL_MAXIMUM_LENGTH);
     try {
       await this.client.withDeadline(deadline, () =>
-        startFindable(this.client, TASK_WORKFLOW, {
+        startTaskWorkflow(this.client, TASK_WORKFLOW, {
           workflowId: id,
           // A row that returned to its batch, or failed, can get another task.
           workflowIdReusePolicy: 'ALLOW_DUPLICATE',

@@ -10,7 +10,7 @@ import type { AgentStep } from '../../../core/task/plan';
 import { type TaskState, stepState } from '../../../core/task/state';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { settledOf } from '../../../activities/run/deliveries';
-import { functionPlan } from '../../../activities/run/function-plan';
+import { planFunction } from '../../../activities/run/function-plan';
 import { replay } from '../../../activities/run/replay';
 import { type Task, planOf } from '../../../activities/tasks/define-task';
 
@@ -22,7 +22,7 @@ export async function affectedSteps(
   artifacts: ArtifactStore,
 ): Promise<string[]> {
   const { state } = row;
-  const plan = await (task.run ? functionPlan(task, input, artifacts) : planOf(task, input));
+  const plan = await (task.run ? planFunction(task, input, artifacts) : planOf(task, input));
   const outdated = outdatedSteps(state, plan);
   if (task.run === undefined || outdated.length === 0) return outdated;
   const planned = foldTask([

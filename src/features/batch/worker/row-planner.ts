@@ -2,7 +2,7 @@ import { type BatchInput, rowRoot } from '../core/batch';
 import { JUDGE_TASK } from '../../evaluation/core/judge-task';
 import { CadreError } from '../../../core/failures';
 import type { TaskEvent } from '../../../core/task/event';
-import { goalOf } from '../../../core/task/input';
+import { makeGoal } from '../../../core/task/input';
 import { stepNeeds, type Plan } from '../../../core/task/plan';
 import type { TaskState } from '../../../core/task/state';
 import type { AnyAgent } from '../../../activities/define-agent';
@@ -10,7 +10,7 @@ import { checkedPolicies } from '../../../activities/pin';
 import { type Task, planOf } from '../../../activities/tasks/define-task';
 import { taskNamed } from '../../../activities/tasks/tasks-by-name';
 import { typedRow } from './typed-row';
-import { functionPlan } from '../../../activities/run/function-plan';
+import { planFunction } from '../../../activities/run/function-plan';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { scopeOf } from '../../../core/task-scope';
 
@@ -32,9 +32,9 @@ export class RowPlanner {
     const { task: name, fromTable, decimals, dateOrders, version } = this.batch;
     const task = taskNamed(this.tasks, name);
     const typed = fromTable ? typedRow(task, input, decimals, dateOrders) : input;
-    const plan = await (task.run ? functionPlan(task, typed, this.artifacts) : planOf(task, typed));
+    const plan = await (task.run ? planFunction(task, typed, this.artifacts) : planOf(task, typed));
     const policies = task.run ? {} : this.policiesOf(plan);
-    const goal = { goal: goalOf(name, typed), ...(version === 1 ? {} : { generatedGoal: true as const }) };
+    const goal = { goal: makeGoal(name, typed), ...(version === 1 ? {} : { generatedGoal: true as const }) };
     return [
       { type: 'taskStarted', root: rowRoot(this.root, row), ...goal, ...scopeOf(this.batch) },
       { type: 'planned', plan, policies, by: 'caller', term: 0 },

@@ -7,7 +7,7 @@ import { BATCH_WORKFLOW, SERVICE_WORKFLOWS, THREAD_WORKFLOW, resumeId, taskQueue
 import type { TaskEvent } from '../../../core/task/event';
 import { TaskProjection } from '../../../core/task/projection';
 import { needsResume } from '../../../core/task/saga-resume';
-import { rootOf } from '../../../core/task/start-events';
+import { makeRoot } from '../../../core/task/start-events';
 import type { ThreadStart } from '../../../core/thread/turn';
 import { failedHooksFolder } from '../../../storage/failed-hooks';
 import { decodingError } from '../../../client/extensions/unreadable-payload';
@@ -111,7 +111,7 @@ async function addRun(
       before = fact.continuedFrom;
       if (!before && id === family.id) family.parents.add(parentOf(event, fact));
       if (type === BATCH_WORKFLOW) family.batches.push(fact.input as BatchInput);
-      if (hasSteps) family.footprint.addRoot(rootOf(fact));
+      if (hasSteps) family.footprint.addRoot(makeRoot(fact));
       if (!SERVICE_WORKFLOWS.includes(type))
         family.hookFolders.add(failedHooksFolder({ task: id, firstRunId: fact.firstRunId }));
     }

@@ -11,7 +11,7 @@ import { CadreError } from '../../../core/failures';
 import type { EffectLedger } from '../../../storage/effect-ledger';
 import { ownerFolder, teamNote } from '../../../storage/owner-folder';
 import { toRecord } from '../../../storage/record-list';
-import { StepInbox, saidIdRecord } from '../../../storage/step-inbox';
+import { StepInbox, nameSaidIdRecord } from '../../../storage/step-inbox';
 import { RecordStreamStore } from '../../../storage/streams/record-stream-store';
 import { streamName } from '../../../storage/streams/stream-name';
 import { STREAMS_FOLDER, type StreamStore } from '../../../storage/streams/stream-store';
@@ -199,7 +199,7 @@ export class Removal {
       async ([action, root]) => {
         const inbox = new StepInbox(store, action);
         const texts = await inbox.texts.read();
-        for (const { id } of texts) await store.removeRecord(saidIdRecord(root, id));
+        for (const { id } of texts) await store.removeRecord(nameSaidIdRecord(root, id));
         if (texts.length > 0) await this.removeFolder(store, inbox.folder);
       },
     );

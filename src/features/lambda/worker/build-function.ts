@@ -93,7 +93,7 @@ async function emptyFolder(folder: string): Promise<void> {
   await mkdir(folder, { recursive: true });
   const names = readdirSync(folder);
   if (names.length === 0) return;
-  // Projects often have a `workflows.js` too, but not the script of the SDK's thread.
+  // Projects often have a `workflows.js` too, but not the script of the SDK's worker thread.
   if (!names.includes(WORKFLOWS_FILE) || !names.includes(WORKFLOW_THREAD_FILE))
     throw new CadreError('ConfigInvalid', `Expected an empty folder, or one of an earlier build: ${folder}`);
   await removeContents(folder);

@@ -1,11 +1,11 @@
-/** Bundles the JavaScript of a serverless function with esbuild: its handler and the scripts of its threads. */
+/** Bundles the JavaScript of a serverless function with esbuild: its handler and the scripts of its worker threads. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { type BuildFailure, type BuildOptions, type Plugin, build, transform } from 'esbuild';
 import { CadreError } from '../../../core/failures';
-import * as threadTasks from '../../research/worker/worker-threads/entry';
-import { type BuiltFunction, THREADS_FILE } from '../../../util/built-function';
+import * as workerThreadTasks from '../../research/worker/worker-threads/entry';
+import { type BuiltFunction, WORKER_THREADS_FILE } from '../../../util/built-function';
 import type { Packages } from './copy-packages';
 import { ExternalPackages } from './external-packages';
 import { packageOf } from './installed-package';
@@ -44,7 +44,7 @@ export async function bundleFunction(
   const tasks = join(DIST, 'features', 'research', 'worker', 'worker-threads', 'entry.js');
   const entries = {
     [HANDLER_FILE]: source.entry,
-    [THREADS_FILE]: `export { ${Object.keys(threadTasks).join()} } from ${JSON.stringify(tasks)};`,
+    [WORKER_THREADS_FILE]: `export { ${Object.keys(workerThreadTasks).join()} } from ${JSON.stringify(tasks)};`,
     [WORKFLOW_THREAD_FILE]: `require(${JSON.stringify(join(sdk, 'workflow', WORKFLOW_THREAD_FILE))});`,
   };
   const options = {

@@ -6,14 +6,14 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { CadreError } from '../../../core/failures';
 import { LOCAL_FUNCTIONS } from '../../../core/names';
-import { THREADS_FILE } from '../../../util/built-function';
+import { WORKER_THREADS_FILE } from '../../../util/built-function';
 import { type FunctionSource, HANDLER_FILE, WORKFLOW_THREAD_FILE } from './bundle-function';
 import { type Packages, THIS_PLATFORM, copyPackages } from './copy-packages';
 
 const TIMEOUT_SECONDS = 60;
 /** AWS Lambda disables these features of Node. */
 const LAMBDA_FLAGS = ['--no-experimental-require-module', '--no-experimental-detect-module'];
-/** Loads the handler and the scripts of both kinds of threads. */
+/** Loads the handler and the scripts of both kinds of worker threads. */
 const PROGRAM = `
 const url = (name) => require('node:url').pathToFileURL(process.env.LAMBDA_TASK_ROOT + '/' + name);
 process.exitCode = 1;
@@ -25,7 +25,7 @@ import(url('${HANDLER_FILE}')).then(async ({ handler }) => {
   if (typeof handler !== 'function') throw new Error('The module has no named export "handler"');
   const thread = new (require('node:worker_threads').Worker)(url('${WORKFLOW_THREAD_FILE}'));
   thread.postMessage({ requestId: 0n, input: { type: 'destroy' } });
-  await Promise.all([require('node:events').once(thread, 'message'), import(url('${THREADS_FILE}'))]);
+  await Promise.all([require('node:events').once(thread, 'message'), import(url('${WORKER_THREADS_FILE}'))]);
   process.exit(0);
 });
 `;

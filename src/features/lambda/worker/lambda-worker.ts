@@ -113,7 +113,7 @@ export function lambdaWorker(config: CadreConfig = {}, options: LambdaWorkerOpti
     );
   }
   installRuntime('WARN', 'console');
-  // Keep the threads, so that the next invocation in this process starts faster.
+  // Keep the worker threads, so that the next invocation in this process starts faster.
   const threads = new WorkflowThreads(true);
   return async (_event, context) => {
     const began = performance.now();
@@ -144,7 +144,7 @@ export function lambdaWorker(config: CadreConfig = {}, options: LambdaWorkerOpti
       const ended = await worker.runUntil(() => untilIdle(worker, idle, began + lifetime, terminated.signal));
       return { ended, ready: Math.round(ready), duration: Math.round(performance.now() - began) };
     } catch (error) {
-      // One of the threads may have failed, so do not reuse them.
+      // One of the worker threads may have failed, so do not reuse them.
       await threads.close();
       throw error;
     } finally {

@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { Piscina } from 'piscina';
-import { THREADS_FILE, builtFunction } from '../../../util/built-function';
+import { WORKER_THREADS_FILE, builtFunction } from '../../../util/built-function';
 import type * as tasks from './worker-threads/entry';
 import { DIST } from '../../../util/package-folders';
 
@@ -12,7 +12,7 @@ import { DIST } from '../../../util/package-folders';
  */
 
 type Tasks = typeof tasks;
-export type ThreadTask = keyof Tasks;
+export type WorkerThreadTask = keyof Tasks;
 
 /**
  * Path of the compiled JavaScript, since threads cannot load TypeScript. It is the same from `src` and from
@@ -21,22 +21,22 @@ export type ThreadTask = keyof Tasks;
 const ENTRY =
   builtFunction === undefined
     ? join(DIST, 'features', 'research', 'worker', 'worker-threads', 'entry.js')
-    : join(__dirname, THREADS_FILE);
-const THREADS_MAXIMUM = 2;
+    : join(__dirname, WORKER_THREADS_FILE);
+const WORKER_THREADS_MAXIMUM = 2;
 const IDLE_MILLISECONDS = 5000;
 
 let pool: Piscina | undefined;
 
 /** Returns the maximum number of concurrent tasks. */
-export function threadCount(): number {
-  return Math.max(1, Math.min(THREADS_MAXIMUM, availableParallelism()));
+export function countWorkerThreads(): number {
+  return Math.max(1, Math.min(WORKER_THREADS_MAXIMUM, availableParallelism()));
 }
 
 /**
  * Runs a task in a worker thread and returns its result. If `signal` aborts, the thread is stopped and the
  * promise rejects. Errors lose their class between threads, so tasks return expected errors as values.
  */
-export async function runInThread<Task extends ThreadTask>(
+export async function runInWorkerThread<Task extends WorkerThreadTask>(
   task: Task,
   payload: Parameters<Tasks[Task]>[0],
   signal: AbortSignal,
@@ -45,7 +45,7 @@ export async function runInThread<Task extends ThreadTask>(
   pool ??= new Piscina({
     filename: ENTRY,
     minThreads: 0,
-    maxThreads: threadCount(),
+    maxThreads: countWorkerThreads(),
     idleTimeout: IDLE_MILLISECONDS,
     atomics: 'disabled',
   });
@@ -55,7 +55,7 @@ export async function runInThread<Task extends ThreadTask>(
 /**
  * Stops the threads. Without this call, they stop after 5 s without a task. The next task starts new ones.
  */
-export async function closeThreads(): Promise<void> {
+export async function closeWorkerThreads(): Promise<void> {
   const closing = pool;
   pool = undefined;
   await closing?.destroy();

@@ -48,8 +48,8 @@ export async function readChatRequest(request: Request, limits: BodyLimits): Pro
   if (!isRecord(body) || !isRecord(last) || !Array.isArray(last['parts'])) {
     throw new Refusal(400, 'Expected `messages` to end with a message that has `parts`.');
   }
-  const chatId = idOf(body['id'], '`id`');
-  const id = idOf(last['id'], "the message's `id`");
+  const chatId = checkId(body['id'], '`id`');
+  const id = checkId(last['id'], "the message's `id`");
   const parts = last['parts'].filter(isRecord);
   if (last['role'] === 'assistant') return { chatId, ...approvalResponse(id, parts) };
   if (last['role'] !== 'user') throw new Refusal(400, "Expected the message's `role` to be user.");
@@ -63,13 +63,13 @@ function chatIdOf(url: string): string {
   const [, id] = /\/([^/]+)\/stream$/.exec(new URL(url).pathname) ?? [];
   if (id === undefined) throw new Refusal(404, 'Expected a path that ends with /CHAT_ID/stream.');
   try {
-    return idOf(decodeURIComponent(id), 'the chat id');
+    return checkId(decodeURIComponent(id), 'the chat id');
   } catch {
     throw new Refusal(400, `Expected a URL-encoded chat id of up to ${ID_MAXIMUM_LENGTH} characters.`);
   }
 }
 
-function idOf(value: unknown, field: string): string {
+function checkId(value: unknown, field: string): string {
   if (typeof value === 'string' && value !== '' && value.length <= ID_MAXIMUM_LENGTH) return value;
   throw new Refusal(400, `Expected ${field} to be a string of 1 to ${ID_MAXIMUM_LENGTH} characters.`);
 }
@@ -114,7 +114,7 @@ function approvalResponse(turn: string, parts: readonly Fields[]): ApprovalRespo
       `Expected \`reason\` to be a string of up to ${REASON_MAXIMUM_LENGTH} characters.`,
     );
   }
-  const approvalId = idOf(approval['id'], "the approval's `id`");
+  const approvalId = checkId(approval['id'], "the approval's `id`");
   const earlierIds = approvals.filter(isRecord).map((earlier) => earlier['id']);
   return { type: 'approval', turn, approvalId, earlierIds, approved: approval['approved'], reason };
 }

@@ -46,7 +46,7 @@ function range(limits: Limits, team?: DailyBudget) {
   };
   const budget = { lines: [{ account: BATCH, limits, revision: 0 }] };
   const row = (step: string) =>
-    budgets.chargeOf(
+    budgets.openCharge(
       { name: 'writer' },
       { root: 'batch', step, kind: 'act', term: 1, version: 1, budget },
       signal,
@@ -195,7 +195,7 @@ test.each([
   async (before, after, failure) => {
     await range({ tokens: 1e6 }, { calls: before }).call(30);
     const next = range({ tokens: 1e6 }, { calls: after });
-    const other = next.budgets.chargeOf(
+    const other = next.budgets.openCharge(
       { name: 'writer' },
       { root: 'other', step: 'write', kind: 'act', term: 1, version: 1 },
       signal,

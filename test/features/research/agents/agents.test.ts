@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { embeddedAgents } from '../../../../src/features/research/worker/agents';
 import { planner } from '../../../../src/features/research/worker/agents/planner';
-import { runInThread } from '../../../../src/features/research/worker/worker-thread-pool';
+import { runInWorkerThread } from '../../../../src/features/research/worker/worker-thread-pool';
 import { findPassages } from '../../../../src/features/research/worker/worker-threads/find-passages';
 import type { AnyAgent } from '../../../../src/activities/define-agent';
 import { fillInput } from '../../../../src/core/output-reference';
@@ -173,7 +173,7 @@ describe('research', () => {
     );
     const docs = temporaryFolder(documents);
     const controller = new AbortController();
-    const running = runInThread(
+    const running = runInWorkerThread(
       'findPassages',
       { question: 'Why wait?', docs, shard: whole },
       controller.signal,
@@ -181,7 +181,7 @@ describe('research', () => {
     setImmediate(() => controller.abort());
     await expect(running).rejects.toMatchObject({ name: 'AbortError' });
     await expect(
-      runInThread('findPassages', { question: 'Why?', docs, shard: whole }, controller.signal),
+      runInWorkerThread('findPassages', { question: 'Why?', docs, shard: whole }, controller.signal),
     ).rejects.toThrow('abort');
   });
 });

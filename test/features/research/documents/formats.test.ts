@@ -4,7 +4,7 @@ import { locatorOf } from '../../../../src/features/research/worker/documents/lo
 import { optionalPackage } from '../../../../src/activities/optional-package';
 import { blocksOfLines } from '../../../../src/features/research/worker/documents/pdf-layout';
 import { unpackedBytes } from '../../../../src/features/research/worker/documents/zip';
-import { runInThread } from '../../../../src/features/research/worker/worker-thread-pool';
+import { runInWorkerThread } from '../../../../src/features/research/worker/worker-thread-pool';
 import { removeTemporaryFolders, temporaryFolder } from './temporary-folder';
 
 // Reads files with the real packages, in worker threads, because Jest cannot load a dependency of unpdf. Run
@@ -17,7 +17,7 @@ const { signal } = new AbortController();
 afterAll(removeTemporaryFolders);
 
 async function search(docs: string, question: string) {
-  const found = await runInThread('findPassages', { question, docs, shard: whole }, signal);
+  const found = await runInWorkerThread('findPassages', { question, docs, shard: whole }, signal);
   if (found.kind === 'refused') throw new Error(found.message);
   const sentences = found.candidates.flatMap(({ file, sentences: all }) =>
     all.map((one) => ({ ...one, file })),

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { AgentContext } from '../../../../activities/agent-context';
 import { defineAgent } from '../../../../activities/define-agent';
 import { locatorOf } from '../documents/locator';
-import { runInThread } from '../worker-thread-pool';
+import { runInWorkerThread } from '../worker-thread-pool';
 import type { Analysis } from '../worker-threads/analyse';
 import { countOf } from '../../../../core/count-of';
 import { analysisSchema, questionSchema, shardFindingsSchema, statisticsSchema } from './schemas';
@@ -25,7 +25,7 @@ export const analysis = defineAgent({
   output: analysisSchema,
   policy: { startToClose: '1 minute' },
   async act(request, context) {
-    const result = await runInThread('analyse', request, context.signal);
+    const result = await runInWorkerThread('analyse', request, context.signal);
     recordAnalysis(result, context);
     return result;
   },

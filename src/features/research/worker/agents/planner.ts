@@ -7,7 +7,7 @@ import type { Plan, Step } from '../../../../core/task/plan';
 import type { Roster, RosterEntry } from '../../../../core/policy';
 import type { AgentContext } from '../../../../activities/agent-context';
 import { defineAgent } from '../../../../activities/define-agent';
-import { runInThread, threadCount } from '../worker-thread-pool';
+import { runInWorkerThread, countWorkerThreads } from '../worker-thread-pool';
 import type { Survey } from '../worker-threads/survey';
 import { analysis } from './analysis';
 import { countOf } from '../../../../core/count-of';
@@ -68,9 +68,9 @@ export async function surveyFor(
   docs: string,
   { signal, decide }: AgentContext,
 ): Promise<Survey> {
-  const found = await runInThread(
+  const found = await runInWorkerThread(
     'survey',
-    { question: goal, docs, index: indexFolder(), atOnce: threadCount() },
+    { question: goal, docs, index: indexFolder(), atOnce: countWorkerThreads() },
     signal,
   );
   if (found.kind === 'refused') throw new CadreError('DocumentsUnreadable', found.message);

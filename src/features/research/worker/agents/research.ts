@@ -3,7 +3,7 @@ import { CadreError } from '../../../../core/failures';
 import type { AgentContext } from '../../../../activities/agent-context';
 import { defineAgent } from '../../../../activities/define-agent';
 import type { AgentKnowledge } from '../../../../activities/knowledge/learning';
-import { runInThread } from '../worker-thread-pool';
+import { runInWorkerThread } from '../worker-thread-pool';
 import type { FindPassagesResult, PassageRequest, ShardFindings } from '../worker-threads/find-passages';
 import { countOf } from '../../../../core/count-of';
 import { indexFolder } from './index-folder';
@@ -78,7 +78,7 @@ async function search(
     checkpoint({ documentsRead, of });
   }, PROGRESS_INTERVAL);
   try {
-    return await runInThread('findPassages', { ...request, index: indexFolder(), progress }, signal);
+    return await runInWorkerThread('findPassages', { ...request, index: indexFolder(), progress }, signal);
   } finally {
     clearInterval(tell);
   }

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { AgentContext } from '../../../../activities/agent-context';
 import { defineAgent } from '../../../../activities/define-agent';
 import { locatorOf } from '../documents/locator';
-import { runInThread } from '../worker-thread-pool';
+import { runInWorkerThread } from '../worker-thread-pool';
 import { countOf } from '../../../../core/count-of';
 import { indexFolder } from './index-folder';
 import { type ModelReport, composeReport } from './report';
@@ -33,7 +33,7 @@ export async function writeCheckedReport(
   notes: readonly string[] = [],
 ): Promise<z.output<typeof reportSchema>> {
   const draft = composeReport(question, analysis, [], written, notes);
-  const unconfirmed = await runInThread(
+  const unconfirmed = await runInWorkerThread(
     'checkCitations',
     { docs, citations: draft.cited, index: indexFolder() },
     signal,

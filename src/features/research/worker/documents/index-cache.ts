@@ -13,7 +13,7 @@ import { dirname } from 'node:path';
 import type { Database, Statement } from 'libsql';
 
 /**
- * Timeout in ms for write locks of other threads. Entries that are not written are created again next time.
+ * Timeout in ms for write locks of other worker threads. Entries that are not written are created again next time.
  */
 const BUSY_MILLISECONDS = 3000;
 const BATCH_BYTES = 4 * 1024 * 1024;

@@ -79,7 +79,7 @@ function versionOf(file: string): string {
 const FILE = 'documents.db';
 const opened = new Map<string, Promise<IndexCache>>();
 
-/** Opens the index in `folder` once per thread. Returns undefined without a folder. */
+/** Opens the index in `folder` once per worker thread. Returns undefined without a folder. */
 export async function indexIn(folder: string | undefined): Promise<IndexCache | undefined> {
   if (folder === undefined) return undefined;
   const cache = await opened.get(folder);

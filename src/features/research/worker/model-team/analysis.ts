@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { analysis, analysisInput, recordAnalysis } from '../agents/analysis';
 import { defineAgent } from '../../../../activities/define-agent';
-import { runInThread } from '../worker-thread-pool';
+import { runInWorkerThread } from '../worker-thread-pool';
 import type { Analysis } from '../worker-threads/analyse';
 import type { Difference, Quote } from '../worker-threads/find-differences';
 import { generate } from '../../../../models/generate';
@@ -23,7 +23,7 @@ export function modelAnalysis(model: string, fallback: string) {
     skills: analysis.skills,
     policy: modelPolicy(model, { onOpen: { fallback } }),
     async act(request, context) {
-      const plain = await runInThread('analyse', request, context.signal);
+      const plain = await runInWorkerThread('analyse', request, context.signal);
       const { text, byId } = showSentences(
         rankCandidates(request.question, request.shards, request.statistics),
       );

@@ -1,5 +1,5 @@
 /**
- * Runs an async function in turns. A turn lasts until all promises that can settle without I/O have settled, so
+ * Runs an async function in bursts. A burst lasts until all promises that can settle without I/O have settled, so
  * the function does the same for the same order of results.
  */
 import { nextTick } from 'node:process';
@@ -10,8 +10,8 @@ import { type UnrecordedRead, watchUnrecordedReads } from './unrecorded-reads';
 const RACES = ['race', 'any'] as const;
 type Race = (contestants: readonly unknown[]) => Promise<unknown>;
 
-export class Turns {
-  /** True during a turn. Code that runs at other times has awaited something else. */
+export class Bursts {
+  /** True during a burst. Code that runs at other times has awaited something else. */
   isActive = false;
   /** The first value that the function has read although a replay gets another one. */
   unrecordedRead: UnrecordedRead | undefined;
@@ -84,7 +84,7 @@ export class Turns {
 
   /**
    * Wraps `Promise.race` and `Promise.any` until the returned function is called. Promise hooks cannot tell them
-   * from `Promise.all`. No other code runs during a turn.
+   * from `Promise.all`. No other code runs during a burst.
    */
   private watchRaces(made: readonly Promise<unknown>[]): () => void {
     const { decided } = this;

@@ -1,5 +1,5 @@
-// Turns depends on V8's promise hooks, which differ between versions of Node.
-import { Turns } from '../../src/activities/run/turns';
+// Bursts depends on V8's promise hooks, which differ between versions of Node.
+import { Bursts } from '../../src/activities/run/bursts';
 
 type Use = (promise: Promise<unknown>) => Promise<unknown>;
 
@@ -17,18 +17,18 @@ test.each<[string, Use, boolean]>([
     async (promise) => [await Promise.race([promise, Promise.resolve()]), await promise],
     false,
   ],
-])('Turns knows who waits for a promise in %s', async (_title, use, hasLost) => {
-  const turns = new Turns();
+])('Bursts knows who waits for a promise in %s', async (_title, use, hasLost) => {
+  const bursts = new Bursts();
   const original: unknown = Reflect.get(Promise, 'race');
   let promise = Promise.resolve();
   const rejects: ((error: Error) => void)[] = [];
-  await turns.take(
+  await bursts.take(
     () => void use((promise = new Promise((_resolve, reject) => rejects.push(reject)))).catch(String),
   );
-  expect(turns.hasLost(promise)).toBe(hasLost);
-  await turns.take(() => rejects[0]?.(new Error('awaited')));
-  expect(turns.unhandled()).toBeUndefined();
-  await turns.take(() => void Promise.race([Promise.reject(new Error('dropped')), promise]));
-  expect(turns.unhandled()).toMatchObject({ error: { message: 'dropped' } });
+  expect(bursts.hasLost(promise)).toBe(hasLost);
+  await bursts.take(() => rejects[0]?.(new Error('awaited')));
+  expect(bursts.unhandled()).toBeUndefined();
+  await bursts.take(() => void Promise.race([Promise.reject(new Error('dropped')), promise]));
+  expect(bursts.unhandled()).toMatchObject({ error: { message: 'dropped' } });
   expect(Reflect.get(Promise, 'race')).toBe(original);
 });
