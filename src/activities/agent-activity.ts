@@ -14,7 +14,7 @@ import type {
 import { usageField } from '../core/usage';
 import { ballotOf } from '../core/task/vote';
 import type { ArtifactStore } from '../storage/artifact-store';
-import { Attempt } from './attempt/attempt';
+import type { Attempt } from './attempt/attempt';
 import { asAgentError } from './agent-error';
 import type { AnyAgent, Undo } from './define-agent';
 import type { Learning } from './knowledge/learning';

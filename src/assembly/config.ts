@@ -135,7 +135,11 @@ function withPlanner(team: readonly AnyAgent[]): readonly AnyAgent[] {
   if (model === undefined) return team;
   return [
     ...team,
-    (require('../features/research/worker/model-team/planner') as typeof planners).modelPlanner(model, undefined, []),
+    (require('../features/research/worker/model-team/planner') as typeof planners).modelPlanner(
+      model,
+      undefined,
+      [],
+    ),
   ];
 }
 

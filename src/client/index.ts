@@ -18,7 +18,12 @@ export {
 } from '../features/batch/client';
 export type { ChangedRow, Comparison } from '../features/evaluation/client/compare-evaluations';
 export type { EvaluationResult } from '../features/evaluation/client/evaluate';
-export type { EvaluationOptions, ScoreFunction, Scorer, Verdict } from '../features/evaluation/client/evaluation-options';
+export type {
+  EvaluationOptions,
+  ScoreFunction,
+  Scorer,
+  Verdict,
+} from '../features/evaluation/client/evaluation-options';
 export type { Evaluation, ScoredRow } from '../features/evaluation/client/read-evaluation';
 export type { ScorerInput } from '../features/evaluation/core/judge-task';
 export type { BatchTotals } from '../core/rows';
@@ -133,6 +138,17 @@ export { type HistoryFile, fileSource } from './history/history-file';
 export type { ReadProblem } from './history/read-problems';
 export type { ExportHeader } from '../core/log/export-format';
 export type { SaidMessage, SayOptions } from './task/say';
-export { Thread, type ThreadCost, type ThreadOptions, type ThreadSendOptions } from '../features/thread/client/thread';
+export {
+  Thread,
+  type ThreadCost,
+  type ThreadOptions,
+  type ThreadSendOptions,
+} from '../features/thread/client/thread';
 export type { MessagePart, ThreadMessage } from '../core/thread/message';
-export type { DeleteOptions, Deletion, KeptData, PruneOptions, PruneReport } from '../features/deletion/client/report';
+export type {
+  DeleteOptions,
+  Deletion,
+  KeptData,
+  PruneOptions,
+  PruneReport,
+} from '../features/deletion/client/report';

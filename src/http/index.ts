@@ -1,3 +1,8 @@
 /** `cadre/http`: serves threads to the AI SDK's `useChat`. */
-export { type ChatAccess, type ChatHandler, type ChatHandlerOptions, chatHandler } from '../features/thread/http/chat-handler';
+export {
+  type ChatAccess,
+  type ChatHandler,
+  type ChatHandlerOptions,
+  chatHandler,
+} from '../features/thread/http/chat-handler';
 export type { ChatMessage, ChatMetadata } from '../features/thread/http/chat-message';

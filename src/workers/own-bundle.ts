@@ -34,8 +34,8 @@ export async function ownWorkflowBundle(
   if (workflowsPath?.endsWith(BUNDLED)) return readFile(workflowsPath, 'utf8');
   const file = fileOf(workflowsPath, extensions);
   try {
-    const { files, digest } = JSON.parse(await readFile(`${file}on`, 'utf8')) as Manifest;
-    if ((await digestOf(files)) === digest) return await readFile(file, 'utf8');
+    const { files, digest: known } = JSON.parse(await readFile(`${file}on`, 'utf8')) as Manifest;
+    if ((await digestOf(files)) === known) return await readFile(file, 'utf8');
   } catch {
     // There is no cached bundle, or one of its source files is gone.
   }

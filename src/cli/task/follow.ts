@@ -64,7 +64,10 @@ export async function withTeam(
     server = session.server;
     output.line(serverLine(server, output));
     // Loading the page's server takes a moment, so load it only if it is needed.
-    const page = flags.ui && !flags.detach ? await (await import('../../features/page/cli/page.js')).openPage(session) : undefined;
+    const page =
+      flags.ui && !flags.detach
+        ? await (await import('../../features/page/cli/page.js')).openPage(session)
+        : undefined;
     try {
       const workThenLinger = async () => {
         if (interrupt.signal.aborted) return notStarted(output);

@@ -92,14 +92,10 @@ class Workers {
   start(): void {
     if (this.isStopping) return;
     // The worker has its own process group, so Ctrl-C only reaches it through this process.
-    const worker = spawn(
-      process.execPath,
-      [join(__dirname, 'dev-worker.js'), ...argumentsOf(this.flags)],
-      {
-        stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
-        detached: true,
-      },
-    );
+    const worker = spawn(process.execPath, [join(__dirname, 'dev-worker.js'), ...argumentsOf(this.flags)], {
+      stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+      detached: true,
+    });
     this.current = worker;
     this.running.add(worker);
     worker.on('message', (files) => {

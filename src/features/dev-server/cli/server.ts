@@ -3,7 +3,11 @@ import { type ResolvedConnection, resolveConnection } from '../../../client/conn
 import { CadreError, inputInvalid } from '../../../core/failures';
 import { cacheFolder } from '../../../storage/folders';
 import { type TemporalServer, fetchServerBinary, fetchTestServerBinary } from '../worker';
-import { type CommonFlags, connectionFlags, withCommonOptions } from '../../../cli/options/connection-options';
+import {
+  type CommonFlags,
+  connectionFlags,
+  withCommonOptions,
+} from '../../../cli/options/connection-options';
 import type { Execute } from '../../../cli/execute';
 import { EXIT } from '../../../cli/exit';
 import { onInterrupt } from '../../../cli/interrupt';

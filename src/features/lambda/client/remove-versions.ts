@@ -6,7 +6,12 @@ import { type Client, isGrpcServiceError } from '@temporalio/client';
 import { temporal } from '@temporalio/proto';
 import { tsToMs } from '../../../core/sdk-time';
 import { GRPC_STATUS, hasStatus } from '../../../client/connection/grpc-status';
-import { PINNED_TASKS, VERSION_ATTRIBUTE, type VersionSummary, versionSummaries } from '../../../client/deployment/versions';
+import {
+  PINNED_TASKS,
+  VERSION_ATTRIBUTE,
+  type VersionSummary,
+  versionSummaries,
+} from '../../../client/deployment/versions';
 
 export interface RemovedVersions {
   /** Build ids of the deleted versions. */

@@ -11,7 +11,12 @@ import type { Execute } from '../../../cli/execute';
 import { EXIT } from '../../../cli/exit';
 import { withTeam } from '../../../cli/task/follow';
 import type { Output } from '../../../cli/output';
-import { CONTEXT_OPTION, type ScopeFlags, TENANT_OPTION, scopeOfFlags } from '../../../cli/options/scope-flags';
+import {
+  CONTEXT_OPTION,
+  type ScopeFlags,
+  TENANT_OPTION,
+  scopeOfFlags,
+} from '../../../cli/options/scope-flags';
 import type { Advise } from '../../../cli/report-error';
 import { configOf } from '../../../cli/session';
 

@@ -2,7 +2,12 @@
 import { type Client, WithStartWorkflowOperation, WorkflowUpdateFailedError } from '@temporalio/client';
 import { failureInfo } from '../../../core/failure-info';
 import { DEQUEUE_SIGNAL, ENQUEUE_UPDATE, THREAD_MEMO, THREAD_WORKFLOW, taskQueue } from '../../../core/names';
-import { type QueuedTurn, type ThreadMemo, type ThreadStart, threadWorkflowId } from '../../../core/thread/turn';
+import {
+  type QueuedTurn,
+  type ThreadMemo,
+  type ThreadStart,
+  threadWorkflowId,
+} from '../../../core/thread/turn';
 import { GRPC_STATUS, hasStatus, isNotFound, unlessNotFound } from '../../../client/connection/grpc-status';
 import { WORKER_TIME_LIMIT, noAnswerError } from '../../../client/deployment/no-worker';
 import { refusedUpdate } from '../../../client/task/refused-update';

@@ -4,7 +4,11 @@ import { Readable } from 'node:stream';
 import { z } from 'zod';
 import { defineTask } from '../../../../src/activities/tasks/define-task';
 import { checkFields } from '../../../../src/features/batch/cli/batch-fields';
-import { ResultsFile, checkResultsPath, checkWritable } from '../../../../src/features/batch/cli/results-file';
+import {
+  ResultsFile,
+  checkResultsPath,
+  checkWritable,
+} from '../../../../src/features/batch/cli/results-file';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 
 const folder = new TemporaryFolder();

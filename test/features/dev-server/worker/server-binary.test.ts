@@ -2,7 +2,11 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CadreError } from '../../../../src/core/failures';
-import { type BinaryOptions, type ServerBinaryOptions, fetchServerBinary } from '../../../../src/features/dev-server/worker';
+import {
+  type BinaryOptions,
+  type ServerBinaryOptions,
+  fetchServerBinary,
+} from '../../../../src/features/dev-server/worker';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 
 const ANSWER = 'echo "temporal version 1.5.1 (Server 1.29.1, UI 2.42.1)"';

@@ -7,7 +7,10 @@ import {
 } from '../../../../src/features/evaluation/client/built-in-scorers';
 import { type Case, keyOf, withoutExpected } from '../../../../src/features/evaluation/client/cases';
 import { compareEvaluations } from '../../../../src/features/evaluation/client/compare-evaluations';
-import { type EvaluationOptions, batchOptionsOf } from '../../../../src/features/evaluation/client/evaluation-options';
+import {
+  type EvaluationOptions,
+  batchOptionsOf,
+} from '../../../../src/features/evaluation/client/evaluation-options';
 import type { Evaluation, ScoredRow } from '../../../../src/features/evaluation/client/read-evaluation';
 import { scoreOf } from '../../../../src/features/evaluation/client/score-of';
 import { summarize } from '../../../../src/features/evaluation/client/summarize';

@@ -3,7 +3,10 @@ import { IndexedFolder, indexIn } from '../../../../src/features/research/worker
 import { listDocuments } from '../../../../src/features/research/worker/documents/list-documents';
 import { planShards } from '../../../../src/features/research/worker/documents/shards';
 import { type Analysis, analyse } from '../../../../src/features/research/worker/worker-threads/analyse';
-import { type ShardFindings, findPassages } from '../../../../src/features/research/worker/worker-threads/find-passages';
+import {
+  type ShardFindings,
+  findPassages,
+} from '../../../../src/features/research/worker/worker-threads/find-passages';
 import { sampleStatistics } from '../../../../src/features/research/worker/worker-threads/sample-statistics';
 import { parseQuestion } from '../../../../src/features/research/worker/text/question';
 import type { Quote } from '../../../../src/features/research/worker/worker-threads/find-differences';

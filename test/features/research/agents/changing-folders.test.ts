@@ -6,7 +6,10 @@ import { listDocuments } from '../../../../src/features/research/worker/document
 import { IndexedFolder } from '../../../../src/features/research/worker/documents/indexed-folder';
 import { type Analysis, analyse } from '../../../../src/features/research/worker/worker-threads/analyse';
 import { checkCitations } from '../../../../src/features/research/worker/worker-threads/check-citations';
-import { type ShardFindings, findPassages } from '../../../../src/features/research/worker/worker-threads/find-passages';
+import {
+  type ShardFindings,
+  findPassages,
+} from '../../../../src/features/research/worker/worker-threads/find-passages';
 import { type Survey, survey } from '../../../../src/features/research/worker/worker-threads/survey';
 import { removeTemporaryFolders, temporaryFolder } from '../documents/temporary-folder';
 import { answer } from './answer';

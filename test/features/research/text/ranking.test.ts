@@ -1,6 +1,11 @@
 import * as fc from 'fast-check';
 import { chooseDiverse } from '../../../../src/features/research/worker/text/maximal-marginal-relevance';
-import { conceptWeights, coverage, score, sumStatistics } from '../../../../src/features/research/worker/text/rank';
+import {
+  conceptWeights,
+  coverage,
+  score,
+  sumStatistics,
+} from '../../../../src/features/research/worker/text/rank';
 import { biasedTextRank } from '../../../../src/features/research/worker/text/text-rank';
 import { similarity, vector } from '../../../../src/features/research/worker/text/vectors';
 import { contentTerms } from '../../../../src/features/research/worker/text/words';

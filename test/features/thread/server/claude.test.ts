@@ -5,7 +5,11 @@ import { modelAgent } from '../../../../src';
 import type { Thread } from '../../../../src/features/thread/client/thread';
 import { idempotencyKey } from '../../../../src/core/envelope';
 import { StepInbox } from '../../../../src/storage/step-inbox';
-import { type ScriptedReply, type ScriptedRequest, ScriptedModel } from '../../../../src/testing/scripted-model';
+import {
+  type ScriptedReply,
+  type ScriptedRequest,
+  ScriptedModel,
+} from '../../../../src/testing/scripted-model';
 import { claudeAnswer, found, said, searching } from '../../../models/provider-answers';
 import { until } from '../../../support/cli';
 import { Gates } from '../../../support/gates';
