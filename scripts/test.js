@@ -33,6 +33,7 @@ const SYSTEM = [
 const NOT_LONG = '(^|/)test/(simulation/simulation\\.|stack/|smoke/)';
 const LEFT_OUT_OF_LONG = [
   'Left out: the simulation with 100,000 schedules (npm run test:simulation)',
+  'Left out: the fleet with 2,000 tasks (npm run test:fleet)',
   'Left out: the real stack (npm run test:stack)',
 ];
 const LEFT_OUT = [

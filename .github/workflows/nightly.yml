@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        suite: [long, simulation, stack]
+        suite: [long, simulation, stack, fleet]
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/set-up
