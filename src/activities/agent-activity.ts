@@ -25,7 +25,12 @@ import { INLINE_MAXIMUM_BYTES, isArtifactReference } from '../core/stored';
 import { isParsed } from './attempt/parsed-values';
 import { validate } from './validate';
 import { AgentCalls, SUSPENDED } from './delegation/agent-calls';
-import { type AgentDependencies, type AttemptWork, actionKey, beginAttempt } from './attempt/run-attempt';
+import {
+  type AgentDependencies,
+  type AttemptWork,
+  actionKey,
+  observeAndRunAttempt,
+} from './attempt/run-attempt';
 import { type AttemptScope, toActivity } from './attempt/scope';
 
 /** Temporal activity that runs an agent. It has the agent's name. */
@@ -77,7 +82,7 @@ export function runStep(
       return storeOutcome(attempt, agent, output, request, operations);
     },
   };
-  return beginAttempt(scope, work, dependencies);
+  return observeAndRunAttempt(scope, work, dependencies);
 }
 
 /** Ends an attempt that waits for other agents. It does not count, and the next one gets its checkpoint. */
@@ -163,7 +168,7 @@ export function runCompensation(
       return Object.keys(made).length === 0 ? undefined : made;
     },
   };
-  return beginAttempt(scope, work, { ...dependencies, breakers: undefined });
+  return observeAndRunAttempt(scope, work, { ...dependencies, breakers: undefined });
 }
 
 export function checkInput(agent: AnyAgent, input: unknown): Promise<unknown> {

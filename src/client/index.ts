@@ -57,7 +57,7 @@ export type { CutSignals, SignalCount } from '../core/log/fleet';
 export type { AgentsStatus, CadreStatus, OpenBreakerStatus, StatusOptions } from './status/cadre-status';
 export type { Attention, OpenStatus, OpenTask } from './status/open-tasks';
 export type { Part } from './status/part';
-export type { QueueUse, WorkerStatus, WorkersStatus } from './status/workers';
+export type { QueueUse, WorkerStatus, WorkersStatus } from './status/worker-status';
 export type { LockHolder, LockState } from '../core/lock';
 export { readSagaFile } from './saga/saga-file';
 export type { SagaFileProblem } from './saga/saga-text';

@@ -1,4 +1,4 @@
-/** What the kernel knows of the rows of a batch: their ids, and the totals in the batch's memo. */
+/** The ids of a batch's rows, and the totals in its memo. The kernel and the feature share them. */
 import type { ModelUsage } from './usage';
 
 /** Counts of rows, and their cost. */

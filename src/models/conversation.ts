@@ -117,7 +117,7 @@ export async function converse<Value>(conversation: Conversation<Value>): Promis
   };
   readEarlierResults(conversation);
   const steering = new Steering(context);
-  const loop = conversation.loop(recordModel(conversation, limits, steering));
+  const loop = conversation.loop(wrapModelInRecorder(conversation, limits, steering));
   const fixed = conversation.settings.maxOutputTokens !== undefined;
   let messages = typeof prompt === 'string' ? undefined : prompt;
   /** Text so far of an answer that comes in several parts. */
@@ -341,7 +341,7 @@ function keepUsableMessages(answer: Answer, messages: ModelMessage[]): ModelMess
 }
 
 /** Returns the settings with all model and tool calls recorded. Hooks in the settings run as before. */
-function recordModel<Value>(
+function wrapModelInRecorder<Value>(
   conversation: Conversation<Value>,
   limits: Limits,
   steering: Steering,
@@ -385,7 +385,7 @@ function recordModel<Value>(
     },
     prepareCall: async (options) => {
       const prepared = (await prepareCall?.(options)) ?? options;
-      const own = recordTools(prepared.tools, rights, tools);
+      const own = wrapToolsInRecorder(prepared.tools, rights, tools);
       offered = delegation === undefined ? own : { ...own, ...delegation.tools };
       const marks = offered !== undefined || hasMarks ? [UNTRUSTED_RULE] : [];
       instructions = withParagraphs(prepared.instructions, [...system, ...marks]);
@@ -465,7 +465,7 @@ function stopsAt(limits: Limits): StopCondition<ToolSet> {
   return ({ steps }) => steps.length >= limits.steps;
 }
 
-function recordTools(
+function wrapToolsInRecorder(
   tools: ToolSet | undefined,
   rights: (tool: string) => ToolRights,
   run: ToolRun,

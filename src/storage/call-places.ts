@@ -24,7 +24,7 @@ import { ownerFolder, ownerOfAction, usesEarlierLayout } from './owner-folder';
 /** The part of a store that holds the records of calls. */
 export type CallStore = Pick<ArtifactStore, 'record' | 'recall'>;
 
-/** What the journal of a range has of a row's calls. */
+/** The calls of a row in the journal of its range. */
 export interface JournaledCalls {
   readonly facts: { readonly journalsCalls?: true | null };
   /** The records as text, by name. */

@@ -2,7 +2,6 @@ import { randomBytes } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import type { TestWorkflowEnvironment } from '@temporalio/testing';
 import type { AnyAgent } from '../activities/define-agent';
 import type { Task } from '../activities/tasks/define-task';
@@ -29,6 +28,7 @@ import type { Hooks } from '../activities/hooks';
 import { EXTENSION_FIELDS, type TemporalExtensions, extensionsIn } from '../storage/temporal-extensions';
 import { timeSkippingClient } from './time-skipping-client';
 import { startTimeSkippingServer } from './time-skipping-server';
+import { pollUntil } from '../util/waiting';
 
 export interface TestCadreOptions extends Hooks, TemporalExtensions {
   /** Agents of the team under test. */
@@ -134,14 +134,15 @@ export class TestCadre {
    * question cannot expire in the meantime. Rejects with NotAsked if the task ends without a question.
    */
   async asked<Result>(task: TaskHandle<Result>, step: string): Promise<StepQuestion> {
-    for (;;) {
+    const isAskedOrOver = async (): Promise<boolean> => {
       const { state } = await task.describe();
       const { kind } = stepState(state, step);
-      if (kind === 'asking' || kind === 'awaitingApproval' || !isOpen(state.phase))
-        return task.question(step);
+      if (kind === 'asking' || kind === 'awaitingApproval' || !isOpen(state.phase)) return true;
       await this.skipSleep(state);
-      await delay(POLL_INTERVAL);
-    }
+      return false;
+    };
+    await pollUntil(isAskedOrOver, { interval: POLL_INTERVAL });
+    return task.question(step);
   }
 
   private async skipSleep(state: TaskState): Promise<void> {

@@ -1,12 +1,12 @@
 import { spawn } from 'node:child_process';
 import { basename } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
 import { CadreError } from '../core/failures';
 import { findOnPath } from '../features/dev-server/worker/install-methods';
 import { pickPort } from '../workers/ports';
 import { probe } from '../features/dev-server/worker/probe';
 import { JAVA_START_SCRIPT } from '../features/dev-server/worker/test-server';
+import { pollFor } from '../util/waiting';
 
 /** Time limit of the start, and the interval between checks, in ms. */
 const START_TIMEOUT = 60_000;
@@ -57,15 +57,15 @@ async function startJavaServer(script: string): Promise<TestWorkflowEnvironment>
 }
 
 async function waitForServer(port: number, script: string, hasEnded: () => boolean): Promise<void> {
-  const deadline = Date.now() + START_TIMEOUT;
-  while ((await probe(port)).kind !== 'temporal') {
-    if (hasEnded() || Date.now() > deadline) {
-      const problem = hasEnded() ? 'ended at its start' : `did not start within ${START_TIMEOUT / 1000} s`;
-      throw new CadreError(
-        'ServerUnavailable',
-        `The Temporal test server ${problem}. Run \`${script} ${port}\` to see why.`,
-      );
-    }
-    await delay(POLL_INTERVAL);
-  }
+  const { kind } = await pollFor(
+    () => probe(port),
+    (found) => found.kind === 'temporal' || hasEnded(),
+    { interval: POLL_INTERVAL, timeLimit: START_TIMEOUT },
+  );
+  if (kind === 'temporal') return;
+  const problem = hasEnded() ? 'ended at its start' : `did not start within ${START_TIMEOUT / 1000} s`;
+  throw new CadreError(
+    'ServerUnavailable',
+    `The Temporal test server ${problem}. Run \`${script} ${port}\` to see why.`,
+  );
 }

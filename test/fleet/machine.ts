@@ -42,7 +42,7 @@ export class Machine {
     return machine;
   }
 
-  /** What all workers of this machine have printed. */
+  /** The log lines of all workers of this machine. */
   get output(): string {
     return this.earlierOutput + (this.worker?.stderr ?? '');
   }

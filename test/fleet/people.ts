@@ -21,7 +21,7 @@ export interface Ended {
   readonly end: number;
   /** The ids that `run` or the model returned. Absent if the job has failed. */
   readonly used?: readonly string[];
-  /** The failure of the step, or else of the job. */
+  /** The failure of the step, or of the job if no step has failed. */
   readonly failure?: FailureInfo;
 }
 

@@ -44,7 +44,7 @@ export interface ModelCall extends Seen {
   readonly jobs: readonly string[];
 }
 
-/** What the world knows of one job. */
+/** The requests and approvals of one job. */
 export class Dossier {
   readonly effects: (Effect & Seen)[] = [];
   readonly calls: ModelCall[] = [];

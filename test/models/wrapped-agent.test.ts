@@ -6,6 +6,8 @@ import { openModel } from '../../src/models/providers/providers';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { TemporaryFolder } from '../support/temporary-folder';
 import { callScripted, modelOfFile } from './scripted';
+import type { AgentContext } from '../../src/activities/agent-context';
+import { callAgent } from '../../src/testing/call-agent';
 
 const model = modelOfFile();
 const folder = TemporaryFolder.ofEachTest();
@@ -134,4 +136,24 @@ test('the permissions of each tool must be given', () => {
   expect(() => modelAgent({ name: 'forecaster', description: 'forecasts', agent })).toThrow(
     /`rights` of agent "forecaster".*Missing: weather/,
   );
+});
+
+test.each<[string, (context: AgentContext) => AgentContext]>([
+  ['spread', (context) => ({ ...context })],
+  ['spread with another heartbeat', (context) => ({ ...context, heartbeat: () => context.heartbeat() })],
+  [
+    'made of its entries',
+    (context) => Object.fromEntries(Object.entries(context)) as unknown as AgentContext,
+  ],
+])('an output is transformed only once if the context is a copy: %s', async (_how, copy) => {
+  const inner = modelAgent({
+    name: 'tagger',
+    description: 'tags',
+    model: 'openai/gpt-6-luna',
+    instructions: 'Tag it.',
+    output: z.object({ tags: z.string().transform((text) => text.split(',')) }),
+  });
+  const outer: typeof inner = { ...inner, act: (input, context) => inner.act(input, copy(context)) };
+  model.becomes(() => ({ kind: 'answer', output: { tags: 'a,b' } }));
+  expect((await callAgent(outer, 'text')).output).toEqual({ tags: ['a', 'b'] });
 });

@@ -18,12 +18,19 @@ export interface AttemptState {
 }
 
 /** The name of the field. A project's agents and its worker may use different copies of this package. */
-export const ATTEMPT_STATE: unique symbol = Symbol.for('cadre.attempt');
+const ATTEMPT_STATE = Symbol.for('cadre.attempt');
+
+/** Adds the state to a context. Its function `heartbeat` gets it too, for copies that keep only named fields. */
+export function attachAttemptState(context: AgentContext, state: AttemptState): AgentContext {
+  Reflect.set(context, ATTEMPT_STATE, state);
+  Reflect.set(context.heartbeat, ATTEMPT_STATE, state);
+  return context;
+}
 
 export function readAttemptState(context: AgentContext): AttemptState {
-  const found = Reflect.get(context, ATTEMPT_STATE) as AttemptState | undefined;
-  if (found !== undefined) return found;
+  const found: unknown = Reflect.get(context, ATTEMPT_STATE) ?? Reflect.get(context.heartbeat, ATTEMPT_STATE);
+  if (found !== undefined) return found as AttemptState;
   const state = {};
-  Reflect.set(context, ATTEMPT_STATE, state);
+  attachAttemptState(context, state);
   return state;
 }

@@ -43,7 +43,7 @@ import { observedCall } from '../telemetry/observe-calls';
 import { markSource } from '../find-source';
 import { parseRowId } from '../../core/rows';
 import type { AttemptScope } from './scope';
-import { ATTEMPT_STATE, type AttemptState } from './attempt-state';
+import { attachAttemptState } from './attempt-state';
 
 /** Options of an {@link Attempt}. */
 export interface AttemptStart extends TaskGoal {
@@ -296,11 +296,11 @@ export class Attempt {
     return wait;
   }
 
-  private makeContext(): AgentContext & { readonly [ATTEMPT_STATE]: AttemptState } {
+  private makeContext(): AgentContext {
     const { scope, envelope, heartbeat, start } = this;
     const { task } = scope;
-    const bind = (context: () => AgentContext): ContextModels =>
-      bindModels(start.models ?? {}, this, scope, start.handedBack?.waited === true, context);
+    const bind = (copy: () => AgentContext): ContextModels =>
+      bindModels(start.models ?? {}, this, scope, start.handedBack?.waited === true, copy);
     const signal = (): AbortSignal => this.signal;
     const { delegation, caller, conversation } = start;
     const tracked = <Result>(work: () => Promise<Result>): Promise<Result> =>
@@ -312,7 +312,7 @@ export class Attempt {
     const { step, term } = envelope;
     const { instruction, resolutions = 0, artifacts } = start;
     const { knowledge } = start.learning ?? startLearning({ refusal: NOTHING_KEPT });
-    return {
+    const context: AgentContext = {
       ...goalFields(start),
       instruction,
       inputFrom: listInputSteps(envelope, start),
@@ -341,8 +341,8 @@ export class Attempt {
       knowledge,
       artifacts,
       log: scope.log,
-      [ATTEMPT_STATE]: { scope, ...(start.models?.open && { bindModels: bind }) },
     };
+    return attachAttemptState(context, { scope, ...(start.models?.open && { bindModels: bind }) });
   }
 
   private makePartWriter(): PartWriter | undefined {

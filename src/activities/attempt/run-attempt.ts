@@ -92,7 +92,7 @@ async function runAttempt<Output, Result>(
 }
 
 /** Runs {@link runAttempt} in a span, unless an earlier attempt has left its result or the server refuses a retry. */
-export function beginAttempt<Output, Result>(
+export function observeAndRunAttempt<Output, Result>(
   scope: AttemptScope,
   work: AttemptWork<Output, Result>,
   dependencies: AgentDependencies,

@@ -1,6 +1,6 @@
 /**
- * What an attempt knows of the place in which it runs. A Temporal activity builds its scope here, and a batch row in
- * `local-run/work.ts`. Our code reads the scope, and never Temporal's `Context`.
+ * The facts about the place in which an attempt runs. A Temporal activity builds its scope here, and a batch row in
+ * `local-run/work.ts`. The code of an attempt reads the scope, and never Temporal's `Context`.
  */
 import { Context } from '@temporalio/activity';
 import type { Envelope } from '../../core/envelope';
@@ -39,11 +39,11 @@ export interface AttemptScope {
   /** Sends a heartbeat, and waits until the server has accepted it. Absent if no server counts the attempts. */
   readonly confirmHeartbeat?: (details: unknown) => Promise<void>;
   /** Present in a batch row. Absent: calls are recorded in the artifact store. */
-  readonly rowCalls?: RowCallScope | undefined;
+  readonly rowCalls?: RowCallRecords | undefined;
 }
 
 /** The store of a row's calls. */
-export interface RowCallScope extends CallStore {
+export interface RowCallRecords extends CallStore {
   /** False if `task.say` cannot have sent a text to the row's steps. */
   readonly isSteerable: boolean;
   /** Absent: each call makes its own reservation. */

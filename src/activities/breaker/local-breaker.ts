@@ -345,7 +345,7 @@ export class LocalBreaker {
     this.state = {
       ...state,
       ...(pacedUntil > at ? { pacedUntil } : {}),
-      phase: stays ? phase : readPhase(view, at),
+      phase: stays ? phase : findPhase(view, at),
     };
     if (!early) this.unconfirmed = false;
   }
@@ -390,7 +390,7 @@ export class LocalBreaker {
 }
 
 /** Returns the phase that the shared breaker reported, starting now. */
-function readPhase({ kind, retryAfter, why }: BreakerView, at: number): BreakerState['phase'] {
+function findPhase({ kind, retryAfter, why }: BreakerView, at: number): BreakerState['phase'] {
   if (kind === 'closed') return { kind, since: at, window: EMPTY_WINDOW };
   if (kind === 'isolated') return { kind, since: at, note: why?.by === 'hand' ? why.note : '' };
   const reason = why ?? { by: 'hand', note: '' };

@@ -35,7 +35,7 @@ import { type CallStore, openCallStore } from '../../storage/call-places';
 import type { OwnerNote } from '../../storage/owner-folder';
 
 /** Action to which the calls belong, and the dependencies of its attempt. */
-export interface CallScope extends Pick<ConcurrentCallsOptions, 'onHeld' | 'signal'> {
+export interface CallOptions extends Pick<ConcurrentCallsOptions, 'onHeld' | 'signal'> {
   readonly artifacts: CallStore;
   /** Idempotency key of the action. */
   readonly action: string;
@@ -80,9 +80,9 @@ export class AttemptCalls implements RecordedCalls {
   private madeUnordered = false;
   private readonly by = randomUUID().slice(0, ATTEMPT_LENGTH);
 
-  constructor(private readonly scope: CallScope) {
-    const { artifacts, action, agent, charge, log, signal, onHeld } = scope;
-    this.journal = new CallJournal(openCallStore(artifacts), action, agent, scope.team);
+  constructor(private readonly options: CallOptions) {
+    const { artifacts, action, agent, charge, log, signal, onHeld } = options;
+    this.journal = new CallJournal(openCallStore(artifacts), action, agent, options.team);
     this.charges = new CallCharges(charge, log);
     this.concurrent = new ConcurrentCalls({
       reserve: (entry) => this.charges.reserve(entry),
@@ -103,9 +103,9 @@ export class AttemptCalls implements RecordedCalls {
     );
     for (const { call } of later) {
       if ((await this.journal.recall(call)) !== undefined)
-        return { agent: this.scope.agent, isReplaying: true };
+        return { agent: this.options.agent, isReplaying: true };
     }
-    return { agent: this.scope.agent, isReplaying: false };
+    return { agent: this.options.agent, isReplaying: false };
   }
 
   /**
@@ -123,9 +123,9 @@ export class AttemptCalls implements RecordedCalls {
   }
 
   private async recallOrPay<Result>(key: string, call: Call<Result>, payer?: string): Promise<Result> {
-    this.scope.signal.throwIfAborted();
+    this.options.signal.throwIfAborted();
     await this.journal.open();
-    this.scope.onOpen?.();
+    this.options.onOpen?.();
     const tries = this.journal.countTries(key);
     const known = tries === 0 ? undefined : await this.recall(key);
     if (known !== undefined) return known.result as Result;
@@ -163,7 +163,7 @@ export class AttemptCalls implements RecordedCalls {
       return await this.reportAll();
     } catch (error) {
       // This attempt must not be repeated just because the usage of earlier attempts cannot be read.
-      this.scope.log.warn('The usage of calls in earlier attempts could not be read', {
+      this.options.log.warn('The usage of calls in earlier attempts could not be read', {
         error,
       });
       return NO_CALLS;
@@ -203,7 +203,7 @@ export class AttemptCalls implements RecordedCalls {
   private async make<Result>(call: Call<Result>, entry: CallEntry): Promise<CallRecord | undefined> {
     const at = Date.now();
     const sent = call.messages && packPrompt(call.messages(), this.journal.begun);
-    const shown = omitUndefined({ at, attempt: this.scope.attempt, sent });
+    const shown = omitUndefined({ at, attempt: this.options.attempt, sent });
     if (!(await this.begin({ ...entry, ...shown }))) return undefined;
     const result = await this.send(call, entry);
     const given = call.usageOf?.(result);
@@ -216,7 +216,7 @@ export class AttemptCalls implements RecordedCalls {
   }
 
   private async send<Result>(call: Call<Result>, entry: CallEntry): Promise<Result> {
-    const { signal } = this.scope;
+    const { signal } = this.options;
     // Nothing has been sent yet.
     if (signal.aborted) await this.markUnpaid(entry);
     signal.throwIfAborted();
@@ -235,7 +235,7 @@ export class AttemptCalls implements RecordedCalls {
   private async begin(entry: CallEntry): Promise<boolean> {
     let begun = false;
     try {
-      this.scope.signal.throwIfAborted();
+      this.options.signal.throwIfAborted();
       begun = await this.journal.begin(entry);
     } finally {
       if (!begun) this.charges.settle(entry, NOTHING);
@@ -269,12 +269,12 @@ export class AttemptCalls implements RecordedCalls {
     if (this.records.has(key)) return;
     this.records.set(key, record);
     if (record.usage !== undefined) this.usage = addUsage(this.usage, [record.usage]);
-    this.scope.onRecord?.(key, this.usage, isNew);
+    this.options.onRecord?.(key, this.usage, isNew);
   }
 
   private isUnpaid<Result>({ kind, unpaid }: Call<Result>, error: unknown): boolean {
     if (unpaid !== undefined) return unpaid(error);
-    return kind === 'tool' ? !this.scope.signal.aborted : isUnpaid(error);
+    return kind === 'tool' ? !this.options.signal.aborted : isUnpaid(error);
   }
 
   /**
@@ -284,12 +284,12 @@ export class AttemptCalls implements RecordedCalls {
   private async markUnpaid(entry: CallEntry): Promise<void> {
     this.charges.settle(entry, NOTHING);
     await this.journal.markUnpaid(entry).catch((error: unknown) => {
-      this.scope.log.warn('Could not record that a call cost nothing', { call: entry.call, error });
+      this.options.log.warn('Could not record that a call cost nothing', { call: entry.call, error });
     });
   }
 
   private warn(key: string, { name }: Pick<Call<unknown>, 'name'>): void {
-    this.scope.log.warn('An earlier attempt started this call but recorded no result: it is made again', {
+    this.options.log.warn('An earlier attempt started this call but recorded no result: it is made again', {
       call: callIndex(key),
       name,
     });

@@ -38,7 +38,7 @@ import type { RunRecord } from './run-record';
 import type { HostActivity, Work } from './work';
 import { passEvents, passRequest } from '../../core/delegation/pass';
 import { sourceOfFailure, withSource } from '../../core/source/error-source';
-import type { RowCallScope } from '../attempt/scope';
+import type { RowCallRecords } from '../attempt/scope';
 
 export interface LocalRunOptions {
   readonly host: HostActivity;
@@ -50,7 +50,7 @@ export interface LocalRunOptions {
   /** Present for a row. The budget of its batch applies, and reaching any budget pauses the run. */
   readonly batch?: { readonly budget: Spending | undefined };
   /** Holds the records of calls. Default: the artifact store. */
-  readonly calls?: RowCallScope;
+  readonly calls?: RowCallRecords;
   /** Answers the approval of a step. Default: an approval blocks the run. */
   readonly approves?: (step: string) => boolean;
   /**

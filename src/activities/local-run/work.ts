@@ -1,7 +1,7 @@
 /** Runs the attempts and pauses of one step or compensation inside another activity. */
 import { Context, asyncLocalStorage } from '@temporalio/activity';
 import { TimeoutFailure } from '@temporalio/common';
-import { type AttemptScope, type RowCallScope, makeActivityScope } from '../attempt/scope';
+import { type AttemptScope, type RowCallRecords, makeActivityScope } from '../attempt/scope';
 import { TIMER_MAXIMUM } from '../../util/waiting';
 
 /** The activity in which the work runs. */
@@ -30,7 +30,7 @@ export class Work {
   constructor(
     private readonly host: HostActivity,
     readonly isShielded: boolean,
-    private readonly calls?: RowCallScope,
+    private readonly calls?: RowCallRecords,
   ) {}
 
   /** Ends a pause, and lets a running attempt finish. */

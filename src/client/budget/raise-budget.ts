@@ -3,7 +3,6 @@
  * resumed and under which id. `core/budget/raise.ts` computes the new state.
  */
 import { randomUUID } from 'node:crypto';
-import { setTimeout as delay } from 'node:timers/promises';
 import {
   type Client,
   WorkflowExecutionAlreadyStartedError,
@@ -30,6 +29,7 @@ import { omitUndefined } from '../../core/omit-undefined';
 import { resumeArguments } from '../task/resume-arguments';
 import { fairnessOf } from '../../core/task-scope';
 import { startTaskWorkflow } from '../task/start-workflow';
+import { pollFor } from '../../util/waiting';
 
 const GOAL_MAXIMUM_LENGTH = 200;
 /** Time in ms for a refusal to reach the task. If the task does not fail by then, its code has handled it. */
@@ -105,19 +105,20 @@ async function stateAfterRefusal(client: Client, before: BudgetedTask): Promise<
   const { refused } = await new TemporalBudgets(client, taskQueue).state(taskAccount(before.state.root));
   const wasRefused = before.account.short !== undefined || refused > before.account.refused;
   const began = Date.now();
-  for (;;) {
-    const state = await stateOf(client, id);
-    const waited = Date.now() - began;
-    const mayFail = wasRefused && waited < REFUSAL_TIME_LIMIT;
-    if (!isOpen(state.phase) || !(mayFail || isFailingOnBudget(state))) return state;
-    if (waited > ENDING_TIME_LIMIT) {
-      throw new CadreError(
-        'NothingToResume',
-        `${id} reached its budget before the limits were raised, and is still stopping its steps: resume it again after it has ended`,
-      );
-    }
-    await delay(POLL_INTERVAL);
-  }
+  let isSettled = false;
+  const state = await pollFor(
+    () => stateOf(client, id),
+    (now) => {
+      const mayFail = wasRefused && Date.now() - began < REFUSAL_TIME_LIMIT;
+      return (isSettled = !isOpen(now.phase) || !(mayFail || isFailingOnBudget(now)));
+    },
+    { interval: POLL_INTERVAL, timeLimit: ENDING_TIME_LIMIT },
+  );
+  if (isSettled) return state;
+  throw new CadreError(
+    'NothingToResume',
+    `${id} reached its budget before the limits were raised, and is still stopping its steps: resume it again after it has ended`,
+  );
 }
 
 /** Workflow code may catch the failure of a step, and a person may retry it. Such a task is not failing. */

@@ -18,7 +18,7 @@ import {
 } from './open-tasks';
 import { type Part, resultBy, readPart } from './part';
 import { compareBy } from '../compare-by';
-import { type WorkersStatus, readWorkers } from './workers';
+import { type WorkersStatus, readWorkers } from './worker-status';
 import { progressOf } from '../../core/task/progress';
 import { formatIdle } from '../../core/delegation/call-format';
 

@@ -12,7 +12,7 @@ import { traceMemo } from '../../core/task-trace';
 import { callerSpan } from '../caller-span';
 import { forgetAttentionAttribute, hasAttentionAttribute } from './attention-attribute';
 
-/** By default, the id of a task or saga is never reused. */
+/** The id of a task or saga is never reused by default. */
 const TASK_OPTIONS = {
   workflowIdReusePolicy: 'REJECT_DUPLICATE',
   workflowIdConflictPolicy: 'FAIL',

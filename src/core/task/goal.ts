@@ -1,7 +1,7 @@
 /** The goal of a task, and its origin. */
 export interface TaskGoal {
   readonly goal: string;
-  /** Present if `goalOf` made the goal from the task's input. Such a goal never enters a prompt. */
+  /** Present if `makeGoal` made the goal from the task's input. Such a goal never enters a prompt. */
   readonly generatedGoal?: true;
 }
 

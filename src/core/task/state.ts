@@ -93,7 +93,7 @@ export interface TaskState extends TaskScope {
   readonly own?: true;
   readonly root: string;
   readonly goal: string;
-  /** Present if `goalOf` made the goal from the task's input. Such a goal never enters a prompt. */
+  /** Present if `makeGoal` made the goal from the task's input. Such a goal never enters a prompt. */
   readonly generatedGoal?: true;
   readonly docs?: string;
   readonly options?: SagaOptions;

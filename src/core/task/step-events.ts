@@ -105,7 +105,7 @@ export function refusalEvents(
 ): TaskEvent[] {
   const refusal = readRefusal(details);
   const wait: TaskEvent = { type: 'stepRefused', step, agent, ...refusal };
-  const onOpen = readOnOpen(state, agent, refusal);
+  const onOpen = chooseOnOpen(state, agent, refusal);
   if (onOpen === 'wait') return [wait];
   const begun = refusal.began === true || state.attempted?.[step] === true;
   if (onOpen === 'fail') {
@@ -125,12 +125,12 @@ export function ballotRefusal(
   details: unknown,
 ): TaskEvent {
   const { breaker, why, retryAfter } = readRefusal(details);
-  return readOnOpen(state, agent, { why }) === 'fail'
+  return chooseOnOpen(state, agent, { why }) === 'fail'
     ? { type: 'ballotSpoiled', ...ballot, agent, failure }
     : { type: 'ballotRefused', ...ballot, agent, breaker, why, retryAfter };
 }
 
 /** Returns what to do with a refused call of `agent`. Short refusals always wait. */
-export function readOnOpen(state: TaskState, agent: string, { why }: Pick<Refusal, 'why'>): OnOpen {
+export function chooseOnOpen(state: TaskState, agent: string, { why }: Pick<Refusal, 'why'>): OnOpen {
   return isShortRefusal(why) ? 'wait' : (policyOf(state, agent)?.breaker?.onOpen ?? 'wait');
 }

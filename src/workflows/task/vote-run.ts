@@ -12,7 +12,7 @@ import {
 import type { VoteStep } from '../../core/task/plan';
 import type { ActOutcome } from '../../core/task/activity-payloads';
 import { type HandedBack, readHandedBack } from '../../core/handed-back';
-import { ballotRefusal, readOnOpen } from '../../core/task/step-events';
+import { ballotRefusal, chooseOnOpen } from '../../core/task/step-events';
 import { policyOf, stepState } from '../../core/task/state';
 import { VOTE_TIME_LIMIT, ballotStep, verdictOf, voteTimer } from '../../core/task/vote';
 import { localWork } from '../../core/task/local-decisions';
@@ -110,7 +110,7 @@ export class VoteRun {
    */
   private async heldBallot(agent: string, voter: number, refusal: Refusal): Promise<void> {
     const { why, retryAfter } = refusal;
-    const onOpen = readOnOpen(this.task.state, agent, { why });
+    const onOpen = chooseOnOpen(this.task.state, agent, { why });
     const open = (): boolean => this.kind() === 'voting' && !CancellationScope.current().consideredCancelled;
     if (typeof onOpen === 'object' && policyOf(this.task.state, onOpen.fallback) !== undefined) {
       if (open()) return this.ballot(onOpen.fallback, voter);

@@ -2,7 +2,7 @@ import { AsyncResource } from 'node:async_hooks';
 import { join } from 'node:path';
 import type { Charge } from '../../../src/activities/calls/charge';
 import type { Call } from '../../../src/activities/calls/call';
-import { AttemptCalls, type CallScope } from '../../../src/activities/calls/recorded-calls';
+import { AttemptCalls, type CallOptions } from '../../../src/activities/calls/recorded-calls';
 import type { MaximumCost } from '../../../src/core/budget/account';
 import { CadreError } from '../../../src/core/failures';
 import type { Amount, ModelUsage } from '../../../src/core/usage';
@@ -18,7 +18,7 @@ beforeEach(() => {
 });
 
 /** Returns the calls of a new attempt. All attempts of a test share a store. */
-function attempt(overrides: Partial<CallScope> = {}): AttemptCalls {
+function attempt(overrides: Partial<CallOptions> = {}): AttemptCalls {
   const ignore = (): void => undefined;
   const warn = (message: string): void => void warnings.push(message);
   return new AttemptCalls({

@@ -10,9 +10,7 @@ const FOLDER = join(ROOT, 'test', 'replay', 'histories');
 const OWN = {
   workflowsPath: join(ROOT, 'test', 'replay', 'own-saga.ts'),
   interceptors: {
-    workflowModules: ['telemetry/trace-task.ts', 'interceptors.ts'].map((file) =>
-      join(ROOT, 'src', 'workflows', file),
-    ),
+    workflowModules: ['trace-task.ts', 'interceptors.ts'].map((file) => join(ROOT, 'src', 'workflows', file)),
   },
 };
 

@@ -1,5 +1,5 @@
 /** Connects the calls of a row to the journal and to the budget blocks of its range. */
-import type { RowCallScope } from '../../../activities/attempt/scope';
+import type { RowCallRecords } from '../../../activities/attempt/scope';
 import type { Draws } from '../../../activities/budget/budgets';
 import { type CallStore, RowCallStore } from '../../../storage/call-places';
 import { usesEarlierLayout } from '../../../storage/owner-folder';
@@ -14,7 +14,7 @@ export function inheritedCalls(earlier: RowState | undefined): RowChange {
   return earlier.facts.journalsCalls ? { facts: { journalsCalls: true }, calls: { ...earlier.calls } } : {};
 }
 
-export class RowCalls extends RowCallStore implements RowCallScope {
+export class RowCalls extends RowCallStore implements RowCallRecords {
   readonly draws: Draws | undefined;
 
   constructor(log: RowJournal, store: CallStore, isRangeOver: () => boolean, blocks?: RangeBlocks) {

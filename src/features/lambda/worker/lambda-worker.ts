@@ -114,7 +114,7 @@ export function lambdaWorker(config: CadreConfig = {}, options: LambdaWorkerOpti
   }
   installRuntime('WARN', 'console');
   // Keep the worker threads, so that the next invocation in this process starts faster.
-  const threads = new WorkflowThreads(true);
+  const workerThreads = new WorkflowThreads(true);
   return async (_event, context) => {
     const began = performance.now();
     const lifetime = context.getRemainingTimeInMillis() - grace - CLOSING;
@@ -139,13 +139,13 @@ export function lambdaWorker(config: CadreConfig = {}, options: LambdaWorkerOpti
         shutdownGrace: grace,
         ...chosen(options),
       };
-      const worker = await CadreWorker.create(settings, threads);
+      const worker = await CadreWorker.create(settings, workerThreads);
       const ready = performance.now() - began;
       const ended = await worker.runUntil(() => untilIdle(worker, idle, began + lifetime, terminated.signal));
       return { ended, ready: Math.round(ready), duration: Math.round(performance.now() - began) };
     } catch (error) {
       // One of the worker threads may have failed, so do not reuse them.
-      await threads.close();
+      await workerThreads.close();
       throw error;
     } finally {
       process.off('SIGTERM', terminate);

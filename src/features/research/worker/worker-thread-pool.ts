@@ -6,7 +6,7 @@ import type * as tasks from './worker-threads/entry';
 import { DIST } from '../../../util/package-folders';
 
 /**
- * Runs the tasks in `threads/entry` in worker threads, so that the main thread can send heartbeats in time.
+ * Runs the tasks in `worker-threads/entry` in worker threads, so that the main thread can send heartbeats in time.
  * Everything that may take more than 50 ms belongs there. The pool starts with the first task and does not
  * keep the process alive.
  */

@@ -9,7 +9,7 @@ export interface Title {
 }
 
 /**
- * Splits a goal that `goalOf` made into the task's name and its fields. Lists have only this text.
+ * Splits a goal that `makeGoal` made into the task's name and its fields. Lists have only this text.
  * `isGenerated`: splits it even if the configuration has no such task.
  */
 export function splitGoal(goal: string, forms: readonly TaskForm[] = [], isGenerated = false): Title {
