@@ -224,9 +224,10 @@ export class Attempt {
 
   /** Calls `listener` when a request starts to wait for a store. Returns a function that removes it. */
   onStoreWait(listener: () => void): () => void {
-    const listeners = this.start.storeRetries?.listeners;
-    listeners?.add(listener);
-    return () => listeners?.delete(listener);
+    const removers = [this.start.storeRetries, this.scope.rowCalls?.storeWaits].map((one) =>
+      one?.onWait(listener),
+    );
+    return () => removers.forEach((remove) => remove?.());
   }
 
   /**

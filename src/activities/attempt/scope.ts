@@ -48,6 +48,8 @@ export interface RowCallRecords extends CallStore {
   readonly isSteerable: boolean;
   /** Absent: each call makes its own reservation. */
   readonly draws?: Draws | undefined;
+  /** The requests of the row's range that wait for the store. Absent if an outage fails them. */
+  readonly storeWaits?: { onWait(listener: () => void): () => void } | undefined;
 }
 
 /** Work that runs as one attempt, in a Temporal activity or in a row. */

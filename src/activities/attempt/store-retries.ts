@@ -21,8 +21,9 @@ const LIMIT_SHARE = 0.9;
 type OutageType = keyof typeof STORES;
 
 export class StoreRetries {
-  /** Called when a request starts to wait. */
-  readonly listeners = new Set<() => void>();
+  private readonly listeners = new Set<() => void>();
+  /** Number of requests that wait. */
+  private waiting = 0;
   private readonly began = performance.now();
 
   /** `maximum`: longest time in ms for one request. The attempt's time limit and its cancellation also end it. */
@@ -35,6 +36,13 @@ export class StoreRetries {
   private get timeLeft(): number {
     const { isLocal, timeLimit } = this.scope;
     return isLocal ? 0 : this.began + timeLimit * LIMIT_SHARE - performance.now();
+  }
+
+  /** Calls `listener` when a request starts to wait, and at once if one waits. Returns a function that removes it. */
+  onWait(listener: () => void): () => void {
+    if (this.waiting > 0) listener();
+    this.listeners.add(listener);
+    return () => this.listeners.delete(listener);
   }
 
   /** Runs `request` until its store answers. Rejects with the outage if that takes too long. */
@@ -106,6 +114,7 @@ export class StoreRetries {
     const over = new AbortController();
     const timer = setTimeout(() => over.abort(), left);
     const signal = AbortSignal.any([this.scope.signal, over.signal]);
+    this.waiting += 1;
     try {
       for (let failures = 1; ; failures += 1) {
         telemetry.metrics?.storeFailed(store);
@@ -118,6 +127,7 @@ export class StoreRetries {
         }
       }
     } finally {
+      this.waiting -= 1;
       clearTimeout(timer);
     }
   }

@@ -36,9 +36,11 @@ import type { LocalAgent, LocalTeam } from './local-team';
 import { type ActivityCall, type ActivityEnd, Retries } from './retries';
 import type { RunRecord } from './run-record';
 import type { HostActivity, Work } from './work';
-import { passEvents, passRequest } from '../../core/delegation/pass';
+import { type PassOutcome, passEvents, passRequest } from '../../core/delegation/pass';
 import { sourceOfFailure, withSource } from '../../core/source/error-source';
 import type { RowCallRecords } from '../attempt/scope';
+import { outageOf } from '../../core/store-outage';
+import { telemetry } from '../telemetry/telemetry';
 
 export interface LocalRunOptions {
   readonly host: HostActivity;
@@ -63,6 +65,9 @@ export interface LocalRunOptions {
 /** Time limit of a request for another agent, and the pauses after its failures, in ms. */
 const ASSIGN_TIME_LIMIT = 10 * 60 * 1000;
 const ASSIGN_PAUSES = [1000, 30_000] as const;
+
+/** Pause in ms after a pass has failed because the store is down. */
+const PASS_PAUSE = 2000;
 
 const ALWAYS_POSSIBLE: readonly Action['kind'][] = ['reassign', 'pass', 'wait', 'abandon'];
 
@@ -146,13 +151,21 @@ export class LocalActions {
     });
   }
 
-  /** Runs a pass of the task's function. */
-  async pass(step: Step): Promise<void> {
+  /** Runs a pass of the task's function. If the store is down, it pauses and records nothing, so the pass is due again. */
+  async pass(step: Step, work: Work): Promise<void> {
     const { token, reassigns } = this;
-    const outcome = await this.options.team.pass(
-      passRequest(this.state, step as AgentStep, { now: Date.now(), token, reassigns }),
-      this.options.host.log,
-    );
+    const { team, host, calls } = this.options;
+    const request = passRequest(this.state, step as AgentStep, { now: Date.now(), token, reassigns });
+    let outcome: PassOutcome;
+    try {
+      outcome = await team.pass(request, host.log);
+    } catch (error) {
+      const outage = outageOf(error);
+      if (outage === undefined || calls?.storeWaits === undefined) throw error;
+      telemetry.metrics?.storeFailed(outage.store);
+      this.token = undefined;
+      return work.pause(PASS_PAUSE);
+    }
     this.token = outcome.token;
     if (!outcome.missed) this.record(...passEvents(this.state, outcome));
   }

@@ -136,7 +136,7 @@ export class LocalRun {
           actions.runStep(action.step, work),
         );
       case 'pass':
-        return this.spawn(action.step.id, true, () => actions.pass(action.step));
+        return this.spawn(action.step.id, true, (work) => actions.pass(action.step, work));
       case 'wait':
       case 'abandon':
         return;

@@ -131,7 +131,7 @@ export class Retries<Result> {
     let isOver = false;
     const onHeartbeat = (details: unknown): void => (isOver ? undefined : this.keep(details));
     try {
-      const result = await work.run({ id, agent, task, timeout, onHeartbeat }, (scope) =>
+      const result = await work.run({ id, agent, task, timeout, deadline, onHeartbeat }, (scope) =>
         call.run(scope, handedBack),
       );
       return { kind: 'completed', result };

@@ -15,6 +15,8 @@ export interface AttemptInfo {
   readonly task: string;
   /** Longest duration of the attempt in ms. */
   readonly timeout: number;
+  /** Time in ms since 1970 beyond which no outage extends the attempt. Default: none. */
+  readonly deadline?: number;
   readonly onHeartbeat: (details: unknown) => void;
 }
 
@@ -71,25 +73,39 @@ export class Work {
     return this.isStopped && !(error instanceof TimeoutFailure) && this.attempt?.signal.reason === error;
   }
 
-  /** Runs `activity` with its own scope. Rejects with a TimeoutFailure if it takes too long. */
+  /**
+   * Runs `activity` with its own scope. Rejects with a TimeoutFailure if it takes too long. If the range has waited
+   * for its store meanwhile, the time starts again, so that the attempt keeps the results that it has to write.
+   */
   async run<Result>(info: AttemptInfo, activity: (scope: AttemptScope) => Promise<Result>): Promise<Result> {
     const controller = (this.attempt = new AbortController());
+    const { signal } = controller;
+    const { timeout, deadline = Infinity } = info;
     let timer: NodeJS.Timeout | undefined;
+    let unwatch: (() => void) | undefined;
     try {
       return await new Promise<Result>((resolve, reject) => {
-        const timeOut = (): void => {
-          const late = new TimeoutFailure('The attempt took too long', undefined, 'START_TO_CLOSE');
-          controller.abort(late);
-          reject(late);
+        const startTimer = (ms: number): void => {
+          let hasWaited = false;
+          unwatch?.();
+          unwatch = this.calls?.storeWaits?.onWait(() => (hasWaited = true));
+          const timeOut = (): void => {
+            const left = deadline - Date.now();
+            if (hasWaited && left > 0) return startTimer(Math.min(timeout, left));
+            const late = new TimeoutFailure('The attempt took too long', undefined, 'START_TO_CLOSE');
+            controller.abort(late);
+            reject(late);
+          };
+          timer = setTimeout(timeOut, Math.min(ms, TIMER_MAXIMUM));
         };
-        timer = setTimeout(timeOut, Math.min(info.timeout, TIMER_MAXIMUM));
-        const { signal } = controller;
+        startTimer(timeout);
         asyncLocalStorage
           .run(this.makeContext(info, signal), activity, this.makeScope(info, signal))
           .then(resolve, reject);
       });
     } finally {
       clearTimeout(timer);
+      unwatch?.();
     }
   }
 

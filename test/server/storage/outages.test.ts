@@ -2,7 +2,7 @@
 import { mkdir, rename, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ApplicationFailure } from '@temporalio/common';
-import type { Context } from '@temporalio/activity';
+import { type Context, activityInfo } from '@temporalio/activity';
 import { z } from 'zod';
 import { defineTask, modelAgent } from '../../../src';
 import { LocalBreaker } from '../../../src/activities/breaker/local-breaker';
@@ -44,6 +44,19 @@ const failing = defineTask({
   input: z.unknown(),
   run: async (_row, { call }) => [await call(booker, null), await call(broken, null)],
 });
+const reader = agent('reader', (text) => String(text).length, { policy: ONCE });
+const writing = defineTask({
+  name: 'writing',
+  description: 'Has a text written in little time',
+  input: z.unknown(),
+  run: async (_row, { call }) => (await call(writer, 'a text', { policy: { startToClose: 5000 } })).length,
+});
+const reading = defineTask({
+  name: 'reading',
+  description: 'Passes a large input, which its pass must store',
+  input: z.unknown(),
+  run: (_row, { call }) => call(reader, LARGE),
+});
 const agents = [
   writer,
   booker,
@@ -55,12 +68,12 @@ const agents = [
   agent('payer', (_input, { once, attempt }) => once('pay', () => void note('pay', attempt)), {
     policy: ONCE,
   }),
-  agent('reader', (text) => String(text).length, { policy: ONCE }),
+  reader,
 ];
 
 let cadre: ServerCadre;
 beforeAll(async () => {
-  cadre = await startServerCadre(agents, { tasks: [failing] });
+  cadre = await startServerCadre(agents, { tasks: [failing, writing, reading] });
 });
 afterAll(() => cadre.close());
 beforeEach(() => {
@@ -143,6 +156,37 @@ test.each(['task', 'batch row'])('the compensation of a %s waits for the ledger'
   expect(ran).toEqual(['undo 1']);
 });
 
+test('a row keeps an answer through an outage that outlasts its time limit, and uses no attempt', async () => {
+  const recorded = jest.spyOn(LocalBreaker.prototype, 'record');
+  let outage: ReturnType<typeof down> | undefined;
+  const before = model.calls.length;
+  // The answer is too large for the journal.
+  model.becomes(() => ((outage = down(FileArtifactStore.prototype, 'record')), LARGE));
+  const batch = await cadre.client.batch({ task: 'writing', rows: [{}] });
+  // The pauses between eight tries take longer than the time limit.
+  await until(() => (outage?.mock.calls.length ?? 0) >= 9);
+  outage?.mockRestore();
+  expect((await batch.results().next()).value).toMatchObject({ kind: 'completed', output: LARGE.length });
+  expect(model.calls).toHaveLength(before + 1);
+  expect(recorded.mock.calls.map(([, outcome]) => outcome)).toEqual(['ignored']);
+});
+
+test("a row's pass waits for the store, and its range continues", async () => {
+  const put = Reflect.get(FileArtifactStore.prototype, 'put');
+  const ranges: number[] = [];
+  jest.spyOn(FileArtifactStore.prototype, 'put').mockImplementation(function (
+    this: FileArtifactStore,
+    content,
+  ) {
+    if (content.length < LARGE.length || ranges.length === 2) return put.call(this, content);
+    ranges.push(activityInfo().attempt);
+    return Promise.reject(new CadreError('ArtifactsUnavailable', 'Down'));
+  });
+  const batch = await cadre.client.batch({ task: 'reading', rows: [{}] });
+  expect((await batch.results().next()).value).toMatchObject({ kind: 'completed', output: LARGE.length });
+  expect(ranges).toEqual([1, 1]);
+});
+
 test('missing data parks the step until a person has restored it', async () => {
   const missing = jest
     .spyOn(FileArtifactStore.prototype, 'get')
@@ -173,7 +217,7 @@ test("a batch's journal in a folder writes each line once across an outage", asy
     log: { warn: () => undefined },
   };
   const retries = new StoreRetries(makeActivityScope(activity as unknown as Context));
-  retries.listeners.add(() => void point(disk));
+  retries.onWait(() => void point(disk));
   const store = new FileArtifactStore(link);
   const journal = openJournal(store, 'batches/journal', (write) =>
     retries.run('ArtifactsUnavailable', write),

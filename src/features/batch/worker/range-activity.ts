@@ -87,6 +87,7 @@ class RangeAttempt {
   private readonly batchId: string;
   private readonly root: string;
   private readonly stored: StoredRange;
+  private readonly storeRetries: StoreRetries | undefined;
   private rows: RangeRows | undefined;
   private isOver = false;
   private wallTimer: NodeJS.Timeout | undefined;
@@ -104,6 +105,7 @@ class RangeAttempt {
       dependencies.waitsForStores && !request.stop
         ? new StoreRetries(makeActivityScope(activity), JOURNAL_WAIT)
         : undefined;
+    this.storeRetries = retries;
     const retry: RepeatRequest | undefined =
       retries && ((write) => retries.run('ArtifactsUnavailable', write));
     this.stored = new StoredRange(
@@ -147,7 +149,19 @@ class RangeAttempt {
     const planner = new RowPlanner(request.batch, this.root, agents, tasks, this.dependencies.artifacts);
     const isOver = (): boolean => this.isOver;
     const blocks = budgets && new RangeBlocks(budgets, request.atOnce, stop.signal);
-    const shared = { host, batchId, request, team, planner, rowTasks, stop, artifacts, blocks, isOver };
+    const shared = {
+      storeRetries: this.storeRetries,
+      host,
+      batchId,
+      request,
+      team,
+      planner,
+      rowTasks,
+      stop,
+      artifacts,
+      blocks,
+      isOver,
+    };
     const rows = await claimRows(stored, await readInputs(artifacts, range), range, shared);
     // An earlier attempt may have finished the range and deleted its journal just before the claim.
     const finished = await stored.totals();

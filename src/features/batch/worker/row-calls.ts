@@ -1,11 +1,13 @@
 /** Connects the calls of a row to the journal and to the budget blocks of its range. */
 import type { RowCallRecords } from '../../../activities/attempt/scope';
 import type { Draws } from '../../../activities/budget/budgets';
-import { type CallStore, RowCallStore } from '../../../storage/call-places';
+import { RowCallStore } from '../../../storage/call-places';
 import { usesEarlierLayout } from '../../../storage/owner-folder';
 import type { RowChange, RowState } from '../core/row-state';
 import type { RangeBlocks } from './range-blocks';
 import type { RowJournal } from './row-journal';
+import type { StoreRetries } from '../../../activities/attempt/store-retries';
+import type { ArtifactStore } from '../../../storage/artifact-store';
 
 /** Returns the change with which a row begins. `earlier`: the row before a retry or an update. */
 export function inheritedCalls(earlier: RowState | undefined): RowChange {
@@ -17,8 +19,14 @@ export function inheritedCalls(earlier: RowState | undefined): RowChange {
 export class RowCalls extends RowCallStore implements RowCallRecords {
   readonly draws: Draws | undefined;
 
-  constructor(log: RowJournal, store: CallStore, isRangeOver: () => boolean, blocks?: RangeBlocks) {
-    super(log, store, isRangeOver);
+  constructor(
+    log: RowJournal,
+    store: ArtifactStore,
+    isRangeOver: () => boolean,
+    blocks?: RangeBlocks,
+    readonly storeWaits?: StoreRetries,
+  ) {
+    super(log, storeWaits?.artifacts(store) ?? store, isRangeOver);
     // A call starts after its entry is durable, and the journal writes the draw before that entry.
     this.draws = blocks?.drawsOf(log, () => this.usesJournal);
   }

@@ -42,10 +42,13 @@ import type { RowPlanner } from './row-planner';
 import { scopeOf } from '../../../core/task-scope';
 import { observeRow } from './observe-row';
 import { rowTaskId } from '../../../core/rows';
+import type { StoreRetries } from '../../../activities/attempt/store-retries';
 
 /** The data and services that the rows of a range share. */
 export interface RowDependencies {
   readonly host: HostActivity;
+  /** Present if the range waits for a store that is down. */
+  readonly storeRetries?: StoreRetries | undefined;
   readonly batchId: string;
   readonly request: RangeRequest;
   readonly team: LocalTeam;
@@ -85,7 +88,8 @@ export class RowRun {
     private readonly dependencies: RowDependencies,
   ) {
     this.id = rowTaskId(dependencies.batchId, log.row);
-    this.calls = new RowCalls(log, dependencies.artifacts, dependencies.isOver, dependencies.blocks);
+    const { artifacts, isOver, blocks, storeRetries } = dependencies;
+    this.calls = new RowCalls(log, artifacts, isOver, blocks, storeRetries);
   }
 
   /** Runs the row until it ends or waits for a person. Rejects if the range must stop. */
