@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import { link, mkdir, open, readFile, readdir, rename, rm, rmdir, stat, unlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { CadreError } from '../core/failures';
+import { CadreError, inputInvalid } from '../core/failures';
 import type { ArtifactReference } from '../core/stored';
 import { artifactPath, recordName, recordPath, referenceOf } from './artifact-path';
 import { syncFolder } from './sync-folder';
@@ -27,7 +27,8 @@ export interface ArtifactStore {
    * Stores `content` under `name`, unless a record with that name exists. Returns the stored record, which is
    * durable: the first write wins. A name consists of `a-z`, `0-9`, `.`, `_` and `-`, in parts that are
    * separated by `/` and start with a letter or digit, with at most 500 characters. Throws InputInvalid for
-   * any other name, or ArtifactsUnavailable.
+   * any other name, or ArtifactsUnavailable. A folder also refuses a part that is too long for a file name, and
+   * `a/b` next to `a`.
    */
   record(name: string, content: Uint8Array): Promise<Uint8Array>;
   /**
@@ -107,12 +108,36 @@ export class FileArtifactStore implements ArtifactStore {
       await syncFolders(dirname(path), made === undefined ? dirname(path) : dirname(made));
       return isFirst ? Buffer.from(content) : await readFile(path);
     } catch (cause) {
-      throw this.unavailable(cause);
+      const expected = await this.findNameProblem(path, cause);
+      throw expected === undefined
+        ? this.unavailable(cause)
+        : inputInvalid('the name of a record', expected, name);
     }
   }
 
   async recall(name: string): Promise<Uint8Array | undefined> {
-    return this.read(join(this.folder, recordPath(name)));
+    const path = join(this.folder, recordPath(name));
+    try {
+      return await readFile(path);
+    } catch (cause) {
+      if (codeOf(cause) === 'ENOENT' || (await this.findNameProblem(path, cause)) !== undefined)
+        return undefined;
+      throw this.unavailable(cause);
+    }
+  }
+
+  /** Returns the expected kind of name if a folder can never hold the record at `path`. That is no outage. */
+  private async findNameProblem(path: string, cause: unknown): Promise<string | undefined> {
+    const code = codeOf(cause);
+    if (code === 'ENAMETOOLONG') return 'made of parts that are short enough for file names';
+    if (code === 'EISDIR') return 'different from the start of other names, in a folder';
+    if (code !== 'ENOTDIR' && code !== 'EEXIST') return undefined;
+    const root = join(this.folder, '.');
+    for (let above = dirname(path); above.length > root.length; above = dirname(above)) {
+      if ((await stat(above).catch(() => undefined))?.isFile())
+        return 'not below the name of another record, in a folder';
+    }
+    return undefined;
   }
 
   async *listRecords(folder: string): AsyncIterable<ListedRecord> {
@@ -153,15 +178,6 @@ export class FileArtifactStore implements ArtifactStore {
   private unlessGone(cause: unknown): undefined {
     if (codeOf(cause) === 'ENOENT' || codeOf(cause) === 'ENOTDIR') return undefined;
     throw this.unavailable(cause);
-  }
-
-  private async read(path: string): Promise<Uint8Array | undefined> {
-    try {
-      return await readFile(path);
-    } catch (cause) {
-      if (codeOf(cause) === 'ENOENT') return undefined;
-      throw this.unavailable(cause);
-    }
   }
 
   /** Returns the error of a failed read. */

@@ -132,3 +132,14 @@ describe('values', () => {
     },
   );
 });
+
+test.each([
+  ['a part that is too long for a file name', 'other', 'a'.repeat(300)],
+  ['a name below a record', 'notes', 'notes/one/two'],
+  ['the name of a folder of records', 'notes/one', 'notes'],
+])('%s is refused as invalid, so that no step waits for the store', async (_what, earlier, name) => {
+  const store = new FileArtifactStore(join(folder.path, 'names'));
+  await store.record(earlier, Buffer.from('earlier'));
+  await expect(store.record(name, Buffer.from('later'))).rejects.toMatchObject({ type: 'InputInvalid' });
+  expect(await store.recall(name)).toBeUndefined();
+});
