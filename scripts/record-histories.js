@@ -281,6 +281,7 @@ async function main() {
     'planner-retried': { goal: 'the planner fails once', docs: 'examples/handbook' },
     reassigned: { goal: 'reassign', plan: { steps: [step('a', 'unskilled')] } },
     'vote-quorum': { goal: 'vote', plan: { steps: [vote('a', ['yes', 'slow', 'yes'])] } },
+    'vote-default-limit': { goal: 'restart', plan: { steps: [vote('a', ['handed', 'handed'])] } },
     'vote-tie': { goal: 'tie', plan: { steps: [vote('a', ['yes', 'no'])] } },
     'vote-time-limit': { goal: 'wait', plan: { steps: [vote('a', ['yes', 'slow'], { timeLimit: 200 })] } },
     calls: {

@@ -1,4 +1,4 @@
-import { Context, activityInfo } from '@temporalio/activity';
+import { Context } from '@temporalio/activity';
 import { toApplicationFailure } from '../core/failure-info';
 import { CadreError } from '../core/failures';
 import type { Replicas } from '../core/agent/replicas';
@@ -30,10 +30,10 @@ import {
 import { type LockActivity, lockActivity } from './lock';
 import { type PinActivity, pinActivity } from './pin';
 import type { AgentDependencies } from './attempt/run-attempt';
-import { outageOf } from '../core/store-outage';
 import type { Stored } from '../core/stored';
 import type { ArtifactStore } from '../storage/artifact-store';
 import { load } from '../storage/stored-values';
+import { retryOnlyOutages } from './retry-only-outages';
 
 type Activity =
   | AgentActivity
@@ -99,17 +99,6 @@ const refuseUnknown: AgentActivity = () => {
  */
 type LoadActivity = (stored: Stored) => Promise<unknown>;
 
-/** Attempts after which a failure is final, unless the store is down. */
-const ATTEMPTS_MAXIMUM = 5;
-
 function loadActivity(artifacts: ArtifactStore): LoadActivity {
-  return async (stored) => {
-    try {
-      return await load(artifacts, stored);
-    } catch (error) {
-      const failure = toApplicationFailure(error);
-      const isLast = outageOf(error) === undefined && activityInfo().attempt >= ATTEMPTS_MAXIMUM;
-      throw isLast ? Object.assign(failure as object, { nonRetryable: true }) : failure;
-    }
-  };
+  return (stored) => retryOnlyOutages(5, () => load(artifacts, stored));
 }

@@ -27,6 +27,9 @@ import { hookActivities } from '../activities/hook-activities';
 import type { Settled } from '../workers/worker-options';
 import type { WorkerActivities } from '../workers/queue-workers';
 import type { PassRequest } from '../core/delegation/pass';
+import { retryOnlyOutages } from '../activities/retry-only-outages';
+
+const PASS_ATTEMPTS = 6;
 
 /** `serve`: the pools that the worker serves. Throws ConfigInvalid if two activities have the same name. */
 export function assembleActivities(options: Settled, serve: readonly string[]): WorkerActivities {
@@ -59,7 +62,7 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
     [SWEEP_WORKFLOW]: () => sweep(options.client, cadre),
     [RESOLVE_TASK_ACTIVITY]: resolveTaskActivity(options.tasks ?? [], mayConvert),
     [DECIDE_ACTIVITY]: decideLocallyActivity({ ...options, ...team, term: () => options.present.term }),
-    [PASS_ACTIVITY]: (request: PassRequest) => pass(request, log),
+    [PASS_ACTIVITY]: (request: PassRequest) => retryOnlyOutages(PASS_ATTEMPTS, () => pass(request, log)),
     [RANGE_ACTIVITY]: rangeActivity({
       ...team,
       tasks: batchTasks,

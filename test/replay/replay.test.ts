@@ -114,6 +114,7 @@ test('there is a recording for every kind of workflow', () => {
       'thread',
       'turn',
       'typed-undone',
+      'vote-default-limit',
       'vote-quorum',
       'vote-tie',
       'vote-time-limit',
@@ -133,6 +134,7 @@ test.each([
   ['missed-retries', 'retries-missed.json'],
   ['detached-waits', 'run-approval-carried.json'],
   ['limit-includes-delegates', 'run-delegates-limited.json'],
+  ['vote-limit-restarts', 'vote-default-limit.json'],
   ['refuse-conflicting-writes', 'agent-conflict.json'],
 ])('the patch %s is in %s', (id, file) => {
   const marker = Buffer.from(JSON.stringify({ id, deprecated: false })).toString('base64');

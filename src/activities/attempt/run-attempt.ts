@@ -20,6 +20,9 @@ import type { AttemptScope } from './scope';
 import { reuseBlockedResult } from './blocked-event-loop';
 import type { Charge } from '../calls/charge';
 
+/** Time in ms after which a voter reports an outage, well before the default time limit of its vote. */
+const VOTER_WAIT = 10_000;
+
 /** Stores for the values and effects of agents. */
 export interface AgentStores {
   readonly artifacts: ArtifactStore;
@@ -52,7 +55,7 @@ export interface AgentDependencies extends AgentStores {
 export interface AttemptWork<Output, Result> {
   readonly agent: AnyAgent;
   readonly envelope: Envelope;
-  readonly start: Omit<AttemptStart, 'artifacts'> & Pick<ActRequest, 'undoable'>;
+  readonly start: Omit<AttemptStart, 'artifacts'> & Pick<ActRequest, 'undoable' | 'ballot'>;
   /** Loads the input, and runs the agent's `act` or `compensate`. */
   act(attempt: Attempt): Promise<Output>;
   /** Stores the output, and returns the result of the activity. */
@@ -115,7 +118,7 @@ function openAttempt(
   // If two agents tried the step, the compensating agent runs once for each. Its effects are recorded
   // separately.
   const actor = start.undoes === undefined ? agent.name : `${agent.name}/${start.undoes.agent}`;
-  const storeRetries = waitsForStores && new StoreRetries(scope);
+  const storeRetries = waitsForStores && new StoreRetries(scope, start.ballot && VOTER_WAIT);
   const effects = { agent: actor, ledger: storeRetries?.ledger(ledger) ?? ledger };
   const attempt = new Attempt(scope, envelope, {
     ...start,

@@ -28,7 +28,9 @@ export class Passes {
     const { task, token, reassigns } = this;
     const { [PASS_ACTIVITY]: pass } = proxyLocalActivities<Activities>({
       startToCloseTimeout: '5 minutes',
-      retry: { initialInterval: 100, maximumAttempts: 6 },
+      scheduleToCloseTimeout: '30 minutes',
+      // About two minutes, for an outage of the store. The activity ends other failures sooner.
+      retry: { initialInterval: 100, maximumInterval: 2000, maximumAttempts: 60 },
       summary: `${step.id}: ${step.agent}`,
     });
     const request = passRequest(task.state, step, { now: Date.now(), token, reassigns });

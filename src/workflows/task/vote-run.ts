@@ -1,4 +1,11 @@
-import { CancellationScope, condition, isCancellation, sleep, workflowInfo } from '@temporalio/workflow';
+import {
+  CancellationScope,
+  condition,
+  isCancellation,
+  patched,
+  sleep,
+  workflowInfo,
+} from '@temporalio/workflow';
 import { type Refusal, afterRefusal, isRefusal, readRefusal, refusalTimer } from '../../core/breaker/refusal';
 import { failureDetails, failureInfo } from '../../core/failure-info';
 import { type FailureInfo, isHandedBack } from '../../core/failures';
@@ -19,8 +26,14 @@ import { localWork } from '../../core/task/local-decisions';
 import { onLeader } from './on-leader';
 import type { TaskRecord } from './task-record';
 import { omitUndefined } from '../../core/omit-undefined';
+import { STORES } from '../../core/store-outage';
 
 export type AskVoter = (agent: string, voter: number, handedBack?: HandedBack) => Promise<ActOutcome>;
+
+/** Patch for histories of abab908d, in which the default time limit ran through outages. */
+const LIMIT_RESTARTS = 'vote-limit-restarts';
+/** A vote cannot continue as new, so its limit no longer starts again in a history of this length. */
+const RESTART_EVENTS_MAXIMUM = 20_000;
 
 /**
  * One vote. Each ballot is recorded when it arrives. As soon as there is a quorum, the vote is decided and
@@ -29,6 +42,8 @@ export type AskVoter = (agent: string, voter: number, handedBack?: HandedBack) =
  */
 export class VoteRun {
   private closed = 0;
+  /** Starts the default time limit again. Absent if the vote has its own limit. */
+  private restartLimit: (() => void) | undefined;
   /** The first budget that kept a voter from answering. */
   private short: FailureInfo['short'];
 
@@ -48,7 +63,8 @@ export class VoteRun {
     const { historyLength } = workflowInfo();
     const poll = new CancellationScope();
     const ballots = poll.run(() => Promise.all(agents.map((agent, index) => this.ballot(agent, index + 1))));
-    void poll.run(() => this.limit());
+    if (this.step.vote.timeLimit === undefined && patched(LIMIT_RESTARTS)) this.startDefaultLimit(poll);
+    else void poll.run(() => this.limit());
     const open = (): boolean => this.kind() === 'voting' && this.closed < agents.length;
     await CancellationScope.nonCancellable(() => condition(() => !open()));
     const cancelled = poll.consideredCancelled;
@@ -82,6 +98,7 @@ export class VoteRun {
       const failure = failureInfo(error);
       if (isHandedBack(failure)) {
         if (this.kind() === 'voting' && !CancellationScope.current().consideredCancelled) {
+          this.restartLimit?.();
           return this.ballot(agent, voter, readHandedBack(failureDetails(error)));
         }
         this.closed += 1;
@@ -115,11 +132,27 @@ export class VoteRun {
     if (typeof onOpen === 'object' && policyOf(this.task.state, onOpen.fallback) !== undefined) {
       if (open()) return this.ballot(onOpen.fallback, voter);
     } else {
+      if (Object.values<string>(STORES).includes(refusal.breaker)) this.restartLimit?.();
       const summary = refusalTimer(ballotStep(this.step.id, voter), refusal);
       await sleep(retryAfter, { summary }).catch(() => undefined);
       if (open()) return this.ballot(agent, voter, afterRefusal(refusal));
     }
     this.closed += 1;
+  }
+
+  /** Time that a voter loses to a store or to a lost worker must not decide the vote. */
+  private startDefaultLimit(poll: CancellationScope): void {
+    let timer: CancellationScope | undefined;
+    const start = (): void => {
+      timer?.cancel();
+      timer = new CancellationScope({ cancellable: true, parent: poll });
+      void timer.run(() => this.limit());
+    };
+    start();
+    this.restartLimit = () => {
+      const isOpen = this.kind() === 'voting' && !poll.consideredCancelled;
+      if (isOpen && workflowInfo().historyLength < RESTART_EVENTS_MAXIMUM) start();
+    };
   }
 
   private async limit(): Promise<void> {

@@ -18,6 +18,7 @@ import { until } from '../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { makeActivityScope } from '../../../src/activities/attempt/scope';
+import { BatchReader } from '../../../src/features/batch/client/batch-reader';
 
 const model = modelOfFile();
 const folder = TemporaryFolder.ofEachTest();
@@ -69,6 +70,7 @@ const agents = [
     policy: ONCE,
   }),
   reader,
+  agent('voter', (_input, { once }) => once('look', () => 'yes')),
 ];
 
 let cadre: ServerCadre;
@@ -90,6 +92,11 @@ const down = <Store extends object>(store: Store, method: keyof Store) =>
     );
 const start = (...steps: ReturnType<typeof step>[]): Promise<TaskHandle> =>
   cadre.client.start({ goal: 'outage', plan: { steps } });
+async function typesOf(task: TaskHandle<unknown>): Promise<string[]> {
+  const types = [];
+  for await (const { type } of task.events()) types.push(type);
+  return types;
+}
 const stateOf = async (task: TaskHandle, id: string) => (await task.describe()).state.steps[id];
 
 test.each([
@@ -185,6 +192,36 @@ test("a row's pass waits for the store, and its range continues", async () => {
   const batch = await cadre.client.batch({ task: 'reading', rows: [{}] });
   expect((await batch.results().next()).value).toMatchObject({ kind: 'completed', output: LARGE.length });
   expect(ranges).toEqual([1, 1]);
+});
+
+test("a task's pass waits for the store, and asks no person", async () => {
+  const outage = down(FileArtifactStore.prototype, 'put');
+  const task = await cadre.client.start('reading', {});
+  await until(() => outage.mock.calls.length >= 8);
+  outage.mockRestore();
+  expect(await task.result()).toBe(LARGE.length);
+  expect(await typesOf(task)).not.toContain('stepParked');
+});
+
+test('the default time limit of a vote starts again while its voters wait for the store', async () => {
+  const outage = down(FileLedger.prototype, 'begin');
+  const vote = { id: 'vote', instruction: 'vote', vote: { agents: ['voter', 'voter'] } };
+  const task = await cadre.client.start({ goal: 'vote', plan: { steps: [vote] } });
+  await until(async () => (await typesOf(task)).includes('ballotRefused'));
+  outage.mockRestore();
+  expect(await task.result()).toMatchObject({ vote: { choice: 'yes', by: 'quorum' } });
+  const { events } = await cadre.client.temporal.workflow.getHandle(task.id).fetchHistory();
+  const timers = events?.map((one) => Number(one.timerStartedEventAttributes?.startToFireTimeout?.seconds));
+  expect(timers?.filter((seconds) => seconds === 60).length).toBeGreaterThan(1);
+});
+
+test('the results of a batch wait for the store', async () => {
+  const batch = await cadre.client.batch({ task: 'reading', rows: [{}] });
+  const warned = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+  const outage = jest.spyOn(BatchReader.prototype, 'finished');
+  outage.mockRejectedValueOnce(new CadreError('ArtifactsUnavailable', 'Down'));
+  expect((await batch.results().next()).value).toMatchObject({ kind: 'completed' });
+  expect(warned.mock.calls).toEqual([[expect.stringContaining('Down'), { code: 'CADRE_STORE_DOWN' }]]);
 });
 
 test('missing data parks the step until a person has restored it', async () => {

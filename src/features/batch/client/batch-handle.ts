@@ -30,6 +30,7 @@ import { StoredRows } from './stored-rows';
 import { type UndoReport, undoReport } from './undo-report';
 import { contextOfPending, lastFailureOf } from '../../../client/task/pending-steps';
 import { type BatchTotals, NO_ROWS } from '../../../core/rows';
+import { readThroughOutage } from './read-through-outage';
 
 /** The result of one row. */
 export type RowResult = {
@@ -118,7 +119,7 @@ export class BatchHandle implements AsyncIterable<RowResult> {
     const order = await this.order();
     try {
       for await (const record of follower.rows(order))
-        yield order.placed(await rowResult(this.artifacts, record));
+        yield order.placed(await readThroughOutage(this.id, signal, () => rowResult(this.artifacts, record)));
     } catch (error) {
       // Only the caller that asked for the pause expects fewer results than rows.
       if (this.start?.limit === undefined || !isPause(this.input, failureInfo(error))) throw error;

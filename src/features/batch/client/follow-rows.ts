@@ -10,6 +10,7 @@ import type { BatchReader, EndedRow, RangeRows } from './batch-reader';
 import { errorOfRun } from './batch-workflow';
 import type { RowOrder } from './row-order';
 import { waitForClose } from './wait-for-close';
+import { readThroughOutage } from './read-through-outage';
 
 /** Time between two looks for results: this share of the time waited so far, within these limits in ms. */
 const LOOK_SHARE = 1 / 5;
@@ -94,7 +95,9 @@ export class RowFollower {
       if (waited > CHECK_AFTER) this.ended ??= await this.readEnd();
       const readsJournal = this.ended !== undefined || waited > journalAt;
       if (readsJournal) journalAt = waited + JOURNAL_INTERVAL;
-      const rows = await (readsJournal ? reader.rows(range) : reader.finished(range));
+      const rows = await readThroughOutage(this.id, signal, () =>
+        readsJournal ? reader.rows(range) : reader.finished(range),
+      );
       if (this.ended !== undefined && this.ended.error === undefined && !rows?.isFinished) {
         throw new CadreError(
           'ArtifactMissing',
