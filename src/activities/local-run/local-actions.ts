@@ -291,6 +291,8 @@ export class LocalActions {
     const hash = inputHash(approvalSubject(this.state, step));
     const answer = this.options.approves?.(step.id) ? 'yes' : 'no';
     this.record({ type: 'approvalRequested', step: step.id, hash });
+    // A crash test may have let the approval expire.
+    if (stepState(this.state, step.id).kind !== 'awaitingApproval') return false;
     this.record(...answerEvents(this.state, { step: step.id, answer, hash, note: '' }, Date.now()));
     return answer === 'yes';
   }

@@ -25,9 +25,11 @@ import { racingTimers } from './early-timers';
 import { withLaterDate } from './later-date';
 import type { ModelAnswers } from './model-answers';
 import { RunningCode } from './running-code';
-import { type Place, QUESTION, TIMER } from './schedule';
+import { type Place, APPROVAL, LIMIT, QUESTION, TIMER } from './schedule';
 import type { AttemptScope } from '../../activities/attempt/scope';
 import type { AgentStores } from '../../activities/attempt/run-attempt';
+import type { AgentStep } from '../../core/task/plan';
+import { planStep, policyOf } from '../../core/task/state';
 
 /** The data that outlives a worker, and the schedule that decides its faults. */
 export interface Surroundings extends AgentStores {
@@ -126,10 +128,22 @@ export class CrashingWorker {
     for (const event of change.events ?? []) {
       if (event.type === 'stepCompleted' && event.step !== RUN_STEP)
         this.dependencies.onPoint('recorded', { step: event.step });
+      if (event.type === 'approvalRequested' && this.stepOf(event.step)?.approval?.answerWithin !== undefined)
+        this.dependencies.onPoint(APPROVAL, { step: event.step });
       if (event.type === 'stepSuspended' && event.step === RUN_STEP)
         for (const step of racingTimers(this.dependencies.log.state))
           this.dependencies.onPoint(TIMER, { step });
     }
+  }
+
+  private stepOf(id: string): AgentStep | undefined {
+    return planStep(this.dependencies.log.state, id) as AgentStep | undefined;
+  }
+
+  private hasTimeLimit(id: string): boolean {
+    const step = this.stepOf(id);
+    const ofAgent = step && policyOf(this.dependencies.log.state, step.agent);
+    return (step?.policy?.scheduleToClose ?? ofAgent?.scheduleToClose) !== undefined;
   }
 
   /** Lets the run end at a crash, although the activities of the team never return. */
@@ -144,9 +158,11 @@ export class CrashingWorker {
     const hurried = (scope: AttemptScope): AttemptScope => ({ ...scope, timeLimit: 1 });
     const wrapped = ({ act, compensate }: LocalAgent): LocalAgent => ({
       act: (scope, envelope, request) =>
-        attempt({ step: envelope.step, undoes: request.undoes?.outcome }, () =>
-          act(hurried(scope), envelope, request),
-        ),
+        attempt({ step: envelope.step, undoes: request.undoes?.outcome }, async () => {
+          const { step, kind } = envelope;
+          if (kind === 'act' && this.hasTimeLimit(step)) this.dependencies.onPoint(LIMIT, { step });
+          return act(hurried(scope), envelope, request);
+        }),
       compensate: (scope, envelope, request) =>
         attempt({ step: envelope.step, undoes: request.outcome }, () =>
           compensate(hurried(scope), envelope, request),

@@ -20,9 +20,12 @@ import {
   type Place,
   type Point,
   type Schedule,
+  APPROVAL,
+  LIMIT,
   TIMER,
   faultsAt,
 } from './schedule';
+import { answerTimer, timerEvents } from '../../core/task/human-input';
 
 /** An entry in the story of a schedule. */
 export type Happening =
@@ -119,6 +122,9 @@ export class ScheduleRun implements Surroundings {
     else if (fault.kind === 'cancel') this.worker?.run.cancel();
     else if (fault.kind === 'fail') throw injectedFailure(name);
     else if (name === TIMER) this.endTimers(step);
+    else if (name === APPROVAL) this.log.record({ events: timerEvents(this.log.state, answerTimer(step)) });
+    else if (name === LIMIT)
+      throw ApplicationFailure.nonRetryable('Timed out: SCHEDULE_TO_CLOSE', 'TimedOut');
     else throw new CadreError('QuestionExpired', 'crashTest let this question expire');
   }
 

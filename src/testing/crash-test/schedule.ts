@@ -45,6 +45,10 @@ export interface Call {
 export const TIMER = 'timer';
 /** Name of the point at which a question with a time limit can expire. */
 export const QUESTION = 'question';
+/** Name of the point at which an approval with a time limit can expire. */
+export const APPROVAL = 'approval';
+/** Name of the point at which a step can reach its `scheduleToClose`. */
+export const LIMIT = 'limit';
 
 /** Limits for tasks whose branches multiply, such as a loop that catches failures. */
 const FAULTS_MAXIMUM = 3;
@@ -58,6 +62,8 @@ const FAULTS_AT: Readonly<Record<string, readonly FaultKind[]>> = {
   recorded: ['crash', 'cancel'],
   [TIMER]: ['timeout'],
   [QUESTION]: ['timeout'],
+  [APPROVAL]: ['timeout'],
+  [LIMIT]: ['timeout'],
 };
 
 export function scheduleName(schedule: Schedule): string {

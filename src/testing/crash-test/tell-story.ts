@@ -1,6 +1,6 @@
 /** Describes a schedule in plain words. */
 import { assertNever } from '../../core/json';
-import { type Place, type Point, TIMER } from './schedule';
+import { type Place, type Point, LIMIT, TIMER } from './schedule';
 import type { Happening } from './schedule-run';
 
 /** `ending`: the last clause, such as "the task completed". */
@@ -20,9 +20,9 @@ function clauseOf(happening: Happening): string {
       return `${actorOf(point)} failed ${point.name === 'act:before' ? 'before' : 'after'} it ran`;
     }
     case 'timeout':
-      return happening.point.name === TIMER
+      return happening.point.name === TIMER || happening.point.name === LIMIT
         ? `the time of ${actorOf(happening.point)} ran out first`
-        : `the question of ${actorOf(happening.point)} expired`;
+        : `the ${happening.point.name} of ${actorOf(happening.point)} expired`;
     case 'repeat':
       return `${actorOf(happening.place)} ran again`;
     case 'undo':

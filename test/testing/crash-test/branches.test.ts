@@ -32,6 +32,7 @@ const closing =
   async (context) =>
     context.call(close, (await works(context)) === false ? 'refund' : 'keep');
 const no = (): false => false;
+const unlessFailed = (type: string) => (error: object) => !JSON.stringify(error).includes(`"${type}"`);
 
 test.each<[string, (context: RunContext) => Promise<unknown>, string]>([
   ['a caught failure', ({ call }) => call(confirm, '').catch(no), 'fail@confirm/act:before'],
@@ -62,6 +63,17 @@ test.each<[string, (context: RunContext) => Promise<unknown>, string]>([
         ({ type }: { type: string }) => type !== 'QuestionExpired',
       ),
     'timeout@ask/question',
+  ],
+  [
+    'an expired approval',
+    ({ call }) =>
+      call(confirm, '', { approval: { answerWithin: 1000 } }).catch(unlessFailed('ApprovalTimedOut')),
+    'timeout@confirm/approval',
+  ],
+  [
+    'the time limit of a call',
+    ({ call }) => call(confirm, '', { policy: { scheduleToClose: 60_000 } }).catch(unlessFailed('TimedOut')),
+    'timeout@confirm/limit',
   ],
 ])('a double refund after %s is found', async (_title, works, faults) => {
   const schedule = `${faults},crash@close/act:after`;
