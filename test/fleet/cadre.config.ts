@@ -14,7 +14,7 @@ import type { Booking, Job, Part } from './program';
 import type { Effect, WorldReply, WorldRequest } from './world';
 
 const place = z.object({ job: z.string(), id: z.string() });
-const booking = place.extend({ fails: z.enum(['before', 'after']).optional() });
+const booking = place.extend({ fails: z.enum(['before', 'after']).optional(), notes: z.string().optional() });
 type Place = z.infer<typeof place>;
 type EffectContext = Pick<AgentContext, 'once' | 'idempotencyKey' | 'attempt' | 'resolutions'>;
 
@@ -115,7 +115,8 @@ async function runPart(job: string, part: Part, context: RunContext): Promise<st
   if (part.kind === 'pay') return call(payer, { job, id }, { id }).then(() => [id]);
   try {
     const options = { id, ...(part.approval && { approval: true as const }) };
-    return [await call(booker, { job, id, fails: part.fails }, options)];
+    const notes = part.isLarge && 'x'.repeat(40_000);
+    return [await call(booker, { job, id, fails: part.fails, notes }, options)];
   } catch (error) {
     if (part.isCaught) return [];
     throw error;

@@ -8,6 +8,8 @@ export interface Booking {
   readonly fails?: 'before' | 'after';
   /** The answer of the person who must approve the call. */
   readonly approval?: 'yes' | 'no';
+  /** Present if the input is so large that `run` must put it into the bucket. */
+  readonly isLarge?: true;
   /** True if `run` catches the failure. */
   readonly isCaught?: true;
 }
@@ -96,7 +98,7 @@ export class Programs {
   private single(): Part {
     return this.random.oneOf<() => Part>([
       () => this.booking(),
-      () => this.booking(),
+      () => this.booking({ isLarge: true }),
       () => this.booking({ approval: 'yes' }),
       () => this.booking({ fails: this.when(), isCaught: true }),
       () => ({ kind: 'pay', id: this.id() }),

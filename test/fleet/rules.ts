@@ -8,7 +8,6 @@ import type { Dossier, ModelCall } from './world';
 const STALL = 10_000;
 /** Stalls that are less than one heartbeat interval apart count as one. */
 const HEARTBEAT_INTERVAL = 2000;
-const DEFAULT_ATTEMPTS = 3;
 
 export interface Evidence {
   readonly ended: Ended;
@@ -17,7 +16,8 @@ export interface Evidence {
 }
 
 export const RULES: Readonly<Record<string, (evidence: Evidence) => string[]>> = {
-  'no task fails because of faults, unless a step lost all its attempts to kills'({ ended, faults }) {
+  // Three kills could use up the attempts of a step. These steps are too short to meet more than two.
+  'no task fails because of faults'({ ended, faults }) {
     const { job, failure, start, end } = ended;
     const planned = plannedFailure(job.parts);
     const isShort = job.calls !== undefined && job.calls < countCalls(job.parts);
@@ -29,8 +29,7 @@ export const RULES: Readonly<Record<string, (evidence: Evidence) => string[]>> =
     if (failure.type === 'BudgetReached' && (isShort || mayRepeat)) return [];
     // Its user has stopped waiting for the reservation of that call.
     if (failure.type === 'Cancelled' && mayRepeat) return [];
-    const kills = during.filter(({ kind }) => kind === 'kill').length;
-    return failure.type === 'TimedOut' && kills >= DEFAULT_ATTEMPTS ? [] : [JSON.stringify(failure)];
+    return [JSON.stringify(failure)];
   },
 
   'a task keeps all its effects or none'({ ended: { job, used }, dossier }) {
