@@ -94,10 +94,12 @@ const USER_WAIT = 20_000;
     mkdirSync(folder, { recursive: true });
     for (const { name, output } of machines) writeFileSync(join(folder, `${name}.log`), output);
     writeFileSync(join(folder, 'faults.json'), JSON.stringify(faults.past));
+    writeFileSync(join(folder, 'problems.txt'), people.problems.join('\n\n'));
     for (const one of ended) {
       if (Object.values(RULES).every((rule) => violations(rule, one).length === 0)) continue;
       const events = [];
-      for await (const event of client.task(one.task).events()) events.push(event);
+      if (one.failure?.type !== 'TaskNotFound')
+        for await (const event of client.task(one.task).events()) events.push(event);
       const evidence = { ...one, dossier: world.dossier(one.job.id), events };
       writeFileSync(join(folder, `${one.job.id}.json`), JSON.stringify(evidence));
     }

@@ -9,7 +9,7 @@ import type { World } from './world';
 /** Errors that say that a server or the workers did not answer. */
 const OUTAGES = ['ServerUnreachable', 'NoWorker', 'ArtifactsUnavailable'];
 /** Time in ms after which a job counts as lost. */
-const PATIENCE = 10 * 60_000;
+const PATIENCE = 6 * 60_000;
 /** Time in ms between two looks at a task with a budget. */
 const LOOK_INTERVAL = 60_000;
 
@@ -50,7 +50,10 @@ export class People {
     for (const job of jobs) {
       this.world.open(job);
       const start = Date.now();
-      const task = await this.repeat(() => this.start(job));
+      const task = await this.repeat(() => this.start(job)).catch((error: Error) => {
+        this.problems.push(`${job.id}: ${error.stack}`);
+        return this.client.task(job.id);
+      });
       const watch =
         job.calls === undefined ? undefined : setInterval(() => this.cancelIfHeld(task), LOOK_INTERVAL);
       const following = this.follow(task).finally(() => clearInterval(watch));

@@ -11,7 +11,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
 import { CadreError, isCadreError } from '../../core/failures';
 import { isServerless } from './awake';
-import { answers } from '../connection/grpc-status';
+import { answers, isRefusedForNow } from '../connection/grpc-status';
 import { livePollers } from './queue';
 import { throwIfStuck } from '../task/stuck-workflow';
 import { pollUntil } from '../../util/waiting';
@@ -50,7 +50,7 @@ export async function answeredByWorker<Answer>(
   setMaxListeners(0, signal);
   try {
     return await Promise.race([
-      client.withAbortSignal(signal, send),
+      client.withAbortSignal(signal, () => sendUntilAccepted(send, signal)),
       untilNoWorker(client, to, timeLimit, signal),
     ]);
   } catch (error) {
@@ -59,6 +59,18 @@ export async function answeredByWorker<Answer>(
     throw error;
   } finally {
     over.abort();
+  }
+}
+
+/** After workflow tasks have timed out, for example on a frozen worker, the server refuses calls until one completes. */
+async function sendUntilAccepted<Answer>(send: () => Promise<Answer>, signal: AbortSignal): Promise<Answer> {
+  for (;;) {
+    try {
+      return await send();
+    } catch (error) {
+      if (!isRefusedForNow(error)) throw error;
+    }
+    await delay(LOOK_INTERVAL, undefined, { signal });
   }
 }
 

@@ -1,10 +1,15 @@
+import type { temporal } from '@temporalio/proto';
 import type { Client } from '@temporalio/client';
 import { CadreError } from '../../core/failures';
 import { oneLine } from '../../core/one-line';
 import { decodeOptionalFailureToOptionalError } from '../extensions/sdk-payloads';
 
-/** Attempt of a workflow task from which the workflow counts as stuck. A lost worker causes only one more. */
+type HistoryEvent = temporal.api.history.v1.IHistoryEvent;
+
+/** Attempt of a workflow task from which a workflow that has failed counts as stuck. */
 export const FAILING_ATTEMPTS = 3;
+/** The same for a workflow whose tasks time out. Frozen workers and stalls of the server cause a few timeouts. */
+const TIMED_OUT_ATTEMPTS = 10;
 const REASON_MAXIMUM_LENGTH = 300;
 
 /**
@@ -17,22 +22,37 @@ export async function throwIfStuck(client: Client, id: string, outcome: string):
     .getHandle(id)
     .describe()
     .catch(() => undefined);
-  if ((described?.raw.pendingWorkflowTask?.attempt ?? 0) < FAILING_ATTEMPTS) return;
-  const reason = await lastFailure(client, id).catch(() => undefined);
+  const attempt = described?.raw.pendingWorkflowTask?.attempt ?? 0;
+  if (attempt < FAILING_ATTEMPTS) return;
+  const events = await readLastEvents(client, id).catch(() => []);
+  // The history has only the first of several unsuccessful attempts.
+  const ended = events.find(
+    (one) => one.workflowTaskFailedEventAttributes ?? one.workflowTaskTimedOutEventAttributes,
+  );
+  if (!ended?.workflowTaskFailedEventAttributes && attempt < TIMED_OUT_ATTEMPTS) return;
+  const reason = await lastFailure(client, id, events).catch(() => undefined);
   const why = reason ? `: ${oneLine(reason, REASON_MAXIMUM_LENGTH)}` : '';
   throw new CadreError('WorkflowStuck', `The workflow of ${id} fails on its workers (${outcome})${why}`, {
     details: { task: id },
   });
 }
 
-async function lastFailure(client: Client, workflowId: string): Promise<string | null | undefined> {
+async function readLastEvents(client: Client, workflowId: string): Promise<HistoryEvent[]> {
   const { history } = await client.workflowService.getWorkflowExecutionHistoryReverse({
     namespace: client.options.namespace,
     execution: { workflowId },
     maximumPageSize: 20,
   });
-  const failure = history?.events
-    ?.map((event) => event.workflowTaskFailedEventAttributes?.failure)
+  return history?.events ?? [];
+}
+
+async function lastFailure(
+  client: Client,
+  workflowId: string,
+  events: readonly HistoryEvent[],
+): Promise<string | null | undefined> {
+  const failure = events
+    .map((event) => event.workflowTaskFailedEventAttributes?.failure)
     .find((one) => one?.message);
   if (!failure?.encodedAttributes) return failure?.message;
   const { loadedDataConverter, namespace } = client.options;

@@ -8,13 +8,22 @@ import {
   type ThreadStart,
   threadWorkflowId,
 } from '../../../core/thread/turn';
-import { GRPC_STATUS, hasStatus, isNotFound, unlessNotFound } from '../../../client/connection/grpc-status';
+import {
+  GRPC_STATUS,
+  hasStatus,
+  isNotFound,
+  isRefusedForNow,
+  unlessNotFound,
+} from '../../../client/connection/grpc-status';
 import { WORKER_TIME_LIMIT, noAnswerError } from '../../../client/deployment/no-worker';
 import { refusedUpdate } from '../../../client/task/refused-update';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { callerSpan } from '../../../client/caller-span';
+import { pause } from '../../../util/waiting';
 
 const TRIES_MAXIMUM = 5;
+/** Time in ms until a message is sent again, after workflow tasks of the thread have timed out. */
+const RETRY_INTERVAL = 1000;
 
 export class ThreadQueue {
   readonly workflowId: string;
@@ -41,11 +50,15 @@ export class ThreadQueue {
     const message = { ...turn, ...omitUndefined({ caller: callerSpan() }) };
     const { ended } = await this.read();
     const deadline = Date.now() + WORKER_TIME_LIMIT;
-    for (let tries = 1; ; tries += 1) {
+    for (let ends = 0; ; ) {
       try {
         return await this.client.withDeadline(deadline, () => this.updateWithStart(message, ended));
       } catch (error) {
-        if (hasJustEnded(error) && tries < TRIES_MAXIMUM) continue;
+        if (hasJustEnded(error) && (ends += 1) < TRIES_MAXIMUM) continue;
+        if (isRefusedForNow(error) && Date.now() < deadline) {
+          await pause(RETRY_INTERVAL, undefined);
+          continue;
+        }
         if (Date.now() < deadline && !hasStatus(error, GRPC_STATUS.deadlineExceeded))
           throw refusedUpdate(error) ?? error;
         const hint =
