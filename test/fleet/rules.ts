@@ -8,6 +8,7 @@ import type { Dossier, ModelCall } from './world';
 const STALL = 10_000;
 /** Stalls that are less than one heartbeat interval apart count as one. */
 const HEARTBEAT_INTERVAL = 2000;
+const DEFAULT_ATTEMPTS = 3;
 
 export interface Evidence {
   readonly ended: Ended;
@@ -16,8 +17,10 @@ export interface Evidence {
 }
 
 export const RULES: Readonly<Record<string, (evidence: Evidence) => string[]>> = {
-  // Three kills could use up the attempts of a step. These steps are too short to meet more than two.
-  'no task fails because of faults'({ ended, faults }) {
+  'no task fails because of faults, unless three kills or long stalls took the attempts of a step'({
+    ended,
+    faults,
+  }) {
     const { job, failure, start, end } = ended;
     const planned = plannedFailure(job.parts);
     const isShort = job.calls !== undefined && job.calls < countCalls(job.parts);
@@ -29,7 +32,9 @@ export const RULES: Readonly<Record<string, (evidence: Evidence) => string[]>> =
     if (failure.type === 'BudgetReached' && (isShort || mayRepeat)) return [];
     // Its user has stopped waiting for the reservation of that call.
     if (failure.type === 'Cancelled' && mayRepeat) return [];
-    return [JSON.stringify(failure)];
+    // An attempt that has begun counts, also if a stall ends it. A single fault must never take all three.
+    const isExcused = failure.type === 'TimedOut' && interruptions(during).length >= DEFAULT_ATTEMPTS;
+    return isExcused ? [] : [JSON.stringify(failure)];
   },
 
   'a task keeps all its effects or none'({ ended: { job, used }, dossier }) {
