@@ -1,4 +1,5 @@
-import { rmSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import type { CadreConfig } from '../../../src';
 import type { CadreClient } from '../../../src/assembly/cadre-client';
 import { orAborted } from '../../../src/core/or-aborted';
@@ -54,6 +55,7 @@ export class Stage {
     const folder = new TemporaryFolder();
     // Without this, each restart and each invocation would bundle the team's workflow again.
     const { own } = await new Cli(folder, {}).json(['build', '--config', CONFIG]);
+    writeFileSync(`${own as string}.${process.pid}.user`, '');
     const emulator = await LambdaEmulator.start({ functions: {} });
     const server = HAS_CONTROLLER ? { controller: { awsEndpoint: emulator.url } } : {};
     const backend = await startBackend(server, folder);
@@ -100,6 +102,9 @@ export class Stage {
     await this.backend.close();
     await this.services.close();
     this.folder.remove();
+    // The stage of another test file may still need the bundle.
+    rmSync(`${this.bundle}.${process.pid}.user`);
+    if (readdirSync(dirname(this.bundle)).some((name) => name.endsWith('.user'))) return;
     for (const file of [this.bundle, this.bundle.replace(/js$/, 'json')]) rmSync(file, { force: true });
   }
 
