@@ -86,9 +86,7 @@ function providerError(error: unknown): ProviderError {
 function reasonIn(error: unknown): string | undefined {
   if (!isRecord(error) || typeof error['responseBody'] !== 'string') return undefined;
   const { statusCode, responseBody } = error;
-  return typeof statusCode === 'number' && statusCode >= 400
-    ? wordsOf(parseJson(String(responseBody)))
-    : undefined;
+  return typeof statusCode === 'number' && statusCode >= 400 ? wordsOf(parseJson(responseBody)) : undefined;
 }
 
 /** Collects the messages in an error body. FastAPI uses `msg` for the problem with a field. */
@@ -102,9 +100,7 @@ function wordsOf(body: unknown): string | undefined {
   const words = [body['error'], body['message'], body['detail'], body['msg']].map(wordsOf).find(Boolean);
   // OpenRouter passes on the response of the model's provider.
   const raw = valueAt(body, ['metadata', 'raw']);
-  return typeof raw === 'string'
-    ? [words, wordsOf(parseJson(String(raw))) ?? raw].filter(Boolean).join(': ')
-    : words;
+  return typeof raw === 'string' ? [words, wordsOf(parseJson(raw)) ?? raw].filter(Boolean).join(': ') : words;
 }
 
 /** Returns all codes and types in a response, or in an error event of a stream, whose HTTP status says nothing. */

@@ -95,7 +95,7 @@ export class People {
       const result = this.repeat(() => task.result()).then((used) => ({ used: [used].flat() as string[] }));
       return await Promise.race([result, delay(PATIENCE, lost, { ref: false })]);
     } catch (error) {
-      const { name, type = name, message, details } = error as Error & FailureInfo;
+      const { name, type = name, message, details } = error as Error & Partial<FailureInfo>;
       return { failure: (details as { failed?: Ended } | undefined)?.failed?.failure ?? { type, message } };
     }
   }
@@ -124,8 +124,9 @@ export class People {
       try {
         return await request();
       } catch (error) {
-        const { name, type } = error as Error & FailureInfo;
-        if (name === 'TaskFailedError' || !OUTAGES.includes(type) || Date.now() > deadline) throw error;
+        const { name, type } = error as Error & Partial<FailureInfo>;
+        if (name === 'TaskFailedError' || !OUTAGES.includes(type ?? name) || Date.now() > deadline)
+          throw error;
       }
     }
   }

@@ -72,7 +72,7 @@ test.each([
     });
     return handle.query<string>('__stack_trace');
   });
-  expect(/at .*budget-run/.test(stack)).toBe(hasStack);
+  expect(/at .*workflows\/budget\./.test(stack)).toBe(hasStack);
 });
 
 test('a thread can be kept for later workers, until it is closed', async () => {

@@ -138,8 +138,8 @@ test.each([
   ['a name below a record', 'notes', 'notes/one/two'],
   ['the name of a folder of records', 'notes/one', 'notes'],
 ])('%s is refused as invalid, so that no step waits for the store', async (_what, earlier, name) => {
-  const store = new FileArtifactStore(join(folder.path, 'names'));
-  await store.record(earlier, Buffer.from('earlier'));
-  await expect(store.record(name, Buffer.from('later'))).rejects.toMatchObject({ type: 'InputInvalid' });
-  expect(await store.recall(name)).toBeUndefined();
+  const named = new FileArtifactStore(join(folder.path, 'names'));
+  await named.record(earlier, Buffer.from('earlier'));
+  await expect(named.record(name, Buffer.from('later'))).rejects.toMatchObject({ type: 'InputInvalid' });
+  expect(await named.recall(name)).toBeUndefined();
 });

@@ -35,13 +35,13 @@ function team(cadre: string) {
   return {
     client: new CadreClient(temporal, { cadre, artifacts }),
     service,
-    async serve<Result>(work: () => Promise<Result>) {
+    serve: async <Result>(work: () => Promise<Result>) => {
       return (
         await CadreWorker.create({ connection, cadre, agents, artifacts, leadership: 'server' })
       ).runUntil(work);
     },
     /** Takes workflow tasks until two of the workflow `id` have timed out. */
-    async stall(id: string) {
+    stall: async (id: string) => {
       const poll = { namespace: temporal.options.namespace, taskQueue: { name: cadre }, identity: 'frozen' };
       for (let taken = 0; taken < 2; ) {
         const task = await temporal.withDeadline(Date.now() + 70_000, () =>
