@@ -6,10 +6,13 @@ import { S3ArtifactStore } from '../../../src/storage/s3-artifact-store';
 import { startDevServer } from '../../support/dev-server';
 import { RealS3 } from '../../support/real-s3';
 import type { StartBackend } from './backend';
+import { TcpProxy } from '../../support/tcp-proxy';
 
 export type Stall = 'frozen worker' | 'paused server' | 'store outage';
 
-const PAUSE = 8000;
+/** Times in ms: the pause of the server, and the further time for which the workers' requests are held back. */
+const PAUSE = 6000;
+const HELD = 2000;
 /** Time in ms after a pause in which a worker would learn of a timeout, and abort its calls. */
 const AFTER_PAUSE = 5000;
 /** Longer than the 20 s for which the client of a bucket repeats a request. */
@@ -21,17 +24,22 @@ export const startBucketBackend: StartBackend = async (options) => {
     RealS3.start(),
   ]);
   const temporal = await connect({ address, namespace, configured: true });
+  const proxy = await TcpProxy.listen(address);
   const artifacts = new S3ArtifactStore(s3.bucket('stalls'));
   return {
-    environment: { TEMPORAL_ADDRESS: address, ...s3.environment('stalls') },
+    environment: { TEMPORAL_ADDRESS: proxy.address, ...s3.environment('stalls') },
     workers: 1,
     client: async (cadre) => new CadreClient(temporal, { cadre, artifacts }),
     startWorkers: async (cli, config) => [await cli.worker('--config', config)],
     async stall(kind, release) {
       if (kind === 'paused server') {
+        proxy.set('blackhole');
         process.kill(pid, 'SIGSTOP');
         await delay(PAUSE);
         process.kill(pid, 'SIGCONT');
+        // Waiting heartbeats could otherwise arrive before the server's timers fire, and hide a short timeout.
+        await delay(HELD);
+        proxy.set('pass');
         await delay(AFTER_PAUSE);
         release();
       } else {
@@ -43,7 +51,7 @@ export const startBucketBackend: StartBackend = async (options) => {
     },
     async close() {
       await temporal.connection.close();
-      await Promise.all([stop(), s3.close()]);
+      await Promise.all([proxy.close(), stop(), s3.close()]);
     },
   };
 };
