@@ -11,6 +11,8 @@ import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 
 const attempts: Record<string, number[]> = {};
 const retry = { maximumAttempts: 3, initialInterval: 10 };
+/** If the server misses a heartbeat timeout, the attempt must not last for the default of 2 minutes. */
+const limits = { heartbeatTimeout: 3000, startToClose: 20_000 };
 const count = (name: string, attempt: number): number => (attempts[name] ??= []).push(attempt);
 /** Each agent has its own pool, which no worker serves at first. */
 const pooled = (name: string, succeedsAt: number, maximumAttempts = 3): AnyAgent =>
@@ -23,7 +25,7 @@ const pooled = (name: string, succeedsAt: number, maximumAttempts = 3): AnyAgent
       if (attempt < succeedsAt) throw new Error(`attempt ${attempt} failed`);
       return 'done';
     },
-    { pool: name, policy: { heartbeatTimeout: 3000, retry: { ...retry, maximumAttempts } } },
+    { pool: name, policy: { ...limits, retry: { ...retry, maximumAttempts } } },
   );
 const agents = [
   pooled('all', 1),
@@ -33,7 +35,7 @@ const agents = [
   agent('booker', () => 'booked', {
     pool: 'booker',
     compensate: async (_undo, { attempt }) => void count('booker', attempt),
-    compensation: { heartbeatTimeout: 3000, retry: { ...retry, maximumAttempts: 2 } },
+    compensation: { ...limits, retry: { ...retry, maximumAttempts: 2 } },
   }),
   agent('broken', () => Promise.reject(ApplicationFailure.nonRetryable('no', 'Broken')), { pool: 'broken' }),
   agent('plain', () => 'done', { pool: 'plain' }),
