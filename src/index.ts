@@ -40,7 +40,8 @@ export type { Call, RecordedCalls } from './activities/calls/call';
 export type { AgentKnowledge } from './activities/knowledge/learning';
 export type { Once, OnceOptions, Reconciled } from './activities/once';
 export { type CadreConfig, defineConfig } from './activities/define-config';
-export { type ModelAgentDefinition, type WrappedAgentDefinition, modelAgent } from './models/model-agent';
+export { modelAgent } from './models/model-agent';
+export type { ModelAgentDefinition, WrappedAgentDefinition } from './models/model-definition';
 export type { Delegate } from './models/delegation/delegates';
 export type { ReasoningEffort } from './models/providers/reasoning-effort';
 export type { Prompt, PromptContext } from './models/prompt-functions';
@@ -50,7 +51,7 @@ export type { McpAddress, McpProgram, McpServer, McpServers, McpToolRights } fro
 export { closeMcpServers } from './models/mcp/mcp-connections';
 export type { ToolContext, ToolRights } from './models/tools/tool-run';
 export { type Generation, generate } from './models/generate';
-export { untrusted } from './models/tools/untrusted';
+export { untrusted } from './util/untrusted';
 export { type FetchInput, type FetchToolOptions, type Fetched, fetchTool } from './models/tools/fetch-tool';
 export {
   type FileToolOptions,

@@ -32,6 +32,7 @@ import {
   observeAndRunAttempt,
 } from './attempt/run-attempt';
 import { type AttemptScope, toActivity } from './attempt/scope';
+import { readAttemptState } from './attempt/attempt-state';
 
 /** Temporal activity that runs an agent. It has the agent's name. */
 export type AgentActivity = (envelope: Envelope, request: ActRequest) => Promise<ActOutcome>;
@@ -56,7 +57,13 @@ export function runStep(
   const delegation =
     agents &&
     answers &&
-    new AgentCalls(envelope.step, request.called ?? [], () => inputSteps(request)[0], { agents, artifacts });
+    new AgentCalls(
+      envelope.step,
+      request.called ?? [],
+      () => inputSteps(request)[0],
+      { agents, artifacts },
+      request.logged ?? { agent: agent.name, count: 0 },
+    );
   const work: AttemptWork<unknown, ActOutcome> = {
     agent,
     envelope,
@@ -68,6 +75,7 @@ export function runStep(
           ? await loadInput(request, stored)
           : await loadInputToUndo(envelope, request, undoes, stored);
       const checked = await (undoes === undefined ? checkInput : parseRecordedInput)(agent, input);
+      readAttemptState(attempt.context).input = { parsed: checked, recorded: input };
       const acting = actOn(agent, checked, attempt);
       return delegation?.untilSuspended(acting) ?? acting;
     },
@@ -89,6 +97,7 @@ export function runStep(
 async function suspend(attempt: Attempt, delegation: AgentCalls): Promise<ActOutcome> {
   if (attempt.endedBy !== undefined) throw attempt.endedBy;
   attempt.abort(new Error('The step waits for the agents that it called'));
+  attempt.keepInCache();
   const suspension = { ...(await delegation.suspension()), handedBack: attempt.kept() };
   return { output: { value: null }, suspension, ...usageField(await attempt.report()) };
 }

@@ -102,7 +102,7 @@ export function resolveCompensation(
 
 /** A policy may be a copy of another agent's `resolvedPolicy`. All its values then count as set. */
 function withoutDefaults(policy: object): object {
-  const { defaults, ...rest } = policy as Pick<ResolvedPolicy, 'defaults'>;
+  const { defaults, perCall: _perCall, ...rest } = policy as Pick<ResolvedPolicy, 'defaults' | 'perCall'>;
   return Array.isArray(defaults) ? rest : policy;
 }
 

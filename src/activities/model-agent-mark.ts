@@ -9,3 +9,14 @@ export function markModelAgent<Agent extends object>(agent: Agent): Agent {
 export function isModelAgent(agent: object): boolean {
   return MODEL_AGENT in agent;
 }
+
+const TOOL_AGENT = Symbol.for('cadre.tool-agent');
+
+export function markToolAgent<Agent extends object>(agent: Agent): Agent {
+  return { ...agent, [TOOL_AGENT]: true };
+}
+
+/** Returns true if `agent` runs a tool with `compensate`. Only the tool's model agent may call it. */
+export function isToolAgent(agent: object): boolean {
+  return TOOL_AGENT in agent;
+}

@@ -210,7 +210,7 @@ export class TaskHandle<Result = Record<string, unknown>> {
     const isInJournal = row !== undefined && !row.hasTask;
     const state = isInJournal ? row.run.state : (await this.describe()).state;
     const store = isInJournal ? callStoreOfRow(row.run, this.artifacts) : this.artifacts;
-    return (step, options) => readStepCalls(state, step, store, options);
+    return (step, options) => readStepCalls(state, step, this.artifacts, { ...options, store });
   }
 
   private async stateOfTaskOrRow(): Promise<TaskState> {

@@ -28,6 +28,7 @@ import type { Settled } from '../workers/worker-options';
 import type { WorkerActivities } from '../workers/queue-workers';
 import type { PassRequest } from '../core/delegation/pass';
 import { retryOnlyOutages } from '../activities/retry-only-outages';
+import { RecordCache } from '../storage/record-cache';
 
 const PASS_ATTEMPTS = 6;
 
@@ -35,6 +36,7 @@ const PASS_ATTEMPTS = 6;
 export function assembleActivities(options: Settled, serve: readonly string[]): WorkerActivities {
   const { agents, artifacts, cadre, breakers, budgets, replicas, streams, ledger } = options;
   const locks = serve.includes(MAIN) ? new TemporalLocks(options.client, cadre) : undefined;
+  const cache = new RecordCache();
   const activities = createActivities({
     agents,
     artifacts,
@@ -47,6 +49,7 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
     models: openModelAccess,
     lifetime: options.lifetime,
     waitsForStores: true,
+    cache,
   });
   const own = ownActivities(options.activities, activities);
   const team = { agents: agentsByName(agents), tasks: tasksByName(options.tasks ?? []) };
@@ -77,6 +80,7 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
       models: openModelAccess,
       lifetime: options.lifetime,
       waitsForStores: true,
+      cache,
       stopping: options.stopping,
       isCancelled: (batch) => isCancelRequested(options.client, batch),
     }),

@@ -104,7 +104,7 @@ export const FAILURES = {
   },
   OutOfTime: {
     retryable: true,
-    fix: "Raise the function's time limit, or let the agent record its progress with `checkpoint`, `once` or model calls. Or run its pool on a worker that keeps running.",
+    fix: "If one call of a model or a tool needs more time, set `policy.startToClose`. On Lambda, raise the function's time limit, or let the agent record its progress with `checkpoint`, `once` or model calls. Or run its pool on a worker that keeps running.",
   },
   WorkerLost: {
     retryable: true,

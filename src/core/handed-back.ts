@@ -46,6 +46,11 @@ export function unreadHandedBack([counts, request, heartbeat]: readonly unknown[
   };
 }
 
+/** Returns true for the details with which a model agent starts its limits again. */
+export function hasProgressed(details: unknown): boolean {
+  return isRecord(details) && details['progressed'] === true;
+}
+
 /** Reads the details of a `HandedBack` failure. */
 export function readHandedBack(details: unknown): HandedBack {
   if (!isRecord(details) || typeof details['attemptsUsed'] !== 'number') return { attemptsUsed: 0 };

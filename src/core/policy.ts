@@ -87,6 +87,8 @@ export interface ResolvedPolicy extends Readonly<TimeLimits> {
    * in policies that earlier versions stored.
    */
   readonly defaults?: readonly string[];
+  /** Limits that a model agent has not set. They start again with each call of a model or a tool. */
+  readonly perCall?: readonly ('startToClose' | 'maximumAttempts')[];
   /** Runs the agent inside the workflow task. This saves round trips, but a crash may run the step again. */
   readonly local: boolean;
   readonly pool?: string;
@@ -163,7 +165,36 @@ export function policyOfStep(policy: ResolvedPolicy, changes: StepPolicy | undef
   if (changes === undefined) return policy;
   const { retry, ...limits } = changes;
   const defaults = policy.defaults?.filter((field) => !Object.hasOwn(limits, field));
-  return { ...policy, ...limits, retry: { ...policy.retry, ...retry }, ...omitUndefined({ defaults }) };
+  const perCall = policy.perCall?.filter((field) => !Object.hasOwn({ ...limits, ...retry }, field));
+  return {
+    ...policy,
+    ...limits,
+    retry: { ...policy.retry, ...retry },
+    ...omitUndefined({ defaults, perCall }),
+  };
+}
+
+/** The limits that the worker applies to each call of a step. */
+export interface PerCallLimits {
+  /** Longest duration of a call in ms. */
+  readonly time?: number;
+  /** Present if the count of attempts starts again after progress. */
+  readonly attempts?: true;
+}
+
+/** Time limit of an attempt, in time limits of a call. The worker hands the step back when half of it is over. */
+export const CALLS_PER_ATTEMPT = 4;
+
+/** Divides the policy of a step into the limits of its attempts, and those of its calls for the request. */
+export function splitPerCall(policy: ResolvedPolicy): [ResolvedPolicy, { readonly perCall?: PerCallLimits }] {
+  const { perCall = [], startToClose } = policy;
+  if (perCall.length === 0) return [policy, {}];
+  const attempts = perCall.includes('maximumAttempts') ? ({ attempts: true } as const) : {};
+  if (!perCall.includes('startToClose')) return [policy, { perCall: attempts }];
+  return [
+    { ...policy, startToClose: CALLS_PER_ATTEMPT * startToClose },
+    { perCall: { ...attempts, time: startToClose } },
+  ];
 }
 
 /** An agent in the roster that the leader plans with. */

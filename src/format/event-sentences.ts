@@ -71,6 +71,8 @@ function statementOf(event: LoggedTaskEvent): string {
     case 'stepFellBack':
       return `The step went to ${event.agent}, because the breaker ${event.breaker} refused ${event.from}: ${REFUSAL_WORDS[event.why]}`;
     case 'stepHandedBack':
+      if (event.progressed)
+        return 'The step has made progress, so its attempts and its time limit start again';
       return 'The worker stopped or did not respond, so another worker continues the step';
     case 'stepSuspended':
       return suspensionStatement(event);

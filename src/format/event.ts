@@ -116,6 +116,7 @@ export class EventFormatter {
       case 'stepFellBack':
         return `goes to ${event.agent}, the fallback of ${event.from}: of its breaker ${event.breaker}, ${REFUSAL_WORDS[event.why]}`;
       case 'stepHandedBack':
+        if (event.progressed) return 'has made progress; its attempts and its time limit start again';
         return 'its worker stopped or did not respond; continues on another';
       case 'compensationScheduled':
         return event.outcome === 'completed' ? 'is being undone' : 'is being undone; its outcome is unknown';

@@ -1,7 +1,6 @@
 /**
- * Shortens conversations that exceed the context window of their model. Tool results take most of the space
- * and the model has read the older ones, so they are shortened step by step until the provider accepts the
- * request.
+ * Shortens a prompt that exceeds the context window and cannot be compacted: that of `context.model`, or one whose
+ * latest tool results are too long. Results are shortened step by step until the provider accepts the request.
  */
 import type {
   LanguageModelV3Prompt,

@@ -25,15 +25,55 @@ export function withFileContents(
   messages: readonly (ModelMessage | MessageWithFiles)[],
   artifacts: ArtifactStore,
 ): Promise<ModelMessage[]> {
-  const read = async (part: unknown): Promise<unknown> =>
-    isStoredFile(part) ? filePart(part, Buffer.from(await artifacts.get(part)).toString('base64')) : part;
-  return Promise.all(
-    messages.map(async (message) =>
+  return new FileContents(artifacts).withContents(messages as readonly ModelMessage[]);
+}
+
+/** The contents of the stored files in one conversation. Each one is read once. */
+export class FileContents {
+  private readonly parts = new Map<string, Promise<unknown>>();
+
+  constructor(private readonly artifacts: ArtifactStore) {}
+
+  /** Replaces the contents that {@link withFileContents} has read by their stored files. */
+  toReferences(messages: readonly ModelMessage[]): ModelMessage[] {
+    const toReference = (part: object): object => {
+      const file = ORIGINS.get(part);
+      if (file !== undefined) this.parts.set(JSON.stringify(file), Promise.resolve(part));
+      return file ?? part;
+    };
+    return messages.map((message) =>
       typeof message.content === 'string'
-        ? (message as ModelMessage)
-        : ({ ...message, content: await Promise.all(message.content.map(read)) } as ModelMessage),
-    ),
-  );
+        ? message
+        : ({ ...message, content: message.content.map(toReference) } as ModelMessage),
+    );
+  }
+
+  /** Throws ArtifactMissing. */
+  async withContents(messages: readonly ModelMessage[]): Promise<ModelMessage[]> {
+    const all = [...messages];
+    const read = async (message: ModelMessage, index: number): Promise<void> => {
+      const content = await Promise.all((message.content as object[]).map((part) => this.read(part)));
+      all[index] = { ...message, content } as ModelMessage;
+    };
+    await Promise.all(
+      messages.flatMap((message, index) => (hasStoredFiles(message) ? [read(message, index)] : [])),
+    );
+    return all;
+  }
+
+  private read(part: object): Promise<unknown> {
+    if (!isStoredFile(part)) return Promise.resolve(part);
+    const key = JSON.stringify(part);
+    const reading =
+      this.parts.get(key) ??
+      this.artifacts.get(part).then((bytes) => filePart(part, Buffer.from(bytes).toString('base64')));
+    this.parts.set(key, reading);
+    return reading;
+  }
+}
+
+function hasStoredFiles({ role, content }: ModelMessage): boolean {
+  return role === 'user' && typeof content !== 'string' && content.some(isStoredFile);
 }
 
 /** Replaces the stored files of a user message by empty parts, so that the AI SDK can validate the rest. */

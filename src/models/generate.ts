@@ -2,8 +2,8 @@ import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { AgentContext } from '../activities/agent-context';
 import { warnOfUnknown } from '../util/warn-of-options';
 import { aiSdk } from './ai-sdk';
-import { type Model, converse, modelName } from './conversation';
-import { languageModel } from './providers/model-object';
+import { converse } from './conversation';
+import { languageModel, modelName } from './providers/model-object';
 import { isReasoningModel } from './cost/output-tokens';
 import { type ProviderOptions, checkProviderOptions } from './providers/provider-options';
 import { requireModel } from './providers/providers';
@@ -13,6 +13,8 @@ import { omitUndefined } from '../core/omit-undefined';
 import { NO_MODELS } from '../activities/attempt/attempt-models';
 import { refuseCall } from '../activities/delegation/agent-calls';
 import { scopeFields } from '../core/task-scope';
+import { StepTranscript } from './loop/transcript';
+import type { Model } from './loop/conversation-options';
 
 /** Options of {@link generate}. */
 export interface Generation<Value> {
@@ -81,6 +83,7 @@ export async function generate<Value>(
   const { ToolLoopAgent } = aiSdk();
   const asked = structured(context, output, check);
   return converse({
+    transcript: new StepTranscript(context),
     context,
     tools: new ToolRun(context),
     rights: () => ({}),

@@ -4,6 +4,7 @@ import type { AgentContext } from '../activities/agent-context';
 import { partWriterOf } from '../activities/part-writer';
 import { type StreamMark, splitMark } from '../core/streams/entry';
 import type { OnPiece } from './streamed';
+import { withoutMarks } from '../util/untrusted';
 
 type Answer = LanguageModelV3GenerateResult;
 type Context = Pick<AgentContext, 'stream'>;
@@ -58,9 +59,4 @@ export function showToolResults(context: Context, prompt: LanguageModelV3Prompt)
     const error = typeof value === 'string' ? value : JSON.stringify(value);
     writer.toolResult(part.toolCallId, hasFailed ? { error } : { output: value });
   }
-}
-
-function withoutMarks(value: unknown): unknown {
-  if (typeof value !== 'string') return value;
-  return /^<untrusted id="(\w+)" from="[^"]*">\n(.*)\n<\/untrusted id="\1">$/s.exec(value)?.[2] ?? value;
 }

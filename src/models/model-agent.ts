@@ -3,129 +3,36 @@
  * acts.
  */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import type { ToolLoopAgent, ToolSet } from 'ai';
-import type { AgentContext } from '../activities/agent-context';
+import type { ToolSet } from 'ai';
 import { ANYTHING, invalid, without } from '../activities/agent-fields';
-import { type Agent, type AgentDefinition, defineAgent, type AnyAgent } from '../activities/define-agent';
+import { type Agent, defineAgent, type AnyAgent } from '../activities/define-agent';
 import { type JsonSchema, jsonSchemaOf } from '../activities/json-schema';
 import { CadreError } from '../core/failures';
 import { failureInfo } from '../core/failure-info';
 import { canonicalJson, isRecord } from '../core/json';
 import { warnOfIgnored } from '../util/warn-of-options';
-import { aiSdk } from './ai-sdk';
-import {
-  type Answer,
-  type Conversation,
-  type Loop,
-  type LoopSettings,
-  type Model,
-  type Reading,
-  converse,
-  modelName,
-} from './conversation';
+import { type Conversing, converse } from './conversation';
 import { withHandedFiles } from './handed-files';
-import { openMcpTools } from './mcp/mcp-tools';
-import { type McpServers, checkServers } from './mcp/mcp-server';
-import { type AnyTools, type ModelTools, aiTools, checkAllRights, checkTools } from './tools/model-tools';
-import { MODEL_OBJECTS, isModelObject, languageModel } from './providers/model-object';
-import { modelPolicy } from './policy';
+import type { AnyTools } from './tools/model-tools';
+import { modelName } from './providers/model-object';
+import { modelPolicy, perCallLimits } from './policy';
 import { buildPrompt } from './prompt';
-import { type PromptFunction, PromptFunctions } from './prompt-functions';
-import {
-  type ProviderOptions,
-  checkProviderOptions,
-  mergeProviderOptions,
-} from './providers/provider-options';
-import { checkModelName, chosenModel, requireModel } from './providers/providers';
-import { REASONING_EFFORTS, type ReasoningEffort, effortOptions } from './providers/reasoning-effort';
+import { PromptFunctions } from './prompt-functions';
 import { structured } from './output/structured';
 import { type ToolRights, ToolRun } from './tools/tool-run';
 import { omitUndefined } from '../core/omit-undefined';
 import { withModel } from './agent-model';
 import { Delegation } from './delegation/delegation';
-import { type Delegate, readDelegates } from './delegation/delegates';
+import { readDelegates } from './delegation/delegates';
 import { markParsed } from '../activities/attempt/parsed-values';
 import type { OutputOf } from '../activities/tasks/step';
 import { markModelAgent } from '../activities/model-agent-mark';
 import { Turn } from './thread/turn';
-import { holdsUntrusted } from './tools/untrusted';
-
-/** Fields that both kinds of model agents have in addition to those of `defineAgent`. */
-interface Common<Input, Output>
-  extends Omit<AgentDefinition<Input, Output>, 'input' | 'output' | 'act' | 'agents'> {
-  /** Agents that the model can call as tools. Each call is a step of the task. They join the team. Default: none. */
-  readonly agents?: readonly (AnyAgent | Delegate)[];
-  /** Agents to which the model can hand the conversation. The chosen agent's output is the step's output. Default: none. */
-  readonly handoffs?: readonly AnyAgent[];
-  /** Any Standard Schema. Default: accepts any input from the plan. */
-  readonly input?: StandardSchemaV1<unknown, Input>;
-  /**
-   * Returns the start of the conversation: text, the parts of a user message, or messages with roles. Its
-   * first result is recorded, and retries use that one. Pass untrusted text through `untrusted`. Default: the
-   * goal, the step's instruction and the input as JSON. In a thread, it returns only the new message.
-   */
-  readonly prompt?: PromptFunction<NoInfer<Input>>;
-  /**
-   * Schema of the answer, which must be an object, since some providers accept no other type. The model gets
-   * the schema and answers with JSON. An answer that does not match is sent back with the problem, at most
-   * twice. Then the step fails with ModelOutputInvalid.
-   */
-  readonly output?: StandardSchemaV1<unknown, Output>;
-  /** Maximum number of model calls per step, including repairs. Default 20; 1 to 10,000. */
-  readonly maxSteps?: number;
-  /**
-   * Whether to stream the text to users who follow the task. Set it to false if they must not see the text
-   * before the step is complete. Default: true for `provider/model`. False for a model object, since its
-   * middleware may only handle whole answers, and in a batch row, which no client can follow.
-   */
-  readonly stream?: boolean;
-}
-
-/**
- * Options of {@link modelAgent}. The default policy is 5 minutes per attempt, 5 attempts, and the circuit
- * breaker of the model.
- */
-export interface ModelAgentDefinition<Input, Output, Tools> extends Common<Input, Output> {
-  /** `provider/model`, or a model object of the AI SDK. Default: CADRE_MODEL when the agent acts. */
-  readonly model?: Model;
-  /** System prompt: the agent's task and how to do it. The result of a function is recorded like `prompt`. */
-  readonly instructions: string | PromptFunction<NoInfer<Input>, string>;
-  /** Tools that the model can call, by name. Default: none. */
-  readonly tools?: ModelTools<Tools>;
-  /**
-   * MCP servers whose tools the model can call, by name. The model sees a tool as `SERVER_TOOL`. Default:
-   * none.
-   */
-  readonly mcp?: McpServers;
-  /** 0 to 2. Default: set by the provider. */
-  readonly temperature?: number;
-  /**
-   * Maximum number of tokens per answer, including reasoning. Each call reserves this number from the budget.
-   * 1 to 1,000,000. Default: 32,000 for models that reason and 4,096 for others, doubled if an answer was cut
-   * off.
-   */
-  readonly maxOutputTokens?: number;
-  /** How much the model reasons before it answers. Default: set by the provider. */
-  readonly reasoningEffort?: ReasoningEffort;
-  /** Options for the provider, as in the AI SDK. They override those of `reasoningEffort`. Default: none. */
-  readonly providerOptions?: ProviderOptions;
-}
-
-/** Options of {@link modelAgent} for an existing agent of the AI SDK. */
-export interface WrappedAgentDefinition<Input, Output> extends Common<Input, Output> {
-  /**
-   * Agent of the AI SDK. It keeps its model, instructions, tools, output and hooks. Its calls are recorded,
-   * and its `maxRetries` becomes 0. The answer must be text, or match the agent's output. If its model is a
-   * string, the format is `provider/model`. Its tools get the {@link ToolContext} as `cadre` in their
-   * options.
-   */
-  // oxlint-disable-next-line typescript/no-explicit-any -- no narrower type accepts agents with any tools and output.
-  readonly agent: ToolLoopAgent<never, any, any>;
-  /** Returns a system prompt that replaces the agent's own. Default: the agent keeps its instructions. */
-  readonly instructions?: PromptFunction<NoInfer<Input>, string>;
-  /** Rights of the agent's tools, by name. Required for each tool. Default: the agent has no tools. */
-  readonly rights?: Readonly<Record<string, ToolRights>>;
-}
+import { holdsUntrusted } from '../util/untrusted';
+import { StepTranscript } from './loop/transcript';
+import { checkNumber, makeAgentLoop, makeModelLoop } from './loop/loop-factory';
+import type { Answer, LoopSettings, Model, Reading } from './loop/conversation-options';
+import type { ModelAgentDefinition, WrappedAgentDefinition } from './model-definition';
 
 /**
  * Defines an agent that uses a model. Without `output`, the agent returns the text of the answer.
@@ -179,6 +86,18 @@ export function modelAgent<
   readonly name: Name;
   readonly input: StandardSchemaV1<Given, Input>;
 };
+/** Defines either kind of model agent. The compiler reports the errors of this signature, such as a misspelt option. */
+export function modelAgent<
+  Input = unknown,
+  Output = unknown,
+  const Name extends string = string,
+  Tools = Record<string, never>,
+>(
+  definition: (
+    | (ModelAgentDefinition<Input, Output, Tools> & { readonly agent?: undefined })
+    | (WrappedAgentDefinition<Input, Output> & { readonly model?: undefined; readonly tools?: undefined })
+  ) & { readonly name: Name },
+): Agent<Input, Output> & { readonly name: Name };
 export function modelAgent<Input, Output, Name extends string>(
   definition: (ModelAgentDefinition<Input, Output, unknown> | WrappedAgentDefinition<Input, Output>) & {
     readonly name: Name;
@@ -195,6 +114,8 @@ export function modelAgent<Input, Output, Name extends string>(
   const factory = 'agent' in definition ? makeAgentLoop(definition) : makeModelLoop(definition);
   const toolNames = Object.keys(('agent' in definition ? definition.rights : definition.tools) ?? {});
   const delegates = readDelegates(definition.name, definition, toolNames);
+  const { toolSteps } = factory;
+  const agents = [...[...delegates.values()].map((one) => one.agent), ...toolSteps.values()];
   const agent = defineAgent<Input, Output, Name>({
     ...without(rest, OWN_FIELDS),
     name: definition.name,
@@ -202,28 +123,37 @@ export function modelAgent<Input, Output, Name extends string>(
     output: output ?? (ANYTHING as StandardSchemaV1<unknown, Output>),
     policy: modelPolicy(factory.model, policy),
     resumable: true,
-    ...(delegates.size === 0 ? {} : { agents: [...delegates.values()].map((one) => one.agent) }),
+    ...(agents.length === 0 ? {} : { agents }),
     settings: [
       factory.model,
       ...('agent' in definition ? [] : readSettings(definition)),
       ...delegates.keys(),
+      ...[factory.option]
+        .flat()
+        .slice(1)
+        .map((one) => modelName(one as Model)),
       ...readPromptFunctions(definition),
     ],
     act: async (given, context) => {
       const asked = output === undefined ? undefined : structured(context, output);
       const said = await factory.open(context);
-      const tools = new ToolRun(context, definition.name);
-      const delegation =
-        delegates.size === 0 ? undefined : new Delegation(definition.name, delegates, context, tools);
+      const transcript = new StepTranscript(context, { name: definition.name, input: given });
+      const tools = new ToolRun(transcript.context, definition.name);
+      const delegation = new Delegation(definition.name, delegates, transcript.context, tools);
       const instructions =
         typeof definition.instructions === 'function'
           ? await new PromptFunctions(definition.name, given, context).instructions(definition.instructions)
           : undefined;
-      const conversation: Omit<Conversation<Output>, 'prompt'> = {
-        context,
+      const conversation: Omit<Conversing<Output>, 'prompt'> = {
+        ...said,
+        transcript,
+        context: transcript.context,
         tools,
-        rights: said.rights,
-        loop: said.loop,
+        toolSteps,
+        fixedInstructions:
+          instructions === undefined && typeof said.settings.instructions === 'string'
+            ? said.settings.instructions
+            : undefined,
         settings: { ...said.settings, ...omitUndefined({ instructions, output: asked?.output }) },
         system: asked?.paragraphs ?? [],
         hasMarkedInstructions: holdsUntrusted(instructions ?? ''),
@@ -239,11 +169,12 @@ export function modelAgent<Input, Output, Name extends string>(
           prompt: await withHandedFiles(await buildPrompt(definition, given, context), context),
         }));
       // The schema of the other agent has checked its output.
-      if (output !== undefined && delegation?.handsOver) markParsed(context, output, answer);
+      if (output !== undefined && delegation.handsOver) markParsed(context, output, answer);
       return answer;
     },
   });
-  return withModel(markModelAgent(agent), factory.option);
+  const resolvedPolicy = { ...agent.resolvedPolicy, perCall: perCallLimits(policy) };
+  return withModel(markModelAgent({ ...agent, resolvedPolicy }), factory.option);
 }
 
 function warnOfUnused(name: string, definition: Record<string, unknown>): void {
@@ -299,96 +230,6 @@ function readPromptFunctions<Input, Output>(
 
 const STEPS = 20;
 const STEPS_RANGE = [1, 10_000] as const;
-const OUTPUT_TOKENS_RANGE = [1, 1_000_000] as const;
-
-/**
- * Creates the model loop of an agent. `model` is known when the agent is defined. `open` runs when it acts.
- */
-interface LoopFactory {
-  /** The option `model`, as it was given. */
-  readonly option: unknown;
-  /** Model that identifies the circuit breaker. Undefined if no model is set yet. */
-  readonly model: string | undefined;
-  readonly open: (
-    context: AgentContext,
-  ) => Promise<Pick<Conversation<unknown>, 'settings' | 'loop' | 'rights'>>;
-}
-
-function makeModelLoop<Input, Output>(definition: ModelAgentDefinition<Input, Output, unknown>): LoopFactory {
-  const { name, model, instructions, temperature, maxOutputTokens, reasoningEffort } = definition;
-  const tools = (definition.tools ?? {}) as AnyTools;
-  const { mcp = {} } = definition;
-  if (
-    typeof instructions !== 'function' &&
-    (typeof instructions !== 'string' || instructions.trim() === '')
-  ) {
-    throw invalid(name, 'instructions', 'a non-empty string or a function', instructions);
-  }
-  checkProviderOptions(`agent "${name}"`, definition.providerOptions);
-  checkTools(name, tools);
-  checkServers(name, mcp);
-  if (temperature !== undefined) checkNumber(name, 'temperature', temperature, [0, 2], false);
-  if (maxOutputTokens !== undefined)
-    checkNumber(name, 'maxOutputTokens', maxOutputTokens, OUTPUT_TOKENS_RANGE);
-  if (reasoningEffort !== undefined && !REASONING_EFFORTS.includes(reasoningEffort)) {
-    throw invalid(name, 'reasoningEffort', `one of ${REASONING_EFFORTS.join(', ')}`, reasoningEffort);
-  }
-  if (model !== undefined) checkModel(model);
-  return {
-    option: model,
-    model: model === undefined ? chosenModel() : modelName(languageModel(model)),
-    open: async (context) => {
-      const { ToolLoopAgent } = aiSdk();
-      const servers = await openMcpTools(name, mcp, Object.keys(tools), context);
-      const all = { ...(await aiTools(tools)), ...servers.tools };
-      const asked = languageModel(model ?? requireModel());
-      const effort =
-        reasoningEffort && effortOptions(modelName(asked), reasoningEffort, typeof asked === 'string');
-      const providerOptions = mergeProviderOptions(effort, definition.providerOptions);
-      const settings: LoopSettings = {
-        model: asked,
-        ...(typeof instructions === 'string' ? { instructions } : {}),
-        ...(Object.keys(all).length === 0 ? {} : { tools: all }),
-        ...omitUndefined({ temperature, maxOutputTokens, providerOptions }),
-      };
-      return {
-        settings,
-        loop: (recorded) => new ToolLoopAgent(recorded),
-        rights: (tool) => tools[tool] ?? servers.rights[tool] ?? {},
-      };
-    },
-  };
-}
-
-/** Creates a new agent of the same class from the settings of `agent`, so that its calls can be recorded. */
-function makeAgentLoop<Input, Output>({
-  name,
-  agent,
-  rights = {},
-}: WrappedAgentDefinition<Input, Output> & { readonly name: string }): LoopFactory {
-  const settings = (agent as unknown as { readonly settings?: LoopSettings }).settings;
-  if (!isRecord(settings) || settings.model === undefined) {
-    throw invalid(name, 'agent', 'a ToolLoopAgent of AI SDK 6', typeof agent);
-  }
-  const { tools = {}, model } = settings;
-  checkAllRights(
-    name,
-    rights,
-    Object.keys(tools).filter((tool) => tools[tool]?.execute !== undefined),
-  );
-  checkModel(model);
-  const Class = agent.constructor as new (settings: LoopSettings) => Loop;
-  return {
-    option: model,
-    model: modelName(model),
-    open: () =>
-      Promise.resolve({
-        settings,
-        loop: (recorded) => new Class(recorded),
-        rights: (tool) => rights[tool] ?? {},
-      }),
-  };
-}
 
 /**
  * Returns the function that reads an answer if the definition has no `output`: with the agent's own output,
@@ -411,12 +252,6 @@ function makeAnswerReader<Output>({
   };
 }
 
-function checkModel(model: unknown): void {
-  if (typeof model === 'string') return void checkModelName(model);
-  if (isModelObject(model)) return;
-  throw new CadreError('ModelUnknown', `Expected \`model\` to be provider/model, or ${MODEL_OBJECTS}`);
-}
-
 /**
  * Throws ConfigInvalid if `output` is not the schema of an object, since some providers refuse other types.
  * Accepts a schema that cannot be converted to JSON schema, because it is never sent to a provider.
@@ -435,23 +270,6 @@ function checkOutput(agent: string, output: StandardSchemaV1): void {
 function readSchemaRoot({ type, anyOf, oneOf }: JsonSchema): string {
   if (typeof type === 'string') return `${/^[aeiou]/.test(type) ? 'an' : 'a'} ${type}`;
   return anyOf === undefined && oneOf === undefined ? 'any value' : 'several types';
-}
-
-function checkNumber(
-  agent: string,
-  field: string,
-  value: number,
-  [minimum, maximum]: readonly [number, number],
-  whole = true,
-): void {
-  const fits = typeof value === 'number' && value >= minimum && value <= maximum;
-  if (fits && (!whole || Number.isInteger(value))) return;
-  throw invalid(
-    agent,
-    field,
-    `${whole ? 'a whole number' : 'a number'} from ${minimum} to ${maximum}`,
-    value,
-  );
 }
 
 const MODEL_FIELDS = [

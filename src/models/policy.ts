@@ -1,5 +1,6 @@
 import type { AgentPolicy } from '../activities/agent-policy';
 import { omitUndefined } from '../core/omit-undefined';
+import type { ResolvedPolicy } from '../core/policy';
 
 /**
  * Returns the policy of an agent that uses `model`: 5 minutes per attempt, 5 attempts, and a circuit breaker
@@ -13,4 +14,15 @@ export function modelPolicy(model: string | undefined, changes: AgentPolicy = {}
     retry: { maximumAttempts: 5, ...changes.retry },
     breaker: { ...omitUndefined({ key: model }), ...changes.breaker },
   };
+}
+
+/** Returns the limits that a model agent has not set. They apply to each call, instead of the whole step. */
+export function perCallLimits({
+  startToClose,
+  retry,
+}: AgentPolicy = {}): NonNullable<ResolvedPolicy['perCall']> {
+  return [
+    ...(startToClose === undefined ? (['startToClose'] as const) : []),
+    ...(retry?.maximumAttempts === undefined ? (['maximumAttempts'] as const) : []),
+  ];
 }

@@ -2,8 +2,8 @@
  * Runs the functions `instructions` and `prompt` of a model agent.
  *
  * 1. A function runs in every attempt, so that its own recorded calls keep their order.
- * 2. Its first result is recorded, and later attempts use that one. Otherwise a timestamp in the prompt would
- *    make each attempt pay for all model calls again, and ask for all approvals again.
+ * 2. Its first result is recorded, and later attempts use that one until its code changes. Otherwise a timestamp
+ *    in the instructions would make each attempt lose the provider's cache.
  */
 import { isArrayBuffer, isUint8Array } from 'node:util/types';
 import type { FilePart, ImagePart, ModelMessage, TextPart } from 'ai';
@@ -105,7 +105,7 @@ function expectedMessage(message: unknown): string | undefined {
 const APPROVALS: readonly string[] = ['tool-approval-request', 'tool-approval-response'];
 
 /** Replacer for `JSON.stringify`. It reads the holder, because `value` of a Buffer is already converted. */
-function asJson(this: Record<string, unknown>, key: string, value: unknown): unknown {
+export function asJson(this: Record<string, unknown>, key: string, value: unknown): unknown {
   const original = this[key];
   if (isArrayBuffer(original)) return Buffer.from(original).toString('base64');
   if (isUint8Array(original)) return Buffer.from(original).toString('base64');

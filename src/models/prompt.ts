@@ -6,7 +6,8 @@ import { WORKFLOW_CODE } from '../core/task/step-inputs';
 import { withFileContents } from './file-parts';
 import { type PromptFunction, PromptFunctions } from './prompt-functions';
 import { load } from '../storage/stored-values';
-import { untrusted } from './tools/untrusted';
+import { untrusted } from '../util/untrusted';
+import { withOpening } from '../storage/transcript/view';
 
 const HANDED_OVER = 'The conversation above has been handed to you. Continue it.';
 
@@ -29,20 +30,6 @@ export async function buildPrompt<Input>(
   const given = await new PromptFunctions(name, input, context).messages(prompt);
   const messages = await withFileContents(given, context.artifacts);
   return earlier === undefined ? messages : withOpening(`${earlier}\n\n${HANDED_OVER}`, messages);
-}
-
-/** Puts `text` before the messages. The chat templates of some models refuse two user messages in a row. */
-export function withOpening(text: string, messages: readonly ModelMessage[]): ModelMessage[] {
-  const [first, ...rest] = messages;
-  if (first?.role !== 'user') return [{ role: 'user', content: text }, ...messages];
-  const { content } = first;
-  return [
-    {
-      ...first,
-      content: typeof content === 'string' ? `${text}\n\n${content}` : [{ type: 'text', text }, ...content],
-    },
-    ...rest,
-  ];
 }
 
 /**
@@ -95,4 +82,8 @@ function listNeeds(input: unknown): Record<string, unknown> | undefined {
 
 function toText(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value);
+}
+
+export function toMessages(prompt: string | ModelMessage[]): ModelMessage[] {
+  return typeof prompt === 'string' ? [{ role: 'user', content: prompt }] : prompt;
 }

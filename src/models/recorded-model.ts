@@ -15,9 +15,9 @@ import { MICRO, type ModelUsage } from '../core/usage';
 import { aiSdk } from './ai-sdk';
 import { createAsk } from './ask-model';
 import { type BilledUsage, billedUsage } from './cost/billed-usage';
-import { PromptShortener } from './context-overflow';
+import { PromptShortener, isOverflow } from './context-overflow';
 import { fileTokens } from './file-tokens/file-tokens';
-import { splitFiles } from './file-tokens/split-files';
+import { type SplitPrompt, splitFiles } from './file-tokens/split-files';
 import { showAnswer, showPieces, showToolResults } from './live-answers';
 import type { OnPiece } from './streamed';
 import { modelFailure } from './model-failure';
@@ -30,7 +30,8 @@ import { type ServiceTier, reportedTier, requestedTier } from './cost/service-ti
 import { type Tokens, dearestOutput, priceInTier, priceOf, reserveFor, usageOf } from './prices';
 import { omitUndefined } from '../core/omit-undefined';
 import { chatTrace } from './chat-trace';
-import { promptMessages } from './prompt-messages';
+import { promptMessage } from '../storage/transcript/prompt-messages';
+import type { Call } from '../activities/calls/call';
 
 /** Options and hooks for the calls of a model. */
 export interface ModelWatch {
@@ -46,6 +47,14 @@ export interface ModelWatch {
   readonly onAnswer: (answer: LanguageModelV3GenerateResult) => void;
   /** Runs if the prompt was shortened, with the reason. */
   readonly onShorten?: (rationale: string) => void;
+  /** Returns false if the caller handles an overflow itself. Default: the prompt is shortened. */
+  readonly mayShorten?: () => boolean;
+  /** Replaces `context.calls.run`. */
+  readonly record?: (
+    call: Call<LanguageModelV3GenerateResult>,
+    params: LanguageModelV3CallOptions,
+    isShortened: boolean,
+  ) => Promise<LanguageModelV3GenerateResult>;
 }
 
 /** Returns `model` with recorded calls, which are charged to `name` (`provider/model`). */
@@ -53,19 +62,34 @@ export async function recordedModel(
   model: LanguageModelV3,
   name: string,
   context: Pick<AgentContext, 'calls' | 'signal' | 'stream'>,
-  { stream, maxOutputTokens, onCall, onMake, onAnswer, onShorten = () => undefined }: ModelWatch,
+  watch: ModelWatch,
 ): Promise<LanguageModelV3> {
+  const {
+    stream,
+    maxOutputTokens,
+    onCall,
+    onMake,
+    onAnswer,
+    onShorten = () => undefined,
+    mayShorten,
+  } = watch;
+  const { record = (call) => context.calls.run(call) } = watch;
   const { wrapLanguageModel } = aiSdk();
   const listed = priceOf(name);
   const room = new PromptShortener(onShorten);
-  const answerTo = async (options: LanguageModelV3CallOptions): Promise<LanguageModelV3GenerateResult> => {
+  const answerTo = async (
+    options: LanguageModelV3CallOptions,
+    isShortened: boolean,
+  ): Promise<LanguageModelV3GenerateResult> => {
     const limit = options.maxOutputTokens ?? maxOutputTokens();
     const params = { ...options, maxOutputTokens: limit };
-    onCall(JSON.stringify(splitFiles(params.prompt).text));
-    const most = estimateMaximumCost(params, name, limit);
+    const { text, files } = splitFiles(params.prompt);
+    const json = JSON.stringify(text);
+    onCall(json);
+    const most = estimateMaximumCost(params, name, limit, { json, files });
     const price = priceInTier(name, listed, most.tier);
     showToolResults(context, params.prompt);
-    const recorded = await context.calls.run<LanguageModelV3GenerateResult>({
+    const call: Call<LanguageModelV3GenerateResult> = {
       kind: 'model',
       name,
       request: {
@@ -83,9 +107,9 @@ export async function recordedModel(
       },
       usageOf: (given) => priceAnswer(given, params, name, most, listed),
       trace: chatTrace(params),
-      messages: () => promptMessages(params.prompt),
-    });
-    const answer = showAnswer(context, recorded);
+      messages: () => params.prompt.map(promptMessage),
+    };
+    const answer = showAnswer(context, await record(call, params, isShortened));
     onAnswer(answer);
     room.checkRead(name, params.prompt, answer.usage);
     return withDate(answer);
@@ -98,8 +122,9 @@ export async function recordedModel(
         for (;;) {
           const fitting = { ...params, prompt: room.fit(params.prompt) };
           try {
-            return await answerTo(fitting);
+            return await answerTo(fitting, fitting.prompt !== params.prompt);
           } catch (error) {
+            if (isOverflow(error) && mayShorten?.() === false) throw error;
             room.shrink(error, params.prompt);
           }
         }
@@ -132,9 +157,14 @@ interface Maximum {
 }
 
 /** Returns the maximum number of tokens of a call. A token is at least one byte long. */
-function estimateMaximumCost(params: LanguageModelV3CallOptions, name: string, limit: number): Maximum {
-  const { text, files } = splitFiles(params.prompt);
-  const bytes = Buffer.byteLength(JSON.stringify(describeRequest({ ...params, prompt: text })));
+function estimateMaximumCost(
+  params: LanguageModelV3CallOptions,
+  name: string,
+  limit: number,
+  { json, files }: { readonly json: string; readonly files: SplitPrompt['files'] },
+): Maximum {
+  const others = JSON.stringify(describeRequest({ ...params, prompt: [] }));
+  const bytes = Buffer.byteLength(json) + Buffer.byteLength(others) - '[]'.length;
   const inputTokens = files.reduce((sum, file) => sum + fileTokens(name, file), bytes + TEMPLATE_TOKENS);
   const thought = thinkingTokens(params);
   return {

@@ -1,5 +1,5 @@
 /** Finds retired models, so that workers and `cadre doctor` can warn. They are never refused: a proxy may serve them. */
-import { namedModelOf } from './agent-model';
+import { listModels, namedModelOf } from './agent-model';
 import { modelFacts } from './model-facts';
 
 /** Number of days before its retirement from which a model is reported. */
@@ -20,7 +20,9 @@ export function retiredModels(
   const chosen = environment['CADRE_OFFLINE'] === '1' ? undefined : environment['CADRE_MODEL'];
   const uses = [
     { user: 'CADRE_MODEL', model: chosen },
-    ...agents.map((agent) => ({ user: `agent "${agent.name}"`, model: namedModelOf(agent) })),
+    ...agents.flatMap((agent) =>
+      listModels(agent).map((one) => ({ user: `agent "${agent.name}"`, model: namedModelOf(one) })),
+    ),
   ];
   return [...new Set(uses.map(({ model }) => model))].flatMap((model) => {
     const day = model === undefined ? undefined : modelFacts(model)?.retires;

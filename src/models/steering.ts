@@ -5,11 +5,11 @@
  * 2. A new text is never inserted before a recorded model call. A recorded call without a text before it therefore
  *    proves that there was none, and an unsteered step writes nothing.
  */
-import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../activities/agent-context';
 import { oneLine } from '../core/one-line';
 import { StepInbox } from '../storage/step-inbox';
 import { parseRowId } from '../core/rows';
+import type { SteeringState } from '../storage/transcript/entries';
 
 const SHOWN_LENGTH = 500;
 
@@ -24,15 +24,27 @@ export class Steering {
     this.inbox = new StepInbox(context.artifacts, context.idempotencyKey);
   }
 
-  /** True if texts wait for {@link insert}. */
+  get state(): SteeringState {
+    return { position: this.position, handled: this.handled };
+  }
+
+  restore({ position, handled }: SteeringState): void {
+    this.position = position;
+    this.handled = handled;
+  }
+
+  /** True if texts wait for {@link take}. */
   get isDue(): boolean {
     return this.due.length > 0;
   }
 
-  /** Moves to the next position and takes its texts. Returns {@link isDue}. `isEnd`: the model has given its answer. */
-  async check({ isEnd = false } = {}): Promise<boolean> {
+  /**
+   * Moves to the next position and takes its texts. Returns {@link isDue}. `isEnd`: the model has given its answer.
+   * `isAgain`: the position stays, because its call has failed.
+   */
+  async check({ isEnd = false, isAgain = false } = {}): Promise<boolean> {
     const { calls, task } = this.context;
-    this.position += 1;
+    if (!isAgain) this.position += 1;
     // Skipping this read leaves a row with at most one read per model call.
     const isStartOfRow = this.position === 0 && parseRowId(task) !== undefined;
     if (calls.progress === undefined || isStartOfRow) return false;
@@ -50,16 +62,9 @@ export class Steering {
     return this.isDue;
   }
 
-  /** Returns `messages` with the due texts as a user message. Some models refuse two user messages in a row. */
-  insert(messages: readonly ModelMessage[]): ModelMessage[] {
-    const text = this.due.splice(0).join('\n\n');
-    const last = messages.at(-1);
-    if (last?.role !== 'user') return [...messages, { role: 'user', content: text }];
-    const { content } = last;
-    return messages.with(messages.length - 1, {
-      ...last,
-      content: typeof content === 'string' ? `${content}\n\n${text}` : [...content, { type: 'text', text }],
-    });
+  /** Removes the due texts, and returns them as one. */
+  take(): string {
+    return this.due.splice(0).join('\n\n');
   }
 
   private async positionOfNext(agent: string, isReplaying: boolean): Promise<number | 'withdrawn'> {

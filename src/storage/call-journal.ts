@@ -6,7 +6,8 @@
  *    reads the other's.
  * 2. An entry is durable before its call is made, and never changes.
  * 3. A call without an entry was never begun.
- * 4. All records are in one of the folders that `call-places.ts` names. `open` decides, with one more read per journal.
+ * 4. A conversation has one writer. An attempt that meets a new entry of its conversation begins no more calls in it.
+ * 5. All records are in one of the folders that `call-places.ts` names. `open` decides, with one more read per journal.
  */
 import { randomUUID } from 'node:crypto';
 import type { MaximumCost } from '../core/budget/account';
@@ -17,9 +18,11 @@ import { type OwnerNote, ownerOfAction } from './owner-folder';
 import { omitUndefined } from '../core/omit-undefined';
 import type { SentPrompt } from '../core/sent-prompts';
 import { type CallStore, chooseCallFolder, listCallFolders } from './call-places';
+import type { KnownRecords, RecordCache } from './record-cache';
+import { type TranscriptFields, conversationAt } from './transcript/entries';
 
 /** A call that is about to be made. */
-export interface CallEntry {
+export interface CallEntry extends TranscriptFields {
   /** Key of the call, from {@link callKey}. */
   readonly call: string;
   readonly kind: 'model' | 'tool';
@@ -43,7 +46,23 @@ export interface CallEntry {
   readonly at?: number;
   readonly attempt?: number;
   readonly sent?: SentPrompt;
+  /** Present if the call belongs to a conversation with a transcript. See `transcript/entries.ts`. */
+  readonly place?: string;
+  readonly totals?: Totals;
+  /** Absent in entries of formats 1 to 3. */
+  readonly format?: number;
 }
+
+/** The usage of the first `entries` entries, so that their results need not be read again. */
+interface Totals {
+  readonly entries: number;
+  readonly usage: readonly ModelUsage[];
+  /** Indexes of the entries that `usage` leaves out, because their outcome was unknown. */
+  readonly open?: readonly number[];
+}
+
+/** Thrown by {@link CallJournal.begin} if another attempt has continued the conversation of the call. */
+export class Overtaken extends Error {}
 
 /** An entry in the store. */
 interface BegunEntry extends CallEntry {
@@ -63,8 +82,10 @@ export interface CallRecord {
   readonly try: number;
 }
 
-/** Number of entries that are read in parallel. */
+/** Largest number of entries that are read in parallel. */
 const PARALLEL_READS = 16;
+const FORMAT = 4;
+const NO_TOTALS: Totals = { entries: 0, usage: [] };
 
 /**
  * Returns the key that identifies a call within its action: an index from 0 and a hash of everything that the
@@ -82,9 +103,15 @@ export function callIndex(call: string): number {
 
 export class CallJournal {
   private readonly entries: CallEntry[] = [];
-  private readonly triesBy = new Map<string, number>();
+  /** Indexes of the entries of each call, by the number of their try. */
+  private readonly triesBy = new Map<string, number[]>();
+  private readonly firstAt = new Map<string, CallEntry>();
+  private readonly overtaken = new Set<string>();
+  private readonly results = new Map<string, CallRecord>();
   private readonly unpaid = new Set<string>();
-  private place: string | undefined;
+  private known: KnownRecords = new Map();
+  private totals = NO_TOTALS;
+  private chosenFolder: string | undefined;
   private opening: Promise<void> | undefined;
   private writing: Promise<unknown> = Promise.resolve();
 
@@ -94,12 +121,12 @@ export class CallJournal {
     private readonly action: string,
     private readonly agent: string,
     private readonly team?: Omit<OwnerNote, 'id'> | undefined,
+    private readonly cache?: RecordCache | undefined,
   ) {}
 
   /** Computed when the first call needs it, because most steps of a batch make none. */
   private get folder(): string {
-    this.place ??= chooseCallFolder(this.action, this.agent);
-    return this.place;
+    return (this.chosenFolder ??= chooseCallFolder(this.action, this.agent));
   }
 
   /** True if the entries have been read or are being read. */
@@ -123,12 +150,26 @@ export class CallJournal {
 
   /** Returns how often the call has begun. */
   countTries(call: string): number {
-    return this.triesBy.get(call) ?? 0;
+    return this.triesBy.get(call)?.length ?? 0;
+  }
+
+  findEntry(call: string, tryNumber: number): CallEntry | undefined {
+    return this.entries[this.triesBy.get(call)?.[tryNumber - 1] ?? -1];
+  }
+
+  /** Returns the first entry at a place of a conversation. */
+  entryAt(place: string): CallEntry | undefined {
+    return this.firstAt.get(place);
+  }
+
+  /** Leaves the records of a conversation to the next reader in this process. */
+  keepInCache(): void {
+    if (this.firstAt.size > 0) this.cache?.keep(this.folder, this.known);
   }
 
   /**
    * Writes an entry. Returns false if another attempt has begun the same call. In that case nothing is
-   * written, and the other entry is added to {@link begun}.
+   * written, and the other entry is added to {@link begun}. Throws {@link Overtaken}.
    */
   begin(entry: CallEntry): Promise<boolean> {
     // Write one entry at a time, so that there is never a gap, even if the worker dies.
@@ -138,7 +179,9 @@ export class CallJournal {
   }
 
   async recall(call: string): Promise<CallRecord | undefined> {
-    return (await this.read(call)) as CallRecord | undefined;
+    const record = this.results.get(call) ?? ((await this.read(call)) as CallRecord | undefined);
+    if (record !== undefined) this.results.set(call, record);
+    return record;
   }
 
   /**
@@ -147,56 +190,96 @@ export class CallJournal {
    */
   async record(call: string, record: CallRecord): Promise<CallRecord> {
     const content = Buffer.from(JSON.stringify(record));
-    const stored = await this.artifacts.record(this.pathTo(call), content);
-    return stored === content ? record : (this.parse(call, stored) as CallRecord);
+    const stored = await this.write(call, content);
+    const standing = stored === content ? record : (this.parse(call, stored) as CallRecord);
+    this.results.set(call, standing);
+    return standing;
   }
 
   /** Records that the call of this entry failed and was certainly not charged. */
   async markUnpaid(entry: CallEntry): Promise<void> {
     const mark = unpaidMarkName(entry);
     this.unpaid.add(mark);
-    await this.artifacts.record(this.pathTo(mark), new Uint8Array());
+    await this.write(mark, new Uint8Array());
   }
 
   async isMarkedUnpaid(entry: CallEntry): Promise<boolean> {
     const mark = unpaidMarkName(entry);
-    return this.unpaid.has(mark) || (await this.artifacts.recall(this.pathTo(mark))) !== undefined;
+    return this.unpaid.has(mark) || (await this.readContent(mark)) !== undefined;
   }
 
-  /**
-   * Returns the entries with an unknown outcome: they have no record in `records` (by call) and are not
-   * marked as unpaid.
-   */
-  async unseen(records: ReadonlyMap<string, CallRecord>): Promise<CallEntry[]> {
-    const seen = await Promise.all(
-      this.entries.map(
-        async (entry) => records.get(entry.call)?.try === entry.try || this.isMarkedUnpaid(entry),
-      ),
-    );
-    return this.entries.filter((_, index) => seen[index] === false);
+  /** The usage that the latest totals contain. */
+  get totalUsage(): readonly ModelUsage[] {
+    return this.totals.usage;
   }
 
-  /** Returns the usage of all calls, computed from the store. */
-  async usage(): Promise<ModelUsage[]> {
+  /** Returns the entries that the latest totals leave out. */
+  listUncounted(): CallEntry[] {
+    return this.uncountedIndexes().map((index) => this.entries[index] as CallEntry);
+  }
+
+  /** Returns true if the latest totals contain the result of this try. */
+  isCounted(call: string, tryNumber: number): boolean {
+    const index = this.triesBy.get(call)?.[tryNumber - 1] ?? Infinity;
+    return index < this.totals.entries && this.totals.open?.includes(index) !== true;
+  }
+
+  /** Returns the usage of all calls, and the entries with an unknown outcome. These count with their reservation. */
+  async tally(): Promise<{ readonly usage: ModelUsage[]; readonly unseen: CallEntry[] }> {
     await this.open();
-    const records = new Map<string, CallRecord>();
-    const keep = async (call: string): Promise<void> => {
-      const record = await this.recall(call);
-      if (record !== undefined) records.set(call, record);
-    };
-    await Promise.all([...this.triesBy.keys()].map(keep));
-    return usageOfCalls(records.values(), await this.unseen(records));
+    const { totalUsage } = this;
+    const entries = this.listUncounted();
+    const calls = [...new Set(entries.map(({ call }) => call))];
+    await Promise.all(calls.map((call) => this.recall(call)));
+    const lost = entries.filter((entry) => this.resultOf(entry) === undefined);
+    const seen = entries.flatMap((entry) => this.resultOf(entry)?.usage ?? []);
+    const unpaid = await Promise.all(lost.map((entry) => this.isMarkedUnpaid(entry)));
+    const unseen = lost.filter((_, index) => !unpaid[index]);
+    const reserved = unseen.filter(({ kind }) => kind === 'model').map(unseenUsage);
+    return { usage: addUsage(totalUsage, seen, reserved), unseen };
+  }
+
+  async usage(): Promise<ModelUsage[]> {
+    return (await this.tally()).usage;
+  }
+
+  private uncountedIndexes(): number[] {
+    const { entries, open = [] } = this.totals;
+    return [...open, ...Array.from({ length: this.entries.length - entries }, (_, index) => entries + index)];
+  }
+
+  /** Returns the result of this try, if it has been read or written. */
+  private resultOf({ call, try: number }: CallEntry): CallRecord | undefined {
+    const record = this.results.get(call);
+    return record?.try === number ? record : undefined;
+  }
+
+  private nextTotals(): Totals {
+    const open: number[] = [];
+    const usage: ModelUsage[] = [];
+    for (const index of this.uncountedIndexes()) {
+      const entry = this.entries[index] as CallEntry;
+      const record = this.resultOf(entry);
+      if (record?.usage !== undefined) usage.push(record.usage);
+      if (record === undefined && !this.unpaid.has(unpaidMarkName(entry))) open.push(index);
+    }
+    const totals = { entries: this.entries.length, usage: addUsage(this.totals.usage, usage) };
+    return open.length === 0 ? totals : { ...totals, open };
   }
 
   private async append(entry: CallEntry): Promise<boolean> {
-    const own: BegunEntry = { ...entry, id: randomUUID() };
+    const id = randomUUID();
     for (;;) {
+      if (entry.place !== undefined && this.overtaken.has(conversationAt(entry.place))) throw new Overtaken();
       if (this.countTries(entry.call) >= entry.try) return false;
       const name = entryName(this.entries.length + 1);
+      const totals = entry.transcript?.after === undefined ? undefined : this.nextTotals();
+      const own: BegunEntry = { ...entry, ...omitUndefined({ totals }), id, format: FORMAT };
       const content = Buffer.from(JSON.stringify(this.entries.length === 0 ? this.withOwner(own) : own));
-      const standing = this.parse(name, await this.artifacts.record(this.pathTo(name), content));
-      this.add(standing as BegunEntry);
-      if ((standing as BegunEntry).id === own.id) return true;
+      const standing = this.parse(name, await this.write(name, content)) as BegunEntry;
+      this.add(standing);
+      if (standing.id === id) return true;
+      if (standing.place !== undefined) this.overtaken.add(conversationAt(standing.place));
     }
   }
 
@@ -213,12 +296,17 @@ export class CallJournal {
     const found = firsts.findIndex((content) => content !== undefined);
     const first = firsts[found];
     if (first === undefined) return;
-    this.place = folders[found];
-    this.add(this.parse(entryName(1), first) as CallEntry);
-    for (;;) {
-      const from = this.entries.length + 1;
-      const names = Array.from({ length: PARALLEL_READS }, (_, index) => entryName(from + index));
-      const read = await Promise.all(names.map((name) => this.read(name)));
+    this.chosenFolder = folders[found];
+    const cached = this.cache?.take(this.folder);
+    const before = cached?.get(entryName(1));
+    // The records may have been deleted, and written again under the same names.
+    const isSame = cached !== undefined && before !== undefined && Buffer.compare(before, first) === 0;
+    this.known = isSame ? cached : new Map([[entryName(1), first]]);
+    const next = (offset = 0): string => entryName(this.entries.length + 1 + offset);
+    for (let content = this.known.get(next()); content !== undefined; content = this.known.get(next()))
+      this.add(this.parse(next(), content) as CallEntry);
+    for (let length = 1; ; length = Math.min(PARALLEL_READS, length * 4)) {
+      const read = await Promise.all(Array.from({ length }, (_, offset) => this.read(next(offset))));
       for (const entry of read) {
         if (entry === undefined) return;
         this.add(entry as CallEntry);
@@ -227,13 +315,29 @@ export class CallJournal {
   }
 
   private add(entry: CallEntry): void {
-    this.entries.push(entry);
-    this.triesBy.set(entry.call, Math.max(entry.try, this.countTries(entry.call)));
+    const tries = this.triesBy.get(entry.call) ?? [];
+    tries[entry.try - 1] = this.entries.push(entry) - 1;
+    this.triesBy.set(entry.call, tries);
+    if (entry.place !== undefined && !this.firstAt.has(entry.place)) this.firstAt.set(entry.place, entry);
+    this.totals = entry.totals ?? this.totals;
   }
 
   private async read(name: string): Promise<unknown> {
-    const content = await this.artifacts.recall(this.pathTo(name));
+    const content = await this.readContent(name);
     return content === undefined ? undefined : this.parse(name, content);
+  }
+
+  private async readContent(name: string): Promise<Uint8Array | undefined> {
+    return this.remember(name, this.known.get(name) ?? (await this.artifacts.recall(this.pathTo(name))));
+  }
+
+  private async write(name: string, content: Uint8Array): Promise<Uint8Array> {
+    return this.remember(name, await this.artifacts.record(this.pathTo(name), content));
+  }
+
+  private remember<Content extends Uint8Array | undefined>(name: string, content: Content): Content {
+    if (content !== undefined && this.cache !== undefined) this.known.set(name, content);
+    return content;
   }
 
   private parse(name: string, content: Uint8Array): unknown {
@@ -247,15 +351,6 @@ export class CallJournal {
   private pathTo(name: string): string {
     return `${this.folder}/${name}`;
   }
-}
-
-/**
- * Adds up the usage of calls. A model call with an unknown outcome counts with the amount that was reserved
- * for it.
- */
-export function usageOfCalls(records: Iterable<CallRecord>, unseen: readonly CallEntry[]): ModelUsage[] {
-  const seen = [...records].flatMap(({ usage }) => usage ?? []);
-  return addUsage(seen, unseen.filter(({ kind }) => kind === 'model').map(unseenUsage));
 }
 
 /** Returns the usage of a call with an unknown outcome. Its input tokens are unknown and count as 0. */

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import type { PromptMessage } from '../../src/core/prompt-message';
 import { type PromptEntry, packPrompt, readPrompts } from '../../src/core/sent-prompts';
-import { promptMessages } from '../../src/models/prompt-messages';
+import { promptMessage } from '../../src/storage/transcript/prompt-messages';
 
 const message = (text: string): PromptMessage => ({ role: 'user', content: [{ type: 'text', text }] });
 
@@ -13,6 +13,8 @@ function stored(prompts: readonly (readonly string[])[], entries: PromptEntry[] 
   }
   return entries;
 }
+
+const toShown = (prompt: Parameters<typeof promptMessage>[0][]) => prompt.map(promptMessage);
 
 test('any prompts are read back as they were sent, and no message of an earlier call is stored again', () => {
   const prompts = fc.array(fc.array(fc.constantFrom('a', 'b', 'c', 'd', 'e'), { maxLength: 8 }));
@@ -42,7 +44,7 @@ test('entries of earlier versions have no prompt, and later entries do not depen
 
 test('files are stored without their bytes, and addresses without their secrets', () => {
   const data = Buffer.from('the bytes').toString('base64');
-  const messages = promptMessages([
+  const messages = toShown([
     {
       role: 'user',
       providerOptions: { p: { signature: 'long' } },

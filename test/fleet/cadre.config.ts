@@ -1,4 +1,5 @@
 /** The team of the fleet. No agent sets a policy, so all have the defaults. */
+import { randomUUID } from 'node:crypto';
 import {
   type AgentContext,
   ApplicationFailure,
@@ -87,7 +88,8 @@ const desk = modelAgent({
   name: 'desk',
   description: 'Handles a request',
   model: 'openai/scripted',
-  instructions: 'Handle the request.',
+  // Each worker has another release, so a step meets new instructions whenever it moves.
+  instructions: `Handle the request. Release ${randomUUID()}`,
   agents: [booker],
   tools: {
     lookup: { description: 'Looks it up', input: place, effect: 'read', run: ({ id }) => id },

@@ -3,7 +3,14 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Random } from '../support/random';
 import type { Machine, Servers } from './machine';
 
-export const FAULT_KINDS = ['kill', 'freeze', 'partition', 'server pause', 'bucket outage'] as const;
+export const FAULT_KINDS = [
+  'kill',
+  'freeze',
+  'partition',
+  'deployment',
+  'server pause',
+  'bucket outage',
+] as const;
 
 export interface Fault {
   readonly kind: (typeof FAULT_KINDS)[number];
@@ -23,20 +30,23 @@ export class Faults {
     private readonly servers: Servers,
   ) {}
 
-  /** Kills, freezes and cuts off one machine after another, until `signal` aborts. */
+  /** Kills, freezes, cuts off and replaces one machine after another, until `signal` aborts. */
   async disturbMachines(random: Random, signal: AbortSignal): Promise<void> {
     for (let count = 0; await pause(random.between(2000, 8000), signal); count += 1) {
       const drawn = random.oneOf(this.machines);
       // Most steps start on the worker of their workflow, so a random machine is often idle.
       const machine = random.between(0, 1) < 0.6 ? (this.busiest() ?? drawn) : drawn;
       const ms = stallTime(random, 70_000);
-      if (count % 3 === 0) {
+      if (count % 4 === 0) {
         await this.cause('kill', machine, async () => {
           machine.signal('SIGKILL');
           await delay(random.between(0, 3000));
         });
         await this.restart(machine);
-      } else if (count % 3 === 1) {
+      } else if (count % 4 === 3) {
+        await this.cause('deployment', machine, () => machine.stop());
+        await this.restart(machine);
+      } else if (count % 4 === 1) {
         await this.cause('freeze', machine, async () => {
           machine.signal('SIGSTOP');
           await delay(ms);

@@ -56,6 +56,12 @@ export class Machine {
     this.worker = await this.cli.worker('--config', CONFIG);
   }
 
+  /** Stops the worker as a deployment does. */
+  async stop(): Promise<void> {
+    this.worker?.kill('SIGTERM');
+    await this.worker?.ended;
+  }
+
   signal(signal: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): void {
     this.worker?.kill(signal);
   }

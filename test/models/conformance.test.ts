@@ -113,7 +113,7 @@ describe.each(PROVIDERS)('$name', ({ name, both }) => {
     expect(outcomeOf(failure, Date.now())).toEqual({ paced: 7000 });
   });
 
-  test('a conversation that outgrows the context continues with shorter results', async () => {
+  test('a conversation that outgrows the context continues with a summary', async () => {
     const logs = {
       log: {
         description: 'The log of a day',
@@ -122,19 +122,25 @@ describe.each(PROVIDERS)('$name', ({ name, both }) => {
         run: ({ day }: { day: number }) => `day ${day}: all is well\n`.repeat(2000),
       },
     };
-    const { output, decisions } = await callScripted(model, agent({ tools: logs }), {}, ({ turn, bytes }) => {
-      if (bytes > 100_000) {
-        return {
-          kind: 'error',
-          status: 400,
-          message: "This model's maximum context length is 20000 tokens.",
-        };
-      }
-      if (turn === 4) return 'All was well.';
-      return { kind: 'answer', toolCalls: [{ name: 'log', input: { day: turn } }] };
-    });
+    let day = 0;
+    const { output, decisions } = await callScripted(
+      model,
+      agent({ tools: logs }),
+      {},
+      ({ tools: offered, bytes }) => {
+        if (bytes > 100_000) {
+          return {
+            kind: 'error',
+            status: 400,
+            message: "This model's maximum context length is 20000 tokens.",
+          };
+        }
+        if (offered.length === 0 || (day += 1) === 4) return 'All was well.';
+        return { kind: 'answer', toolCalls: [{ name: 'log', input: { day } }] };
+      },
+    );
     expect(output).toBe('All was well.');
-    expect(decisions.map(({ type }) => type)).toContain('promptShortened');
+    expect(decisions.map(({ type }) => type)).toContain('conversationSummarised');
   });
 
   test('explains what to do about a prompt that is too long', async () => {

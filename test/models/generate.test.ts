@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import { defineAgent } from '../../src/activities/define-agent';
 import { generate } from '../../src/models/generate';
-import { untrusted } from '../../src/models/tools/untrusted';
 import { callScripted, modelOfFile } from './scripted';
+import { untrusted } from '../../src/util/untrusted';
 
 const model = modelOfFile();
 

@@ -11,7 +11,6 @@ import { modelAgent } from '../../src/models/model-agent';
 import { openModel } from '../../src/models/providers/providers';
 import type { ToolRights } from '../../src/models/tools/tool-run';
 import type { Script, ScriptedRequest } from '../../src/testing/scripted-model';
-import { untrusted } from '../../src/models/tools/untrusted';
 import type { Envelope } from '../../src/core/envelope';
 import type { ActRequest } from '../../src/core/task/activity-payloads';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
@@ -21,6 +20,7 @@ import { TemporaryFolder } from '../support/temporary-folder';
 import { cases } from '../support/long';
 import { Random } from '../support/random';
 import { callScripted, modelOfFile } from './scripted';
+import { untrusted } from '../../src/util/untrusted';
 
 const { numRuns: ATTEMPTS, seed: SEED } = cases(30, 200);
 

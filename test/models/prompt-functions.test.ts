@@ -4,9 +4,8 @@ import { z } from 'zod';
 import * as built from 'cadre';
 import type { AnyAgent } from '../../src/activities/define-agent';
 import { generate } from '../../src/models/generate';
-import { type ModelAgentDefinition, modelAgent } from '../../src/models/model-agent';
+import { modelAgent } from '../../src/models/model-agent';
 import type { Prompt } from '../../src/models/prompt-functions';
-import { UNTRUSTED_RULE, untrusted } from '../../src/models/tools/untrusted';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import type { Script, ScriptedRequest } from '../../src/testing/scripted-model';
 import { teamHash } from '../../src/workers/team-hash';
@@ -14,6 +13,8 @@ import { agent } from '../support/agents';
 import { TemporaryFolder } from '../support/temporary-folder';
 import { callScripted, modelOfFile } from './scripted';
 import { png } from '../files/samples';
+import { UNTRUSTED_RULE, untrusted } from '../../src/util/untrusted';
+import type { ModelAgentDefinition } from '../../src/models/model-definition';
 
 const model = modelOfFile();
 const folder = TemporaryFolder.ofEachTest();
@@ -93,8 +94,12 @@ describe('a retry', () => {
     expect(model.calls).toHaveLength(0);
   });
 
-  test('uses a function that a deployment has changed', async () => {
-    await callScripted(model, guide({ prompt: () => 'old' }), ROME, () => 'a', { artifacts: artifacts() });
+  test('uses a function that a deployment has changed before the first answer', async () => {
+    const refuse: Script = () => ({ kind: 'error', status: 400 });
+    const first = callScripted(model, guide({ prompt: () => 'old' }), ROME, refuse, {
+      artifacts: artifacts(),
+    });
+    await expect(first).rejects.toMatchObject({ type: 'ModelRefused' });
     const options = { artifacts: artifacts(), attempt: 2 };
     await callScripted(model, guide({ prompt: () => 'new' }), ROME, () => 'b', options);
     expect(said()).toEqual(['user: new']);

@@ -64,8 +64,8 @@ test('a wrapped agent keeps its instructions, tools, output and hooks, and its c
   );
   expect(output).toEqual({ sun: true });
   expect(model.calls).toHaveLength(1);
-  // The tool ran once, and the hook received each result in each attempt.
-  expect(seen).toEqual([expect.stringMatching(/tool-[0-9a-f]{16}-1$/), 'sun in Rome', 'sun in Rome']);
+  // The tool ran once, and the retry continued after its step.
+  expect(seen).toEqual([expect.stringMatching(/tool-[0-9a-f]{16}-1$/), 'sun in Rome']);
   const [{ request } = { request: undefined }] = model.calls;
   expect(request?.temperature).toBe(0.5);
   expect(request?.system).toMatch(/^You know the weather\.[\s\S]*<untrusted id=/);

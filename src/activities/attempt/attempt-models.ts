@@ -7,7 +7,7 @@ import { CadreError, isCadreError } from '../../core/failures';
 import type { HandedBack } from '../../core/handed-back';
 import type { AgentContext } from '../agent-context';
 import { asAgentError } from '../agent-error';
-import { type Guard, runGuarded } from '../breaker/guard';
+import { type Guard, runGuarded, withBegan } from '../breaker/guard';
 import type { ModelAccess } from '../model-access';
 import type { AttemptScope } from './scope';
 import { readAttemptState } from './attempt-state';
@@ -117,9 +117,4 @@ function makeModelScope(
       }
     },
   };
-}
-
-/** Marks a refusal that came after the agent had started, so the step may have had an effect. */
-function withBegan({ type, message, details, cause }: CadreError): CadreError {
-  return new CadreError(type, message, { details: { ...(details as object), began: true }, cause });
 }

@@ -5,16 +5,32 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { AgentContext } from '../agent-context';
 import type { AttemptScope } from './scope';
+import type { AgentCalls } from '../delegation/agent-calls';
+import type { CallGuard, CallingAttempt } from '../breaker/call-guard';
 
 export interface AttemptState {
   /** Absent in a context that a test has made by hand. */
   readonly scope?: AttemptScope;
   /** Returns `model`, `embeddingModel` and `tool` for a changed copy of the context. */
   readonly bindModels?: (context: () => AgentContext) => Partial<AgentContext>;
+  /** Present if the attempt runs or undoes a step. Its conversations then have transcripts. */
+  readonly step?: StepAccess;
+  /** The input of `act`, and the same as the task has recorded it. A deployment may parse it differently. */
+  input?: { readonly parsed: unknown; readonly recorded: unknown };
+  /** The ids of the conversations so far. */
+  conversations?: Set<string>;
   /** The values that each schema has produced. */
   parsed?: Map<StandardSchemaV1, Set<unknown>>;
   /** The counts of equal tool calls, and the end of the last call that asks a person. */
   toolQuestions?: { readonly counts: Map<string, number>; last: Promise<void> };
+}
+
+/** The parts of an attempt that a conversation needs. */
+export interface StepAccess {
+  /** The step's agent. */
+  readonly agent: string;
+  readonly delegation: AgentCalls | undefined;
+  readonly attempt: CallingAttempt & { readonly guard: CallGuard; handBackAfterProgress(): void };
 }
 
 /** The name of the field. A project's agents and its worker may use different copies of this package. */

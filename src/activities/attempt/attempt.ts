@@ -4,6 +4,7 @@
  * 1. Decisions of an attempt are returned only if it succeeds.
  * 2. An attempt does not count if it ends because the worker stops, because it asks a person, or because it
  *    waits for its budget or a store. The next attempt gets its checkpoint.
+ * 3. The limits in `perCall` start again with each recorded call.
  */
 import { ApplicationFailure } from '@temporalio/common';
 import type { GivenAnswer } from '../../core/task/questions';
@@ -44,6 +45,11 @@ import { markSource } from '../find-source';
 import { parseRowId } from '../../core/rows';
 import type { AttemptScope } from './scope';
 import { attachAttemptState } from './attempt-state';
+import { CallTimer } from './call-timer';
+import { CallGuard } from '../breaker/call-guard';
+import type { Guard } from '../breaker/guard';
+import type { RecordCache } from '../../storage/record-cache';
+import { CALLS_PER_ATTEMPT } from '../../core/policy';
 
 /** Options of an {@link Attempt}. */
 export interface AttemptStart extends TaskGoal {
@@ -61,6 +67,7 @@ export interface AttemptStart extends TaskGoal {
   readonly undoes?: ActRequest['undoes'];
   readonly handedBack?: HandedBack | undefined;
   readonly attemptsAllowed?: ActRequest['attemptsAllowed'];
+  readonly perCall?: ActRequest['perCall'];
   readonly resolutions?: number;
   /** Signal that also aborts the agent, in addition to the activity's own signal. */
   readonly signal?: AbortSignal;
@@ -81,6 +88,9 @@ export interface AttemptStart extends TaskGoal {
   readonly effects?: AttemptEffects;
   /** Absent: the agent cannot use `context.model` and `context.tool`. */
   readonly models?: AttemptModelsOptions;
+  /** The breaker for the calls of a model agent. */
+  readonly callGuard?: Guard | undefined;
+  readonly cache?: RecordCache | undefined;
 }
 
 /** The agent whose effects are recorded, and the ledger that records them. */
@@ -102,10 +112,14 @@ export class Attempt {
   /** The failure that has ended the attempt, such as a question to a person. Undefined if there is none. */
   endedBy: unknown;
   private readonly began = performance.now();
+  /** Time at which the time limit has last started. */
+  private limitBegan = this.began;
+  private readonly timer: CallTimer | undefined;
   // Many agents need none of these, and each takes time, so they are made on first use.
   private madeController: AbortController | undefined;
   private madeCalls: AttemptCalls | undefined;
   private madeOnce: Once | undefined;
+  private madeGuard: CallGuard | undefined;
   /** Stops following the signals that abort this attempt. */
   private readonly unfollow: (() => void)[] = [];
   private readonly heartbeat: Heartbeat;
@@ -127,6 +141,10 @@ export class Attempt {
     this.heartbeat = new Heartbeat(scope, scope.lastHeartbeat ?? handedBack, begun);
     this.parts = this.makePartWriter();
     this.context = this.makeContext();
+    if (start.perCall?.time === undefined) return;
+    const timer = (this.timer = new CallTimer(start.perCall.time));
+    if (scope.rowCalls?.storeWaits)
+      this.unfollow.push(scope.rowCalls.storeWaits.onWait(() => timer.extend()));
   }
 
   /**
@@ -144,6 +162,52 @@ export class Attempt {
 
   get calls(): AttemptCalls {
     return (this.madeCalls ??= this.makeCalls());
+  }
+
+  get guard(): CallGuard {
+    const { callGuard: own, models, handedBack } = this.start;
+    const guards = { own, find: models?.findGuard };
+    return (this.madeGuard ??= new CallGuard(guards, this.scope, this, handedBack?.waited === true));
+  }
+
+  /** Time in ms until the attempt times out, unless its limit starts again. */
+  get timeLeft(): number {
+    return this.limitBegan + this.scope.timeLimit - performance.now();
+  }
+
+  /** Starts the time limit again, if it applies to each call. */
+  restartTime(): void {
+    if (this.timer === undefined) return;
+    this.limitBegan = performance.now();
+    this.timer.restart();
+    this.start.storeRetries?.restartTime();
+  }
+
+  /** Returns the result of `work`. Aborts the agent and throws OutOfTime if one of its calls takes too long. */
+  withinCallLimit<Result>(work: Promise<Result>): Promise<Result> {
+    const expired = this.timer?.expired.catch((error: unknown) => {
+      this.end(error);
+      throw error;
+    });
+    return expired === undefined ? work : Promise.race([work, expired]);
+  }
+
+  /**
+   * Throws HandedBack after progress in a retry or a long attempt, so that the next call gets all its attempts and
+   * time. Temporal cannot reset these for an activity. Call it only while no call is open.
+   */
+  handBackAfterProgress(): void {
+    const { attempts, time = Infinity } = this.start.perCall ?? {};
+    const isLong = performance.now() - this.began > (time * CALLS_PER_ATTEMPT) / 2;
+    if (!this.hasRecorded || !(isLong || (attempts && this.attempt > 1))) return;
+    const details = { ...this.kept(), ...(attempts && { attemptsUsed: 0 }), progressed: true };
+    this.end(new CadreError('HandedBack', 'The step has made progress, and continues', { details }));
+    throw this.endedBy;
+  }
+
+  /** Leaves the records of an unfinished conversation to the next attempt on this worker. */
+  keepInCache(): void {
+    this.madeCalls?.keepInCache();
   }
 
   private get signal(): AbortSignal {
@@ -188,6 +252,7 @@ export class Attempt {
     this.start.charge?.flush?.();
     for (const unfollow of this.unfollow) unfollow();
     this.heartbeat.stop();
+    this.timer?.stop();
   }
 
   /**
@@ -271,8 +336,17 @@ export class Attempt {
       charge,
       signal: this.signal,
       log: this.scope.log,
-      onOpen: () => this.heartbeat.callsBegin(),
+      cache: this.start.cache,
+      onOvertaken: () =>
+        new CadreError('HandedBack', 'Another attempt has continued the conversation', {
+          details: this.kept(),
+        }),
+      onOpen: () => {
+        this.restartTime();
+        this.heartbeat.callsBegin();
+      },
       onRecord: (call, usage, isNew) => {
+        if (isNew) this.restartTime();
         this.hasRecorded ||= isNew;
         this.heartbeat.callRecorded(call, usage);
       },
@@ -288,9 +362,8 @@ export class Attempt {
    * waits if it can.
    */
   private waitForBudget(reached: CadreError, waited: number): number | undefined {
-    const { isLocal, timeLimit } = this.scope;
     // A local activity must not wait, because it blocks the workflow task.
-    const left = isLocal ? 0 : this.began + timeLimit - performance.now();
+    const left = this.scope.isLocal ? 0 : this.timeLeft;
     const wait = nextRetryDelay(waited, left, this.start.handedBack?.held);
     const refused = wait === undefined ? deferForBudget(reached, this.kept(), waited) : undefined;
     if (refused !== undefined) this.end(refused);
@@ -343,7 +416,11 @@ export class Attempt {
       artifacts,
       log: scope.log,
     };
-    return attachAttemptState(context, { scope, ...(start.models?.open && { bindModels: bind }) });
+    return attachAttemptState(context, {
+      scope,
+      ...(start.models?.open && { bindModels: bind }),
+      ...(start.effects && { step: { agent: start.effects.agent, delegation, attempt: this } }),
+    });
   }
 
   private makePartWriter(): PartWriter | undefined {

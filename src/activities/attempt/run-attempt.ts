@@ -18,7 +18,8 @@ import type { EffectLedger } from '../../storage/effect-ledger';
 import { observeAttempt } from '../telemetry/observe-attempt';
 import type { AttemptScope } from './scope';
 import { reuseBlockedResult } from './blocked-event-loop';
-import type { Charge } from '../calls/charge';
+import type { RecordCache } from '../../storage/record-cache';
+import { isModelAgent } from '../model-agent-mark';
 
 /** Time in ms after which a voter reports an outage, well before the default time limit of its vote. */
 const VOTER_WAIT = 10_000;
@@ -45,6 +46,8 @@ export interface AgentDependencies extends AgentStores {
   readonly memory?: Memory | undefined;
   /** Absent: live output is not stored. */
   readonly streams?: PartWriters | undefined;
+  /** Absent: each attempt reads all records of its conversation. */
+  readonly cache?: RecordCache | undefined;
   /** Maximum lifetime of the worker in ms. Absent: no limit. */
   readonly lifetime?: number | undefined;
   /** True if steps wait for a store that is down. Absent: the outage fails the attempt. */
@@ -71,8 +74,12 @@ async function runAttempt<Output, Result>(
   const { agent, envelope, start } = work;
   const { breakers, budgets, lifetime } = dependencies;
   const charge = budgets?.openCharge(agent, envelope, scope.signal, scope.rowCalls?.draws);
-  const { attempt, ledger } = openAttempt(scope, work, dependencies, charge);
-  const actAndStore = async (): Promise<Result> => work.store(attempt, await work.act(attempt));
+  // A compensation does not ask the breaker.
+  const guard = envelope.kind === 'act' ? breakers?.findGuard(agent) : undefined;
+  const callGuard = isModelAgent(agent) ? guard : undefined;
+  const { attempt, ledger } = openAttempt(scope, work, dependencies, { charge, callGuard });
+  const actAndStore = async (): Promise<Result> =>
+    work.store(attempt, await attempt.withinCallLimit(work.act(attempt)));
   // A function is killed at its time limit. An agent that ignores its signal must not keep it running until then.
   const run = (): Promise<Result> =>
     lifetime === undefined ? actAndStore() : orAborted(actAndStore(), scope.signal);
@@ -81,13 +88,13 @@ async function runAttempt<Output, Result>(
     await charge?.begin();
     // 2. The tombstone comes second, because the step may have been undone while the budget answered.
     await checkTombstone(envelope, agent.compensate !== undefined || start.undoable === true, ledger);
-    // 3. The breaker admits a step. A compensation does not ask it.
-    const guard = envelope.kind === 'act' ? breakers?.findGuard(agent) : undefined;
+    // 3. The breaker admits the step, or later each call of a model agent.
     // 4. The agent acts, and its output is stored.
-    if (guard === undefined) return await run();
+    if (guard === undefined || callGuard !== undefined) return await run();
     return await runGuarded(guard, scope, attempt, start.handedBack?.waited === true, run);
   } catch (error) {
-    throw await attempt.toFailure(error);
+    attempt.keepInCache();
+    throw await attempt.toFailure(callGuard === undefined ? error : await attempt.guard.classify(error));
   } finally {
     await attempt.flushStream();
     attempt.stop();
@@ -103,8 +110,9 @@ export function observeAndRunAttempt<Output, Result>(
   const { agent, envelope, start } = work;
   return reuseBlockedResult(scope, agent.name, async () => {
     await confirmRetry(scope, start);
+    const limited = { ...scope, timeLimit: Math.min(scope.timeLimit, start.perCall?.time ?? Infinity) };
     const observed = { agent: agent.name, envelope, handedBack: start.handedBack };
-    return observeAttempt(scope, observed, () => runAttempt(scope, work, dependencies));
+    return observeAttempt(scope, observed, () => runAttempt(limited, work, dependencies));
   });
 }
 
@@ -112,8 +120,8 @@ export function observeAndRunAttempt<Output, Result>(
 function openAttempt(
   scope: AttemptScope,
   { agent, envelope, start }: Pick<AttemptWork<unknown, unknown>, 'agent' | 'envelope' | 'start'>,
-  { artifacts, ledger, breakers, streams, lifetime, models, waitsForStores }: AgentDependencies,
-  charge: Charge | undefined,
+  { artifacts, ledger, breakers, streams, lifetime, models, waitsForStores, cache }: AgentDependencies,
+  limits: Pick<AttemptStart, 'charge' | 'callGuard'>,
 ): { attempt: Attempt; ledger: EffectLedger } {
   // If two agents tried the step, the compensating agent runs once for each. Its effects are recorded
   // separately.
@@ -122,7 +130,8 @@ function openAttempt(
   const effects = { agent: actor, ledger: storeRetries?.ledger(ledger) ?? ledger };
   const attempt = new Attempt(scope, envelope, {
     ...start,
-    charge,
+    ...limits,
+    cache,
     streams,
     lifetime,
     artifacts: storeRetries?.artifacts(artifacts) ?? artifacts,

@@ -24,7 +24,7 @@ export class StoreRetries {
   private readonly listeners = new Set<() => void>();
   /** Number of requests that wait. */
   private waiting = 0;
-  private readonly began = performance.now();
+  private began = performance.now();
 
   /** `maximum`: longest time in ms for one request. The attempt's time limit and its cancellation also end it. */
   constructor(
@@ -36,6 +36,11 @@ export class StoreRetries {
   private get timeLeft(): number {
     const { isLocal, timeLimit } = this.scope;
     return isLocal ? 0 : this.began + timeLimit * LIMIT_SHARE - performance.now();
+  }
+
+  /** Notes that the attempt's time limit has started again. */
+  restartTime(): void {
+    this.began = performance.now();
   }
 
   /** Calls `listener` when a request starts to wait, and at once if one waits. Returns a function that removes it. */

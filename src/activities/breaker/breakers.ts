@@ -13,6 +13,7 @@ import type { Guard } from './guard';
 import type { BreakerDependencies } from './fleet-exchange';
 import { LocalBreaker } from './local-breaker';
 import { telemetry } from '../telemetry/telemetry';
+import { isModelAgent } from '../model-agent-mark';
 
 /** Client for the breakers that all workers share. */
 export interface SharedBreakers {
@@ -77,7 +78,7 @@ export class Breakers {
    */
   async findModelGuard(model: string, agent: AnyAgent, kind: Envelope['kind']): Promise<Guard | undefined> {
     const { key, onOpen } = agent.resolvedPolicy.breaker ?? {};
-    if (key === model || kind !== 'act') return undefined;
+    if (kind !== 'act' || (key === model && !isModelAgent(agent))) return undefined;
     let breaker = this.byKey.get(model);
     if (breaker === undefined) {
       breaker = this.add(model, BREAKER_DEFAULTS);

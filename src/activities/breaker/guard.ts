@@ -21,7 +21,7 @@ export interface Guard {
 }
 
 /** Attempt that makes the call. */
-interface GuardedAttempt {
+export interface GuardedAttempt {
   kept(): HandedBack;
   abort(reason: Error): void;
   onStoreWait?(listener: () => void): () => void;
@@ -180,4 +180,9 @@ function asNonRetryable(error: unknown): unknown {
     nonRetryable: true,
     ...(error instanceof Error ? { cause: error } : {}),
   });
+}
+
+/** Marks a refusal that came after the agent had started, so the step may have had an effect. */
+export function withBegan({ type, message, details, cause }: CadreError): CadreError {
+  return new CadreError(type, message, { details: { ...(details as object), began: true }, cause });
 }

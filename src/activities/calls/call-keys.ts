@@ -1,5 +1,5 @@
 import { omitUndefined } from '../../core/omit-undefined';
-import { callKey } from '../../storage/call-journal';
+import { callIndex, callKey } from '../../storage/call-journal';
 import type { Call } from './call';
 
 /** Fields that identify a call, together with its number. */
@@ -22,6 +22,18 @@ export class CallKeys {
     return key;
   }
 
+  /** Returns the key of a model's call that its place identifies. */
+  nextAt(place: string): string {
+    return this.take(callKey(this.models, place), 'model');
+  }
+
+  /** Notes that this attempt has made the call, or continues after it. No later call gets its key. */
+  take(key: string, kind: Identity['kind']): string {
+    this.given.add(key);
+    if (kind === 'model') this.models = Math.max(this.models, callIndex(key) + 1);
+    return key;
+  }
+
   has(key: string): boolean {
     return this.given.has(key);
   }
@@ -33,9 +45,12 @@ export class CallKeys {
 
   private unorderedKey(call: Identity): string {
     const first = keyOf(0, call);
-    const before = this.alike.get(first) ?? 0;
-    this.alike.set(first, before + 1);
-    return before === 0 ? first : keyOf(before, call);
+    for (let before = this.alike.get(first) ?? 0; ; before += 1) {
+      const key = before === 0 ? first : keyOf(before, call);
+      if (this.given.has(key)) continue;
+      this.alike.set(first, before + 1);
+      return key;
+    }
   }
 }
 

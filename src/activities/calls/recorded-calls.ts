@@ -18,10 +18,10 @@ import { strictJson } from '../../core/strict-json';
 import { type Amount, type ModelUsage, NOTHING, addUsage, wholeAmounts } from '../../core/usage';
 import {
   type CallEntry,
-  CallJournal,
   type CallRecord,
+  CallJournal,
+  Overtaken,
   callIndex,
-  usageOfCalls,
 } from '../../storage/call-journal';
 import type { AgentLog } from '../agent-log';
 import type { Call, CallProgress, RecordedCalls } from './call';
@@ -33,6 +33,8 @@ import { changedDecision, repeatedDecisions } from './repeated-calls';
 import { packPrompt } from '../../core/sent-prompts';
 import { type CallStore, openCallStore } from '../../storage/call-places';
 import type { OwnerNote } from '../../storage/owner-folder';
+import type { RecordCache } from '../../storage/record-cache';
+import type { OpenedCalls, Placed, PlacedCall } from './placed-call';
 
 /** Action to which the calls belong, and the dependencies of its attempt. */
 export interface CallOptions extends Pick<ConcurrentCallsOptions, 'onHeld' | 'signal'> {
@@ -47,6 +49,9 @@ export interface CallOptions extends Pick<ConcurrentCallsOptions, 'onHeld' | 'si
   /** Accounts that pay for the calls. Absent if no budget applies. */
   readonly charge?: Charge | undefined;
   readonly log: AgentLog;
+  readonly cache?: RecordCache | undefined;
+  /** Returns the error that ends the attempt if another one has continued its conversation. */
+  readonly onOvertaken?: () => unknown;
   /** Called before each call, when the records have been read. */
   readonly onOpen?: () => void;
   /**
@@ -74,15 +79,15 @@ export class AttemptCalls implements RecordedCalls {
   private readonly charges: CallCharges;
   private readonly concurrent: ConcurrentCalls;
   private readonly records = new Map<string, CallRecord>();
-  /** Usage of all calls in {@link records}. */
-  private usage: readonly ModelUsage[] = [];
+  /** Usage of the journal's totals and of the other calls in {@link records}. Undefined until the journal is open. */
+  private usage: readonly ModelUsage[] | undefined;
   /** True if this attempt has found no record for an unordered call that is not nested. */
   private madeUnordered = false;
   private readonly by = randomUUID().slice(0, ATTEMPT_LENGTH);
 
   constructor(private readonly options: CallOptions) {
     const { artifacts, action, agent, charge, log, signal, onHeld } = options;
-    this.journal = new CallJournal(openCallStore(artifacts), action, agent, options.team);
+    this.journal = new CallJournal(openCallStore(artifacts), action, agent, options.team, options.cache);
     this.charges = new CallCharges(charge, log);
     this.concurrent = new ConcurrentCalls({
       reserve: (entry) => this.charges.reserve(entry),
@@ -95,8 +100,32 @@ export class AttemptCalls implements RecordedCalls {
     return this.ask(call);
   }
 
-  async progress(): Promise<CallProgress> {
+  /** Reads the journal for a conversation. The calls that its totals leave out are read and charged now. */
+  async openForConversation(): Promise<OpenedCalls> {
+    const { journal, keys } = this;
+    await this.open();
+    if (journal.begun.length > 0) this.options.onOpen?.();
+    const placed = journal.listUncounted().filter(({ place }) => place !== undefined);
+    await Promise.all(placed.map(({ call }) => this.recall(call)));
+    return { journal, keys };
+  }
+
+  /** True if this attempt or an earlier one is known to have begun a call. */
+  get hasBegun(): boolean {
+    return this.journal.begun.length > 0;
+  }
+
+  keepInCache(): void {
+    this.journal.keepInCache();
+  }
+
+  private async open(): Promise<void> {
     await this.journal.open();
+    this.usage ??= this.journal.totalUsage;
+  }
+
+  async progress(): Promise<CallProgress> {
+    await this.open();
     const later = this.journal.begun.filter(
       ({ kind, call, unordered }) =>
         kind === 'model' && !unordered && callIndex(call) >= this.keys.modelCalls,
@@ -117,14 +146,14 @@ export class AttemptCalls implements RecordedCalls {
     return { run: (call) => this.ask(call, agent) };
   }
 
-  private ask<Result>(call: Call<Result>, payer?: string): Promise<Result> {
+  private ask<Result>(call: PlacedCall<Result>, payer?: string): Promise<Result> {
     // The key is made before the first `await`, so that concurrent calls keep their order.
-    return this.recallOrPay(this.keys.next(call), call, payer);
+    return this.recallOrPay(call.placed?.key ?? this.keys.next(call), call, payer);
   }
 
-  private async recallOrPay<Result>(key: string, call: Call<Result>, payer?: string): Promise<Result> {
+  private async recallOrPay<Result>(key: string, call: PlacedCall<Result>, payer?: string): Promise<Result> {
     this.options.signal.throwIfAborted();
-    await this.journal.open();
+    await this.open();
     this.options.onOpen?.();
     const tries = this.journal.countTries(key);
     const known = tries === 0 ? undefined : await this.recall(key);
@@ -141,7 +170,7 @@ export class AttemptCalls implements RecordedCalls {
       name,
       try: tries + 1,
       by: this.by,
-      ...omitUndefined({ payer, reserves, unordered }),
+      ...omitUndefined({ payer, reserves, unordered, place: call.placed?.place }),
     });
   }
 
@@ -171,14 +200,13 @@ export class AttemptCalls implements RecordedCalls {
   }
 
   private async reportAll(): Promise<CallReport> {
-    await this.journal.open();
-    const { begun } = this.journal;
-    if (begun.length === 0) return NO_CALLS;
-    await Promise.all(begun.map(({ call }) => this.recall(call)));
-    const unseen = await this.journal.unseen(this.records);
+    await this.open();
+    if (!this.hasBegun) return NO_CALLS;
+    await Promise.all(this.journal.listUncounted().map(({ call }) => this.recall(call)));
+    const { usage, unseen } = await this.journal.tally();
     await this.charges.settled();
     const decisions = [...repeatedDecisions(unseen, this.journal), ...(await this.changedDecisions())];
-    return { usage: usageOfCalls(this.records.values(), unseen), decisions };
+    return { usage, decisions };
   }
 
   /** Returns a decision about paid calls of models that this attempt repeated with a different request. */
@@ -200,11 +228,11 @@ export class AttemptCalls implements RecordedCalls {
    * Starts the call, makes it and records its result. Returns undefined if another attempt has started the
    * call.
    */
-  private async make<Result>(call: Call<Result>, entry: CallEntry): Promise<CallRecord | undefined> {
+  private async make<Result>(call: PlacedCall<Result>, entry: CallEntry): Promise<CallRecord | undefined> {
     const at = Date.now();
     const sent = call.messages && packPrompt(call.messages(), this.journal.begun);
     const shown = omitUndefined({ at, attempt: this.options.attempt, sent });
-    if (!(await this.begin({ ...entry, ...shown }))) return undefined;
+    if (!(await this.begin({ ...entry, ...shown }, call.placed))) return undefined;
     const result = await this.send(call, entry);
     const given = call.usageOf?.(result);
     const usage = given && roundUp(given, 'the result of `usageOf`', call);
@@ -232,11 +260,15 @@ export class AttemptCalls implements RecordedCalls {
    * Records the start of the call. Returns false if another attempt has started it. Releases the reservation
    * if the call does not start.
    */
-  private async begin(entry: CallEntry): Promise<boolean> {
+  private async begin(entry: CallEntry, placed: Placed | undefined): Promise<boolean> {
     let begun = false;
     try {
+      const fields = placed?.fields?.();
+      const whole = { ...entry, ...(fields instanceof Promise ? await fields : fields) };
       this.options.signal.throwIfAborted();
-      begun = await this.journal.begin(entry);
+      begun = await this.journal.begin(whole);
+    } catch (error) {
+      throw error instanceof Overtaken ? (this.options.onOvertaken?.() ?? error) : error;
     } finally {
       if (!begun) this.charges.settle(entry, NOTHING);
     }
@@ -248,28 +280,26 @@ export class AttemptCalls implements RecordedCalls {
     if (kept !== undefined) return kept;
     const record = await this.journal.recall(key);
     if (record === undefined) return undefined;
-    const entry = this.findEntry(key, record.try);
+    const entry = this.journal.findEntry(key, record.try);
     // The worker may have died before the accounts received the cost.
-    if (entry !== undefined) this.charges.settle(entry, record.usage ?? NOTHING);
+    if (entry !== undefined && !this.journal.isCounted(key, record.try))
+      this.charges.settle(entry, record.usage ?? NOTHING);
     this.keep(key, record, false);
     return record;
   }
 
   /** True if the last try of a call without a record may have been paid. */
   private async mayBePaid(key: string, tries: number): Promise<boolean> {
-    const entry = this.findEntry(key, tries);
+    const entry = this.journal.findEntry(key, tries);
     return entry !== undefined && !(await this.journal.isMarkedUnpaid(entry));
-  }
-
-  private findEntry(key: string, tryNumber: number): CallEntry | undefined {
-    return this.journal.begun.find(({ call, try: number }) => call === key && number === tryNumber);
   }
 
   private keep(key: string, record: CallRecord, isNew: boolean): void {
     if (this.records.has(key)) return;
     this.records.set(key, record);
-    if (record.usage !== undefined) this.usage = addUsage(this.usage, [record.usage]);
-    this.options.onRecord?.(key, this.usage, isNew);
+    if (record.usage !== undefined && !this.journal.isCounted(key, record.try))
+      this.usage = addUsage(this.usage ?? [], [record.usage]);
+    this.options.onRecord?.(key, this.usage ?? [], isNew);
   }
 
   private isUnpaid<Result>({ kind, unpaid }: Call<Result>, error: unknown): boolean {

@@ -3,12 +3,13 @@
  *
  * 1. A call without a result never resolves, so `catch` and `finally` do not see the suspension.
  * 2. The attempt is suspended when its running effects and recorded calls have ended.
- * 3. An agent that does not repeat its earlier calls starts no new ones, and does not complete.
+ * 3. An agent that does not repeat its earlier calls starts no new ones, and does not complete. A model agent
+ *    skips the calls whose results are in its transcript.
  * 4. Calls fail in the same order in each attempt. A failure that nothing awaits fails the agent.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { callError } from '../../core/delegation/call-results';
-import type { CallRecord } from '../../core/delegation/types';
+import type { CallRecord, Logged } from '../../core/delegation/types';
 import { CadreError } from '../../core/failures';
 import type { Suspension } from '../../core/task/activity-payloads';
 import { load } from '../../storage/stored-values';
@@ -17,6 +18,12 @@ import { CallMatcher } from './call-matcher';
 import { CallPromise } from './call-promise';
 import { codeChanged } from './code-changed';
 import { type CallDependencies, prepareCalls } from './prepare-calls';
+import { countOf } from '../../core/count-of';
+import { canonicalJson } from '../../core/json';
+import { omitUndefined } from '../../core/omit-undefined';
+import { usesEarlierLayout } from '../../storage/owner-folder';
+import type { FinishedDelegate } from '../../storage/transcript/entries';
+import { digest } from '../../util/digest';
 
 /** Many agents may delegate at once, so their inputs get little room in the state. */
 const INLINE_BYTES = 384;
@@ -32,6 +39,7 @@ export class AgentCalls {
   private readonly failing: { readonly position: number; readonly fail: () => void }[] = [];
   private readonly errors = new Map<CallPromise, unknown>();
   private madeMatcher: CallMatcher | undefined;
+  private readonly skipped = new Set<string>();
   private waits = false;
   private busy = 0;
   private suspend: () => void = () => undefined;
@@ -41,11 +49,18 @@ export class AgentCalls {
     private readonly recorded: readonly CallRecord[],
     private readonly untrusted: () => string | undefined,
     private readonly dependencies: CallDependencies,
+    /** The agent, and its calls before `recorded`. */
+    private readonly logged: Logged = { agent: '', count: 0 },
   ) {}
 
   private get matcher(): CallMatcher {
     if (this.madeMatcher === undefined) {
-      this.madeMatcher = new CallMatcher(this.step, `${this.step}.`, this.recorded, this.untrusted());
+      this.madeMatcher = new CallMatcher(
+        this.step,
+        `${this.step}.`,
+        this.recorded,
+        this.untrusted() ?? this.logged.untrusted,
+      );
       for (const record of this.recorded) if (record.result !== undefined) this.madeMatcher.received(record);
     }
     return this.madeMatcher;
@@ -58,10 +73,50 @@ export class AgentCalls {
       resolve(this.resultOf(record));
     });
     result.isTrusted = record?.trusted === true;
+    result.finished = record?.result && { step: record.id, result: hashResult(record) };
     // The agent may await another call first.
     result.watch((error) => this.errors.set(result, error));
     return result;
   }) as CallAgent;
+
+  /**
+   * Skips the calls of a transcript's entries, and returns the number of these entries. It stops at an entry with a
+   * result that the task no longer has, as after the retry of a row whose calls were undone.
+   */
+  skip(entries: readonly (readonly FinishedDelegate[])[]): number {
+    const byId = new Map(this.recorded.map((record) => [record.id, record]));
+    let absent = this.countSkippedLogged();
+    const stands = ({ step, result }: FinishedDelegate): boolean => {
+      const record = byId.get(step);
+      if (record === undefined) return (absent += 1) <= this.logged.count;
+      return record.result !== undefined && hashResult(record) === result;
+    };
+    const index = entries.findIndex((calls) => !calls.every(stands));
+    const count = index < 0 ? entries.length : index;
+    for (const { step } of entries.slice(0, count).flat()) {
+      this.skipped.add(step);
+      this.matcher.skip(step, byId.get(step));
+    }
+    return count;
+  }
+
+  /** Returns the name of the agent that was called at a place of a transcript. */
+  agentAt(place: string): string | undefined {
+    return this.recorded.length === 0 ? undefined : this.matcher.findAt(place)?.agent;
+  }
+
+  private countSkippedLogged(): number {
+    return this.skipped.size - this.recorded.filter(({ id }) => this.skipped.has(id)).length;
+  }
+
+  /** Throws CodeChanged unless the agent has skipped all calls that this attempt did not get. */
+  private checkLogged(): void {
+    if (this.logged.count === 0 || this.countSkippedLogged() >= this.logged.count) return;
+    throw new CadreError(
+      'CodeChanged',
+      `Step "${this.step}" does not continue the conversation in which it made its first ${countOf(this.logged.count, 'call')}: its agent is no longer a model agent, or this worker's artifact store lacks the conversation`,
+    );
+  }
 
   /** Runs an effect or a recorded call. The attempt is not suspended before its end, so it cannot call agents. */
   uninterrupted<Result>(work: () => Promise<Result>): Promise<Result> {
@@ -85,6 +140,7 @@ export class AgentCalls {
       this.suspend = () => resolve(SUSPENDED);
       acting.then((value) => (this.waits ? undefined : resolve(value)), reject);
     });
+    this.checkLogged();
     const missing = this.recorded.length === 0 ? undefined : this.matcher.missing()[0];
     if (missing === undefined && output !== SUSPENDED && this.madeMatcher !== undefined)
       await this.throwUnawaited();
@@ -100,7 +156,18 @@ export class AgentCalls {
       delivered: this.recorded
         .filter(({ result }) => result !== undefined)
         .map(({ id }) => ({ step: id, at })),
+      ...omitUndefined({ logged: this.nextLogged() }),
     };
+  }
+
+  private nextLogged(): Logged | undefined {
+    const end = this.recorded.findIndex(({ id }) => !this.skipped.has(id));
+    const added = end < 0 ? this.recorded : this.recorded.slice(0, end);
+    const count = this.logged.count + added.length;
+    // Workers of earlier versions need all calls.
+    if (count === 0 || usesEarlierLayout()) return undefined;
+    const untrusted = this.logged.untrusted ?? added.find(({ trusted }) => !trusted)?.id;
+    return { agent: this.logged.agent, count, ...omitUndefined({ untrusted }) };
   }
 
   private async throwUnawaited(): Promise<void> {
@@ -150,6 +217,10 @@ export class AgentCalls {
   private suspendIfIdle(): void {
     if (this.waits) setImmediate(() => (this.busy === 0 ? this.suspend() : undefined));
   }
+}
+
+function hashResult({ result }: CallRecord): string {
+  return digest(canonicalJson(result), 12);
 }
 
 /** Rejects every call. For agents that lead, vote or undo. */

@@ -53,6 +53,18 @@ export class CallMatcher {
     if (!trusted) this.untrusted ??= id;
   }
 
+  /** Notes a call of an earlier attempt that the caller does not repeat, because its transcript has the result. */
+  skip(id: string, record: CallRecord | undefined): void {
+    this.ids.add(id);
+    if (record === undefined) this.results += 1;
+    else this.take(record);
+  }
+
+  /** Returns the call at a place of a transcript. */
+  findAt(place: string | undefined): CallRecord | undefined {
+    return place === undefined ? undefined : this.recorded.find((one) => one.place === place && !one.spare);
+  }
+
   /** Throws CallInvalid. */
   call(
     who: AgentLike | readonly AgentLike[],
@@ -60,7 +72,9 @@ export class CallMatcher {
     all: HandoffOptions & VoteCallOptions = {},
   ): MatchedCall {
     checkAgents(who, 'call');
-    const { trusted, id: own, conversation, ...options } = all;
+    const { trusted, id: own, conversation, place, ...options } = all;
+    const placed = this.findAt(place);
+    if (placed !== undefined) return this.take(placed);
     const name = 'name' in who ? who.name : 'vote';
     if ('needs' in options)
       throw invalidCall(name, '`needs`', 'left out: await the other call first', options.needs);
@@ -79,6 +93,7 @@ export class CallMatcher {
         ...makeStep(id, who, undefined, options),
         ...omitUndefined({ input, conversation }),
       }),
+      place,
     );
   }
 
@@ -100,17 +115,24 @@ export class CallMatcher {
     );
   }
 
+  private take(record: CallRecord): MatchedCall {
+    const others = this.unmatched.get(record.key)?.filter((one) => one !== record);
+    this.unmatched.set(record.key, others ?? []);
+    return { id: record.id, record };
+  }
+
   private match(
     identity: object,
     name: string,
     untrusted: string | undefined,
     make: (id: string) => Step,
+    place?: string,
   ): MatchedCall {
     const key = hashText(canonicalJson(identity));
     const record = this.unmatched.get(key)?.shift();
     if (record !== undefined && !record.spare) return { id: record.id, record };
     const id = record?.id ?? this.correctId(name) ?? this.findFreeId(name);
-    const call = { by: this.caller, key, after: this.results, ...omitUndefined({ untrusted }) };
+    const call = { by: this.caller, key, after: this.results, ...omitUndefined({ untrusted, place }) };
     this.added.push({ ...make(id), call });
     return { id };
   }

@@ -21,8 +21,11 @@ interface Trust {
 /** Options of a call of one agent. The order of calls replaces `needs`. */
 export type AgentCallOptions<Output = unknown> = Omit<StepOptions<Output>, 'needs'> & Trust;
 
-/** Options of a call with which a model agent hands over its conversation. */
-export type HandoffOptions = AgentCallOptions & { readonly conversation?: Stored<string> };
+/** Options of a model agent's call: its place in the transcript, and the conversation that it hands over. */
+export type HandoffOptions = AgentCallOptions & {
+  readonly conversation?: Stored<string>;
+  readonly place?: string;
+};
 
 /** Options of a call of several agents, which vote. */
 export type VoteCallOptions = Omit<VoteOptions, 'needs'> & Trust;

@@ -5,6 +5,7 @@ import type { AnyAgent } from '../define-agent';
 import { jsonSchemaOf } from '../json-schema';
 import { policiesOf } from '../pin';
 import { omitUndefined } from '../../core/omit-undefined';
+import { isToolAgent } from '../model-agent-mark';
 
 /** Agents that make decisions for the leader. They run on the leader's worker, and plans cannot name them. */
 const LEADER_AGENTS = ['planner', 'assigner', 'arbiter', 'aggregator'] as const;
@@ -69,8 +70,8 @@ function inputOf(agent: AnyAgent): Pick<RosterEntry, 'input'> {
   return said;
 }
 
-/** Returns the agents that a plan can name: all except the leader's agents and their fallbacks. */
+/** Returns the agents that a plan can name: all except tools, the leader's agents and their fallbacks. */
 export function rosterAgents(agents: ReadonlyMap<string, AnyAgent>): AnyAgent[] {
   const leaders = policiesOf(LEADER_AGENTS, agents);
-  return [...agents.values()].filter(({ name }) => !Object.hasOwn(leaders, name));
+  return [...agents.values()].filter((agent) => !Object.hasOwn(leaders, agent.name) && !isToolAgent(agent));
 }

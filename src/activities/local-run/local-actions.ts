@@ -17,7 +17,7 @@ import { StepClocks } from '../../core/engine/step-clocks';
 import type { Envelope } from '../../core/envelope';
 import { failureDetails, failureInfo } from '../../core/failure-info';
 import { CadreError, type FailureInfo, isHandedBack } from '../../core/failures';
-import { type ResolvedPolicy, policyOfStep } from '../../core/policy';
+import { type ResolvedPolicy, policyOfStep, splitPerCall } from '../../core/policy';
 import type { ActOutcome } from '../../core/task/activity-payloads';
 import { inputHash } from '../../core/task/approval';
 import { type StackEntry, neverBegan, sameEntry } from '../../core/task/compensation-stack';
@@ -126,10 +126,12 @@ export class LocalActions {
     if (!resumes) this.record({ type: 'stepScheduled', step: id, agent, term: this.state.term });
     const { act, policy } = this.agent(agent);
     const isSingle = this.options.retries === 'never';
-    const limits = policyOfStep(policy, {
-      ...step.policy,
-      ...this.clocks.remainingLimit(this.state, id, Date.now()),
-    });
+    const [limits, ofCalls] = splitPerCall(
+      policyOfStep(policy, {
+        ...step.policy,
+        ...this.clocks.remainingLimit(this.state, id, Date.now()),
+      }),
+    );
     await this.retry(work, {
       key: usageKey('act', agent, id),
       id,
@@ -141,11 +143,10 @@ export class LocalActions {
       handedBack:
         now.kind === 'refused' ? afterRefusal(now) : 'handedBack' in now ? now.handedBack : undefined,
       run: (scope, handedBack) =>
-        act(
-          scope,
-          this.envelope(id, 'act'),
-          actRequest(this.state, step, this.options.inlineMaximum, handedBack, this.reassigns),
-        ),
+        act(scope, this.envelope(id, 'act'), {
+          ...actRequest(this.state, step, this.options.inlineMaximum, handedBack, this.reassigns),
+          ...(isSingle ? {} : ofCalls),
+        }),
       interrupts: (error) => this.pausesAtBudget(error) && !neverBegan(failureInfo(error)),
       ended: (end) => this.record(...this.stepEvents(id, agent, end, work)),
     });

@@ -8,9 +8,9 @@
  */
 import { ApplicationFailure } from '@temporalio/common';
 import type { Attempts } from '../../core/engine/run-state';
-import { failureInfo } from '../../core/failure-info';
+import { failureDetails, failureInfo } from '../../core/failure-info';
 import { CadreError, isHandedBack } from '../../core/failures';
-import { type HandedBack, handedBackOf } from '../../core/handed-back';
+import { type HandedBack, handedBackOf, hasProgressed, readHandedBack } from '../../core/handed-back';
 import { isRecord } from '../../core/json';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { ResolvedPolicy, ResolvedRetry } from '../../core/policy';
@@ -151,8 +151,13 @@ export class Retries<Result> {
     const isAborted = work.wasAbortedWith(error) || (work.isStopped && isHandedBack(failure));
     if (isAborted || call.interrupts?.(error)) return this.interrupted();
     if (isHandedBack(failure)) {
-      // A compensation has waited for a store.
-      this.save({ ...this.attempts, nextAt: 0 });
+      // A compensation has waited for a store, or a model agent has made progress.
+      const { lost: _lost, ...rest } = this.attempts;
+      const details = failureDetails(error);
+      const attempts = hasProgressed(details)
+        ? { ...rest, attemptsUsed: readHandedBack(details).attemptsUsed }
+        : this.attempts;
+      this.save({ ...attempts, nextAt: 0 });
       return undefined;
     }
     const attemptsUsed = this.attempts.attemptsUsed + 1;

@@ -14,7 +14,7 @@ import { temporal } from '@temporalio/proto';
 import { isQuestionFailure } from '../../core/task/questions';
 import { isRefusal } from '../../core/breaker/refusal';
 import { failureDetails, failureInfo } from '../../core/failure-info';
-import { type FailureInfo, isTermTooLow } from '../../core/failures';
+import { type FailureInfo, isHandedBack, isTermTooLow } from '../../core/failures';
 import type { HistoryFact } from '../../core/history-facts';
 import { isRecord } from '../../core/json';
 import { splitSettings } from '../../core/task/workflow-settings';
@@ -350,7 +350,7 @@ class Decoder {
       return {
         failure: read,
         ...sourceOfFailure(error),
-        ...(isRefusal(read) || isQuestionFailure(read) || isTermTooLow(read)
+        ...(isRefusal(read) || isQuestionFailure(read) || isTermTooLow(read) || isHandedBack(read)
           ? { details: failureDetails(error) }
           : {}),
       };

@@ -14,6 +14,7 @@ import { type StepCall, readMarkedCalls } from '../task/step-calls';
 import { lastAnswerText, recordedItems } from './recorded-items';
 import { type PartBody, StepOutput } from './step-output';
 import { digest } from '../../util/digest';
+import { RecordCache } from '../../storage/record-cache';
 
 /** A part before it gets its cursor. */
 export interface SourcedPart {
@@ -35,6 +36,8 @@ export class TaskOutput {
   private readonly attempts = new Map<string, number>();
   private readonly running = new Set<string>();
   private readonly started = new Set<string>();
+  /** The calls of a step are read each time that it waits. */
+  private readonly cache = new RecordCache();
 
   constructor(private readonly artifacts: ArtifactStore) {}
 
@@ -137,7 +140,7 @@ export class TaskOutput {
   }
 
   private async callsOf(step: string, hasCalls: boolean): Promise<StepCall[]> {
-    return hasCalls ? readMarkedCalls(this.fold.passing, step, this.artifacts) : [];
+    return hasCalls ? readMarkedCalls(this.fold.passing, step, this.artifacts, { cache: this.cache }) : [];
   }
 
   private async ask({ step, name, question, options, hash, about }: Question): Promise<SourcedPart[]> {

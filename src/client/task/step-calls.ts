@@ -7,8 +7,10 @@ import type { ModelUsage } from '../../core/usage';
 import { CallJournal } from '../../storage/call-journal';
 import { mapConcurrently } from '../../util/map-concurrently';
 import type { PromptMessage } from '../../core/prompt-message';
-import { readPrompts } from '../../core/sent-prompts';
 import type { CallStore } from '../../storage/call-places';
+import type { RecordCache } from '../../storage/record-cache';
+import type { ArtifactStore } from '../../storage/artifact-store';
+import { TranscriptReader } from '../../storage/transcript/read-transcript';
 
 /** A call of a model or a tool. */
 export interface StepCall {
@@ -35,8 +37,14 @@ export interface CallsOptions {
   readonly messages?: boolean;
 }
 
-/** `agent`: an earlier agent of the step. Default: its current agent. */
-export type ReadOptions = CallsOptions & { readonly agent?: string };
+export interface ReadOptions extends CallsOptions {
+  /** An earlier agent of the step. Default: its current agent. */
+  readonly agent?: string;
+  /** The store with the calls of a row. Default: the artifact store. */
+  readonly store?: CallStore;
+  /** Keeps the records for a reader that asks again. */
+  readonly cache?: RecordCache;
+}
 
 const READ_AT_ONCE = 8;
 
@@ -44,7 +52,7 @@ const READ_AT_ONCE = 8;
 export async function readStepCalls(
   state: TaskState,
   step: string,
-  artifacts: CallStore,
+  artifacts: ArtifactStore,
   options: ReadOptions = {},
 ): Promise<StepCall[]> {
   const calls = await readMarkedCalls(state, step, artifacts, options);
@@ -55,20 +63,22 @@ export async function readStepCalls(
 export async function readMarkedCalls(
   state: TaskState,
   step: string,
-  artifacts: CallStore,
+  artifacts: ArtifactStore,
   options: ReadOptions = {},
 ): Promise<StepCall[]> {
   const planned = planStep(state, step);
   const agent = options.agent ?? (planned && agentOf(state, planned));
   if (agent === undefined) return [];
   const journal = new CallJournal(
-    artifacts,
+    options.store ?? artifacts,
     idempotencyKey({ root: rootOfStep(state, step), step, kind: 'act' }),
     agent,
+    undefined,
+    options.cache,
   );
   await journal.open();
-  const prompts = options.messages ? readPrompts(journal.begun) : [];
-  return mapConcurrently([...journal.begun.entries()], READ_AT_ONCE, async ([index, entry]) => {
+  const prompts = options.messages ? await new TranscriptReader(journal, artifacts).readPrompts() : [];
+  const calls = await mapConcurrently([...journal.begun.entries()], READ_AT_ONCE, async ([index, entry]) => {
     const { call, kind, name, try: number, attempt, at: startedAt } = entry;
     const record = await journal.recall(call);
     const { result, usage, ms: duration } = record?.try === number ? record : {};
@@ -80,4 +90,6 @@ export async function readMarkedCalls(
       ...omitUndefined({ result, usage, attempt, startedAt, duration, messages }),
     };
   });
+  journal.keepInCache();
+  return calls;
 }

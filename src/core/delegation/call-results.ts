@@ -30,6 +30,7 @@ export function callRecord(state: TaskState, step: Step, reassigns: boolean): Ca
     agent,
     ...omitUndefined({
       input: inputOfCall(step),
+      place: call?.place,
       wait,
       spare: call?.spare,
       correctable: call?.correctable,
@@ -47,15 +48,22 @@ function isTrusted(state: TaskState, step: Step, hasFailed: boolean): boolean {
   return agent === PERSON || policyOf(state, agent)?.trusted === true;
 }
 
-/** Returns the calls of an agent for its next attempt. */
-export function agentCallRecords(state: TaskState, caller: string, reassigns: boolean): CallRecord[] {
+/** Returns the calls of an agent for its next attempt, except for the first `skipped` ones. */
+export function agentCallRecords(
+  state: TaskState,
+  caller: string,
+  reassigns: boolean,
+  skipped = 0,
+): CallRecord[] {
   const positions = new Map(
     callerState(state, caller)?.delivered.map(({ step }, position) => [step, position]),
   );
-  return callsOf(state, caller).map((step) => ({
-    ...callRecord(state, step, reassigns),
-    ...omitUndefined({ position: positions.get(step.id) }),
-  }));
+  return callsOf(state, caller)
+    .slice(skipped)
+    .map((step) => ({
+      ...callRecord(state, step, reassigns),
+      ...omitUndefined({ position: positions.get(step.id) }),
+    }));
 }
 
 /** Returns the input of a call or of a task's function, or undefined if it has none. */

@@ -27,6 +27,8 @@ export interface CallOrigin {
   readonly by: string;
   /** Hash of the agent and the input. Equal calls are told apart by their order. */
   readonly key: string;
+  /** The place of the call in the transcript of a model agent. It identifies the call after a deployment. */
+  readonly place?: string;
   /** Number of results that the caller had received. The call depends on all of them. */
   readonly after: number;
   /** The first step whose untrusted output may be in the input. */
@@ -61,6 +63,15 @@ export interface CallerState {
   readonly postponed?: readonly string[];
   /** Calls that had no result when the function returned. They are undone, also if they complete later. */
   readonly unfinished?: readonly string[];
+  readonly logged?: Logged;
+}
+
+/** The first calls of a model agent, whose results are in its transcript. Its attempts do not get them again. */
+export interface Logged {
+  readonly agent: string;
+  readonly count: number;
+  /** The first of them with an untrusted result. */
+  readonly untrusted?: string;
 }
 
 /** The calls of a task. */
@@ -76,6 +87,7 @@ export interface CallsState {
 export interface CallRecord {
   readonly id: string;
   readonly key: string;
+  readonly place?: string;
   readonly agent: string;
   readonly input?: Stored;
   readonly wait?: Wait;

@@ -23,6 +23,7 @@ import { stepInputs } from '../task/step-inputs';
 import { agentCallRecords } from '../delegation/call-results';
 import { inlineBytesAt } from '../delegation/call-limits';
 import { scopeOf } from '../task-scope';
+import { callerState } from '../delegation/call-tree';
 
 export function makeEnvelope(state: TaskState, step: string, kind: Envelope['kind']): Envelope {
   const { term, budget } = state;
@@ -40,15 +41,18 @@ export function actRequest(
 ): ActRequest {
   const { id } = step;
   const answers = answersTo(state, id);
-  const called = agentCallRecords(state, id, reassigns);
+  const agent = agentOf(state, step) ?? step.agent;
+  const { logged: ofAnyAgent } = callerState(state, id) ?? {};
+  const logged = ofAnyAgent?.agent === agent ? ofAnyAgent : undefined;
+  const called = agentCallRecords(state, id, reassigns, logged?.count);
   return {
     ...stepInputs(state, step),
     inlineMaximum: chooseInlineMaximum(state, step, inlineMaximum),
     ...(called.length === 0 ? {} : { called }),
-    ...(isUndoable(state, { step: id, agent: agentOf(state, step) ?? step.agent }) ? { undoable: true } : {}),
+    ...(isUndoable(state, { step: id, agent }) ? { undoable: true } : {}),
     ...resolutionsField(state, id),
     ...(answers.length === 0 ? {} : { answers }),
-    ...omitUndefined({ handedBack }),
+    ...omitUndefined({ handedBack, logged }),
   };
 }
 

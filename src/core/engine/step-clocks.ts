@@ -1,6 +1,6 @@
 /**
  * Measures how much of its `scheduleToClose` a step has used. Temporal limits one activity, but a step that
- * delegates consists of many.
+ * delegates consists of many, and so does a model agent that is handed back after progress.
  *
  * 1. A clock runs while the step or one of its direct or indirect calls works.
  * 2. It stops when none works and one waits for a person or a breaker, and continues when one works again.
@@ -48,10 +48,10 @@ export class StepClocks {
     return true;
   }
 
-  /** Returns the limit for the next activity of a step that has delegated. Empty for other steps. */
+  /** Returns the limit for the next activity of a step that may have several. Empty for other steps. */
   remainingLimit(state: TaskState, id: string, now: number): { scheduleToClose?: number } {
     const clock = this.clocks.get(id);
-    if (clock === undefined || callsOf(state, id).length === 0) return {};
+    if (clock === undefined || !hasManyActivities(state, id)) return {};
     return { scheduleToClose: Math.max(1, clock.limit - usedAt(clock, now)) };
   }
 
@@ -67,7 +67,7 @@ export class StepClocks {
 
   /** Returns the field `timeUsed` for the next run. Empty if no caller has a limit. */
   timeUsed(state: TaskState, now: number): Pick<TaskState, 'timeUsed'> {
-    const callers = [...this.clocks].filter(([id]) => callsOf(state, id).length > 0);
+    const callers = [...this.clocks].filter(([id]) => hasManyActivities(state, id));
     if (callers.length === 0) return {};
     return { timeUsed: Object.fromEntries(callers.map(([id, clock]) => [id, usedAt(clock, now)])) };
   }
@@ -88,6 +88,12 @@ export class StepClocks {
         this.clocks.set(id, { limit: clock.limit, used: usedAt(clock, now) });
     }
   }
+}
+
+function hasManyActivities(state: TaskState, id: string): boolean {
+  const step = planStep(state, id);
+  const { perCall = [] } = (step && policyOf(state, agentOf(state, step) ?? '')) ?? {};
+  return perCall.length > 0 || callsOf(state, id).length > 0;
 }
 
 function usedAt({ used, since }: Clock, now: number): number {

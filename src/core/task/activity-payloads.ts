@@ -7,11 +7,11 @@ import type { FailureInfo } from '../failures';
 import type { HandedBack } from '../handed-back';
 import { oneLine } from '../one-line';
 import type { AgentStep, Step } from './plan';
-import type { ResolvedPolicy } from '../policy';
+import type { PerCallLimits, ResolvedPolicy } from '../policy';
 import type { SagaOptions, StepOutcome } from './compensation-stack';
 import type { Stored } from '../stored';
 import type { ModelUsage } from '../usage';
-import type { CallRecord, Delivery } from '../delegation/types';
+import type { CallRecord, Delivery, Logged } from '../delegation/types';
 
 /** The data that an agent receives to run or undo a step. */
 export interface StepInputs extends TaskGoal {
@@ -61,6 +61,10 @@ export interface ActRequest extends StepInputs {
   readonly answers?: readonly GivenAnswer[];
   /** Calls of other agents by earlier attempts. Default: none. */
   readonly called?: readonly CallRecord[];
+  /** The calls before those in `called`. Default: none. */
+  readonly logged?: Logged;
+  /** The limits that start again with each call of a model or a tool. Default: none. */
+  readonly perCall?: PerCallLimits;
 }
 
 /** The state of a caller that waits for its calls. */
@@ -79,6 +83,7 @@ export interface Suspension {
   /** The caller's clock at its start, in ms since 1970. */
   readonly since: number;
   readonly handedBack?: HandedBack;
+  readonly logged?: Logged;
 }
 
 /** The data about a step that another agent has to undo. */

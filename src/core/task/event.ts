@@ -209,7 +209,7 @@ export type TaskEvent =
       readonly agent: string;
     } & Pick<Refusal, 'breaker' | 'why' | 'retryAfter'>)
   /** A stopping worker returned the step unfinished. The step is scheduled again. */
-  | { readonly type: 'stepHandedBack'; readonly step: string }
+  | { readonly type: 'stepHandedBack'; readonly step: string; readonly progressed?: true }
   | {
       readonly type: 'ballotRequested';
       readonly step: string;

@@ -76,6 +76,7 @@ import { messageEvent } from '../delegation/waits';
 import { lostPassEvent, passEvents } from '../delegation/pass';
 import { isClosed, callsOf } from '../delegation/call-tree';
 import { withSource } from '../source/error-source';
+import { hasProgressed } from '../handed-back';
 
 /** An event with its log entry. */
 export type LoggedTaskEvent = LogEntry & TaskEvent;
@@ -377,7 +378,9 @@ export class TaskProjection {
       if (!isClosed(this.current, step)) this.asked.set(step, ended);
       else yield { event: questionAskedEvent(step, ended, undefined), actor: agent, cause };
     } else if (isHandedBack(failure)) {
-      if (ballot === undefined) yield { event: { type: 'stepHandedBack', step }, actor: agent, cause };
+      const why = hasProgressed(details) ? ({ progressed: true } as const) : {};
+      if (ballot === undefined)
+        yield { event: { type: 'stepHandedBack', step, ...why }, actor: agent, cause };
     } else if (isRefusal(failure) && ballot === undefined) {
       for (const event of refusalEvents(this.current, step, agent, failure, details)) {
         yield { event, actor: agent, cause };

@@ -38,3 +38,8 @@ export function isReasoningModel(model: string): boolean {
 export function moreOutputTokens(limit: number): number {
   return Math.max(limit, Math.min(MAXIMUM, 2 * limit));
 }
+
+/** Returns the limit for `model` after `doublings` answers were cut off. */
+export function outputTokensAfter(model: string, doublings: number): number {
+  return Math.min(MAXIMUM, outputTokensFor(model) * 2 ** doublings);
+}

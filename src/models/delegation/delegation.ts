@@ -5,24 +5,29 @@
 import type { ModelMessage, ToolSet } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
 import type { AnyAgent } from '../../activities/define-agent';
-import type { HandoffOptions } from '../../activities/delegation/call';
-import { CallPromise } from '../../activities/delegation/call-promise';
 import { omitUndefined } from '../../core/omit-undefined';
 import { isCadreError } from '../../core/failures';
 import { store } from '../../storage/stored-values';
 import { RESULT_BYTES, truncateBytes } from '../cut-bytes';
 import { withFilesOf } from '../handed-files';
-import type { ToolRun } from '../tools/tool-run';
-import { untrusted } from '../tools/untrusted';
+import type { AiTool, ToolRun } from '../tools/tool-run';
 import type { Delegate, Delegates } from './delegates';
 import { toolInput } from './tool-input';
-import { transcript } from './transcript';
+import { asText } from '../../storage/transcript/as-text';
+import { untrusted } from '../../util/untrusted';
+import { readAttemptState } from '../../activities/attempt/attempt-state';
+import { aiSdk } from '../ai-sdk';
+import type { ToolSlot } from '../loop/open-step';
+
+interface Handoff {
+  readonly agent: AnyAgent;
+  readonly input: unknown;
+  readonly place: string | undefined;
+}
 
 export class Delegation {
   readonly tools: ToolSet = {};
-  private handoff: { readonly agent: AnyAgent; readonly input: unknown } | undefined;
-  /** Rejects the tools that wait for a result. */
-  private readonly waiting: ((error: unknown) => void)[] = [];
+  private handoff: Handoff | undefined;
 
   constructor(
     private readonly name: string,
@@ -38,8 +43,12 @@ export class Delegation {
           ? `Hands the conversation to ${agent.name}, which then gives the answer: ${agent.description}`
           : agent.description,
         inputSchema,
-        execute: (given: unknown) =>
-          isHandoff ? this.choose(agent, inputOf(given)) : this.call(delegate, inputOf(given)),
+        execute: (given: unknown, { toolCallId }) => {
+          const slot = run.takeSlot(toolCallId, tool);
+          return isHandoff
+            ? this.choose(agent, inputOf(given), slot)
+            : this.call(delegate, inputOf(given), slot);
+        },
       };
     }
   }
@@ -49,44 +58,56 @@ export class Delegation {
     return this.handoff !== undefined;
   }
 
-  /** Gives the conversation to the chosen agent, and returns its output. `namesUser`: see {@link transcript}. */
-  async handOver(messages: readonly ModelMessage[], namesUser: boolean): Promise<unknown> {
-    const { agent, input } = this.handoff as NonNullable<typeof this.handoff>;
-    // The conversation includes the results of the last tools.
-    this.run.beforeCall();
-    const conversation = await store(this.context.artifacts, transcript(this.name, messages, namesUser), 0);
-    const options: HandoffOptions = { ...this.trust(), conversation: withFilesOf(messages, conversation) };
-    this.context.decide({ type: 'handedOff', rationale: `The conversation was handed to ${agent.name}` });
-    return this.context.call(agent, input, options);
+  /** Returns a tool that reads the result of the step that an earlier attempt has started in `slot`, if there is one. */
+  makeResumed({ place, call }: ToolSlot): AiTool | undefined {
+    const { delegation } = readAttemptState(this.context).step ?? {};
+    const called = delegation?.agentAt(place);
+    const name = called ?? delegation?.agentAt(handoffPlace(place));
+    if (name === undefined) return undefined;
+    const agent = { name } as AnyAgent;
+    const execute = (input: unknown, { toolCallId }: { readonly toolCallId: string }): unknown => {
+      const slot = this.run.takeSlot(toolCallId, call.toolName);
+      if (called === undefined) return this.choose(agent, input, slot);
+      if (slot && delegation?.agentAt(slot.place))
+        return this.call({ agent, onFailure: 'return' }, input, slot);
+      throw new Error(`The tool ${call.toolName} no longer exists`);
+    };
+    return { inputSchema: aiSdk().jsonSchema({ type: 'object' }), execute };
   }
 
-  private choose(agent: AnyAgent, input: unknown): string {
-    this.handoff ??= { agent, input };
+  /** Gives the conversation to the chosen agent, and returns its output. `namesUser`: see {@link asText}. */
+  async handOver(messages: readonly ModelMessage[], namesUser: boolean): Promise<unknown> {
+    const { agent, input, place } = this.handoff as Handoff;
+    // The conversation includes the results of the last tools.
+    this.run.beforeCall();
+    const conversation = await store(this.context.artifacts, asText(this.name, messages, namesUser), 0);
+    const options = { conversation: withFilesOf(messages, conversation), ...omitUndefined({ place }) };
+    this.context.decide({ type: 'handedOff', rationale: `The conversation was handed to ${agent.name}` });
+    return this.run.callStep(agent, input, options, undefined).output;
+  }
+
+  private choose(agent: AnyAgent, input: unknown, slot: ToolSlot | undefined): string {
+    this.handoff ??= { agent, input, place: slot && handoffPlace(slot.place) };
     return `${this.handoff.agent.name} continues the conversation.`;
   }
 
-  private async call({ agent, onFailure, ...options }: Delegate, input: unknown): Promise<string> {
+  private async call(
+    { agent, onFailure, ...options }: Delegate,
+    input: unknown,
+    slot: ToolSlot | undefined,
+  ): Promise<string> {
     let isTrusted = false;
     try {
-      this.run.throwIfEnded();
-      const output = await new Promise((resolve, reject) => {
-        this.waiting.push(reject);
-        const result = this.context.call(agent, input, { ...this.trust(), ...omitUndefined(options) });
-        isTrusted = result instanceof CallPromise && result.isTrusted;
-        result.then(resolve, reject);
-      });
+      const step = this.run.callStep(agent, input, omitUndefined(options), slot);
+      ({ isTrusted } = step);
+      const output = await step.output;
       return this.shown(agent, isTrusted, typeof output === 'string' ? output : JSON.stringify(output));
     } catch (error) {
       if (onFailure === 'return' && isCadreError(error) && error.type !== 'CallInvalid')
         throw new Error(this.shown(agent, isTrusted, error.message), { cause: error });
-      this.run.end(error);
-      for (const reject of this.waiting) reject(error);
+      this.run.failSteps(error);
       throw error;
     }
-  }
-
-  private trust(): { readonly trusted?: false } {
-    return this.run.hasReadUntrusted ? { trusted: false } : {};
   }
 
   private shown({ name }: AnyAgent, isTrusted: boolean, text: string): string {
@@ -95,4 +116,8 @@ export class Delegation {
     this.run.readsAgent();
     return untrusted(`agent ${name}`, short);
   }
+}
+
+function handoffPlace(place: string): string {
+  return `${place}/handoff`;
 }

@@ -26,6 +26,6 @@ export function requestSignal({ context }: ModelScope, given: AbortSignal | unde
 }
 
 /** Returns true if a breaker refused the call before it was sent. */
-function isUnsent(error: unknown): boolean {
+export function isUnsent(error: unknown): boolean {
   return isCadreError(error) && isRefusal(error) && error.cause === undefined;
 }

@@ -8,8 +8,8 @@ import { jsonSchemaOf } from '../../activities/json-schema';
 import { markParsed } from '../../activities/attempt/parsed-values';
 import { validate } from '../../activities/validate';
 import { failureInfo } from '../../core/failure-info';
-import type { Reading } from '../conversation';
 import { omitUndefined } from '../../core/omit-undefined';
+import type { Reading } from '../loop/conversation-options';
 
 /** How to request and read a JSON answer. */
 export interface Structured<Value> {

@@ -12,11 +12,11 @@ import type {
   LanguageModelV3GenerateResult,
   LanguageModelV3Message,
   LanguageModelV3Prompt,
-  SharedV3ProviderOptions,
 } from '@ai-sdk/provider';
 import type { AgentContext } from '../../activities/agent-context';
 import { isRecord, valueAt } from '../../core/json';
 import type { Ask } from '../output/answer-tool';
+import { withoutReasoning } from '../../storage/transcript/reasoning';
 
 type Answer = LanguageModelV3GenerateResult;
 
@@ -30,10 +30,12 @@ export function withValidReasoning(ask: Ask): Ask {
     const { prompt } = params;
     const marked = prompt.findLastIndex(isMarked);
     try {
-      return await ask(marked === -1 ? params : { ...params, prompt: withoutReasoning(prompt, marked) });
+      return await ask(
+        marked === -1 ? params : { ...params, prompt: withoutReasoningBefore(prompt, marked) },
+      );
     } catch (error) {
       if (!refusesReasoning(error) || asksForError(params)) throw error;
-      return withMark(await ask({ ...params, prompt: withoutReasoning(prompt, prompt.length) }));
+      return withMark(await ask({ ...params, prompt: withoutReasoningBefore(prompt, prompt.length) }));
     }
   };
 }
@@ -72,22 +74,6 @@ function isMarked(message: LanguageModelV3Message): boolean {
   return message.content.some(({ providerOptions }) => providerOptions?.['cadre']?.[MARK] === true);
 }
 
-/** Removes the reasoning from the messages before the index `end`. */
-function withoutReasoning(prompt: LanguageModelV3Prompt, end: number): LanguageModelV3Prompt {
-  return prompt.flatMap((message, index) => {
-    if (index >= end || message.role !== 'assistant') return [message];
-    const content = message.content.filter(({ type }) => type !== 'reasoning').map(withoutDetails);
-    return content.length === 0 ? [] : [withoutDetails({ ...message, content })];
-  });
-}
-
-/** Removes OpenRouter's reasoning details, as Cadre and OpenRouter's own package store them. */
-function withoutDetails<Holder extends { readonly providerOptions?: SharedV3ProviderOptions }>(
-  holder: Holder,
-): Holder {
-  if (holder.providerOptions === undefined) return holder;
-  const entries = Object.entries(holder.providerOptions).map(
-    ([provider, { reasoningDetails: _ours, reasoning_details: _theirs, ...rest }]) => [provider, rest],
-  );
-  return { ...holder, providerOptions: Object.fromEntries(entries) as SharedV3ProviderOptions };
+function withoutReasoningBefore(prompt: LanguageModelV3Prompt, end: number): LanguageModelV3Prompt {
+  return prompt.flatMap((message, index) => (index < end ? withoutReasoning(message) : [message]));
 }

@@ -9,9 +9,9 @@ import type {
 import { isRecord } from '../../core/json';
 import { withStrictSchemas } from './openai-model';
 
-/** The part of the model interface of `ai` 7 that is used here. The package is not a dependency. */
-export interface LanguageModelV4 {
-  readonly specificationVersion: 'v4';
+/** A model of `ai` 6 or 7. Its options and results differ between patch versions, so they have no types here. */
+export interface ModelObject {
+  readonly specificationVersion: 'v3' | 'v4';
   readonly provider: string;
   readonly modelId: string;
   readonly supportedUrls: LanguageModelV3['supportedUrls'];
@@ -20,8 +20,6 @@ export interface LanguageModelV4 {
   // oxlint-disable-next-line typescript/no-explicit-any -- as above.
   doStream(options: any): PromiseLike<any>;
 }
-
-export type ModelObject = LanguageModelV3 | LanguageModelV4;
 
 /** Description of the values that {@link isModelObject} accepts, for error messages. */
 export const MODEL_OBJECTS = 'a model of AI SDK 6 or 7';
@@ -34,7 +32,9 @@ export function isModelObject(model: unknown): model is ModelObject {
 
 /** Returns `model` with the interface of `ai` 6. Returns names unchanged. */
 export function languageModel<Name extends string>(model: Name | ModelObject): Name | LanguageModelV3 {
-  return typeof model === 'object' && model.specificationVersion === 'v4' ? asVersion3(model) : model;
+  return typeof model === 'object' && model.specificationVersion === 'v4'
+    ? asVersion3(model)
+    : (model as Name | LanguageModelV3);
 }
 
 /** Returns `model` with JSON schemas converted to a form that its provider accepts. */
@@ -42,7 +42,7 @@ export function openModelObject(model: ModelObject): LanguageModelV3 {
   return withStrictSchemas(languageModel<never>(model));
 }
 
-function asVersion3(model: LanguageModelV4): LanguageModelV3 {
+function asVersion3(model: ModelObject): LanguageModelV3 {
   return {
     specificationVersion: 'v3',
     provider: model.provider,
@@ -130,4 +130,11 @@ function mediaTypeOf(part: { readonly type: string; readonly mediaType?: string 
 
 function dataOf(data: string | Uint8Array | URL): unknown {
   return data instanceof URL ? { type: 'url', url: data } : { type: 'data', data };
+}
+
+/** Returns the `provider/model` under which a model is billed and shown. */
+export function modelName(model: string | { readonly provider: string; readonly modelId: string }): string {
+  if (typeof model === 'string') return model;
+  const [provider] = model.provider.split('.');
+  return `${provider}/${model.modelId}`;
 }

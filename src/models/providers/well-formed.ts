@@ -8,6 +8,7 @@ const LONE_SURROGATE = /\p{Surrogate}/gu;
  * providers refuse such a request. Bytes, URLs and other instances of classes stay unchanged.
  */
 export function wellFormed<Value>(value: Value): Value {
+  if (!hasLoneSurrogate(value)) return value;
   if (typeof value === 'string') return value.replace(LONE_SURROGATE, '\uFFFD') as Value;
   if (Array.isArray(value)) return value.map(wellFormed) as Value;
   if (!isRecord(value) || Object.prototype.toString.call(value) !== '[object Object]') return value;
@@ -15,4 +16,13 @@ export function wellFormed<Value>(value: Value): Value {
   return Object.fromEntries(
     Object.entries(value).map(([key, one]) => [wellFormed(key), wellFormed(one)]),
   ) as Value;
+}
+
+/** Nearly every prompt has none, and need not be copied. */
+function hasLoneSurrogate(value: unknown): boolean {
+  // Node 20 has this method, but the types of ES2023 lack it.
+  if (typeof value === 'string') return !(value as unknown as { isWellFormed(): boolean }).isWellFormed();
+  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return false;
+  if (Array.isArray(value)) return value.some(hasLoneSurrogate);
+  return Object.entries(value).some(([key, one]) => hasLoneSurrogate(key) || hasLoneSurrogate(one));
 }

@@ -1,8 +1,9 @@
 import type { ModelMessage, ToolResultPart } from 'ai';
 import type { MessagePart } from '../../core/thread/message';
 import type { ChatMessage } from '../../core/thread/records';
-import { partsOf } from './earlier-turns';
+import { partsOf } from '../../storage/thread/earlier-turns';
 import { parseJson } from '../../core/json';
+import { withoutMarks } from '../../util/untrusted';
 
 /**
  * Returns the parts before the final answer: tool calls with their results and text, and answers that one of the
@@ -50,10 +51,6 @@ function outcomeOf(output: ToolResultPart['output']): { output: unknown } | { er
   if (output.type === 'error-text') return { error: withoutMarks(output.value) };
   if (output.type === 'error-json') return { error: JSON.stringify(output.value) };
   return { output: output.type === 'text' ? parseResult(withoutMarks(output.value)) : output.value };
-}
-
-function withoutMarks(text: string): string {
-  return /^<untrusted id="(\w+)" from="[^"]*">\n(.*)\n<\/untrusted id="\1">$/s.exec(text)?.[2] ?? text;
 }
 
 /** Models get objects and lists as JSON text. */

@@ -7,9 +7,11 @@ import { CadreError } from '../../core/failures';
 import { isRecord } from '../../core/json';
 import { aiSdk } from '../ai-sdk';
 import type { AiTool, ToolContext, ToolOptions, ToolRights } from './tool-run';
+import type { ToolCompensation } from './tool-step';
+import { omitUndefined } from '../../core/omit-undefined';
 
 /** A function that a model can call. */
-export interface ModelTool<Input = unknown> extends ToolRights<Input> {
+export interface ModelTool<Input = unknown> extends ToolRights<Input>, ToolCompensation<Input> {
   /** Purpose of the tool. The model uses it to choose a tool. */
   readonly description: string;
   /**
@@ -25,11 +27,21 @@ export interface ModelTool<Input = unknown> extends ToolRights<Input> {
   run(input: Input, context: ToolContext): unknown;
 }
 
+/** A result of `tool()` of AI SDK 6 or 7, or a provider's own tool. Rights go beside it: `{ ...tool, effect: 'read' }`. */
+export interface SdkTool<Input = unknown> extends ToolRights<Input>, ToolCompensation<Input> {
+  readonly inputSchema: unknown;
+  readonly description?: unknown;
+  readonly needsApproval?: unknown;
+  readonly execute?: ((input: Input, options: never) => unknown) | undefined;
+}
+
 /** Tools by name, with the type of each tool's input. */
-export type ModelTools<Inputs> = { readonly [Name in keyof Inputs]: ModelTool<Inputs[Name]> };
+export type ModelTools<Inputs> = {
+  readonly [Name in keyof Inputs]: ModelTool<Inputs[Name]> | SdkTool<Inputs[Name]>;
+};
 
 // oxlint-disable-next-line typescript/no-explicit-any -- `run` is contravariant in its input: tools of different inputs have no narrower type.
-export type AnyTools = Readonly<Record<string, ModelTool<any>>>;
+export type AnyTools = Readonly<Record<string, ModelTool<any> | SdkTool<any>>>;
 
 const RIGHTS_FIELDS = [
   'approval',
@@ -38,7 +50,13 @@ const RIGHTS_FIELDS = [
   'trusted',
   'maxResultBytes',
 ] satisfies (keyof ToolRights)[];
-const TOOL_FIELDS = [...RIGHTS_FIELDS, 'description', 'input', 'run'] satisfies (keyof ModelTool)[];
+const TOOL_FIELDS = [
+  ...RIGHTS_FIELDS,
+  'description',
+  'input',
+  'run',
+  'compensate',
+] satisfies (keyof ModelTool)[];
 const RESULT_BYTES_RANGE = [1024, 16 * 1024 * 1024] as const;
 /** Tool names that all providers accept. */
 const NAME = /^[A-Za-z0-9_-]{1,64}$/;
@@ -56,8 +74,10 @@ export function checkTools(agent: string, tools: AnyTools): void {
   }
 }
 
-function checkTool(agent: string, of: string, tool: ModelTool): void {
-  if (!isRecord(tool)) throw invalid(agent, of, '{ description, input, run }', tool);
+function checkTool(agent: string, of: string, tool: ModelTool | SdkTool): void {
+  if (typeof tool !== 'object' || tool === null)
+    throw invalid(agent, of, '{ description, input, run }', tool);
+  if (isSdkTool(tool)) return checkSdkTool(agent, of, tool);
   refuseUnknown(agent, of, tool, TOOL_FIELDS);
   checkRights(agent, of, tool);
   if (typeof tool.description !== 'string' || tool.description.trim() === '') {
@@ -74,6 +94,33 @@ function checkTool(agent: string, of: string, tool: ModelTool): void {
       typeof tool.input,
     );
   }
+}
+
+function isSdkTool(tool: object): tool is SdkTool {
+  return 'inputSchema' in tool && !('run' in tool);
+}
+
+function checkSdkTool(agent: string, of: string, tool: SdkTool): void {
+  checkRights(agent, of, tool);
+  if (Reflect.get(tool, 'contextSchema') !== undefined)
+    throw invalid(
+      agent,
+      `${of}.contextSchema`,
+      'left out: only a ToolLoopAgent has a `toolsContext`',
+      'a schema',
+    );
+  if (tool.execute !== undefined) return;
+  // Providers of AI SDK 6 do not say who runs their tools.
+  if (Reflect.get(tool, 'type') !== 'provider' || Reflect.get(tool, 'isProviderExecuted') === false)
+    throw invalid(agent, `${of}.execute`, 'a function', tool.execute);
+  const given = [...RIGHTS_FIELDS, 'compensate'].find((field) => field in tool);
+  if (given !== undefined)
+    throw invalid(
+      agent,
+      `${of}.${given}`,
+      'left out, because the provider runs this tool',
+      Reflect.get(tool, given),
+    );
 }
 
 /** Validates the rights of a tool. Throws ConfigInvalid. */
@@ -104,7 +151,7 @@ export function checkAllRights(
   tools: readonly string[],
 ): void {
   for (const [name, one] of Object.entries(rights)) {
-    refuseUnknown(agent, `rights.${name}`, one, RIGHTS_FIELDS);
+    refuseUnknown(agent, `rights.${name}`, one, [...RIGHTS_FIELDS, 'compensate']);
     checkRights(agent, `rights.${name}`, one);
   }
   const missing = tools.filter((name) => !Object.hasOwn(rights, name));
@@ -115,19 +162,39 @@ export function checkAllRights(
   );
 }
 
-/** Converts the tools to those of the AI SDK. */
-export async function aiTools(tools: AnyTools): Promise<Record<string, AiTool>> {
-  const { jsonSchema } = aiSdk();
-  return Object.fromEntries(
-    Object.entries(tools).map(([name, tool]) => {
-      const { description, input } = tool;
-      const inputSchema = jsonSchema(jsonSchemaOf(input) as JsonSchema, {
-        validate: (value) => checked(input, value),
-      });
-      const execute = (given: unknown, { cadre }: ToolOptions): unknown => tool.run(given, cadre);
-      return [name, { description, inputSchema, execute } as unknown as AiTool];
-    }),
-  );
+/** Converts a tool to one of the AI SDK 6, which runs the loop. */
+export function toAiTool(tool: ModelTool | SdkTool): AiTool {
+  if (isSdkTool(tool)) return asVersion6(tool as AiTool);
+  const { description, input } = tool;
+  const inputSchema = aiSdk().jsonSchema(jsonSchemaOf(input) as JsonSchema, {
+    validate: (value) => checked(input, value),
+  });
+  const execute = (given: unknown, { cadre }: ToolOptions): unknown => tool.run(given, cadre);
+  return { description, inputSchema, execute } as unknown as AiTool;
+}
+
+/** In AI SDK 7, a description may be a function, and the data of a file is wrapped in an object with its type. */
+function asVersion6(tool: AiTool): AiTool {
+  const { description, toModelOutput } = tool as Omit<AiTool, 'description'> & { description?: unknown };
+  const toPart = (part: object): object => {
+    const { type, data, ...rest } = part as { type: string; data?: unknown };
+    if (type !== 'file' || !isRecord(data)) return part;
+    if (data['type'] === 'text') return { type: 'text', text: data['text'] };
+    if (data['type'] === 'url') return { ...rest, type: 'file-url', url: String(data['url']) };
+    if (data['type'] === 'reference') return { type: 'file-id', fileId: data['reference'] };
+    const bytes = data['data'] as string | Uint8Array;
+    const isImage = String(Reflect.get(part, 'mediaType')).startsWith('image');
+    const base64 = typeof bytes === 'string' ? bytes : Buffer.from(bytes).toString('base64');
+    return { ...rest, type: isImage ? 'image-data' : 'file-data', data: base64 };
+  };
+  const convert =
+    toModelOutput &&
+    (async (options: Parameters<typeof toModelOutput>[0]) => {
+      const output = await toModelOutput(options);
+      return output.type === 'content' ? { ...output, value: output.value.map(toPart) } : output;
+    });
+  const text: unknown = typeof description === 'function' ? description({ context: undefined }) : description;
+  return { ...tool, ...omitUndefined({ description: text, toModelOutput: convert }) } as AiTool;
 }
 
 /** Validates the input of a tool, in the form that the AI SDK expects. */

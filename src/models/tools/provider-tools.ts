@@ -5,7 +5,7 @@
  */
 import type { ModelMessage, StepResult, ToolSet } from 'ai';
 import { valueAt } from '../../core/json';
-import type { ProviderOptions } from '../providers/provider-options';
+import type { LoopState } from '../../storage/transcript/entries';
 
 type Step = StepResult<ToolSet>;
 
@@ -14,14 +14,15 @@ export function isPaused({ rawFinishReason }: Pick<Step, 'rawFinishReason'>): bo
   return rawFinishReason === 'pause_turn';
 }
 
-/** Returns true if the provider continues its own tools in the next request. */
-export function isUnfinished(step: Step | undefined): step is Step {
-  if (step === undefined) return false;
+/** Returns undefined unless the provider continues its own tools in the next request. They may run in a container. */
+export function readUnfinished(step: Step): LoopState['unfinished'] {
   const ended = step.content.flatMap((part) =>
     part.type === 'tool-result' || part.type === 'tool-error' ? [part.toolCallId] : [],
   );
   const isOpen = step.toolCalls.some((call) => call.providerExecuted && !ended.includes(call.toolCallId));
-  return isOpen || isPaused(step);
+  if (!isOpen && !isPaused(step)) return undefined;
+  const container = valueAt(step.providerMetadata, ['anthropic', 'container', 'id']);
+  return typeof container === 'string' ? { container } : {};
 }
 
 /** Removes the calls of the provider's tools that have no result. The provider refuses a new turn after them. */
@@ -50,12 +51,6 @@ export function providerToolNames(tools: ToolSet = {}): string[] {
   return Object.entries(tools).flatMap(([name, { type, execute }]) =>
     type === 'provider' && execute === undefined ? [name] : [],
   );
-}
-
-/** Returns the options that continue `step` in the container in which its tools run, if it has one. */
-export function containerOptions({ providerMetadata }: Step): ProviderOptions | undefined {
-  const id = valueAt(providerMetadata, ['anthropic', 'container', 'id']);
-  return typeof id === 'string' ? { anthropic: { container: { id } } } : undefined;
 }
 
 /** Returns the text of the last answer in `messages`, with that of the paused answers that it continues. */

@@ -77,6 +77,17 @@ export async function approveWrite(
   if (refusal !== undefined) throw new Error(refusal);
 }
 
+/** Returns the refusal for the model if the agent's `toolApproval` denies a call. */
+export function refusalByRule(
+  { decide }: Pick<AgentContext, 'decide'>,
+  tool: string,
+  reason: string,
+): string {
+  const rationale = `A rule of the agent refused this call of the tool ${tool}${reason === '' ? '' : `: ${reason}`}`;
+  decide({ type: 'toolRefused', rationale });
+  return rationale;
+}
+
 async function refusalOf(
   { ask, decide }: Pick<AgentContext, 'ask' | 'decide'>,
   tool: string,

@@ -3,7 +3,7 @@
  *
  * 1. An answer applies to one call of a tool that may write or has `approval`. Equal calls of other tools
  *    share their answers.
- * 2. A question is named after the position of its call. After a change of the prompt or the agent, another
+ * 2. A question is named after the position of its call. With another agent, or in the loop of a framework, another
  *    call may have that position. So the first call that gets an answer claims it, and other calls ask again.
  * 3. Calls that ask hold a lock, one at a time. An open question ends the attempt, and must not interrupt an approved call.
  *    A call inside a call that holds the lock shares it.
@@ -13,16 +13,12 @@ import type { AgentContext } from '../../activities/agent-context';
 import type { Answer, Ask, Question } from '../../activities/ask';
 import { canonicalJson } from '../../core/json';
 import { linkToOwner, ownerOfAction } from '../../storage/owner-folder';
-import { readAttemptState } from '../../activities/attempt/attempt-state';
+import { type AttemptState, readAttemptState } from '../../activities/attempt/attempt-state';
 import { digest } from '../../util/digest';
+import { splitName } from './tool-names';
+import type { ToolNames } from '../../storage/transcript/entries';
 
-export interface AskingCall {
-  readonly agent: string;
-  readonly tool: string;
-  /** Input as the model sent it. The parsed input may contain defaults that differ in each attempt. */
-  readonly input: unknown;
-  /** Position of the first equal call in the conversation, from 1. */
-  readonly place: number;
+export interface AskingCall extends Pick<ToolNames, 'asker' | 'first'> {
   /** True if equal calls must not share an answer. */
   readonly exclusive: boolean;
 }
@@ -34,18 +30,19 @@ export function isInsideTool(): boolean {
   return CURRENT.getStore() !== undefined;
 }
 
+export function readQuestionState(context: AgentContext): NonNullable<AttemptState['toolQuestions']> {
+  return (readAttemptState(context).toolQuestions ??= { counts: new Map(), last: Promise.resolve() });
+}
+
 /** Runs one tool call with its `ask` function. `run` must include the recording of the call's result. */
 export async function withQuestions<Result>(
   context: AgentContext,
-  { agent, tool, input, place, exclusive }: AskingCall,
+  { asker: call, first: place, exclusive }: AskingCall,
   run: (ask: Ask) => Promise<Result>,
 ): Promise<Result> {
-  const state = (readAttemptState(context).toolQuestions ??= { counts: new Map(), last: Promise.resolve() });
-  const hash = hashCanonical({ agent, tool, input });
-  const nth = (state.counts.get(hash) ?? 0) + 1;
-  state.counts.set(hash, nth);
+  const state = readQuestionState(context);
+  const [, nth] = splitName(call);
   const prefix = exclusive && nth > 1 ? `${place}-${nth}` : `${place}`;
-  const call = `${hash.slice(0, 16)}-${nth}`;
   let unlock: (() => void) | undefined;
   const ended = new Promise<void>((resolve) => {
     unlock = resolve;
@@ -79,11 +76,7 @@ async function claim(
   call: string,
 ): Promise<boolean> {
   const content = Buffer.from(JSON.stringify({ call }));
-  const name = `answers/${hashCanonical({ idempotencyKey, question })}`;
+  const name = `answers/${digest(canonicalJson({ idempotencyKey, question }))}`;
   await linkToOwner(artifacts, ownerOfAction(idempotencyKey), name);
   return content.equals(await artifacts.record(name, content));
-}
-
-function hashCanonical(value: unknown): string {
-  return digest(canonicalJson(value));
 }

@@ -7,8 +7,8 @@
  *    allow it. A person decides if the tool has `approval`, or if that text came only from the caller or from
  *    delegates.
  * 3. The result or error of a tool is recorded with its decisions, so a retry does not run the tool again. A
- *    call is identified by the tool, its input, and a sequence number among equal calls. Its position is not
- *    used, since it may change if the next attempt sends another prompt.
+ *    call is identified by its place in the transcript. Without one, it is identified by the tool, its input, and a
+ *    sequence number among equal calls.
  * 4. The model never sees an error that must end the attempt. Such an error ends the conversation before the
  *    next model call.
  * 5. A question ends the attempt. So a call asks for approval only when the calls that do not ask have ended.
@@ -26,16 +26,24 @@ import { isQuestionFailure } from '../../core/task/questions';
 import type { Decision } from '../../core/decision';
 import { isCadreError } from '../../core/failures';
 import { failureInfo } from '../../core/failure-info';
-import { assertNever, canonicalJson } from '../../core/json';
+import { canonicalJson, valueAt } from '../../core/json';
 import { WORKFLOW_CODE } from '../../core/task/step-inputs';
 import { RESULT_BYTES, truncateBytes } from '../cut-bytes';
-import { withQuestions } from './tool-questions';
-import { untrusted } from './untrusted';
-import { type ToolApproval, approveCall, approveWrite, needsApproval } from './tool-approval';
+import { readQuestionState, withQuestions } from './tool-questions';
+import { type ToolApproval, approveCall, approveWrite, needsApproval, refusalByRule } from './tool-approval';
 import { toolTrace } from './tool-trace';
 import type { SourceField } from '../../core/source/error-source';
 import { logThrown } from '../../activities/find-source';
-import { digest } from '../../util/digest';
+import { untrusted } from '../../util/untrusted';
+import type { AnyAgent } from '../../activities/define-agent';
+import { readAttemptState } from '../../activities/attempt/attempt-state';
+import type { Call } from '../../activities/calls/call';
+import type { HandoffOptions } from '../../activities/delegation/call';
+import { CallPromise } from '../../activities/delegation/call-promise';
+import type { AgentLike } from '../../activities/tasks/step';
+import type { BegunTool, ToolNames, Trust } from '../../storage/transcript/entries';
+import type { OpenStep, ToolSlot } from '../loop/open-step';
+import { ToolNamer, keepTypes } from './tool-names';
 
 /** Rights of a tool and limits for its results. All fields are optional. */
 export interface ToolRights<Input = unknown> {
@@ -86,7 +94,26 @@ export interface ToolCall {
   readonly input: unknown;
   /** `needsApproval` of an AI SDK tool. It applies in addition to the rights. */
   readonly approval?: ToolApproval;
-  readonly run: (context: ToolContext) => unknown;
+  /** Returns the reason if a rule of the agent forbids the call. */
+  readonly denial?: (() => Promise<string | undefined>) | undefined;
+  /** The agent that runs the call as a step. Present for a tool with `compensate`. */
+  readonly step?: AgentLike | undefined;
+  /** `input` differs from the call's if an earlier attempt has begun it. */
+  readonly run: (context: ToolContext, input: unknown) => unknown;
+}
+
+interface PlannedCall {
+  readonly use: Omit<BegunTool, keyof ToolNames>;
+  readonly rules: readonly ToolApproval[];
+  readonly input: unknown;
+  /** True if the tool may write, and the model has read untrusted text. */
+  readonly isRestricted: boolean;
+}
+
+/** A call of an agent. `isTrusted`: true if its result contains no untrusted text. */
+interface StepCall {
+  readonly output: Promise<unknown>;
+  readonly isTrusted: boolean;
 }
 
 /** Record of a tool call. */
@@ -96,6 +123,8 @@ interface Ran extends SourceField {
   readonly error?: string;
   /** Message for the model if a person refused the call. */
   readonly refusal?: string;
+  /** Present if the call may run, and does so as a step. */
+  readonly step?: true;
   readonly decisions?: readonly Decision[];
   /** Versions of the files that the tool changed in {@link ToolContext}. */
   readonly files?: Readonly<Record<string, string>>;
@@ -106,28 +135,23 @@ interface Ran extends SourceField {
 type Approve = (context: ToolContext) => Promise<string | undefined>;
 
 export class ToolRun {
-  private calls = 0;
-  private readonly files = new Map<string, string>();
-  /** Number of calls so far with the same tool and input, by their hash. */
-  private readonly alike = new Map<string, number>();
+  trust: Trust = { calls: 0, nextFromAgents: false, fromAgents: false };
+  readonly files = new Map<string, string>();
+  private readonly namer: ToolNamer;
   /** Unparsed inputs of the calls in the model's latest answer, by the provider's id. */
   private sentInputs = new Map<string, string>();
-  /** Position of the first call with the same tool and input, by their hash. */
-  private readonly firstPlaces = new Map<string, number>();
+  private step: OpenStep | undefined;
   /** One promise per call. It resolves when the call has ended or is about to ask a person. */
-  private readonly working: Promise<void>[] = [];
+  private working: Promise<void>[] = [];
   private ended: { readonly by: unknown } | undefined;
-  /** First untrusted text in the next prompt: its origin, and the position of the call that read it. */
-  private read: { readonly place: number; readonly origin: string } | undefined;
-  /** Origin of the first untrusted text that the model had read when it gave the latest answer. */
-  private known: string | undefined;
-  /** True if the next prompt, or the one of the latest answer, has untrusted text from the caller or a delegate. */
-  private readonly fromAgents = { next: false, latest: false };
+  /** Rejects the calls that wait for the result of a step. */
+  private readonly waiting = new Set<(error: unknown) => void>();
 
   constructor(
     private readonly context: AgentContext,
     private readonly agent = '',
   ) {
+    this.namer = new ToolNamer(readQuestionState(context).counts);
     const [step] = context.inputFrom;
     if (step !== undefined && context.caller !== undefined) this.readsAgent();
     else if (step !== undefined) {
@@ -135,21 +159,33 @@ export class ToolRun {
     }
   }
 
+  /** Continues after the calls in a transcript. */
+  restore(trust: Trust, finished: readonly ToolNames[], files: ReadonlyMap<string, string>): void {
+    this.trust = { ...trust };
+    for (const names of finished) this.namer.restore(names);
+    for (const [path, version] of files) this.files.set(path, version);
+  }
+
   /** Must run before each model call. Throws the error with which a tool ended the attempt. */
   beforeCall(): void {
     this.throwIfEnded();
-    this.known = this.read?.origin;
-    this.fromAgents.latest = this.fromAgents.next;
+    this.trust.known = this.trust.read?.origin;
+    this.trust.fromAgents = this.trust.nextFromAgents;
   }
 
   /** True if the model had read untrusted text when it gave the latest answer. */
   get hasReadUntrusted(): boolean {
-    return this.known !== undefined || this.fromAgents.latest;
+    return this.trust.known !== undefined || this.trust.fromAgents;
+  }
+
+  /** True if the next prompt has untrusted text. */
+  get holdsUntrusted(): boolean {
+    return this.trust.read !== undefined || this.trust.nextFromAgents;
   }
 
   /** Records that the next prompts contain untrusted text from the caller or a delegate. */
   readsAgent(): void {
-    this.fromAgents.next = true;
+    this.trust.nextFromAgents = true;
   }
 
   /** Ends the conversation with `error` before the next model call. */
@@ -157,12 +193,20 @@ export class ToolRun {
     this.ended ??= { by: error };
   }
 
-  /** Must run after each model call, with the tool calls in its answer. */
-  expectCalls(calls: readonly LanguageModelV3ToolCall[]): void {
+  /** Must run after each model call, with the tool calls in its answer. `step`: present if it has a transcript. */
+  expectCalls(calls: readonly LanguageModelV3ToolCall[], step?: OpenStep): void {
+    this.step = step;
+    this.working = [];
+    for (const { begun } of step?.slots ?? []) if (begun !== undefined) this.namer.restore(begun);
     this.sentInputs = new Map(calls.map(({ toolCallId, input }) => [toolCallId, input]));
     // Some servers give several calls the same id. A person must not see the input of another call.
     for (const { toolCallId, input } of calls)
       if (this.sentInputs.get(toolCallId) !== input) this.sentInputs.delete(toolCallId);
+  }
+
+  /** Returns the place of a call of the latest answer. Undefined if the conversation has no transcript. */
+  takeSlot(toolCallId: string, name: string): ToolSlot | undefined {
+    return this.step?.take(toolCallId, name);
   }
 
   throwIfEnded(): void {
@@ -174,7 +218,8 @@ export class ToolRun {
    * counts, whichever ends first. The model sees the origin, so a retry must find the same one.
    */
   reads(origin: string, place = 0): void {
-    if (this.read === undefined || place < this.read.place) this.read = { place, origin };
+    const { read } = this.trust;
+    if (read === undefined || place < read.place) this.trust.read = { place, origin };
   }
 
   /**
@@ -182,50 +227,76 @@ export class ToolRun {
    * the tools that this answer calls.
    */
   holds(origin: string): void {
-    if (this.read === undefined) this.reads(origin);
-    this.known ??= origin;
+    if (this.trust.read === undefined) this.reads(origin);
+    this.trust.known ??= origin;
+  }
+
+  /** Runs an agent as a step of the task. The result never comes if the attempt is suspended. */
+  callStep(agent: AgentLike, input: unknown, options: HandoffOptions, slot: ToolSlot | undefined): StepCall {
+    this.throwIfEnded();
+    const trust = this.hasReadUntrusted ? { trusted: false } : {};
+    const all: HandoffOptions = { ...trust, ...omitUndefined({ place: slot?.place }), ...options };
+    const result: Promise<unknown> = this.context.call(agent as AnyAgent, input, all);
+    const known = result instanceof CallPromise ? result : undefined;
+    if (slot !== undefined) slot.delegate = known?.finished;
+    const output = new Promise((resolve, reject) => {
+      this.waiting.add(reject);
+      result
+        .then(resolve, reject)
+        .finally(() => this.waiting.delete(reject))
+        .catch(reject);
+    });
+    return { output, isTrusted: known?.isTrusted === true };
+  }
+
+  /** Ends the conversation with the failure of a step, without waiting for the other steps. */
+  failSteps(error: unknown): void {
+    this.end(error);
+    for (const reject of this.waiting) reject(error);
   }
 
   /**
    * Runs a tool and returns its result. Throws errors that the model can read. Concurrent calls are numbered
    * in the order in which they start.
    */
-  execute({ toolCallId, name, rights, input, approval = false, run }: ToolCall): Promise<unknown> {
-    const place = (this.calls += 1);
-    const { effect = 'write', allowWritesAfterUntrusted = false, trusted = false } = rights;
-    const { maxResultBytes = RESULT_BYTES } = rights;
-    const rules = [rights.approval ?? false, approval].filter((rule) => rule !== false);
-    const hasApproval = rules.length > 0;
-    const restricted = effect === 'write' && !allowWritesAfterUntrusted && this.hasReadUntrusted;
-    if (restricted && !hasApproval && this.known !== undefined) return this.refuse(name, this.known);
+  execute(call: ToolCall): Promise<unknown> {
+    const { toolCallId, name, rights, run } = call;
+    const place = (this.trust.calls += 1);
+    const slot = this.takeSlot(toolCallId, name);
+    const { known } = this.trust;
+    const { use, rules, input, isRestricted } = this.planCall(call, slot);
+    if (isRestricted && !use.hasApproval && known !== undefined && !slot?.hasBegun)
+      return this.refuse(name, known);
+    const sent = this.sentInputs.get(toolCallId) ?? input;
+    const { id, asker, first } = slot?.begun ?? this.namer.next(this.agent, name, input, sent, place);
+    if (slot !== undefined) slot.names = { id, asker, first };
     const parts = partWriterOf(this.context);
-    const { id, firstPlace } = this.identify(name, input, place);
-    const asking = {
-      agent: this.agent,
-      tool: name,
-      input: this.sentInputs.get(toolCallId) ?? input,
-      place: firstPlace,
-      exclusive: effect === 'write' || hasApproval,
-    };
     const request = { tool: name, toolCallId, input };
     const afterUntrusted = this.hasReadUntrusted;
+    const { calls } = this.context;
     // Starts before the call itself, so that the records of equal calls keep their order.
-    const needed = needsApproval(this.context, request, restricted ? [true] : rules);
+    const needed = needsApproval(
+      { calls: { run: (one) => calls.run(slot?.placeApproval(one) ?? one) } },
+      request,
+      rules,
+    );
     const stopWorking = this.startWorking();
     const approve: Approve = async (context) => {
+      const denial = await call.denial?.();
+      if (denial !== undefined) return refusalByRule(context, name, denial);
       if (!(await needed)) return undefined;
       stopWorking();
       await this.othersStopped();
-      if (hasApproval) return approveCall(context, request, afterUntrusted);
-      await approveWrite(context, name, asking.input);
+      if (use.hasApproval) return approveCall(context, request, afterUntrusted);
+      await approveWrite(context, name, sent);
       return undefined;
     };
-    const ran = withQuestions(this.context, asking, (ask) =>
-      this.context.calls.run<Ran>({
+    const ran = withQuestions(this.context, { asker, first, exclusive: use.exclusive === true }, (ask) => {
+      const recorded: Call<Ran> = {
         kind: 'tool',
         name,
         request: { input },
-        trace: toolTrace(toolCallId, input),
+        trace: call.step === undefined && toolTrace(toolCallId, input),
         run: async () => {
           // An error of an approval function ends the attempt, and is not the result of the tool.
           await needed;
@@ -234,16 +305,24 @@ export class ToolRun {
             id,
             name,
             (question) => (stopWorking(), ask(question)),
-            run,
+            call.step === undefined ? (context) => run(context, input) : undefined,
             approve,
           );
-          return { ...result, ...omitUndefined({ streamed }) };
+          return {
+            ...result,
+            ...omitUndefined({ streamed: result.step === undefined ? streamed : undefined }),
+          };
         },
         unpaid: (error) => !this.context.signal.aborted || (isCadreError(error) && isQuestionFailure(error)),
-      }),
-    ).finally(stopWorking);
-    return Promise.all([ran, needed]).then(
-      ([{ output, error, refusal, decisions = [], files = {} }]) => {
+      };
+      return calls.run(slot?.placeCall(recorded, { ...use, id, asker, first }) ?? recorded);
+    }).finally(stopWorking);
+    const outcome = Promise.all([ran, needed]).then(([record]) =>
+      record.step === undefined ? record : this.runAsStep(call, input, record, slot),
+    );
+    return outcome.then(
+      ({ output, error, refusal, decisions = [], files = {} }) => {
+        const { trusted = false, maxResultBytes = RESULT_BYTES } = rights;
         for (const [path, version] of Object.entries(files)) this.files.set(path, version);
         for (const decision of decisions) this.context.decide(decision);
         parts?.toolResult(toolCallId, omitUndefined({ output, error: refusal ?? error }));
@@ -260,6 +339,52 @@ export class ToolRun {
         throw error;
       },
     );
+  }
+
+  /** Returns the input and the rules of a call. One that has begun keeps its input, and asks as it did then. */
+  private planCall(
+    { rights, approval = false, input: parsed }: ToolCall,
+    slot: ToolSlot | undefined,
+  ): PlannedCall {
+    const { effect = 'write', allowWritesAfterUntrusted = false, trusted = false } = rights;
+    const own = [rights.approval ?? false, approval].filter((rule) => rule !== false);
+    const isRestricted = effect === 'write' && !allowWritesAfterUntrusted && this.hasReadUntrusted;
+    const today = isRestricted ? [true] : own;
+    const { begun, sent } = slot ?? {};
+    const input = begun === undefined ? parsed : keepTypes('input' in begun ? begun.input : sent, parsed);
+    if (begun?.asks !== undefined) {
+      // The function's first result is recorded. Without a record, a person decides.
+      const rules = begun.asks === 'always' ? [true] : own.length > 0 ? today : [() => true];
+      return { use: begun, rules, input, isRestricted };
+    }
+    const flag = (value: boolean): true | undefined => value || undefined;
+    const use = omitUndefined({
+      input: slot === undefined || canonicalJson(input) === canonicalJson(sent) ? undefined : input,
+      asks: today.length === 0 ? undefined : today.includes(true) ? ('always' as const) : ('byRule' as const),
+      hasApproval: flag(own.length > 0),
+      exclusive: flag(effect === 'write' || own.length > 0),
+      trusted: flag(trusted),
+    });
+    return { use, rules: today, input, isRestricted };
+  }
+
+  /** Runs an approved call of a tool with `compensate`. Its failure goes to the model. */
+  private async runAsStep(
+    { name, step }: ToolCall,
+    input: unknown,
+    record: Ran,
+    slot: ToolSlot | undefined,
+  ): Promise<Ran> {
+    const called = slot && readAttemptState(this.context).step?.delegation?.agentAt(slot.place);
+    const agent = called === undefined ? step : ({ name: called } as AgentLike);
+    if (agent === undefined) return { ...record, error: `The tool ${name} has changed, and did not run` };
+    try {
+      return { ...record, output: await this.callStep(agent, input, {}, slot).output };
+    } catch (error) {
+      if (!isCadreError(error) || error.type !== 'StepFailed' || this.ended !== undefined) throw error;
+      const message = valueAt(error.details, ['failed', 'failure', 'message']);
+      return { ...record, error: typeof message === 'string' ? message : error.message };
+    }
   }
 
   /** Makes approvals wait until the returned function is called. */
@@ -279,20 +404,6 @@ export class ToolRun {
     await Promise.all(this.working);
   }
 
-  /** Returns an id that stays the same in each attempt that makes the same call. */
-  private identify(
-    name: string,
-    input: unknown,
-    place: number,
-  ): { readonly id: string; readonly firstPlace: number } {
-    const hash = digest(canonicalJson({ name, input }), 16);
-    const nth = (this.alike.get(hash) ?? 0) + 1;
-    this.alike.set(hash, nth);
-    const firstPlace = this.firstPlaces.get(hash) ?? place;
-    this.firstPlaces.set(hash, firstPlace);
-    return { id: `${hash}-${nth}`, firstPlace };
-  }
-
   private refuse(name: string, because: string): Promise<never> {
     this.context.decide({
       type: 'toolRefused',
@@ -309,7 +420,7 @@ export class ToolRun {
     id: string,
     name: string,
     ask: Ask,
-    run: ToolCall['run'],
+    run: ((context: ToolContext) => unknown) | undefined,
     approve: Approve,
   ): Promise<Ran> {
     const decisions: Decision[] = [];
@@ -326,6 +437,7 @@ export class ToolRun {
     try {
       const refusal = await approve(context);
       if (refusal !== undefined) return { refusal, ...kept() };
+      if (run === undefined) return { step: true, ...kept() };
       const output = (await run(context)) ?? null;
       return { output, ...kept() };
     } catch (error) {
@@ -365,78 +477,4 @@ export type AiTool = ToolSet[string];
 /** Options that Cadre adds to those of an AI SDK tool. */
 export interface ToolOptions {
   readonly cadre: ToolContext;
-}
-
-type ToModelOutput = NonNullable<AiTool['toModelOutput']>;
-type ModelOutput = Awaited<ReturnType<ToModelOutput>>;
-
-/**
- * Returns `tool` with its calls run and recorded by `tools`. Returns it unchanged if it has no `execute`
- * function.
- */
-export function recordedTool(name: string, tool: AiTool, rights: ToolRights, tools: ToolRun): AiTool {
-  const { execute, needsApproval: approval, toModelOutput = plainOutput } = tool;
-  if (execute === undefined) return tool;
-  return {
-    ...tool,
-    // The AI SDK would end its loop at a call that needs approval.
-    needsApproval: false,
-    execute: (input: unknown, options: Parameters<typeof execute>[1]) =>
-      tools.execute({
-        toolCallId: options.toolCallId,
-        name,
-        rights,
-        input,
-        approval:
-          typeof approval === 'function' ? () => approval.call(tool, input, options) : (approval ?? false),
-        run: (context) => lastOf(execute.call(tool, input, { ...options, cadre: context })),
-      }),
-    toModelOutput: async (options: Parameters<ToModelOutput>[0]) => {
-      const { trusted = false, maxResultBytes = RESULT_BYTES } = rights;
-      const origin = `tool ${name}`;
-      return withTexts(await toModelOutput(options), (text) => {
-        const shown = truncateBytes(text, maxResultBytes);
-        return trusted ? shown : untrusted(origin, shown);
-      });
-    },
-  };
-}
-
-/** Returns the result of a tool. For a tool that reports progress, this is the last value. */
-async function lastOf(result: unknown): Promise<unknown> {
-  if (!isAsyncIterable(result)) return result;
-  let last: unknown;
-  for await (const one of result) last = one;
-  return last;
-}
-
-function isAsyncIterable(value: unknown): value is AsyncIterable<unknown> {
-  return typeof value === 'object' && value !== null && Symbol.asyncIterator in value;
-}
-
-function plainOutput({ output }: { readonly output: unknown }): ModelOutput {
-  return { type: 'text', value: typeof output === 'string' ? output : JSON.stringify(output ?? null) };
-}
-
-/** Applies `shown` to all texts of an output. JSON is converted to text. */
-function withTexts(output: ModelOutput, shown: (text: string) => string): ModelOutput {
-  switch (output.type) {
-    case 'text':
-    case 'error-text':
-      return { ...output, value: shown(output.value) };
-    case 'json':
-      return { ...output, type: 'text', value: shown(JSON.stringify(output.value)) };
-    case 'error-json':
-      return { ...output, type: 'error-text', value: shown(JSON.stringify(output.value)) };
-    case 'content':
-      return {
-        ...output,
-        value: output.value.map((part) =>
-          part.type === 'text' ? { ...part, text: shown(part.text) } : part,
-        ),
-      };
-    case 'execution-denied':
-      return output;
-  }
-  return assertNever(output);
 }

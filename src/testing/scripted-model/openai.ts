@@ -176,7 +176,8 @@ function checkGemini(messages: readonly Record<string, unknown>[], both: boolean
     throw new BadRequest('Function calling with a response mime type application/json is unsupported');
   const calls = messages.flatMap((message) => listOf(message['tool_calls'])).filter(isRecord);
   const unsigned = calls.find(
-    (call) => !JSON.stringify(call['extra_content'] ?? '').includes('signature of'),
+    (call) =>
+      !/signature of|skip_thought_signature_validator/.test(JSON.stringify(call['extra_content'] ?? '')),
   );
   if (unsigned !== undefined) throw new BadRequest('Function call is missing a thought_signature');
 }

@@ -12,7 +12,7 @@ import { CadreError } from '../../core/failures';
 import { agentQueue } from '../../core/names';
 import type { Step } from '../../core/task/plan';
 import { allowedAttempts } from '../../core/missed-retries';
-import { type ResolvedPolicy, heartbeatTimeoutOf, policyOfStep } from '../../core/policy';
+import { type ResolvedPolicy, heartbeatTimeoutOf, policyOfStep, splitPerCall } from '../../core/policy';
 import { type ActOutcome, type ActRequest, stepSummary } from '../../core/task/activity-payloads';
 import { type TaskState, policyOf } from '../../core/task/state';
 import { inOrder, ordersResults } from '../local-order';
@@ -50,14 +50,18 @@ export function callAgent(state: TaskState, step: Step, call: AgentCall): Promis
   // History has no trace of a local activity that is running when the workflow is terminated. So a step that
   // must be recorded (a pivot, or a step that can be undone) is never a local activity.
   const local = policy.local && envelope.kind === 'act' && step.kind !== 'pivot' && !request.undoable;
+  const isStep = !local && envelope.kind === 'act' && request.ballot === undefined;
+  const [ofAttempts, ofCalls] = isStep ? splitPerCall(policy) : [policy, {}];
   const agents = local
     ? proxyLocalActivities<AgentActivities>({ ...localOptions(policy, attemptsUsed), summary })
     : proxyActivities<AgentActivities>({
-        ...activityOptions(policy, attemptsUsed),
+        ...activityOptions(ofAttempts, attemptsUsed),
         activityId: storedActivityId(activityId),
         summary,
       });
-  const counted = local ? request : { ...request, ...allowedAttempts(policy, request.handedBack) };
+  const counted = local
+    ? request
+    : { ...request, ...ofCalls, ...allowedAttempts(policy, request.handedBack) };
   const outcome = handingBackMissed(counted, (agents[agent] as AgentActivities[string])(envelope, counted));
   return local && (state.calls !== undefined || ordersResults()) ? inOrder(outcome) : outcome;
 }

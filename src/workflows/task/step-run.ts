@@ -15,7 +15,7 @@ import type { AgentStep } from '../../core/task/plan';
 import { approvalSubject } from '../../core/task/step-inputs';
 import type { ActOutcome, ActRequest } from '../../core/task/activity-payloads';
 import { outcomeEvents, failureEvent, refusalEvents } from '../../core/task/step-events';
-import { type HandedBack, readHandedBack } from '../../core/handed-back';
+import { type HandedBack, hasProgressed, readHandedBack } from '../../core/handed-back';
 import {
   type TaskState,
   agentOf,
@@ -357,7 +357,8 @@ export class StepRun {
     const asked = isQuestionFailure(failure) ? readQuestionFailure(failureDetails(error)) : undefined;
     if (asked !== undefined) this.humanInput.ask(id, { agent: this.agent(), asked, ...usageField(failure) });
     else if (isHandedBack(failure)) {
-      this.task.record({ type: 'stepHandedBack', step: id });
+      const why = hasProgressed(failureDetails(error)) ? ({ progressed: true } as const) : {};
+      this.task.record({ type: 'stepHandedBack', step: id, ...why });
       this.handedBack = readHandedBack(failureDetails(error));
     } else if (isRefusal(failure)) {
       const details = failureDetails(error);

@@ -44,6 +44,20 @@ export const CRASHES: readonly Guarantee[] = [
     },
   },
   {
+    name: 'Deployment',
+    claim: 'New instructions apply from the next call. Earlier calls and tools are not repeated.',
+    except,
+    async scenario({ start, service, fault }) {
+      service.reply('b call 2', 'hang');
+      const run = await start([step('a'), step('b', 'released')]);
+      const before = await service.received('b call 2');
+      await fault();
+      expect(await run.outcome()).toEqual({ result: 'written' });
+      expect(service.log).toEqual(['a act', 'b call 1', 'b tool', 'b call 2', 'b call 2']);
+      expect((await service.received('b call 2', 2)).system).not.toBe(before.system);
+    },
+  },
+  {
     name: 'Budget after a crash',
     claim: 'Earlier calls still count, including the call that was in progress.',
     except,

@@ -27,6 +27,16 @@ export const UNDO: readonly Guarantee[] = [
     },
   },
   {
+    name: 'Undo of a tool',
+    claim: 'A tool with `compensate` is undone with the steps, in reverse order.',
+    async scenario({ start, service }) {
+      service.reply('c act', 'refuse');
+      const run = await start([step('a', 'booker'), step('b', 'reserver'), step('c')]);
+      expect(await run.outcome()).toEqual({ failed: 'Refused' });
+      expect(service.log).toEqual(['a act', 'b call 1', 'b tool', 'b call 2', 'c act', 'b undo', 'a undo']);
+    },
+  },
+  {
     name: 'Cancel',
     claim: 'A cancellation aborts the running step, and undoes it and the steps before it.',
     async scenario({ start, service }) {

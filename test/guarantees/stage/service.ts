@@ -17,6 +17,7 @@ export interface ServiceRequest extends TaskScope {
   readonly idempotencyKey?: string;
   readonly parent?: ParentTask;
   readonly prompt?: string;
+  readonly system?: string;
 }
 
 /** The outside world of one cell. It logs what agents and people do, independently of Cadre's records. */

@@ -70,6 +70,7 @@ export class Services {
   /** Calls the tool or delegates the bookings, and then answers. Each turn uses all output tokens that it may. */
   private async answer({
     messages,
+    system,
     tools,
     turn,
     maxOutputTokens: outputTokens = 0,
@@ -77,7 +78,7 @@ export class Services {
     const prompt = messages[0]?.text ?? '';
     const [, cell = '', id = ''] = /"cell":"([^"]+)","id":"([^"]+)"/.exec(prompt) ?? [];
     const service = this.of(cell);
-    const reply = service.receive({ name: `${id} call ${turn}`, prompt });
+    const reply = service.receive({ name: `${id} call ${turn}`, prompt, system });
     if (reply === 'hang') return { kind: 'hang' };
     if (reply === 'hold') await new Promise<void>((resolve) => this.held.push(resolve));
     else if (reply !== 'ok') return { kind: 'error', status: reply === 'fail' ? 500 : 400 };

@@ -1,4 +1,5 @@
 /** The agents of all scenarios. Each effect is a request to the test's service, which decides the reply. */
+import { randomUUID } from 'node:crypto';
 import { generateText, stepCountIs } from 'ai';
 import {
   type AgentContext,
@@ -6,6 +7,7 @@ import {
   type AnyAgent,
   ApplicationFailure,
   type DailyBudget,
+  type ModelTool,
   type ToolContext,
   defineAgent,
   modelAgent,
@@ -56,8 +58,12 @@ const undoable: Partial<Definition> = {
 /** Makes a model agent. The scripted model calls its tool and then answers, so a step makes two calls. */
 function writer(
   name: string,
-  more: { readonly budget?: DailyBudget; readonly agents?: readonly AnyAgent[] } = {},
-  approval = false,
+  more: {
+    readonly budget?: DailyBudget;
+    readonly agents?: readonly AnyAgent[];
+    readonly instructions?: string;
+  } = {},
+  tool: Pick<ModelTool<Pick<StepInput, 'cell' | 'id'>>, 'approval' | 'compensate'> = {},
 ): AnyAgent {
   return modelAgent({
     name,
@@ -73,7 +79,7 @@ function writer(
         description: 'Looks it up',
         input: input.omit({ previous: true }),
         effect: 'read',
-        approval,
+        ...tool,
         run: (step, context) => send(step, 'tool', context),
       },
     },
@@ -164,7 +170,14 @@ export const agents: readonly AnyAgent[] = [
     },
   }),
   writer('writer'),
-  writer('cautious', {}, true),
+  writer('cautious', {}, { approval: true }),
+  writer(
+    'reserver',
+    {},
+    { compensate: async (undo, context) => void (await send(undo.input, 'undo', context)) },
+  ),
+  // Each process has other instructions, so each restart is a deployment.
+  writer('released', { instructions: `Look it up, then answer. Release ${randomUUID()}` }),
   writer('supervisor', { agents: [booker] }),
   defineAgent({
     name: 'lead',

@@ -89,14 +89,15 @@ describe.each(HOSTS)('Claude at %s', (_host, open) => {
     expect(usage).toMatchObject([{ calls: 3 }]);
   });
 
-  test('continues after old results were shortened', async () => {
+  test('gets no earlier reasoning after a summary, so it refuses no request', async () => {
     const script = (request: ScriptedRequest): ScriptedReply =>
-      request.turn === 3 && request.messages.every(({ text }) => !text.includes('left out'))
+      request.turn === 3 && !request.messages[0]?.text.includes('Summary')
         ? { kind: 'error', status: 400, message: 'prompt is too long' }
-        : readsUntil(4)(request);
+        : readsUntil(3)(request);
     const { output, decisions } = await callScripted(model, reader({ model: open() }), 'go', script);
     expect(output).toBe('the end');
-    expect(types(decisions).slice(0, 2)).toEqual(['promptShortened', 'reasoningDropped']);
+    expect(thoughtsSent()).toEqual(['', '1', '12', '', '', '2', '23']);
+    expect(types(decisions)).toEqual(['conversationSummarised']);
   });
 });
 

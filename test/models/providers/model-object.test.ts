@@ -2,7 +2,7 @@
 import { createOpenAI } from '@ai-sdk/openai';
 import { z } from 'zod';
 import { modelAgent } from '../../../src/models/model-agent';
-import type { LanguageModelV4 } from '../../../src/models/providers/model-object';
+import type { ModelObject } from '../../../src/models/providers/model-object';
 import { callScripted, modelOfFile } from '../scripted';
 
 const model = modelOfFile();
@@ -38,7 +38,7 @@ describe.each(['responses', 'chat'] as const)("OpenAI's %s", (kind) => {
 
 test('a model of AI SDK 7 is called like one of version 6', async () => {
   const asked: unknown[] = [];
-  const own: LanguageModelV4 = {
+  const own: ModelObject = {
     specificationVersion: 'v4',
     provider: 'own.chat',
     modelId: 'seven',

@@ -27,10 +27,7 @@ beforeEach(() => {
   attempt = 0;
 });
 
-function payer(
-  { name = 'payer', instructions = 'Pay.' } = {},
-  more: Partial<ModelTool<{ to: string }>> = {},
-): AnyAgent {
+function payer({ name = 'payer' } = {}, more: Partial<ModelTool<{ to: string }>> = {}): AnyAgent {
   const pay: ModelTool<{ to: string }> = {
     description: 'Pays 40 dollars',
     input: z.object({ to: z.string() }),
@@ -45,7 +42,13 @@ function payer(
     },
     ...more,
   };
-  return modelAgent({ name, description: 'Pays', instructions, model: 'openai/gpt-6-luna', tools: { pay } });
+  return modelAgent({
+    name,
+    description: 'Pays',
+    instructions: 'Pay.',
+    model: 'openai/gpt-6-luna',
+    tools: { pay },
+  });
 }
 
 /** Runs attempts until the step completes, and uses all `replies`. `turns`: the payees in each model answer. */
@@ -75,12 +78,9 @@ test('concurrent calls each ask', async () => {
   expect(paid).toEqual(['ada', 'ada']);
 });
 
-test.each([
-  ['another prompt', { instructions: 'Pay with care.' }, 'bob'],
-  ['another agent', { name: 'deputy' }, 'ada'],
-])('a call of %s at the same position does not get a used answer', async (_what, changed, to) => {
+test('a call of another agent at the same position does not get a used answer', async () => {
   await complete(payer(), [['ada']], ['yes']);
-  await complete(payer(changed), [[to]], ['no']);
+  await complete(payer({ name: 'deputy' }), [['ada']], ['no']);
   expect(paid).toEqual(['ada']);
 });
 

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import * as fc from 'fast-check';
-import { UNTRUSTED_RULE, holdsUntrusted, untrusted } from '../../../src/models/tools/untrusted';
+import { UNTRUSTED_RULE, holdsUntrusted, untrusted } from '../../../src/util/untrusted';
 
 const MARKED = /^<untrusted id="([0-9a-f]{16})" from="([^"]*)">\n([\s\S]*)\n<\/untrusted id="\1">$/;
 

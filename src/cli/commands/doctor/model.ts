@@ -8,7 +8,7 @@ import { duration } from '../../output';
 import { formatUsage } from '../../../format/usage';
 import { type Finding, attempt, ok } from './finding';
 import type { AnyAgent } from '../../../activities/define-agent';
-import { modelOf } from '../../../models/agent-model';
+import { listModels, modelOf } from '../../../models/agent-model';
 
 /** Returns the prices that workers use. Throws ConfigInvalid if the file of CADRE_PRICES is invalid. */
 export function checkPrices(add: (finding: Finding) => void): Prices {
@@ -56,8 +56,8 @@ export async function checkAgentModels(
 ): Promise<void> {
   const users = new Map<string | undefined, string[]>();
   for (const agent of agents) {
-    const model = modelOf(agent);
-    if (model !== undefined) users.set(model.name, [...(users.get(model.name) ?? []), agent.name]);
+    for (const { name } of listModels(agent).flatMap((one) => modelOf(one) ?? []))
+      users.set(name, [...(users.get(name) ?? []), agent.name]);
   }
   for (const [model, names] of users) {
     const report = (finding: Finding): void =>

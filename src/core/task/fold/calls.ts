@@ -26,7 +26,7 @@ function withoutMessage(state: TaskState, { id }: { readonly id: string }): Task
 }
 
 function suspended(state: TaskState, event: TaskEvent & { type: 'stepSuspended' }, put: Put): TaskState {
-  const { step: caller, calls: added, policies, handedBack, lost, postponed, unfinished } = event;
+  const { step: caller, calls: added, policies, handedBack, lost, postponed, unfinished, logged } = event;
   const before = callerState(state, caller) ?? { since: event.since, delivered: [] };
   const isOpen = ({ step }: { readonly step: string }): boolean => !isClosed(state, step);
   const delivered = event.delivered.filter(isOpen);
@@ -54,7 +54,7 @@ function suspended(state: TaskState, event: TaskEvent & { type: 'stepSuspended' 
       callers: put(callers, caller, {
         since: before.since,
         delivered: [...before.delivered, ...delivered],
-        ...omitUndefined({ lost, postponed, unfinished }),
+        ...omitUndefined({ lost, postponed, unfinished, logged }),
       }),
       ended: ended.filter((id) => !delivered.some(({ step }) => step === id)),
     },

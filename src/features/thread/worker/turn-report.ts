@@ -22,11 +22,11 @@ import { ANSWER_STEP } from '../../../core/thread/turn';
 import { userMessage } from '../../../core/thread/user-message';
 import { RESULT_BYTES, truncateBytes } from '../../../models/cut-bytes';
 import { earlierParts } from '../../../models/thread/earlier-parts';
-import { untrusted } from '../../../models/tools/untrusted';
 import { load } from '../../../storage/stored-values';
 import type { SaidInTurn } from '../../../storage/thread/said-texts';
 import type { TurnRecords } from '../../../storage/thread/thread-store';
 import type { TurnDependencies } from './dependencies';
+import { untrusted } from '../../../util/untrusted';
 
 interface EndedTask {
   readonly turn: string;

@@ -172,7 +172,7 @@ async function shownResults(batch: BatchInput, artifacts = store): Promise<unkno
     new StoredRange(artifacts, batchRoot('batch', batch), 0, batch.retries),
   );
   const row = new RowState(entries.get(1));
-  return (await readStepCalls(row.state, 'first', callStoreOfRow(row, artifacts))).map(
+  return (await readStepCalls(row.state, 'first', artifacts, { store: callStoreOfRow(row, artifacts) })).map(
     ({ result }) => result,
   );
 }

@@ -5,7 +5,7 @@ import { type PassageStatistics, conceptWeights, score, sumStatistics } from '..
 import type { Candidate } from '../worker-threads/candidate';
 import type { Quote } from '../worker-threads/find-differences';
 import type { ShardFindings } from '../worker-threads/find-passages';
-import { untrusted } from '../../../../models/tools/untrusted';
+import { untrusted } from '../../../../util/untrusted';
 
 /** Text for a prompt, and the passages or quotes by their id. */
 export interface Shown<Thing> {

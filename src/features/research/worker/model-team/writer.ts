@@ -6,10 +6,10 @@ import { defineAgent } from '../../../../activities/define-agent';
 import type { Quote } from '../worker-threads/find-differences';
 import { generate } from '../../../../models/generate';
 import { modelPolicy } from '../../../../models/policy';
-import { untrusted } from '../../../../models/tools/untrusted';
 import { showQuotes } from './passages';
 import { weighedSchema, type Weighed } from './schemas';
 import { addDropped, type Dropped, describeDropped, NOTHING_DROPPED, supportedOf } from './support';
+import { untrusted } from '../../../../util/untrusted';
 
 /** Defines the writer that uses a model. The report contains only sentences that a cited source supports. */
 export function modelWriter(model: string, fallback: string) {

@@ -29,6 +29,13 @@ export function holdsUntrusted(prompt: string): boolean {
   return /<untrusted id=\\*"[0-9a-f]{16}\\*" from=\\*"/.test(prompt);
 }
 
+/** Returns the text between the marks if `value` is one marked text, and otherwise `value`. */
+export function withoutMarks<Value>(value: Value): Value {
+  if (typeof value !== 'string') return value;
+  return (/^<untrusted id="(\w+)" from="[^"]*">\n(.*)\n<\/untrusted id="\1">$/s.exec(value)?.[2] ??
+    value) as Value;
+}
+
 /** Returns the same id for the same text, so that a retry sends the same prompt. */
 function idFor(text: string): string {
   for (let salt = 0; ; salt += 1) {

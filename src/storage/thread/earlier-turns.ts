@@ -1,10 +1,23 @@
 /** Converts the earlier turns of a thread to messages. The same turns always give the same messages, for prompt caching. */
 import type { ModelMessage } from 'ai';
 import type { Exchange, Passage } from '../../core/thread/records';
-import { transcript } from '../delegation/transcript';
+import { untrusted } from '../../util/untrusted';
+import { asText } from '../transcript/as-text';
+import type { EarlierTurns } from '../transcript/entries';
+import { withOpening } from '../transcript/view';
 
-/** Returns the messages for `reader`. User messages may contain stored files. */
-export function earlierMessages(reader: string, exchanges: readonly Exchange[]): ModelMessage[] {
+/** `exchanges`: the content of the history's blocks. User messages may contain stored files. */
+export function earlierMessages(earlier: EarlierTurns, exchanges: readonly Exchange[]): ModelMessage[] {
+  const messages = joinExchanges(earlier.reader, exchanges);
+  const { summary } = earlier.history;
+  if (summary === undefined) return messages;
+  return withOpening(
+    `Summary of the conversation so far:\n${earlier.untrusted ? untrusted('summary', summary) : summary}`,
+    messages.length > 0 ? messages : [{ role: 'assistant', content: 'Understood.' }],
+  );
+}
+
+function joinExchanges(reader: string, exchanges: readonly Exchange[]): ModelMessage[] {
   const messages: ModelMessage[] = [];
   for (const message of exchanges.flat().flatMap((passage) => messagesFor(reader, passage))) {
     const last = messages.at(-1);
@@ -25,7 +38,7 @@ function messagesFor(reader: string, passage: Passage): readonly ModelMessage[] 
   if (passage.agent === reader) return messages;
   return messages.flatMap((message): ModelMessage[] => {
     if (message.role === 'user') return [message];
-    const text = transcript(passage.agent, [message]);
+    const text = asText(passage.agent, [message]);
     return text === '' ? [] : [{ role: 'assistant', content: `${text}\n\n` }];
   });
 }

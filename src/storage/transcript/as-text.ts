@@ -5,7 +5,7 @@ import type { ModelMessage } from 'ai';
  * foreign reasoning and calls of tools that the request does not define. `namesUser`: true if a person wrote
  * the user messages, as in a thread.
  */
-export function transcript(agent: string, messages: readonly ModelMessage[], namesUser = false): string {
+export function asText(agent: string, messages: readonly ModelMessage[], namesUser = false): string {
   return messages.flatMap((message) => paragraphs(agent, message, namesUser)).join('\n\n');
 }
 

@@ -1,0 +1,97 @@
+/** Runs each call of a model agent through a breaker, so that a long step does not count as one slow call. */
+import { isRefusal } from '../../core/breaker/refusal';
+import { failureInfo } from '../../core/failure-info';
+import { isCadreError } from '../../core/failures';
+import type { AttemptScope } from '../attempt/scope';
+import { type Guard, type GuardedAttempt, runGuarded, withBegan } from './guard';
+import type { AttemptCalls } from '../calls/recorded-calls';
+
+export interface CallGuards {
+  /** The breaker of a model agent. Absent if the whole attempt runs behind the agent's breaker, or if it has none. */
+  readonly own?: Guard | undefined;
+  /** Returns the breaker of a model to which the agent falls back. */
+  readonly find?: ((model: string) => Promise<Guard | undefined>) | undefined;
+}
+
+export interface GuardedCall<Result> {
+  /** Absent for the agent's first model. */
+  readonly fallback?: string | undefined;
+  /** Aborts a probe that hangs. Default: the attempt is aborted. */
+  readonly abort?: ((reason: Error) => void) | undefined;
+  readonly run: () => Promise<Result>;
+}
+
+/** The attempt that makes the calls. */
+export interface CallingAttempt extends Required<GuardedAttempt> {
+  readonly calls: AttemptCalls;
+  /** In ms. */
+  readonly timeLeft: number;
+  restartTime(): void;
+  end(error: unknown): void;
+}
+
+export class CallGuard {
+  /** The errors that a breaker has seen or made. */
+  private readonly seen = new Set<unknown>();
+
+  /** `waited`: true if a breaker has refused the step before this attempt. */
+  constructor(
+    private readonly guards: CallGuards,
+    private readonly scope: AttemptScope,
+    private readonly attempt: CallingAttempt,
+    private waited: boolean,
+  ) {}
+
+  /** Throws BreakerOpen, Paced, or the error of the call. */
+  async run<Result>({ fallback, abort, run }: GuardedCall<Result>): Promise<Result> {
+    const { attempt, guards } = this;
+    const guard = fallback === undefined ? guards.own : await guards.find?.(fallback);
+    if (guard === undefined) return run();
+    const guarded = {
+      kept: () => attempt.kept(),
+      abort: abort ?? ((reason: Error) => attempt.abort(reason)),
+      onStoreWait: (listener: () => void) => attempt.onStoreWait(listener),
+    };
+    attempt.restartTime();
+    const scope = { ...this.scope, timeLimit: attempt.timeLeft };
+    try {
+      const result = await runGuarded(guard, scope, guarded, this.waited, run);
+      this.waited = false;
+      return result;
+    } catch (error) {
+      const thrown = this.withDetails(error);
+      this.seen.add(thrown);
+      throw thrown;
+    }
+  }
+
+  /** Ends the attempt if `error` is a breaker's refusal. An agent cannot throw one itself. */
+  endIfRefused(error: unknown): void {
+    if (this.seen.has(error) && isCadreError(error) && isRefusal(error)) this.attempt.end(error);
+  }
+
+  /** Returns the failure of the attempt. The agent's `classify` also decides about the errors of its tools. */
+  async classify(error: unknown): Promise<unknown> {
+    const { own } = this.guards;
+    if (own === undefined || this.seen.has(error) || this.scope.signal.aborted) return error;
+    try {
+      if (own.classify?.(error) === undefined) return error;
+    } catch {
+      return error;
+    }
+    return this.run({ run: rejectWith(error) }).catch((thrown: unknown) => thrown);
+  }
+
+  private withDetails(error: unknown): unknown {
+    if (isCadreError(error))
+      return isRefusal(error) && this.attempt.calls.hasBegun ? withBegan(error) : error;
+    // The breaker has copied a final failure. The conversation needs the original, for example after an overflow.
+    const { cause } = error instanceof Error ? error : {};
+    const isCopy = isCadreError(cause) && failureInfo(cause).final && failureInfo(error).type === cause.type;
+    return isCopy ? cause : error;
+  }
+}
+
+function rejectWith(reason: unknown): () => Promise<never> {
+  return () => Promise.reject(reason);
+}

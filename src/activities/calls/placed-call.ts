@@ -1,0 +1,22 @@
+import type { CallJournal } from '../../storage/call-journal';
+import type { TranscriptFields } from '../../storage/transcript/entries';
+import type { Call } from './call';
+import type { CallKeys } from './call-keys';
+
+/** A call of a conversation with a transcript. Its place identifies it, so its request may change. */
+export interface PlacedCall<Result> extends Call<Result> {
+  readonly placed?: Placed | undefined;
+}
+
+export interface Placed {
+  readonly place: string;
+  readonly key: string;
+  /** Returns more fields for the entry, if one is written. */
+  readonly fields?: () => TranscriptFields | Promise<TranscriptFields>;
+}
+
+/** The records of an attempt, for a conversation that continues from them. */
+export interface OpenedCalls {
+  readonly journal: Pick<CallJournal, 'begun' | 'recall' | 'entryAt' | 'countTries' | 'findEntry'>;
+  readonly keys: CallKeys;
+}

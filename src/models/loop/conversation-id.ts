@@ -1,0 +1,26 @@
+import type { AgentContext } from '../../activities/agent-context';
+import { readAttemptState } from '../../activities/attempt/attempt-state';
+import { digest } from '../../util/digest';
+import { asJson } from '../prompt-functions';
+
+/**
+ * Returns the id of a conversation in the journal of its step. `isOwn`: true if it is the step's agent with the step's
+ * input. That id contains nothing that a deployment can change. If other code calls `act`, it may do so several times,
+ * so the id also contains the first messages.
+ */
+export function identifyConversation(
+  context: AgentContext,
+  { name, input }: { readonly name: string; readonly input: unknown },
+  opening: unknown,
+): { readonly id: string; readonly isOwn: boolean } {
+  const state = readAttemptState(context);
+  const ids = (state.conversations ??= new Set());
+  const isOwn = ids.size === 0 && state.step?.agent === name && state.input?.parsed === input;
+  // The retry of a row keeps its journal, although its input may have been corrected.
+  const subject = isOwn ? [state.input?.recorded, context.goal, context.instruction] : [input, opening];
+  const hash = digest(JSON.stringify([name, subject], asJson), 10);
+  let id = hash;
+  for (let number = 2; ids.has(id); number += 1) id = `${hash}-${number}`;
+  ids.add(id);
+  return { id, isOwn };
+}

@@ -1,0 +1,90 @@
+/** The parts of a conversation, as a model agent or `generate` puts them together. */
+import type {
+  LanguageModel,
+  ModelMessage,
+  OutputInterface as Output,
+  StepResult,
+  ToolLoopAgent,
+  ToolLoopAgentSettings,
+  ToolSet,
+} from 'ai';
+import type { AgentContext } from '../../activities/agent-context';
+import type { AgentLike } from '../../activities/tasks/step';
+import type { Exchange, History } from '../../core/thread/records';
+import type { EarlierTurns } from '../../storage/transcript/entries';
+import type { Delegation } from '../delegation/delegation';
+import type { ModelObject } from '../providers/model-object';
+import type { ProviderOptions } from '../providers/provider-options';
+import type { ToolRights, ToolRun } from '../tools/tool-run';
+
+/** A model of the agent's list. */
+export interface Candidate {
+  readonly model: LanguageModel;
+  /** Replace the options of the first model. */
+  readonly providerOptions?: ProviderOptions | undefined;
+}
+
+/** A model object of the AI SDK, or `provider/model` with a provider that Cadre supports. */
+export type Model = string | ModelObject;
+
+export type LoopSettings = ToolLoopAgentSettings<never, ToolSet, Output>;
+export type Loop = ToolLoopAgent<never, ToolSet, Output>;
+
+/** The last answer of a model. */
+export type Answer = StepResult<ToolSet>;
+
+/** The value of an answer, or the reason why it cannot be used, which is sent to the model. */
+export type Reading<Value> = { readonly value: Value } | { readonly problem: string };
+
+export interface Conversation<Value> {
+  /** The context of the transcript. */
+  readonly context: AgentContext;
+  readonly tools: ToolRun;
+  /** Present if the model can call other agents. */
+  readonly delegation?: Delegation;
+  readonly settings: LoopSettings;
+  /** The models that answer if the one in `settings` is down, in order. */
+  readonly fallbacks?: readonly Candidate[];
+  /** The agents that run the tools with `compensate`, by the name of the tool. */
+  readonly toolSteps?: ReadonlyMap<string, AgentLike>;
+  /** The instructions, if no function has made them. */
+  readonly fixedInstructions?: string | undefined;
+  /** True if Cadre has made the settings, so that no hook notices a new run of the loop. */
+  readonly hasOwnLoop?: boolean;
+  /** Returns the rights of a tool by its name. */
+  readonly rights: (tool: string) => ToolRights;
+  /** Creates the tool loop of the AI SDK. */
+  readonly loop: (settings: LoopSettings) => Loop;
+  /** Text of the first user message, or the first messages. A transcript that has begun keeps its own. */
+  readonly prompt: string | ModelMessage[];
+  /** Present if the conversation is a turn of a thread. */
+  readonly turn?: TurnHooks;
+  /** True if a function has put marked text into the instructions. */
+  readonly hasMarkedInstructions?: boolean;
+  /** Paragraphs to add to the instructions. */
+  readonly system: readonly string[];
+  /** Maximum number of model calls. */
+  readonly maxSteps: number;
+  /**
+   * Whether to stream answers. Default: true for a model given by name. False for a model object, since its
+   * middleware may only handle whole answers, and for a batch row, since no client can follow it.
+   */
+  readonly stream?: boolean;
+  /** Reads an answer. `text` is the whole text, even if it came in several parts. */
+  readonly read: (answer: Answer, text: string) => Promise<Reading<Value>> | Reading<Value>;
+}
+
+export interface TurnHooks {
+  readonly earlier?: EarlierTurns | undefined;
+  /** The thread's folder in the artifact store. Absent in a fork. */
+  readonly folder?: string | undefined;
+  /** True if the last turn exceeded the context window. */
+  readonly hasOverflowed: boolean;
+  /** True if the prompt is a conversation that another agent has handed over. The thread already has it. */
+  readonly isHanded: boolean;
+  /** Receives the new messages, before the answer is returned or the conversation is handed over. */
+  readonly save: (messages: readonly ModelMessage[]) => Promise<void>;
+  /** Stores the summary of the earlier turns for the next turn, with the turns that stay. */
+  readonly keepSummary: (summary: string, kept: readonly Exchange[]) => Promise<History>;
+  readonly readSummarised: () => Promise<History | undefined>;
+}

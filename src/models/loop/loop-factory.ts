@@ -1,0 +1,166 @@
+/** Checks the model, the tools and the settings of a model agent, and makes its loop from them. */
+import type { AgentContext } from '../../activities/agent-context';
+import { invalid } from '../../activities/agent-fields';
+import type { AnyAgent } from '../../activities/define-agent';
+import { CadreError } from '../../core/failures';
+import { isRecord } from '../../core/json';
+import { omitUndefined } from '../../core/omit-undefined';
+import { aiSdk } from '../ai-sdk';
+import { checkServers } from '../mcp/mcp-server';
+import { openMcpTools } from '../mcp/mcp-tools';
+import { MODEL_OBJECTS, isModelObject, languageModel, modelName } from '../providers/model-object';
+import { checkProviderOptions, mergeProviderOptions } from '../providers/provider-options';
+import { checkModelName, chosenModel, requireModel } from '../providers/providers';
+import { REASONING_EFFORTS, effortOptions } from '../providers/reasoning-effort';
+import { type AnyTools, checkAllRights, checkTools, toAiTool } from '../tools/model-tools';
+import type { AiTool, ToolRights } from '../tools/tool-run';
+import { type ToolCompensation, makeToolAgent } from '../tools/tool-step';
+import type { Candidate, Conversation, Loop, LoopSettings, Model } from './conversation-options';
+import type { ModelAgentDefinition, WrappedAgentDefinition } from '../model-definition';
+
+const OUTPUT_TOKENS_RANGE = [1, 1_000_000] as const;
+
+/**
+ * Creates the model loop of an agent. `model` is known when the agent is defined. `open` runs when it acts.
+ */
+export interface LoopFactory {
+  /** The option `model`, as it was given. */
+  readonly option: unknown;
+  /** Model that identifies the circuit breaker. Undefined if no model is set yet. */
+  readonly model: string | undefined;
+  readonly toolSteps: ReadonlyMap<string, AnyAgent>;
+  readonly open: (
+    context: AgentContext,
+  ) => Promise<Pick<Conversation<unknown>, 'settings' | 'loop' | 'rights' | 'fallbacks' | 'hasOwnLoop'>>;
+}
+
+export function makeModelLoop<Input, Output>(
+  definition: ModelAgentDefinition<Input, Output, unknown>,
+): LoopFactory {
+  const { name, model, instructions, temperature, maxOutputTokens, reasoningEffort } = definition;
+  const tools = (definition.tools ?? {}) as AnyTools;
+  const { mcp = {} } = definition;
+  if (
+    typeof instructions !== 'function' &&
+    (typeof instructions !== 'string' || instructions.trim() === '')
+  ) {
+    throw invalid(name, 'instructions', 'a non-empty string or a function', instructions);
+  }
+  checkProviderOptions(`agent "${name}"`, definition.providerOptions);
+  checkTools(name, tools);
+  checkServers(name, mcp);
+  if (temperature !== undefined) checkNumber(name, 'temperature', temperature, [0, 2], false);
+  if (maxOutputTokens !== undefined)
+    checkNumber(name, 'maxOutputTokens', maxOutputTokens, OUTPUT_TOKENS_RANGE);
+  if (reasoningEffort !== undefined && !REASONING_EFFORTS.includes(reasoningEffort)) {
+    throw invalid(name, 'reasoningEffort', `one of ${REASONING_EFFORTS.join(', ')}`, reasoningEffort);
+  }
+  const models: readonly Model[] = model === undefined ? [] : Array.isArray(model) ? model : [model];
+  if (Array.isArray(model) && model.length === 0)
+    throw invalid(name, 'model', 'a list of at least one model', model);
+  models.forEach(checkModel);
+  const [first] = models;
+  const toCandidate = (given: Model): Candidate => {
+    const asked = languageModel(given);
+    const effort =
+      reasoningEffort && effortOptions(modelName(asked), reasoningEffort, typeof asked === 'string');
+    return { model: asked, providerOptions: mergeProviderOptions(effort, definition.providerOptions) };
+  };
+  return {
+    option: model,
+    model: first === undefined ? chosenModel() : modelName(first),
+    toolSteps: makeToolSteps(definition, tools, (tool) => toAiTool(tools[tool] as AnyTools[string])),
+    open: async (context) => {
+      const { ToolLoopAgent } = aiSdk();
+      const servers = await openMcpTools(name, mcp, Object.keys(tools), context);
+      const own = Object.entries(tools).map(([tool, one]) => [tool, toAiTool(one)] as const);
+      const all = { ...Object.fromEntries(own), ...servers.tools };
+      const { model: asked, providerOptions } = toCandidate(first ?? requireModel());
+      const settings: LoopSettings = {
+        model: asked,
+        ...(typeof instructions === 'string' ? { instructions } : {}),
+        ...(Object.keys(all).length === 0 ? {} : { tools: all }),
+        ...omitUndefined({ temperature, maxOutputTokens, providerOptions }),
+      };
+      return {
+        settings,
+        fallbacks: models.slice(1).map(toCandidate),
+        hasOwnLoop: true,
+        loop: (recorded) => new ToolLoopAgent(recorded),
+        rights: (tool) => tools[tool] ?? servers.rights[tool] ?? {},
+      };
+    },
+  };
+}
+
+/** Creates a new agent of the same class from the settings of `agent`, so that its calls can be recorded. */
+export function makeAgentLoop<Input, Output>(definition: WrappedAgentDefinition<Input, Output>): LoopFactory {
+  const { name, agent, rights = {} } = definition;
+  const settings = (agent as unknown as { readonly settings?: LoopSettings }).settings;
+  if (!isRecord(settings) || settings.model === undefined) {
+    throw invalid(name, 'agent', 'a ToolLoopAgent of AI SDK 6 or 7', typeof agent);
+  }
+  const { tools = {}, model } = settings;
+  checkAllRights(
+    name,
+    rights,
+    Object.keys(tools).filter((tool) => tools[tool]?.execute !== undefined),
+  );
+  for (const [tool, one] of Object.entries(rights)) {
+    const canBeStep =
+      tools[tool]?.execute !== undefined && Reflect.get(tools[tool], 'contextSchema') === undefined;
+    if (one.compensate !== undefined && !canBeStep)
+      throw invalid(
+        name,
+        `rights.${tool}.compensate`,
+        'left out: it needs a tool with `execute` and without `contextSchema`',
+        'a function',
+      );
+  }
+  checkModel(model);
+  const Class = agent.constructor as new (settings: LoopSettings) => Loop;
+  return {
+    option: model,
+    model: modelName(model),
+    toolSteps: makeToolSteps(definition, rights, (tool) => tools[tool] as AiTool),
+    open: () =>
+      Promise.resolve({
+        settings,
+        loop: (recorded) => new Class(recorded),
+        rights: (tool) => rights[tool] ?? {},
+      }),
+  };
+}
+
+function checkModel(model: unknown): void {
+  if (typeof model === 'string') return void checkModelName(model);
+  if (isModelObject(model)) return;
+  throw new CadreError('ModelUnknown', `Expected \`model\` to be provider/model, or ${MODEL_OBJECTS}`);
+}
+
+export function checkNumber(
+  agent: string,
+  field: string,
+  value: number,
+  [minimum, maximum]: readonly [number, number],
+  whole = true,
+): void {
+  const fits = typeof value === 'number' && value >= minimum && value <= maximum;
+  if (fits && (!whole || Number.isInteger(value))) return;
+  throw invalid(
+    agent,
+    field,
+    `${whole ? 'a whole number' : 'a number'} from ${minimum} to ${maximum}`,
+    value,
+  );
+}
+
+/** Returns the agents that run the tools with `compensate`, by the name of the tool. Throws ConfigInvalid. */
+function makeToolSteps(
+  owner: Pick<AnyAgent, 'name' | 'pool' | 'policy'>,
+  rights: Readonly<Record<string, ToolRights & ToolCompensation>>,
+  open: (tool: string) => AiTool,
+): Map<string, AnyAgent> {
+  const undoable = Object.entries(rights).filter(([, one]) => one.compensate !== undefined);
+  return new Map(undoable.map(([tool, one]) => [tool, makeToolAgent(owner, tool, one, () => open(tool))]));
+}

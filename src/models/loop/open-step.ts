@@ -1,0 +1,102 @@
+/** The tool calls of one answer, with their places and with what earlier attempts have begun there. */
+import type { LanguageModelV3ToolCall } from '@ai-sdk/provider';
+import type { Call } from '../../activities/calls/call';
+import type { OpenedCalls, PlacedCall } from '../../activities/calls/placed-call';
+import { parseJson } from '../../core/json';
+import type { BegunTool, FinishedDelegate, FinishedStep, ToolNames } from '../../storage/transcript/entries';
+
+export class ToolSlot {
+  /** Present if an earlier attempt of this release has begun the call. */
+  readonly begun: BegunTool | undefined;
+  /** Set when the call runs. */
+  names: ToolNames | undefined;
+  /** Set when the call has run as a step. */
+  delegate: FinishedDelegate | undefined;
+  readonly keys: string[] = [];
+  private readonly key: string | undefined;
+
+  constructor(
+    readonly place: string,
+    readonly call: LanguageModelV3ToolCall,
+    private readonly calls: OpenedCalls,
+    earlierKey: string | undefined,
+  ) {
+    const entry = calls.journal.entryAt(place);
+    this.begun = entry?.use;
+    this.key = entry?.call ?? earlierKey;
+    for (const key of [this.key, this.approvalKey]) if (key !== undefined) calls.keys.take(key, 'tool');
+  }
+
+  get hasBegun(): boolean {
+    return this.key !== undefined;
+  }
+
+  /** The input as the model sent it. */
+  get sent(): unknown {
+    const { input } = this.call;
+    return input.trim() === '' ? {} : parseJson(input, input);
+  }
+
+  private get approvalKey(): string | undefined {
+    return this.calls.journal.entryAt(`${this.place}/approval`)?.call;
+  }
+
+  placeCall<Result>(call: Call<Result>, use: BegunTool): PlacedCall<Result> {
+    return {
+      ...call,
+      placed: { place: this.place, key: this.choose(call, this.key), fields: () => ({ use }) },
+    };
+  }
+
+  placeApproval<Result>(call: Call<Result>): PlacedCall<Result> {
+    return { ...call, placed: { place: `${this.place}/approval`, key: this.choose(call, this.approvalKey) } };
+  }
+
+  /** A new key follows from the request. So a row that is retried with another input still finds the result. */
+  private choose<Result>(call: Call<Result>, known: string | undefined): string {
+    const key = known ?? this.calls.keys.next(call);
+    this.keys.push(key);
+    return key;
+  }
+}
+
+export class OpenStep {
+  readonly slots: readonly ToolSlot[];
+  private readonly free: Set<ToolSlot>;
+
+  /** `earlierKeys`: the keys under which an earlier release has begun the calls. */
+  constructor(
+    readonly place: string,
+    private readonly answer: string,
+    toolCalls: readonly LanguageModelV3ToolCall[],
+    calls: OpenedCalls,
+    earlierKeys: readonly (string | undefined)[] = [],
+  ) {
+    this.slots = toolCalls.map(
+      (call, index) => new ToolSlot(`${place}/${index}`, call, calls, earlierKeys[index]),
+    );
+    this.free = new Set(this.slots);
+  }
+
+  /** Returns the slot of a call that starts. Some servers give several calls one id, and a hook may repair a name. */
+  take(toolCallId: string, name: string): ToolSlot | undefined {
+    const withId = [...this.free].filter(({ call }) => call.toolCallId === toolCallId);
+    const slot = withId.find(({ call }) => call.toolName === name) ?? withId[0];
+    if (slot !== undefined) this.free.delete(slot);
+    return slot;
+  }
+
+  /** `at`: index of the step's first message. */
+  finish(at: number): FinishedStep {
+    const tools = this.slots.flatMap(({ names, call, keys }) =>
+      names === undefined ? [] : [{ ...names, toolCallId: call.toolCallId, keys }],
+    );
+    const delegates = this.slots.flatMap(({ delegate }) => delegate ?? []);
+    return {
+      answer: this.answer,
+      at,
+      ...(tools.length === 0 ? {} : { tools }),
+      ...(delegates.length === 0 ? {} : { delegates }),
+    };
+  }
+}

@@ -1,0 +1,92 @@
+/** Decides whether the last answer of a model can be used, and words the reason if it cannot. */
+import { countOf } from '../../core/count-of';
+import { CadreError } from '../../core/failures';
+import { oneLine } from '../../core/one-line';
+import { moreOutputTokens } from '../cost/output-tokens';
+import { REFUSAL } from '../output/refusal';
+import { isPaused, ownCalls } from '../tools/provider-tools';
+import type { Answer, Conversation } from './conversation-options';
+
+/** Maximum number of times that an answer is sent back. */
+export const REPAIRS_MAXIMUM = 2;
+const REFUSAL_MAXIMUM_LENGTH = 500;
+
+/** Reason why an answer cannot be used. `final`: true if it is not sent back to the model. */
+export interface Problem {
+  readonly problem: string;
+  readonly final?: true;
+}
+
+interface Judged<Value> {
+  /** The whole text, even if it came in several parts. */
+  readonly text: string;
+  /** True if the agent sets the token limit of an answer. */
+  readonly fixed: boolean;
+  readonly outputTokens: number;
+  /** Number of model calls that are left. */
+  readonly left: number;
+  readonly read: Conversation<Value>['read'];
+}
+
+export async function readAnswer<Value>(
+  answer: Answer,
+  { text, fixed, outputTokens, left, read }: Judged<Value>,
+): Promise<{ readonly value: Value } | Problem> {
+  const { finishReason, rawFinishReason } = answer;
+  if (rawFinishReason === REFUSAL) {
+    const why = text.trim() === '' ? '' : `: ${oneLine(text, REFUSAL_MAXIMUM_LENGTH)}`;
+    throw new CadreError('ModelRefused', `The model refused to answer${why}`);
+  }
+  if (finishReason === 'content-filter') {
+    throw new CadreError('ModelRefused', "The provider's content filter blocked the answer of the model");
+  }
+  if (finishReason === 'length') {
+    if (!fixed && moreOutputTokens(outputTokens) === outputTokens) {
+      const problem = `The answer was longer than the maximum of ${outputTokens} tokens. Request a shorter answer, or less reasoning (\`reasoningEffort\`)`;
+      return { problem, final: true };
+    }
+    if (!fixed || answer.text.trim() !== '') {
+      return { problem: `it was cut off after ${outputTokens} tokens` };
+    }
+    const problem = `The model used all ${outputTokens} tokens of \`maxOutputTokens\` before it gave an answer. Raise this limit or remove it`;
+    return { problem, final: true };
+  }
+  if (isPaused(answer)) {
+    return {
+      problem: "The provider's own tools were still running when the model's steps (`maxSteps`) were used up",
+      final: true,
+    };
+  }
+  const isAnswer = finishReason !== 'tool-calls' && ownCalls(answer).length === 0;
+  if (isAnswer) return read(answer, text);
+  const names = [...new Set(answer.toolCalls.map(({ toolName }) => toolName))].join(', ');
+  const problem =
+    left <= 0
+      ? `The model called tools until its steps (\`maxSteps\`) were used up, and gave no answer. Last it called ${names}`
+      : `The model ended with tool calls instead of an answer: ${names}`;
+  return { problem, final: true };
+}
+
+export function invalidAnswerError({ problem, final }: Problem, repairs: number): CadreError {
+  if (final === true) return new CadreError('ModelOutputInvalid', problem);
+  const after = repairs === 0 ? '' : ` after ${countOf(repairs, 'repair')}`;
+  return new CadreError(
+    'ModelOutputInvalid',
+    `The answer of the model could not be used${after}: ${problem}`,
+    { details: { problem, repairs } },
+  );
+}
+
+export function repairText(problem: string): string {
+  return `Your last answer was not used: ${problem}. Answer again, from the start, with the answer alone.`;
+}
+
+/** Returns true if the answer is empty, was cut off or has tool calls without results. No call can build on it. */
+export function isBroken(answer: Answer): boolean {
+  return (
+    answer.finishReason === 'length' ||
+    isPaused(answer) ||
+    answer.text.trim() === '' ||
+    ownCalls(answer).length > 0
+  );
+}

@@ -1,0 +1,56 @@
+/** Summarises the older part of a conversation, in as many calls as the model's context window needs. */
+import { untrusted } from '../../util/untrusted';
+import { isOverflow } from '../context-overflow';
+
+/** Returns the model's answer. The call is recorded, and counts in budgets. */
+export type AskForSummary = (instructions: string, prompt: string) => Promise<string>;
+
+/** Steps of format 3 have recorded calls with this text, so it must not change. */
+export const THREAD_INSTRUCTIONS = [
+  'Summarise the conversation for the assistant that continues it. Merge the earlier summary into yours.',
+  "Keep the user's goals and preferences, names, ids, numbers, decisions and open questions.",
+  'Say which actions were carried out, and which failed or were undone. Write at most 500 words.',
+].join('\n');
+
+export const STEP_INSTRUCTIONS = [
+  'Summarise the work so far for the assistant that continues its task. Merge the earlier summary into yours.',
+  'Keep all that the task still needs: findings, names, ids, paths, numbers, decisions and the next steps.',
+  'Say which actions were carried out, so that none is repeated, and which failed. Write at most 1,000 words.',
+].join('\n');
+
+const CHUNK_MINIMUM_LENGTH = 2000;
+
+export interface Summarised {
+  readonly instructions: string;
+  /** The task for which the work was done. */
+  readonly task?: string;
+  readonly earlier: string | undefined;
+  readonly text: string;
+  /** Length of the first part of `text` that the model gets. It is halved until the model accepts it. */
+  readonly length: number;
+}
+
+export async function summarise(
+  { instructions, task, earlier = '', text, length: first }: Summarised,
+  ask: AskForSummary,
+): Promise<string> {
+  let merged = earlier;
+  let rest = text;
+  for (let length = Math.max(Math.ceil(first), CHUNK_MINIMUM_LENGTH); rest !== ''; ) {
+    const chunk = rest.slice(0, length);
+    const prompt = [
+      ...(task === undefined ? [] : [untrusted('task', task)]),
+      ...(merged === '' ? [] : [untrusted('earlier summary', merged)]),
+      // A chunk may end in the middle of a surrogate pair, which providers refuse.
+      untrusted('conversation', Buffer.from(chunk).toString()),
+    ];
+    try {
+      merged = await ask(instructions, prompt.join('\n\n'));
+      rest = rest.slice(length);
+    } catch (error) {
+      if (!isOverflow(error) || chunk.length <= CHUNK_MINIMUM_LENGTH) throw error;
+      length = Math.ceil(chunk.length / 2);
+    }
+  }
+  return merged;
+}

@@ -1,0 +1,383 @@
+/**
+ * The transcript of one conversation, in the attempt that continues it. `storage/transcript/entries.ts` has its format.
+ *
+ * 1. Changes are collected here, and written with the entry that begins the next call of the model.
+ * 2. An attempt starts just before the last such call. Its answer and its finished tools then come from their records.
+ * 3. A conversation that is not a model agent's step, such as that of `generate`, is not stored. Its calls are found
+ *    by their requests.
+ */
+import type { LanguageModelV3GenerateResult } from '@ai-sdk/provider';
+import type { ModelMessage } from 'ai';
+import type { AgentContext } from '../../activities/agent-context';
+import { type StepAccess, readAttemptState } from '../../activities/attempt/attempt-state';
+import type { Call } from '../../activities/calls/call';
+import type { OpenedCalls, Placed } from '../../activities/calls/placed-call';
+import type { Decision } from '../../core/decision';
+import { omitUndefined } from '../../core/omit-undefined';
+import type { Exchange } from '../../core/thread/records';
+import { usesEarlierLayout } from '../../storage/owner-folder';
+import { earlierMessages } from '../../storage/thread/earlier-turns';
+import { readExchanges } from '../../storage/thread/history-blocks';
+import {
+  type FinishedStep,
+  type LoopState,
+  type TranscriptChange,
+  type TranscriptFields,
+  type TranscriptMessage,
+  type View,
+  conversationAt,
+} from '../../storage/transcript/entries';
+import { type Sources, pack } from '../../storage/transcript/packed';
+import { TranscriptReader, listChanges } from '../../storage/transcript/read-transcript';
+import { viewMessages } from '../../storage/transcript/view';
+import { digest } from '../../util/digest';
+import { FileContents } from '../file-parts';
+import type { Steering } from '../steering';
+import { identifyConversation } from './conversation-id';
+import { EarlierRelease } from './earlier-release';
+import { storeFixedInstructions } from './fixed-instructions';
+import { OpenStep } from './open-step';
+import { canonicalJson } from '../../core/json';
+import type { Conversation } from './conversation-options';
+
+/** The call of the model that comes next, or whose tools are running. */
+interface Position {
+  readonly number: number;
+  key?: string | undefined;
+}
+
+/** The journal, and the id of the conversation in it. */
+interface Stored extends OpenedCalls {
+  readonly id: string;
+  readonly reader: TranscriptReader;
+}
+
+export class StepTranscript {
+  /** The agent's context. Decisions that are made with it outlast the attempt. */
+  readonly context: AgentContext;
+  /** After a summary, the messages that it replaces may be missing. */
+  messages: TranscriptMessage[] = [];
+  readonly steps: FinishedStep[] = [];
+  view: View = { opening: 0 };
+  /** The content of `view.earlier`. */
+  exchanges: readonly Exchange[] = [];
+  state: LoopState = { maxSteps: 0, left: 0, askedAt: 0, answers: 0, repairs: 0, doublings: 0, retries: 0 };
+  /** The latest answer. Undefined if the conversation is not stored. */
+  step: OpenStep | undefined;
+  private stored: Stored | undefined;
+  private earlierRelease: EarlierRelease | undefined;
+  /** False for a summary: its calls have places, but it always starts again. */
+  private keepsChanges = true;
+  private position: Position | undefined;
+  private highest = -1;
+  private saved: { position?: number; length: number; steps: number; view?: View } = { length: 0, steps: 0 };
+  private decisions: Decision[] = [];
+  private savedFiles = new Map<string, string>();
+  private lastSystem: { readonly texts: readonly string[]; readonly hash: string } | undefined;
+  private parts: { conversation: Conversation<unknown>; steering: Steering } | undefined;
+  private readonly files: FileContents;
+
+  /** `speaker`: the model agent and its input. Absent: the conversation is not stored. */
+  constructor(
+    private readonly attemptContext: AgentContext,
+    private readonly speaker?: { readonly name: string; readonly input: unknown },
+  ) {
+    this.files = new FileContents(attemptContext.artifacts);
+    const decide = (decision: Decision): void => {
+      attemptContext.decide(decision);
+      this.decisions.push(decision);
+    };
+    this.context = speaker === undefined ? attemptContext : { ...attemptContext, decide };
+  }
+
+  get access(): StepAccess | undefined {
+    return readAttemptState(this.attemptContext).step;
+  }
+
+  /** True if the conversation continues from its transcript, and can therefore be compacted. */
+  get isKept(): boolean {
+    return this.stored !== undefined && this.keepsChanges;
+  }
+
+  /** True if an earlier release has begun the conversation, and it has no transcript yet. */
+  get isImporting(): boolean {
+    return this.earlierRelease !== undefined && this.saved.position === undefined;
+  }
+
+  /** Returns the transcript for the summary of `text`. Its calls count as those of this conversation. */
+  forSummary(text: string, context: AgentContext): StepTranscript {
+    const inner = new StepTranscript(context);
+    inner.keepsChanges = false;
+    inner.stored = this.stored && { ...this.stored, id: `${this.stored.id}/summary-${digest(text, 12)}` };
+    if (this.isImporting) inner.earlierRelease = this.earlierRelease;
+    return inner;
+  }
+
+  /** Reads the transcript, or begins it with `opening`. Returns true if an earlier attempt has begun it. */
+  async open(
+    conversation: Conversation<unknown>,
+    opening: readonly ModelMessage[],
+    steering: Steering,
+  ): Promise<boolean> {
+    const { access, speaker } = this;
+    const { maxSteps, turn } = conversation;
+    this.parts = { conversation, steering };
+    this.messages = this.files.toReferences(opening);
+    this.state = { ...this.state, maxSteps, left: maxSteps };
+    if (access !== undefined && speaker !== undefined) {
+      const { id, isOwn } = identifyConversation(this.attemptContext, speaker, this.messages);
+      const opened = await access.attempt.calls.openForConversation();
+      this.stored = { ...opened, id, reader: new TranscriptReader(opened.journal, this.context.artifacts) };
+      if (await this.restore(this.stored, conversation, steering)) return true;
+      this.earlierRelease = EarlierRelease.find(opened, isOwn, this.context.task, this.messages);
+    }
+    await this.setView({ opening: opening.length, ...omitUndefined({ earlier: turn?.earlier }) });
+    return false;
+  }
+
+  add(...messages: readonly TranscriptMessage[]): void {
+    this.messages.push(...messages);
+    this.moveOn();
+  }
+
+  /** Adds a text of Cadre or the user. `joins`: true if it continues the last user message. */
+  addText(content: string, joins: boolean, said = false): void {
+    this.add({ role: 'user', content, ...(joins ? { joins } : {}), ...(said ? { said } : {}) });
+  }
+
+  /** Role of the last message that the model gets. */
+  get lastRole(): ModelMessage['role'] | undefined {
+    return this.view.summary?.until === this.messages.length ? 'user' : this.messages.at(-1)?.role;
+  }
+
+  /** Removes the messages from `length` on. The journal keeps those that it has. */
+  cut(length: number): void {
+    this.messages.length = length;
+    this.saved.length = Math.min(this.saved.length, length);
+    const { summary } = this.view;
+    if (summary !== undefined && summary.since > length)
+      this.view = { ...this.view, summary: { ...summary, since: length } };
+    this.moveOn();
+  }
+
+  async setView(view: View): Promise<void> {
+    if (view.summary !== undefined || view.earlier === undefined) this.exchanges = [];
+    else if (view.earlier !== this.view.earlier)
+      this.exchanges = await readExchanges(this.context.artifacts, view.earlier.history);
+    this.view = view;
+    this.moveOn();
+  }
+
+  /** Gives the next call a new position, because it differs from the last one. */
+  moveOn(): void {
+    this.position = undefined;
+  }
+
+  /** Adds the messages of the latest answer and its tools. */
+  finishStep(messages: readonly ModelMessage[]): void {
+    if (this.step !== undefined) this.steps.push(this.step.finish(this.messages.length));
+    this.add(...messages);
+  }
+
+  /** The messages of the thread's earlier turns. */
+  get earlier(): ModelMessage[] {
+    const { earlier, summary } = this.view;
+    return earlier === undefined || summary !== undefined ? [] : earlierMessages(earlier, this.exchanges);
+  }
+
+  /** Returns the messages before the first answer, with the content of their files. */
+  readHead(): Promise<ModelMessage[]> {
+    return this.files.withContents([...this.earlier, ...this.messages.slice(0, this.view.opening)]);
+  }
+
+  /** Returns the messages for the next call. `head` replaces the result of {@link readHead}. */
+  readView(head?: readonly ModelMessage[]): Promise<ModelMessage[]> {
+    if (head === undefined)
+      return this.files.withContents(viewMessages(this.view, this.earlier, this.messages));
+    const { opening, summary } = this.view;
+    const shift = head.length - opening;
+    const shifted = summary && { ...summary, until: summary.until + shift, since: summary.since + shift };
+    const view = { opening: head.length, ...omitUndefined({ summary: shifted }) };
+    return this.files.withContents(viewMessages(view, [], [...head, ...this.messages.slice(opening)]));
+  }
+
+  /** Returns the step of the next call, if an earlier attempt has recorded its answer. */
+  async readRecordedStep(): Promise<OpenStep | undefined> {
+    if (!this.isKept) return undefined;
+    const earlier = this.isImporting ? await this.earlierRelease?.findNextAnswer() : undefined;
+    if (earlier !== undefined) this.nextPosition().key ??= earlier;
+    const answer = await this.readAnswer(this.position?.key);
+    return answer && this.openStep(answer);
+  }
+
+  /** Returns the recorded result of a call, or undefined if it has none. */
+  async readResult(key: string): Promise<unknown> {
+    const { journal } = this.stored ?? {};
+    return journal?.countTries(key) ? (await journal.recall(key))?.result : undefined;
+  }
+
+  /** Returns the name of the model that was asked last in a call. */
+  modelOf(key: string): string {
+    const { journal } = this.stored ?? {};
+    return journal?.findEntry(key, journal.countTries(key))?.name ?? '';
+  }
+
+  async readAnswer(key: string | undefined): Promise<LanguageModelV3GenerateResult | undefined> {
+    return key === undefined
+      ? undefined
+      : ((await this.readResult(key)) as LanguageModelV3GenerateResult | undefined);
+  }
+
+  /** Returns the step of the answer to the current call. Undefined if the conversation is not stored. */
+  openStep({ content }: LanguageModelV3GenerateResult): OpenStep | undefined {
+    const { stored, position } = this;
+    if (stored === undefined || position?.key === undefined || !this.keepsChanges) return undefined;
+    const place = `${stored.id}/${position.number}`;
+    if (this.step?.place === place) return this.step;
+    const calls = content.filter((part) => part.type === 'tool-call');
+    const earlierKeys = this.earlierRelease?.findToolKeys(position.key, calls);
+    return (this.step = new OpenStep(place, position.key, calls, stored, earlierKeys));
+  }
+
+  /**
+   * Returns the place of the next call, or undefined if the conversation is not stored. `system`: its instructions, or
+   * undefined if its messages differ from {@link readView}.
+   */
+  place(
+    call: Call<LanguageModelV3GenerateResult>,
+    system: readonly string[] | undefined,
+  ): Placed | undefined {
+    const { stored } = this;
+    if (stored === undefined) return undefined;
+    const position = this.nextPosition();
+    const place = `${stored.id}/${position.number}`;
+    // Earlier releases find a call by its request.
+    const isByRequest = this.isImporting || usesEarlierLayout();
+    position.key ??=
+      stored.journal.entryAt(place)?.call ??
+      (isByRequest ? stored.keys.next(call) : stored.keys.nextAt(place));
+    const key = stored.keys.take(position.key, 'model');
+    if (!this.keepsChanges) return { place, key };
+    const fields = async (): Promise<TranscriptFields> =>
+      omitUndefined({
+        system: system && (await this.packSystem(stored, system)),
+        transcript: stored.journal.entryAt(place)
+          ? undefined
+          : await this.makeChange(stored, position.number),
+      });
+    return { place, key, fields };
+  }
+
+  /** Must run when a call has ended or failed. Notes the changes that its entry has stored. */
+  noteSaved({ place }: Placed): void {
+    const change = this.stored?.journal.entryAt(place)?.transcript;
+    if (change === undefined || change.position === this.saved.position) return;
+    this.saved = {
+      position: change.position,
+      length: change.length,
+      steps: this.steps.length,
+      view: this.view,
+    };
+    this.decisions = this.decisions.slice(change.decisions?.length ?? 0);
+    for (const [path, version] of Object.entries(change.files ?? {})) this.savedFiles.set(path, version);
+  }
+
+  private nextPosition(): Position {
+    return (this.position ??= { number: (this.highest += 1) });
+  }
+
+  private async restore(
+    { id, journal, keys, reader }: Stored,
+    conversation: Conversation<unknown>,
+    steering: Steering,
+  ): Promise<boolean> {
+    const all = listChanges(journal.begun, id);
+    const delegates = all.map(({ steps = [] }) => steps.flatMap((step) => step.delegates ?? []));
+    const changes = all.slice(0, all.length === 0 ? 0 : this.access?.delegation?.skip(delegates));
+    for (const { place = '', transcript, kind, call, format } of all.length === 0 ? [] : journal.begun) {
+      const isOurs = conversationAt(place) === id;
+      if (isOurs) this.highest = Math.max(this.highest, transcript?.position ?? -1);
+      if (kind === 'model' && (isOurs || (format === undefined && changes.length > 0))) keys.take(call, kind);
+    }
+    const last = changes.at(-1);
+    if (last === undefined) return false;
+    const key = journal.entryAt(`${id}/${last.position}`)?.call;
+    const view = changes.findLast((change) => change.view !== undefined)?.view as View;
+    const { turn, settings, maxSteps } = conversation;
+    const needsAll =
+      (turn ?? settings.prepareStep ?? settings.stopWhen ?? settings.prepareCall) !== undefined;
+    const messages = await reader.readMessages(changes, needsAll ? undefined : view);
+    // Before the first answer, nothing has happened. So a deployment can correct a prompt that the provider refuses.
+    const hasAnswers = changes.some(({ steps }) => steps) || (await this.readAnswer(key)) !== undefined;
+    if (!hasAnswers && canonicalJson(messages.slice(0, view.opening)) !== canonicalJson(this.messages))
+      return false;
+
+    this.steps.push(...changes.flatMap(({ steps = [] }) => steps));
+    const finished = this.steps.flatMap(({ tools = [] }) => tools);
+    for (const one of finished.flatMap((tool) => tool.keys)) keys.take(one, 'tool');
+    this.savedFiles = new Map(changes.flatMap(({ files = {} }) => Object.entries(files)));
+    conversation.tools.restore(last.trust, finished, this.savedFiles);
+    steering.restore(last.steering);
+    for (const { decisions = [] } of changes) for (const one of decisions) this.attemptContext.decide(one);
+
+    this.messages = messages;
+    await this.setView(view);
+    // A lower `maxSteps` leaves the model one call for its answer.
+    const left = Math.max(last.state.left + maxSteps - last.state.maxSteps, Math.min(last.state.left, 2));
+    this.state = { ...last.state, maxSteps, left };
+    this.saved = { position: last.position, length: last.length, steps: this.steps.length, view };
+    this.position = { number: last.position, key };
+    return true;
+  }
+
+  private async makeChange(stored: Stored, position: number): Promise<TranscriptChange> {
+    const { saved, decisions, view, messages } = this;
+    const { conversation, steering } = this.parts as NonNullable<typeof this.parts>;
+    const steps = this.steps.slice(saved.steps);
+    const keys = steps.flatMap(({ answer, tools = [] }) => [answer, ...tools.flatMap((tool) => tool.keys)]);
+    const sources = await this.readSources(
+      stored,
+      saved.position === undefined ? [...keys, ...this.findResultsOf('prompt')] : keys,
+    );
+    const files = [...conversation.tools.files].filter(
+      ([path, version]) => this.savedFiles.get(path) !== version,
+    );
+    return {
+      position,
+      from: saved.length,
+      length: messages.length,
+      messages: pack(messages.slice(saved.length), sources),
+      ...omitUndefined({
+        after: saved.position,
+        steps: steps.length === 0 ? undefined : steps,
+        decisions: decisions.length === 0 ? undefined : [...decisions],
+        files: files.length === 0 ? undefined : Object.fromEntries(files),
+        view: view === saved.view ? undefined : view,
+      }),
+      state: { ...this.state },
+      trust: { ...conversation.tools.trust },
+      steering: steering.state,
+    };
+  }
+
+  private async packSystem(stored: Stored, texts: readonly string[]): Promise<TranscriptFields['system']> {
+    const last = this.lastSystem;
+    const isSame = last?.texts.length === texts.length && texts.every((text, at) => text === last.texts[at]);
+    const { hash } = (this.lastSystem = isSame ? last : { texts, hash: digest(texts.join('\0'), 12) });
+    if (stored.journal.begun.findLast(({ system }) => system?.hash === hash)) return { hash };
+    const { fixedInstructions, turn } = (this.parts as NonNullable<typeof this.parts>).conversation;
+    const fixed = await storeFixedInstructions(this.context, fixedInstructions, turn?.folder);
+    const made = await this.readSources(stored, this.findResultsOf('instructions'));
+    return { hash, texts: pack(texts, new Map([...made, ...fixed])) };
+  }
+
+  /** Returns the keys of the recorded results of the agent's function `prompt` or `instructions`. */
+  private findResultsOf(field: string): string[] {
+    const name = `${this.speaker?.name}: ${field}`;
+    return this.stored?.journal.begun.filter((entry) => entry.name === name).map(({ call }) => call) ?? [];
+  }
+
+  private async readSources({ reader }: Stored, keys: readonly string[]): Promise<Sources> {
+    return new Map(await Promise.all(keys.map(async (key) => [key, await reader.readTexts(key)] as const)));
+  }
+}

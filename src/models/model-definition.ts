@@ -1,0 +1,95 @@
+/** The options of `modelAgent`. */
+import type { StandardSchemaV1 } from '@standard-schema/spec';
+import type { AgentDefinition, AnyAgent } from '../activities/define-agent';
+import type { Delegate } from './delegation/delegates';
+import type { Model } from './loop/conversation-options';
+import type { McpServers } from './mcp/mcp-server';
+import type { PromptFunction } from './prompt-functions';
+import type { ProviderOptions } from './providers/provider-options';
+import type { ReasoningEffort } from './providers/reasoning-effort';
+import type { ModelTools } from './tools/model-tools';
+import type { ToolRights } from './tools/tool-run';
+import type { ToolCompensation } from './tools/tool-step';
+
+/** Fields that both kinds of model agents have in addition to those of `defineAgent`. */
+interface Common<Input, Output>
+  extends Omit<AgentDefinition<Input, Output>, 'input' | 'output' | 'act' | 'agents'> {
+  /** Agents that the model can call as tools. Each call is a step of the task. They join the team. Default: none. */
+  readonly agents?: readonly (AnyAgent | Delegate)[];
+  /** Agents to which the model can hand the conversation. The chosen agent's output is the step's output. Default: none. */
+  readonly handoffs?: readonly AnyAgent[];
+  /** Any Standard Schema. Default: accepts any input from the plan. */
+  readonly input?: StandardSchemaV1<unknown, Input>;
+  /**
+   * Returns the start of the conversation: text, the parts of a user message, or messages with roles. Its
+   * first result is recorded, and retries use that one. Pass untrusted text through `untrusted`. Default: the
+   * goal, the step's instruction and the input as JSON. In a thread, it returns only the new message.
+   */
+  readonly prompt?: PromptFunction<NoInfer<Input>>;
+  /**
+   * Schema of the answer, which must be an object, since some providers accept no other type. The model gets
+   * the schema and answers with JSON. An answer that does not match is sent back with the problem, at most
+   * twice. Then the step fails with ModelOutputInvalid.
+   */
+  readonly output?: StandardSchemaV1<unknown, Output>;
+  /** Maximum number of model calls per step, including repairs. Default 20; 1 to 10,000. */
+  readonly maxSteps?: number;
+  /**
+   * Whether to stream the text to users who follow the task. Set it to false if they must not see the text
+   * before the step is complete. Default: true for `provider/model`. False for a model object, since its
+   * middleware may only handle whole answers, and in a batch row, which no client can follow.
+   */
+  readonly stream?: boolean;
+}
+
+/**
+ * Options of {@link modelAgent}. The default policy is 5 minutes and 5 attempts for each call of a model or a tool, and
+ * the circuit breaker of the model. A limit in `policy` applies to the whole step.
+ */
+export interface ModelAgentDefinition<Input, Output, Tools> extends Common<Input, Output> {
+  /**
+   * `provider/model`, or a model object of the AI SDK. In a list, the next model continues the conversation if one is
+   * down, out of credit, or refused by its breaker. Default: CADRE_MODEL when the agent acts.
+   */
+  readonly model?: Model | readonly Model[];
+  /** System prompt: the agent's task and how to do it. The result of a function is recorded like `prompt`. */
+  readonly instructions: string | PromptFunction<NoInfer<Input>, string>;
+  /** Tools that the model can call, by name. Default: none. */
+  readonly tools?: ModelTools<Tools>;
+  /**
+   * MCP servers whose tools the model can call, by name. The model sees a tool as `SERVER_TOOL`. Default:
+   * none.
+   */
+  readonly mcp?: McpServers;
+  /** 0 to 2. Default: set by the provider. */
+  readonly temperature?: number;
+  /**
+   * Maximum number of tokens per answer, including reasoning. Each call reserves this number from the budget.
+   * 1 to 1,000,000. Default: 32,000 for models that reason and 4,096 for others, doubled if an answer was cut
+   * off.
+   */
+  readonly maxOutputTokens?: number;
+  /** How much the model reasons before it answers. Default: set by the provider. */
+  readonly reasoningEffort?: ReasoningEffort;
+  /** Options for the provider, as in the AI SDK. They override those of `reasoningEffort`. Default: none. */
+  readonly providerOptions?: ProviderOptions;
+}
+
+/** Options of {@link modelAgent} for an existing agent of the AI SDK. */
+export interface WrappedAgentDefinition<Input, Output> extends Common<Input, Output> {
+  /**
+   * `ToolLoopAgent` of AI SDK 6 or 7. It keeps its model, instructions, tools, output and hooks. Its calls are recorded,
+   * and its `maxRetries` becomes 0. The answer must be text, or match the agent's output. If its model is a
+   * string, the format is `provider/model`. Its tools get the {@link ToolContext} as `cadre` in their
+   * options.
+   */
+  readonly agent: {
+    readonly version: 'agent-v1';
+    readonly tools: unknown;
+    generate(options: never): unknown;
+  };
+  /** Returns a system prompt that replaces the agent's own. Default: the agent keeps its instructions. */
+  readonly instructions?: PromptFunction<NoInfer<Input>, string>;
+  /** Rights of the agent's tools, by name. Required for each tool. Default: the agent has no tools. */
+  readonly rights?: Readonly<Record<string, ToolRights & ToolCompensation>>;
+}

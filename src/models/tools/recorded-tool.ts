@@ -1,0 +1,99 @@
+/** Connects a tool of the AI SDK, 6 or 7, to a {@link ToolRun}. */
+import type { AgentLike } from '../../activities/tasks/step';
+import { assertNever } from '../../core/json';
+import { untrusted } from '../../util/untrusted';
+import { RESULT_BYTES, truncateBytes } from '../cut-bytes';
+import type { SdkApprovals } from './sdk-approvals';
+import type { AiTool, ToolRights, ToolRun } from './tool-run';
+
+type ToModelOutput = NonNullable<AiTool['toModelOutput']>;
+type ModelOutput = Awaited<ReturnType<ToModelOutput>>;
+
+/**
+ * Returns `tool` with its calls run and recorded by `tools`. Returns it unchanged if it has no `execute`
+ * function.
+ */
+export function recordedTool(
+  name: string,
+  tool: AiTool,
+  rights: ToolRights,
+  tools: ToolRun,
+  {
+    approvals,
+    step,
+  }: { readonly approvals?: SdkApprovals | undefined; readonly step?: AgentLike | undefined } = {},
+): AiTool {
+  const { execute, needsApproval = false, toModelOutput = plainOutput } = tool;
+  if (execute === undefined) return tool;
+  return {
+    ...tool,
+    // The AI SDK would end its loop at a call that needs approval.
+    needsApproval: false,
+    execute: (parsed: unknown, options: Parameters<typeof execute>[1]) => {
+      const { toolCallId } = options;
+      const rule = approvals?.findRule(name, toolCallId);
+      const own =
+        typeof needsApproval === 'function'
+          ? (input: unknown) => needsApproval.call(tool, input, options)
+          : needsApproval;
+      return tools.execute({
+        toolCallId,
+        name,
+        rights,
+        input: parsed,
+        approval: rule === undefined ? own : async () => (await rule()).type === 'user-approval',
+        denial:
+          rule && (() => rule().then(({ type, reason = '' }) => (type === 'denied' ? reason : undefined))),
+        step,
+        run: (context, input) => lastOf(execute.call(tool, input, { ...options, cadre: context })),
+      });
+    },
+    toModelOutput: async (options: Parameters<ToModelOutput>[0]) => {
+      const { trusted = false, maxResultBytes = RESULT_BYTES } = rights;
+      const origin = `tool ${name}`;
+      return withTexts(await toModelOutput(options), (text) => {
+        const shown = truncateBytes(text, maxResultBytes);
+        return trusted ? shown : untrusted(origin, shown);
+      });
+    },
+  };
+}
+
+/** Returns the result of a tool. For a tool that reports progress, this is the last value. */
+export async function lastOf(result: unknown): Promise<unknown> {
+  if (!isAsyncIterable(result)) return result;
+  let last: unknown;
+  for await (const one of result) last = one;
+  return last;
+}
+
+function isAsyncIterable(value: unknown): value is AsyncIterable<unknown> {
+  return typeof value === 'object' && value !== null && Symbol.asyncIterator in value;
+}
+
+function plainOutput({ output }: { readonly output: unknown }): ModelOutput {
+  return { type: 'text', value: typeof output === 'string' ? output : JSON.stringify(output ?? null) };
+}
+
+/** Applies `shown` to all texts of an output. JSON is converted to text. */
+function withTexts(output: ModelOutput, shown: (text: string) => string): ModelOutput {
+  switch (output.type) {
+    case 'text':
+    case 'error-text':
+      return { ...output, value: shown(output.value) };
+    case 'json':
+      return { ...output, type: 'text', value: shown(JSON.stringify(output.value)) };
+    case 'error-json':
+      return { ...output, type: 'error-text', value: shown(JSON.stringify(output.value)) };
+    case 'content':
+      return {
+        ...output,
+        value: output.value.map((part) =>
+          part.type === 'text' ? { ...part, text: shown(part.text) } : part,
+        ),
+      };
+    case 'execution-denied':
+      return output;
+  }
+  return assertNever(output);
+}

@@ -1,0 +1,82 @@
+/** Runs a tool with `compensate` as a step of its own, so that the task undoes it like any other step. */
+import { ApplicationFailure, TemporalFailure } from '@temporalio/common';
+import type { AgentContext } from '../../activities/agent-context';
+import { ANYTHING, invalid } from '../../activities/agent-fields';
+import { type AnyAgent, type Undo, defineAgent } from '../../activities/define-agent';
+import { markToolAgent } from '../../activities/model-agent-mark';
+import { failureInfo } from '../../core/failure-info';
+import { CadreError, isCadreError } from '../../core/failures';
+import { omitUndefined } from '../../core/omit-undefined';
+import { digest } from '../../util/digest';
+import { aiSdk } from '../ai-sdk';
+import { lastOf } from './recorded-tool';
+import { keepTypes } from './tool-names';
+import type { AiTool, ToolRights } from './tool-run';
+
+/** The undo of a tool. */
+export interface ToolCompensation<Input = unknown> {
+  /**
+   * Undoes a call when the task fails or is cancelled, like the `compensate` of an agent. Each call of such a tool is
+   * a step of the task. It is also undone if it throws, with the outcome `unknown`. Default: none.
+   */
+  compensate?(undo: Undo<Input, unknown>, context: AgentContext): Promise<void> | void;
+}
+
+const NAME_LENGTH = 63;
+
+/** `open` returns the tool in the form of the AI SDK, which is not loaded yet. Throws ConfigInvalid. */
+export function makeToolAgent(
+  owner: Pick<AnyAgent, 'name' | 'pool' | 'policy'>,
+  name: string,
+  rights: ToolRights & ToolCompensation,
+  open: () => AiTool,
+): AnyAgent {
+  if (typeof rights.compensate !== 'function')
+    throw invalid(owner.name, `${name}.compensate`, 'a function', typeof rights.compensate);
+  const { startToClose = '5 minutes', heartbeatTimeout, retry } = owner.policy ?? {};
+  const restore = async (input: unknown): Promise<unknown> => {
+    const parsed = await aiSdk().asSchema<unknown>(open().inputSchema).validate?.(input);
+    return parsed?.success ? keepTypes(input, parsed.value) : input;
+  };
+  const agent = defineAgent({
+    name: nameAgent(owner.name, name),
+    description: `The tool ${name} of ${owner.name}`,
+    input: ANYTHING,
+    output: ANYTHING,
+    ...omitUndefined({ pool: owner.pool, trusted: rights.trusted }),
+    policy: { startToClose, ...omitUndefined({ heartbeatTimeout }), retry: { maximumAttempts: 5, ...retry } },
+    act: async (input, context) => {
+      // The agent checks the rule on untrusted text and asks for approval.
+      if (context.caller === undefined)
+        throw new CadreError('CallInvalid', `Only the agent ${owner.name} can call its tool ${name}`);
+      const tool = open();
+      const options = { toolCallId: context.step, messages: [], abortSignal: context.signal, cadre: context };
+      try {
+        return (await lastOf(tool.execute?.(await restore(input), options))) ?? null;
+      } catch (error) {
+        if (context.signal.aborted || isCadreError(error) || error instanceof TemporalFailure) throw error;
+        // The model gets the error, and decides whether to call again.
+        const { type, message } = failureInfo(error);
+        throw ApplicationFailure.create({
+          type,
+          message,
+          nonRetryable: true,
+          ...(error instanceof Error ? { cause: error } : {}),
+        });
+      }
+    },
+    compensate: async (undo, context) =>
+      rights.compensate?.({ ...undo, input: await restore(undo.input) }, context),
+  });
+  return markToolAgent(agent);
+}
+
+/** Returns `AGENT--TOOL`. Tasks record this name, so it must not change. */
+function nameAgent(agent: string, tool: string): string {
+  const words = tool
+    .replaceAll(/([a-z0-9])([A-Z])/g, '$1-$2')
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9]/g, '-');
+  const name = `${agent}--${words}`;
+  return name.length <= NAME_LENGTH ? name : `${name.slice(0, NAME_LENGTH - 9)}-${digest(name, 8)}`;
+}

@@ -1,0 +1,170 @@
+/**
+ * The transcript of a conversation, as the journal of its step stores it. Stored data, so only add fields.
+ *
+ * 1. Each call has a *place*: `CONVERSATION/POSITION` for a call of the model, and `CONVERSATION/POSITION/INDEX` for a
+ *    tool that its answer calls. The place identifies the call, whatever its request is.
+ * 2. The first entry at a position has all that has changed since the call before. The last such entry is therefore
+ *    the point from which an attempt continues.
+ */
+import type { ModelMessage } from 'ai';
+import type { Decision } from '../../core/decision';
+import type { History } from '../../core/thread/records';
+import type { Packed } from './packed';
+
+/** The fields that a conversation adds to the entry of a call. */
+export interface TranscriptFields {
+  readonly transcript?: TranscriptChange;
+  /** The instructions of the call. `texts` is absent if an earlier entry has the same hash. */
+  readonly system?: { readonly hash: string; readonly texts?: Packed };
+  readonly use?: BegunTool;
+}
+
+/** Returns the id of the conversation to which a place belongs. */
+export function conversationAt(place: string): string {
+  return place.slice(0, place.indexOf('/'));
+}
+
+/** A message of the AI SDK, in which stored files are references. */
+export type TranscriptMessage = ModelMessage & {
+  /** Present if the text continues the last user message. Some models refuse two user messages in a row. */
+  readonly joins?: true;
+  /** Present if the text came from `task.say`. */
+  readonly said?: true;
+};
+
+export interface TranscriptChange {
+  readonly position: number;
+  /** Position of the change that this one follows. Absent in the first one. */
+  readonly after?: number;
+  /** Index of the first new message. It replaces the messages from there on, such as an answer that was cut off. */
+  readonly from: number;
+  /** Number of all messages after the change. */
+  readonly length: number;
+  readonly messages: Packed;
+  readonly steps?: readonly FinishedStep[];
+  readonly decisions?: readonly Decision[];
+  /** Versions of the files that tools have read or written, by path. */
+  readonly files?: Readonly<Record<string, string>>;
+  /** Absent if it has not changed. */
+  readonly view?: View;
+  readonly state: LoopState;
+  readonly trust: Trust;
+  readonly steering: SteeringState;
+}
+
+/** Which messages the model gets. */
+export interface View {
+  /** Number of the first messages, which state the task. */
+  readonly opening: number;
+  readonly earlier?: EarlierTurns;
+  readonly summary?: Summary;
+}
+
+/** The turns of a thread before the conversation. They stay in the thread's blocks. */
+export interface EarlierTurns {
+  readonly reader: string;
+  readonly history: History;
+  readonly untrusted?: true;
+  /** Present if this turn has summarised them. */
+  readonly isSummarised?: true;
+}
+
+/** Replaces the messages between the opening and the index `until`. */
+export interface Summary {
+  readonly text: string;
+  readonly untrusted?: true;
+  /** The texts from `task.say` in the replaced messages. */
+  readonly corrections: readonly string[];
+  readonly until: number;
+  /** Number of messages when the summary was made. Their reasoning is left out. */
+  readonly since: number;
+}
+
+/** An answer whose tools have all ended. */
+export interface FinishedStep {
+  /** Key of the model's call. */
+  readonly answer: string;
+  /** Index of its first message. */
+  readonly at: number;
+  readonly tools?: readonly FinishedTool[];
+  readonly delegates?: readonly FinishedDelegate[];
+}
+
+/** The names of a tool call. They number equal calls, so later calls depend on them. */
+export interface ToolNames {
+  /** `HASH-NUMBER`, in its idempotency key and its names for `once`. */
+  readonly id: string;
+  /** `HASH-NUMBER` among the calls that may ask the same questions. */
+  readonly asker: string;
+  /** Position of the first equal call among all tool calls, from 1. Its questions are named after it. */
+  readonly first: number;
+}
+
+export interface FinishedTool extends ToolNames {
+  readonly toolCallId: string;
+  /** Keys of the call, and of its approval function. */
+  readonly keys: readonly string[];
+}
+
+/** What a later attempt must know to continue a tool call in the same way. */
+export interface BegunTool extends ToolNames {
+  /** The parsed input. Absent if it is the one that the model sent. */
+  readonly input?: unknown;
+  /** Present if the call asks a person, or if a function decides that. */
+  readonly asks?: 'always' | 'byRule';
+  readonly hasApproval?: true;
+  /** Present if equal calls must not share an answer. */
+  readonly exclusive?: true;
+  readonly trusted?: true;
+}
+
+export interface FinishedDelegate {
+  readonly step: string;
+  /** Hash of the result that the model has read. */
+  readonly result: string;
+}
+
+/** Counts and limits of the loop before a call of the model. */
+export interface LoopState {
+  maxSteps: number;
+  /** Number of calls that are left. */
+  left: number;
+  /** Index of the first message after the last text of Cadre or the user. */
+  askedAt: number;
+  /** Number of answers since then. */
+  answers: number;
+  repairs: number;
+  /** Number of times that the limit of output tokens was doubled. */
+  doublings: number;
+  /** Number of a person's retries that have led to a new answer. */
+  retries: number;
+  /** Text so far of an answer that comes in several parts. */
+  before?: string | undefined;
+  /** Hash of the last step's tool calls and results, and the number of such steps in a row. */
+  same?: readonly [hash: string, count: number] | undefined;
+  /** Present if the provider continues its own tools in this call. */
+  unfinished?: { readonly container?: string } | undefined;
+  /** Present if the call offers no tools. */
+  toolsEnded?: true | undefined;
+}
+
+/** The untrusted text that a conversation has read. See `ToolRun`. */
+export interface Trust {
+  /** Number of tool calls so far. */
+  calls: number;
+  /** First untrusted text in the next prompt: its origin, and the position of the call that read it. */
+  read?: { readonly place: number; readonly origin: string } | undefined;
+  /** Origin of the first untrusted text that the model had read when it gave the latest answer. */
+  known?: string | undefined;
+  /** True if the next prompt has untrusted text from the caller or a delegate. */
+  nextFromAgents: boolean;
+  /** The same for the prompt of the latest answer. */
+  fromAgents: boolean;
+}
+
+export interface SteeringState {
+  /** Number of the last point at which a text could be inserted. */
+  position: number;
+  /** Number of texts that were taken or skipped. */
+  handled: number;
+}

@@ -1,0 +1,62 @@
+/** Turns the messages of a transcript into those that the model gets. Workers and readers share this code. */
+import type { ModelMessage } from 'ai';
+import { untrusted } from '../../util/untrusted';
+import type { Summary, TranscriptMessage, View } from './entries';
+import { withoutReasoning } from './reasoning';
+
+/** `earlier`: the messages of `view.earlier`. `messages` may lack those that the summary replaces. */
+export function viewMessages(
+  { opening, summary }: View,
+  earlier: readonly ModelMessage[],
+  messages: readonly TranscriptMessage[],
+): ModelMessage[] {
+  if (summary === undefined) return joinMessages([...earlier, ...messages]);
+  const task = messages.slice(0, opening);
+  const joins = task.at(-1)?.role === 'user' ? ({ joins: true } as const) : {};
+  return joinMessages([
+    ...task,
+    { role: 'user', content: summaryText(summary), ...joins },
+    ...messages.slice(summary.until, summary.since).flatMap(withoutReasoning),
+    ...messages.slice(summary.since),
+  ]);
+}
+
+function summaryText({ text, corrections, untrusted: isUntrusted }: Summary): string {
+  return [
+    `Summary of your work so far. Continue from there:\n${isUntrusted ? untrusted('summary', text) : text}`,
+    ...corrections.map((correction) => `During that work, the user said:\n${correction}`),
+  ].join('\n\n');
+}
+
+/** Appends each message with `joins` to the last user message before it. */
+export function joinMessages(messages: readonly TranscriptMessage[]): ModelMessage[] {
+  const joined: ModelMessage[] = [];
+  for (const message of messages) {
+    if (!message.joins && !message.said) {
+      joined.push(message);
+      continue;
+    }
+    const text = message.content as string;
+    const index = message.joins ? joined.findLastIndex(({ role }) => role === 'user') : -1;
+    const last = joined[index];
+    if (last?.role !== 'user') joined.push({ role: 'user', content: text });
+    else if (typeof last.content === 'string')
+      joined[index] = { ...last, content: `${last.content}\n\n${text}` };
+    else joined[index] = { ...last, content: [...last.content, { type: 'text', text }] };
+  }
+  return joined;
+}
+
+/** Puts `text` before the messages. The chat templates of some models refuse two user messages in a row. */
+export function withOpening(text: string, messages: readonly ModelMessage[]): ModelMessage[] {
+  const [first, ...rest] = messages;
+  if (first?.role !== 'user') return [{ role: 'user', content: text }, ...messages];
+  const { content } = first;
+  return [
+    {
+      ...first,
+      content: typeof content === 'string' ? `${text}\n\n${content}` : [{ type: 'text', text }, ...content],
+    },
+    ...rest,
+  ];
+}

@@ -1,0 +1,192 @@
+// Installs the package next to the newest AI SDK 7 and 6, and runs the files in `sdk7/` on Node 24.
+import { cpSync, readFileSync, rmSync } from 'node:fs';
+import { delimiter, dirname, join } from 'node:path';
+import { CadreClient } from '../../src/assembly/cadre-client';
+import { connect } from '../../src/client/connection/connection';
+import { FileArtifactStore } from '../../src/storage/artifact-store';
+import { ScriptedModel } from '../../src/testing/scripted-model';
+import { step } from '../support/agents';
+import { Cli, ROOT, until } from '../support/cli';
+import { type DevServer, startDevServer } from '../support/dev-server';
+import { InstalledProject, packRepository } from '../support/installed-project';
+import { findNode24, hasNode24 } from '../support/node-24';
+
+const PATIENCE = 120_000;
+jest.setTimeout(5 * PATIENCE);
+const PACKAGES = ['ai@7', 'ai6@npm:ai@6', '@ai-sdk/anthropic@latest', '@ai-sdk/react@latest', 'zod@4'];
+const REACT = [
+  'react@19',
+  'react-test-renderer@19',
+  '@types/react@19',
+  '@types/react-test-renderer@19',
+  '@types/node@24',
+];
+const CALLS = [
+  { name: 'look', input: { order: 'A' } },
+  { name: 'refund', input: { order: 'stolen' } },
+  { name: 'refund', input: { order: 'A' } },
+];
+
+(hasNode24() ? describe : describe.skip)('on Node 24', () => {
+  let node: string;
+  let project: InstalledProject;
+  let server: DevServer;
+  let model: ScriptedModel;
+  let client: CadreClient;
+  let cli: Cli;
+
+  beforeAll(async () => {
+    node = findNode24();
+    project = new InstalledProject(
+      { type: 'module' },
+      { PATH: `${dirname(node)}${delimiter}${process.env['PATH']}` },
+    );
+    const { folder } = project;
+    const { tarball } = await packRepository(project);
+    const flags = [
+      '--ignore-scripts',
+      '--no-audit',
+      '--no-fund',
+      '--prefer-offline=false',
+      '--fetch-retries=4',
+      '--fetch-timeout=120000',
+    ];
+    await project.install('npm', 'install', ...flags, tarball, ...PACKAGES, ...REACT);
+    cpSync(join(__dirname, 'sdk7'), folder.path, { recursive: true });
+    server = await startDevServer();
+    model = await ScriptedModel.start(
+      ({ turn, messages }) => {
+        const isSeven = messages[0]?.text.includes('do seven');
+        const call = (isSeven ? CALLS : CALLS.toSpliced(1, 1))[turn - 1];
+        if (call !== undefined) return { kind: 'answer', reasoning: 'Next.', toolCalls: [call] };
+        return isSeven ? { kind: 'answer', output: { done: true } } : 'Refunded.';
+      },
+      { strict: true },
+    );
+    cli = new Cli(folder, {
+      TEMPORAL_ADDRESS: server.address,
+      ANTHROPIC_BASE_URL: model.url,
+      ANTHROPIC_API_KEY: 'scripted-key',
+    });
+    const worker = cli.spawn(node, [
+      join('node_modules', '.bin', 'cadre'),
+      'worker',
+      '--config',
+      'cadre.config.mts',
+    ]);
+    await until(
+      () => worker.child.exitCode !== null || `${worker.stdout}${worker.stderr}`.includes('ready'),
+      PATIENCE,
+    );
+    await worker.says(/worker ready/);
+    const temporal = await connect({
+      address: server.address,
+      namespace: server.namespace,
+      configured: true,
+    });
+    client = new CadreClient(temporal, {
+      artifacts: new FileArtifactStore(join(folder.path, 'data', 'artifacts')),
+    });
+  });
+  beforeEach(() => {
+    rmSync(join(project.folder.path, 'notes.txt'), { force: true });
+    model.calls.length = 0;
+  });
+  afterAll(async () => {
+    await cli?.stop();
+    await client?.temporal.connection.close();
+    await model?.close();
+    await server?.stop();
+    project?.remove();
+  });
+
+  const notes = (): string[] =>
+    readFileSync(join(project.folder.path, 'notes.txt'), 'utf8').trim().split('\n');
+  const compile = (...files: string[]): Promise<string> =>
+    project.run(
+      join(ROOT, 'node_modules', '.bin', 'tsc'),
+      '--noEmit',
+      '--strict',
+      '--skipLibCheck',
+      '--module',
+      'nodenext',
+      '--types',
+      'node',
+      ...files,
+    );
+
+  /** Runs an agent, and approves its one question. */
+  async function run(name: string): Promise<unknown> {
+    const task = await client.start({ goal: 'help', plan: { steps: [step(name, name)] } });
+    await Promise.race([
+      task.result(),
+      until(async () => (await task.describe()).state.steps[name]?.kind === 'asking', PATIENCE),
+    ]);
+    expect(notes()).not.toContain('refund A');
+    await task.answer(name, 'yes', { hash: (await task.question(name)).hash });
+    return task.result();
+  }
+
+  test('the team and the chat compile', async () => {
+    expect(await compile('cadre.config.mts', 'chat.mts')).toBe('');
+  });
+
+  test('the compiler names a misspelt option', async () => {
+    project.folder.write(
+      'typos.mts',
+      `import { ToolLoopAgent } from 'ai';
+import { modelAgent } from 'cadre';
+import { z } from 'zod';
+const common = { name: 'a', description: 'a' };
+modelAgent({ ...common, instructions: 'Help.', maxStep: 3 });
+modelAgent({ ...common, agent: new ToolLoopAgent({ model: 'a/b' }), rigts: {} });
+modelAgent({ ...common, instructions: 'Help.', tools: { t: { description: 't', input: z.object({}), run: () => 1, efect: 'read' } } });`,
+    );
+    await expect(compile('typos.mts')).rejects.toThrow(
+      /'maxStep' does not exist[^]*'rigts' does not exist[^]*'efect' does not exist/,
+    );
+  });
+
+  test('a ToolLoopAgent of version 7 follows `toolApproval`, and continues with its earlier steps', async () => {
+    expect(await run('seven')).toEqual({ seven: { done: true } });
+    expect(notes()).toEqual([
+      'step 0 of 0',
+      'look A',
+      'step 1 of 1',
+      'step 2 of 2',
+      'step 2 of 2',
+      'refund A',
+      'step 3 of 3',
+    ]);
+    expect(model.calls).toHaveLength(4);
+    const results = model.calls.at(-1)?.request.messages.filter(({ role }) => role === 'tool');
+    expect(results).toMatchObject([
+      { files: [{ mediaType: 'image/png' }] },
+      { text: expect.stringContaining('not ours') },
+      { text: 'refund A' },
+    ]);
+    expect(JSON.stringify(model.calls[0]?.request.body['tools'])).toContain('web_search_20250305');
+  });
+
+  test.each(['six', 'mixed'])('the agent %s asks for approval, and repeats no call', async (name) => {
+    expect(await run(name)).toEqual({ [name]: 'Refunded.' });
+    expect(notes()).toEqual(['look A', 'refund A']);
+    expect(model.calls).toHaveLength(3);
+    if (name === 'six') return;
+    expect(JSON.stringify(model.calls.at(-1)?.request.body)).toMatch(
+      /(?=.*web_search_20250305)(?=.*image\/png)(?=.*Looks an order up)/,
+    );
+  });
+
+  test('`useChat` shows an approval and the answer', async () => {
+    const { code, stdout, stderr } = await cli.spawn(node, ['chat.mts']).ended;
+    expect([code, code === 0 ? '' : stderr]).toEqual([0, '']);
+    expect(JSON.parse(stdout)).toEqual(
+      expect.arrayContaining([
+        expect.objectContaining({ state: 'output-available', output: 'refund A' }),
+        expect.objectContaining({ type: 'text', text: 'Refunded.' }),
+      ]),
+    );
+    expect(notes()).toEqual(['look A', 'refund A']);
+  });
+});
