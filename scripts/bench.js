@@ -21,6 +21,7 @@ const BENCHMARKS = {
   model: ['ten minutes', 'one minute'],
   overhead: ['ten minutes', 'one minute'],
   growth: ['40 minutes', 'four minutes'],
+  'long-agents': ['four minutes', 'one minute'],
   thread: ['five minutes', 'half a minute'],
 };
 

@@ -13,7 +13,7 @@ import { omitUndefined } from '../core/omit-undefined';
 import { joinMessages } from '../storage/transcript/view';
 import { aiSdk } from './ai-sdk';
 import { Compaction } from './loop/compaction';
-import { ConversationModels } from './loop/conversation-models';
+import { type Route, ConversationModels } from './loop/conversation-models';
 import {
   type Problem,
   REPAIRS_MAXIMUM,
@@ -44,8 +44,8 @@ const CONTINUE =
 export async function converse<Value>(conversation: Conversing<Value>): Promise<Value> {
   const { context, transcript, delegation, settings, read, turn } = conversation;
   const steering = new Steering(context);
-  const compaction = new Compaction(transcript, conversation, (...request) =>
-    askForSummary(conversation, ...request),
+  const compaction: Compaction = new Compaction(transcript, conversation, (...request) =>
+    askForSummary(conversation, models.route, ...request),
   );
   const models = new ConversationModels(conversation, transcript, () => compaction.isPossible);
   const loop = new SdkLoop(conversation, transcript, models, steering, compaction);
@@ -154,6 +154,7 @@ function readEarlierResults<Value>({ prompt, rights, tools, turn }: Conversing<V
 /** Asks the agent's models for a summary. Its calls do not count towards `maxSteps`. */
 function askForSummary<Value>(
   outer: Conversing<Value>,
+  { model, providerOptions, headers }: Route,
   instructions: string,
   prompt: string,
 ): Promise<string> {
@@ -166,8 +167,8 @@ function askForSummary<Value>(
     tools: new ToolRun(context),
     rights: () => ({}),
     loop: (settings) => new ToolLoopAgent(settings),
-    settings: { model: outer.settings.model, instructions },
-    ...omitUndefined({ fallbacks: outer.fallbacks?.map(({ model }) => ({ model })) }),
+    settings: { model, instructions, ...omitUndefined({ providerOptions, headers }) },
+    ...omitUndefined({ fallbacks: outer.fallbacks }),
     system: [],
     prompt,
     maxSteps: 3,

@@ -6,7 +6,7 @@
 const MAXIMUM_BYTES = 64 * 1024 * 1024;
 /** Time in ms after which a conversation is dropped. Deleted data must not stay in memory. */
 const KEPT_FOR = 10 * 60 * 1000;
-/** Approximate memory that a record needs besides its content. */
+/** Approximate memory that a record needs in addition to its content. */
 const RECORD_BYTES = 300;
 
 /** The content of records, by name. */

@@ -30,7 +30,11 @@ export interface StepAccess {
   /** The step's agent. */
   readonly agent: string;
   readonly delegation: AgentCalls | undefined;
-  readonly attempt: CallingAttempt & { readonly guard: CallGuard; handBackAfterProgress(): void };
+  readonly attempt: CallingAttempt & {
+    readonly guard: CallGuard;
+    readonly callLimit: number | undefined;
+    handBackAfterProgress(): void;
+  };
 }
 
 /** The name of the field. A project's agents and its worker may use different copies of this package. */

@@ -175,6 +175,11 @@ export class Attempt {
     return this.limitBegan + this.scope.timeLimit - performance.now();
   }
 
+  /** Longest duration of one call in ms. Undefined if only the attempt has a limit. */
+  get callLimit(): number | undefined {
+    return this.start.perCall?.time;
+  }
+
   /** Starts the time limit again, if it applies to each call. */
   restartTime(): void {
     if (this.timer === undefined) return;
@@ -199,7 +204,7 @@ export class Attempt {
   handBackAfterProgress(): void {
     const { attempts, time = Infinity } = this.start.perCall ?? {};
     const isLong = performance.now() - this.began > (time * CALLS_PER_ATTEMPT) / 2;
-    if (!this.hasRecorded || !(isLong || (attempts && this.attempt > 1))) return;
+    if (this.madeCalls?.hasAdvanced !== true || !(isLong || (attempts && this.attempt > 1))) return;
     const details = { ...this.kept(), ...(attempts && { attemptsUsed: 0 }), progressed: true };
     this.end(new CadreError('HandedBack', 'The step has made progress, and continues', { details }));
     throw this.endedBy;

@@ -74,6 +74,8 @@ const ATTEMPT_LENGTH = 8;
 
 /** Calls of one attempt. */
 export class AttemptCalls implements RecordedCalls {
+  /** True if this attempt has recorded a call of a transcript. Unlike other calls, it is never made again. */
+  hasAdvanced = false;
   private readonly journal: CallJournal;
   private readonly keys = new CallKeys();
   private readonly charges: CallCharges;
@@ -239,6 +241,7 @@ export class AttemptCalls implements RecordedCalls {
     const record = { result, try: entry.try, ms: Math.max(0, Date.now() - at), ...omitUndefined({ usage }) };
     const standing = await this.journal.record(entry.call, copyAsJson(record, call));
     this.charges.settle(entry, usage ?? NOTHING);
+    this.hasAdvanced ||= entry.place !== undefined;
     this.keep(entry.call, standing, true);
     return standing;
   }

@@ -28,9 +28,13 @@ import { openModel } from '../providers/providers';
 import { REASONING_EFFORTS, effortOptions } from '../providers/reasoning-effort';
 import { recordedModel } from '../recorded-model';
 import type { StepTranscript } from './transcript';
-import type { Candidate, Conversation } from './conversation-options';
+import type { Candidate, Conversation, LoopSettings } from './conversation-options';
+import { isOverflow } from '../context-overflow';
 
 type Answer = LanguageModelV3GenerateResult;
+
+/** The settings that decide where a request goes, and what its provider may keep. */
+export type Route = Pick<LoopSettings, 'model' | 'providerOptions' | 'headers'>;
 
 /** The call that is being made. */
 interface Current {
@@ -55,6 +59,8 @@ export class ConversationModels {
   hasSent = false;
   /** Name of the model that was called last. */
   latest: string;
+  /** The model and the options for the provider, as the agent's `prepareCall` has set them. */
+  route: Route;
   /** Number of messages that the next prompt must have. Undefined if a hook has changed them. */
   viewLength: number | undefined;
   private readonly opened = new Map<
@@ -71,6 +77,7 @@ export class ConversationModels {
     private readonly canCompact: () => boolean,
   ) {
     this.latest = modelName(conversation.settings.model);
+    this.route = conversation.settings;
   }
 
   /** The limit of output tokens for the latest call. */
@@ -118,7 +125,8 @@ export class ConversationModels {
         if (tried > 0) this.preferred = { index, until: performance.now() + FALLBACK_KEPT };
         return answer;
       } catch (error) {
-        if (context.signal.aborted || !isDown(error)) throw error;
+        if (context.signal.aborted || !(isDown(error) || (index > 0 && isUnusable(error)))) throw error;
+        if (!isDown(error)) context.log.warn('A model of the list cannot be used', { error });
         errors.push(error);
       }
     }
@@ -165,7 +173,7 @@ export class ConversationModels {
   private abortIfHanging(controller: AbortController): NodeJS.Timeout | undefined {
     const { attempt } = this.transcript.access ?? {};
     attempt?.restartTime();
-    const limit = HANGS_AFTER * (attempt?.timeLeft ?? Infinity);
+    const limit = HANGS_AFTER * (attempt?.callLimit ?? Infinity);
     const abort = (): void =>
       controller.abort(new Error(`The call took longer than ${Math.round(limit / 1000)} s`));
     return limit <= TIMER_MAXIMUM ? setTimeout(abort, limit) : undefined;
@@ -267,6 +275,12 @@ function isDown(error: unknown): boolean {
     isRefusal(error) ||
     (error.type === 'ModelRefused' && isOutOfCredit(error))
   );
+}
+
+/** Returns true if a model lacks its key or its price, or refuses the request. An outage must not fail a step for that. */
+function isUnusable(error: unknown): boolean {
+  const types: readonly string[] = ['ModelKeyMissing', 'ModelRefused', 'ModelUnknown', 'PriceUnknown'];
+  return types.includes(failureInfo(error).type) && !isOverflow(error);
 }
 
 /** Notes the provider in the parts that another one must not get as they are, and why it replaced another model. */

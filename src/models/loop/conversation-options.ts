@@ -66,7 +66,7 @@ export interface Conversation<Value> {
   /** Maximum number of model calls. */
   readonly maxSteps: number;
   /**
-   * Whether to stream answers. Default: true for a model given by name. False for a model object, since its
+   * Streams answers if true. Default: true for a model given by name. False for a model object, since its
    * middleware may only handle whole answers, and for a batch row, since no client can follow it.
    */
   readonly stream?: boolean;
@@ -87,4 +87,11 @@ export interface TurnHooks {
   /** Stores the summary of the earlier turns for the next turn, with the turns that stay. */
   readonly keepSummary: (summary: string, kept: readonly Exchange[]) => Promise<History>;
   readonly readSummarised: () => Promise<History | undefined>;
+}
+
+/** Returns true if a hook of the agent may read the steps of earlier attempts. */
+export function readsSteps(settings: LoopSettings): boolean {
+  return ['prepareCall', 'prepareStep', 'stopWhen', 'onFinish', 'onEnd'].some(
+    (hook) => Reflect.get(settings, hook) !== undefined,
+  );
 }

@@ -6,6 +6,7 @@ import type { FinishedStep } from '../../storage/transcript/entries';
 import { mapConcurrently } from '../../util/map-concurrently';
 import { withoutMarks } from '../../util/untrusted';
 import type { StepTranscript } from './transcript';
+import { omitUndefined } from '../../core/omit-undefined';
 
 type Step = StepResult<ToolSet>;
 type Part = Step['content'][number];
@@ -88,5 +89,6 @@ function toUsage({ inputTokens: input, outputTokens: output }: LanguageModelV3Us
     outputTokens: output.total,
     outputTokenDetails: { textTokens: output.text, reasoningTokens: output.reasoning },
     totalTokens: (input.total ?? 0) + (output.total ?? 0),
+    ...omitUndefined({ reasoningTokens: output.reasoning, cachedInputTokens: input.cacheRead }),
   };
 }

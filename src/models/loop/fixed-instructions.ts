@@ -5,7 +5,7 @@ import { ownerFolder, ownerOfAction, usesEarlierLayout } from '../../storage/own
 import type { Sources } from '../../storage/transcript/packed';
 import { digest } from '../../util/digest';
 
-/** Shorter instructions cost less in the entry than in a record of their own. */
+/** Shorter instructions cost less in the entry than in a separate record. */
 const LENGTH_MINIMUM = 2048;
 const REMEMBERED_MAXIMUM = 1000;
 

@@ -122,7 +122,12 @@ export function makeAgentLoop<Input, Output>(definition: WrappedAgentDefinition<
   return {
     option: model,
     model: modelName(model),
-    toolSteps: makeToolSteps(definition, rights, (tool) => tools[tool] as AiTool),
+    toolSteps: makeToolSteps(
+      definition,
+      rights,
+      (tool) => tools[tool] as AiTool,
+      settings.experimental_context,
+    ),
     open: () =>
       Promise.resolve({
         settings,
@@ -160,7 +165,21 @@ function makeToolSteps(
   owner: Pick<AnyAgent, 'name' | 'pool' | 'policy'>,
   rights: Readonly<Record<string, ToolRights & ToolCompensation>>,
   open: (tool: string) => AiTool,
+  toolContext?: unknown,
 ): Map<string, AnyAgent> {
-  const undoable = Object.entries(rights).filter(([, one]) => one.compensate !== undefined);
-  return new Map(undoable.map(([tool, one]) => [tool, makeToolAgent(owner, tool, one, () => open(tool))]));
+  const steps = new Map<string, AnyAgent>();
+  for (const [tool, one] of Object.entries(rights)) {
+    if (one.compensate === undefined) continue;
+    const agent = makeToolAgent(owner, tool, one, () => open(tool), toolContext);
+    const [alike] = [...steps].find(([, other]) => other.name === agent.name) ?? [];
+    if (alike !== undefined)
+      throw invalid(
+        owner.name,
+        'tools',
+        'named so that tools with `compensate` differ in more than case and "_"',
+        [alike, tool],
+      );
+    steps.set(tool, agent);
+  }
+  return steps;
 }

@@ -23,7 +23,9 @@ import { countSame, lastCallReason } from './last-call';
 import type { OpenStep } from './open-step';
 import { type ResumedTools, resumeTools } from './resumed-tools';
 import type { StepTranscript } from './transcript';
-import type { Answer, Conversation, LoopSettings } from './conversation-options';
+import { type Answer, type Conversation, type LoopSettings, readsSteps } from './conversation-options';
+import { isRecord } from '../../core/json';
+import { checkToolSteps } from '../tools/tool-step';
 
 type Step = StepResult<ToolSet>;
 type Instructions = LoopSettings['instructions'];
@@ -34,6 +36,12 @@ type Prepared = Awaited<ReturnType<PrepareStep>> & { readonly instructions?: Ins
 
 /** AI SDK 6 copies all messages of a run after each step. So Cadre's own loop starts again after this many. */
 const STEPS_PER_RUN = 25;
+
+/** The part of the argument of `onFinish` that both versions have. */
+interface EndEvent {
+  readonly steps: readonly Step[];
+  readonly response: object;
+}
 
 /** One call of the AI SDK's `generate`. */
 interface Run {
@@ -50,7 +58,7 @@ interface Run {
   /** Numbers of steps and messages that the transcript has taken. */
   steps: number;
   messages: number;
-  /** True if Cadre has stopped the run, and the next one goes on. */
+  /** True if Cadre has stopped the run, and the next one continues. */
   continues: boolean;
 }
 
@@ -69,9 +77,7 @@ export class SdkLoop {
   /** Returns the last answer, when the model has no more calls or the loop must stop. */
   async ask(): Promise<Answer> {
     const { conversation, transcript, compaction } = this;
-    const { prepareStep, stopWhen, prepareCall } = conversation.settings;
-    if ((prepareStep ?? stopWhen ?? prepareCall) !== undefined)
-      this.steps ??= await readEarlierSteps(transcript);
+    if (readsSteps(conversation.settings)) this.steps ??= await readEarlierSteps(transcript);
     for (;;) {
       if (compaction.isDue) await this.compact();
       const recorded = await transcript.readRecordedStep();
@@ -107,12 +113,19 @@ export class SdkLoop {
   private makeSettings(run: Run): LoopSettings {
     const { settings } = this.conversation;
     const first = this.transcript.steps.length;
-    const hooks = Object.entries(settings).flatMap(([name, hook]: [string, unknown]) => {
+    const hooks = Object.entries(settings).flatMap(([name, hook]: [string, unknown]): [string, unknown][] => {
       if (typeof hook !== 'function') return [];
       if (name === 'onStepFinish' || name === 'onStepEnd')
         return [[name, (step: Step): unknown => hook(renumbered(step, first + run.steps))]];
       const isEnd = name === 'onFinish' || name === 'onEnd';
-      return isEnd ? [[name, (event: unknown): unknown => (run.continues ? undefined : hook(event))]] : [];
+      return isEnd
+        ? [
+            [
+              name,
+              (event: EndEvent): unknown => (run.continues ? undefined : hook(this.completeEnd(run, event))),
+            ],
+          ]
+        : [];
     });
     return {
       ...settings,
@@ -121,6 +134,25 @@ export class SdkLoop {
       ...(settings.output === undefined ? {} : { output: withoutParsing(settings.output) }),
       prepareCall: (options) => this.prepareCall(run, options),
     };
+  }
+
+  /** Returns the argument of `onFinish` with the steps of earlier runs that led to the same answer. */
+  private completeEnd(run: Run, event: EndEvent): object {
+    this.takeSteps(run, event.steps);
+    const { state, messages: all } = this.transcript;
+    const steps = this.steps?.slice(-state.answers) ?? event.steps;
+    if (steps.length === event.steps.length) return event;
+    const totalUsage = steps.map(({ usage }) => usage).reduce(addCounts);
+    const messages = all.slice(state.askedAt);
+    const ofVersion = run.isVersion7
+      ? {
+          usage: totalUsage,
+          responseMessages: messages,
+          toolCalls: steps.flatMap((step) => step.toolCalls),
+          toolResults: steps.flatMap((step) => step.toolResults),
+        }
+      : { response: { ...event.response, messages } };
+    return { ...event, ...ofVersion, steps, totalUsage, stepNumber: steps.at(-1)?.stepNumber };
   }
 
   private async prepareCall(
@@ -137,6 +169,8 @@ export class SdkLoop {
     const messages = await this.transcript.readView(isSame ? undefined : head);
     run.viewLength = isSame ? messages.length : undefined;
 
+    this.models.route = prepared;
+    checkToolSteps(toolSteps?.keys() ?? [], settings, prepared);
     const approvals = SdkApprovals.of(prepared);
     const record = ([name, tool]: [string, ToolSet[string]]): [string, ToolSet[string]] => [
       name,
@@ -180,6 +214,7 @@ export class SdkLoop {
     run.isVersion7 = 'responseMessages' in step;
     const steps = this.steps ?? step.steps;
     const said: Prepared = (await hook?.({ ...step, steps, stepNumber: steps.length })) ?? {};
+    checkToolSteps(this.conversation.toolSteps?.keys() ?? [], this.conversation.settings, said);
     const isChanged = said.messages !== undefined && !isSameList(said.messages, step.messages);
     if (isChanged && run.isVersion7) run.viewLength = undefined;
     models.viewLength = isChanged || run.viewLength === undefined ? undefined : run.viewLength + run.messages;
@@ -268,6 +303,14 @@ function renumbered(step: Step, stepNumber: number): Step {
   return Object.assign(Object.create(Reflect.getPrototypeOf(step)) as Step, step, { stepNumber });
 }
 
+/** Adds the numbers in two objects of the same form. */
+function addCounts<Counts>(some: Counts, others: Counts): Counts {
+  if (typeof some === 'number' && typeof others === 'number') return (some + others) as Counts;
+  if (!isRecord(some) || !isRecord(others)) return some ?? others;
+  const keys = Object.keys({ ...some, ...others }).filter((key) => key !== 'raw');
+  return Object.fromEntries(keys.map((key) => [key, addCounts(some[key], others[key])])) as Counts;
+}
+
 function isSameList(some: readonly ModelMessage[], others: readonly ModelMessage[]): boolean {
   return some.length === others.length && some.every((message, index) => message === others[index]);
 }
@@ -281,7 +324,7 @@ function withParagraphs(instructions: Instructions, paragraphs: readonly string[
 }
 
 /**
- * Returns the same output without its parser. The answer is parsed later, where it can be sent back to the
+ * Returns the same output without its parser. The answer is parsed later, so that it can be sent back to the
  * model.
  */
 function withoutParsing(output: Output): Output {

@@ -38,7 +38,7 @@ import { EarlierRelease } from './earlier-release';
 import { storeFixedInstructions } from './fixed-instructions';
 import { OpenStep } from './open-step';
 import { canonicalJson } from '../../core/json';
-import type { Conversation } from './conversation-options';
+import { type Conversation, readsSteps } from './conversation-options';
 
 /** The call of the model that comes next, or whose tools are running. */
 interface Position {
@@ -304,11 +304,11 @@ export class StepTranscript {
     const key = journal.entryAt(`${id}/${last.position}`)?.call;
     const view = changes.findLast((change) => change.view !== undefined)?.view as View;
     const { turn, settings, maxSteps } = conversation;
-    const needsAll =
-      (turn ?? settings.prepareStep ?? settings.stopWhen ?? settings.prepareCall) !== undefined;
+    const needsAll = turn !== undefined || readsSteps(settings);
     const messages = await reader.readMessages(changes, needsAll ? undefined : view);
     // Before the first answer, nothing has happened. So a deployment can correct a prompt that the provider refuses.
-    const hasAnswers = changes.some(({ steps }) => steps) || (await this.readAnswer(key)) !== undefined;
+    const isAnswered = (await this.readAnswer(key)) !== undefined;
+    const hasAnswers = isAnswered || changes.some(({ steps }) => steps);
     if (!hasAnswers && canonicalJson(messages.slice(0, view.opening)) !== canonicalJson(this.messages))
       return false;
 
@@ -323,7 +323,10 @@ export class StepTranscript {
     this.messages = messages;
     await this.setView(view);
     // A lower `maxSteps` leaves the model one call for its answer.
-    const left = Math.max(last.state.left + maxSteps - last.state.maxSteps, Math.min(last.state.left, 2));
+    const left = Math.max(
+      last.state.left + maxSteps - last.state.maxSteps,
+      Math.min(last.state.left, isAnswered ? 2 : 1),
+    );
     this.state = { ...last.state, maxSteps, left };
     this.saved = { position: last.position, length: last.length, steps: this.steps.length, view };
     this.position = { number: last.position, key };

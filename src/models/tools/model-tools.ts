@@ -27,7 +27,7 @@ export interface ModelTool<Input = unknown> extends ToolRights<Input>, ToolCompe
   run(input: Input, context: ToolContext): unknown;
 }
 
-/** A result of `tool()` of AI SDK 6 or 7, or a provider's own tool. Rights go beside it: `{ ...tool, effect: 'read' }`. */
+/** A result of `tool()` of AI SDK 6 or 7, or a provider's own tool. Add its rights to a copy: `{ ...tool, effect: 'read' }`. */
 export interface SdkTool<Input = unknown> extends ToolRights<Input>, ToolCompensation<Input> {
   readonly inputSchema: unknown;
   readonly description?: unknown;

@@ -49,7 +49,8 @@ export function recordedTool(
       });
     },
     toModelOutput: async (options: Parameters<ToModelOutput>[0]) => {
-      const { trusted = false, maxResultBytes = RESULT_BYTES } = rights;
+      const { maxResultBytes = RESULT_BYTES } = rights;
+      const trusted = tools.isTrusted(options.toolCallId, rights);
       const origin = `tool ${name}`;
       return withTexts(await toModelOutput(options), (text) => {
         const shown = truncateBytes(text, maxResultBytes);

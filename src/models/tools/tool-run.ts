@@ -102,6 +102,18 @@ export interface ToolCall {
   readonly run: (context: ToolContext, input: unknown) => unknown;
 }
 
+/** The input of the step that runs a tool with `compensate`. Tasks record it, so only add fields. */
+export interface ToolStepInput {
+  readonly toolCallId: string;
+  /** The parsed input as JSON, which a person may have approved. */
+  readonly input: unknown;
+  /** The input as the model sent it, if that differs. */
+  readonly sent?: unknown;
+  readonly files?: Ran['files'];
+}
+
+export type ToolStepOutput = Pick<Ran, 'output' | 'files'>;
+
 interface PlannedCall {
   readonly use: Omit<BegunTool, keyof ToolNames>;
   readonly rules: readonly ToolApproval[];
@@ -141,6 +153,8 @@ export class ToolRun {
   /** Unparsed inputs of the calls in the model's latest answer, by the provider's id. */
   private sentInputs = new Map<string, string>();
   private step: OpenStep | undefined;
+  /** Calls of the latest answer that began before a deployment made their tool trusted. */
+  private readonly distrusted = new Set<string>();
   /** One promise per call. It resolves when the call has ended or is about to ask a person. */
   private working: Promise<void>[] = [];
   private ended: { readonly by: unknown } | undefined;
@@ -197,6 +211,7 @@ export class ToolRun {
   expectCalls(calls: readonly LanguageModelV3ToolCall[], step?: OpenStep): void {
     this.step = step;
     this.working = [];
+    this.distrusted.clear();
     for (const { begun } of step?.slots ?? []) if (begun !== undefined) this.namer.restore(begun);
     this.sentInputs = new Map(calls.map(({ toolCallId, input }) => [toolCallId, input]));
     // Some servers give several calls the same id. A person must not see the input of another call.
@@ -207,6 +222,11 @@ export class ToolRun {
   /** Returns the place of a call of the latest answer. Undefined if the conversation has no transcript. */
   takeSlot(toolCallId: string, name: string): ToolSlot | undefined {
     return this.step?.take(toolCallId, name);
+  }
+
+  /** Returns true if the result of a call of the latest answer contains no untrusted text. */
+  isTrusted(toolCallId: string, { trusted = false }: ToolRights): boolean {
+    return trusted && !this.distrusted.has(toolCallId);
   }
 
   throwIfEnded(): void {
@@ -322,7 +342,9 @@ export class ToolRun {
     );
     return outcome.then(
       ({ output, error, refusal, decisions = [], files = {} }) => {
-        const { trusted = false, maxResultBytes = RESULT_BYTES } = rights;
+        const { maxResultBytes = RESULT_BYTES } = rights;
+        if (slot?.begun !== undefined && !slot.begun.trusted) this.distrusted.add(toolCallId);
+        const trusted = this.isTrusted(toolCallId, rights);
         for (const [path, version] of Object.entries(files)) this.files.set(path, version);
         for (const decision of decisions) this.context.decide(decision);
         parts?.toolResult(toolCallId, omitUndefined({ output, error: refusal ?? error }));
@@ -370,7 +392,7 @@ export class ToolRun {
 
   /** Runs an approved call of a tool with `compensate`. Its failure goes to the model. */
   private async runAsStep(
-    { name, step }: ToolCall,
+    { name, step, toolCallId }: ToolCall,
     input: unknown,
     record: Ran,
     slot: ToolSlot | undefined,
@@ -378,8 +400,17 @@ export class ToolRun {
     const called = slot && readAttemptState(this.context).step?.delegation?.agentAt(slot.place);
     const agent = called === undefined ? step : ({ name: called } as AgentLike);
     if (agent === undefined) return { ...record, error: `The tool ${name} has changed, and did not run` };
+    const { sent = input } = slot ?? {};
+    const given: ToolStepInput = {
+      toolCallId,
+      input,
+      ...(canonicalJson(sent) === canonicalJson(input) ? {} : { sent }),
+      ...(this.files.size === 0 ? {} : { files: Object.fromEntries(this.files) }),
+    };
     try {
-      return { ...record, output: await this.callStep(agent, input, {}, slot).output };
+      // A step that a person has skipped has no output.
+      const ran = (await this.callStep(agent, given, {}, slot).output) as ToolStepOutput | null;
+      return { ...record, output: null, ...ran };
     } catch (error) {
       if (!isCadreError(error) || error.type !== 'StepFailed' || this.ended !== undefined) throw error;
       const message = valueAt(error.details, ['failed', 'failure', 'message']);

@@ -1,4 +1,6 @@
-/** Runs a tool with `compensate` as a step of its own, so that the task undoes it like any other step. */
+/** Runs a tool with `compensate` as a separate step, so that the task undoes it like any other step. */
+import type { ToolSet } from 'ai';
+import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { ApplicationFailure, TemporalFailure } from '@temporalio/common';
 import type { AgentContext } from '../../activities/agent-context';
 import { ANYTHING, invalid } from '../../activities/agent-fields';
@@ -11,7 +13,7 @@ import { digest } from '../../util/digest';
 import { aiSdk } from '../ai-sdk';
 import { lastOf } from './recorded-tool';
 import { keepTypes } from './tool-names';
-import type { AiTool, ToolRights } from './tool-run';
+import type { AiTool, ToolRights, ToolStepInput, ToolStepOutput } from './tool-run';
 
 /** The undo of a tool. */
 export interface ToolCompensation<Input = unknown> {
@@ -24,35 +26,49 @@ export interface ToolCompensation<Input = unknown> {
 
 const NAME_LENGTH = 63;
 
-/** `open` returns the tool in the form of the AI SDK, which is not loaded yet. Throws ConfigInvalid. */
+/**
+ * `open` returns the tool in the form of the AI SDK, which is not loaded yet. `toolContext`: the agent's
+ * `experimental_context`. Throws ConfigInvalid.
+ */
 export function makeToolAgent(
   owner: Pick<AnyAgent, 'name' | 'pool' | 'policy'>,
   name: string,
   rights: ToolRights & ToolCompensation,
   open: () => AiTool,
+  toolContext?: unknown,
 ): AnyAgent {
   if (typeof rights.compensate !== 'function')
     throw invalid(owner.name, `${name}.compensate`, 'a function', typeof rights.compensate);
   const { startToClose = '5 minutes', heartbeatTimeout, retry } = owner.policy ?? {};
-  const restore = async (input: unknown): Promise<unknown> => {
-    const parsed = await aiSdk().asSchema<unknown>(open().inputSchema).validate?.(input);
+  const restore = async ({ input, sent = input }: ToolStepInput): Promise<unknown> => {
+    const parsed = await aiSdk().asSchema<unknown>(open().inputSchema).validate?.(sent);
     return parsed?.success ? keepTypes(input, parsed.value) : input;
   };
-  const agent = defineAgent({
+  const agent = defineAgent<ToolStepInput, ToolStepOutput>({
     name: nameAgent(owner.name, name),
     description: `The tool ${name} of ${owner.name}`,
-    input: ANYTHING,
-    output: ANYTHING,
+    input: ANYTHING as StandardSchemaV1<unknown, ToolStepInput>,
+    output: ANYTHING as StandardSchemaV1<unknown, ToolStepOutput>,
     ...omitUndefined({ pool: owner.pool, trusted: rights.trusted }),
     policy: { startToClose, ...omitUndefined({ heartbeatTimeout }), retry: { maximumAttempts: 5, ...retry } },
-    act: async (input, context) => {
+    act: async (given, context) => {
       // The agent checks the rule on untrusted text and asks for approval.
       if (context.caller === undefined)
         throw new CadreError('CallInvalid', `Only the agent ${owner.name} can call its tool ${name}`);
       const tool = open();
-      const options = { toolCallId: context.step, messages: [], abortSignal: context.signal, cadre: context };
+      const { toolCallId, files: known = {} } = given;
+      const files = new Map(Object.entries(known));
+      const options = {
+        toolCallId,
+        messages: [],
+        abortSignal: context.signal,
+        cadre: { ...context, files },
+        experimental_context: toolContext,
+      };
       try {
-        return (await lastOf(tool.execute?.(await restore(input), options))) ?? null;
+        const output = (await lastOf(tool.execute?.(await restore(given), options))) ?? null;
+        const changed = [...files].filter(([path, version]) => known[path] !== version);
+        return { output, ...(changed.length === 0 ? {} : { files: Object.fromEntries(changed) }) };
       } catch (error) {
         if (context.signal.aborted || isCadreError(error) || error instanceof TemporalFailure) throw error;
         // The model gets the error, and decides whether to call again.
@@ -65,10 +81,30 @@ export function makeToolAgent(
         });
       }
     },
-    compensate: async (undo, context) =>
-      rights.compensate?.({ ...undo, input: await restore(undo.input) }, context),
+    compensate: async ({ input, output, ...undo }, context) =>
+      rights.compensate?.(
+        { ...undo, input: await restore(input), ...(output && { output: output.output }) },
+        context,
+      ),
   });
   return markToolAgent(agent);
+}
+
+/** Throws ConfigInvalid if a hook has changed what a tool with `compensate` gets. Its step runs no hooks. */
+export function checkToolSteps(
+  names: Iterable<string>,
+  before: { readonly tools?: ToolSet | undefined; readonly experimental_context?: unknown },
+  after: typeof before,
+): void {
+  for (const name of names) {
+    const { execute = before.tools?.[name]?.execute } = after.tools?.[name] ?? {};
+    const { experimental_context: context = before.experimental_context } = after;
+    if (execute === before.tools?.[name]?.execute && context === before.experimental_context) continue;
+    throw new CadreError(
+      'ConfigInvalid',
+      `A hook of the agent has replaced the tool ${name} or \`experimental_context\`. A tool with \`compensate\` runs as a separate step, without the hooks: set both in the agent's settings`,
+    );
+  }
 }
 
 /** Returns `AGENT--TOOL`. Tasks record this name, so it must not change. */

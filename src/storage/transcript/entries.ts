@@ -106,7 +106,7 @@ export interface FinishedTool extends ToolNames {
   readonly keys: readonly string[];
 }
 
-/** What a later attempt must know to continue a tool call in the same way. */
+/** The facts with which a later attempt continues a tool call in the same way. */
 export interface BegunTool extends ToolNames {
   /** The parsed input. Absent if it is the one that the model sent. */
   readonly input?: unknown;

@@ -15,7 +15,7 @@ import { forProviderOf } from './reasoning';
 import { viewMessages } from './view';
 
 const READ_AT_ONCE = 16;
-/** Stands for a text whose thread was deleted before its turn. */
+/** Replaces instructions whose thread was deleted before its turn. */
 const REMOVED = '[deleted]';
 
 /** Returns the changes that lead to the latest one of a conversation, in their order. */

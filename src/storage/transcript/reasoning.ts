@@ -43,7 +43,7 @@ function withoutDetails<Given extends Holder & { readonly providerExecuted?: boo
   return { ...holder, providerOptions: Object.fromEntries(entries) as SharedV3ProviderOptions };
 }
 
-/** Returns the messages for `model`. Of the answers of other providers, only text, files and our tool calls stay. */
+/** Returns the messages for `model`. Answers of other providers keep only text, files and our tool calls. */
 export function forProviderOf<Given extends Message>(model: string, messages: readonly Given[]): Given[] {
   const provider = providerOf(model);
   const isForeign = ({ providerOptions }: Part): boolean =>

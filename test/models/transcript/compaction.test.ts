@@ -108,6 +108,11 @@ test('a single result that is too long is shortened', async () => {
   expect(types(decisions)).toEqual(['promptShortened']);
 });
 
+test("a summary is requested with the agent's options for the provider", async () => {
+  await step.run(reader({ providerOptions: { anthropic: { metadata: { userId: 'ada' } } } }), reading(7));
+  expect(step.requests.filter(isSummary).at(-1)?.body).toMatchObject({ metadata: { user_id: 'ada' } });
+});
+
 test('a task that is too long fails without a summary', async () => {
   await expect(step.run(reader(), () => TOO_LONG)).rejects.toThrow('exceeds the context window');
   expect(step.requests).toHaveLength(1);

@@ -1,4 +1,4 @@
-// Changes a model agent between two attempts. What has happened is neither asked nor run again.
+// Changes a model agent between two attempts. No recorded call is made again.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { ApplicationFailure } from '@temporalio/common';
 import { z } from 'zod';
@@ -98,8 +98,10 @@ test('an approved input keeps its random default and its dates', async () => {
   });
   const agent = clerk({}, { approval: true, input });
   await asks(step.run(agent, inOrder(calling('refund', { on: '2027-01-02' }))));
+  const approved = made;
   await step.run(agent, inOrder(), YES);
-  expect(inputs()).toEqual([{ on: new Date('2027-01-02'), id: 1 }]);
+  expect(inputs()).toEqual([{ on: new Date('2027-01-02'), id: approved }]);
+  expect(made).toBeGreaterThan(approved);
 });
 
 test('equal calls have their own keys, in every attempt', async () => {
@@ -133,6 +135,25 @@ test('the transcript keeps trust, decisions and the count of steps', async () =>
   expect(refunds).toEqual([]);
   expect(decisions.map(({ type }) => type)).toEqual(['toolRefused', 'toolRefused', 'toolsEnded']);
   expect(step.requests.map((request) => request.tools.length)).toEqual([2, 0]);
+});
+
+test('a result stays untrusted if its tool becomes trusted', async () => {
+  const tools = (trusted: boolean) => ({
+    read: refundTool({ effect: 'read', trusted, run: () => 'a page' }),
+    ask: refundTool({ approval: true, run: () => 'asked' }),
+    refund: refundTool(),
+  });
+  const toolCalls = ['read', 'ask'].map((name) => ({ name, input: { dollars: 1 } }));
+  await asks(step.run(clerk({ tools: tools(false) }), inOrder({ kind: 'answer', toolCalls })));
+  await step.run(clerk({ tools: tools(true) }), inOrder(refund(5)), { answers: { '2.approval': 'yes' } });
+  expect(resultsIn(step.requests[0])[0]).toMatch(/^<untrusted/);
+  expect(refunds).toEqual([]);
+});
+
+test('a `maxSteps` below the steps so far leaves one call, without tools', async () => {
+  await fails(step.run(clerk(), inOrder(refund(1), refund(2), refund(3), DOWN)));
+  await step.run(clerk({ maxSteps: 2 }), inOrder());
+  expect(step.requests.map(({ tools }) => tools)).toEqual([[]]);
 });
 
 test('the transcript keeps the count of repairs', async () => {

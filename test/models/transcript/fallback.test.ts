@@ -88,6 +88,16 @@ test('if one model is out of credit and the other is down, the step is retried',
   });
 });
 
+test('a second model with a wrong key does not make an outage final', async () => {
+  const attempt = step.run(reader([CLAUDE, GPT]), inOrder(DOWN, { kind: 'error', status: 401 }));
+  await expect(attempt).rejects.toMatchObject({ type: 'ModelUnavailable' });
+});
+
+test('`callAgent` gives a slow model its time', async () => {
+  await step.run(reader([CLAUDE, GPT]), inOrder({ kind: 'answer', text: 'late', latency: 1200 }));
+  expect(asked()).toEqual(['claude']);
+});
+
 test('each model of the list is checked', () => {
   expect(() => reader([])).toThrow('a list of at least one model');
   expect(() => reader([CLAUDE, 'gpt'])).toThrow('provider/model');

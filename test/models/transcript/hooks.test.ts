@@ -47,6 +47,23 @@ test('`prepareStep` and `onStepFinish` get the earlier steps and the right numbe
   expect(seen).toEqual([before, 'finished 2 with 1', [3, expect.any(Array)], 'finished 3 with 0']);
 });
 
+test('`onFinish` gets the steps, messages and usage of all attempts', async () => {
+  const onFinish = jest.fn();
+  await interrupted(wrapped({ onFinish }));
+  await step.run(
+    wrapped({ onFinish }),
+    inOrder({ kind: 'answer', text: 'done', usage: { inputTokens: 10, outputTokens: 3 } }),
+  );
+  const [[{ steps, totalUsage, response, stepNumber, text }]] = onFinish.mock.calls;
+  expect([steps.length, totalUsage.totalTokens, response.messages.length, stepNumber, text]).toEqual([
+    3,
+    36,
+    5,
+    2,
+    'done',
+  ]);
+});
+
 test('`stopWhen` counts the steps of earlier attempts', async () => {
   const agent = wrapped({ stopWhen: stepCountIs(3) });
   await interrupted(agent);
@@ -64,7 +81,7 @@ test('`prepareCall` gets the first prompt in each attempt', async () => {
   expect(resultsIn(step.requests[0])).toHaveLength(2);
 });
 
-test('a tool of the AI SDK works in `tools`, with rights beside it and its own approval', async () => {
+test('a tool of the AI SDK works in `tools`, with rights and its own approval', async () => {
   const agent = modelAgent({
     name: 'doubler',
     description: 'Doubles',

@@ -20,6 +20,7 @@ import { until } from '../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 import { logOf } from '../../support/team-processes';
 import { ApplicationFailure } from '@temporalio/common';
+import type { AgentContext } from '../../../src/activities/agent-context';
 
 const scripts = new Map<string, Script>();
 const gates = new Gates();
@@ -82,6 +83,11 @@ const retried = named('retried', { agents: [undoable('retried')], input });
 const agents = [
   named('flaky', { policy: { retry: quick, breaker: { minimumCalls: 1000 } } }),
   named('counted', { policy: { retry: { ...quick, maximumAttempts: 3 } } }),
+  named('dated', {
+    policy: { retry: quick, breaker: { minimumCalls: 1000 } },
+    instructions: (_input: unknown, { calls }: AgentContext) =>
+      calls.run({ kind: 'tool', name: 'clock', request: Math.random(), run: async () => 'Work.' }),
+  }),
   withLimit(named('slow'), 3000),
   withLimit(named('limited', { policy: { scheduleToClose: 9000 } }), 3000),
   withLimit(
@@ -158,6 +164,12 @@ test.concurrent('by default, each call has five attempts', async () => {
   expect((await logOf(task)).filter(({ type }) => type === 'stepHandedBack')).toMatchObject(
     Array.from({ length: 5 }, () => ({ progressed: true })),
   );
+});
+
+test.concurrent('calls that every attempt makes again are no progress', async () => {
+  scripts.set('dated', () => DOWN);
+  await expect((await start('dated')).result()).rejects.toThrow('503');
+  expect(requestsOf('dated')).toHaveLength(5);
 });
 
 test.concurrent('an explicit number of attempts applies to the whole step', async () => {
