@@ -31,6 +31,8 @@ import { retryOnlyOutages } from '../activities/retry-only-outages';
 import { RecordCache } from '../storage/record-cache';
 
 const PASS_ATTEMPTS = 6;
+/** In ms. A cancellation waits for a pass. */
+const PASS_OUTAGE_LIMIT = 120_000;
 
 /** `serve`: the pools that the worker serves. Throws ConfigInvalid if two activities have the same name. */
 export function assembleActivities(options: Settled, serve: readonly string[]): WorkerActivities {
@@ -65,7 +67,8 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
     [SWEEP_WORKFLOW]: () => sweep(options.client, cadre),
     [RESOLVE_TASK_ACTIVITY]: resolveTaskActivity(options.tasks ?? [], mayConvert),
     [DECIDE_ACTIVITY]: decideLocallyActivity({ ...options, ...team, term: () => options.present.term }),
-    [PASS_ACTIVITY]: (request: PassRequest) => retryOnlyOutages(PASS_ATTEMPTS, () => pass(request, log)),
+    [PASS_ACTIVITY]: (request: PassRequest) =>
+      retryOnlyOutages(PASS_ATTEMPTS, () => pass(request, log), PASS_OUTAGE_LIMIT),
     [RANGE_ACTIVITY]: rangeActivity({
       ...team,
       tasks: batchTasks,
