@@ -27,6 +27,9 @@ export interface SourcedPart {
 
 type Question = Extract<LoggedTaskEvent, { readonly type: 'questionAsked' }>;
 
+/** The calls of a step are read each time that it waits. All readers of a process share this limit of memory. */
+const RECORDS = new RecordCache();
+
 export class TaskOutput {
   /** Times of the first and the latest event, in ms since 1970. */
   startedAt = 0;
@@ -36,8 +39,6 @@ export class TaskOutput {
   private readonly attempts = new Map<string, number>();
   private readonly running = new Set<string>();
   private readonly started = new Set<string>();
-  /** The calls of a step are read each time that it waits. */
-  private readonly cache = new RecordCache();
 
   constructor(private readonly artifacts: ArtifactStore) {}
 
@@ -140,7 +141,7 @@ export class TaskOutput {
   }
 
   private async callsOf(step: string, hasCalls: boolean): Promise<StepCall[]> {
-    return hasCalls ? readMarkedCalls(this.fold.passing, step, this.artifacts, { cache: this.cache }) : [];
+    return hasCalls ? readMarkedCalls(this.fold.passing, step, this.artifacts, { cache: RECORDS }) : [];
   }
 
   private async ask({ step, name, question, options, hash, about }: Question): Promise<SourcedPart[]> {
