@@ -94,7 +94,13 @@ export class Breakers {
     const { key, onOpen } = agent.resolvedPolicy.breaker ?? {};
     const breaker = this.byKey.get(key ?? '');
     if (key === undefined || breaker === undefined) return undefined;
-    return { key, breaker, fails: onOpen === 'fail', classify: agent.policy?.breaker?.classify };
+    return {
+      key,
+      breaker,
+      fails: onOpen === 'fail',
+      leaves: onOpen !== 'wait',
+      classify: agent.policy?.breaker?.classify,
+    };
   }
 
   /** Returns the breakers that are not closed, for the leader. Empty if the server does not answer. */

@@ -1,5 +1,5 @@
 /** Runs each call of a model agent through a breaker, so that a long step does not count as one slow call. */
-import { isRefusal } from '../../core/breaker/refusal';
+import { isRefusal, isShortRefusal, readRefusal } from '../../core/breaker/refusal';
 import { failureInfo } from '../../core/failure-info';
 import { isCadreError } from '../../core/failures';
 import type { AttemptScope } from '../attempt/scope';
@@ -33,6 +33,7 @@ export interface CallingAttempt extends Required<GuardedAttempt> {
 export class CallGuard {
   /** The errors that a breaker has seen or made. */
   private readonly seen = new Set<unknown>();
+  private hasSucceeded = false;
 
   /** `waited`: true if a breaker has refused the step before this attempt. */
   constructor(
@@ -57,8 +58,11 @@ export class CallGuard {
     try {
       const result = await runGuarded(guard, scope, guarded, this.waited, run);
       this.waited = false;
+      this.hasSucceeded = true;
       return result;
     } catch (error) {
+      // `onOpen` would fail a healthy step halfway, or let another agent repeat its effects.
+      if (this.hasSucceeded && guard.leaves && abort === undefined && isOpenBreaker(error)) return run();
       const thrown = this.withDetails(error);
       this.seen.add(thrown);
       throw thrown;
@@ -90,6 +94,16 @@ export class CallGuard {
     const isCopy = isCadreError(cause) && failureInfo(cause).final && failureInfo(error).type === cause.type;
     return isCopy ? cause : error;
   }
+}
+
+/** Returns true if a breaker has refused a call before it was sent, and not only for a moment. */
+function isOpenBreaker(error: unknown): boolean {
+  return (
+    isCadreError(error) &&
+    isRefusal(error) &&
+    error.cause === undefined &&
+    !isShortRefusal(readRefusal(error.details).why)
+  );
 }
 
 function rejectWith(reason: unknown): () => Promise<never> {

@@ -16,6 +16,8 @@ export interface Guard {
   readonly breaker: LocalBreaker;
   /** True if the step fails when the breaker refuses the call. False if it waits. */
   readonly fails: boolean;
+  /** True if the step fails or goes to another agent in that case. */
+  readonly leaves?: boolean;
   /** Classifies errors of the agent. Undefined: the default table applies. */
   readonly classify: ((error: unknown) => Outcome | undefined) | undefined;
 }

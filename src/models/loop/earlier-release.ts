@@ -13,26 +13,32 @@ import { readPrompts } from '../../core/sent-prompts';
 import { type CallEntry, callIndex } from '../../storage/call-journal';
 import { promptMessage } from '../../storage/transcript/prompt-messages';
 import { THREAD_INSTRUCTIONS } from './summary';
+import type { EarlierTools } from './open-step';
 
 export class EarlierRelease {
-  /** Index of the entry of the last imported answer. */
-  private last = -1;
-
-  /** `answers`: indexes of the entries that may be imported. Other calls are only found by their requests. */
+  /**
+   * `answers`: indexes of the entries that may be imported. Other calls are only found by their requests. `last`: index
+   * of the entry of the last answer that the conversation has.
+   */
   private constructor(
     private readonly calls: OpenedCalls,
     private answers: readonly number[],
+    private last: number,
   ) {}
 
-  /** Returns undefined if the journal has no earlier call of a model. `isOwn`: see `identifyConversation`. */
+  /**
+   * Returns undefined if no earlier release has called a model after the entry at `end`, where the transcript ends.
+   * During an upgrade, old and new workers take turns. `isOwn`: see `identifyConversation`.
+   */
   static find(
     calls: OpenedCalls,
     isOwn: boolean,
     task: string,
     opening: readonly ModelMessage[],
+    end: number,
   ): EarlierRelease | undefined {
     const entries = calls.journal.begun;
-    if (!entries.some(isEarlierAnswer)) return undefined;
+    if (entries.findLastIndex(isEarlierAnswer) <= end) return undefined;
     const prompts = readPrompts(entries);
     const start = canonicalJson(opening.map(promptMessage));
     const isRow = parseRowId(task) !== undefined;
@@ -48,7 +54,7 @@ export class EarlierRelease {
     const answers = entries.flatMap((entry, at) =>
       isOwn && isEarlierAnswer(entry) && belongs(prompts[at]) ? [at] : [],
     );
-    return new EarlierRelease(calls, answers);
+    return new EarlierRelease(calls, answers, end);
   }
 
   /** Returns the key of the next recorded answer. If a changed prompt has led to several, the latest one counts. */
@@ -69,22 +75,25 @@ export class EarlierRelease {
     return undefined;
   }
 
-  /** Returns the keys under which the tools of an imported answer were begun, as far as their order tells. */
-  findToolKeys(answer: string, calls: readonly LanguageModelV3ToolCall[]): (string | undefined)[] {
+  /** Returns the records of the tools of an imported answer, as far as their order tells. */
+  findTools(answer: string, calls: readonly LanguageModelV3ToolCall[]): EarlierTools | undefined {
     const entries = this.calls.journal.begun;
-    if (entries[this.last]?.call !== answer) return [];
+    if (entries[this.last]?.call !== answer) return undefined;
     const later = entries.slice(this.last + 1);
-    const end = later.findIndex(isEarlierAnswer);
+    const end = later.findIndex(
+      (entry) => isEarlierAnswer(entry) && callIndex(entry.call) > callIndex(answer),
+    );
     const tools = later
       .slice(0, end < 0 ? undefined : end)
       .filter(({ kind, format }) => kind === 'tool' && !format);
-    return calls.map((call) => {
+    const found = calls.map((call) => {
       const alike = calls.filter(({ toolName }) => toolName === call.toolName);
       const keys = [
         ...new Set(tools.filter(({ name }) => name === call.toolName).map((entry) => entry.call)),
       ];
       return keys.length === alike.length ? keys[alike.indexOf(call)] : undefined;
     });
+    return { keys: found, isOver: end >= 0 };
   }
 }
 

@@ -5,6 +5,14 @@ import type { OpenedCalls, PlacedCall } from '../../activities/calls/placed-call
 import { parseJson } from '../../core/json';
 import type { BegunTool, FinishedDelegate, FinishedStep, ToolNames } from '../../storage/transcript/entries';
 
+/** The tool calls of an answer that an earlier release has recorded. */
+export interface EarlierTools {
+  /** The keys under which they were begun. */
+  readonly keys: readonly (string | undefined)[];
+  /** True if the model has read their results. A call without a record was rejected then, and must not run now. */
+  readonly isOver: boolean;
+}
+
 export class ToolSlot {
   /** Present if an earlier attempt of this release has begun the call. */
   readonly begun: BegunTool | undefined;
@@ -20,6 +28,7 @@ export class ToolSlot {
     readonly call: LanguageModelV3ToolCall,
     private readonly calls: OpenedCalls,
     earlierKey: string | undefined,
+    readonly isOver: boolean,
   ) {
     const entry = calls.journal.entryAt(place);
     this.begun = entry?.use;
@@ -64,16 +73,15 @@ export class OpenStep {
   readonly slots: readonly ToolSlot[];
   private readonly free: Set<ToolSlot>;
 
-  /** `earlierKeys`: the keys under which an earlier release has begun the calls. */
   constructor(
     readonly place: string,
     private readonly answer: string,
     toolCalls: readonly LanguageModelV3ToolCall[],
     calls: OpenedCalls,
-    earlierKeys: readonly (string | undefined)[] = [],
+    readonly earlier: EarlierTools = { keys: [], isOver: false },
   ) {
     this.slots = toolCalls.map(
-      (call, index) => new ToolSlot(`${place}/${index}`, call, calls, earlierKeys[index]),
+      (call, index) => new ToolSlot(`${place}/${index}`, call, calls, earlier.keys[index], earlier.isOver),
     );
     this.free = new Set(this.slots);
   }

@@ -81,6 +81,8 @@ export class SdkLoop {
     for (;;) {
       if (compaction.isDue) await this.compact();
       const recorded = await transcript.readRecordedStep();
+      // A lower `maxSteps` does not end an import halfway.
+      if (recorded?.earlier.isOver) transcript.state.left = Math.max(transcript.state.left, 2);
       const run: Run = { recorded, isVersion7: false, steps: 0, messages: 0, continues: false };
       try {
         const answer = await this.generate(run);

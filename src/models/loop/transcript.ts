@@ -99,9 +99,9 @@ export class StepTranscript {
     return this.stored !== undefined && this.keepsChanges;
   }
 
-  /** True if an earlier release has begun the conversation, and it has no transcript yet. */
+  /** True if an earlier release has recorded calls that the transcript does not have yet. */
   get isImporting(): boolean {
-    return this.earlierRelease !== undefined && this.saved.position === undefined;
+    return this.earlierRelease !== undefined;
   }
 
   /** Returns the transcript for the summary of `text`. Its calls count as those of this conversation. */
@@ -128,8 +128,10 @@ export class StepTranscript {
       const { id, isOwn } = identifyConversation(this.attemptContext, speaker, this.messages);
       const opened = await access.attempt.calls.openForConversation();
       this.stored = { ...opened, id, reader: new TranscriptReader(opened.journal, this.context.artifacts) };
-      if (await this.restore(this.stored, conversation, steering)) return true;
-      this.earlierRelease = EarlierRelease.find(opened, isOwn, this.context.task, this.messages);
+      const first = this.messages;
+      const end = await this.restore(this.stored, conversation, steering);
+      this.earlierRelease = EarlierRelease.find(opened, isOwn, this.context.task, first, end);
+      if (end >= 0) return true;
     }
     await this.setView({ opening: opening.length, ...omitUndefined({ earlier: turn?.earlier }) });
     return false;
@@ -204,8 +206,9 @@ export class StepTranscript {
   /** Returns the step of the next call, if an earlier attempt has recorded its answer. */
   async readRecordedStep(): Promise<OpenStep | undefined> {
     if (!this.isKept) return undefined;
-    const earlier = this.isImporting ? await this.earlierRelease?.findNextAnswer() : undefined;
-    if (earlier !== undefined) this.nextPosition().key ??= earlier;
+    const earlier =
+      this.position?.key === undefined ? await this.earlierRelease?.findNextAnswer() : undefined;
+    if (earlier !== undefined) this.nextPosition().key = earlier;
     const answer = await this.readAnswer(this.position?.key);
     return answer && this.openStep(answer);
   }
@@ -235,8 +238,8 @@ export class StepTranscript {
     const place = `${stored.id}/${position.number}`;
     if (this.step?.place === place) return this.step;
     const calls = content.filter((part) => part.type === 'tool-call');
-    const earlierKeys = this.earlierRelease?.findToolKeys(position.key, calls);
-    return (this.step = new OpenStep(place, position.key, calls, stored, earlierKeys));
+    const earlier = this.earlierRelease?.findTools(position.key, calls);
+    return (this.step = new OpenStep(place, position.key, calls, stored, earlier));
   }
 
   /**
@@ -278,6 +281,7 @@ export class StepTranscript {
       steps: this.steps.length,
       view: this.view,
     };
+    this.earlierRelease = undefined;
     this.decisions = this.decisions.slice(change.decisions?.length ?? 0);
     for (const [path, version] of Object.entries(change.files ?? {})) this.savedFiles.set(path, version);
   }
@@ -286,21 +290,26 @@ export class StepTranscript {
     return (this.position ??= { number: (this.highest += 1) });
   }
 
+  /** Returns the index of the entry from which the conversation continues, or -1 if it starts from its beginning. */
   private async restore(
     { id, journal, keys, reader }: Stored,
     conversation: Conversation<unknown>,
     steering: Steering,
-  ): Promise<boolean> {
+  ): Promise<number> {
     const all = listChanges(journal.begun, id);
     const delegates = all.map(({ steps = [] }) => steps.flatMap((step) => step.delegates ?? []));
     const changes = all.slice(0, all.length === 0 ? 0 : this.access?.delegation?.skip(delegates));
-    for (const { place = '', transcript, kind, call, format } of all.length === 0 ? [] : journal.begun) {
+    const last = changes.at(-1);
+    const end =
+      last === undefined ? -1 : journal.begun.findLastIndex(({ transcript }) => transcript === last);
+    for (const [at, { place = '', transcript, kind, call, format }] of all.length === 0
+      ? []
+      : journal.begun.entries()) {
       const isOurs = conversationAt(place) === id;
       if (isOurs) this.highest = Math.max(this.highest, transcript?.position ?? -1);
-      if (kind === 'model' && (isOurs || (format === undefined && changes.length > 0))) keys.take(call, kind);
+      if (kind === 'model' && (isOurs || (format === undefined && at < end))) keys.take(call, kind);
     }
-    const last = changes.at(-1);
-    if (last === undefined) return false;
+    if (last === undefined) return -1;
     const key = journal.entryAt(`${id}/${last.position}`)?.call;
     const view = changes.findLast((change) => change.view !== undefined)?.view as View;
     const { turn, settings, maxSteps } = conversation;
@@ -310,7 +319,7 @@ export class StepTranscript {
     const isAnswered = (await this.readAnswer(key)) !== undefined;
     const hasAnswers = isAnswered || changes.some(({ steps }) => steps);
     if (!hasAnswers && canonicalJson(messages.slice(0, view.opening)) !== canonicalJson(this.messages))
-      return false;
+      return -1;
 
     this.steps.push(...changes.flatMap(({ steps = [] }) => steps));
     const finished = this.steps.flatMap(({ tools = [] }) => tools);
@@ -330,7 +339,7 @@ export class StepTranscript {
     this.state = { ...last.state, maxSteps, left };
     this.saved = { position: last.position, length: last.length, steps: this.steps.length, view };
     this.position = { number: last.position, key };
-    return true;
+    return end;
   }
 
   private async makeChange(stored: Stored, position: number): Promise<TranscriptChange> {

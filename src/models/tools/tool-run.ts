@@ -302,6 +302,7 @@ export class ToolRun {
     );
     const stopWorking = this.startWorking();
     const approve: Approve = async (context) => {
+      if (slot?.isOver) return `The tool ${name} was not run`;
       const denial = await call.denial?.();
       if (denial !== undefined) return refusalByRule(context, name, denial);
       if (!(await needed)) return undefined;

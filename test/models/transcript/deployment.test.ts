@@ -200,11 +200,16 @@ test('the first answer stands, both calls are charged, and the superseded attemp
 });
 
 describe('a step of an earlier release', () => {
-  /** Runs an attempt that finds calls by their requests, and removes all that format 4 adds to its entries. */
-  async function inEarlierRelease(attempt: () => Promise<unknown>): Promise<void> {
+  async function duringUpgrade(attempt: () => Promise<unknown>): Promise<void> {
     process.env['CADRE_FLAT_CALLS'] = '1';
     await attempt().finally(() => delete process.env['CADRE_FLAT_CALLS']);
-    for (const file of step.files().filter((name) => /begun-\d+$/.test(name))) {
+  }
+
+  /** Runs an attempt that finds calls by their requests, and removes all that format 4 adds to its entries. */
+  async function inEarlierRelease(attempt: () => Promise<unknown>): Promise<void> {
+    const before = step.files();
+    await duringUpgrade(attempt);
+    for (const file of step.files().filter((name) => /begun-\d+$/.test(name) && !before.includes(name))) {
       const { call, kind, name, try: number, by, id, reserves } = JSON.parse(readFileSync(file, 'utf8'));
       writeFileSync(file, JSON.stringify({ call, kind, name, try: number, by, id, reserves }));
     }
@@ -227,6 +232,22 @@ describe('a step of an earlier release', () => {
       expect(decisions).toEqual([]);
     },
   );
+
+  test('does not run a call that was rejected then', async () => {
+    const strict = clerk({}, { input: z.object({ dollars: z.int() }) });
+    await inEarlierRelease(() => fails(step.run(strict, inOrder(refund(49.5), refund(50), DOWN))));
+    await step.run(clerk({ maxSteps: 1 }), inOrder());
+    expect(inputs()).toEqual([{ dollars: 50 }]);
+    expect(step.requests.map(resultsIn)).toEqual([['The tool refund was not run', 'refund 1']]);
+  });
+
+  test('repeats nothing while old and new workers take turns', async () => {
+    await duringUpgrade(() => fails(step.run(clerk(), inOrder(refund(1), DOWN))));
+    await inEarlierRelease(() => fails(step.run(clerk(), inOrder(refund(2), refund(3), DOWN))));
+    await duringUpgrade(() => step.run(clerk(), inOrder()));
+    expect(step.requests.map(resultsIn)).toEqual([['refund 1', 'refund 2', 'refund 3']]);
+    expect(refunds).toHaveLength(3);
+  });
 
   test('keeps the names of its question and its keys', async () => {
     const agent = (instructions: string) => clerk({ instructions }, { approval: true });

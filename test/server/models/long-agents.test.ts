@@ -88,6 +88,17 @@ const agents = [
     instructions: (_input: unknown, { calls }: AgentContext) =>
       calls.run({ kind: 'tool', name: 'clock', request: Math.random(), run: async () => 'Work.' }),
   }),
+  named('leaving', {
+    policy: {
+      retry: quick,
+      breaker: { minimumCalls: 2, cooldown: '10 minutes' },
+      onOpen: { fallback: 'spare' },
+    },
+    tools: {
+      page: { ...page, run: () => (done.push('leaving page'), gates.pass('leaving').then(() => 'paid')) },
+    },
+  }),
+  agent('spare', () => 'spared'),
   withLimit(named('slow'), 3000),
   withLimit(named('limited', { policy: { scheduleToClose: 9000 } }), 3000),
   withLimit(
@@ -170,6 +181,16 @@ test.concurrent('calls that every attempt makes again are no progress', async ()
   scripts.set('dated', () => DOWN);
   await expect((await start('dated')).result()).rejects.toThrow('503');
   expect(requestsOf('dated')).toHaveLength(5);
+});
+
+test.concurrent('`onOpen` does not take a healthy step from its agent halfway', async () => {
+  scripts.set('leaving', byTurn(...pages(1)));
+  const healthy = await start('leaving');
+  await until(() => didIn('leaving').length === 1);
+  scripts.set('leaving', ({ turn }) => (turn === 1 ? DOWN : 'done'));
+  expect(await (await start('leaving')).result()).toEqual({ s: 'spared' });
+  gates.open('leaving');
+  expect(await healthy.result()).toEqual({ s: 'done' });
 });
 
 test.concurrent('an explicit number of attempts applies to the whole step', async () => {
