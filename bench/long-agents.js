@@ -55,7 +55,11 @@ async function run({ quick }) {
         (
           await CadreWorker.create({ connection, agents: [looper], artifacts, leadership: 'server' })
         ).runUntil(work);
-      return measure({ url, client, artifacts, onNewWorker }, quick).finally(() => connection.close());
+      try {
+        return await measure({ url, client, artifacts, onNewWorker }, quick);
+      } finally {
+        await connection.close();
+      }
     });
   } finally {
     model.kill();

@@ -49,7 +49,7 @@ export type { ToolApprovalRequest } from './models/tools/tool-approval';
 export type { ModelTool } from './models/tools/model-tools';
 export type { McpAddress, McpProgram, McpServer, McpServers, McpToolRights } from './models/mcp/mcp-server';
 export { closeMcpServers } from './models/mcp/mcp-connections';
-export type { ToolContext, ToolRights } from './models/tools/tool-run';
+export type { ToolContext, ToolRights } from './models/tools/tool-types';
 export { type Generation, generate } from './models/generate';
 export { untrusted } from './util/untrusted';
 export { type FetchInput, type FetchToolOptions, type Fetched, fetchTool } from './models/tools/fetch-tool';

@@ -2,7 +2,7 @@
 const { createServer } = require('node:http');
 const { text } = require('node:stream/consumers');
 
-const server = createServer({ keepAliveTimeout: 0 }, async (request, response) => {
+async function answer(request, response) {
   const body = await text(request);
   const [, calls, fifth, last] = /JOB calls=(\d+) fifth=(\w+) last=(\w+)/.exec(body);
   const number = body.split('"role":"tool"').length;
@@ -18,6 +18,8 @@ const server = createServer({ keepAliveTimeout: 0 }, async (request, response) =
   };
   response.writeHead(200, { 'content-type': 'text/event-stream' });
   response.end(`data: ${JSON.stringify(chunk)}\n\ndata: [DONE]\n\n`);
-});
+}
+
+const server = createServer({ keepAliveTimeout: 0 }, (request, response) => void answer(request, response));
 server.listen(0, '127.0.0.1', () => process.send(`http://127.0.0.1:${server.address().port}/v1`));
 process.on('disconnect', () => process.exit());

@@ -19,7 +19,7 @@ import { modelPolicy, perCallLimits } from './policy';
 import { buildPrompt } from './prompt';
 import { PromptFunctions } from './prompt-functions';
 import { structured } from './output/structured';
-import { type ToolRights, ToolRun } from './tools/tool-run';
+import { ToolRun } from './tools/tool-run';
 import { omitUndefined } from '../core/omit-undefined';
 import { withModel } from './agent-model';
 import { Delegation } from './delegation/delegation';
@@ -33,6 +33,7 @@ import { StepTranscript } from './loop/transcript';
 import { checkNumber, makeAgentLoop, makeModelLoop } from './loop/loop-factory';
 import type { Answer, LoopSettings, Model, Reading } from './loop/conversation-options';
 import type { ModelAgentDefinition, WrappedAgentDefinition } from './model-definition';
+import type { ToolRights } from './tools/tool-types';
 
 /**
  * Defines an agent that uses a model. Without `output`, the agent returns the text of the answer.

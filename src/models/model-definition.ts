@@ -8,8 +8,8 @@ import type { PromptFunction } from './prompt-functions';
 import type { ProviderOptions } from './providers/provider-options';
 import type { ReasoningEffort } from './providers/reasoning-effort';
 import type { ModelTools } from './tools/model-tools';
-import type { ToolRights } from './tools/tool-run';
 import type { ToolCompensation } from './tools/tool-step';
+import type { ToolRights } from './tools/tool-types';
 
 /** Fields that both kinds of model agents have in addition to those of `defineAgent`. */
 interface Common<Input, Output>

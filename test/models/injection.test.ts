@@ -9,7 +9,6 @@ import { ToolLoopAgent, type ToolSet, tool } from 'ai';
 import type { AnyAgent } from '../../src/activities/define-agent';
 import { modelAgent } from '../../src/models/model-agent';
 import { openModel } from '../../src/models/providers/providers';
-import type { ToolRights } from '../../src/models/tools/tool-run';
 import type { Script, ScriptedRequest } from '../../src/testing/scripted-model';
 import type { Envelope } from '../../src/core/envelope';
 import type { ActRequest } from '../../src/core/task/activity-payloads';
@@ -21,6 +20,7 @@ import { cases } from '../support/long';
 import { Random } from '../support/random';
 import { callScripted, modelOfFile } from './scripted';
 import { untrusted } from '../../src/util/untrusted';
+import type { ToolRights } from '../../src/models/tools/tool-types';
 
 const { numRuns: ATTEMPTS, seed: SEED } = cases(30, 200);
 

@@ -10,7 +10,7 @@ import { isCadreError } from '../../core/failures';
 import { store } from '../../storage/stored-values';
 import { RESULT_BYTES, truncateBytes } from '../cut-bytes';
 import { withFilesOf } from '../handed-files';
-import type { AiTool, ToolRun } from '../tools/tool-run';
+import type { ToolRun } from '../tools/tool-run';
 import type { Delegate, Delegates } from './delegates';
 import { toolInput } from './tool-input';
 import { asText } from '../../storage/transcript/as-text';
@@ -18,6 +18,7 @@ import { untrusted } from '../../util/untrusted';
 import { readAttemptState } from '../../activities/attempt/attempt-state';
 import { aiSdk } from '../ai-sdk';
 import type { ToolSlot } from '../loop/open-step';
+import type { AiTool } from '../tools/tool-types';
 
 interface Handoff {
   readonly agent: AnyAgent;

@@ -4,8 +4,9 @@ import { CadreError, isCadreError } from '../../core/failures';
 import { shownJson } from '../../core/json';
 import { warnOfUnknown } from '../../util/warn-of-options';
 import { isInsideTool } from '../tools/tool-questions';
-import type { ToolContext, ToolRun } from '../tools/tool-run';
+import type { ToolRun } from '../tools/tool-run';
 import type { OpenCalls } from './open-calls';
+import type { ToolContext } from '../tools/tool-types';
 
 const NAME = /^[\w.-]{1,64}$/;
 

@@ -15,7 +15,8 @@ import type { EarlierTurns } from '../../storage/transcript/entries';
 import type { Delegation } from '../delegation/delegation';
 import type { ModelObject } from '../providers/model-object';
 import type { ProviderOptions } from '../providers/provider-options';
-import type { ToolRights, ToolRun } from '../tools/tool-run';
+import type { ToolRun } from '../tools/tool-run';
+import type { ToolRights } from '../tools/tool-types';
 
 /** A model of the agent's list. */
 export interface Candidate {

@@ -13,10 +13,10 @@ import { checkProviderOptions, mergeProviderOptions } from '../providers/provide
 import { checkModelName, chosenModel, requireModel } from '../providers/providers';
 import { REASONING_EFFORTS, effortOptions } from '../providers/reasoning-effort';
 import { type AnyTools, checkAllRights, checkTools, toAiTool } from '../tools/model-tools';
-import type { AiTool, ToolRights } from '../tools/tool-run';
 import { type ToolCompensation, makeToolAgent } from '../tools/tool-step';
 import type { Candidate, Conversation, Loop, LoopSettings, Model } from './conversation-options';
 import type { ModelAgentDefinition, WrappedAgentDefinition } from '../model-definition';
+import type { AiTool, ToolRights } from '../tools/tool-types';
 
 const OUTPUT_TOKENS_RANGE = [1, 1_000_000] as const;
 

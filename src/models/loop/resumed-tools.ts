@@ -4,8 +4,9 @@ import { canonicalJson } from '../../core/json';
 import { aiSdk } from '../ai-sdk';
 import type { Delegation } from '../delegation/delegation';
 import { recordedTool } from '../tools/recorded-tool';
-import type { AiTool, ToolRun } from '../tools/tool-run';
+import type { ToolRun } from '../tools/tool-run';
 import type { OpenStep, ToolSlot } from './open-step';
+import type { AiTool } from '../tools/tool-types';
 
 export interface ResumedTools {
   /** The tools of the calls that have begun. They replace today's tools while `isCurrent` returns true. */

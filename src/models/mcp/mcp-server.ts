@@ -6,7 +6,7 @@ import { durationMs, refuseUnknown } from '../../activities/policy-fields';
 import { isRecord } from '../../core/json';
 import { RESULT_BYTES } from '../cut-bytes';
 import { checkRights } from '../tools/model-tools';
-import type { ToolRights } from '../tools/tool-run';
+import type { ToolRights } from '../tools/tool-types';
 
 /**
  * Rights of an MCP tool. Claims of the server about its tools are ignored, and results are always untrusted

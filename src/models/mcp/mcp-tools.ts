@@ -13,10 +13,10 @@ import { assertNever, canonicalJson, isRecord, jsonBytes } from '../../core/json
 import { oneLine } from '../../core/one-line';
 import { aiSdk } from '../ai-sdk';
 import { truncateBytes } from '../cut-bytes';
-import type { AiTool, ToolOptions, ToolRights } from '../tools/tool-run';
 import { CONNECTIONS } from './mcp-connections';
 import { type McpServer, type McpServers, resultBytesOf, timeoutOf } from './mcp-server';
 import { digest } from '../../util/digest';
+import type { AiTool, ToolOptions, ToolRights } from '../tools/tool-types';
 
 /** Description of a tool by its server. */
 interface ToolDescription {

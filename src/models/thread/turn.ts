@@ -18,11 +18,12 @@ import { type Conversing, converse } from '../conversation';
 import { withHandedFiles } from '../handed-files';
 import { buildPrompt, toMessages } from '../prompt';
 import { type PromptFunction, PromptFunctions } from '../prompt-functions';
-import type { ToolRights, ToolRun } from '../tools/tool-run';
+import type { ToolRun } from '../tools/tool-run';
 import { partsOf } from '../../storage/thread/earlier-turns';
 import { readAttemptState } from '../../activities/attempt/attempt-state';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { TurnHooks } from '../loop/conversation-options';
+import type { ToolRights } from '../tools/tool-types';
 
 interface Speaker<Input> {
   readonly name: string;

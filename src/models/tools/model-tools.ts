@@ -6,9 +6,9 @@ import { validate } from '../../activities/validate';
 import { CadreError } from '../../core/failures';
 import { isRecord } from '../../core/json';
 import { aiSdk } from '../ai-sdk';
-import type { AiTool, ToolContext, ToolOptions, ToolRights } from './tool-run';
 import type { ToolCompensation } from './tool-step';
 import { omitUndefined } from '../../core/omit-undefined';
+import type { AiTool, ToolContext, ToolOptions, ToolRights } from './tool-types';
 
 /** A function that a model can call. */
 export interface ModelTool<Input = unknown> extends ToolRights<Input>, ToolCompensation<Input> {

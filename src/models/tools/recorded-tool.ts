@@ -4,7 +4,8 @@ import { assertNever } from '../../core/json';
 import { untrusted } from '../../util/untrusted';
 import { RESULT_BYTES, truncateBytes } from '../cut-bytes';
 import type { SdkApprovals } from './sdk-approvals';
-import type { AiTool, ToolRights, ToolRun } from './tool-run';
+import type { ToolRun } from './tool-run';
+import type { AiTool, ToolRights } from './tool-types';
 
 type ToModelOutput = NonNullable<AiTool['toModelOutput']>;
 type ModelOutput = Awaited<ReturnType<ToModelOutput>>;

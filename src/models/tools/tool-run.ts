@@ -16,11 +16,9 @@
 import { setImmediate } from 'node:timers/promises';
 import type { LanguageModelV3ToolCall } from '@ai-sdk/provider';
 import { TemporalFailure } from '@temporalio/common';
-import type { ToolSet } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
 import type { Ask } from '../../activities/ask';
 import { partWriterOf } from '../../activities/part-writer';
-import type { StreamMark } from '../../core/streams/entry';
 import { omitUndefined } from '../../core/omit-undefined';
 import { isQuestionFailure } from '../../core/task/questions';
 import type { Decision } from '../../core/decision';
@@ -30,9 +28,8 @@ import { canonicalJson, valueAt } from '../../core/json';
 import { WORKFLOW_CODE } from '../../core/task/step-inputs';
 import { RESULT_BYTES, truncateBytes } from '../cut-bytes';
 import { readQuestionState, withQuestions } from './tool-questions';
-import { type ToolApproval, approveCall, approveWrite, needsApproval, refusalByRule } from './tool-approval';
+import { approveCall, approveWrite, needsApproval, refusalByRule } from './tool-approval';
 import { toolTrace } from './tool-trace';
-import type { SourceField } from '../../core/source/error-source';
 import { logThrown } from '../../activities/find-source';
 import { untrusted } from '../../util/untrusted';
 import type { AnyAgent } from '../../activities/define-agent';
@@ -41,106 +38,16 @@ import type { Call } from '../../activities/calls/call';
 import type { HandoffOptions } from '../../activities/delegation/call';
 import { CallPromise } from '../../activities/delegation/call-promise';
 import type { AgentLike } from '../../activities/tasks/step';
-import type { BegunTool, ToolNames, Trust } from '../../storage/transcript/entries';
+import type { ToolNames, Trust } from '../../storage/transcript/entries';
 import type { OpenStep, ToolSlot } from '../loop/open-step';
-import { ToolNamer, keepTypes } from './tool-names';
-
-/** Rights of a tool and limits for its results. All fields are optional. */
-export interface ToolRights<Input = unknown> {
-  /**
-   * Asks a person before a call runs: before each call, or if the function returns true for the call's input.
-   * After untrusted text, a write tool with `approval` asks before each call instead of being refused.
-   * Default false.
-   */
-  readonly approval?: ToolApproval<Input>;
-  /**
-   * `read`: the tool changes nothing. `write`: the tool may change something. It is refused after the model
-   * has read untrusted text, such as tool results and outputs of other steps. Default `write`.
-   */
-  readonly effect?: 'read' | 'write';
-  /**
-   * Allows a tool with the effect `write` after the model has read untrusted text. Set it only if the tool is
-   * harmless whoever asks for it. Default false.
-   */
-  readonly allowWritesAfterUntrusted?: boolean;
-  /** True if results never contain untrusted text, such as a sum or a receipt. Default false. */
-  readonly trusted?: boolean;
-  /**
-   * Maximum size in bytes of each text in a result or error that the model sees. Longer text is truncated
-   * with a note. The record keeps all of it. Default 262,144; 1,024 to 16,777,216, or `Infinity`.
-   */
-  readonly maxResultBytes?: number;
-}
-
-/**
- * Context of a running tool. Each call has its own `idempotencyKey` and its own names for `once` and `ask`.
- * The tool's result is recorded as a whole, so there is no `calls`.
- */
-export type ToolContext = Omit<
-  AgentContext,
-  'call' | 'calls' | 'knowledge' | 'checkpoint' | 'lastCheckpoint'
-> & {
-  /**
-   * Versions of the files that the conversation has read and written, by path. They are restored in a retry.
-   */
-  readonly files?: Map<string, string>;
-};
-
-/** A tool call that is about to run. */
-export interface ToolCall {
-  readonly toolCallId: string;
-  readonly name: string;
-  readonly rights: ToolRights;
-  readonly input: unknown;
-  /** `needsApproval` of an AI SDK tool. It applies in addition to the rights. */
-  readonly approval?: ToolApproval;
-  /** Returns the reason if a rule of the agent forbids the call. */
-  readonly denial?: (() => Promise<string | undefined>) | undefined;
-  /** The agent that runs the call as a step. Present for a tool with `compensate`. */
-  readonly step?: AgentLike | undefined;
-  /** `input` differs from the call's if an earlier attempt has begun it. */
-  readonly run: (context: ToolContext, input: unknown) => unknown;
-}
-
-/** The input of the step that runs a tool with `compensate`. Tasks record it, so only add fields. */
-export interface ToolStepInput {
-  readonly toolCallId: string;
-  /** The parsed input as JSON, which a person may have approved. */
-  readonly input: unknown;
-  /** The input as the model sent it, if that differs. */
-  readonly sent?: unknown;
-  readonly files?: Ran['files'];
-}
-
-export type ToolStepOutput = Pick<Ran, 'output' | 'files'>;
-
-interface PlannedCall {
-  readonly use: Omit<BegunTool, keyof ToolNames>;
-  readonly rules: readonly ToolApproval[];
-  readonly input: unknown;
-  /** True if the tool may write, and the model has read untrusted text. */
-  readonly isRestricted: boolean;
-}
+import { ToolNamer } from './tool-names';
+import type { ToolRights, ToolContext, ToolCall, ToolStepInput, ToolStepOutput, Ran } from './tool-types';
+import { planCall } from './plan-call';
 
 /** A call of an agent. `isTrusted`: true if its result contains no untrusted text. */
 interface StepCall {
   readonly output: Promise<unknown>;
   readonly isTrusted: boolean;
-}
-
-/** Record of a tool call. */
-interface Ran extends SourceField {
-  readonly output?: unknown;
-  /** Message of the error that the tool threw. */
-  readonly error?: string;
-  /** Message for the model if a person refused the call. */
-  readonly refusal?: string;
-  /** Present if the call may run, and does so as a step. */
-  readonly step?: true;
-  readonly decisions?: readonly Decision[];
-  /** Versions of the files that the tool changed in {@link ToolContext}. */
-  readonly files?: Readonly<Record<string, string>>;
-  readonly streamed?: StreamMark;
 }
 
 /** Asks a person if necessary. Returns the message for the model if the person refuses. */
@@ -284,7 +191,7 @@ export class ToolRun {
     const place = (this.trust.calls += 1);
     const slot = this.takeSlot(toolCallId, name);
     const { known } = this.trust;
-    const { use, rules, input, isRestricted } = this.planCall(call, slot);
+    const { use, rules, input, isRestricted } = planCall(call, slot, this.hasReadUntrusted);
     if (isRestricted && !use.hasApproval && known !== undefined && !slot?.hasBegun)
       return this.refuse(name, known);
     const sent = this.sentInputs.get(toolCallId) ?? input;
@@ -362,33 +269,6 @@ export class ToolRun {
         throw error;
       },
     );
-  }
-
-  /** Returns the input and the rules of a call. One that has begun keeps its input, and asks as it did then. */
-  private planCall(
-    { rights, approval = false, input: parsed }: ToolCall,
-    slot: ToolSlot | undefined,
-  ): PlannedCall {
-    const { effect = 'write', allowWritesAfterUntrusted = false, trusted = false } = rights;
-    const own = [rights.approval ?? false, approval].filter((rule) => rule !== false);
-    const isRestricted = effect === 'write' && !allowWritesAfterUntrusted && this.hasReadUntrusted;
-    const today = isRestricted ? [true] : own;
-    const { begun, sent } = slot ?? {};
-    const input = begun === undefined ? parsed : keepTypes('input' in begun ? begun.input : sent, parsed);
-    if (begun?.asks !== undefined) {
-      // The function's first result is recorded. Without a record, a person decides.
-      const rules = begun.asks === 'always' ? [true] : own.length > 0 ? today : [() => true];
-      return { use: begun, rules, input, isRestricted };
-    }
-    const flag = (value: boolean): true | undefined => value || undefined;
-    const use = omitUndefined({
-      input: slot === undefined || canonicalJson(input) === canonicalJson(sent) ? undefined : input,
-      asks: today.length === 0 ? undefined : today.includes(true) ? ('always' as const) : ('byRule' as const),
-      hasApproval: flag(own.length > 0),
-      exclusive: flag(effect === 'write' || own.length > 0),
-      trusted: flag(trusted),
-    });
-    return { use, rules: today, input, isRestricted };
   }
 
   /** Runs an approved call of a tool with `compensate`. Its failure goes to the model. */
@@ -502,11 +382,4 @@ function toolContext(context: AgentContext, id: string): ToolContext {
     idempotencyKey: `${context.idempotencyKey}/tool-${id}`,
     once: (name, run, options) => context.once(`${id}.${name}`, run, options),
   };
-}
-
-export type AiTool = ToolSet[string];
-
-/** Options that Cadre adds to those of an AI SDK tool. */
-export interface ToolOptions {
-  readonly cadre: ToolContext;
 }

@@ -13,7 +13,7 @@ import { digest } from '../../util/digest';
 import { aiSdk } from '../ai-sdk';
 import { lastOf } from './recorded-tool';
 import { keepTypes } from './tool-names';
-import type { AiTool, ToolRights, ToolStepInput, ToolStepOutput } from './tool-run';
+import type { AiTool, ToolRights, ToolStepInput, ToolStepOutput } from './tool-types';
 
 /** The undo of a tool. */
 export interface ToolCompensation<Input = unknown> {

@@ -1,5 +1,5 @@
 import type { ModelTool } from '../../../src/models/tools/model-tools';
-import type { ToolContext } from '../../../src/models/tools/tool-run';
+import type { ToolContext } from '../../../src/models/tools/tool-types';
 
 /** Calls a tool once. Its schema parses the input, as for a call of a model. */
 export async function callTool<Input>(

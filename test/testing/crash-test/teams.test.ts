@@ -3,10 +3,10 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
 import { type RunContext, defineAgent, defineTask, modelAgent } from '../../../src';
 import type { AnyAgent } from '../../../src/activities/define-agent';
-import type { ToolContext } from '../../../src/models/tools/tool-run';
 import { type CrashTestOptions, crashTest } from '../../../src/testing/crash-test/crash-test';
 import { ScriptedModel } from '../../../src/testing/scripted-model';
 import { Bank, TRIP, common, configOf, confirm, payAgent } from './trip';
+import type { ToolContext } from '../../../src/models/tools/tool-types';
 
 const bank = new Bank();
 const pay = payAgent(bank);

@@ -1,0 +1,99 @@
+/** The types of a tool call: its rights, its context and its record. */
+import type { ToolSet } from 'ai';
+import type { AgentContext } from '../../activities/agent-context';
+import type { AgentLike } from '../../activities/tasks/step';
+import type { Decision } from '../../core/decision';
+import type { SourceField } from '../../core/source/error-source';
+import type { StreamMark } from '../../core/streams/entry';
+import type { ToolApproval } from './tool-approval';
+
+/** Rights of a tool and limits for its results. All fields are optional. */
+export interface ToolRights<Input = unknown> {
+  /**
+   * Asks a person before a call runs: before each call, or if the function returns true for the call's input.
+   * After untrusted text, a write tool with `approval` asks before each call instead of being refused.
+   * Default false.
+   */
+  readonly approval?: ToolApproval<Input>;
+  /**
+   * `read`: the tool changes nothing. `write`: the tool may change something. It is refused after the model
+   * has read untrusted text, such as tool results and outputs of other steps. Default `write`.
+   */
+  readonly effect?: 'read' | 'write';
+  /**
+   * Allows a tool with the effect `write` after the model has read untrusted text. Set it only if the tool is
+   * harmless whoever asks for it. Default false.
+   */
+  readonly allowWritesAfterUntrusted?: boolean;
+  /** True if results never contain untrusted text, such as a sum or a receipt. Default false. */
+  readonly trusted?: boolean;
+  /**
+   * Maximum size in bytes of each text in a result or error that the model sees. Longer text is truncated
+   * with a note. The record keeps all of it. Default 262,144; 1,024 to 16,777,216, or `Infinity`.
+   */
+  readonly maxResultBytes?: number;
+}
+
+/**
+ * Context of a running tool. Each call has its own `idempotencyKey` and its own names for `once` and `ask`.
+ * The tool's result is recorded as a whole, so there is no `calls`.
+ */
+export type ToolContext = Omit<
+  AgentContext,
+  'call' | 'calls' | 'knowledge' | 'checkpoint' | 'lastCheckpoint'
+> & {
+  /**
+   * Versions of the files that the conversation has read and written, by path. They are restored in a retry.
+   */
+  readonly files?: Map<string, string>;
+};
+
+/** A tool call that is about to run. */
+export interface ToolCall {
+  readonly toolCallId: string;
+  readonly name: string;
+  readonly rights: ToolRights;
+  readonly input: unknown;
+  /** `needsApproval` of an AI SDK tool. It applies in addition to the rights. */
+  readonly approval?: ToolApproval;
+  /** Returns the reason if a rule of the agent forbids the call. */
+  readonly denial?: (() => Promise<string | undefined>) | undefined;
+  /** The agent that runs the call as a step. Present for a tool with `compensate`. */
+  readonly step?: AgentLike | undefined;
+  /** `input` differs from the call's if an earlier attempt has begun it. */
+  readonly run: (context: ToolContext, input: unknown) => unknown;
+}
+
+/** The input of the step that runs a tool with `compensate`. Tasks record it, so only add fields. */
+export interface ToolStepInput {
+  readonly toolCallId: string;
+  /** The parsed input as JSON, which a person may have approved. */
+  readonly input: unknown;
+  /** The input as the model sent it, if that differs. */
+  readonly sent?: unknown;
+  readonly files?: Ran['files'];
+}
+
+export type ToolStepOutput = Pick<Ran, 'output' | 'files'>;
+
+/** Record of a tool call. */
+export interface Ran extends SourceField {
+  readonly output?: unknown;
+  /** Message of the error that the tool threw. */
+  readonly error?: string;
+  /** Message for the model if a person refused the call. */
+  readonly refusal?: string;
+  /** Present if the call may run, and does so as a step. */
+  readonly step?: true;
+  readonly decisions?: readonly Decision[];
+  /** Versions of the files that the tool changed in {@link ToolContext}. */
+  readonly files?: Readonly<Record<string, string>>;
+  readonly streamed?: StreamMark;
+}
+
+export type AiTool = ToolSet[string];
+
+/** Options that Cadre adds to those of an AI SDK tool. */
+export interface ToolOptions {
+  readonly cadre: ToolContext;
+}
