@@ -35,7 +35,7 @@ interface Common<Input, Output>
   /** Maximum number of model calls per step, including repairs. Default 20; 1 to 10,000. */
   readonly maxSteps?: number;
   /**
-   * Whether to stream the text to users who follow the task. Set it to false if they must not see the text
+   * Streams the text to users who follow the task. Set it to false if they must not see the text
    * before the step is complete. Default: true for `provider/model`. False for a model object, since its
    * middleware may only handle whole answers, and in a batch row, which no client can follow.
    */
@@ -69,7 +69,7 @@ export interface ModelAgentDefinition<Input, Output, Tools> extends Common<Input
    * off.
    */
   readonly maxOutputTokens?: number;
-  /** How much the model reasons before it answers. Default: set by the provider. */
+  /** The effort that the model spends on reasoning before it answers. Default: set by the provider. */
   readonly reasoningEffort?: ReasoningEffort;
   /** Options for the provider, as in the AI SDK. They override those of `reasoningEffort`. Default: none. */
   readonly providerOptions?: ProviderOptions;
