@@ -40,6 +40,7 @@ export class AgentCalls {
   private readonly errors = new Map<CallPromise, unknown>();
   private madeMatcher: CallMatcher | undefined;
   private readonly skipped = new Set<string>();
+  private readonly finished = new Map<string, FinishedDelegate>();
   private waits = false;
   private busy = 0;
   private suspend: () => void = () => undefined;
@@ -73,7 +74,9 @@ export class AgentCalls {
       resolve(this.resultOf(record));
     });
     result.isTrusted = record?.trusted === true;
-    result.finished = record?.result && { step: record.id, result: hashResult(record) };
+    const place = call[2]?.place;
+    if (place !== undefined && record?.result !== undefined)
+      this.finished.set(place, { step: record.id, result: hashResult(record) });
     // The agent may await another call first.
     result.watch((error) => this.errors.set(result, error));
     return result;
@@ -103,6 +106,11 @@ export class AgentCalls {
   /** Returns the name of the agent that was called at a place of a transcript. */
   agentAt(place: string): string | undefined {
     return this.recorded.length === 0 ? undefined : this.matcher.findAt(place)?.agent;
+  }
+
+  /** Returns the step at a place and its result, as a transcript names them. Undefined while the call is open. */
+  finishedAt(place: string): FinishedDelegate | undefined {
+    return this.finished.get(place);
   }
 
   private countSkippedLogged(): number {

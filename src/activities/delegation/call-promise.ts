@@ -1,5 +1,3 @@
-import type { FinishedDelegate } from '../../storage/transcript/entries';
-
 /** The promise that `context.call` returns. */
 export class CallPromise extends Promise<unknown> {
   static override readonly [Symbol.species] = Promise;
@@ -7,8 +5,6 @@ export class CallPromise extends Promise<unknown> {
   isAwaited = false;
   /** True if the result contains no untrusted text. It may come from another agent than the called one. */
   isTrusted = false;
-  /** The step and its result, as a transcript names them. Undefined while the call is open. */
-  finished: FinishedDelegate | undefined;
 
   // oxlint-disable-next-line unicorn/no-thenable -- this class is a promise.
   override then<Fulfilled = unknown, Rejected = never>(

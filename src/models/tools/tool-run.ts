@@ -36,7 +36,7 @@ import type { AnyAgent } from '../../activities/define-agent';
 import { readAttemptState } from '../../activities/attempt/attempt-state';
 import type { Call } from '../../activities/calls/call';
 import type { HandoffOptions } from '../../activities/delegation/call';
-import { CallPromise } from '../../activities/delegation/call-promise';
+import type { CallPromise } from '../../activities/delegation/call-promise';
 import type { AgentLike } from '../../activities/tasks/step';
 import type { ToolNames, Trust } from '../../storage/transcript/entries';
 import type { OpenStep, ToolSlot } from '../loop/open-step';
@@ -164,16 +164,20 @@ export class ToolRun {
     const trust = this.hasReadUntrusted ? { trusted: false } : {};
     const all: HandoffOptions = { ...trust, ...omitUndefined({ place: slot?.place }), ...options };
     const result: Promise<unknown> = this.context.call(agent as AnyAgent, input, all);
-    const known = result instanceof CallPromise ? result : undefined;
-    if (slot !== undefined) slot.delegate = known?.finished;
+    // No `instanceof`: the worker may use another copy of this package.
+    const { isTrusted = false } = result as Partial<CallPromise>;
+    const { delegation } = readAttemptState(this.context).step ?? {};
     const output = new Promise((resolve, reject) => {
       this.waiting.add(reject);
       result
+        .finally(() => {
+          if (slot !== undefined) slot.delegate = delegation?.finishedAt(slot.place);
+        })
         .then(resolve, reject)
         .finally(() => this.waiting.delete(reject))
         .catch(reject);
     });
-    return { output, isTrusted: known?.isTrusted === true };
+    return { output, isTrusted };
   }
 
   /** Ends the conversation with the failure of a step, without waiting for the other steps. */

@@ -50,6 +50,13 @@ const withLimit = (given: AnyAgent, startToClose: number): AnyAgent => ({
   ...given,
   resolvedPolicy: { ...given.resolvedPolicy, startToClose },
 });
+const withOwnCall = (given: AnyAgent): AnyAgent => ({
+  ...given,
+  act: (own, context) => {
+    const call = async (...all: unknown[]): Promise<unknown> => Reflect.apply(context.call, undefined, all);
+    return given.act(own, { ...context, call } as AgentContext);
+  },
+});
 const quick = { initialInterval: 10 };
 const undoable = (name: string, more: object = {}): AnyAgent =>
   agent(`${name}-helper`, (given) => (done.push(`${name} help ${JSON.stringify(given)}`), 'helped'), {
@@ -77,6 +84,8 @@ const booking = (name: string, more: object = {}) => ({
   ...more,
 });
 
+/** A project's agents may come from another copy of the package than its worker. */
+const builtCopy = require('../../../dist') as { modelAgent: typeof modelAgent };
 const LONG_INSTRUCTIONS = 'A long rule. '.repeat(4000);
 const rowAgent = named('rows', { instructions: LONG_INSTRUCTIONS, input });
 const retried = named('retried', { agents: [undoable('retried')], input });
@@ -125,6 +134,14 @@ const agents = [
     policy: { breaker: { minimumCalls: 2, cooldown: '10 minutes' } },
   }),
   named('boss', { agents: [undoable('boss')] }),
+  builtCopy.modelAgent({
+    name: 'parallel',
+    description: 'parallel',
+    model: 'compatible/parallel',
+    instructions: 'Work.',
+    agents: [undoable('parallel')],
+  }),
+  withOwnCall(named('wrapped', { agents: [undoable('wrapped')] })),
   named('shop', { agents: [undoable('shop')], tools: { bookRoom: booking('shop', { trusted: true }) } }),
   named('careful', { tools: { book: booking('careful', { approval: true }), plain: booking('careful') } }),
   named('shown', { model: 'anthropic/claude-haiku-5-5', instructions: LONG_INSTRUCTIONS }),
@@ -160,6 +177,12 @@ const byTurn =
     replies[turn - 1] ?? 'done';
 const pages = (count: number, more: object = {}): ScriptedReply[] =>
   Array.from({ length: count }, (_, n) => calling('page', { n }, more));
+
+async function endOrParking(task: TaskHandle): Promise<string | undefined> {
+  const readKind = async () => (await task.describe()).state.steps['s']?.kind;
+  await until(async () => ['completed', 'failed', 'parked'].includes((await readKind()) ?? ''));
+  return readKind();
+}
 
 /** Fails each call twice. */
 function failingTwice(script: Script): Script {
@@ -256,6 +279,25 @@ test.concurrent('an attempt gets only the latest results of its delegates', asyn
     one?.activityId === 's' ? [JSON.parse(Buffer.from(one.input?.payloads?.[1]?.data ?? []).toString())] : [],
   );
   expect(requests.map(({ called = [] }) => called.length)).toEqual([0, 1, ...Array(11).fill(2)]);
+});
+
+test.concurrent('an agent from another copy of the package calls delegates in several answers', async () => {
+  const both = (...inputs: string[]): ScriptedReply => ({
+    kind: 'answer',
+    toolCalls: inputs.map((one) => ({ name: 'parallel-helper', input: { input: one } })),
+  });
+  scripts.set('parallel', byTurn(both('a', 'b'), both('c', 'd'), both('e')));
+  const task = await start('parallel');
+  expect(await endOrParking(task)).toBe('completed');
+  expect([requestsOf('parallel').length, didIn('parallel').length]).toEqual([4, 5]);
+  expect(resultsIn(requestsOf('parallel').at(-1))).toEqual(Array(5).fill('helped'));
+});
+
+test.concurrent('an agent calls delegates through a wrapper of `context.call`', async () => {
+  scripts.set('wrapped', byTurn(...['a', 'b', 'c'].map((one) => calling('wrapped-helper', { input: one }))));
+  const task = await start('wrapped');
+  expect(await endOrParking(task)).toBe('completed');
+  expect([requestsOf('wrapped').length, didIn('wrapped').length]).toEqual([4, 3]);
 });
 
 test.concurrent('a delegate that a deployment removes still gives its result', async () => {
