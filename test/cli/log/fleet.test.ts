@@ -26,8 +26,8 @@ beforeAll(async () => {
     { id: 'verdict' },
   );
   await until(async () => (await client.task('verdict').describe()).state.phase.kind === 'awaitingApproval');
-  // A saga does not wait for a leader, but the state below must have one.
-  await until(async () => (await client.leader()).leader !== undefined);
+  // A saga does not wait for a leader, but the state below must have one. `leader()` sees it before the history does.
+  await until(async () => (await client.fleetAt()).election?.leader !== undefined);
   between = Date.now();
   await until(() => Date.now() > between + 5);
   const { hash } = await client.task('verdict').question('judge');
