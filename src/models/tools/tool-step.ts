@@ -8,6 +8,7 @@ import { type AnyAgent, type Undo, defineAgent } from '../../activities/define-a
 import { markToolAgent } from '../../activities/model-agent-mark';
 import { failureInfo } from '../../core/failure-info';
 import { CadreError, isCadreError } from '../../core/failures';
+import { valueAt } from '../../core/json';
 import { omitUndefined } from '../../core/omit-undefined';
 import { digest } from '../../util/digest';
 import { aiSdk } from '../ai-sdk';
@@ -90,13 +91,18 @@ export function makeToolAgent(
   return markToolAgent(agent);
 }
 
-/** Throws ConfigInvalid if a hook has changed what a tool with `compensate` gets. Its step runs no hooks. */
+/** Throws ConfigInvalid if a tool with `compensate` is to get something that its step cannot pass on. */
 export function checkToolSteps(
   names: Iterable<string>,
   before: { readonly tools?: ToolSet | undefined; readonly experimental_context?: unknown },
   after: typeof before,
 ): void {
   for (const name of names) {
+    if (valueAt(after, ['toolsContext', name]) !== undefined)
+      throw new CadreError(
+        'ConfigInvalid',
+        `Expected \`toolsContext.${name}\` to be left out, because a tool with \`compensate\` runs as a separate step. Give the tool these values when you define it`,
+      );
     const { execute = before.tools?.[name]?.execute } = after.tools?.[name] ?? {};
     const { experimental_context: context = before.experimental_context } = after;
     if (execute === before.tools?.[name]?.execute && context === before.experimental_context) continue;

@@ -89,6 +89,24 @@ describe('in a ToolLoopAgent', () => {
       'A hook of the agent has replaced the tool echo',
     );
   });
+
+  const toolsContext = { echo: { isDryRun: true } };
+  test.each([{ toolsContext }, { prepareStep: () => ({ toolsContext }) }])(
+    'a `toolsContext` of AI SDK 7 for it is refused before any call: %#',
+    async (more) => {
+      model.calls.length = 0;
+      await expect(run(wrapped(more), inOrder())).rejects.toThrow(
+        'Expected `toolsContext.echo` to be left out',
+      );
+      expect(model.calls).toEqual([]);
+    },
+  );
+
+  test('a `contextSchema` is refused when the agent is defined', () => {
+    expect(() => wrapped({ tools: { echo: { ...echo, contextSchema: z.object({}) } } })).toThrow(
+      'without `contextSchema`',
+    );
+  });
 });
 
 test('two tools cannot share the name of a step', () => {
