@@ -13,7 +13,7 @@ import { omitUndefined } from '../core/omit-undefined';
 import { joinMessages } from '../storage/transcript/view';
 import { aiSdk } from './ai-sdk';
 import { Compaction } from './loop/compaction';
-import { type Route, ConversationModels } from './loop/conversation-models';
+import { type PreferredModel, ConversationModels } from './loop/conversation-models';
 import {
   type Problem,
   REPAIRS_MAXIMUM,
@@ -41,13 +41,16 @@ const CONTINUE =
  * still calls tools when its steps are used up. Also throws the errors of `recordedModel` and errors of
  * tools that end the attempt.
  */
-export async function converse<Value>(conversation: Conversing<Value>): Promise<Value> {
+export async function converse<Value>(
+  conversation: Conversing<Value>,
+  preferred?: PreferredModel,
+): Promise<Value> {
   const { context, transcript, delegation, settings, read, turn } = conversation;
   const steering = new Steering(context);
   const compaction: Compaction = new Compaction(transcript, conversation, (...request) =>
-    askForSummary(conversation, models.route, ...request),
+    askForSummary(conversation, models, ...request),
   );
-  const models = new ConversationModels(conversation, transcript, () => compaction.isPossible);
+  const models = new ConversationModels(conversation, transcript, () => compaction.isPossible, preferred);
   const loop = new SdkLoop(conversation, transcript, models, steering, compaction);
   readEarlierResults(conversation);
   if (!(await transcript.open(conversation, toMessages(conversation.prompt), steering))) {
@@ -154,14 +157,14 @@ function readEarlierResults<Value>({ prompt, rights, tools, turn }: Conversing<V
 /** Asks the agent's models for a summary. Its calls do not count towards `maxSteps`. */
 function askForSummary<Value>(
   outer: Conversing<Value>,
-  { model, providerOptions, headers }: Route,
+  { route: { model, providerOptions, headers }, preferred }: ConversationModels,
   instructions: string,
   prompt: string,
 ): Promise<string> {
   const { ToolLoopAgent } = aiSdk();
   // Without the other members of `calls`, texts from `task.say` wait for the agent's own conversation.
   const context: AgentContext = { ...outer.context, calls: { run: (call) => outer.context.calls.run(call) } };
-  return converse<string>({
+  const summary: Conversing<string> = {
     transcript: outer.transcript.forSummary(prompt, context),
     context,
     tools: new ToolRun(context),
@@ -174,5 +177,6 @@ function askForSummary<Value>(
     maxSteps: 3,
     stream: false,
     read: (_answer, value) => (value.trim() === '' ? { problem: 'it was empty' } : { value }),
-  });
+  };
+  return converse(summary, preferred);
 }

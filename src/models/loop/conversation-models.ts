@@ -34,7 +34,13 @@ import { isOverflow } from '../context-overflow';
 type Answer = LanguageModelV3GenerateResult;
 
 /** The settings that decide where a request goes, and what its provider may keep. */
-export type Route = Pick<LoopSettings, 'model' | 'providerOptions' | 'headers'>;
+type Route = Pick<LoopSettings, 'model' | 'providerOptions' | 'headers'>;
+
+/** The model of the list that is asked first until a time. A conversation shares it with its summaries. */
+export interface PreferredModel {
+  index: number;
+  until: number;
+}
 
 /** The call that is being made. */
 interface Current {
@@ -68,13 +74,13 @@ export class ConversationModels {
     Promise<{ raw: LanguageModelV3; recorded: LanguageModelV3 }>
   >();
   private current: Current | undefined;
-  private preferred = { index: 0, until: 0 };
 
   /** `canCompact`: returns true if an overflow is to be thrown, instead of shortening the prompt. */
   constructor(
     private readonly conversation: Conversation<unknown>,
     private readonly transcript: StepTranscript,
     private readonly canCompact: () => boolean,
+    readonly preferred: PreferredModel = { index: 0, until: 0 },
   ) {
     this.latest = modelName(conversation.settings.model);
     this.route = conversation.settings;
@@ -122,7 +128,7 @@ export class ConversationModels {
       const index = (start + tried) % candidates.length;
       try {
         const answer = await this.ask(candidates, index, params, errors.at(-1));
-        if (tried > 0) this.preferred = { index, until: performance.now() + FALLBACK_KEPT };
+        if (tried > 0) Object.assign(this.preferred, { index, until: performance.now() + FALLBACK_KEPT });
         return answer;
       } catch (error) {
         if (context.signal.aborted || !(isDown(error) || (index > 0 && isUnusable(error)))) throw error;

@@ -41,6 +41,14 @@ const reading =
     return keys.length < pages ? calling('page', input, { reasoning: `thought ${keys.length}` }) : 'done';
   };
 
+test('after a fallback, summaries do not try the first model again', async () => {
+  const agent = reader({ model: ['openai/gpt-6-luna', 'anthropic/claude-haiku-5-5'] });
+  const isFirst = ({ model }: ScriptedRequest): boolean => model.startsWith('gpt');
+  const { decisions } = await step.run(agent, (request) => (isFirst(request) ? DOWN : reading(12)(request)));
+  expect(types(decisions)).toContain('conversationSummarised');
+  expect(step.requests.filter(isFirst)).toHaveLength(1);
+});
+
 test('an overflow replaces older messages, and the summaries are charged but are no steps', async () => {
   const { output, decisions, usage } = await step.run(reader({ maxSteps: 14 }), reading(12));
   expect(output).toBe('done');
