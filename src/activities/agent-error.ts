@@ -19,3 +19,15 @@ export function asAgentError(error: unknown): unknown {
     ...cause,
   });
 }
+
+/** Returns the same failure, marked as non-retryable. */
+export function asNonRetryable(error: unknown): unknown {
+  if (error instanceof ApplicationFailure && error.nonRetryable === true) return error;
+  const { type, message } = failureInfo(error);
+  return ApplicationFailure.create({
+    type,
+    message,
+    nonRetryable: true,
+    ...(error instanceof Error ? { cause: error } : {}),
+  });
+}

@@ -1,5 +1,4 @@
 /** Runs an agent's call through its circuit breaker: asks for admission first, and reports the outcome. */
-import { ApplicationFailure } from '@temporalio/common';
 import { formatReason } from '../../core/breaker/details';
 import { REFUSAL_WORDS, type Refusal, isRefusal } from '../../core/breaker/refusal';
 import { failureInfo } from '../../core/failure-info';
@@ -7,6 +6,7 @@ import { CadreError, isCadreError } from '../../core/failures';
 import type { HandedBack } from '../../core/handed-back';
 import { type KnownOutcome, type Outcome, outcomeOf } from '../../core/outcome';
 import type { Admission, LocalBreaker } from './local-breaker';
+import { asNonRetryable } from '../agent-error';
 import type { AttemptScope } from '../attempt/scope';
 import { LATE, TIMER_MAXIMUM, within } from '../../util/waiting';
 
@@ -170,18 +170,6 @@ function refusalError(
 function formatWait(milliseconds: number): string {
   const seconds = Math.ceil(milliseconds / 1000);
   return seconds < 120 ? `${seconds} s` : `${Math.ceil(seconds / 60)} min`;
-}
-
-/** Returns the same failure, marked as non-retryable. */
-function asNonRetryable(error: unknown): unknown {
-  if (error instanceof ApplicationFailure && error.nonRetryable === true) return error;
-  const { type, message } = failureInfo(error);
-  return ApplicationFailure.create({
-    type,
-    message,
-    nonRetryable: true,
-    ...(error instanceof Error ? { cause: error } : {}),
-  });
 }
 
 /** Marks a refusal that came after the agent had started, so the step may have had an effect. */

@@ -4,7 +4,7 @@ import type { ToolNames } from '../../storage/transcript/entries';
 import { digest } from '../../util/digest';
 
 /** Returns the next `HASH-NUMBER` for a value. `counts` has the last number of each hash. */
-export function nextName(counts: Map<string, number>, value: unknown): string {
+function nextName(counts: Map<string, number>, value: unknown): string {
   const hash = digest(canonicalJson(value), 16);
   const number = (counts.get(hash) ?? 0) + 1;
   counts.set(hash, number);

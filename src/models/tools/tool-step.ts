@@ -1,12 +1,12 @@
 /** Runs a tool with `compensate` as a separate step, so that the task undoes it like any other step. */
 import type { ToolSet } from 'ai';
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { ApplicationFailure, TemporalFailure } from '@temporalio/common';
+import { TemporalFailure } from '@temporalio/common';
 import type { AgentContext } from '../../activities/agent-context';
+import { asNonRetryable } from '../../activities/agent-error';
 import { ANYTHING, invalid } from '../../activities/agent-fields';
 import { type AnyAgent, type Undo, defineAgent } from '../../activities/define-agent';
 import { markToolAgent } from '../../activities/model-agent-mark';
-import { failureInfo } from '../../core/failure-info';
 import { CadreError, isCadreError } from '../../core/failures';
 import { valueAt } from '../../core/json';
 import { omitUndefined } from '../../core/omit-undefined';
@@ -73,13 +73,7 @@ export function makeToolAgent(
       } catch (error) {
         if (context.signal.aborted || isCadreError(error) || error instanceof TemporalFailure) throw error;
         // The model gets the error, and decides whether to call again.
-        const { type, message } = failureInfo(error);
-        throw ApplicationFailure.create({
-          type,
-          message,
-          nonRetryable: true,
-          ...(error instanceof Error ? { cause: error } : {}),
-        });
+        throw asNonRetryable(error);
       }
     },
     compensate: async ({ input, output, ...undo }, context) =>
