@@ -20,7 +20,7 @@ import type { AnyAgent, Undo } from './define-agent';
 import type { Learning } from './knowledge/learning';
 import { startLearning } from './knowledge/learning';
 import type { Memory } from './knowledge/memory';
-import { load, loadAll, store } from '../storage/stored-values';
+import { load, loadAll, store, storeResult } from '../storage/stored-values';
 import { INLINE_MAXIMUM_BYTES, isArtifactReference } from '../core/stored';
 import { isParsed } from './attempt/parsed-values';
 import { validate } from './validate';
@@ -262,7 +262,7 @@ async function storeOutcome(
 ): Promise<ActOutcome> {
   const { artifacts } = attempt.context;
   const what = `The output of agent "${name}"`;
-  const stored = await store(artifacts, output ?? null, inlineMaximum, what);
+  const stored = await storeResult(artifacts, output ?? null, inlineMaximum, what);
   const returns = isArtifactReference(stored) && stored.bytes <= returnMaximum;
   const { usage, decisions: repeated } = await attempt.report();
   const decisions = [...repeated, ...attempt.decisions];

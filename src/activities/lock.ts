@@ -1,6 +1,7 @@
+import { ApplicationFailure, ApplicationFailureCategory } from '@temporalio/common';
 import { Context } from '@temporalio/activity';
 import type { Envelope } from '../core/envelope';
-import { toApplicationFailure } from '../core/failure-info';
+import { failureInfo, toApplicationFailure } from '../core/failure-info';
 import type { LockRequest, Locks } from '../core/lock';
 
 /** Activity that locks a key for a saga. */
@@ -11,13 +12,15 @@ export type LockActivity = (envelope: Envelope, request: LockRequest) => Promise
  * or InputInvalid.
  */
 export function lockActivity(locks: Locks): LockActivity {
-  return async ({ root }, { key }) => {
+  return async ({ root }, { key, waits }) => {
     const workflowId = Context.current().info.workflowExecution?.workflowId ?? '';
     try {
       await locks.acquire(key, { workflowId, root });
       return { key };
     } catch (error) {
-      throw toApplicationFailure(error);
+      const { type, message } = failureInfo(error);
+      if (!waits || type !== 'LockHeld') throw toApplicationFailure(error);
+      throw ApplicationFailure.create({ type, message, category: ApplicationFailureCategory.BENIGN });
     }
   };
 }

@@ -66,6 +66,8 @@ import { warnOfIgnored, warnOfUnknown } from '../util/warn-of-options';
 import { omitUndefined } from '../core/omit-undefined';
 import { type TaskScope, fairnessOf, readScope, scopeOf } from '../core/task-scope';
 import { startTaskWorkflow } from '../client/task/start-workflow';
+import { type ListedThread, listThreads } from '../features/thread/client/list-threads';
+import { Upload } from '../storage/copies/upload';
 
 export interface CadreClientOptions extends ConnectionFlags, TemporalExtensions {
   /** Name of the cadre. Default `cadre`. */
@@ -197,7 +199,8 @@ export class CadreClient extends DeprecatedMethods {
     options?: StartOptions,
   ): Promise<TaskHandle<Result>> {
     const named = typeof task === 'string';
-    const stored = await storeFiles(this.artifacts, named ? given : task);
+    const upload = new Upload(this.artifacts);
+    const stored = await storeFiles(upload, named ? given : task);
     const input = parseTaskInput(
       named ? { goal: makeGoal(task, stored), generatedGoal: true, task, input: stored } : stored,
     );
@@ -210,7 +213,7 @@ export class CadreClient extends DeprecatedMethods {
       );
     const start = (named ? options : (given as StartOptions | undefined)) ?? {};
     const first = { ...input, ...readStartSettings(start, input.budget) };
-    return this.begin(TASK_WORKFLOW, input.goal, [first], start, first);
+    return this.begin(TASK_WORKFLOW, input.goal, [first], start, first, upload);
   }
 
   /**
@@ -219,9 +222,10 @@ export class CadreClient extends DeprecatedMethods {
    * InputTooLarge, PlanInvalid, TaskExists.
    */
   async startSaga(input: SagaInput, options: StartOptions = {}): Promise<TaskHandle> {
-    const checked = parseSagaInput(await storeFiles(this.artifacts, input));
+    const upload = new Upload(this.artifacts);
+    const checked = parseSagaInput(await storeFiles(upload, input));
     const first = { ...checked, ...readStartSettings(options, checked.budget) };
-    return this.begin(SAGA_WORKFLOW, checked.name, [first], options, first);
+    return this.begin(SAGA_WORKFLOW, checked.name, [first], options, first, upload);
   }
 
   /**
@@ -234,7 +238,8 @@ export class CadreClient extends DeprecatedMethods {
     given: InputOfTask<Task>,
     { parse = true, ...options }: StartWorkflowOptions = {},
   ): Promise<TaskHandle<ResultOfTask<Task>>> {
-    const input = await storeFiles(this.artifacts, given);
+    const upload = new Upload(this.artifacts);
+    const input = await storeFiles(upload, given);
     const settings = readStartSettings(options);
     const dates = parse ? [] : findDates(workflow, given, true);
     const args = BUILT_IN_WORKFLOWS.includes(workflow)
@@ -244,7 +249,7 @@ export class CadreClient extends DeprecatedMethods {
           ...(parse ? { unparsed: true } : {}),
           ...(dates.length === 0 ? {} : { dates }),
         });
-    return this.begin(workflow, makeGoal(workflow, input), args, options, settings);
+    return this.begin(workflow, makeGoal(workflow, input), args, options, settings, upload);
   }
 
   private async begin<Result>(
@@ -253,6 +258,7 @@ export class CadreClient extends DeprecatedMethods {
     args: unknown[],
     options: StartOptions,
     settings: StartSettings,
+    upload: Upload,
   ): Promise<TaskHandle<Result>> {
     warnOfUnknown("a task's start", options, {
       id: true,
@@ -265,6 +271,7 @@ export class CadreClient extends DeprecatedMethods {
     const { id: given, upgrade = false } = options;
     const id = validTaskId(given ?? newTaskId(title, randomBytes(4).toString('hex'), this.ids));
     const goal = oneLine(title, MEMO_GOAL_MAXIMUM_LENGTH);
+    await upload.commit({ namespace: this.temporal.options.namespace, cadre: this.cadre, id });
     try {
       const handle = await startTaskWorkflow(this.temporal, type, {
         workflowId: id,
@@ -275,6 +282,7 @@ export class CadreClient extends DeprecatedMethods {
         ...fairnessOf(scopeOf(settings, settings.parent)),
         ...(upgrade ? { versioningOverride: 'AUTO_UPGRADE' } : {}),
       });
+      await upload.markStarted();
       return new TaskHandle(this.temporal, this.artifacts, id, handle.firstExecutionRunId);
     } catch (error) {
       if (!(error instanceof WorkflowExecutionAlreadyStartedError)) throw error;
@@ -325,6 +333,14 @@ export class CadreClient extends DeprecatedMethods {
    */
   thread<Answer = string>(id: string, options: ThreadOptions = {}): Thread<Answer> {
     return new Thread(this, id, options);
+  }
+
+  /**
+   * Lists the threads of `owner`, the last active one first. Also has threads that are past Temporal's retention.
+   * Needs no worker. Throws InputInvalid, and ConfigInvalid if the artifact store cannot list records.
+   */
+  async threads(options: { readonly owner: string }): Promise<ListedThread[]> {
+    return listThreads(this, options);
   }
 
   /**

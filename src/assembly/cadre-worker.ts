@@ -32,6 +32,8 @@ import { type CadreWorkerOptions, warnOfElectionPrice, warnOfOptions } from '../
 import { type WorkerPart, watching, stoppable, leaderMembers } from '../workers/worker-parts';
 import { type Server, bundles, servedPools, serverOptions } from '../workers/queue-workers';
 import { assembleActivities } from './worker-activities';
+import { withOwners } from '../storage/copies/owned-store';
+import { findRunningOwner } from '../workers/running-owner';
 
 /** A worker of a cadre. Create it with {@link CadreWorker.create} and run it once. */
 export class CadreWorker {
@@ -104,7 +106,7 @@ export class CadreWorker {
       roles,
       identity,
       connection,
-      artifacts,
+      artifacts: withOwners(artifacts, () => findRunningOwner(artifacts, cadre)),
       client,
       breakers,
       budgets,

@@ -48,6 +48,10 @@ import { logBeforeTask, rowLog } from '../features/batch/client/row-log';
 import { readTimeline } from '../client/task/read-timeline';
 import type { TaskTarget } from '../client/task/task-source';
 import { callStoreOfRow } from '../storage/call-places';
+import { previewUndo, undo } from '../features/undo/client/undo';
+import type { UndoPreview } from '../features/undo/core/preview';
+import type { UndoResult } from '../core/task/take-back';
+import { Upload } from '../storage/copies/upload';
 
 /** Options of {@link TaskHandle.answer}. */
 export type AnswerOptions = Pick<HumanAnswer, 'hash' | 'by'> & Partial<Pick<HumanAnswer, 'note'>>;
@@ -247,9 +251,13 @@ export class TaskHandle<Result = Record<string, unknown>> {
    */
   async send(name: string, data?: unknown, options: SendOptions = {}): Promise<SentMessage> {
     warnOfUnknown('task.send', options, { id: true });
-    const message = await makeMessage(this.artifacts, name, data, options);
+    const upload = new Upload(this.artifacts);
+    const message = await makeMessage(upload, name, data, options);
+    await upload.commit({ namespace: this.client.options.namespace, id: this.id });
     try {
-      return await sendMessage(this.target(), this.id, message);
+      const sent = await sendMessage(this.target(), this.id, message);
+      await upload.markStarted();
+      return sent;
     } catch (error) {
       throw this.translate(error);
     }
@@ -295,6 +303,27 @@ export class TaskHandle<Result = Record<string, unknown>> {
    */
   async answer(step: string, answer: string, { hash, note = '', by }: AnswerOptions): Promise<void> {
     await this.update(ANSWER_UPDATE, { step, answer, hash, note, ...omitUndefined({ by }) });
+  }
+
+  /**
+   * Returns the steps that {@link undo} would compensate, the effects that would stay, and the forks that share the
+   * effects. Changes nothing, and needs no worker. Throws like {@link undo}.
+   */
+  async previewUndo(): Promise<UndoPreview> {
+    return previewUndo({ temporal: this.client, artifacts: this.artifacts }, this.id);
+  }
+
+  /**
+   * Starts to compensate the steps of a completed task, turn or batch in reverse order. Returns the task that does
+   * this, `<id>.resume`. Every call returns the same undo. Throws UndoRefused if the task has not completed, has
+   * passed its pivot, has no step to undo, or if its history has expired. Also throws TaskNotFound.
+   *
+   * @example
+   * const { undone } = await (await task.undo()).result();
+   */
+  async undo(): Promise<TaskHandle<UndoResult>> {
+    const id = await undo({ temporal: this.client, artifacts: this.artifacts }, this.id);
+    return new TaskHandle(this.client, this.artifacts, id);
   }
 
   /**

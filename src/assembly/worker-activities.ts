@@ -12,10 +12,11 @@ import { TemporalLocks } from '../client/saga/locks';
 import {
   DECIDE_ACTIVITY,
   MAIN,
+  PASS_ACTIVITY,
   RANGE_ACTIVITY,
   RESOLVE_TASK_ACTIVITY,
   SWEEP_WORKFLOW,
-  PASS_ACTIVITY,
+  UNDO_RANGE_ACTIVITY,
 } from '../core/names';
 import { ownActivities } from '../workers/own-activities';
 import { decideLocallyActivity } from '../activities/leadership/decide-locally';
@@ -29,6 +30,7 @@ import type { WorkerActivities } from '../workers/queue-workers';
 import type { PassRequest } from '../core/delegation/pass';
 import { retryOnlyOutages } from '../activities/retry-only-outages';
 import { RecordCache } from '../storage/record-cache';
+import { undoRangeActivity } from '../features/undo/worker/undo-range';
 
 const PASS_ATTEMPTS = 6;
 /** In ms. A cancellation waits for a pass. */
@@ -64,6 +66,7 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
     ...activities,
     ...hookActivities(options, artifacts),
     ...turnActivities({ temporal: options.client, cadre, artifacts, agents: team.agents }),
+    [UNDO_RANGE_ACTIVITY]: undoRangeActivity({ temporal: options.client, artifacts }),
     [SWEEP_WORKFLOW]: () => sweep(options.client, cadre),
     [RESOLVE_TASK_ACTIVITY]: resolveTaskActivity(options.tasks ?? [], mayConvert),
     [DECIDE_ACTIVITY]: decideLocallyActivity({ ...options, ...team, term: () => options.present.term }),

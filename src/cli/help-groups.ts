@@ -5,7 +5,7 @@ import type { Command } from 'commander';
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
   'Everyday commands:': ['init', 'dev', 'run', 'ui', 'list', 'show'],
   'Start work:': ['tasks', 'chat', 'batch', 'eval', 'schedules', 'saga'],
-  'Answer and steer:': ['inbox', 'answer', 'send', 'cancel', 'resume'],
+  'Answer and steer:': ['inbox', 'answer', 'send', 'cancel', 'undo', 'resume'],
   'Explain a task:': ['log', 'why', 'state', 'diff', 'fork', 'export', 'verify'],
   'Watch the team:': ['status', 'cost', 'budget', 'breakers', 'breaker', 'leader'],
   'Shared knowledge:': ['knowledge', 'agents', 'agent'],

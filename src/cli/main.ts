@@ -30,6 +30,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   diff: async () => (await import('./commands/diff.js')).diffCommand,
   why: async () => (await import('./commands/why.js')).whyCommand,
   cancel: async () => (await import('./commands/cancel.js')).cancelCommand,
+  undo: async () => (await import('../features/undo/cli/undo.js')).undoCommand,
   fork: async () => (await import('./commands/fork.js')).forkCommand,
   inbox: async () => (await import('./commands/inbox.js')).inboxCommand,
   answer: async () => (await import('./commands/answer.js')).answerCommand,

@@ -112,6 +112,8 @@ export type { TaskLineage } from './task/task-lineage';
 export type * from './deprecated-names';
 export { firstParting } from './deprecated-names';
 export type { ForkOptions, Forked } from './task/fork';
+export type { UndoResult } from '../core/task/take-back';
+export type { UndoPreview } from '../features/undo/core/preview';
 export type { ForkOverrides } from '../core/log/fork';
 export type { Point, TaskMoment } from '../core/log/point';
 export {
@@ -144,6 +146,7 @@ export {
   type ThreadOptions,
   type ThreadSendOptions,
 } from '../features/thread/client/thread';
+export type { ListedThread } from '../features/thread/client/list-threads';
 export type { MessagePart, ThreadMessage } from '../core/thread/message';
 export type {
   DeleteOptions,

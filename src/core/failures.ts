@@ -222,6 +222,10 @@ export const FAILURES = {
     retryable: false,
     fix: 'Nothing to do: the steps of the terminated execution were undone, as requested.',
   },
+  UndoRefused: {
+    retryable: false,
+    fix: 'Nothing was undone. Run `cadre show ID` to see the state of the task.',
+  },
   NothingToResume: {
     retryable: false,
     fix: 'Run `cadre saga show ID` to see how it ended and what was undone.',

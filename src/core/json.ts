@@ -1,3 +1,5 @@
+import { firstCharacters } from './one-line';
+
 /** A value that is unchanged after `JSON.parse(JSON.stringify(value))`. */
 export type Json = null | boolean | number | string | Json[] | { [key: string]: Json };
 
@@ -71,7 +73,7 @@ export function valueAt(value: unknown, path: readonly string[]): unknown {
  */
 export function shownJson(value: unknown): string {
   try {
-    return JSON.stringify(value)?.slice(0, 80) ?? 'nothing';
+    return firstCharacters(JSON.stringify(value) ?? 'nothing', 80);
   } catch {
     return typeof value;
   }

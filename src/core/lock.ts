@@ -45,6 +45,8 @@ export interface LockStart {
 /** The request to acquire a key. */
 export interface LockRequest {
   readonly key: string;
+  /** Present if the activity is retried until the key is free. */
+  readonly waits?: true;
 }
 
 /** The request to release a key. Contains the holder's root. */

@@ -66,6 +66,14 @@ export const END_TURN_ACTIVITY = 'cadreEndTurn';
 export const ENQUEUE_UPDATE = 'enqueue';
 export const DEQUEUE_SIGNAL = 'dequeue';
 
+/** The workflow type that undoes a batch, and its activity for one range of rows. */
+export const UNDO_BATCH_WORKFLOW = 'cadreUndoBatch';
+export const UNDO_RANGE_ACTIVITY = 'cadreUndoRange';
+/** Local activity that notifies a thread that one of its turns was undone. */
+export const TURN_UNDONE_ACTIVITY = 'cadreTurnUndone';
+/** Memo that is true if the workflow undoes a completed task, row or batch. */
+export const UNDO_MEMO = 'undo';
+
 /** Cadre's workflow types without steps. They have no task log, no costs and nothing to undo. */
 export const SERVICE_WORKFLOWS: readonly string[] = [
   AGENT_WORKFLOW,
@@ -76,6 +84,7 @@ export const SERVICE_WORKFLOWS: readonly string[] = [
   LOCK_WORKFLOW,
   SWEEP_WORKFLOW,
   THREAD_WORKFLOW,
+  UNDO_BATCH_WORKFLOW,
 ];
 
 /** The workflow type of a batch, and the activity that runs a range of its rows. */
@@ -266,9 +275,14 @@ export function electionId(cadre: string): string {
   return `${cadre}.election`;
 }
 
-/** Returns the id of the workflow that resumes a terminated one. */
+/** Returns the id of the workflow that resumes or undoes the workflow `id`. */
 export function resumeId(id: string): string {
   return `${id}.resume`;
+}
+
+/** Returns the id of the first task in a chain of resumes. */
+export function originalId(id: string): string {
+  return id.replace(/(?:\.resume)+$/, '');
 }
 
 /** Returns the id of fork `number` of the task `id`. Numbers start at 1. */

@@ -15,7 +15,10 @@ export type ResumeOrigin = {
   readonly runId: string;
 } & (
   | { readonly kind: 'continuedAsNew' }
-  /** The execution was ended from outside at `at` (ms since 1970) and could run no more code. */
+  /**
+   * The execution was ended from outside at `at` (ms since 1970) and could run no more code. The undo of a completed
+   * task has this origin too, with `takenBack` in its snapshot, so that workers of all versions undo its steps.
+   */
   | { readonly kind: 'terminated'; readonly at: number }
   /** The execution reached its budget at `at` (ms since 1970) and continues with a larger one. */
   | { readonly kind: 'raised'; readonly at: number }

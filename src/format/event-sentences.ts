@@ -32,7 +32,9 @@ function statementOf(event: LoggedTaskEvent): string {
     case 'taskStarted':
       return 'The task started';
     case 'taskResumed':
-      return 'The task continued from an earlier state';
+      return event.snapshot.takenBack
+        ? `The undo of ${event.origin.workflowId} began`
+        : 'The task continued from an earlier state';
     case 'planRequested':
       return 'The task asked the leader for a plan';
     case 'planned':
@@ -163,7 +165,7 @@ function statementOf(event: LoggedTaskEvent): string {
     case 'continuedAsNew':
       return 'The task continued in a new run, to keep its history short';
     case 'taskCompleted':
-      return 'The task completed';
+      return event.undone ? 'The task is undone' : 'The task completed';
     case 'taskFailed':
       return `The task failed with ${event.failure.type}: ${event.failure.message}`;
     case 'taskCancelled':

@@ -10,6 +10,7 @@ import type {
 import { CadreError, isCadreError } from '../core/failures';
 import { isRecord } from '../core/json';
 import { splitFiles } from './file-tokens/split-files';
+import { firstCharacters, lastCharacters } from '../core/one-line';
 
 /**
  * Maximum length of a tool result in characters, for results that the model has not seen yet (`latest`) and
@@ -126,7 +127,7 @@ function shorter(text: string, room: number): string {
   if (text.length <= room) return text;
   const end = Math.min(200, Math.floor(room / 4));
   const left = text.length - room;
-  return `${text.slice(0, room - end)}\n[${left} characters left out]\n${text.slice(-end)}`;
+  return `${firstCharacters(text, room - end)}\n[${left} characters left out]\n${lastCharacters(text, end)}`;
 }
 
 /** Length of the prompt as JSON, without files. */

@@ -29,6 +29,7 @@ import { Steering } from './steering';
 import { wholeText, withoutOpenCalls } from './tools/provider-tools';
 import { ToolRun } from './tools/tool-run';
 import type { Answer, Conversation } from './loop/conversation-options';
+import { RefusedContent } from './thread/refused-content';
 
 /** A conversation with its transcript. */
 export type Conversing<Value> = Conversation<Value> & { readonly transcript: StepTranscript };
@@ -51,10 +52,11 @@ export async function converse<Value>(
     askForSummary(conversation, models, ...request),
   );
   const models = new ConversationModels(conversation, transcript, () => compaction.isPossible, preferred);
-  const loop = new SdkLoop(conversation, transcript, models, steering, compaction);
+  const refused = new RefusedContent(transcript, turn);
+  const loop = new SdkLoop(conversation, transcript, models, steering, compaction, refused);
   readEarlierResults(conversation);
   if (!(await transcript.open(conversation, toMessages(conversation.prompt), steering))) {
-    await compaction.beginTurn();
+    await beginTurn(compaction, refused);
     await beginAsking(transcript, steering);
   } else if (
     transcript.state.unfinished === undefined &&
@@ -88,6 +90,14 @@ export async function converse<Value>(
       return reading.value;
     }
   }
+}
+
+/** The request for a summary has the earlier turns too, so a provider may refuse it. */
+function beginTurn(compaction: Compaction, refused: RefusedContent): Promise<void> {
+  return compaction.beginTurn().catch(async (error: unknown) => {
+    if (!(await refused.hideNext(error))) throw error;
+    return beginTurn(compaction, refused);
+  });
 }
 
 /** Inserts the texts of `task.say`, and starts the counts for the next answer. */
@@ -136,9 +146,15 @@ function sendBack<Value>(
 }
 
 async function saveTurn<Value>(
-  { turn, transcript }: Conversing<Value>,
+  { turn, transcript, context }: Conversing<Value>,
   change = (messages: ModelMessage[]): ModelMessage[] => messages,
 ): Promise<void> {
+  const { earlier } = transcript.view;
+  if (earlier?.hasHidden) {
+    await turn?.keepHistory(earlier.history);
+    const rationale = 'The provider refused content of earlier turns, so the model no longer gets it';
+    context.decide({ type: 'promptShortened', rationale });
+  }
   await turn?.save(
     change(joinMessages(transcript.messages.slice(turn.isHanded ? transcript.view.opening : 0))),
   );

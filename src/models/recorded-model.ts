@@ -32,6 +32,7 @@ import { omitUndefined } from '../core/omit-undefined';
 import { chatTrace } from './chat-trace';
 import { promptMessage } from '../storage/transcript/prompt-messages';
 import type { Call } from '../activities/calls/call';
+import { withTextFiles } from './providers/text-files';
 
 /** Options and hooks for the calls of a model. */
 export interface ModelWatch {
@@ -100,7 +101,12 @@ export async function recordedModel(
       reservesLess: (asked, short) => smallerReservation(asked, short, most, price),
       run: (reserved) => {
         onMake();
-        const limited = withSupportedEffort(withReservedLimit(params, most, reserved), name, model.provider);
+        const readable = files.length === 0 ? params : withTextFiles(params, model.provider);
+        const limited = withSupportedEffort(
+          withReservedLimit(readable, most, reserved),
+          name,
+          model.provider,
+        );
         const request = (onPiece?: OnPiece | 'ifRequired'): Promise<LanguageModelV3GenerateResult> =>
           readAnswer(() => createAsk(model, name, onPiece)(limited), name, context.signal);
         return stream === true ? showPieces(context, request) : request(stream || undefined);

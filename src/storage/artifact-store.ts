@@ -7,6 +7,8 @@ import { CadreError, inputInvalid } from '../core/failures';
 import type { ArtifactReference } from '../core/stored';
 import { artifactPath, recordName, recordPath, referenceOf } from './artifact-path';
 import { syncFolder } from './sync-folder';
+import { findCopy } from './copies/find-copy';
+import { looksEncrypted } from './encryption/keyring';
 
 /**
  * Stores artifacts (values that are too large for history, addressed by the hash of their content) and
@@ -14,7 +16,7 @@ import { syncFolder } from './sync-folder';
  * content twice has no further effect.
  */
 export interface ArtifactStore {
-  /** Stores `content`. It is durable when the promise resolves. */
+  /** Stores `content` without an owner, so no deletion removes it. It is durable when the promise resolves. */
   put(content: Uint8Array): Promise<ArtifactReference>;
   /** Returns the stored content. Throws ArtifactMissing if it is missing or was changed. */
   get(reference: ArtifactReference): Promise<Uint8Array>;
@@ -80,7 +82,7 @@ export class FileArtifactStore implements ArtifactStore {
     try {
       content = await readFile(path);
     } catch (cause) {
-      throw this.missing(reference, cause);
+      return this.orMissing(reference, cause, () => findCopy(this, reference));
     }
     if ((await referenceOf(content)).artifact !== reference.artifact) {
       // Remove the file, so that the next attempt with this content writes it again.
@@ -91,12 +93,16 @@ export class FileArtifactStore implements ArtifactStore {
   }
 
   async preview(reference: ArtifactReference, length: number): Promise<Uint8Array> {
-    const path = this.pathOf(reference.artifact);
-    try {
-      return await buffer(createReadStream(path, { end: length - 1 }));
-    } catch (cause) {
-      throw this.missing(reference, cause);
-    }
+    const readStart = (path: string): Promise<Buffer> => buffer(createReadStream(path, { end: length - 1 }));
+    const readCopy = async (name: string): Promise<Uint8Array | undefined> => {
+      const start = await readStart(join(this.folder, name)).catch((cause: unknown) =>
+        this.unlessGone(cause),
+      );
+      return start && !looksEncrypted(start) ? start : undefined;
+    };
+    return readStart(this.pathOf(reference.artifact)).catch((cause: unknown) =>
+      this.orMissing(reference, cause, () => findCopy(this, reference, readCopy)),
+    );
   }
 
   async record(name: string, content: Uint8Array): Promise<Uint8Array> {
@@ -180,10 +186,16 @@ export class FileArtifactStore implements ArtifactStore {
     throw this.unavailable(cause);
   }
 
-  /** Returns the error of a failed read. */
-  private missing({ artifact }: ArtifactReference, cause: unknown): CadreError {
-    if (codeOf(cause) !== 'ENOENT') return this.unavailable(cause);
-    return new CadreError('ArtifactMissing', `No artifact ${artifact} in ${this.folder}`, { cause });
+  /** Continues after a failed read with the copies of tasks. */
+  private async orMissing(
+    { artifact }: ArtifactReference,
+    cause: unknown,
+    find: () => Promise<Uint8Array | undefined>,
+  ): Promise<Uint8Array> {
+    if (codeOf(cause) !== 'ENOENT') throw this.unavailable(cause);
+    const copy = await find();
+    if (copy !== undefined) return copy;
+    throw new CadreError('ArtifactMissing', `No artifact ${artifact} in ${this.folder}`, { cause });
   }
 
   private unavailable(cause: unknown): CadreError {

@@ -143,6 +143,8 @@ class Tables {
   constructor(private readonly database: Database) {
     database.exec('PRAGMA journal_mode = WAL');
     database.exec('PRAGMA synchronous = FULL');
+    // Overwrites the old place of a row that is moved or erased.
+    database.exec('PRAGMA secure_delete = ON');
     database.exec(SCHEMA);
     const one = 'action = ? AND agent = ? AND name = ?';
     this.select = database.prepare(
@@ -200,13 +202,14 @@ class Tables {
   }
 
   erase(action: string): number {
-    // Overwrite the removed rows in the file.
-    this.database.exec('PRAGMA secure_delete = ON');
-    return this.inWriteTransaction(() => {
+    const erased = this.inWriteTransaction(() => {
       const { changes } = this.database.prepare('DELETE FROM effects WHERE action = ?').run([action]);
       if (changes > 0) this.tombstone(action);
       return changes;
     });
+    // The write-ahead log still has the removed rows.
+    if (erased > 0) this.database.exec('PRAGMA wal_checkpoint(TRUNCATE)');
+    return erased;
   }
 
   recordOf(action: string): ActionRecord {

@@ -12,6 +12,15 @@ export function usesEarlierLayout(): boolean {
   return process.env['CADRE_FLAT_CALLS'] === '1';
 }
 
+export type DeletingStore = ArtifactStore &
+  Required<Pick<ArtifactStore, 'listRecords' | 'removeRecords' | 'removeRecord'>>;
+
+export function canDelete(store: ArtifactStore): store is DeletingStore {
+  return (['listRecords', 'removeRecords', 'removeRecord'] as const).every(
+    (name) => store[name] !== undefined,
+  );
+}
+
 /** The task or batch that a root belongs to. */
 export interface Owner {
   readonly id: string;

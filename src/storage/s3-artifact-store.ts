@@ -4,6 +4,8 @@ import type { ArtifactReference } from '../core/stored';
 import { artifactPath, recordName, recordPath, referenceOf } from './artifact-path';
 import type { ArtifactStore, ListedRecord } from './artifact-store';
 import { S3Bucket, type S3BucketOptions } from './s3-bucket';
+import { findCopy } from './copies/find-copy';
+import { looksEncrypted } from './encryption/keyring';
 
 export type { S3Credentials } from './s3-bucket';
 export type S3ArtifactStoreOptions = S3BucketOptions;
@@ -34,9 +36,12 @@ export class S3ArtifactStore implements ArtifactStore {
     return reference;
   }
 
-  async get({ artifact, bytes }: ArtifactReference): Promise<Uint8Array> {
+  async get(reference: ArtifactReference): Promise<Uint8Array> {
+    const { artifact, bytes } = reference;
     const content = (await this.bucket.read(artifactPath(artifact), bytes))?.content;
     if (content === undefined) {
+      const copy = await findCopy(this, reference);
+      if (copy !== undefined) return copy;
       throw new CadreError('ArtifactMissing', `No artifact ${artifact} in ${this.location}`);
     }
     if ((await referenceOf(content)).artifact !== artifact) {
@@ -49,7 +54,13 @@ export class S3ArtifactStore implements ArtifactStore {
     const { artifact, bytes } = reference;
     // S3 rejects a range of an empty object.
     if (bytes <= length) return this.get(reference);
-    const content = await this.bucket.readStart(artifactPath(artifact), length);
+    const readCopy = async (name: string): Promise<Uint8Array | undefined> => {
+      const start = await this.bucket.readStart(name, length);
+      return start && !looksEncrypted(start) ? start : undefined;
+    };
+    const content =
+      (await this.bucket.readStart(artifactPath(artifact), length)) ??
+      (await findCopy(this, reference, readCopy));
     if (content !== undefined) return content;
     throw new CadreError('ArtifactMissing', `No artifact ${artifact} in ${this.location}`);
   }

@@ -8,17 +8,23 @@ import type { StoredFile } from '../core/stored-file';
 import { referenceOf } from './artifact-path';
 import type { ArtifactStore } from './artifact-store';
 import { mediaTypeOf } from './media-type';
+import { lastCharacters } from '../core/one-line';
+import { ADOPT, type OwningStore } from './copies/owned-store';
+import { isArtifactReference } from '../core/stored';
 
-export type FileStore = Pick<ArtifactStore, 'put'>;
+export type FileStore = OwningStore;
 
 /** Computes references and stores nothing, for validating inputs. */
 export const NO_STORE: FileStore = { put: referenceOf };
 
 const NAME_MAXIMUM_LENGTH = 255;
 
-/** Stores a `File` or `Blob`, and returns the value for a field of `file()`. Throws InputTooLarge. */
-export async function storeFile(artifacts: FileStore, file: Blob): Promise<StoredFile> {
-  const name = basename((file as Partial<File>).name ?? 'file').slice(-NAME_MAXIMUM_LENGTH);
+/**
+ * Stores a `File` or `Blob`, and returns the value for a field of `file()`. No deletion removes it: to tie a file to a
+ * task, pass the `File` itself to the client. Throws InputTooLarge.
+ */
+export async function storeFile(artifacts: Pick<ArtifactStore, 'put'>, file: Blob): Promise<StoredFile> {
+  const name = lastCharacters(basename((file as Partial<File>).name ?? 'file'), NAME_MAXIMUM_LENGTH);
   checkFileSize(name, file.size);
   const content = Buffer.from(await file.arrayBuffer());
   const mediaType = mediaTypeOf(content, name, file.type);
@@ -37,23 +43,35 @@ export async function storePath(artifacts: FileStore, path: string): Promise<Sto
   return storeFile(artifacts, new File([await readFile(path).catch(unreadable)], basename(path)));
 }
 
-/** Returns `value` with each `File` and `Blob` stored and replaced. Returns the same value if it has none. */
+/**
+ * Returns `value` with each `File` and `Blob` stored and replaced. Returns the same value if it has none. The owner
+ * also gets the files that were stored before.
+ */
 export async function storeFiles(artifacts: FileStore, value: unknown): Promise<unknown> {
-  const blobs = findBlobs(value);
+  await adoptFiles(artifacts, value);
+  const blobs = listObjects(value).filter(isBlob);
   if (blobs.length === 0) return value;
   const stored = new Map<unknown, StoredFile>();
   for (const blob of blobs) stored.set(blob, await storeFile(artifacts, blob));
   return JSON.parse(JSON.stringify(value, (_key, item: unknown) => stored.get(item) ?? item));
 }
 
+/** Gives the store's owner a copy of each artifact that `value` refers to. */
+export async function adoptFiles(artifacts: FileStore, value: unknown): Promise<void> {
+  if (artifacts[ADOPT] === undefined) return;
+  const references = listObjects(value).filter(isArtifactReference);
+  for (const reference of new Map(references.map((one) => [one.artifact, one])).values())
+    await artifacts[ADOPT](reference);
+}
+
 /** Does not recurse, because inputs may be deep or cyclic. Later checks refuse those with a clear message. */
-function findBlobs(value: unknown): Blob[] {
+function listObjects(value: unknown): unknown[] {
   const seen = new Set([value]);
   for (const item of seen) {
     if (typeof item !== 'object' || item === null || isBlob(item) || ArrayBuffer.isView(item)) continue;
     for (const inner of Object.values(item)) if (typeof inner === 'object') seen.add(inner);
   }
-  return [...seen].filter(isBlob);
+  return [...seen];
 }
 
 /** Frameworks have their own classes for uploads, so `instanceof` would miss them. */

@@ -3,6 +3,8 @@ import { type Stored, isArtifactReference } from '../core/stored';
 import { strictJson } from '../core/strict-json';
 import type { ArtifactStore } from './artifact-store';
 import { isSmall, readJson, textBytes, writeJson } from './large-json';
+import { ADOPT, type OwningStore, putOwned } from './copies/owned-store';
+import { adoptFiles } from './store-file';
 
 /**
  * Maximum size of a value as JSON, in bytes. Version 0.1.0 could not store larger values either: its worker
@@ -17,7 +19,7 @@ export const VALUE_MAXIMUM_BYTES = 400 * 1024 * 1024;
  * or an object that contains itself.
  */
 export async function store<Value>(
-  artifacts: ArtifactStore,
+  artifacts: OwningStore,
   value: Value,
   inlineMaximum: number,
   what = "The agent's output or decision",
@@ -27,7 +29,19 @@ export async function store<Value>(
   // Return the parsed JSON, not `value`, so that callers get the same result in both cases.
   return Buffer.byteLength(json) <= inlineMaximum
     ? { value: JSON.parse(json.toString()) as Value }
-    : artifacts.put(typeof json === 'string' ? Buffer.from(json) : json);
+    : putOwned(artifacts, typeof json === 'string' ? Buffer.from(json) : json);
+}
+
+/** Like {@link store} for a result. The task gets its own copy of each file in it that another task owns. */
+export async function storeResult<Value>(
+  artifacts: OwningStore,
+  value: Value,
+  inlineMaximum: number,
+  what: string,
+): Promise<Stored<Value>> {
+  const stored = await store(artifacts, value, inlineMaximum, what);
+  if (ADOPT in artifacts) await adoptFiles(artifacts, value);
+  return stored;
 }
 
 function tooLargeError(what: string, bytes: number): CadreError {

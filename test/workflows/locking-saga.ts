@@ -24,7 +24,7 @@ export async function holding(start: Holding): Promise<string> {
   const root = snapshot?.root ?? taskRoot(workflowId, firstExecutionRunId);
   let end: 'complete' | 'fail' | 'continueAsNew' | undefined;
   setHandler(endSignal, (how) => void (end = how));
-  await acquireLock({ root, step: 'lock', kind: 'lock', term: 0, version: 1 }, key);
+  await acquireLock({ root, step: 'lock', kind: 'lock', term: 0, version: 1 }, { key });
   try {
     await condition(() => end !== undefined);
   } finally {

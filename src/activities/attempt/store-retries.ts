@@ -8,6 +8,7 @@ import type { ArtifactStore } from '../../storage/artifact-store';
 import type { EffectLedger } from '../../storage/effect-ledger';
 import { telemetry } from '../telemetry/telemetry';
 import type { AttemptScope } from './scope';
+import { ADOPT, type OwningStore, PUT_OWNED } from '../../storage/copies/owned-store';
 
 /** First and longest pause between two tries, in ms. */
 const PAUSES = [100, 2000] as const;
@@ -73,7 +74,8 @@ export class StoreRetries {
   }
 
   artifacts(store: ArtifactStore): ArtifactStore {
-    return this.repeating(store, 'ArtifactsUnavailable', ['put', 'get', 'record', 'recall']);
+    const methods = ['put', 'get', 'record', 'recall', PUT_OWNED, ADOPT] as const;
+    return this.repeating<ArtifactStore & OwningStore>(store, 'ArtifactsUnavailable', methods);
   }
 
   ledger(ledger: EffectLedger): EffectLedger {

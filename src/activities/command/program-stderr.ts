@@ -3,7 +3,7 @@
  * variables are hidden in both.
  */
 import { stripVTControlCharacters } from 'node:util';
-import { oneLine } from '../../core/one-line';
+import { firstCharacters, lastCharacters, oneLine } from '../../core/one-line';
 import { Secrets } from '../../core/secrets';
 import type { AgentLog } from '../agent-log';
 
@@ -48,18 +48,18 @@ export class ProgramStderr {
   /** End of the text, on one line of at most 1,000 characters. */
   get tail(): string {
     const text = oneLine(stripVTControlCharacters(this.kept), 2 * TAIL_LENGTH);
-    return text.length <= TAIL_LENGTH ? text : `…${text.slice(1 - TAIL_LENGTH)}`;
+    return text.length <= TAIL_LENGTH ? text : `…${lastCharacters(text, TAIL_LENGTH - 1)}`;
   }
 
   private pass(length: number): void {
     const text = this.pending.slice(0, length);
     this.pending = this.pending.slice(length);
-    this.kept = (this.kept + text).slice(-2 * TAIL_LENGTH);
+    this.kept = lastCharacters(this.kept + text, 2 * TAIL_LENGTH);
     const [first = '', ...rest] = text.split('\n');
-    this.line = (this.line + first).slice(0, LINE_LENGTH);
+    this.line = firstCharacters(this.line + first, LINE_LENGTH);
     for (const next of rest) {
       this.write(this.line);
-      this.line = next.slice(0, LINE_LENGTH);
+      this.line = firstCharacters(next, LINE_LENGTH);
     }
   }
 

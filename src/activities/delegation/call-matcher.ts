@@ -1,6 +1,6 @@
 /** Matches the calls that a caller makes with those that its task has recorded, and collects the new ones. */
 import { CALLS_MAXIMUM, tooManyCalls } from '../../core/delegation/call-limits';
-import type { CallRecord, Wait } from '../../core/delegation/types';
+import type { CallOrigin, CallRecord, Wait } from '../../core/delegation/types';
 import { failureInfo } from '../../core/failure-info';
 import { CadreError, fieldError } from '../../core/failures';
 import { canonicalJson } from '../../core/json';
@@ -72,7 +72,7 @@ export class CallMatcher {
     all: HandoffOptions & VoteCallOptions = {},
   ): MatchedCall {
     checkAgents(who, 'call');
-    const { trusted, id: own, conversation, place, ...options } = all;
+    const { trusted, id: own, conversation, place, toolCallId, ...options } = all;
     const placed = this.findAt(place);
     if (placed !== undefined) return this.take(placed);
     const name = 'name' in who ? who.name : 'vote';
@@ -93,7 +93,7 @@ export class CallMatcher {
         ...makeStep(id, who, undefined, options),
         ...omitUndefined({ input, conversation }),
       }),
-      place,
+      omitUndefined({ place, toolCallId }),
     );
   }
 
@@ -126,13 +126,13 @@ export class CallMatcher {
     name: string,
     untrusted: string | undefined,
     make: (id: string) => Step,
-    place?: string,
+    origin: Pick<CallOrigin, 'place' | 'toolCallId'> = {},
   ): MatchedCall {
     const key = hashText(canonicalJson(identity));
     const record = this.unmatched.get(key)?.shift();
     if (record !== undefined && !record.spare) return { id: record.id, record };
     const id = record?.id ?? this.correctId(name) ?? this.findFreeId(name);
-    const call = { by: this.caller, key, after: this.results, ...omitUndefined({ untrusted, place }) };
+    const call = { by: this.caller, key, after: this.results, ...omitUndefined({ untrusted }), ...origin };
     this.added.push({ ...make(id), call });
     return { id };
   }

@@ -25,6 +25,7 @@ export type AgentCallOptions<Output = unknown> = Omit<StepOptions<Output>, 'need
 export type HandoffOptions = AgentCallOptions & {
   readonly conversation?: Stored<string>;
   readonly place?: string;
+  readonly toolCallId?: string;
 };
 
 /** Options of a call of several agents, which vote. */

@@ -9,6 +9,7 @@ import type { ArtifactStore } from '../../storage/artifact-store';
 import { load } from '../../storage/stored-values';
 import type { AnyAgent } from '../define-agent';
 import { omitUndefined } from '../../core/omit-undefined';
+import { firstCharacters } from '../../core/one-line';
 
 /**
  * Local activity that sends decisions and knowledge from a task to its agents' replicas. Fails with
@@ -82,8 +83,8 @@ function fitting(decision: RememberedDecision): RememberedDecision {
   if (jsonBytes(decision) <= MESSAGE_MAXIMUM_BYTES) return decision;
   const { type, rationale, task, step } = decision;
   return {
-    type: type.slice(0, TEXT_MAXIMUM_LENGTH),
-    rationale: rationale.slice(0, TEXT_MAXIMUM_LENGTH),
+    type: firstCharacters(type, TEXT_MAXIMUM_LENGTH),
+    rationale: firstCharacters(rationale, TEXT_MAXIMUM_LENGTH),
     task,
     step,
   };

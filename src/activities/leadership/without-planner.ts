@@ -5,6 +5,7 @@ import type { Plan } from '../../core/task/plan';
 import type { RosterEntry } from '../../core/policy';
 import type { AnyAgent } from '../define-agent';
 import { jsonSchemaOf } from '../json-schema';
+import { firstCharacters } from '../../core/one-line';
 
 /** Agent that may get the goal. */
 type Candidate = Pick<RosterEntry, 'name' | 'input'>;
@@ -30,7 +31,7 @@ export function planWithoutPlanner(goal: string, agents: readonly Candidate[]): 
     throw new CadreError('PlanMissing', `There is no plan and no planner for this goal (agents: ${names})`);
   }
   const input = inputFor(goal, only);
-  const instruction = goal.slice(0, INSTRUCTION_MAXIMUM_LENGTH);
+  const instruction = firstCharacters(goal, INSTRUCTION_MAXIMUM_LENGTH);
   return { steps: [{ id: only.name, agent: only.name, instruction, ...input }] };
 }
 

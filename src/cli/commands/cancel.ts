@@ -33,7 +33,7 @@ async function cancel(id: string, flags: CancelFlags, output: Output): Promise<n
     const task = session.client.task(id);
     const { state } = await task.describe();
     if (!isOpen(state.phase)) {
-      if (flags.undo) warnOfFlag('--undo', 'on a task that has ended');
+      if (flags.undo) warnOfFlag('--undo', `on a task that has ended: run \`cadre undo ${id}\``);
       output.line(`${id} has ended already: ${formatPhase(state.phase)}.`);
       output.value({ task: id, cancelRequested: false, phase: state.phase });
       return EXIT.done;

@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import type { TaskSummary } from '../../client/task/list-tasks';
 import { formatRows } from '../../features/batch/format/rows';
 import { formatUnreadable } from '../../format/unreadable';
@@ -9,10 +9,13 @@ import { EXIT } from '../exit';
 import { type Output, duration, stamp, table } from '../output';
 import { openSession } from '../session';
 import { wholeNumber } from '../options/whole-number';
+import { formatUndo } from '../../format/undo';
+import { writeThreads } from '../../features/thread/cli/thread-list';
 
 interface ListFlags extends CommonFlags {
   readonly limit: number;
   readonly needsAttention?: boolean;
+  readonly owner?: string;
 }
 
 export function listCommand(program: Command, execute: Execute): void {
@@ -21,6 +24,9 @@ export function listCommand(program: Command, execute: Execute): void {
       .command('list')
       .description('list the tasks of the cadre: running ones first, then the latest')
       .option('--needs-attention', 'only tasks that wait for a person (see cadre inbox)')
+      .addOption(
+        new Option('--owner <user>', 'list the threads of this owner instead').conflicts('needsAttention'),
+      )
       .option('--limit <n>', 'maximum number of tasks, from 1 to 10,000', wholeNumber(1, 10_000), 20),
   ).action((flags: ListFlags) => execute(flags, (output) => list(flags, output)));
 }
@@ -28,6 +34,8 @@ export function listCommand(program: Command, execute: Execute): void {
 async function list(flags: ListFlags, output: Output): Promise<number> {
   const session = await openSession(flags);
   try {
+    if (flags.owner !== undefined)
+      return await writeThreads(session.client, flags.owner, flags.limit, output);
     const rows: string[][] = [];
     const tasks: TaskSummary[] = [];
     for await (const task of session.client.list({
@@ -37,7 +45,10 @@ async function list(flags: ListFlags, output: Output): Promise<number> {
       output.value(task);
       tasks.push(task);
       const took = duration((task.endedAt ?? Date.now()) - task.startedAt);
-      const status = task.needsAttention === undefined ? task.status : `waits: ${task.needsAttention}`;
+      const status =
+        task.needsAttention === undefined
+          ? (formatUndo(task.undo) ?? task.status)
+          : `waits: ${task.needsAttention}`;
       rows.push([task.id, status, stamp(task.startedAt), took, formatGoal(task)]);
     }
     if (rows.length === 0) {

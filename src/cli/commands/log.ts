@@ -11,6 +11,8 @@ import { type LogFilter, filterOf, writeEvents } from '../log/log-format';
 import type { Output } from '../output';
 import { openSession } from '../session';
 import { reportFailedHooks } from '../failed-hooks';
+import { formatUndo } from '../../format/undo';
+import { findUndo } from '../../client/task/undo-status';
 
 interface LogFlags extends CommonFlags, LogFilter {
   readonly follow?: boolean;
@@ -51,6 +53,8 @@ async function showLog(id: string, flags: LogFlags, output: Output): Promise<num
     } catch (error) {
       if (!interrupt?.signal.aborted) throw error;
     }
+    const undo = opened.session && (await findUndo(opened.session.client.temporal, id));
+    if (undo !== undefined) output.line(`${id} is ${formatUndo(undo.status)}: see cadre log ${undo.id}`);
     if (opened.session !== undefined) await reportFailedHooks(opened.session.client, id, output);
     writeProblems(opened.problems(), output);
     return EXIT.done;
@@ -73,8 +77,12 @@ async function showFamily(id: string, flags: LogFlags, output: Output): Promise<
 }
 
 function writeRelative(one: TaskLineage, at: { of: string; depth: number }, output: Output): void {
-  const { id, status, forkedAt, resumes, children } = one;
-  const how = resumes ? ', resumes it' : forkedAt === undefined ? '' : `, forked at #${forkedAt}`;
+  const { id, status, forkedAt, resumes, undoes, children } = one;
+  const how = resumes
+    ? `, ${undoes ? 'undoes' : 'resumes'} it`
+    : forkedAt === undefined
+      ? ''
+      : `, forked at #${forkedAt}`;
   const name = id === at.of ? output.paint('bold', id) : id;
   output.line(`${'  '.repeat(at.depth)}${name}  ${status}${how}`);
   for (const child of children) writeRelative(child, { ...at, depth: at.depth + 1 }, output);

@@ -31,6 +31,7 @@ import { warnOfFlag } from '../options/ignored-flags';
 import { CONTEXT_OPTION, TENANT_OPTION, scopeOfFlags, takeScopeFlags } from '../options/scope-flags';
 import { keyringFor } from '../../client/extensions/extend-client';
 import { PACKAGE } from '../../util/package-folders';
+import { withoutOwnerYet } from '../../storage/copies/upload';
 
 interface RunFlags extends CommonFlags, StartFlags {
   readonly docs?: string;
@@ -160,7 +161,7 @@ async function namedStart(
 ): Promise<TaskStart> {
   const { name, workflow } = task;
   const given = await withStoredFiles(task, readFields(fields, flags.input, task), () =>
-    openArtifacts(process.env, keyringFor(config.encryptionKeys)),
+    withoutOwnerYet(openArtifacts(process.env, keyringFor(config.encryptionKeys))),
   );
   const goal = makeGoal(name, given);
   const checked = await checkedTaskInput(task, given).catch((error) => {

@@ -32,6 +32,7 @@ import { causingStep } from '../../core/source/causing-step';
 import { showMessages } from '../prompt-lines';
 import { warnIfTaskHasNoWorker } from '../no-worker-warning';
 import { showTimeline } from '../timeline-lines';
+import { formatUndo } from '../../format/undo';
 
 const CELL_MAXIMUM_LENGTH = 60;
 /** Part of a result that is shown below the steps. */
@@ -168,7 +169,7 @@ async function showTask(session: Session, task: TaskHandle, output: Output): Pro
   }
   const { state, startedAt, endedAt, history } = description;
   const link = webUiLink(session.at, task.id);
-  output.line(`${output.paint('bold', task.id)}  ${formatStatus(state)}`);
+  output.line(`${output.paint('bold', task.id)}  ${formatUndo(description.undo) ?? formatStatus(state)}`);
   const facts = [
     ['goal', state.goal],
     ...(state.docs === undefined ? [] : [['docs', state.docs]]),
@@ -192,7 +193,7 @@ async function showTask(session: Session, task: TaskHandle, output: Output): Pro
   writeResume(description, output);
   await reportFailedHooks(session.client, task.id, output);
   const { phase } = state;
-  if (phase.kind === 'completed') await writeResultHead(task, output);
+  if (phase.kind === 'completed' && !state.takenBack) await writeResultHead(task, output);
   if (state.compensations !== undefined) {
     output.line();
     const undone = state.compensations.filter(({ kind }) => kind === 'undone').length;

@@ -70,6 +70,8 @@ function formatReason(event: LoggedTaskEvent, value: Loaded | undefined): string
   const { type } = event;
   if (type === 'taskStarted')
     return event.goal === '' ? 'started by workflow code' : `the goal: ${event.goal}`;
+  if (type === 'taskResumed' && event.snapshot.takenBack)
+    return `undoes ${event.origin.workflowId} on request; the earlier reasons are in its log`;
   if (type === 'taskResumed') return formatOrigin(event.origin);
   if (type === 'stepScheduled') {
     return `given to ${event.agent}${event.term === 0 ? '' : ` (term ${event.term})`}`;

@@ -1,16 +1,20 @@
 import type { TaskDescription } from '../../client/task/task-description';
 import { needsResume } from '../../core/task/saga-resume';
 import type { Output } from '../output';
+import { formatUndo } from '../../format/undo';
 
 /**
- * Returns advice for a task that was cut off before its steps were undone. Returns undefined if there is
- * nothing to do.
+ * Returns advice for a task that was cut off before its steps were undone, or names the task that undoes it. Returns
+ * undefined for other tasks.
  */
 export function formatResume({
   id,
   state,
   resumedAs,
-}: Pick<TaskDescription, 'id' | 'state' | 'resumedAs'>): string | undefined {
+  undo,
+}: Pick<TaskDescription, 'id' | 'state' | 'resumedAs' | 'undo'>): string | undefined {
+  if (undo !== undefined)
+    return `It is ${formatUndo(undo)} by ${resumedAs}: see cadre saga show ${resumedAs}`;
   if (state.phase.kind !== 'terminated') return undefined;
   if (resumedAs !== undefined) return `It was resumed as ${resumedAs}: see cadre saga show ${resumedAs}`;
   return needsResume(state) ? `To undo or complete its steps, run cadre saga resume ${id}` : undefined;
@@ -18,7 +22,7 @@ export function formatResume({
 
 /** Writes this advice below the status of a task. */
 export function writeResume(
-  description: Pick<TaskDescription, 'id' | 'state' | 'resumedAs'>,
+  description: Pick<TaskDescription, 'id' | 'state' | 'resumedAs' | 'undo'>,
   output: Output,
 ): void {
   const words = formatResume(description);

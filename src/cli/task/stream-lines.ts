@@ -2,6 +2,7 @@ import type { StreamedText } from '../../client/streams/task-stream';
 import { AGGREGATE_STEP, PLAN_STEP } from '../../core/names';
 import type { LoggedTaskEvent } from '../../core/task/projection';
 import type { Output } from '../output';
+import { firstCharacters } from '../../core/one-line';
 
 /** Maximum length of a line in characters. Longer lines are split. */
 const LINE_LENGTH = 100;
@@ -59,7 +60,7 @@ function splitLine(line: string): string[] {
   let rest = line;
   while (rest.length > LINE_LENGTH) {
     const blank = rest.lastIndexOf(' ', LINE_LENGTH);
-    const length = blank > 0 ? blank + 1 : LINE_LENGTH;
+    const length = blank > 0 ? blank + 1 : firstCharacters(rest, LINE_LENGTH).length;
     parts.push(rest.slice(0, length));
     rest = rest.slice(length);
   }

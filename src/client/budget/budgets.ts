@@ -12,7 +12,7 @@ import {
 import { taskAccount } from '../../core/budget/budget';
 import { accountMemo, readAccountMemo, validAccount } from '../../core/budget/start';
 import { type AccountRow, accountRows, shortfallMessage } from '../../core/budget/format';
-import { BUDGET_WORKFLOW, EXCHANGE_UPDATE, resumeId, taskQueue } from '../../core/names';
+import { BUDGET_WORKFLOW, EXCHANGE_UPDATE, originalId, taskQueue } from '../../core/names';
 import { taskRoot } from '../../core/task/start-events';
 import { isNotFound, readError } from '../connection/grpc-status';
 import { readAccountHistory } from '../history/account-history';
@@ -237,11 +237,4 @@ function afterTaskEnd(state: AccountState): AccountState {
   const { reserved, unseen } = state;
   const steps = { ...NOTHING_SPENT, steps: reserved.steps };
   return { ...state, reserved: steps, unseen: plus(unseen, { ...reserved, steps: 0 }) };
-}
-
-const RESUMED = resumeId('');
-
-/** Returns the id of the original task. Each task that resumes another one adds `.resume` to the id. */
-function originalId(id: string): string {
-  return id.endsWith(RESUMED) ? originalId(id.slice(0, -RESUMED.length)) : id;
 }

@@ -24,7 +24,9 @@ import {
   HAND_OVER_MEMO,
   SERVICE_WORKFLOWS,
   TENANT_MEMO,
+  UNDO_MEMO,
   USAGE_MEMO,
+  originalId,
   resumeId,
   taskQueue,
 } from '../../core/names';
@@ -36,6 +38,7 @@ import { PRESENT_RUN, readFacts } from '../history/history-reader';
 import { type UnreadableTask, readEachTask } from '../listing/unreadable-task';
 import { omitUndefined } from '../../core/omit-undefined';
 import { isTenant } from '../../core/task-scope';
+import { parseRowId } from '../../core/rows';
 
 /** Programs that were written for version 0.1.0 know only these values of `by`. */
 type ReleasedKey = Exclude<CostKey, 'task' | 'tenant'>;
@@ -210,11 +213,13 @@ async function ofHistory(client: Client, execution: ListedExecution): Promise<Ta
 
 async function newUsage(
   client: Client,
-  { workflowId, closeTime }: ListedExecution,
+  { workflowId, closeTime, memo }: ListedExecution,
   usage: UsageByAgent,
 ): Promise<TaskUsage> {
   const day = (closeTime ?? new Date()).toISOString().slice(0, DAY_LENGTH);
-  const before = usage.size === 0 ? undefined : await usageBefore(client, workflowId);
+  // The undo of a row starts without the row's usage, which its batch counts.
+  const isOfRow = memo?.[UNDO_MEMO] === true && parseRowId(originalId(workflowId)) !== undefined;
+  const before = usage.size === 0 || isOfRow ? undefined : await usageBefore(client, workflowId);
   return { task: workflowId, day, usage: before === undefined ? usage : subtractUsage(usage, before) };
 }
 

@@ -42,6 +42,11 @@ export async function withoutUndoneByOriginal(
   return withoutUndone(state, undone, shared?.steps);
 }
 
+/** Returns the completed steps with which the fork `id` has started. */
+export async function sharedSteps(client: Client, id: string): Promise<ReadonlySet<string>> {
+  return (await sharedOf(client, serverLog(client, id)))?.steps ?? new Set();
+}
+
 async function undoneByOriginal(client: Client, shared: Shared | undefined): Promise<ReadonlySet<string>> {
   if (shared === undefined) return new Set();
   const undone = await unlessGone(undoneSince(client, serverLog(client, shared.original)));

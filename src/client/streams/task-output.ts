@@ -15,6 +15,7 @@ import { lastAnswerText, recordedItems } from './recorded-items';
 import { type PartBody, StepOutput } from './step-output';
 import { digest } from '../../util/digest';
 import { RecordCache } from '../../storage/record-cache';
+import { RUN_STEP } from '../../core/delegation/types';
 
 /** A part before it gets its cursor. */
 export interface SourcedPart {
@@ -83,8 +84,10 @@ export class TaskOutput {
         ];
       case 'approvalRequested': {
         const question = `May the step ${event.step} run?`;
+        const { by: caller, toolCallId } = planStep(this.fold.passing, event.step)?.call ?? {};
+        const call = omitUndefined({ toolCallId, caller: caller === RUN_STEP ? undefined : caller });
         return this.of(event.step, [
-          { type: 'question', question, options: ['yes', 'no'], hash: event.hash },
+          { type: 'question', question, options: ['yes', 'no'], hash: event.hash, ...call },
         ]);
       }
       case 'stepCompleted':

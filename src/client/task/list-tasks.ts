@@ -6,7 +6,9 @@ import {
   PROGRESS_MEMO,
   SAGA_WORKFLOW,
   TASK_WORKFLOW,
+  UNDO_BATCH_WORKFLOW,
   USAGE_MEMO,
+  originalId,
   taskQueue,
 } from '../../core/names';
 import { readUsageMemo } from '../../core/cost';
@@ -17,7 +19,10 @@ import { type ExecutionStatus, executionStatus } from '../listing/execution-stat
 import { firstStarts } from '../listing/first-starts';
 import { type ListedExecution, listExecutions } from '../listing/list-executions';
 import { NOT_A_SERVICE } from '../listing/listed';
-import { type BatchTotals, NO_ROWS } from '../../core/rows';
+import { type BatchTotals, NO_ROWS, parseRowId } from '../../core/rows';
+import { omitUndefined } from '../../core/omit-undefined';
+import { undoStatusOf } from './undo-status';
+import type { UndoStatus } from '../../core/task/take-back';
 
 /** A task or saga in a list. */
 export interface TaskSummary {
@@ -29,6 +34,8 @@ export interface TaskSummary {
   /** Id of a step that waits for a person. Absent if there is none. */
   readonly needsAttention?: string;
   readonly status: ExecutionStatus;
+  /** Present if the undo of the task or batch was requested after its end. */
+  readonly undo?: UndoStatus;
   /** Start of the first run, in ms since 1970. */
   readonly startedAt: number;
   readonly endedAt?: number;
@@ -65,12 +72,17 @@ export async function* listTasks(
   let left = limit;
   const which = needsAttention
     ? `ExecutionStatus = "Running" AND WorkflowType != "${BUDGET_WORKFLOW}"${(await hasAttentionAttribute(client)) ? MAY_NEED_ATTENTION : ''}`
-    : `${NOT_A_SERVICE} AND ExecutionStatus != "ContinuedAsNew"`;
+    : `(${NOT_A_SERVICE} OR WorkflowType = "${UNDO_BATCH_WORKFLOW}") AND ExecutionStatus != "ContinuedAsNew"`;
   const query = `TaskQueue = "${taskQueue(cadre)}" AND ${which}`;
   const pageSize = Math.min(Math.max(left, 1), 200);
   let page: ListedExecution[] = [];
   const batches = new Set<string>();
+  // An undo runs or has ended after its task, so it comes first.
+  const undos = new Map<string, UndoStatus>();
   for await (const execution of listExecutions(client, { query, pageSize })) {
+    const [original, undo] = [originalId(execution.workflowId), undoStatusOf(execution)];
+    if (undo !== undefined && undos.get(original) !== 'done') undos.set(original, undo);
+    if (execution.type === UNDO_BATCH_WORKFLOW || (undo === 'done' && parseRowId(original))) continue;
     if (!isListed(toSummary(execution), needsAttention)) continue;
     if (execution.type === BATCH_WORKFLOW) {
       // A batch whose failed rows ran again has several runs. The latest is listed first.
@@ -80,10 +92,10 @@ export async function* listTasks(
     if (left-- <= 0) break;
     page.push(execution);
     if (page.length < pageSize) continue;
-    yield* await summaries(client, page);
+    yield* await summaries(client, page, undos);
     page = [];
   }
-  yield* await summaries(client, page);
+  yield* await summaries(client, page, undos);
 }
 
 /** Your own workflow is a task if Cadre's client has started it, which gives it a goal. */
@@ -91,11 +103,20 @@ function isListed({ kind, goal, needsAttention }: TaskSummary, onlyWaiting: bool
   return onlyWaiting ? needsAttention !== undefined : kind !== 'workflow' || goal !== '';
 }
 
-async function summaries(client: Client, executions: readonly ListedExecution[]): Promise<TaskSummary[]> {
+async function summaries(
+  client: Client,
+  executions: readonly ListedExecution[],
+  undos: ReadonlyMap<string, UndoStatus>,
+): Promise<TaskSummary[]> {
   const starts = await firstStarts(client, executions);
   return executions.map((execution) => {
     const summary = toSummary(execution);
-    return { ...summary, startedAt: starts.get(execution.runId) ?? summary.startedAt };
+    const undo = undoStatusOf(execution) ? undefined : undos.get(originalId(summary.id));
+    return {
+      ...summary,
+      ...omitUndefined({ undo }),
+      startedAt: starts.get(execution.runId) ?? summary.startedAt,
+    };
   });
 }
 

@@ -22,6 +22,7 @@ import {
   SAGA_WORKFLOW,
   SERVICE_WORKFLOWS,
   TASK_WORKFLOW,
+  UNDO_MEMO,
   resumeId,
   taskQueue,
 } from '../../core/names';
@@ -40,6 +41,7 @@ import { staleLocks } from '../saga/locks';
 import { withoutUndoneByOriginal } from '../saga/undone';
 import { fairnessOf } from '../../core/task-scope';
 import { startTaskWorkflow } from './start-workflow';
+import { omitUndefined } from '../../core/omit-undefined';
 
 /** Result of a sweep for one execution that was terminated or timed out. */
 export type SweptExecution = { readonly id: string; readonly runId: string } & (
@@ -187,19 +189,28 @@ async function resumeOf(
 }
 
 async function start(client: Client, cadre: string, cut: CutOffExecution): Promise<Resumed> {
-  const { workflowId, runId, type, taskQueue: queue } = cut;
+  const { workflowId, taskQueue: queue } = cut;
   if (queue !== taskQueue(cadre)) {
     throw new CadreError('InputInvalid', `${workflowId} belongs to the cadre "${queue}", not to "${cadre}"`);
   }
-  const resume = await readResumeOf(client, cut);
+  return startResume(client, cut, await readResumeOf(client, cut));
+}
+
+/** Starts the task that continues `cut` with `resume`, unless it exists. */
+export async function startResume(
+  client: Client,
+  { workflowId, runId, type, taskQueue: queue }: CutOffExecution,
+  resume: Resume<TaskState>,
+): Promise<Resumed> {
   const id = resumeId(workflowId);
-  const goal = oneLine(resume.snapshot.goal, GOAL_MAXIMUM_LENGTH) || workflowId;
+  const { goal: title, takenBack } = resume.snapshot;
+  const goal = oneLine(takenBack ? `Undo: ${title}` : title, GOAL_MAXIMUM_LENGTH) || workflowId;
   try {
     await startTaskWorkflow(client, type === TASK_WORKFLOW ? TASK_WORKFLOW : SAGA_WORKFLOW, {
       workflowId: id,
       taskQueue: queue,
       args: [resume],
-      memo: { goal, [RESUMES]: runId },
+      memo: { goal, [RESUMES]: runId, ...omitUndefined({ [UNDO_MEMO]: takenBack }) },
       staticSummary: goal,
       ...fairnessOf(resume.snapshot),
     });

@@ -6,6 +6,8 @@ import { isNotFound } from '../connection/grpc-status';
 import { readFacts } from '../history/history-reader';
 import { type PendingStep, pendingSteps } from './pending-steps';
 import { isStepFailure } from '../../core/source/error-source';
+import { findUndo } from './undo-status';
+import type { UndoStatus } from '../../core/task/take-back';
 
 export type { PendingStep };
 
@@ -36,6 +38,8 @@ export interface TaskDescription {
    * BudgetReached.
    */
   readonly resumedAs?: string;
+  /** Present if the task has completed, and its undo was requested. `resumedAs` is then the task that undoes it. */
+  readonly undo?: UndoStatus;
 }
 
 /** Reads the state of the task `id` from its history, and its pending activities from the server. Needs no worker. */
@@ -62,6 +66,9 @@ export async function describeTask(client: Client, id: string): Promise<TaskDesc
     ...toDescription(description, projection.state, pending, { events, first, until }),
     ...(failed.length === 0 ? {} : { sources: Object.fromEntries(failed) }),
   };
+  const { phase, stack, takenBack } = described.state;
+  const undo = phase.kind === 'completed' && stack && !takenBack ? await findUndo(client, id) : undefined;
+  if (undo !== undefined) return { ...described, resumedAs: resumeId(id), undo: undo.status };
   return mayBeResumed(described.state) && (await exists(client, resumeId(id)))
     ? { ...described, resumedAs: resumeId(id) }
     : described;

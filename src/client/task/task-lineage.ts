@@ -5,6 +5,7 @@ import { type ExecutionStatus, executionStatus } from '../listing/execution-stat
 import { forkMemo } from './fork';
 import { isNotFound } from '../connection/grpc-status';
 import { omitUndefined } from '../../core/omit-undefined';
+import { undoStatusOf } from './undo-status';
 
 /** A task with the tasks that were forked from it or resumed it. */
 export interface TaskLineage {
@@ -15,6 +16,8 @@ export interface TaskLineage {
   readonly forkedAt?: number;
   /** True if the task resumes one that was cut off. */
   readonly resumes?: true;
+  /** True if it resumes a completed task in order to undo it. */
+  readonly undoes?: true;
   readonly children: readonly TaskLineage[];
 }
 
@@ -41,6 +44,7 @@ async function lineage(client: Client, id: string): Promise<TaskLineage> {
     id,
     status: found === undefined ? 'gone' : executionStatus(found),
     ...(of === undefined ? {} : { forkedAt: of.number }),
+    ...(found && undoStatusOf(found) ? { undoes: true } : {}),
     children,
   };
 }

@@ -29,6 +29,8 @@ export interface CallOrigin {
   readonly key: string;
   /** The place of the call in the transcript of a model agent. It identifies the call after a deployment. */
   readonly place?: string;
+  /** Id of the model's tool call. Present only in a turn, whose messages show the call. */
+  readonly toolCallId?: string;
   /** Number of results that the caller had received. The call depends on all of them. */
   readonly after: number;
   /** The first step whose untrusted output may be in the input. */

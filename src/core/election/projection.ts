@@ -12,6 +12,7 @@ import { type FailureInfo, isTermTooLow } from '../failures';
 import type { HistoryFact } from '../history-facts';
 import { ANNOUNCE_SIGNAL, LEAD_ACTIVITY, RESIGN_UPDATE } from '../names';
 import { omitUndefined } from '../omit-undefined';
+import { firstCharacters } from '../one-line';
 
 /**
  * Returns how a term ended. `failure`: the failure of its activity, if there is one. `details`: the details
@@ -27,7 +28,7 @@ export function termEnd(
     const above = isTermTooLow(failure) ? readHigherTerm(details) : undefined;
     return {
       how: 'failed',
-      reason: failure.message.slice(0, REASON_MAXIMUM_LENGTH),
+      reason: firstCharacters(failure.message, REASON_MAXIMUM_LENGTH),
       ...omitUndefined({ above }),
     };
   }

@@ -172,6 +172,7 @@ function refuseUnlessForkable(state: TaskState, beforeUndoing: number | undefine
       'Its steps come from your own workflow code, and a fork cannot start in the middle of it: use `temporal workflow reset`',
     );
   }
+  if (state.takenBack) throw refused('This task undoes another one: fork the original task');
   if (isUnwinding(state) && !pivotPassed(state)) {
     const where = beforeUndoing === undefined ? 'an earlier event' : `event ${beforeUndoing} or earlier`;
     throw refused(`The task was already undoing its steps at this event: fork at ${where}`);

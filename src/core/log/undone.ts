@@ -20,6 +20,7 @@ export function undoneSteps(state: TaskState): ReadonlySet<string> {
   const skipped = compensations.filter(({ kind }) => kind === 'skipped').map(({ step }) => step);
   // A task that has its result undoes only the steps that it gave up.
   const completes =
+    !state.takenBack &&
     state.calls !== undefined &&
     state.cancellation === undefined &&
     phase.kind !== 'terminated' &&

@@ -1,6 +1,7 @@
 /** Makes the items of a stream from the results of calls. Writers and readers must get the same items. */
 import type { AnswerItem, StreamItem, ToolOutcome, ToolResultItem } from './entry';
 import { parseJson } from '../json';
+import { firstCharacters } from '../one-line';
 
 /** The fields of the AI SDK's content parts that a stream shows. */
 export interface AnswerContent {
@@ -46,5 +47,5 @@ function parseInput(input: string): unknown {
 function limited(value: unknown): unknown {
   const json = JSON.stringify(value ?? null);
   if (json.length <= VALUE_MAXIMUM) return value ?? null;
-  return `${(typeof value === 'string' ? value : json).slice(0, VALUE_MAXIMUM)}…`;
+  return `${firstCharacters(typeof value === 'string' ? value : json, VALUE_MAXIMUM)}…`;
 }

@@ -42,6 +42,8 @@ export interface QuestionPart extends CommonFields {
   readonly hash: string;
   /** Present if the question is the approval of this tool call. */
   readonly toolCallId?: string;
+  /** Present if the question is the approval of a delegate: the step that called it, and that made the tool call. */
+  readonly caller?: string;
 }
 
 /** A step has changed its state. */

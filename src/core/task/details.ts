@@ -29,6 +29,7 @@ import {
 } from '../delegation/call-format';
 import { formatProgress } from './progress';
 import { hasEnded } from '../delegation/call-tree';
+import { isTakenBack } from './take-back';
 
 const ROWS_MAXIMUM = 20;
 /** Maximum length of a question that is shown on one line. */
@@ -214,6 +215,7 @@ function formatLeader({ phase, term }: TaskState): string {
 /** Returns the task's status as a short text for a table. */
 export function formatStatus(state: TaskState): string {
   const { phase } = state;
+  if (isTakenBack(state)) return 'undone';
   if (phase.kind !== 'needsAttention') return formatIdle(state) ?? formatPhase(phase);
   return `needs attention: ${isUnwinding(state) ? `cannot undo ${phase.step}` : `${phase.step} ${formatParked(phase.failure)}`}`;
 }

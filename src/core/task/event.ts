@@ -289,7 +289,8 @@ export type TaskEvent =
   | { readonly type: 'cancelRequested' }
   | { readonly type: 'timeLimitReached' }
   | { readonly type: 'continuedAsNew' }
-  | { readonly type: 'taskCompleted' }
+  /** `undone`: present if the execution has undone a completed task. */
+  | { readonly type: 'taskCompleted'; readonly undone?: true }
   | { readonly type: 'taskFailed'; readonly failure: FailureInfo }
   | { readonly type: 'taskCancelled' }
   /** The execution was ended from outside and could run no more code. */

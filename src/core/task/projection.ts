@@ -77,6 +77,7 @@ import { lostPassEvent, passEvents } from '../delegation/pass';
 import { isClosed, callsOf } from '../delegation/call-tree';
 import { withSource } from '../source/error-source';
 import { hasProgressed } from '../handed-back';
+import { completedEvent } from './take-back';
 
 /** An event with its log entry. */
 export type LoggedTaskEvent = LogEntry & TaskEvent;
@@ -498,7 +499,7 @@ export class TaskProjection {
             ? { event, actor: event.by, cause: this.count }
             : { event, actor: 'task', cause };
         }
-        yield { event: { type: 'taskCompleted' }, actor: 'task', cause: this.lastOutcome ?? cause };
+        yield { event: completedEvent(this.current), actor: 'task', cause: this.lastOutcome ?? cause };
         return;
       case 'workflowFailed':
         yield { event: { type: 'taskFailed', failure: fact.failure }, actor: 'task', cause };

@@ -126,6 +126,8 @@ export interface TaskState extends TaskScope {
   readonly failures?: readonly FailureMark[];
   /** Present if the task was cancelled or reached its time limit. A completed pivot removes it. */
   readonly cancellation?: 'requested' | 'timeLimit';
+  /** Present if this execution undoes a task that had completed. It completes when the steps are undone. */
+  readonly takenBack?: true;
   /** Number of times that a step got new idempotency keys after an undo, by step id. */
   readonly reruns?: Readonly<Record<string, number>>;
   /** Present if the task continues a row of a batch. */

@@ -4,6 +4,7 @@
  */
 import { canonicalJson, isRecord, jsonBytes } from '../json';
 import { CadreError } from '../failures';
+import { firstCharacters } from '../one-line';
 
 /** Required share of equal answers: more than half, at least two thirds, or all. */
 export const QUORUMS = ['majority', 'twoThirds', 'unanimous'] as const;
@@ -89,7 +90,7 @@ export function ballotOf(output: unknown, choices: readonly unknown[] | undefine
   }
   return {
     choice,
-    ...(typeof reason === 'string' ? { reason: reason.slice(0, REASON_MAXIMUM_LENGTH) } : {}),
+    ...(typeof reason === 'string' ? { reason: firstCharacters(reason, REASON_MAXIMUM_LENGTH) } : {}),
   };
 }
 

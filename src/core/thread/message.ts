@@ -13,7 +13,10 @@ export interface ThreadMessage {
   readonly parts: readonly MessagePart[];
   /** The agent that gave the answer. */
   readonly agent?: string;
-  /** Present on the answer of a turn that failed or was cancelled. Steps with a compensation were undone. */
+  /**
+   * Present on the answer of a turn that failed or was cancelled. Steps with a compensation were undone. The answer
+   * has the parts that were streamed until then.
+   */
   readonly failure?: FailureInfo;
 }
 
@@ -28,4 +31,22 @@ export type MessagePart =
       readonly output?: unknown;
       /** Present if the tool failed or was refused. */
       readonly error?: string;
+      /** Present if the effects of the call were undone. */
+      readonly undone?: true;
     };
+
+export type ToolPart = Extract<MessagePart, { readonly type: 'tool' }>;
+
+/** The error of a call that had no result when its turn ended. */
+export const UNFINISHED_TOOL = 'The tool did not finish.';
+
+export function joinTexts(parts: readonly MessagePart[]): string {
+  return parts.flatMap((part) => (part.type === 'text' ? [part.text] : [])).join('\n\n');
+}
+
+/** Marks the tool calls with these ids as undone. */
+export function markUndone(parts: readonly MessagePart[], ids: readonly string[]): MessagePart[] {
+  return parts.map((part) =>
+    part.type === 'tool' && ids.includes(part.toolCallId) ? { ...part, undone: true } : part,
+  );
+}

@@ -15,6 +15,14 @@ export interface SentText {
   readonly files: readonly StoredFile[];
   /** Id of the thread, for hooks. */
   readonly thread?: string;
+  /** The sender's clock, in ms since 1970. Absent in records of earlier releases. */
+  readonly at?: number;
+  /** Id of the user's message from which on the conversation is replaced. */
+  readonly replaces?: string;
+  /** Present if the last turn is undone before it is replaced. */
+  readonly undo?: true;
+  /** Identifies the request for a revision, so that its repetition counts once also after the turn has ended. */
+  readonly request?: string;
 }
 
 /** A message in the format of the AI SDK. A user's message may contain stored files. */
@@ -55,6 +63,12 @@ export interface ThreadState {
   readonly untrusted?: true;
   /** Present if the last turn exceeded the model's context window. */
   readonly overflowed?: true;
+  /** Number of turns in a row that a provider has refused, up to the last one. */
+  readonly refused?: number;
+  /** Number of the first entry of the conversation. Default 1. */
+  readonly first?: number;
+  /** Number of the thread's undone turns that `history` mentions. Default 0. */
+  readonly undosSeen?: number;
   readonly handoff?: Handoff;
   /** The budget that a sender gave last. */
   readonly budget?: Budget;
@@ -77,7 +91,13 @@ export interface Handoff {
 }
 
 /** The worker and a client that cancels both write this record. The first one decides. */
-export type TurnStart = StartedTurn | { readonly kind: 'withdrawn' };
+export type TurnStart = StartedTurn | WithdrawnTurn;
+
+export interface WithdrawnTurn {
+  readonly kind: 'withdrawn';
+  /** Present if the worker has refused the message. */
+  readonly refusal?: FailureInfo;
+}
 
 export interface StartedTurn {
   readonly kind: 'started';
@@ -88,6 +108,8 @@ export interface StartedTurn {
   readonly task: TaskInput;
   /** Present if the step has the input of an earlier handoff instead of the text. */
   readonly keepsInput?: true;
+  /** See {@link EndedTurn.after}. */
+  readonly after?: number;
 }
 
 /** The part of a model agent in a turn. */
@@ -107,4 +129,19 @@ export interface EndedTurn {
   readonly outcome: TurnOutcome;
   /** The state after the turn. */
   readonly state: ThreadState;
+  /** Number of the entry before it in the conversation, or 0. Present if it replaces the entries between them. */
+  readonly after?: number;
+  /** In ms since 1970. Absent in entries of earlier releases. */
+  readonly at?: number;
+  /** Present if the turn failed after it had read untrusted text. */
+  readonly untrusted?: true;
+}
+
+/** The calls of a turn that have changed the outside world. */
+export interface TurnEffects {
+  /** Descriptions for a model. */
+  readonly undone: readonly string[];
+  readonly standing: readonly string[];
+  /** Ids of the tool calls that were undone. */
+  readonly undoneCalls: readonly string[];
 }

@@ -3,13 +3,14 @@ import { sha256 } from '@noble/hashes/sha2';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils';
 import { type Budget, readBudget } from '../budget/budget';
 import { type TaskScope, readScope } from '../task-scope';
-import { inputInvalid } from '../failures';
+import { CadreError, inputInvalid } from '../failures';
 import { isRecord } from '../json';
 import { validName } from '../names';
 import type { TaskInput } from '../task/input';
 import { isTurn } from './turn-of-task';
 import { omitUndefined } from '../omit-undefined';
 import { type SpanReference, readSpanReference } from '../task-trace';
+import type { Compensation } from '../task/compensation-stack';
 
 /** Id of the step that answers in a turn. */
 export const ANSWER_STEP = 'answer';
@@ -25,6 +26,12 @@ export interface QueuedTurn extends TaskScope {
   readonly budget?: Budget;
   /** The span in which the message was sent. */
   readonly caller?: SpanReference;
+}
+
+/** The argument of the update that adds a turn. */
+export interface NewTurn extends QueuedTurn {
+  /** Present if the turn is refused while the queue has other turns than these. */
+  readonly onlyAfter?: readonly string[];
 }
 
 /** Input of a thread's workflow. */
@@ -45,11 +52,20 @@ export interface ThreadMemo {
 
 export type BeginTurnRequest = QueuedTurn & Pick<ThreadStart, 'key' | 'ended'>;
 
-/** Returns the input of the turn's task, or null if the turn was withdrawn or has ended. */
-export type BeginTurn = (request: BeginTurnRequest) => Promise<TaskInput | null>;
+/**
+ * Returns the input of the turn's task, or null if the turn was withdrawn or has ended. Returns `waits` while the turn
+ * that it replaces is being undone.
+ */
+export type BeginTurn = (request: BeginTurnRequest) => Promise<TaskInput | null | 'waits'>;
 
 /** Adds the turn to the transcript, and returns the number of ended turns. */
 export type EndTurn = (turn: string) => Promise<number>;
+
+/** Records in the thread that a completed turn was undone. History may not have all `compensations` yet. */
+export type TurnUndone = (request: {
+  readonly turn: string;
+  readonly compensations: readonly Compensation[];
+}) => Promise<void>;
 
 /** Returns the name of a thread in workflow ids and records. It is a hash, because `id` is any text. */
 export function threadKey(namespace: string, cadre: string, id: string): string {
@@ -60,9 +76,13 @@ export function threadWorkflowId(cadre: string, key: string): string {
   return `${cadre}.thread.${key}`;
 }
 
-/** Returns the id of the task that answers a message. */
-export function turnId(key: string, messageId: string): string {
-  return `turn-${hashOf([key, messageId])}`;
+/** Returns the id of the task that answers a message. Each edit or retry under the same id is a new revision. */
+export function turnId(key: string, messageId: string, revision = 0): string {
+  return `turn-${hashOf(revision === 0 ? [key, messageId] : [key, messageId, String(revision)])}`;
+}
+
+export function threadIsBusy(): CadreError {
+  return new CadreError('MessageRefused', 'The last answer is not finished. Wait for it, or stop it');
 }
 
 export function hashOf(parts: readonly string[]): string {

@@ -31,6 +31,8 @@ import type { Field } from '../../format/field';
 import type { SaidMessage } from '../../client/task/say';
 import type { PromptMessage } from '../../core/prompt-message';
 import type { TimelineSpan } from '../../core/timeline/span';
+import type { UndoPreview } from '../undo/core/preview';
+import type { UndoStatus } from '../../core/task/take-back';
 
 /** Each function is a POST to `/api/NAME` with its request as JSON. */
 export interface PageApi {
@@ -82,6 +84,9 @@ export interface PageApi {
   cancel(request: TaskRequest & { readonly undo?: boolean }): Promise<void>;
   /** Continues a task that reached its budget, or undoes the steps of a task that was terminated. */
   resume(request: TaskRequest & { readonly budget?: Budget }): Promise<TaskRequest>;
+  undoPreview(request: TaskRequest): Promise<UndoPreview>;
+  /** Starts the undo of a completed task or batch, and returns the task that does it. */
+  undo(request: TaskRequest): Promise<TaskRequest>;
   fork(request: ForkRequest): Promise<Forked>;
   forkPreview(request: Omit<ForkRequest, 'overrides'>): Promise<ForkPreview>;
   /** Returns the other teams of the namespace that have workers. */
@@ -160,6 +165,8 @@ export interface TaskFacts {
   readonly webUi?: string;
   /** The task with its forks and the tasks that resumed it. */
   readonly family: TaskLineage;
+  /** Present if the undo of the task or batch was requested. */
+  readonly undo?: { readonly id: string; readonly status: UndoStatus };
   /** Present for a batch. A batch has no log. */
   readonly batch?: BatchStatus & { readonly task: string };
   /** Present for a turn of a thread, and for its forks. */
@@ -244,6 +251,7 @@ export interface ThreadPage {
 
 export interface ThreadChat extends ThreadSummary {
   readonly messages: readonly ThreadMessage[];
+  readonly owner?: string;
   /** Ids of the unfinished turns, the running one first. */
   readonly open: readonly string[];
   /** True if there are earlier messages. */

@@ -146,7 +146,8 @@ export class Compaction {
       .join('\n\n');
     const earlier = view.earlier.history.summary;
     const summary = await summarise({ instructions: THREAD_INSTRUCTIONS, earlier, text, length }, this.ask);
-    const history = await turn.keepSummary(summary, exchanges.slice(older).map(withoutReasoningIn));
+    const kept = await turn.storeTurns(exchanges.slice(older).map(withoutReasoningIn));
+    const history = await turn.keepHistory({ summary, blocks: [kept] });
     await transcript.setView({ ...view, earlier: { ...view.earlier, history, isSummarised: true } });
     context.decide({
       type: 'threadSummarised',

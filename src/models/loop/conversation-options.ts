@@ -10,7 +10,7 @@ import type {
 } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
 import type { AgentLike } from '../../activities/tasks/step';
-import type { Exchange, History } from '../../core/thread/records';
+import type { Exchange, History, HistoryBlock } from '../../core/thread/records';
 import type { EarlierTurns } from '../../storage/transcript/entries';
 import type { Delegation } from '../delegation/delegation';
 import type { ModelObject } from '../providers/model-object';
@@ -85,8 +85,11 @@ export interface TurnHooks {
   readonly isHanded: boolean;
   /** Receives the new messages, before the answer is returned or the conversation is handed over. */
   readonly save: (messages: readonly ModelMessage[]) => Promise<void>;
-  /** Stores the summary of the earlier turns for the next turn, with the turns that stay. */
-  readonly keepSummary: (summary: string, kept: readonly Exchange[]) => Promise<History>;
+  /** Number of turns in a row that a provider has refused before this one. */
+  readonly refused: number;
+  readonly storeTurns: (exchanges: readonly Exchange[]) => Promise<HistoryBlock>;
+  /** Gives the next turn `history` in place of the earlier turns. Returns the history of the first call. */
+  readonly keepHistory: (history: History) => Promise<History>;
   readonly readSummarised: () => Promise<History | undefined>;
 }
 

@@ -10,6 +10,8 @@ import type { Answer, Conversation } from './conversation-options';
 /** Maximum number of times that an answer is sent back. */
 export const REPAIRS_MAXIMUM = 2;
 const REFUSAL_MAXIMUM_LENGTH = 500;
+const MODEL_REFUSED = 'The model refused to answer';
+const FILTER_REFUSED = "The provider's content filter blocked the answer of the model";
 
 /** Reason why an answer cannot be used. `final`: true if it is not sent back to the model. */
 export interface Problem {
@@ -35,10 +37,10 @@ export async function readAnswer<Value>(
   const { finishReason, rawFinishReason } = answer;
   if (rawFinishReason === REFUSAL) {
     const why = text.trim() === '' ? '' : `: ${oneLine(text, REFUSAL_MAXIMUM_LENGTH)}`;
-    throw new CadreError('ModelRefused', `The model refused to answer${why}`);
+    throw new CadreError('ModelRefused', `${MODEL_REFUSED}${why}`);
   }
   if (finishReason === 'content-filter') {
-    throw new CadreError('ModelRefused', "The provider's content filter blocked the answer of the model");
+    throw new CadreError('ModelRefused', FILTER_REFUSED);
   }
   if (finishReason === 'length') {
     if (!fixed && moreOutputTokens(outputTokens) === outputTokens) {
@@ -65,6 +67,11 @@ export async function readAnswer<Value>(
       ? `The model called tools until its steps (\`maxSteps\`) were used up, and gave no answer. Last it called ${names}`
       : `The model ended with tool calls instead of an answer: ${names}`;
   return { problem, final: true };
+}
+
+/** Returns true if a model has read the request, and it or a filter has refused to answer. */
+export function isRefusedAnswer({ message }: { readonly message: string }): boolean {
+  return message.startsWith(MODEL_REFUSED) || message.startsWith(FILTER_REFUSED);
 }
 
 export function invalidAnswerError({ problem, final }: Problem, repairs: number): CadreError {

@@ -26,6 +26,7 @@ import type { StepTranscript } from './transcript';
 import { type Answer, type Conversation, type LoopSettings, readsSteps } from './conversation-options';
 import { isRecord } from '../../core/json';
 import { checkToolSteps } from '../tools/tool-step';
+import type { RefusedContent } from '../thread/refused-content';
 
 type Step = StepResult<ToolSet>;
 type Instructions = LoopSettings['instructions'];
@@ -72,6 +73,7 @@ export class SdkLoop {
     private readonly models: ConversationModels,
     private readonly steering: Steering,
     private readonly compaction: Compaction,
+    private readonly refused: RefusedContent,
   ) {}
 
   /** Returns the last answer, when the model has no more calls or the loop must stop. */
@@ -89,7 +91,7 @@ export class SdkLoop {
         if (!run.continues && !(isPaused(answer) && transcript.state.left > 0)) return answer;
       } catch (error) {
         conversation.context.signal.throwIfAborted();
-        if (!isOverflow(error) || !(await this.compact())) throw error;
+        if (!(await (isOverflow(error) ? this.compact() : this.refused.hideNext(error)))) throw error;
       }
     }
   }

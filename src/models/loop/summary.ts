@@ -1,6 +1,7 @@
 /** Summarises the older part of a conversation, in as many calls as the model's context window needs. */
 import { untrusted } from '../../util/untrusted';
 import { isOverflow } from '../context-overflow';
+import { firstCharacters } from '../../core/one-line';
 
 /** Returns the model's answer. The call is recorded, and counts in budgets. */
 export type AskForSummary = (instructions: string, prompt: string) => Promise<string>;
@@ -37,16 +38,15 @@ export async function summarise(
   let merged = earlier;
   let rest = text;
   for (let length = Math.max(Math.ceil(first), CHUNK_MINIMUM_LENGTH); rest !== ''; ) {
-    const chunk = rest.slice(0, length);
+    const chunk = firstCharacters(rest, length) || rest;
     const prompt = [
       ...(task === undefined ? [] : [untrusted('task', task)]),
       ...(merged === '' ? [] : [untrusted('earlier summary', merged)]),
-      // A chunk may end in the middle of a surrogate pair, which providers refuse.
-      untrusted('conversation', Buffer.from(chunk).toString()),
+      untrusted('conversation', chunk),
     ];
     try {
       merged = await ask(instructions, prompt.join('\n\n'));
-      rest = rest.slice(length);
+      rest = rest.slice(chunk.length);
     } catch (error) {
       if (!isOverflow(error) || chunk.length <= CHUNK_MINIMUM_LENGTH) throw error;
       length = Math.ceil(chunk.length / 2);

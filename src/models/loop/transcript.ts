@@ -318,6 +318,7 @@ export class StepTranscript {
     // Before the first answer, nothing has happened. So a deployment can correct a prompt that the provider refuses.
     const isAnswered = (await this.readAnswer(key)) !== undefined;
     const hasAnswers = isAnswered || changes.some(({ steps }) => steps);
+    if (!hasAnswers && view.earlier?.hasHidden) return -1;
     if (!hasAnswers && canonicalJson(messages.slice(0, view.opening)) !== canonicalJson(this.messages))
       return -1;
 

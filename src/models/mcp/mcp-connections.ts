@@ -13,7 +13,7 @@ import { orAborted } from '../../core/or-aborted';
 import { CadreError, isCadreError } from '../../core/failures';
 import { canonicalJson, valueAt } from '../../core/json';
 import { failureInfo } from '../../core/failure-info';
-import { oneLine } from '../../core/one-line';
+import { lastCharacters, oneLine } from '../../core/one-line';
 import { Secrets } from '../../core/secrets';
 import { HIDDEN, OAuthWatch } from './mcp-oauth';
 import type { McpAddress, McpProgram, McpServer } from './mcp-server';
@@ -189,7 +189,7 @@ export class McpConnections {
     });
     program.stderr?.on('data', (chunk: Buffer) => {
       // Hide secrets before truncating, since a truncated secret would not be recognised.
-      said.text = secrets.hide(said.text + chunk.toString()).slice(-SAID_MAXIMUM_LENGTH);
+      said.text = lastCharacters(secrets.hide(said.text + chunk.toString()), SAID_MAXIMUM_LENGTH);
     });
     return program;
   }

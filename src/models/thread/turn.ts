@@ -59,7 +59,7 @@ export class Turn<Input> {
   async converse<Value>(given: Unprompted<Value>): Promise<Value> {
     const { context, start, records } = this;
     const { tools } = given;
-    const { history, overflowed = false, untrusted } = start.state;
+    const { history, overflowed = false, refused = 0, untrusted } = start.state;
     if (untrusted) tools.readsAgent();
     const isHanded = context.step !== ANSWER_STEP;
     const hasEarlier = !isHanded && (history.summary !== undefined || history.blocks.length > 0);
@@ -77,9 +77,10 @@ export class Turn<Input> {
         const reply = { messages, untrusted: tools.hasReadUntrusted, scheduledAt };
         return records.addReply(context.idempotencyKey, this.speaker.name, reply);
       },
+      refused,
+      storeTurns: (exchanges) => writeBlock(context.artifacts, start.key, exchanges),
       // The next turn has the summary even if this one fails.
-      keepSummary: async (summary, kept) =>
-        records.summarised.write({ summary, blocks: [await writeBlock(context.artifacts, start.key, kept)] }),
+      keepHistory: (kept) => records.summarised.write(kept),
       readSummarised: () => records.summarised.read(),
     };
     const prompt = isHanded

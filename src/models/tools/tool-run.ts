@@ -43,6 +43,7 @@ import type { OpenStep, ToolSlot } from '../loop/open-step';
 import { ToolNamer } from './tool-names';
 import type { ToolRights, ToolContext, ToolCall, ToolStepInput, ToolStepOutput, Ran } from './tool-types';
 import { planCall } from './plan-call';
+import { turnOfTask } from '../../core/thread/turn-of-task';
 
 /** A call of an agent. `isTrusted`: true if its result contains no untrusted text. */
 interface StepCall {
@@ -162,7 +163,12 @@ export class ToolRun {
   callStep(agent: AgentLike, input: unknown, options: HandoffOptions, slot: ToolSlot | undefined): StepCall {
     this.throwIfEnded();
     const trust = this.hasReadUntrusted ? { trusted: false } : {};
-    const all: HandoffOptions = { ...trust, ...omitUndefined({ place: slot?.place }), ...options };
+    const toolCallId = turnOfTask(this.context.task) && slot?.call.toolCallId;
+    const all: HandoffOptions = {
+      ...trust,
+      ...omitUndefined({ place: slot?.place, toolCallId }),
+      ...options,
+    };
     const result: Promise<unknown> = this.context.call(agent as AnyAgent, input, all);
     // No `instanceof`: the worker may use another copy of this package.
     const { isTrusted = false } = result as Partial<CallPromise>;

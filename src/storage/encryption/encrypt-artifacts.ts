@@ -4,7 +4,7 @@
  * 1. A record keeps its name. So the first write wins, whichever keys the writers have, and a process without
  *    the key finds the record and fails.
  * 2. A reference is the hash of the clear content, so it does not depend on a key.
- * 3. An encrypted artifact is a record `encrypted/ab/cdef….N`, because `get` removes a file whose hash differs.
+ * 3. An encrypted artifact without an owner is a record `encrypted/ab/cdef….N`, because `get` removes a file whose hash differs.
  *    Each key that writes the content adds a copy, so new tasks never need an old key for it.
  */
 import { CadreError, isCadreError } from '../../core/failures';
@@ -13,6 +13,12 @@ import { artifactPath, referenceOf } from '../artifact-path';
 import type { ArtifactStore } from '../artifact-store';
 import { type Keyring, haveSameKey, isSealed, keyMissing } from './keyring';
 import { type Layers, overlay } from './overlay';
+import { findCopy } from '../copies/find-copy';
+
+interface Found {
+  readonly content?: Uint8Array;
+  readonly problem?: unknown;
+}
 
 /**
  * Returns `store` with encryption. Clear data stays readable. Without a keyring, it writes clear data and
@@ -76,23 +82,44 @@ async function read(
   reference: ArtifactReference,
   readClear: () => Promise<Uint8Array>,
 ): Promise<Uint8Array> {
-  if (layers.keyring === undefined) {
+  const { plain, keyring } = layers;
+  if (keyring === undefined) {
     return readClear().catch(async (error: unknown) => {
-      const isMissing = isCadreError(error) && error.type === 'ArtifactMissing';
+      if (!isCadreError(error) || error.type !== 'ArtifactMissing') throw error;
+      const { content, problem } = await readOwned(layers, reference);
+      if (content !== undefined) return content;
       // Stores for version 0.1.0 may have no records.
-      const copy = isMissing && (await layers.plain.recall?.(copyName(reference, 1)));
-      throw copy ? keyMissing(copy) : error;
+      const copy = await plain.recall?.(copyName(reference, 1));
+      throw problem ?? (copy ? keyMissing(copy) : error);
     });
   }
-  const { content, problem } = await readCopies(layers, reference);
+  const owned = await readOwned(layers, reference);
+  const { content, problem = owned.problem } = owned.content ? owned : await readCopies(layers, reference);
   return content ?? readClear().catch((error: unknown) => Promise.reject(problem ?? error));
+}
+
+/** Returns the first readable copy of a task, thread or batch, or the reason why the last one is unreadable. */
+async function readOwned(
+  { plain, keyring }: Layers<ArtifactStore>,
+  reference: ArtifactReference,
+): Promise<Found> {
+  let problem: unknown;
+  const content = await findCopy(plain, reference, async (name) => {
+    const stored = await plain.recall(name);
+    const clear =
+      stored && (await decrypt(keyring, name, stored).catch((error: unknown) => void (problem = error)));
+    if (clear === undefined || (await referenceOf(clear)).artifact === reference.artifact) return clear;
+    problem = new CadreError('ArtifactMissing', `Artifact ${reference.artifact} in ${name} was changed`);
+    return undefined;
+  });
+  return content === undefined ? { problem } : { content };
 }
 
 /** Returns the first readable copy, or the reason why the last one is unreadable. */
 async function readCopies(
   { plain, keyring }: Layers<ArtifactStore>,
   reference: ArtifactReference,
-): Promise<{ content?: Uint8Array; problem?: unknown }> {
+): Promise<Found> {
   let problem: unknown;
   for (let copy = 1; ; copy += 1) {
     const name = copyName(reference, copy);

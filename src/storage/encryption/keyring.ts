@@ -72,6 +72,11 @@ export function isSealed(bytes: Uint8Array): boolean {
   return MAGIC.equals(bytes.subarray(0, MAGIC.length));
 }
 
+/** Like {@link isSealed} for the first bytes of a record, which may be few. */
+export function looksEncrypted(start: Uint8Array): boolean {
+  return MAGIC.subarray(0, start.length).equals(start.subarray(0, MAGIC.length)) && start.length > 0;
+}
+
 /** Returns true if one key has encrypted both. */
 export function haveSameKey(one: Uint8Array, other: Uint8Array): boolean {
   return Buffer.compare(headerOf(one), headerOf(other)) === 0;

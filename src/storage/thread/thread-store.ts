@@ -3,20 +3,25 @@
  *
  * 1. The entries of a transcript are numbered from 1 without gaps. The last one has the thread's state.
  * 2. The end of a turn is recorded after its entry.
+ * 3. An entry may replace the entries before it. These leave the conversation, and stay in the transcript.
+ * 4. The thread lists a turn before the turn has records, so that a deletion also finds refused messages.
  */
 import {
   type EndedTurn,
   type History,
-  NEW_THREAD,
   type Reply,
   type SentText,
   type ThreadState,
+  type TurnEffects,
   type TurnOutcome,
   type TurnStart,
+  NEW_THREAD,
 } from '../../core/thread/records';
 import { hashOf } from '../../core/thread/turn';
 import type { ArtifactStore } from '../artifact-store';
 import { SaidTexts } from './said-texts';
+import { isTurn } from '../../core/thread/turn-of-task';
+import { mapConcurrently } from '../../util/map-concurrently';
 
 /** A record that contains JSON. */
 class JsonRecord<Value> {
@@ -50,6 +55,12 @@ export function turnFolder(turn: string): string {
   return `turns/${turn}`;
 }
 
+export interface NumberedEntry extends EndedTurn {
+  readonly number: number;
+}
+
+const READS_AT_ONCE = 16;
+
 export class Transcript {
   constructor(
     private readonly artifacts: ArtifactStore,
@@ -58,6 +69,72 @@ export class Transcript {
 
   entry(number: number): JsonRecord<EndedTurn> {
     return new JsonRecord(this.artifacts, `${transcriptFolder(this.key)}/${number}`);
+  }
+
+  /** The owner that the first sender with an owner has named. */
+  get owner(): JsonRecord<string> {
+    return new JsonRecord(this.artifacts, `${transcriptFolder(this.key)}/owner`);
+  }
+
+  /** Lists `turn` as one of the thread with this `id`. */
+  async addTurn(turn: string, id: string): Promise<void> {
+    await new JsonRecord(this.artifacts, `${transcriptFolder(this.key)}/turns/${turn}`).write(id);
+  }
+
+  /** Yields the turns of all messages that were sent, in any order. Earlier releases did not list them. */
+  async *listTurns(): AsyncGenerator<string> {
+    for await (const { name } of this.artifacts.listRecords?.(`${transcriptFolder(this.key)}/turns`) ?? []) {
+      const turn = name.slice(name.lastIndexOf('/') + 1);
+      if (isTurn(turn)) yield turn;
+    }
+  }
+
+  /** Returns the id of the thread, or undefined if no record has it. */
+  async readId(): Promise<string | undefined> {
+    const first = await this.entry(1).read();
+    if (first !== undefined)
+      return (await new TurnRecords(this.artifacts, first.turn).message.read())?.thread;
+    for await (const turn of this.listTurns())
+      return new JsonRecord<string>(this.artifacts, `${transcriptFolder(this.key)}/turns/${turn}`).read();
+    return undefined;
+  }
+
+  /** Notes that the completed `turn` was undone. */
+  async addUndone(turn: string): Promise<void> {
+    for (let number = 1; (await this.undone(number).write(turn)) !== turn; ) number += 1;
+  }
+
+  /** Returns the undone turns after the first `seen`. */
+  async readUndone(seen: number): Promise<string[]> {
+    const next = await this.undone(seen + 1).read();
+    return next === undefined ? [] : [next, ...(await this.readUndone(seen + 1))];
+  }
+
+  /** Returns the entries after `after` up to `last`, including replaced ones. */
+  async readEntries(after: number, last: number): Promise<NumberedEntry[]> {
+    const numbers = Array.from({ length: last - after }, (_, index) => after + index + 1);
+    const entries = await mapConcurrently(numbers, READS_AT_ONCE, async (number) => {
+      const entry = await this.entry(number).read();
+      return entry === undefined ? [] : [{ ...entry, number }];
+    });
+    return entries.flat();
+  }
+
+  /** Yields the entries of the conversation that ends with `last`, the newest first. Reads `ahead` of them at once. */
+  async *conversation(last: number, ahead: number): AsyncGenerator<NumberedEntry> {
+    for (let next = last; next > 0; ) {
+      const before = Math.max(0, next - ahead);
+      for (const entry of (await this.readEntries(before, next)).toReversed()) {
+        if (entry.number > next) continue;
+        yield entry;
+        next = entry.after ?? entry.number - 1;
+      }
+      next = Math.min(next, before);
+    }
+  }
+
+  private undone(number: number): JsonRecord<string> {
+    return new JsonRecord(this.artifacts, `${transcriptFolder(this.key)}/undone/${number}`);
   }
 
   /** Returns the current state. Takes two reads if `hint` is the number of entries, and a binary search otherwise. */
@@ -79,9 +156,11 @@ export class Transcript {
 export class TurnRecords {
   readonly message: JsonRecord<SentText>;
   readonly start: JsonRecord<TurnStart>;
-  /** The history after the turn has summarised it. */
+  /** The history after the turn has summarised it, or has hidden the parts that a provider refuses. */
   readonly summarised: JsonRecord<History>;
   readonly end: JsonRecord<TurnOutcome>;
+  /** Present if the turn was undone after it had completed. */
+  readonly undone: JsonRecord<TurnEffects>;
   readonly said: SaidTexts;
 
   constructor(
@@ -92,6 +171,7 @@ export class TurnRecords {
     this.start = this.record('start');
     this.summarised = this.record('summarised');
     this.end = this.record('end');
+    this.undone = this.record('undone');
     this.said = new SaidTexts(artifacts, turn);
   }
 

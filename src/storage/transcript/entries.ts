@@ -67,6 +67,8 @@ export interface EarlierTurns {
   readonly untrusted?: true;
   /** Present if this turn has summarised them. */
   readonly isSummarised?: true;
+  /** Present if this turn has hidden content that the provider refuses. */
+  readonly hasHidden?: true;
 }
 
 /** Replaces the messages between the opening and the index `until`. */

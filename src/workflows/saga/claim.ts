@@ -5,15 +5,15 @@ import type { TaskRecord } from '../task/task-record';
 
 /**
  * Acquires the lock that the task's options name, unless the task already has it. Fails as LockHeld if
- * another task holds the lock.
+ * another task holds the lock. The undo of a completed task waits for it instead.
  */
 export async function claimLock(task: TaskRecord): Promise<void> {
-  const { options, locked } = task.state;
+  const { options, locked, takenBack } = task.state;
   const key = options?.lock;
   if (key === undefined || locked) return;
   task.record({ type: 'lockRequested', key });
   try {
-    await acquireLock(task.envelope('lock', 'lock'), key);
+    await acquireLock(task.envelope('lock', 'lock'), takenBack ? { key, waits: true } : { key });
     task.record({ type: 'lockAcquired', key });
   } catch (error) {
     if (!isCancellation(error)) task.record({ type: 'lockRefused', key, failure: failureInfo(error) });

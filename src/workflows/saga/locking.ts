@@ -23,11 +23,12 @@ import { usesOpaqueIds } from '../opaque-ids';
 type LockActivities = { lock(envelope: Envelope, request: LockRequest): Promise<LockRequest> };
 
 /**
- * Resolves when this saga holds `key`. Fails as LockHeld if another saga holds it, and as InputInvalid if
- * `key` is not valid. Retries server errors until cancelled. `envelope` must be of the kind `lock`. Call
- * {@link releaseLock} when the saga ends, even if this function has failed.
+ * Resolves when this saga holds the key. Fails as LockHeld if another saga holds it and the request does not wait, and
+ * as InputInvalid if the key is not valid. Retries server errors until cancelled. `envelope` must be of the kind
+ * `lock`. Call {@link releaseLock} when the saga ends, even if this function has failed.
  */
-export async function acquireLock(envelope: Envelope, key: string): Promise<void> {
+export async function acquireLock(envelope: Envelope, request: LockRequest): Promise<void> {
+  const { key } = request;
   const { lock } = proxyActivities<LockActivities>({
     activityId: `lock/${storedKey(checked(key))}`,
     startToCloseTimeout: '5 seconds',
@@ -37,7 +38,7 @@ export async function acquireLock(envelope: Envelope, key: string): Promise<void
     summary: oneLine(`lock: ${key}`, SUMMARY_MAXIMUM_LENGTH),
   });
   try {
-    await lock(envelope, { key });
+    await lock(envelope, request);
   } catch (error) {
     // An interrupted activity may have acquired the lock.
     if (!isRefusal(error)) await releaseLock(key, envelope.root);

@@ -13,7 +13,6 @@ import {
   makeContinueAsNewFunc,
   patched,
   setHandler,
-  sleep,
   workflowInfo,
 } from '@temporalio/workflow';
 import { failureInfo } from '../../core/failure-info';
@@ -32,7 +31,6 @@ import { AGGREGATE_STEP, LONG_WORKFLOW_TASK_TIMEOUT, PLAN_STEP } from '../../cor
 import { agentsOf, kindProblem } from '../../core/task/plan';
 import type { Resume } from '../../core/resume';
 import { parseSagaInput } from '../../core/task/saga-input';
-import { safeToResumeAt } from '../../core/task/saga-resume';
 import {
   type TaskResult,
   type TaskState,
@@ -63,6 +61,7 @@ import { messageEvent } from '../../core/delegation/waits';
 import { isClosed } from '../../core/delegation/call-tree';
 import { outcomeOfError, startEndHook } from '../hooks/end-hook';
 import type { StoredOutcome } from '../../core/hook-request';
+import { takeBack, waitForTerminated } from '../saga/take-back';
 
 /** The fields of a task's input from which its plan is made. */
 type GivenPlan = Pick<TaskInput, 'plan' | 'task' | 'input'>;
@@ -96,6 +95,8 @@ export class TaskRun {
     let stopTimer: (() => void) | undefined;
     try {
       const given = this.begin(start);
+      // The undo has no failure that ends it.
+      if (this.state.takenBack) return takeBack(this.task, this.humanInput, start as Resume<TaskState>);
       stopTimer = startTimeLimit(this.task, () => this.timeIsOver());
       await this.forward.run(() => this.goForward(start, given));
     } catch (error) {
@@ -179,9 +180,8 @@ export class TaskRun {
    * undone.
    */
   private async afterTerminate(resume: Resume<TaskState>): Promise<void> {
-    const wait = safeToResumeAt(resume) - Date.now();
-    const summary = 'time limit of what was running at the terminate';
-    if (wait > 0) await CancellationScope.nonCancellable(() => sleep(wait, { summary }));
+    const waiting = waitForTerminated(resume);
+    if (waiting !== undefined) await waiting;
     if (mustComplete(resume.snapshot)) return;
     const { workflowId } = resume.origin;
     throw new CadreError(

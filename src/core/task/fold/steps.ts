@@ -29,6 +29,7 @@ import {
 import { withFailure, withoutFailure } from './failures';
 import { uncaughtCall } from '../../delegation/call-results';
 import { callersOf, isDiscarded, openCalls } from '../../delegation/call-tree';
+import { firstCharacters } from '../../one-line';
 
 export const STEP_CHANGES: Changes<
   | 'stepAdded'
@@ -158,7 +159,7 @@ function failed(
   const kept = isOneOfMany
     ? {
         ...omitErrorFields(failure),
-        message: failure.message.slice(0, OWN_MESSAGE_LENGTH),
+        message: firstCharacters(failure.message, OWN_MESSAGE_LENGTH),
         ...shortErrorFields(failure),
       }
     : failure;

@@ -43,7 +43,7 @@ export async function cancelBatch(
     status = await batch.status();
   } else if (!cancelRequested) {
     output.line(`${id} has ended already: ${status.status}, ${formatRows(status)}.`);
-    if (undo) warnOfFlag('--undo', 'on a completed batch: finished rows are never undone');
+    if (undo) warnOfFlag('--undo', `on a completed batch: run \`cadre undo ${id}\``);
   } else if (await hasWorker(session)) status = await waitForStop(batch);
   else await warnWithoutWorker(session, output);
   const halfDone = await batch.halfDone();

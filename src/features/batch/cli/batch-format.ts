@@ -11,6 +11,7 @@ import type { Session } from '../../../cli/session';
 import { formatContinue } from '../format/rows';
 import { dollars, formatUsage } from '../../../format/usage';
 import { reportFailedHooks } from '../../../cli/failed-hooks';
+import { formatUndo } from '../../../format/undo';
 
 /** Failed rows that are grouped by message. */
 const FAILURES_READ = 1000;
@@ -26,7 +27,7 @@ export async function showBatch(
   const { id } = batch;
   const status = await batch.status();
   const halfDone = hasStopped(status) ? await batch.halfDone() : undefined;
-  output.line(`${output.paint('bold', id)}  ${status.status}`);
+  output.line(`${output.paint('bold', id)}  ${formatUndo(status.undo) ?? status.status}`);
   const usage = Object.values(status.usage).flat();
   const link = webUiLink(at, id);
   const evaluation = await client.readEvaluation(id);

@@ -31,6 +31,8 @@ import { type UndoReport, undoReport } from './undo-report';
 import { contextOfPending, lastFailureOf } from '../../../client/task/pending-steps';
 import { type BatchTotals, NO_ROWS } from '../../../core/rows';
 import { readThroughOutage } from './read-through-outage';
+import { findUndo } from '../../../client/task/undo-status';
+import type { UndoStatus } from '../../../core/task/take-back';
 
 /** The result of one row. */
 export type RowResult = {
@@ -55,6 +57,8 @@ export type FailedRow = RowResult & { readonly kind: 'failed' };
 export interface BatchStatus extends BatchTotals {
   readonly rows: number;
   readonly status: ExecutionStatus;
+  /** Present if the undo of the completed rows was requested. */
+  readonly undo?: UndoStatus;
   /** Error because of which the workers try some rows again, such as a missing artifact. Absent if there is none. */
   readonly lastFailure?: string;
   /** The reason why a failed batch has stopped, such as BudgetReached. */
@@ -193,12 +197,13 @@ export class BatchHandle implements AsyncIterable<RowResult> {
       ? await estimateRest(this.readerOf(input), input, rows - all.completed - all.failed)
       : undefined;
     const changes = input.updated?.changes;
+    const undo = status === 'running' ? undefined : (await findUndo(this.temporal, this.id))?.status;
     return {
       ...all,
       usage,
       rows,
       status,
-      ...omitUndefined({ lastFailure: problem, failure, paused, changes }),
+      ...omitUndefined({ lastFailure: problem, failure, paused, changes, undo }),
     };
   }
 

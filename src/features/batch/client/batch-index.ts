@@ -8,6 +8,7 @@ import { ownerOfRoot, teamNote } from '../../../storage/owner-folder';
 import { toRecord } from '../../../storage/record-list';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { digest } from '../../../util/digest';
+import { Copies, type CopyOwner } from '../../../storage/copies/copies';
 
 export const BATCH_INDEX_FOLDER = 'batches/index';
 
@@ -23,6 +24,10 @@ export interface KnownBatch {
   readonly input: BatchInput;
   /** `expired`: only the artifact store still has the batch. */
   readonly state: 'running' | 'stopping' | 'stopped' | 'completed' | 'expired';
+}
+
+export function ownerOfBatch({ temporal, cadre }: BatchClient, id: string): Required<CopyOwner> {
+  return { namespace: temporal.options.namespace, cadre, id };
 }
 
 /** Records cannot be replaced, so each key has a sequence of them, numbered from 1. The last one counts. */
@@ -56,6 +61,7 @@ export class BatchIndex {
   async add(id: string, input: BatchInput, names: readonly string[]): Promise<void> {
     await Promise.all([
       this.noteTeam(id, input),
+      new Copies(this.client.artifacts, 'given', ownerOfBatch(this.client, id)).markStarted(),
       this.set(`id ${id}`, canonicalJson(input)),
       ...names.map((name) => this.set(`name ${name}`, id)),
     ]);
@@ -73,8 +79,8 @@ export class BatchIndex {
   }
 
   private async noteTeam(id: string, input: BatchInput): Promise<void> {
-    const { temporal, cadre, artifacts } = this.client;
-    const note = { namespace: temporal.options.namespace, cadre, id };
+    const { artifacts } = this.client;
+    const note = ownerOfBatch(this.client, id);
     const owner = ownerOfRoot(batchRoot(id, input));
     if (owner !== undefined) await artifacts.record(teamNote(owner, note), toRecord(note));
   }

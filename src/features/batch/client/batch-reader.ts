@@ -21,8 +21,8 @@ import { type RangeHistory, readHistory } from '../storage/range-history';
 import { StoredRange, readInputs, readRanges } from '../storage/stored-range';
 import { isNotFound, unlessNotFound } from '../../../client/connection/grpc-status';
 import { mapConcurrently } from '../../../util/map-concurrently';
-import { lastState } from './temporal-row-tasks';
 import { type BatchTotals, NO_ROWS, rowTaskId } from '../../../core/rows';
+import { lastState } from '../../../client/task/last-state';
 
 /** A row that has run some of its steps and has not ended. */
 export interface HalfDoneRow {

@@ -4,9 +4,11 @@ import { type BatchInput, batchId, batchRoot, workKey } from '../core/batch';
 import { failureInfo } from '../../../core/failure-info';
 import { CadreError, inputInvalid } from '../../../core/failures';
 import { legacyRowsOfFile } from './rows';
-import { type BatchClient, BatchIndex, type KnownBatch } from './batch-index';
+import { type BatchClient, type KnownBatch, BatchIndex, ownerOfBatch } from './batch-index';
 import { type BatchOptions, acceptsChanges } from './batch-options';
 import { type GivenRows, sourceOf, storeGiven } from './given-rows';
+import { Upload } from '../../../storage/copies/upload';
+import { NO_STORE } from '../../../storage/store-file';
 
 export interface FoundBatch extends GivenRows {
   readonly id: string;
@@ -31,13 +33,25 @@ export async function findBatch(
   options: BatchOptions,
   verify?: () => Promise<readonly string[]>,
 ): Promise<FoundBatch> {
+  const upload = new Upload(client.artifacts);
+  const found = await findWithUpload(client, upload, options, verify);
+  await upload.commit(ownerOfBatch(client, found.id));
+  return found;
+}
+
+async function findWithUpload(
+  client: BatchClient,
+  upload: Upload,
+  options: BatchOptions,
+  verify: (() => Promise<readonly string[]>) | undefined,
+): Promise<FoundBatch> {
   const { task } = options;
   const index = new BatchIndex(client);
   const asksForUpdate = options.update === true || options.rerunChanged === true;
   let given: GivenRows;
   try {
     const warnings = (await verify?.()) ?? [];
-    given = await storeGiven(client.artifacts, await sourceOf(options, client.artifacts));
+    given = await storeGiven(upload, await sourceOf(options, upload));
     given = { ...given, warnings: [...given.warnings, ...warnings] };
   } catch (error) {
     const { type, message } = failureInfo(error);
@@ -119,7 +133,8 @@ async function findLegacy(client: BatchClient, options: BatchOptions): Promise<F
   const { rows } = options;
   if (typeof rows !== 'string' || options.fileField !== undefined) return undefined;
   const given = await legacyRowsOfFile(rows)
-    .then((source) => source && storeGiven(client.artifacts, source))
+    // The batch has stored its rows already, so only their hashes are needed.
+    .then((source) => source && storeGiven({ ...NO_STORE, get: (one) => client.artifacts.get(one) }, source))
     .catch((error: unknown) => {
       if (['InputInvalid', 'InputTooLarge'].includes(failureInfo(error).type)) return undefined;
       throw error;

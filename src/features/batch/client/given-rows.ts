@@ -1,10 +1,9 @@
 import type { BatchInput } from '../core/batch';
 import { CadreError } from '../../../core/failures';
 import { omitUndefined } from '../../../core/omit-undefined';
-import type { ArtifactStore } from '../../../storage/artifact-store';
 import { type RowsOfFile, rowsOfFile } from './rows';
 import type { BatchOptions } from './batch-options';
-import { StoredRows, storeJson, storeRows } from './stored-rows';
+import { type RowStore, StoredRows, storeJson, storeRows } from './stored-rows';
 import { type FileStore, storeFiles } from '../../../storage/store-file';
 
 export type RowSource = Omit<RowsOfFile, 'rows'> & {
@@ -47,7 +46,7 @@ export function formatOf(source: RowSource): TableFormat {
   };
 }
 
-export async function storeGiven(artifacts: ArtifactStore, source: RowSource): Promise<GivenRows> {
+export async function storeGiven(artifacts: RowStore, source: RowSource): Promise<GivenRows> {
   const inputs = new StoredRows(artifacts, await storeRows(artifacts, source.rows));
   if (inputs.count === 0) throw new CadreError('InputInvalid', 'The batch has no rows');
   const ranges = await storeJson(artifacts, inputs.ranges);

@@ -14,7 +14,7 @@ export class RowOrder {
   }
 
   static async read(
-    artifacts: ArtifactStore,
+    artifacts: Pick<ArtifactStore, 'get'>,
     { updated }: BatchInput,
     ranges: readonly RowRange[],
   ): Promise<RowOrder> {

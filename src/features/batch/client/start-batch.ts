@@ -13,7 +13,7 @@ import { warnOfIgnored } from '../../../util/warn-of-options';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { livePollers, parseIdentity } from '../../../client/deployment/queue';
 import { BatchHandle } from './batch-handle';
-import { type BatchClient, BatchIndex, type KnownBatch } from './batch-index';
+import { type BatchClient, type KnownBatch, BatchIndex, ownerOfBatch } from './batch-index';
 import { type BatchOptions, checkedOptions } from './batch-options';
 import { isPause, pauseAfter } from './batch-pause';
 import { BatchReader } from './batch-reader';
@@ -24,6 +24,8 @@ import type { TaskView } from './row-meanings';
 import { RowOrder } from './row-order';
 import { updateRows } from './update-rows';
 import { scopeOf } from '../../../core/task-scope';
+import { findUndo } from '../../../client/task/undo-status';
+import { Upload } from '../../../storage/copies/upload';
 
 /** The caller's part in the start of a batch. */
 export interface StartContext {
@@ -70,6 +72,11 @@ export async function startFound(
 ): Promise<BatchHandle> {
   const { temporal, cadre, artifacts } = client;
   const { id, known } = found;
+  if (known !== undefined && known.state !== 'running' && (await findUndo(temporal, id)) !== undefined)
+    throw new CadreError(
+      'TaskExists',
+      `The batch "${id}" was undone. To run its rows again, choose another id`,
+    );
   const team = context.team ?? (await teamOfWorkers(client));
   const next: NextRun =
     known === undefined
@@ -165,11 +172,13 @@ async function nextRun(
     ...(retryFailed ? {} : { keepsFailed: true }),
   };
   if (update === undefined) return { kind: 'continued', input: generation, isNeeded: true };
-  const updated = await updateRows(client.artifacts, reader, generation, update, {
+  const upload = new Upload(client.artifacts);
+  const updated = await updateRows(upload, reader, generation, update, {
     id,
     rerunChanged,
     task: context.task,
   });
+  await upload.commit(ownerOfBatch(client, id));
   return { kind: 'continued', input: updated, isNeeded: true, changes: updated.updated.changes };
 }
 

@@ -6,6 +6,8 @@ import { strictJson } from '../../../core/strict-json';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { readInputs } from '../storage/stored-range';
 
+export type RowStore = Pick<ArtifactStore, 'put' | 'get'>;
+
 const RANGE_ROWS = 500;
 const RANGE_BYTES = 1024 * 1024;
 const ROW_MAXIMUM_BYTES = 1024 * 1024;
@@ -15,7 +17,7 @@ export class StoredRows implements AsyncIterable<unknown> {
   private readonly cache = new Map<RowRange, unknown[]>();
 
   constructor(
-    private readonly artifacts: ArtifactStore,
+    private readonly artifacts: RowStore,
     readonly ranges: readonly RowRange[],
   ) {}
 
@@ -37,13 +39,13 @@ export class StoredRows implements AsyncIterable<unknown> {
   }
 }
 
-export function storeJson(artifacts: ArtifactStore, value: unknown): Promise<ArtifactReference> {
+export function storeJson(artifacts: RowStore, value: unknown): Promise<ArtifactReference> {
   return artifacts.put(Buffer.from(JSON.stringify(value)));
 }
 
 /** Stores the rows in parts of at most 500 rows and about 1 MB. `from`: the number of the first row. */
 export async function storeRows(
-  artifacts: ArtifactStore,
+  artifacts: RowStore,
   rows: Iterable<unknown> | AsyncIterable<unknown>,
   from = 1,
 ): Promise<RowRange[]> {

@@ -18,16 +18,15 @@ import {
 } from '../../../core/names';
 import { oneLine } from '../../../core/one-line';
 import type { Resume } from '../../../core/resume';
-import { TaskProjection } from '../../../core/task/projection';
 import type { TaskState } from '../../../core/task/state';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { executionStatus } from '../../../client/listing/execution-status';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
-import { PRESENT_RUN, readFacts } from '../../../client/history/history-reader';
 import { resumeExecution } from '../../../client/task/resume';
 import { knownUsage } from '../../../client/task/task-cost';
 import { fairnessOf } from '../../../core/task-scope';
 import { startTaskWorkflow } from '../../../client/task/start-workflow';
+import { lastState } from '../../../client/task/last-state';
 
 const MEMO_GOAL_MAXIMUM_LENGTH = 200;
 
@@ -100,11 +99,4 @@ function kindOf(task: WorkflowExecutionDescription): RowTaskStatus['kind'] {
   return (memo?.[NEEDS_ATTENTION] || memo?.[WAITS_MEMO]) && !raw.pendingActivities?.length
     ? 'waitsForPerson'
     : 'runs';
-}
-
-/** Reads the state of a task from its last run, which starts with the state of the earlier runs. */
-export async function lastState(client: Client, id: string): Promise<TaskState> {
-  const projection = new TaskProjection();
-  for await (const fact of readFacts(client, id, { firstRunId: PRESENT_RUN })) projection.next(fact);
-  return projection.state;
 }

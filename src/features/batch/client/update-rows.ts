@@ -3,7 +3,6 @@ import type { BatchInput, BatchUpdate, RowRange, RowRecord } from '../core/batch
 import { isRemoved, standingSteps } from '../core/row-revisions';
 import { RowState } from '../core/row-state';
 import { CadreError } from '../../../core/failures';
-import type { ArtifactStore } from '../../../storage/artifact-store';
 import type { RangeHistory } from '../storage/range-history';
 import { readInputs } from '../storage/stored-range';
 import type { BatchReader } from './batch-reader';
@@ -11,7 +10,7 @@ import type { GivenRows, TableFormat } from './given-rows';
 import { matchRows } from './match-rows';
 import { RowMeanings, type TaskView } from './row-meanings';
 import { RowOrder } from './row-order';
-import { StoredRows, storeJson, storeRows } from './stored-rows';
+import { type RowStore, StoredRows, storeJson, storeRows } from './stored-rows';
 import { rowTaskId } from '../../../core/rows';
 
 interface UpdateOptions {
@@ -23,7 +22,7 @@ interface UpdateOptions {
 
 /** Returns `generation` with the given rows. `reader` reads the generation before it. */
 export async function updateRows(
-  artifacts: ArtifactStore,
+  artifacts: RowStore,
   reader: BatchReader,
   generation: BatchInput,
   given: GivenRows,

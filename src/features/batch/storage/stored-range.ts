@@ -84,7 +84,10 @@ export async function readRanges(
 }
 
 /** Returns the rows of a range as they were given. */
-export async function readInputs(artifacts: ArtifactStore, { rows }: RowRange): Promise<unknown[]> {
+export async function readInputs(
+  artifacts: Pick<ArtifactStore, 'get'>,
+  { rows }: RowRange,
+): Promise<unknown[]> {
   return jsonLines(await artifacts.get(rows));
 }
 

@@ -9,8 +9,8 @@ import { BATCH_INDEX_FOLDER, type BatchClient, BatchIndex } from '../../batch/cl
 import { mapConcurrently } from '../../../util/map-concurrently';
 import type { Catalog } from './catalog';
 import type { Footprint } from './footprint';
-import type { DeletingStore } from './stored-owners';
 import { rowTaskId } from '../../../core/rows';
+import type { DeletingStore } from '../../../storage/owner-folder';
 
 const READS_AT_ONCE = 16;
 

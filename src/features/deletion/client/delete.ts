@@ -27,7 +27,8 @@ export async function deleteById(client: BatchClient, id: string, options: Delet
     kind === undefined
       ? Boolean(
           (await describeRun(temporal, threadWorkflowId(cadre, key))) ??
-            (await new Transcript(artifacts, key).entry(1).read()),
+            (await new Transcript(artifacts, key).entry(1).read()) ??
+            (await new Transcript(artifacts, key).readId()),
         )
       : kind === 'thread';
   if (isThread && kind === undefined && (await isTask(surveyor, id)))

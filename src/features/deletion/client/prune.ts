@@ -5,21 +5,22 @@ import { BATCH_WORKFLOW, SAGA_WORKFLOW, TASK_WORKFLOW } from '../../../core/name
 import { msToNumber } from '../../../core/sdk-time';
 import { threadKey, threadWorkflowId } from '../../../core/thread/turn';
 import { isTurn } from '../../../core/thread/turn-of-task';
-import { OWNERS_FOLDER } from '../../../storage/owner-folder';
-import { THREADS_FOLDER, Transcript, TurnRecords } from '../../../storage/thread/thread-store';
+import { type DeletingStore, OWNERS_FOLDER, canDelete } from '../../../storage/owner-folder';
+import { THREADS_FOLDER, Transcript } from '../../../storage/thread/thread-store';
 import { warnOfUnknown } from '../../../util/warn-of-options';
 import type { BatchClient } from '../../batch/client/batch-index';
 import { orLostServer } from '../../../client/connection/lost-server';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { type Run, listRuns } from './catalog';
 import { holdsQueue, isHold } from './hold';
-import { familyOfParent } from './read-family';
 import { reasonOfRefusal } from './refusal';
 import { Removal, type Stores, describeDeletion, hasRecords } from './remove';
 import type { Deletion, KeptData, PruneOptions, PruneReport } from './report';
-import { type DeletingStore, canDelete, listOwners, readNotes } from './stored-owners';
+import { listOwners, readNotes } from './stored-owners';
 import { Surveyor, type Target, isStartedTask } from './survey';
 import { withStores } from './with-stores';
+import { isUploadKey, owningId } from '../../../storage/copies/copies';
+import { type StoredCopies, listOwnedCopies, readCopyOwner, removeOwnedCopies } from './stored-copies';
 
 const AT_ONCE = 16;
 
@@ -50,6 +51,8 @@ class Pruning {
   private readonly activity = new Map<string, number>();
   private readonly held = new Set<string>();
   private readonly kept: KeptData[] = [];
+  /** Old uploads that no task has taken over. */
+  private readonly uploads: StoredCopies[] = [];
 
   constructor(
     private readonly surveyor: Surveyor,
@@ -95,15 +98,18 @@ class Pruning {
       );
     }
     for (const list of [deletions, refused, failed]) list.sort((a, b) => a.id.localeCompare(b.id));
-    return { before: this.before, deletions, refused, failed, kept: this.kept };
+    const { artifacts } = this.client;
+    if (removes && canDelete(artifacts))
+      for (const upload of this.uploads) await removeOwnedCopies(artifacts, upload);
+    const uploads = this.uploads.reduce((sum, upload) => sum + upload.artifacts.size, 0);
+    return { before: this.before, deletions, refused, failed, uploads, kept: this.kept };
   }
 
   /** Returns the workflow ids of everything old that has no owner, and of interrupted deletions. */
   private async findOld(): Promise<string[]> {
     const { temporal, cadre, artifacts } = this.client;
     const runs = await this.surveyor.catalog.all();
-    for (const run of runs)
-      if (this.isPrunable(run)) this.note(familyOfParent(run.id), run.endedAt ?? Infinity);
+    for (const run of runs) if (this.isPrunable(run)) this.note(owningId(run.id), run.endedAt ?? Infinity);
     for (const { id } of await listRuns(temporal, holdsQueue(cadre), 'ExecutionStatus = "Running"'))
       this.held.add(id);
     if (canDelete(artifacts)) await this.addStored(artifacts);
@@ -129,7 +135,7 @@ class Pruning {
 
   /** Other workflows on the team's queue are not tasks, unless Cadre's client has started them. */
   private isPrunable({ id, type, hasGoal }: Run): boolean {
-    if (isTurn(familyOfParent(id))) return false;
+    if (isTurn(owningId(id))) return false;
     return (
       id.startsWith(this.threadPrefix) ||
       hasGoal ||
@@ -146,7 +152,17 @@ class Pruning {
       const notes = await readNotes(store, owner).catch(() => []);
       const own = notes.find((note) => this.surveyor.isOurs(note));
       if (notes.length === 0) unknown.push(owner.folder);
-      else if (own !== undefined && !isTurn(own.id)) this.note(familyOfParent(own.id), owner.writtenAt);
+      else if (own !== undefined && !isTurn(own.id)) this.note(owningId(own.id), owner.writtenAt);
+    });
+    await mapConcurrently(await listOwnedCopies(store), AT_ONCE, async (copies) => {
+      if (copies.writtenAt >= this.before) return;
+      if (isUploadKey(copies.key)) {
+        this.uploads.push(copies);
+        return;
+      }
+      const owner = await readCopyOwner(store, copies).catch(() => undefined);
+      if (owner !== undefined && this.surveyor.isOurs({ cadre, ...owner }) && !isTurn(owner.id))
+        this.note(owner.id, copies.writtenAt);
     });
     const threads = new Map<string, number>();
     for await (const { name, writtenAt } of store.listRecords(THREADS_FOLDER)) {
@@ -174,10 +190,8 @@ class Pruning {
     return { id: (await this.threadId(key)) ?? id, threadKey: key };
   }
 
-  private async threadId(key: string): Promise<string | undefined> {
-    const { artifacts } = this.client;
-    const first = await new Transcript(artifacts, key).entry(1).read();
-    return first && (await new TurnRecords(artifacts, first.turn).message.read())?.thread;
+  private threadId(key: string): Promise<string | undefined> {
+    return new Transcript(this.client.artifacts, key).readId();
   }
 
   private note(id: string, time: number): void {

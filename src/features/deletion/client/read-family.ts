@@ -20,7 +20,7 @@ import { type Run, describeRun } from './catalog';
 import { Footprint } from './footprint';
 import { isHold } from './hold';
 import { refusal } from './refusal';
-import { parseRowId } from '../../../core/rows';
+import { owningId } from '../../../storage/copies/copies';
 
 export interface Family {
   readonly id: string;
@@ -155,17 +155,11 @@ async function firstEvent(
   return (await client.workflowService.getWorkflowExecutionHistory(request)).history?.events?.[0];
 }
 
-/** Returns the id of the family that owns the children of the task `id`. */
-export function familyOfParent(id: string): string {
-  const original = id.replace(/(?:\.resume)+$/, '');
-  return parseRowId(original)?.batch ?? original;
-}
-
 function parentOf(event: HistoryEvent, fact: HistoryFact & { kind: 'workflowStarted' }): string | undefined {
   const given = fact.settings?.parent ?? (isRecord(fact.input) ? fact.input['parent'] : undefined);
   const named = isRecord(given) && Array.isArray(given['lines']) ? given['task'] : undefined;
   const id = event.workflowExecutionStartedEventAttributes?.parentWorkflowExecution?.workflowId ?? named;
-  return typeof id === 'string' ? familyOfParent(id) : undefined;
+  return typeof id === 'string' ? owningId(id) : undefined;
 }
 
 function turnsOf(fact: HistoryFact): string[] {

@@ -9,7 +9,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
 import { CadreError } from '../../../core/failures';
 import type { EffectLedger } from '../../../storage/effect-ledger';
-import { ownerFolder, teamNote } from '../../../storage/owner-folder';
+import { type DeletingStore, canDelete, ownerFolder, teamNote } from '../../../storage/owner-folder';
 import { toRecord } from '../../../storage/record-list';
 import { StepInbox, nameSaidIdRecord } from '../../../storage/step-inbox';
 import { RecordStreamStore } from '../../../storage/streams/record-stream-store';
@@ -23,9 +23,9 @@ import { takeHold } from './hold';
 import type { Family } from './read-family';
 import { refusal } from './refusal';
 import type { Deletion, KeptData } from './report';
-import { type DeletingStore, canDelete } from './stored-owners';
 import { type Inventory, type OwnedData, historiesOf } from './survey';
 import { flatCallsFolder } from '../../../storage/call-places';
+import { removeOwnedCopies } from './stored-copies';
 
 const AT_ONCE = 16;
 /** Number of removals between two checks of the hold. */
@@ -79,19 +79,14 @@ export function describeDeletion(
   if (ledger !== undefined) {
     keep(
       'effects',
-      'if the same batch runs again, they keep its effects from being repeated',
-      keysOf((one) => one.isBatch),
-    );
-    keep(
-      'effects',
       'only the expired history names their steps',
-      keysOf((one) => one.isExpired && !one.isBatch),
+      keysOf((one) => one.isExpired),
     );
     if (ledger.erase === undefined)
       keep(
         'effects',
         'the ledger lacks `erase`',
-        keysOf((one) => !one.isExpired && !one.isBatch),
+        keysOf((one) => !one.isExpired),
       );
   }
   return { id, kind, histories: historiesOf(inventory), kept };
@@ -176,9 +171,7 @@ export class Removal {
   private async eraseEffects(): Promise<void> {
     const { ledger } = this.stores;
     if (ledger?.erase === undefined) return;
-    const actions = this.inventory.owners.flatMap((owner) =>
-      owner.isBatch ? [] : [...owner.actions.keys()],
-    );
+    const actions = this.inventory.owners.flatMap((owner) => [...owner.actions.keys()]);
     await this.each(actions, async (action) => {
       const erased = (await ledger.erase?.(action)) ?? 0;
       this.effects += erased;
@@ -193,7 +186,13 @@ export class Removal {
   }
 
   private async removeData(store: DeletingStore): Promise<void> {
-    const { owners, families, turnFolders } = this.inventory;
+    const { owners, families, turnFolders, listings, copies, leftCopies } = this.inventory;
+    await this.each(listings, (name) => store.removeRecord(name));
+    await this.each(leftCopies, (name) => store.record(name, new Uint8Array()));
+    await this.each(copies, async (owned) => {
+      const removed = await removeOwnedCopies(store, owned);
+      this.records += removed;
+    });
     await this.each(
       owners.flatMap(({ stepRoots }) => [...stepRoots]),
       async ([action, root]) => {

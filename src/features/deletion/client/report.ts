@@ -50,6 +50,8 @@ export interface PruneReport {
   readonly refused: readonly { readonly id: string; readonly reason: string }[];
   /** Deletions that ended with an error. The next `prune` tries again. */
   readonly failed: readonly { readonly id: string; readonly reason: string }[];
+  /** Number of old uploaded files that no task has taken over. They are removed with the deletions. */
+  readonly uploads: number;
   /** Data that belongs to none of the above. */
   readonly kept: readonly KeptData[];
 }

@@ -1,16 +1,7 @@
 /** Reads which tasks and batches have a folder in the artifact store. */
 import type { ArtifactStore } from '../../../storage/artifact-store';
-import { type OwnerNote, linkTarget } from '../../../storage/owner-folder';
+import { type DeletingStore, type OwnerNote, linkTarget } from '../../../storage/owner-folder';
 import { fromRecord } from '../../../storage/record-list';
-
-export type DeletingStore = ArtifactStore &
-  Required<Pick<ArtifactStore, 'listRecords' | 'removeRecords' | 'removeRecord'>>;
-
-export function canDelete(store: ArtifactStore): store is DeletingStore {
-  return (['listRecords', 'removeRecords', 'removeRecord'] as const).every(
-    (name) => store[name] !== undefined,
-  );
-}
 
 export interface StoredOwner {
   readonly folder: string;

@@ -18,7 +18,7 @@ import {
 } from '../../../core/names';
 import { threadWorkflowId } from '../../../core/thread/turn';
 import { isTurn } from '../../../core/thread/turn-of-task';
-import { type OwnerNote, idFolder, ownerOfRoot, teamNote } from '../../../storage/owner-folder';
+import { type OwnerNote, canDelete, idFolder, ownerOfRoot, teamNote } from '../../../storage/owner-folder';
 import { Transcript, transcriptFolder, turnFolder } from '../../../storage/thread/thread-store';
 import { type BatchClient, BatchIndex } from '../../batch/client/batch-index';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
@@ -31,14 +31,19 @@ import { isHold } from './hold';
 import { type Family, readFamily, readParent } from './read-family';
 import { refusal } from './refusal';
 import type { Deletion, KeptData } from './report';
-import { type StoredOwner, canDelete, listOwners, readNotes } from './stored-owners';
+import { type StoredOwner, listOwners, readNotes } from './stored-owners';
 import { parseRowId } from '../../../core/rows';
+import { findCopies, findLeftCopies, findUnowned, leftCopiesRecord } from './survey-copies';
+import type { StoredCopies } from './stored-copies';
+import { ownedThreadRecord } from '../../../storage/thread/owner-index';
 
 /** Time in ms after which the server's list has the tasks that an ended task started. */
 const LIST_DELAY = 2000;
 /** Time in ms after the end of a task during which a late attempt may still start a child. */
 const LATE_START = 60_000;
 const READS_AT_ONCE = 8;
+const UNOWNED =
+  'an earlier release or your own code has stored them without an owner, so other tasks may share them';
 
 /** A task or batch, or a thread with its key. */
 export interface Target {
@@ -49,7 +54,6 @@ export interface Target {
 /** The records of one owner that a deletion removes. */
 export interface OwnedData extends RootData {
   readonly links: readonly string[];
-  readonly isBatch: boolean;
   /** True if only a note shows that the records are ours. */
   readonly isExpired: boolean;
 }
@@ -64,6 +68,11 @@ export interface Inventory extends Pick<Deletion, 'id' | 'kind'> {
   /** Folders and records that lead to other data. They are removed last, in this order. */
   readonly anchors: { readonly folders: string[]; readonly records: string[] };
   readonly turnFolders: string[];
+  /** Records that list a thread for its owner. */
+  readonly listings: string[];
+  readonly copies: StoredCopies[];
+  /** Records to write, with which copies stay for other teams that have the batch. */
+  readonly leftCopies: string[];
   readonly kept: KeptData[];
   lastActive: number;
 }
@@ -129,6 +138,7 @@ class Survey {
   private readonly stored = new Map<string, StoredOwner[]>();
   /** Roots of the batch, and whether another team shares each. */
   private readonly batchRoots = new Map<string, boolean>();
+  private hasEndedTurns = false;
   private readonly found: Omit<Inventory, 'id' | 'kind'> = {
     families: [],
     accounts: [],
@@ -136,6 +146,9 @@ class Survey {
     absent: [],
     anchors: { folders: [], records: [] },
     turnFolders: [],
+    listings: [],
+    copies: [],
+    leftCopies: [],
     kept: [],
     lastActive: 0,
   };
@@ -159,19 +172,24 @@ class Survey {
     await this.refuseOpenParents(top);
     const parts = threadKey === undefined ? await this.addBatch(top) : await this.addThread(top, threadKey);
     await this.add(top, parts);
+    const copies = await this.addCopies();
     const hasExpiredData =
-      (await this.addOwners()) || this.found.anchors.folders.length > 0 || this.batchRoots.size > 0;
+      (await this.addOwners()) ||
+      this.hasEndedTurns ||
+      this.batchRoots.size > 0 ||
+      copies.some((one) => one.hasStarted);
     const hasHistory = this.found.families.some(({ generations }) => generations.flat().length > 0);
     if (!hasHistory && !isHold(top.latest, this.client.cadre)) {
-      if (!hasExpiredData) return undefined;
-      if (!this.surveyor.includesExpired)
+      // A task or thread that never started has only the data that a client has given it.
+      if (!hasExpiredData && copies.length + this.found.turnFolders.length === 0) return undefined;
+      if (hasExpiredData && !this.surveyor.includesExpired)
         throw refusal(
           `Temporal has no history of ${id}. To delete its data, add --expired (\`expired\` in code)`,
         );
     }
     await this.addAccounts();
-    const hashes = [...this.footprint.artifacts];
-    if (hashes.length > 0) this.keep('artifacts', 'other tasks with the same content share them', hashes);
+    const unowned = await findUnowned(this.client, this.footprint.artifacts, copies);
+    if (unowned.length > 0) this.keep('artifacts', UNOWNED, unowned);
     const kind = threadKey !== undefined ? 'thread' : this.batchRoots.size > 0 ? 'batch' : 'task';
     return { id, kind, ...this.found };
   }
@@ -306,18 +324,35 @@ class Survey {
   private async addThread(top: Family, key: string): Promise<string[]> {
     const { artifacts } = this.client;
     const transcript = new Transcript(artifacts, key);
-    const numbers = Array.from({ length: (await transcript.state(0)).ended }, (_, index) => index + 1);
-    const entries = await mapConcurrently(numbers, READS_AT_ONCE, (number) =>
-      transcript.entry(number).read(),
-    );
-    for (const { state, ...entry } of entries.flatMap((one) => one ?? [])) {
+    const entries = await transcript.readEntries(0, (await transcript.state(0)).ended);
+    this.hasEndedTurns = entries.length > 0;
+    for (const { state, ...entry } of entries) {
       const shared = state.history.blocks.filter(({ record }) => record === undefined);
       this.footprint.addArtifacts([entry, state.handoff, shared]);
     }
-    if (entries.length > 0 || top.latest !== undefined) await this.addAnchor(transcriptFolder(key));
-    const turns = [...new Set([...entries.flatMap((entry) => entry?.turn ?? []), ...top.children])];
+    const turns = new Set([...entries.map(({ turn }) => turn), ...top.children]);
+    for await (const turn of transcript.listTurns()) turns.add(turn);
+    if (turns.size > 0 || top.latest !== undefined) await this.addAnchor(transcriptFolder(key));
     for (const turn of turns) this.found.turnFolders.push(turnFolder(turn));
-    return turns;
+    const owner = await transcript.owner.read();
+    const team = { namespace: this.client.temporal.options.namespace, cadre: this.client.cadre };
+    if (owner !== undefined) this.found.listings.push(ownedThreadRecord(team, owner, key));
+    return [...turns];
+  }
+
+  /** Returns all copies of the target, including those that stay for other teams. */
+  private async addCopies(): Promise<StoredCopies[]> {
+    const { artifacts } = this.client;
+    if (!canDelete(artifacts)) return [];
+    const copies = await findCopies(this.client, artifacts, this.found.families);
+    for (const { writtenAt } of copies) this.noteActivity(writtenAt);
+    const shared = [...this.batchRoots].filter(([, isShared]) => isShared).map(([root]) => root);
+    for (const root of shared)
+      this.found.leftCopies.push(...copies.map(({ key }) => leftCopiesRecord(root, key)));
+    if (shared.length > 0) return copies;
+    for (const root of this.batchRoots.keys()) copies.push(...(await findLeftCopies(artifacts, root)));
+    this.found.copies.push(...copies);
+    return copies;
   }
 
   private async addAnchor(folder: string): Promise<void> {
@@ -363,7 +398,6 @@ class Survey {
       this.found.owners.push({
         ...data,
         links,
-        isBatch: this.batchRoots.has(root),
         isExpired: expired.has(root),
       });
     }

@@ -15,7 +15,7 @@ import { orAborted } from '../../../core/or-aborted';
 import { type ModelUsage, addUsage } from '../../../core/usage';
 import { warnOfIgnored } from '../../../util/warn-of-options';
 import type { BatchHandle, RowResult } from '../../batch/client';
-import { type BatchClient, BatchIndex } from '../../batch/client/batch-index';
+import { type BatchClient, BatchIndex, ownerOfBatch } from '../../batch/client/batch-index';
 import type { BatchOptions } from '../../batch/client/batch-options';
 import { BatchReader } from '../../batch/client/batch-reader';
 import type { FoundBatch } from '../../batch/client/find-batch';
@@ -33,6 +33,7 @@ import { type Evaluation, type ScoredRow, readEvaluation, storedEvaluations } fr
 import { remainingBudget } from './remaining-budget';
 import { type Score, noScore, scoreOf } from './score-of';
 import { summarize } from './summarize';
+import { Upload } from '../../../storage/copies/upload';
 
 export interface EvaluationResult extends Evaluation {
   /** Present if the options have `compare`. */
@@ -95,19 +96,18 @@ class EvaluationRun {
 
   async execute(): Promise<EvaluationResult> {
     const { client, options, context, batchOptions } = this;
-    const { artifacts } = client;
+    const upload = new Upload(client.artifacts);
     const earlier = await this.earlier();
     const cases: Case[] = [];
-    const stored = await storeGiven(artifacts, withoutExpected(await sourceOf(options, artifacts), cases));
+    const stored = await storeGiven(upload, withoutExpected(await sourceOf(options, upload), cases));
     const columns = Object.keys((await stored.inputs.at(1)) ?? {});
     const given = { ...stored, warnings: [...stored.warnings, ...warningsOfColumns(cases, columns)] };
     const scorer = options.scorer ?? (cases.some(hasFieldColumns) ? 'fields' : 'exact');
     const functions = scoreFunctions(scorer, cases, given);
     await context.check?.(given);
-    const batch = await this.start(
-      await findEvaluation(client, batchOptions, given, context.team),
-      batchOptions,
-    );
+    const found = await findEvaluation(client, batchOptions, given, context.team);
+    await upload.commit(ownerOfBatch(client, found.id));
+    const batch = await this.start(found, batchOptions);
     const answers: Answer[] = [];
     for await (const result of batch.results({ signal: this.signal })) {
       const output = result.kind === 'completed' ? result.output : undefined;

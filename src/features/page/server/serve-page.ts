@@ -213,6 +213,8 @@ const CALLS: ReadonlySet<string> = new Set<keyof PageApi>([
   'thread',
   'threads',
   'timeline',
+  'undo',
+  'undoPreview',
   'upload',
   'waiting',
 ]);

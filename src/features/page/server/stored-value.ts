@@ -2,6 +2,7 @@ import { type Stored, isArtifactReference } from '../../../core/stored';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { load } from '../../../storage/stored-values';
 import type { StoredValue } from '../api';
+import { firstCharacters } from '../../../core/one-line';
 
 /** Values above this size are not sent to the page, in bytes of JSON. */
 const VALUE_MAXIMUM_BYTES = 2 * 1024 * 1024;
@@ -17,5 +18,5 @@ export async function storedValue(artifacts: ArtifactStore, value: Stored): Prom
   if (bytes <= VALUE_MAXIMUM_BYTES) return { value: await load(artifacts, value) };
   const content = await (artifacts.preview?.(value, BEGINNING_BYTES) ?? artifacts.get(value));
   const text = Buffer.from(content.subarray(0, BEGINNING_BYTES)).toString('utf8');
-  return { value: text.slice(0, BEGINNING_LENGTH), bytes };
+  return { value: firstCharacters(text, BEGINNING_LENGTH), bytes };
 }

@@ -45,6 +45,8 @@ import { taskFeed } from './task-feed';
 import { taskInput } from './task-input';
 import { TaskSearch } from './task-search';
 import { TeamThreads } from './team-threads';
+import { findUndo } from '../../../client/task/undo-status';
+import { withoutOwnerYet } from '../../../storage/copies/upload';
 
 const WAITING_MAXIMUM = 100;
 
@@ -137,7 +139,8 @@ export class TeamApi implements PageApi {
     const family = await client.family(id);
     if ((await readRow(client, id))?.hasTask === false) return { family, row: true };
     const thread = await new TeamThreads(client).ofTask(id);
-    return { ...omitUndefined({ webUi: this.options.webUi(id), batch, thread }), family };
+    const undo = await findUndo(client.temporal, id);
+    return { ...omitUndefined({ webUi: this.options.webUi(id), batch, thread, undo }), family };
   }
 
   input: PageApi['input'] = ({ id }) => taskInput(this.client, id);
@@ -185,7 +188,10 @@ export class TeamApi implements PageApi {
   stored: PageApi['stored'] = ({ value }) => storedValue(this.client.artifacts, value);
 
   upload: PageApi['upload'] = ({ name, type, base64 }) =>
-    storeFile(this.client.artifacts, new File([Buffer.from(base64, 'base64')], name, { type }));
+    storeFile(
+      withoutOwnerYet(this.client.artifacts),
+      new File([Buffer.from(base64, 'base64')], name, { type }),
+    );
 
   async start({ task: name, goal = '', docs, input, budget }: StartRequest): Promise<TaskRequest> {
     const options = omitUndefined({ budget });
@@ -222,6 +228,9 @@ export class TeamApi implements PageApi {
       budget === undefined ? await this.client.resumeSaga(id) : await this.client.task(id).resume({ budget });
     return { id: resumed.id };
   }
+
+  undoPreview: PageApi['undoPreview'] = ({ id }) => this.client.task(id).previewUndo();
+  undo: PageApi['undo'] = async ({ id }) => ({ id: (await this.client.task(id).undo()).id });
 
   forkPreview: PageApi['forkPreview'] = ({ id, number }) =>
     previewFork(this.client.temporal, this.client.task(id).log, { number });

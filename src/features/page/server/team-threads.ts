@@ -40,7 +40,14 @@ export class TeamThreads {
     // A turn that ends between the two reads has its answer in the messages.
     const open = (await thread.openTurns()).map(({ id }) => id);
     const messages = await thread.messages({ limit: limit + 1 });
-    return { ...summary, open, messages: messages.slice(-limit), more: messages.length > limit };
+    const owner = await new Transcript(this.client.artifacts, key).owner.read();
+    return {
+      ...summary,
+      ...omitUndefined({ owner }),
+      open,
+      messages: messages.slice(-limit),
+      more: messages.length > limit,
+    };
   }
 
   /** Returns the thread of a turn or of its fork. Undefined for other tasks. */

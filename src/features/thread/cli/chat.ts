@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Command } from 'commander';
 import { isDaily } from '../../../core/budget/account';
-import { inputInvalid } from '../../../core/failures';
+import { CadreError, inputInvalid } from '../../../core/failures';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../../../cli/options/budget-flag';
 import { Keyboard } from './keyboard';
@@ -23,6 +23,9 @@ import { configOf } from '../../../cli/session';
 interface ChatFlags extends CommonFlags, ScopeFlags {
   readonly thread?: string;
   readonly budget?: string;
+  readonly owner?: string;
+  readonly replaces?: string;
+  readonly undo?: boolean;
   readonly worker: boolean;
 }
 
@@ -35,6 +38,12 @@ export function chatCommand(program: Command, execute: Execute): void {
       .description('talk to an agent; each line of the input is a message')
       .argument('<agent>', 'name of an agent')
       .option('--thread <id>', 'the conversation to start or continue (default: a new one)')
+      .option('--owner <user>', 'the user to whom the thread belongs (see cadre list --owner)')
+      .option(
+        '--replaces <id>',
+        'the first message replaces this one and all later ones; `last` for the last one',
+      )
+      .option('--undo', 'with --replaces: undo the last turn first')
       .option(BUDGET_FLAG, `limits for all turns together, ${BUDGET_HELP}`)
       .option(...CONTEXT_OPTION)
       .option(...TENANT_OPTION)
@@ -56,7 +65,9 @@ function chatAdvice(thread: string): Advise {
 async function chat(agent: string, flags: ChatFlags, output: Output): Promise<number> {
   const { thread: id = `chat-${randomUUID().slice(0, 8)}` } = flags;
   const budget = flags.budget === undefined ? undefined : budgetOf(flags.budget);
-  const options = { agent, ...omitUndefined({ budget }), ...scopeOfFlags(flags) };
+  const options = { agent, ...omitUndefined({ budget, owner: flags.owner }), ...scopeOfFlags(flags) };
+  if (flags.undo && flags.replaces === undefined)
+    throw new CadreError('InputInvalid', '--undo needs a message: add --replaces last');
   const names = (await configOf(flags)).agents.map(({ name }) => name);
   if (flags.worker && !names.includes(agent))
     throw inputInvalid('the agent', `one of ${names.join(', ')}`, agent);
@@ -66,8 +77,10 @@ async function chat(agent: string, flags: ChatFlags, output: Output): Promise<nu
     async ({ client }, signal) => {
       const thread = client.thread(id, options);
       output.line(`  thread  ${id}\n`);
-      for (const { role, text } of await thread.messages({ limit: EARLIER_MESSAGES_SHOWN }))
-        output.line(role === 'user' ? `> ${text}` : `${text}\n`);
+      const earlier = await thread.messages({ limit: EARLIER_MESSAGES_SHOWN });
+      for (const { role, text } of earlier) output.line(role === 'user' ? `> ${text}` : `${text}\n`);
+      const last = flags.replaces === 'last' ? earlier.findLast(({ role }) => role === 'user') : undefined;
+      let sendOptions = omitUndefined({ replaces: last?.id ?? flags.replaces, undo: flags.undo });
       const keyboard = new Keyboard(output, signal);
       const open = await thread.openTurns();
       let code: number = EXIT.done;
@@ -77,7 +90,8 @@ async function chat(agent: string, flags: ChatFlags, output: Output): Promise<nu
           if (turn === undefined) {
             const text = await keyboard.read('> ');
             if (text === undefined) break;
-            turn = await thread.send(text);
+            turn = await thread.send(text, sendOptions);
+            sendOptions = {};
           }
           code = (await followTurn(turn, keyboard, output, signal, chatAdvice(id))) || code;
         }

@@ -2,12 +2,7 @@
 import { type Client, WithStartWorkflowOperation, WorkflowUpdateFailedError } from '@temporalio/client';
 import { failureInfo } from '../../../core/failure-info';
 import { DEQUEUE_SIGNAL, ENQUEUE_UPDATE, THREAD_MEMO, THREAD_WORKFLOW, taskQueue } from '../../../core/names';
-import {
-  type QueuedTurn,
-  type ThreadMemo,
-  type ThreadStart,
-  threadWorkflowId,
-} from '../../../core/thread/turn';
+import { type NewTurn, type ThreadMemo, type ThreadStart, threadWorkflowId } from '../../../core/thread/turn';
 import {
   GRPC_STATUS,
   hasStatus,
@@ -19,11 +14,12 @@ import { WORKER_TIME_LIMIT, noAnswerError } from '../../../client/deployment/no-
 import { refusedUpdate } from '../../../client/task/refused-update';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { callerSpan } from '../../../client/caller-span';
-import { pause } from '../../../util/waiting';
+import { pause, pollFor } from '../../../util/waiting';
 
 const TRIES_MAXIMUM = 5;
 /** Time in ms until a message is sent again, after workflow tasks of the thread have timed out. */
 const RETRY_INTERVAL = 1000;
+const DELETION_CHECK_INTERVAL = 250;
 
 export class ThreadQueue {
   readonly workflowId: string;
@@ -36,19 +32,28 @@ export class ThreadQueue {
     this.workflowId = threadWorkflowId(cadre, key);
   }
 
-  /** Returns the queued turns, which may include withdrawn and repeated ones. Needs no worker. */
-  async read(): Promise<ThreadMemo> {
+  /** Returns the queued turns, including withdrawn and repeated ones. `isHeld`: by a deletion. Needs no worker. */
+  async read(): Promise<ThreadMemo & { readonly isHeld: boolean }> {
     const found = await this.client.workflow.getHandle(this.workflowId).describe().catch(unlessNotFound);
     const { ended = 0, turns = [] } = (found?.memo?.[THREAD_MEMO] ?? {}) as Partial<ThreadMemo>;
     // The run may continue as new while the server describes it.
     const isOpen = found?.status.name === 'RUNNING' || found?.status.name === 'CONTINUED_AS_NEW';
-    return { ended, turns: isOpen ? turns : [] };
+    return { ended, turns: isOpen ? turns : [], isHeld: isOpen && found.type !== THREAD_WORKFLOW };
+  }
+
+  /** Like {@link read}, but first waits up to 30 s for a deletion, which would remove the files of a new message. */
+  readAfterDeletion(): Promise<ThreadMemo> {
+    const options = { interval: DELETION_CHECK_INTERVAL, timeLimit: WORKER_TIME_LIMIT };
+    return pollFor(
+      () => this.read(),
+      ({ isHeld }) => !isHeld,
+      options,
+    );
   }
 
   /** Adds a turn, and starts the workflow if the thread is idle. Throws MessageRefused, NoWorker. */
-  async add(turn: QueuedTurn): Promise<void> {
+  async add(turn: NewTurn, ended: number): Promise<void> {
     const message = { ...turn, ...omitUndefined({ caller: callerSpan() }) };
-    const { ended } = await this.read();
     const deadline = Date.now() + WORKER_TIME_LIMIT;
     for (let ends = 0; ; ) {
       try {
@@ -73,18 +78,19 @@ export class ThreadQueue {
     await this.client.workflow.getHandle(this.workflowId).signal(DEQUEUE_SIGNAL, turn).catch(unlessNotFound);
   }
 
-  private updateWithStart(message: QueuedTurn, ended: number): Promise<void> {
+  private updateWithStart(message: NewTurn, ended: number): Promise<void> {
+    const { onlyAfter: _others, ...queued } = message;
     // A new run has the message in its input, so it cannot end before the update arrives.
     const start = new WithStartWorkflowOperation(THREAD_WORKFLOW, {
       workflowId: this.workflowId,
       taskQueue: taskQueue(this.cadre),
-      args: [{ key: this.key, ended, queue: [message] } satisfies ThreadStart],
+      args: [{ key: this.key, ended, queue: [queued] } satisfies ThreadStart],
       workflowIdConflictPolicy: 'USE_EXISTING',
       workflowIdReusePolicy: 'ALLOW_DUPLICATE',
       workflowTaskTimeout: '3s',
       memo: { [THREAD_MEMO]: { ended, turns: [message.turn] } satisfies ThreadMemo },
     });
-    return this.client.workflow.executeUpdateWithStart<never, void, [QueuedTurn]>(ENQUEUE_UPDATE, {
+    return this.client.workflow.executeUpdateWithStart<never, void, [NewTurn]>(ENQUEUE_UPDATE, {
       args: [message],
       startWorkflowOperation: start as WithStartWorkflowOperation<never>,
     });

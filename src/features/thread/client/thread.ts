@@ -1,24 +1,29 @@
 import { randomUUID } from 'node:crypto';
-import type { Client } from '@temporalio/client';
 import { type Budget, readBudget } from '../../../core/budget/budget';
 import { type TaskScope, readScope } from '../../../core/task-scope';
 import { type Cost, addCosts, totalCost } from '../../../core/cost';
 import { CadreError, inputInvalid } from '../../../core/failures';
 import { type StoredFile, isStoredFile } from '../../../core/stored-file';
 import { jsonBytes } from '../../../core/json';
-import { validName } from '../../../core/names';
+import { NEEDS_ATTENTION, validName } from '../../../core/names';
 import type { ThreadMessage } from '../../../core/thread/message';
-import { threadKey, turnId } from '../../../core/thread/turn';
-import { userMessage } from '../../../core/thread/user-message';
-import type { ArtifactStore } from '../../../storage/artifact-store';
+import { threadIsBusy, threadKey, turnId } from '../../../core/thread/turn';
 import { storeFiles } from '../../../storage/store-file';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { warnOfUnknown } from '../../../util/warn-of-options';
 import { reportLostServer } from '../../../client/connection/lost-server';
-import { mapConcurrently } from '../../../util/map-concurrently';
 import type { TaskHandle } from '../../../assembly/task-handle';
 import { ThreadQueue } from './thread-queue';
 import { TurnHandle } from './turn-handle';
+import { Conversation } from './conversation';
+import { chooseReplacement, hasSameContent } from './replacement';
+import { type ThreadClient, validId } from './thread-client';
+import { Upload } from '../../../storage/copies/upload';
+import { omitUndefined } from '../../../core/omit-undefined';
+import type { SentText } from '../../../core/thread/records';
+import { unlessNotFound } from '../../../client/connection/grpc-status';
+import { ownedThreadRecord } from '../../../storage/thread/owner-index';
+import { toRecord } from '../../../storage/record-list';
 
 /** Options of `client.thread`. They apply to the messages that this object sends. */
 export interface ThreadOptions extends TaskScope {
@@ -29,6 +34,11 @@ export interface ThreadOptions extends TaskScope {
    * that a sender gave last, or no limit.
    */
   readonly budget?: Budget;
+  /**
+   * The user to whom the thread belongs, for `client.threads`: any text of up to 1,000 characters. The first message
+   * with an owner sets it, and a message with another owner is refused. Default: none.
+   */
+  readonly owner?: string;
 }
 
 export interface ThreadSendOptions {
@@ -36,6 +46,24 @@ export interface ThreadSendOptions {
   readonly id?: string;
   /** Up to 20 images, PDFs or other files for the agent. */
   readonly files?: readonly (Blob | StoredFile)[];
+  /**
+   * Id of a user's message. Its turn and all later ones leave the conversation, and the model reads which of their
+   * calls had effects. `id` may be the same id. Default: the message is appended.
+   */
+  readonly replaces?: string;
+  /** True: the last turn is undone before it is replaced. Needs `replaces`. Default false. */
+  readonly undo?: boolean;
+}
+
+/** @internal A message from the chat handler. */
+export interface Submission extends ThreadSendOptions {
+  readonly text: string;
+  /** Present if the message is refused while other turns than these are unfinished. */
+  readonly despite?: readonly string[];
+  /** Names of the replaced message's files that this one keeps. */
+  readonly keptFiles?: readonly string[];
+  /** Tells a repeated request for a revision from a new one. Absent: they differ only while the turn is unfinished. */
+  readonly request?: string | undefined;
 }
 
 /** Cost of the model calls of all ended turns, including summaries. */
@@ -46,16 +74,8 @@ export interface ThreadCost {
   readonly total: Cost;
 }
 
-interface ThreadClient {
-  readonly temporal: Client;
-  readonly cadre: string;
-  readonly artifacts: ArtifactStore;
-}
-
-const ID_MAXIMUM_LENGTH = 1000;
 const TEXT_MAXIMUM_BYTES = 64 * 1024;
 const FILES_MAXIMUM = 20;
-const READS_AT_ONCE = 16;
 
 /** A conversation with an agent. Each message starts a turn, and turns run in order. */
 export class Thread<Answer = string> {
@@ -63,43 +83,75 @@ export class Thread<Answer = string> {
   private readonly options: ThreadOptions;
   private readonly queue: ThreadQueue;
   private readonly transcript: Transcript;
+  private readonly conversation: Conversation;
 
   constructor(
     private readonly client: ThreadClient,
     readonly id: string,
     options: ThreadOptions,
   ) {
-    warnOfUnknown('client.thread', options, { agent: true, budget: true, context: true, tenant: true });
+    warnOfUnknown('client.thread', options, {
+      agent: true,
+      budget: true,
+      owner: true,
+      context: true,
+      tenant: true,
+    });
     const { temporal, cadre, artifacts } = client;
-    const { agent, budget } = options;
+    const { agent, budget, owner } = options;
     this.options = {
       ...(agent === undefined ? {} : { agent: validName('agent', agent) }),
       ...(budget === undefined ? {} : { budget: readBudget(budget) }),
+      ...(owner === undefined ? {} : { owner: validId('`owner`', owner) }),
       ...readScope(options),
     };
     this.key = threadKey(temporal.options.namespace, cadre, validId("the thread's id", id));
     this.queue = new ThreadQueue(temporal, cadre, this.key);
     this.transcript = new Transcript(artifacts, this.key);
+    this.conversation = new Conversation(artifacts, this.key);
   }
 
   /**
    * Sends a message of up to 64 KiB, and returns the handle of its turn. The result of the turn is the answer.
    * While the turn is queued, the methods of the handle wait for its start. Throws MessageRefused if the thread
-   * has 100 unfinished turns, and NoWorker after 30 s without a worker. Also throws InputInvalid, InputTooLarge.
+   * has 100 unfinished turns, and NoWorker after 30 s without a worker. Throws InputTooLarge, and InputInvalid
+   * also if the agent's model cannot read a file. If the turn must wait, its `result` has that error instead.
    */
   async send(text: string, options: ThreadSendOptions = {}): Promise<TaskHandle<Answer>> {
-    warnOfUnknown('thread.send', options, { id: true, files: true });
-    const { id = randomUUID(), files = [] } = options;
-    const { agent } = this.options;
+    warnOfUnknown('thread.send', options, { id: true, files: true, replaces: true, undo: true });
+    const { id, files, replaces, undo } = options;
+    return this.submit({ text, request: 'send', ...omitUndefined({ id, files, replaces, undo }) });
+  }
+
+  /** @internal */
+  async submit(given: Submission): Promise<TurnHandle<Answer>> {
+    const { owner: _owner, agent, ...settings } = this.options;
     if (agent === undefined) throw inputInvalid('`agent` of `client.thread`', "an agent's name", agent);
-    const turn = turnId(this.key, validId("the message's `id`", id));
-    checkMessage(text, files);
-    const records = this.recordsOf(turn);
-    if (await records.isOpen()) {
-      await records.message.write({ id, text, files: await this.store(files), thread: this.id });
-      await this.queue.add({ ...this.options, agent, turn });
+    const upload = new Upload(this.client.artifacts);
+    const sent = await this.makeMessage(given, upload);
+    const { replaces } = sent;
+    const { despite, keptFiles = [] } = given;
+    for (;;) {
+      const queued = await this.queue.readAfterDeletion();
+      const thread = { artifacts: this.client.artifacts, key: this.key, queued };
+      const { turn, message } =
+        replaces === undefined
+          ? { turn: turnId(this.key, sent.id), message: sent }
+          : await chooseReplacement(thread, { ...sent, replaces }, keptFiles);
+      const handle = this.handleOf(turn);
+      if (!(await this.recordsOf(turn).isOpen())) return handle;
+      const open = despite || message.files.length > 0 ? await this.conversation.openOf(queued.turns) : [];
+      if (!open.includes(turn) && open.some((one) => despite?.includes(one) === false)) throw threadIsBusy();
+      const first = await this.record(turn, message, upload);
+      // Another edit has taken this revision.
+      if (sent.id === replaces && !hasSameContent(first, message)) continue;
+      await this.queue.add(
+        { ...settings, agent, turn, ...(despite && { onlyAfter: queued.turns }) },
+        queued.ended,
+      );
+      if (first.files.length > 0 && open.length === 0 && !first.undo) await handle.accepted();
+      return handle;
     }
-    return this.handleOf(turn);
   }
 
   /**
@@ -111,28 +163,13 @@ export class Thread<Answer = string> {
     const { limit = Infinity } = options;
     if (limit !== Infinity && !(Number.isInteger(limit) && limit > 0))
       throw inputInvalid('`limit`', 'a whole number from 1', limit);
-    // The queue is read first. A turn that ends meanwhile is then in both lists, instead of in neither.
-    const queued = await this.queue.read();
-    const open = await this.openOf(queued.turns);
-    const { ended } = await this.transcript.state(queued.ended);
-    const length = Math.min(ended, Math.max(open.length, Math.ceil(limit / 2)));
-    const numbers = Array.from({ length }, (_, index) => ended - length + index + 1);
-    const entries = await mapConcurrently(numbers, READS_AT_ONCE, (number) =>
-      this.transcript.entry(number).read(),
-    );
-    const unanswered = open.filter((turn) => entries.every((entry) => entry?.turn !== turn));
-    const waiting = await mapConcurrently(unanswered, READS_AT_ONCE, async (turn) => {
-      const records = this.recordsOf(turn);
-      const [sent, said] = await Promise.all([records.message.read(), records.said.accepted()]);
-      return sent === undefined ? [] : [sent, ...said].map((one) => userMessage(turn, one));
-    });
-    return [...entries.flatMap((entry) => entry?.messages ?? []), ...waiting.flat()].slice(-limit);
+    return this.conversation.messages(await this.queue.read(), limit);
   }
 
   /** Returns the handles of the unfinished turns, the running one first. Needs no worker. */
   async openTurns(): Promise<TaskHandle<Answer>[]> {
     const { turns } = await this.queue.read();
-    return (await this.openOf(turns)).map((turn) => this.handleOf(turn));
+    return (await this.conversation.openOf(turns)).map((turn) => this.handleOf(turn));
   }
 
   /** Returns the cost of all ended turns. Needs no worker. */
@@ -143,39 +180,66 @@ export class Thread<Answer = string> {
     return { turns: ended, agents: addCosts(all, 'agent'), models, total: totalCost(models) };
   }
 
-  private async openOf(turns: readonly string[]): Promise<string[]> {
-    const isOpen = await mapConcurrently(turns, READS_AT_ONCE, (turn) => this.recordsOf(turn).isOpen());
-    return turns.filter((_, index) => isOpen[index]);
+  /** @internal Returns the running turn if it waits for a person. */
+  async findWaitingTurn(): Promise<TaskHandle<Answer> | undefined> {
+    const [turn] = await this.openTurns();
+    const task =
+      turn && (await this.client.temporal.workflow.getHandle(turn.id).describe().catch(unlessNotFound));
+    return task?.memo?.[NEEDS_ATTENTION] ? turn : undefined;
   }
 
-  private async store(files: readonly unknown[]): Promise<StoredFile[]> {
-    const stored = (await storeFiles(this.client.artifacts, files)) as unknown[];
-    return stored.map((file, index) => {
+  /** Throws InputInvalid and InputTooLarge. */
+  private async makeMessage(given: Submission, upload: Upload): Promise<SentText> {
+    const { id = randomUUID(), text, files = [], replaces, undo = false, request, keptFiles = [] } = given;
+    validId("the message's `id`", id);
+    if (replaces !== undefined) validId('`replaces`', replaces);
+    if (typeof undo !== 'boolean' || (undo && replaces === undefined))
+      throw inputInvalid('`undo`', 'false, or true together with `replaces`', undo);
+    checkMessage(text, files, keptFiles.length > 0);
+    const stored = ((await storeFiles(upload, files)) as unknown[]).map((file, index) => {
       if (isStoredFile(file)) return file;
       throw inputInvalid(`\`files[${index}]\``, 'a File, a Blob or a stored file', file);
     });
+    const replacing =
+      replaces === undefined ? {} : omitUndefined({ replaces, undo: undo || undefined, request });
+    return { id, text, files: stored, thread: this.id, at: Date.now(), ...replacing };
+  }
+
+  /** Stores the message, and returns the first one of its turn. Throws InputInvalid if the thread has another owner. */
+  private async record(turn: string, message: SentText, upload: Upload): Promise<SentText> {
+    const { temporal, cadre, artifacts } = this.client;
+    const team = { namespace: temporal.options.namespace, cadre };
+    const { owner } = this.options;
+    const [, known] = await Promise.all([
+      this.transcript.addTurn(turn, this.id),
+      owner && this.transcript.owner.write(owner),
+    ]);
+    if (known !== owner)
+      throw new CadreError('InputInvalid', `The thread "${this.id}" has another owner than "${owner}"`, {
+        details: { field: 'owner' },
+      });
+    await Promise.all([
+      upload.commit({ ...team, id: this.queue.workflowId }),
+      owner && artifacts.record(ownedThreadRecord(team, owner, this.key), toRecord(this.id)),
+    ]);
+    return this.recordsOf(turn).message.write(message);
   }
 
   private recordsOf(turn: string): TurnRecords {
     return new TurnRecords(this.client.artifacts, turn);
   }
 
-  private handleOf(turn: string): TaskHandle<Answer> {
+  private handleOf(turn: string): TurnHandle<Answer> {
     return new TurnHandle(this.client.temporal, this.client.artifacts, this.queue, turn);
   }
 }
 
 reportLostServer(Thread);
 
-function validId(what: string, id: unknown): string {
-  if (typeof id === 'string' && id !== '' && id.length <= ID_MAXIMUM_LENGTH) return id;
-  throw inputInvalid(what, `a text of 1 to ${ID_MAXIMUM_LENGTH} characters`, id);
-}
-
-function checkMessage(text: unknown, files: unknown): void {
+function checkMessage(text: unknown, files: unknown, keepsFiles: boolean): void {
   if (!Array.isArray(files) || files.length > FILES_MAXIMUM)
     throw inputInvalid('`files`', `a list of up to ${FILES_MAXIMUM} files`, files);
-  if (typeof text !== 'string' || (text.trim() === '' && files.length === 0))
+  if (typeof text !== 'string' || (text.trim() === '' && files.length === 0 && !keepsFiles))
     throw inputInvalid('the message', 'a text that is not empty', text);
   if (text.length <= TEXT_MAXIMUM_BYTES && jsonBytes(text) - 2 <= TEXT_MAXIMUM_BYTES) return;
   throw new CadreError(

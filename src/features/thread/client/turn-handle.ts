@@ -1,8 +1,7 @@
 /** The handle of a turn. Its task does not exist while the turn is queued, and after Temporal's retention. */
 import type { Client } from '@temporalio/client';
-import { CadreError, isCadreError } from '../../../core/failures';
+import { type FailureInfo, CadreError, isCadreError } from '../../../core/failures';
 import { isRecord } from '../../../core/json';
-import type { TurnOutcome } from '../../../core/thread/records';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { load } from '../../../storage/stored-values';
 import { TurnRecords } from '../../../storage/thread/thread-store';
@@ -29,12 +28,12 @@ const CALLS = [
   'resolve',
   'question',
   'answer',
+  'previewUndo',
+  'undo',
 ];
 const READERS = ['facts', 'stream', 'parts'];
 
-const WITHDRAWN: TurnOutcome = {
-  failure: { type: 'Cancelled', message: 'The turn was cancelled before it started' },
-};
+const WITHDRAWN: FailureInfo = { type: 'Cancelled', message: 'The turn was cancelled before it started' };
 
 export class TurnHandle<Answer> extends TaskHandle<Answer> {
   readonly #temporal: Client;
@@ -62,7 +61,9 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
       if (own.status === 'fulfilled') return own.value;
       throw own.reason;
     }
-    const outcome = (await this.#isWithdrawn()) ? WITHDRAWN : await this.#records.end.read();
+    const start = await this.#records.start.read();
+    const outcome =
+      start?.kind === 'withdrawn' ? { failure: start.refusal ?? WITHDRAWN } : await this.#records.end.read();
     if (outcome === undefined) throw own.reason;
     if ('failure' in outcome) throw new TaskFailedError(outcome.failure, undefined, undefined);
     return (await load(this.#artifacts, outcome.output)) as Answer;
@@ -74,6 +75,14 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
     if (kind === 'withdrawn') return this.#queue.remove(this.id);
     await this.#waitForStart();
     await super.cancel();
+  }
+
+  /** @internal Waits for the start of the turn. Throws InputInvalid if the agent cannot read one of its files. */
+  async accepted(signal?: AbortSignal): Promise<void> {
+    await this.#waitForStart(signal);
+    const start = await this.#records.start.read();
+    if (start?.kind === 'withdrawn' && start.refusal !== undefined)
+      throw new CadreError('InputInvalid', start.refusal.message, { details: { field: 'files' } });
   }
 
   async #status(): Promise<string | undefined> {

@@ -9,19 +9,19 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { TaskHandle } from '../../../assembly/task-handle';
 import type { Thread } from '../client/thread';
-import { isCadreError } from '../../../core/failures';
 import type { QuestionPart, TaskPart } from '../../../core/streams/part';
 import type { ThreadMessage } from '../../../core/thread/message';
-import { type ChatChunk, type ChatMetadata, statusOf } from './chat-message';
+import { type ChatChunk, type ChatMetadata, metadataOf } from './chat-message';
 import type { ApprovalResponse } from './chat-request';
 import { MessageWriter } from './message-writer';
 import { TurnView, approvalIdOf } from './turn-view';
+import { type Approver, readApproval } from './approvals';
 
 export interface OpenAnswer {
   readonly thread: Pick<Thread, 'messages'>;
   readonly turn: Pick<TaskHandle<unknown>, 'id' | 'parts' | 'question'>;
-  /** True if the user answers approvals. Otherwise the stream waits until another person does. */
-  readonly approves: boolean;
+  /** Present if the user answers approvals. Otherwise the stream waits until another person does. */
+  readonly approver: Approver | undefined;
   /** State of the browser: it has no answer, replaces its answer, or shows the answer up to an approval. */
   readonly start: 'new' | 'resume' | Pick<ApprovalResponse, 'approvalId' | 'earlierIds'>;
 }
@@ -38,16 +38,16 @@ const POLL_MINIMUM = 50;
 const POLL_MAXIMUM = 2000;
 
 export async function* streamAnswer(answer: OpenAnswer, signal: AbortSignal): AsyncGenerator<ChatChunk[]> {
-  const { turn, approves, start } = answer;
+  const { turn, approver, start } = answer;
   yield [beginning(turn.id)];
-  const view = new TurnView(approves);
+  const view = new TurnView(approver);
   /** Approval up to which the browser already has the message. */
   let skipUntil = typeof start === 'object' ? start.approvalId : undefined;
   const earlierIds = typeof start === 'object' ? start.earlierIds : [];
   let hasSent = false;
   for await (const part of partsOf(answer, signal)) {
     if (part.type === 'reset') {
-      if (view.reset(part) && hasSent) return yield ending('outdated');
+      if (view.reset(part) && hasSent) return yield ending({ status: 'outdated' });
     } else if (part.type !== 'caughtUp') {
       view.add(part);
     }
@@ -62,22 +62,24 @@ export async function* streamAnswer(answer: OpenAnswer, signal: AbortSignal): As
     ) {
       // An agent that does not stream has no other part for this call, and the call still needs its result.
       view.ask(part, undefined);
-    } else if (part.type === 'question' && approves && (await ask(view, turn, part))) {
-      return yield skipUntil === undefined ? [...view.take(), ...ending('waiting')] : ending('outdated');
+    } else if (part.type === 'question' && approver && (await ask(view, turn, part, approver))) {
+      return yield skipUntil === undefined
+        ? [...view.take(), ...ending({ status: 'waiting' })]
+        : ending({ status: 'outdated' });
     }
     hasSent ||= start === 'resume' ? part.type === 'caughtUp' : skipUntil === undefined;
     if (hasSent) yield view.take();
   }
   signal.throwIfAborted();
-  if (skipUntil !== undefined) return yield ending('outdated');
+  if (skipUntil !== undefined) return yield ending({ status: 'outdated' });
   const recorded = await waitForAnswer(answer, signal);
   // A turn that was cancelled before its start is not in the transcript.
-  const status = recorded === undefined ? 'cancelled' : statusOf(recorded);
-  if (recorded !== undefined && status === 'completed' && !view.complete(recorded)) {
-    return yield ending('outdated');
+  const metadata = recorded === undefined ? ({ status: 'cancelled' } as const) : metadataOf(recorded);
+  if (recorded !== undefined && metadata.status === 'completed' && !view.complete(recorded)) {
+    return yield ending({ status: 'outdated' });
   }
   view.end();
-  return yield [...view.take(), ...ending(status)];
+  return yield [...view.take(), ...ending(metadata)];
 }
 
 /** Returns the chunks of an answer from the transcript. */
@@ -91,33 +93,14 @@ export function recordedAnswer(message: ThreadMessage): ChatChunk[] {
     writer.resolve(key, part);
   }
   writer.end();
-  return [beginning(message.id), ...writer.take(), ...ending(statusOf(message))];
+  return [beginning(message.id), ...writer.take(), ...ending(metadataOf(message))];
 }
 
-export function ending(status: ChatMetadata['status']): ChatChunk[] {
-  const finish: ChatChunk = { type: 'finish', messageMetadata: { status } };
-  const errorText = ERRORS[status];
+export function ending(messageMetadata: ChatMetadata): ChatChunk[] {
+  const finish: ChatChunk = { type: 'finish', messageMetadata };
+  const errorText = ERRORS[messageMetadata.status];
   // The browser reads nothing after an error, so it comes last.
   return errorText === undefined ? [finish] : [finish, { type: 'error', errorText }];
-}
-
-/** Returns the question of `step` if it is the open approval of a tool call with this hash. */
-export async function openApproval(
-  turn: OpenAnswer['turn'],
-  { step, hash }: Pick<QuestionPart, 'step' | 'hash'>,
-): Promise<{ readonly about?: unknown } | undefined> {
-  const question = await turn.question(step).catch(unlessNotAsked);
-  // A tool may give its own question the same name, and that question is not for the user.
-  const isApproval =
-    question?.kind === 'question' &&
-    question.name.endsWith('.approval') &&
-    question.question.startsWith('May the tool ');
-  return isApproval && question.hash === hash ? question : undefined;
-}
-
-export function unlessNotAsked(error: unknown): undefined {
-  if (isCadreError(error) && error.type === 'NotAsked') return undefined;
-  throw error;
 }
 
 function beginning(messageId: string): ChatChunk {
@@ -140,11 +123,17 @@ async function* partsOf(
   yield* turn.parts({ from, signal });
 }
 
-/** Adds an approval request to `view` if the question is an open approval. Returns true if it did. */
-async function ask(view: TurnView, turn: OpenAnswer['turn'], part: QuestionPart): Promise<boolean> {
-  const approval = part.toolCallId === undefined ? undefined : await openApproval(turn, part);
-  if (approval !== undefined) view.ask(part, approval.about);
-  return approval !== undefined;
+/** Adds an approval request to `view` if the question is an open approval of the user. Returns true if it did. */
+async function ask(
+  view: TurnView,
+  turn: OpenAnswer['turn'],
+  part: QuestionPart,
+  approver: Approver,
+): Promise<boolean> {
+  const call =
+    (part.toolCallId ?? part.caller) === undefined ? undefined : await readApproval(turn, part, approver);
+  if (call !== undefined) view.ask(part, call);
+  return call !== undefined;
 }
 
 /** Waits until the transcript has the answer. The parts of a cancelled turn end before its steps are undone. */

@@ -5,19 +5,14 @@ import { CadreError, isCadreError } from '../../../core/failures';
 import { shownJson } from '../../../core/json';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { warnOfUnknown } from '../../../util/warn-of-options';
-import {
-  type OpenAnswer,
-  ending,
-  openApproval,
-  recordedAnswer,
-  streamAnswer,
-  unlessNotAsked,
-} from './answer-stream';
+import { type OpenAnswer, ending, recordedAnswer, streamAnswer } from './answer-stream';
 import { type ChatMessage, toChatMessage } from './chat-message';
-import { type ApprovalResponse, type UserMessage, readChatRequest } from './chat-request';
+import { type ApprovalResponse, readChatRequest } from './chat-request';
 import { type ChunkSource, eventStream } from './event-stream';
 import { Refusal } from './refusal';
 import { parseApprovalId } from './turn-view';
+import { type Approver, answerApproval } from './approvals';
+import { sendMessage } from './send-message';
 
 /** The thread that a caller may use, and the settings of its turns. */
 export interface ChatAccess extends ThreadOptions {
@@ -26,16 +21,21 @@ export interface ChatAccess extends ThreadOptions {
   readonly agent: string;
   /** Name under which the caller approves tool calls. Default: the caller cannot approve, and others do. */
   readonly approver?: string;
+  /** True: the `approver` also approves delegates that have `approval`. Default false. */
+  readonly approvesDelegates?: boolean;
+  /** True: an edit or a regeneration first undoes the last turn. Default: its effects remain, and the model reads which. */
+  readonly undo?: boolean;
 }
 
 export interface ChatHandlerOptions {
   /**
    * Returns the access of the caller, or undefined to refuse the request. It runs for each request. `chatId` is the
-   * `id` of `useChat`, so the browser chooses it. The body of `request` has already been read.
+   * `id` of `useChat`, so the browser chooses it. The body of `request` has already been read. `replaces` is
+   * present for an edit or a regeneration: the id of the user's message.
    */
   readonly authorize: (
     request: Request,
-    chat: { readonly chatId: string },
+    chat: { readonly chatId: string; readonly replaces?: string },
   ) => ChatAccess | undefined | Promise<ChatAccess | undefined>;
   /** Returns the client. It is called on first use, and again if it fails. Default: connects to the team `cadre`. */
   readonly client?: () => CadreClient | Promise<CadreClient>;
@@ -48,7 +48,7 @@ export interface ChatHandlerOptions {
 }
 
 export interface ChatHandler {
-  /** Handles `POST PATH` (send or approve), `GET PATH/ID/stream` (resume) and `DELETE PATH/ID/stream` (stop). */
+  /** Handles `POST PATH` (send, edit, regenerate or approve), `GET PATH/ID/stream` (resume) and `DELETE PATH/ID/stream` (stop). */
   (request: Request): Promise<Response>;
   /** Returns the last `limit` messages (default 100) for the first render. Does not call `authorize`. */
   messages(access: Pick<ChatAccess, 'thread'>, options?: { readonly limit?: number }): Promise<ChatMessage[]>;
@@ -101,14 +101,18 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
 
   async function run(request: Request): Promise<ChunkSource | undefined> {
     const asked = await readChatRequest(request, { maxMessageBytes, maxRequestBytes });
-    const access = await authorize(request, { chatId: asked.chatId });
+    const replaces = asked.type === 'message' ? asked.replaces : undefined;
+    const access = await authorize(request, { chatId: asked.chatId, ...omitUndefined({ replaces }) });
     if (!access) throw new Refusal(403, 'You have no access to this chat.');
-    const { thread: id, approver, ...settings } = access;
+    const { thread: id, approver: name, approvesDelegates, undo, ...settings } = access;
     const thread = await threadOf(id, settings);
-    const approves = Boolean(approver);
-    if (asked.type === 'message') return send(thread, asked, approves).catch(rethrowWithTeam);
+    const approver = name ? { name, ofDelegates: approvesDelegates === true } : undefined;
+    if (asked.type === 'message')
+      return sendMessage(thread, { ...asked, undo: undo === true && replaces !== undefined }, approver).catch(
+        rethrowWithTeam,
+      );
     if (asked.type === 'approval') return approve(thread, asked, approver);
-    if (asked.type === 'resume') return resume(thread, approves);
+    if (asked.type === 'resume') return resume(thread, approver);
     for (const turn of (await thread.openTurns()).toReversed()) await turn.cancel();
     return undefined;
   }
@@ -138,47 +142,25 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
   return Object.assign(handle, { messages });
 }
 
-async function send(
-  thread: Thread,
-  { id, text, files }: UserMessage,
-  approves: boolean,
-): Promise<ChunkSource> {
-  const [last] = await thread.messages({ limit: 1 });
-  // `useChat` sends approvals only for its last message, so a second turn could block the first.
-  if (last?.role === 'user' && last.id !== id) {
-    throw new Refusal(409, 'The last answer is not finished. Wait for it, or stop it.');
-  }
-  const turn = await thread.send(text, { id, files }).catch((error: unknown) => {
-    const type = isCadreError(error) ? error.type : undefined;
-    throw type === 'InputTooLarge'
-      ? new Refusal(413, 'The message or one of its files is too large.')
-      : error;
-  });
-  return follow({ thread, turn, approves, start: 'new' });
-}
-
 async function approve(
   thread: Thread,
   response: ApprovalResponse,
-  by: string | undefined,
+  approver: Approver | undefined,
 ): Promise<ChunkSource> {
-  if (!by) throw new Refusal(403, 'You cannot approve tool calls.');
-  const { approvalId, earlierIds, approved, reason: note } = response;
+  if (approver === undefined) throw new Refusal(403, 'You cannot approve tool calls.');
+  const { approvalId, earlierIds } = response;
   // The browser names the turn, so only this thread's turns are candidates.
   const turn = (await thread.openTurns()).find(({ id }) => id === response.turn);
-  if (turn === undefined) return () => [ending('outdated')];
-  const { step, hash } = parseApprovalId(approvalId);
+  if (turn === undefined) return () => [ending({ status: 'outdated' })];
   // If another tab or person has answered first, the stream shows the result of that answer.
-  if ((await openApproval(turn, { step, hash })) !== undefined) {
-    await turn.answer(step, approved ? 'yes' : 'no', { hash, note, by }).catch(unlessNotAsked);
-  }
-  return follow({ thread, turn, approves: true, start: { approvalId, earlierIds } });
+  await answerApproval(turn, parseApprovalId(approvalId), approver, response);
+  return follow({ thread, turn, approver, start: { approvalId, earlierIds } });
 }
 
 /** Also repeats a finished answer, because it may have ended after the browser got its messages. */
-async function resume(thread: Thread, approves: boolean): Promise<ChunkSource | undefined> {
+async function resume(thread: Thread, approver: Approver | undefined): Promise<ChunkSource | undefined> {
   const [turn] = await thread.openTurns();
-  if (turn !== undefined) return follow({ thread, turn, approves, start: 'resume' });
+  if (turn !== undefined) return follow({ thread, turn, approver, start: 'resume' });
   const last = (await thread.messages({ limit: 2 })).findLast(({ role }) => role === 'assistant');
   return last && (() => [recordedAnswer(last)]);
 }

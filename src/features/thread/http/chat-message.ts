@@ -1,6 +1,6 @@
 /** Converts the messages of a thread to the AI SDK's UI messages. */
 import type { InferUIMessageChunk, UIMessage } from 'ai';
-import type { MessagePart, ThreadMessage } from '../../../core/thread/message';
+import { type MessagePart, type ThreadMessage, UNFINISHED_TOOL } from '../../../core/thread/message';
 
 export interface ChatMetadata {
   /**
@@ -8,6 +8,8 @@ export interface ChatMetadata {
    * count, so call `resumeStream()`.
    */
   readonly status: 'running' | 'waiting' | 'outdated' | 'completed' | 'failed' | 'cancelled';
+  /** Ids of the tool calls whose effects were undone. Their parts keep their outputs. Absent if there are none. */
+  readonly undone?: readonly string[];
 }
 
 /** A message for `useChat`. Answers have metadata. In the history, a file is a part of type `data-file`. */
@@ -16,22 +18,34 @@ export type ChatMessage = UIMessage<ChatMetadata, { file: { name: string; mediaT
 export type ChatChunk = InferUIMessageChunk<ChatMessage>;
 
 /** Replaces the error of a tool, which is written for the model and may contain internals. */
-export const TOOL_FAILED = 'The tool failed.';
+const TOOL_FAILED = 'The tool failed.';
 
 /** Returns true if the error of a tool call is a person's refusal. */
 export function isDenial(error: string): boolean {
-  return error.includes('A person refused this call of the tool');
+  return /A person refused this call of the tool|\) failed: A person said no/.test(error);
 }
 
-export function statusOf({ failure }: ThreadMessage): ChatMetadata['status'] {
+function statusOf({ failure }: ThreadMessage): ChatMetadata['status'] {
   if (failure === undefined) return 'completed';
   return failure.type === 'Cancelled' ? 'cancelled' : 'failed';
+}
+
+export function metadataOf(message: ThreadMessage): ChatMetadata {
+  const undone = message.parts.flatMap((part) =>
+    part.type === 'tool' && part.undone ? [part.toolCallId] : [],
+  );
+  return { status: statusOf(message), ...(undone.length === 0 ? {} : { undone }) };
+}
+
+/** Returns the error of a tool as the browser gets it. */
+export function shownError(error: string): string {
+  return error === UNFINISHED_TOOL ? error : TOOL_FAILED;
 }
 
 export function toChatMessage(message: ThreadMessage): ChatMessage {
   const { id, role } = message;
   const parts = message.parts.map(toChatPart);
-  return role === 'user' ? { id, role, parts } : { id, role, parts, metadata: { status: statusOf(message) } };
+  return role === 'user' ? { id, role, parts } : { id, role, parts, metadata: metadataOf(message) };
 }
 
 function toChatPart(part: MessagePart): ChatMessage['parts'][number] {
@@ -43,5 +57,5 @@ function toChatPart(part: MessagePart): ChatMessage['parts'][number] {
   if (error === undefined) return { ...call, state: 'output-available', output };
   return isDenial(error)
     ? { ...call, state: 'output-denied', approval: { id: toolCallId, approved: false } }
-    : { ...call, state: 'output-error', errorText: TOOL_FAILED };
+    : { ...call, state: 'output-error', errorText: shownError(error) };
 }

@@ -1,5 +1,5 @@
 /** Parses the requests of the AI SDK's default chat transport. */
-import { isRecord } from '../../../core/json';
+import { isRecord, valueAt } from '../../../core/json';
 import { type BodyLimits, readBody } from './read-body';
 import { Refusal } from './refusal';
 
@@ -14,6 +14,12 @@ export interface UserMessage {
   readonly id: string;
   readonly text: string;
   readonly files: readonly File[];
+  /** Present for an edit and for a regeneration. Both reuse the id of the message. */
+  readonly replaces?: string;
+  /** Names of files that the page has from the history, without their content. */
+  readonly keptFiles: readonly string[];
+  /** The same for a repetition of the request. Absent if a repetition looks like a new request. */
+  readonly request?: string | undefined;
 }
 
 export interface ApprovalResponse {
@@ -53,10 +59,15 @@ export async function readChatRequest(request: Request, limits: BodyLimits): Pro
   const parts = last['parts'].filter(isRecord);
   if (last['role'] === 'assistant') return { chatId, ...approvalResponse(id, parts) };
   if (last['role'] !== 'user') throw new Refusal(400, "Expected the message's `role` to be user.");
-  if (body['trigger'] === 'regenerate-message' || typeof body['messageId'] === 'string') {
-    throw new Refusal(400, 'Messages cannot be edited or regenerated. Send a new message.');
-  }
-  return { chatId, ...userMessage(id, parts) };
+  const { trigger, messageId } = body;
+  const named = messageId === undefined || messageId === null ? undefined : checkId(messageId, '`messageId`');
+  const regenerates = trigger === 'regenerate-message';
+  if (!regenerates && named !== undefined && named !== id)
+    throw new Refusal(400, 'Expected `messageId` to be the id of the last message.');
+  if (!regenerates && named === undefined) return { chatId, ...userMessage(id, parts, false) };
+  // A regeneration may name the answer that it replaces.
+  const name = regenerates ? (named === id ? undefined : named) : 'edit';
+  return { chatId, ...userMessage(id, parts, true), replaces: id, request: name };
 }
 
 function chatIdOf(url: string): string {
@@ -74,19 +85,23 @@ function checkId(value: unknown, field: string): string {
   throw new Refusal(400, `Expected ${field} to be a string of 1 to ${ID_MAXIMUM_LENGTH} characters.`);
 }
 
-function userMessage(id: string, parts: readonly Fields[]): UserMessage {
+function userMessage(id: string, parts: readonly Fields[], replaces: boolean): UserMessage {
   const texts: string[] = [];
   const files: File[] = [];
+  const keptFiles: string[] = [];
   for (const part of parts) {
     if (part['type'] === 'text' && typeof part['text'] === 'string') texts.push(part['text']);
     else if (part['type'] === 'file') files.push(fileOf(part));
+    else if (part['type'] === 'data-file' && replaces)
+      keptFiles.push(String(valueAt(part, ['data', 'name'])));
     else throw new Refusal(400, 'Expected a message with only text and file parts.');
   }
-  if (files.length > FILES_MAXIMUM)
+  if (files.length + keptFiles.length > FILES_MAXIMUM)
     throw new Refusal(413, `Expected a message with up to ${FILES_MAXIMUM} files.`);
   const text = texts.join('\n');
-  if (text.trim() === '' && files.length === 0) throw new Refusal(400, 'The message is empty.');
-  return { type: 'message', id, text, files };
+  if (text.trim() === '' && files.length + keptFiles.length === 0)
+    throw new Refusal(400, 'The message is empty.');
+  return { type: 'message', id, text, files, keptFiles };
 }
 
 /** Accepts only data URLs, so that the server never fetches an address from the browser. */

@@ -5,7 +5,8 @@
  *    therefore shows one open call at a time, and holds back parallel calls until they end or need approval.
  * 2. The same sequence of method calls leads to the same state, so a later request can continue a message.
  */
-import { type ChatChunk, TOOL_FAILED, isDenial } from './chat-message';
+import { type ChatChunk, isDenial, shownError } from './chat-message';
+import { UNFINISHED_TOOL } from '../../../core/thread/message';
 
 export interface ToolCall {
   readonly toolCallId: string;
@@ -73,7 +74,7 @@ export class MessageWriter {
         this.chunks.push({ type: 'tool-approval-request', toolCallId, approvalId: toolCallId });
       this.chunks.push({ type: 'tool-output-denied', toolCallId });
     } else {
-      this.chunks.push({ type: 'tool-output-error', toolCallId, errorText: TOOL_FAILED });
+      this.chunks.push({ type: 'tool-output-error', toolCallId, errorText: shownError(error) });
     }
     this.showNext();
   }
@@ -101,7 +102,7 @@ export class MessageWriter {
     this.endBlock();
     for (const { toolCallId, shownIn } of this.open.values()) {
       if (shownIn === undefined) continue;
-      this.chunks.push({ type: 'tool-output-error', toolCallId, errorText: 'The tool did not finish.' });
+      this.chunks.push({ type: 'tool-output-error', toolCallId, errorText: UNFINISHED_TOOL });
     }
     this.open.clear();
   }

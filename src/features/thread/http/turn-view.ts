@@ -1,9 +1,10 @@
 /** Selects the parts of a turn that belong in the chat, and writes them as one message. */
-import { canonicalJson, isRecord } from '../../../core/json';
+import { canonicalJson } from '../../../core/json';
 import type { QuestionPart, ResetPart, TaskPart } from '../../../core/streams/part';
 import type { ThreadMessage } from '../../../core/thread/message';
 import type { ChatChunk } from './chat-message';
 import { MessageWriter, type ToolCall } from './message-writer';
+import type { Approver } from './approvals';
 
 export class TurnView {
   private writer = new MessageWriter();
@@ -12,8 +13,8 @@ export class TurnView {
   private readonly hidden = new Set<string>();
   private readonly calls = new Map<string, ToolCall>();
 
-  /** `approves`: true if the user answers approvals, and therefore sees the calls of delegates that need one. */
-  constructor(private readonly approves: boolean) {}
+  /** `approver`: present if the user answers approvals, and therefore sees the calls of delegates that need one. */
+  constructor(private readonly approver: Approver | undefined) {}
 
   add(part: Exclude<TaskPart, ResetPart>): void {
     this.parts.push(part);
@@ -23,6 +24,8 @@ export class TurnView {
         if (part.caller !== undefined && (!part.handoff || this.hidden.has(part.caller))) {
           this.hidden.add(part.step);
         }
+        // A delegate that no model has called has no other result.
+        if (part.state === 'completed') this.writer.resolve(keyOf(part), {});
         return;
       case 'text':
       case 'reasoning':
@@ -35,15 +38,15 @@ export class TurnView {
       case 'toolResult':
         return this.writer.resolve(keyOf(part), part);
       case 'question':
-        if (this.approves) this.focus(part);
+        if (this.approver && (part.caller === undefined || this.approver.ofDelegates)) this.focus(part);
     }
   }
 
-  /** Requests the approval of `part`. `about` describes the call if the agent has not streamed it. */
-  ask(part: QuestionPart, about: unknown): void {
+  /** Requests the approval of `part`. `call` describes the call if the agent has not streamed it. */
+  ask(part: QuestionPart, call: Omit<ToolCall, 'toolCallId'> | undefined): void {
     if (!this.calls.has(keyOf(part))) {
-      const { tool, input } = isRecord(about) ? about : {};
-      this.calls.set(keyOf(part), { toolCallId: part.toolCallId ?? '', tool: String(tool), input });
+      const { tool = part.agent, input } = call ?? {};
+      this.calls.set(keyOf(part), { toolCallId: part.toolCallId ?? part.step, tool, input });
     }
     this.focus(part);
     this.writer.ask(keyOf(part), approvalIdOf(part));
@@ -120,6 +123,7 @@ function isSameJson(one: string, other: string): boolean {
   }
 }
 
-function keyOf({ step, toolCallId }: { readonly step: string; readonly toolCallId?: string }): string {
-  return JSON.stringify([step, toolCallId]);
+/** A model's call of a delegate belongs to the step of the caller. */
+function keyOf({ step, toolCallId, caller }: Pick<QuestionPart, 'step' | 'toolCallId' | 'caller'>): string {
+  return JSON.stringify(toolCallId === undefined ? [step] : [caller ?? step, toolCallId]);
 }

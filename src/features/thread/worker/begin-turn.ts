@@ -10,24 +10,31 @@ import { budgetId } from '../../../core/names';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { oneLine } from '../../../core/one-line';
 import type { TaskInput } from '../../../core/task/input';
-import type { SentText, ThreadState } from '../../../core/thread/records';
-import { ANSWER_STEP, type BeginTurnRequest, threadWorkflowId } from '../../../core/thread/turn';
+import type { SentText, ThreadState, TurnStart } from '../../../core/thread/records';
+import {
+  type BeginTurn,
+  type BeginTurnRequest,
+  ANSWER_STEP,
+  threadWorkflowId,
+} from '../../../core/thread/turn';
 import { totalOf } from '../../../core/usage';
 import { isModelAgent } from '../../../activities/model-agent-mark';
 import { load } from '../../../storage/stored-values';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import type { TurnDependencies } from './dependencies';
+import { rewind } from './rewind';
+import { refuseFiles } from './refuse-files';
 
 const GOAL_MAXIMUM_LENGTH = 200;
 
 export async function beginTurn(
   request: BeginTurnRequest,
   dependencies: TurnDependencies,
-): Promise<TaskInput | null> {
+): ReturnType<BeginTurn> {
   const { artifacts } = dependencies;
   const { key, turn } = request;
   const records = new TurnRecords(artifacts, turn);
-  const [isOpen, sent, before] = await Promise.all([
+  const [isOpen, sent, ended] = await Promise.all([
     records.isOpen(),
     records.message.read(),
     new Transcript(artifacts, key).state(request.ended),
@@ -39,6 +46,14 @@ export async function beginTurn(
     );
     return null;
   }
+  // The files are checked first, so that a refused message undoes nothing.
+  const reader =
+    sent.files.length === 0 ? undefined : await chooseAgent(request.agent, sent, ended, dependencies);
+  const refusal = reader && (await refuseFiles(dependencies.agents.get(reader.agent), sent.files, artifacts));
+  if (refusal !== undefined) return taskOf(await records.start.write({ kind: 'withdrawn', refusal }));
+  const rewound = await rewind(request, sent, ended, dependencies);
+  if (rewound === 'waits') return rewound;
+  const { state: before, after } = rewound;
   const { agent, input, keepsInput } = await chooseAgent(request.agent, sent, before, dependencies);
   const budget = request.budget ?? before.budget;
   const limited = budget && (await applyBudget(key, budget, before, dependencies));
@@ -59,8 +74,12 @@ export async function beginTurn(
     agent: request.agent,
     state,
     task,
-    ...omitUndefined({ keepsInput }),
+    ...omitUndefined({ keepsInput, after }),
   });
+  return taskOf(start);
+}
+
+function taskOf(start: TurnStart): TaskInput | null {
   return start.kind === 'started' ? start.task : null;
 }
 

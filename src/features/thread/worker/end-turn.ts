@@ -5,14 +5,16 @@ import { describeTask } from '../../../client/task/task-description';
 import { usageByAgent } from '../../../core/cost';
 import { CadreError } from '../../../core/failures';
 import { omitUndefined } from '../../../core/omit-undefined';
-import { INITIAL_TASK_STATE, type TaskState, isOpen } from '../../../core/task/state';
+import { type TaskState, INITIAL_TASK_STATE, isOpen, stepState } from '../../../core/task/state';
 import type { History, ThreadState } from '../../../core/thread/records';
 import { userMessage } from '../../../core/thread/user-message';
 import { addUsage } from '../../../core/usage';
 import { appendExchange } from '../../../storage/thread/history-blocks';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import type { TurnDependencies } from './dependencies';
-import { type TurnReport, reportTurn } from './turn-report';
+import { type TurnReport, reportAnswer } from './turn-report';
+import { reportFailure } from './failure-report';
+import { ANSWER_STEP } from '../../../core/thread/turn';
 
 export async function endTurn(turn: string, dependencies: TurnDependencies): Promise<number> {
   const { artifacts } = dependencies;
@@ -26,23 +28,29 @@ export async function endTurn(turn: string, dependencies: TurnDependencies): Pro
   if (start?.kind !== 'started' || sent === undefined)
     throw new CadreError('ArtifactMissing', `The records of ${turn} are not in this worker's artifact store`);
   const said = await records.said.close();
-  const report = await reportTurn({ turn, start, sent, said, task, records }, dependencies);
+  const ended = { turn, start, sent, said, task, records };
+  const step = stepState(task, ANSWER_STEP);
+  const report = await (task.phase.kind === 'completed' && step.kind === 'completed'
+    ? reportAnswer(ended, step.output, dependencies)
+    : reportFailure(ended, dependencies));
   const transcript = new Transcript(artifacts, start.key);
   const messages = [...[sent, ...said].map((one) => userMessage(turn, one)), report.answer];
-  let before = start.state;
+  let { state: before, after } = start;
   let earlier = summarised ?? before.history;
   for (;;) {
     const history = await appendExchange(artifacts, start.key, earlier, report.exchange);
     const state = nextState(before, history, task, report);
+    const { outcome, failedUntrusted: untrusted } = report;
     const entry = await transcript
       .entry(state.ended)
-      .write({ turn, messages, outcome: report.outcome, state });
+      .write({ turn, messages, outcome, state, at: Date.now(), ...omitUndefined({ after, untrusted }) });
     if (entry.turn === turn) {
       await records.end.write(entry.outcome);
       return state.ended;
     }
     // The thread's workflow was terminated during this turn, and other turns have ended since.
     before = entry.state;
+    after = undefined;
     earlier = before.history;
   }
 }
@@ -58,7 +66,7 @@ async function finalState(turn: string, { temporal, artifacts }: TurnDependencie
 function nextState(before: ThreadState, history: History, task: TaskState, report: TurnReport): ThreadState {
   const usage = new Map(Object.entries(before.usage));
   for (const [agent, rows] of usageByAgent(task)) usage.set(agent, addUsage(usage.get(agent) ?? [], rows));
-  const { budget, beforeAccount } = before;
+  const { budget, beforeAccount, first, undosSeen } = before;
   const { handoff, overflowed } = report;
   return {
     ended: before.ended + 1,
@@ -69,6 +77,9 @@ function nextState(before: ThreadState, history: History, task: TaskState, repor
       untrusted: before.untrusted ?? report.untrusted,
       handoff,
       overflowed,
+      refused: report.isRefused ? (before.refused ?? 0) + 1 : undefined,
+      first,
+      undosSeen,
       budget,
       beforeAccount,
     }),

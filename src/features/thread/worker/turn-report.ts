@@ -1,15 +1,10 @@
-/** Describes an ended turn for people and for the models of later turns. */
-import { readStepCalls } from '../../../client/task/step-calls';
-import { mapConcurrently } from '../../../util/map-concurrently';
+/** Describes a completed turn for people and for the models of later turns. */
 import { idempotencyKey } from '../../../core/envelope';
-import type { FailureInfo } from '../../../core/failures';
-import { isRecord } from '../../../core/json';
 import { omitUndefined } from '../../../core/omit-undefined';
-import { oneLine, truncate } from '../../../core/one-line';
 import type { Stored } from '../../../core/stored';
 import type { Step } from '../../../core/task/plan';
 import { type TaskState, actorOf, planStep, rootOfStep, stepState } from '../../../core/task/state';
-import type { MessagePart, ThreadMessage } from '../../../core/thread/message';
+import { type MessagePart, type ThreadMessage, joinTexts, markUndone } from '../../../core/thread/message';
 import type {
   Exchange,
   Handoff,
@@ -27,8 +22,9 @@ import type { SaidInTurn } from '../../../storage/thread/said-texts';
 import type { TurnRecords } from '../../../storage/thread/thread-store';
 import type { TurnDependencies } from './dependencies';
 import { untrusted } from '../../../util/untrusted';
+import { describeEffects } from './turn-effects';
 
-interface EndedTask {
+export interface EndedTask {
   readonly turn: string;
   readonly start: StartedTurn;
   readonly sent: SentText;
@@ -46,20 +42,13 @@ export interface TurnReport {
   readonly handoff?: Handoff | undefined;
   readonly untrusted?: true;
   readonly overflowed?: true;
+  /** Present if a provider has refused a request of the turn. */
+  readonly isRefused?: true;
+  /** Present if the turn failed after it had read untrusted text. */
+  readonly failedUntrusted?: true;
 }
 
-const FAILED_TEXT_MAXIMUM_LENGTH = 4000;
-const READS_AT_ONCE = 8;
-
-export function reportTurn(ended: EndedTask, dependencies: TurnDependencies): Promise<TurnReport> {
-  const { task } = ended;
-  const step = stepState(task, ANSWER_STEP);
-  return task.phase.kind === 'completed' && step.kind === 'completed'
-    ? reportAnswer(ended, step.output, dependencies)
-    : reportFailure(ended, dependencies);
-}
-
-async function reportAnswer(
+export async function reportAnswer(
   { turn, start, sent, said, task, records }: EndedTask,
   output: Stored,
   { artifacts, agents }: TurnDependencies,
@@ -93,7 +82,7 @@ async function reportAnswer(
     ),
     { type: 'text', text },
   ];
-  const whole = parts.flatMap((part) => (part.type === 'text' ? [part.text] : [])).join('\n\n');
+  const { undoneCalls = [] } = task.compensations ? await describeEffects(task, parts, artifacts) : {};
   const last = steps.length > 1 ? steps.at(-1) : undefined;
   return {
     outcome: { output },
@@ -101,8 +90,8 @@ async function reportAnswer(
       id: turn,
       role: 'assistant',
       turn,
-      text: whole,
-      parts,
+      text: joinTexts(parts),
+      parts: markUndone(parts, undoneCalls),
       ...omitUndefined({ agent: exchange.at(-1)?.agent }),
     },
     exchange,
@@ -128,84 +117,6 @@ function speakingSteps(task: TaskState, step: Step | undefined): Step[] {
 }
 
 /** A message for another agent ends a handoff. */
-function keptHandoff({ agent, state: { handoff } }: StartedTurn): Handoff | undefined {
+export function keptHandoff({ agent, state: { handoff } }: StartedTurn): Handoff | undefined {
   return handoff?.from === agent ? handoff : undefined;
-}
-
-async function reportFailure(ended: EndedTask, dependencies: TurnDependencies): Promise<TurnReport> {
-  const { turn, start, sent, said, task } = ended;
-  const failure = failureOf(task);
-  const agent = start.task.plan?.steps[0]?.agent ?? start.agent;
-  const causes = Object.values(task.steps).flatMap((step) => (step.kind === 'failed' ? [step.failure] : []));
-  const refusals = causes.filter(({ type }) => type === 'ModelRefused');
-  // A provider that refuses this message or its files would refuse each later prompt that contains them.
-  const names = sent.files.map(({ name }) => `[file ${oneLine(name, 100)}]`);
-  const asked =
-    refusals.length > 0
-      ? '[A message that could not be processed]'
-      : [...[sent, ...said].map(({ text }) => truncate(text, FAILED_TEXT_MAXIMUM_LENGTH)), ...names].join(
-          '\n',
-        );
-  const messages = [
-    { role: 'user', content: asked },
-    { role: 'assistant', content: await failureNote(task, failure, dependencies) },
-  ];
-  return {
-    outcome: { failure },
-    answer: { id: turn, role: 'assistant', turn, text: '', parts: [], agent, failure },
-    exchange: [{ agent, messages }],
-    handoff: task.plan === undefined && task.phase.kind === 'failed' ? undefined : keptHandoff(start),
-    ...(refusals.some(({ message }) => message.includes('context window')) ? { overflowed: true } : {}),
-  };
-}
-
-function failureOf({ phase }: TaskState): FailureInfo {
-  if ('failure' in phase) return { type: phase.failure.type, message: phase.failure.message };
-  return phase.kind === 'cancelled'
-    ? { type: 'Cancelled', message: 'The task was cancelled' }
-    : { type: 'Terminated', message: 'The task was terminated' };
-}
-
-/** Returns what the model must know about a failed turn. The failure's message is left out, because it may be untrusted. */
-async function failureNote(
-  task: TaskState,
-  { type }: FailureInfo,
-  { artifacts }: TurnDependencies,
-): Promise<string> {
-  const steps = task.plan?.steps ?? [];
-  const undone = new Set(task.compensations?.filter(({ kind }) => kind === 'undone').map(({ step }) => step));
-  const remaining = await mapConcurrently(
-    steps.filter(({ id }) => !undone.has(id)),
-    READS_AT_ONCE,
-    async (step) => {
-      if (stepState(task, step.id).kind === 'completed') return [actorOf(task, step)];
-      const calls = await readStepCalls(task, step.id, artifacts);
-      // Names with a colon are records of Cadre, such as the result of a `prompt` function.
-      const tools = calls.filter(({ kind, name }) => kind === 'tool' && !name.includes(':'));
-      return tools.filter(({ result }) => isRecord(result) && 'output' in result).map(({ name }) => name);
-    },
-  );
-  const refused = steps.filter(({ id }) => {
-    const state = stepState(task, id);
-    return 'failure' in state && state.failure?.type === 'ApprovalRefused';
-  });
-  const list = (label: string, names: readonly string[]): string[] =>
-    names.length === 0 ? [] : [`${label}: ${[...new Set(names)].join(', ')}.`];
-  const sentences = [
-    `This turn ended without an answer (${type}).`,
-    ...list(
-      'A person refused these calls',
-      refused.map((step) => actorOf(task, step)),
-    ),
-    ...list(
-      'These calls were undone and have no effect',
-      steps.filter(({ id }) => undone.has(id)).map((step) => actorOf(task, step)),
-    ),
-    ...list(
-      'These calls ran, so check their effects before you rely on them or repeat them',
-      remaining.flat(),
-    ),
-    'Do not assume that the request was carried out.',
-  ];
-  return `[${sentences.join(' ')}]`;
 }

@@ -4,6 +4,7 @@
  * 1. One turn runs at a time, as a child task. It is in the transcript before the next one starts.
  * 2. The workflow ends as soon as the queue is empty, without a timer. The next message starts it again.
  * 3. A repeated message is dropped here if it is in the queue, and by `beginTurn` if its turn has ended.
+ * 4. Only this workflow knows the whole queue, so it refuses a message that must not wait behind others.
  */
 import { ChildWorkflowFailure, WorkflowExecutionAlreadyStartedError } from '@temporalio/common';
 import {
@@ -17,6 +18,7 @@ import {
   makeContinueAsNewFunc,
   proxyLocalActivities,
   setHandler,
+  sleep,
   upsertMemo,
   workflowInfo,
 } from '@temporalio/workflow';
@@ -35,20 +37,25 @@ import type { TaskInput } from '../../../core/task/input';
 import {
   type BeginTurn,
   type EndTurn,
-  QUEUE_MAXIMUM,
+  type NewTurn,
   type QueuedTurn,
   type ThreadMemo,
   type ThreadStart,
+  QUEUE_MAXIMUM,
   readQueuedTurn,
+  threadIsBusy,
 } from '../../../core/thread/turn';
 import { inOrder } from '../../../workflows/local-order';
 import { traceMemo } from '../../../core/task-trace';
 import { followCurrentVersion } from '../../../workflows/versions';
+import { backoff } from '../../../core/backoff';
 
 /** History length at which a busy thread continues as new. */
 const HISTORY_MAXIMUM_EVENTS = 500;
+/** First and longest time in ms between two checks of an undo. */
+const UNDO_CHECK_INTERVALS = [200, 3000] as const;
 
-const enqueueUpdate = defineUpdate<void, [QueuedTurn]>(ENQUEUE_UPDATE);
+const enqueueUpdate = defineUpdate<void, [NewTurn]>(ENQUEUE_UPDATE);
 const dequeueSignal = defineSignal<[string]>(DEQUEUE_SIGNAL);
 
 const { [BEGIN_TURN_ACTIVITY]: beginTurn, [END_TURN_ACTIVITY]: endTurn } = proxyLocalActivities<{
@@ -76,8 +83,10 @@ export async function thread(start: ThreadStart): Promise<void> {
   const enqueue = (message: QueuedTurn): void => {
     if (isNew(message)) setQueue([...queue, readQueuedTurn(message)]);
   };
-  const check = (message: QueuedTurn): void => {
-    if (!isNew(readQueuedTurn(message)) || queue.length < QUEUE_MAXIMUM) return;
+  const check = (message: NewTurn): void => {
+    if (!isNew(readQueuedTurn(message))) return;
+    if (queue.some(({ turn }) => message.onlyAfter?.includes(turn) === false)) throw threadIsBusy();
+    if (queue.length < QUEUE_MAXIMUM) return;
     throw new CadreError(
       'MessageRefused',
       `The thread already has ${QUEUE_MAXIMUM} unfinished turns. Wait for their end, or cancel some`,
@@ -93,7 +102,11 @@ export async function thread(start: ThreadStart): Promise<void> {
     if (workflowInfo().historyLength >= HISTORY_MAXIMUM_EVENTS)
       await makeContinueAsNewFunc<typeof thread>({ memo: memo() })({ key, ended, queue });
     const { turn } = next;
-    const input = await inOrder(beginTurn({ ...next, key, ended }));
+    let input = await inOrder(beginTurn({ ...next, key, ended }));
+    for (let checks = 1; input === 'waits'; checks += 1) {
+      await sleep(backoff(checks, ...UNDO_CHECK_INTERVALS), { summary: 'undo of the replaced turn' });
+      input = await inOrder(beginTurn({ ...next, key, ended }));
+    }
     if (input !== null) {
       await runTurn(next, input);
       ended = await CancellationScope.nonCancellable(() => inOrder(endTurn(turn)));

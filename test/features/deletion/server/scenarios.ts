@@ -1,11 +1,11 @@
 /** Deletions that must work with every store. Each test leaves no records. */
 import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { type Run, describeRun, listRuns } from '../../../../src/features/deletion/client/catalog';
-import type { DeletingStore } from '../../../../src/features/deletion/client/stored-owners';
 import type { EffectLedger } from '../../../../src/storage/effect-ledger';
 import { until } from '../../../support/cli';
 import { longTest } from '../../../support/long';
 import type { Stage } from './stage';
+import type { DeletingStore } from '../../../../src/storage/owner-folder';
 
 const ROWS = [{ text: 'a' }, { text: 'b' }];
 

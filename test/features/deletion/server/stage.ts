@@ -10,7 +10,6 @@ import { person } from '../../../../src/activities/person';
 import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { connect } from '../../../../src/client/connection/connection';
 import { describeRun, listRuns } from '../../../../src/features/deletion/client/catalog';
-import type { DeletingStore } from '../../../../src/features/deletion/client/stored-owners';
 import type { EffectLedger } from '../../../../src/storage/effect-ledger';
 import type { TemporalExtensions } from '../../../../src/storage/temporal-extensions';
 import { CadreWorker } from '../../../../src/assembly/cadre-worker';
@@ -19,6 +18,7 @@ import { agent } from '../../../support/agents';
 import { until } from '../../../support/cli';
 import { startDevServer } from '../../../support/dev-server';
 import { Gates } from '../../../support/gates';
+import type { DeletingStore } from '../../../../src/storage/owner-folder';
 
 const FOLDERS = ['tasks', 'calls', 'batches', 'threads', 'turns', 'steering', 'answers', 'hooks', 'streams'];
 

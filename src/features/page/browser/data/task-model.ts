@@ -8,6 +8,7 @@ import { eventSentence } from '../../../../format/event-sentences';
 import { whoOf } from '../../../../format/event';
 import type { FeedItem } from '../../api';
 import { PageError, feed } from './call';
+import { lastCharacters } from '../../../../core/one-line';
 
 /** Number of events between two states that are kept. */
 const STATES_EVERY = 500;
@@ -94,7 +95,7 @@ export class TaskModel {
     const before = this.said.get(step);
     const earlier = before?.attempt === attempt ? before.text : '';
     const all = `${earlier}${skipped === undefined ? '' : '…'}${text}`;
-    this.said.set(step, { agent, attempt, text: all.slice(-SAID_MAXIMUM) });
+    this.said.set(step, { agent, attempt, text: lastCharacters(all, SAID_MAXIMUM) });
   }
 }
 

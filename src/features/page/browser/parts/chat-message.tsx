@@ -28,12 +28,13 @@ function Part({ part, role }: { readonly part: MessagePart } & Pick<ThreadMessag
   if (part.type === 'text')
     return role === 'user' ? <LongText text={part.text} /> : <Markdown text={part.text} />;
   if (part.type !== 'tool') return <Value value={part} />;
-  const { tool, input, output = null, error } = part;
+  const { tool, input, output = null, error, undone } = part;
   return (
     <details class="tool">
       <summary>
         Called <code>{tool}</code>
         {error !== undefined && <span class="warning"> without success</span>}
+        {undone && <span class="warning"> (undone)</span>}
       </summary>
       <Value value={error === undefined ? { input, output } : { input, error }} />
     </details>

@@ -30,6 +30,7 @@ import { causingStep } from '../../../../core/source/causing-step';
 import { lastSource } from '../../../../core/source/error-source';
 import { duration } from '../../../../format/units';
 import { CallMessages } from './call-messages';
+import { lastCharacters } from '../../../../core/one-line';
 
 interface StepPanelProps {
   readonly model: TaskModel;
@@ -154,7 +155,7 @@ export function Saying({ text, agent }: { readonly text: string; readonly agent:
   return (
     <figure class="saying">
       <figcaption>{agent} is writing</figcaption>
-      <blockquote>{text.slice(-1500)}</blockquote>
+      <blockquote>{lastCharacters(text, 1500)}</blockquote>
     </figure>
   );
 }

@@ -5,6 +5,8 @@ import { type StepState, type TaskPhase, type TaskState, planStep } from '../../
 import { formatCallState, formatIdle } from '../../../../core/delegation/call-format';
 import { callStep } from '../../../../core/delegation/call-tree';
 import { localTime } from '../data/local-time';
+import { formatUndo } from '../../../../format/undo';
+import { isTakenBack } from '../../../../core/task/take-back';
 
 export type Tone = 'idle' | 'busy' | 'asks' | 'done' | 'bad' | 'undone' | 'stopped';
 
@@ -59,6 +61,7 @@ export function phaseLook({ kind }: TaskPhase): { tone: Tone; text: string } {
 
 /** Returns the look of a task: its waits if no agent has work, otherwise its phase. */
 export function taskLook(state: TaskState): { tone: Tone; text: string } {
+  if (isTakenBack(state)) return { tone: 'undone', text: 'undone' };
   const text = formatIdle(state, localTime);
   return text === undefined ? phaseLook(state.phase) : { tone: 'idle', text };
 }
@@ -72,11 +75,17 @@ const STATUSES = {
   timedOut: ['bad', 'timed out'],
 } as const satisfies Record<TaskSummary['status'], readonly [Tone, string]>;
 
-export function summaryLook({ status, needsAttention }: Pick<TaskSummary, 'status' | 'needsAttention'>): {
+export function summaryLook({
+  status,
+  needsAttention,
+  undo,
+}: Pick<TaskSummary, 'status' | 'needsAttention' | 'undo'>): {
   tone: Tone;
   text: string;
 } {
   if (needsAttention !== undefined) return { tone: 'asks', text: 'waits for you' };
+  const undone = formatUndo(undo);
+  if (undone !== undefined) return { tone: 'undone', text: undone };
   const [tone, text] = STATUSES[status];
   return { tone, text };
 }

@@ -20,6 +20,7 @@ import { TaskList } from '../parts/task-list';
 import { Badge, summaryLook } from '../parts/tone';
 import { Trail } from '../parts/trail';
 import { rowTaskId } from '../../../../core/rows';
+import { UndoButton } from '../parts/undo-button';
 
 const INTERVAL = 5000;
 const SCORES_INTERVAL = 10_000;
@@ -33,7 +34,7 @@ interface BatchViewProps {
 
 export function BatchView({ id, facts, onChange }: BatchViewProps): JSX.Element {
   const { batch, webUi } = facts;
-  const { rows, completed, failed, tasks, status, paused, changes } = batch;
+  const { rows, completed, failed, tasks, status, paused, changes, undo } = batch;
   const ended = completed + failed;
   const stopped = status !== 'running' && status !== 'completed';
   const { tokens, microUsd } = totalOf(Object.values(batch.usage).flat());
@@ -48,7 +49,7 @@ export function BatchView({ id, facts, onChange }: BatchViewProps): JSX.Element 
         <Trail id={id} />
         <h1>{batch.task}</h1>
         <p>
-          {paused ? <Badge tone="idle" text="paused" /> : <Badge {...summaryLook({ status })} />}
+          {paused && !undo ? <Badge tone="idle" text="paused" /> : <Badge {...summaryLook(batch)} />}
           <span class="faint">
             {evaluation ? 'evaluation' : 'batch'} of {rows.toLocaleString('en')} {rows === 1 ? 'row' : 'rows'}
           </span>
@@ -59,8 +60,11 @@ export function BatchView({ id, facts, onChange }: BatchViewProps): JSX.Element 
           )}
         </p>
         <div class="actions">
-          {status !== 'running' && failed > 0 && <RetryButton id={id} batch={batch} onStart={onChange} />}
+          {status !== 'running' && failed > 0 && !undo && (
+            <RetryButton id={id} batch={batch} onStart={onChange} />
+          )}
           {ended > 0 && <DownloadButtons id={id} />}
+          {status !== 'running' && completed > 0 && !undo && <UndoButton id={id} onStart={onChange} />}
           {status === 'running' && (
             <CancelButton
               id={id}

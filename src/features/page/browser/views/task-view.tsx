@@ -29,12 +29,14 @@ import { ResumeDialog } from '../parts/resume-dialog';
 import { StepPanel } from '../parts/step-panel';
 import { TaskTitle } from '../parts/task-title';
 import { TimeBar } from '../parts/time-bar';
-import { Badge, taskLook } from '../parts/tone';
+import { Badge, summaryLook, taskLook } from '../parts/tone';
 import { Trail } from '../parts/trail';
 import { UndoList } from '../parts/undo-list';
 import { openWaits } from '../../../../core/delegation/call-format';
 import { MessageCard } from '../parts/message-card';
 import { Timeline } from '../parts/timeline';
+import { UndoButton } from '../parts/undo-button';
+import { Link } from '../parts/link';
 
 const TABS = { log: 'Log', timeline: 'Timeline', undo: 'Undo', compare: 'Compare' } as const;
 type Tab = keyof typeof TABS;
@@ -166,6 +168,9 @@ function Head({ id, model, state, facts, at, selected, live }: HeadProps): JSX.E
   const until = live && !model.ended ? now : (model.events[at - 1]?.time ?? began);
   const { phase } = state;
   const overBudget = phase.kind === 'failed' && phase.failure.short !== undefined;
+  const isOfBatch = facts.row !== undefined || state.row !== undefined;
+  const mayBeUndone =
+    phase.kind === 'completed' && state.stack && !state.takenBack && !facts.undo && !isOfBatch;
   const usage = usageOf(state);
   const close = (): void => setDialog(undefined);
   return (
@@ -175,6 +180,10 @@ function Head({ id, model, state, facts, at, selected, live }: HeadProps): JSX.E
       <p>
         {live && facts.row && isOpen(state.phase) ? (
           <Badge tone="idle" text="not ended" />
+        ) : live && facts.undo !== undefined ? (
+          <Link to={taskPath(facts.undo.id)}>
+            <Badge {...summaryLook({ status: 'completed', undo: facts.undo.status })} />
+          </Link>
         ) : (
           <Badge {...taskLook(state)} />
         )}
@@ -193,6 +202,7 @@ function Head({ id, model, state, facts, at, selected, live }: HeadProps): JSX.E
         {live && facts.row === undefined && mayBeCancelled(state) && (
           <CancelButton id={id} effect={cancelEffect(state)} />
         )}
+        {live && mayBeUndone && <UndoButton id={id} onStart={(undo) => go(taskPath(undo))} />}
         {live && overBudget && (
           <button type="button" class="primary" onClick={() => setDialog('resume')}>
             Resume with a larger budget
@@ -209,11 +219,14 @@ function Head({ id, model, state, facts, at, selected, live }: HeadProps): JSX.E
             Complete or undo its steps
           </Action>
         )}
-        {state.plan !== undefined && state.own === undefined && facts.row === undefined && (
-          <button type="button" onClick={() => setDialog('fork')}>
-            Fork from here
-          </button>
-        )}
+        {state.plan !== undefined &&
+          state.own === undefined &&
+          !state.takenBack &&
+          facts.row === undefined && (
+            <button type="button" onClick={() => setDialog('fork')}>
+              Fork from here
+            </button>
+          )}
       </div>
       {dialog === 'fork' && (
         <ForkDialog id={id} state={state} number={at} selected={selected} onClose={close} />

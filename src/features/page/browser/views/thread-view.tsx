@@ -24,7 +24,7 @@ export function ThreadView({ threadKey: key }: { readonly threadKey: string }): 
   useEffect(() => scrollTo(0, document.body.scrollHeight), [chat === undefined]);
   if (chat === undefined)
     return error === undefined ? <p class="faint">Reading…</p> : <Failure failure={error} />;
-  const { id, state, turns, microUsd, messages, open, more } = chat;
+  const { id, state, turns, microUsd, messages, open, more, owner } = chat;
   return (
     <main class="thread">
       <header class="head">
@@ -35,6 +35,7 @@ export function ThreadView({ threadKey: key }: { readonly threadKey: string }): 
         <p class="trail">
           <ThreadBadge state={state} /> · {countOf(turns, 'ended turn')}
           {microUsd > 0 && ` · ${dollars(microUsd)}`}
+          {owner !== undefined && ` · owner ${owner}`}
         </p>
       </header>
       {more && (

@@ -1,0 +1,70 @@
+/** Lists the work of an ended task that may have changed the outside world, and whether it can be undone. */
+import { idempotencyKey } from '../../core/envelope';
+import { isRecord } from '../../core/json';
+import { PERSON } from '../../core/names';
+import type { Step } from '../../core/task/plan';
+import { type TaskState, actorOf, policyOf, rootOfStep, stepState } from '../../core/task/state';
+import { CallJournal } from '../../storage/call-journal';
+import type { CallStore } from '../../storage/call-places';
+import { mapConcurrently } from '../../util/map-concurrently';
+
+/** A step, or a call of a write tool in a step. */
+export interface Effect {
+  readonly step: string;
+  readonly kind: 'step' | 'tool';
+  /** Name of the agent or the tool. */
+  readonly name: string;
+  readonly fate: 'undoable' | 'undone' | 'stays';
+}
+
+const READS_AT_ONCE = 8;
+
+/** Returns the steps with a compensation in the order of their starts, and then the other effects. */
+export async function listEffects(state: TaskState, calls: CallStore): Promise<Effect[]> {
+  const settled = new Map(state.compensations?.map(({ step, agent, kind }) => [`${step} ${agent}`, kind]));
+  const stacked = (state.stack ?? []).map(({ step, agent: name }): Effect => {
+    const kind = settled.get(`${step} ${name}`);
+    return {
+      step,
+      kind: 'step',
+      name,
+      fate: kind === 'undone' ? kind : kind === 'skipped' ? 'stays' : 'undoable',
+    };
+  });
+  const covered = new Set(stacked.map(({ step }) => step));
+  const others = (state.plan?.steps ?? []).filter(
+    ({ id, agent, run, wait }) =>
+      !covered.has(id) && agent !== undefined && agent !== PERSON && !run && !wait,
+  );
+  const staying = await mapConcurrently(others, READS_AT_ONCE, (step) => listStaying(state, step, calls));
+  return [...stacked, ...staying.flat()];
+}
+
+/** A model agent has effects only through its tools and delegates. */
+async function listStaying(state: TaskState, step: Step, calls: CallStore): Promise<Effect[]> {
+  const now = stepState(state, step.id);
+  const name = actorOf(state, step);
+  if (now.kind === 'waiting') return [];
+  if (now.kind === 'completed' && policyOf(state, name)?.perCall === undefined)
+    return now.skipped === undefined ? [{ step: step.id, kind: 'step', name, fate: 'stays' }] : [];
+  const journal = await openJournalOf(state, step, calls);
+  // Names with a colon are records of Cadre. Earlier releases did not record whether a tool may write.
+  const writes = journal.begun.filter(
+    (entry) => entry.kind === 'tool' && !entry.name.includes(':') && (entry.use?.exclusive ?? !entry.use),
+  );
+  const effects: Effect[] = [];
+  for (const [call, tool] of new Map(writes.map((entry) => [entry.call, entry.name]))) {
+    const { result } = (await journal.recall(call)) ?? {};
+    if (isRecord(result) && 'output' in result)
+      effects.push({ step: step.id, kind: 'tool', name: tool, fate: 'stays' });
+  }
+  return effects;
+}
+
+/** Reads the entries of the calls that the step's current agent has begun. */
+export async function openJournalOf(state: TaskState, step: Step, calls: CallStore): Promise<CallJournal> {
+  const action = idempotencyKey({ root: rootOfStep(state, step.id), step: step.id, kind: 'act' });
+  const journal = new CallJournal(calls, action, actorOf(state, step));
+  await journal.open();
+  return journal;
+}

@@ -1,0 +1,33 @@
+/** Finds the undo of a task or batch. */
+import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
+import { UNDO_MEMO, resumeId } from '../../core/names';
+import type { UndoStatus } from '../../core/task/take-back';
+import { unlessNotFound } from '../connection/grpc-status';
+
+/** Returns the workflows `ID.resume`, `ID.resume.resume` and so on, as far as they exist. */
+export async function describeResumes(client: Client, id: string): Promise<WorkflowExecutionDescription[]> {
+  const next = await client.workflow.getHandle(resumeId(id)).describe().catch(unlessNotFound);
+  return next === undefined ? [] : [next, ...(await describeResumes(client, next.workflowId))];
+}
+
+/** Returns undefined if the workflow is not an undo. A worker of an earlier version ends an undo as failed. */
+export function undoStatusOf({
+  memo,
+  status,
+}: {
+  readonly memo?: Record<string, unknown> | undefined;
+  readonly status: { readonly name: string };
+}): UndoStatus | undefined {
+  if (memo?.[UNDO_MEMO] !== true) return undefined;
+  return status.name === 'COMPLETED' || status.name === 'FAILED' ? 'done' : 'running';
+}
+
+/** Returns the last workflow that undoes `id`, or undefined if its undo was never requested. */
+export async function findUndo(
+  client: Client,
+  id: string,
+): Promise<{ readonly id: string; readonly status: UndoStatus } | undefined> {
+  const last = (await describeResumes(client, id)).at(-1);
+  const status = last && undoStatusOf(last);
+  return last && status && { id: last.workflowId, status };
+}

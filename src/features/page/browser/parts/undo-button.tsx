@@ -1,0 +1,72 @@
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { formatForks, formatItem, formatStaying } from '../../../undo/format/preview';
+import { call } from '../data/call';
+import { usePolled } from '../data/use-polled';
+import { Action } from './action';
+import { Commands } from './commands';
+import { Dialog } from './dialog';
+import { Failure } from './failure';
+
+interface UndoButtonProps {
+  readonly id: string;
+  /** Gets the id of the task that undoes it. */
+  readonly onStart: (undo: string) => void;
+}
+
+/** Undoes a completed task or batch, after showing what will be undone and what will stay. */
+export function UndoButton({ id, onStart }: UndoButtonProps): JSX.Element {
+  const [asks, setAsks] = useState(false);
+  const start = async (): Promise<void> => {
+    const undo = await call('undo', { id });
+    setAsks(false);
+    onStart(undo.id);
+  };
+  return (
+    <>
+      <button type="button" class="danger" onClick={() => setAsks(true)}>
+        Undo…
+      </button>
+      {asks && (
+        <Dialog title={`Undo ${id}?`} onClose={() => setAsks(false)}>
+          <Preview id={id} start={start} />
+        </Dialog>
+      )}
+    </>
+  );
+}
+
+function Preview({ id, start }: { readonly id: string; readonly start: () => Promise<void> }): JSX.Element {
+  const { value: preview, error } = usePolled(() => call('undoPreview', { id }), id);
+  if (error !== undefined) return <Failure failure={error} />;
+  if (preview === undefined) return <p class="faint">Reading…</p>;
+  const warning = formatForks(preview);
+  return (
+    <>
+      <p>These steps will be undone, in this order:</p>
+      <ol>
+        {preview.undoes.map(formatItem).map((text) => (
+          <li key={text}>{text}</li>
+        ))}
+      </ol>
+      {preview.stays.length > 0 && (
+        <>
+          <p>These effects stay:</p>
+          <ul>
+            {preview.stays.map(formatStaying).map((text, index) => (
+              <li key={index}>
+                <Commands text={text} />
+              </li>
+            ))}
+          </ul>
+        </>
+      )}
+      {warning !== undefined && <p class="warning">{warning}</p>}
+      <div class="actions">
+        <Action kind="danger" run={start}>
+          Undo it
+        </Action>
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,25 @@
+/** `cadre list --owner`. */
+import type { CadreClient } from '../../../assembly/cadre-client';
+import { EXIT } from '../../../cli/exit';
+import { type Output, stamp } from '../../../cli/output';
+import { oneLine } from '../../../core/one-line';
+
+const CELL_MAXIMUM_LENGTH = 80;
+
+export async function writeThreads(
+  client: CadreClient,
+  owner: string,
+  limit: number,
+  output: Output,
+): Promise<number> {
+  const threads = (await client.threads({ owner })).slice(0, limit);
+  for (const thread of threads) output.value(thread);
+  const rows = threads.map(({ id, activeAt, first }) => [
+    oneLine(id, Infinity),
+    stamp(activeAt),
+    oneLine(first.text, CELL_MAXIMUM_LENGTH),
+  ]);
+  if (rows.length === 0) output.line(`No threads of the owner "${owner}" in the cadre "${client.cadre}".`);
+  else output.table([['THREAD', 'LAST ACTIVE (UTC)', 'FIRST MESSAGE'], ...rows]);
+  return EXIT.done;
+}

@@ -1,0 +1,101 @@
+/** Reads the conversation of a thread: its ended and unfinished turns, without those that were replaced. */
+import { type ThreadMessage, markUndone } from '../../../core/thread/message';
+import type { SentText } from '../../../core/thread/records';
+import type { ThreadMemo } from '../../../core/thread/turn';
+import { userMessage } from '../../../core/thread/user-message';
+import type { ArtifactStore } from '../../../storage/artifact-store';
+import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
+import { mapConcurrently } from '../../../util/map-concurrently';
+
+/** The messages of one turn. */
+interface Turn extends Pick<SentText, 'replaces'> {
+  readonly messages: readonly ThreadMessage[];
+}
+
+const READS_AT_ONCE = 16;
+
+export class Conversation {
+  private readonly transcript: Transcript;
+
+  constructor(
+    private readonly artifacts: ArtifactStore,
+    key: string,
+  ) {
+    this.transcript = new Transcript(artifacts, key);
+  }
+
+  /** Returns the last `limit` messages, oldest first. */
+  async messages(queued: ThreadMemo, limit: number): Promise<ThreadMessage[]> {
+    const turns: Turn['messages'][] = [];
+    let count = 0;
+    for await (const { messages } of this.turns(queued, Math.ceil(limit / 2))) {
+      turns.push(messages);
+      if ((count += messages.length) >= limit) break;
+    }
+    return mapConcurrently(turns.toReversed().flat().slice(-limit), READS_AT_ONCE, (one) =>
+      this.withUndone(one),
+    );
+  }
+
+  /** Returns the messages of the turn that has the user's message `id`. Undefined if the conversation has none. */
+  async findTurn(queued: ThreadMemo, id: string): Promise<Turn['messages'] | undefined> {
+    for await (const turn of this.turns(queued, READS_AT_ONCE))
+      if (hasMessage(turn, id)) return turn.messages;
+    return undefined;
+  }
+
+  /** Returns those of `turns` that have neither ended nor been withdrawn. */
+  async openOf(turns: readonly string[]): Promise<string[]> {
+    const isOpen = await mapConcurrently(turns, READS_AT_ONCE, (turn) => this.recordsOf(turn).isOpen());
+    return turns.filter((_, index) => isOpen[index]);
+  }
+
+  /** Yields the newest turn first. An unfinished turn already hides those that it will replace. */
+  private async *turns(queued: ThreadMemo, ahead: number): AsyncGenerator<Turn> {
+    let replaced: string | undefined;
+    let skipped: Turn[] = [];
+    for await (const turn of this.turnsWithReplaced(queued, ahead)) {
+      if (replaced === undefined) yield turn;
+      else if (hasMessage(turn, replaced)) skipped = [];
+      else {
+        skipped.push(turn);
+        continue;
+      }
+      replaced = turn.replaces;
+    }
+    // The message that was to be replaced has been withdrawn.
+    yield* skipped;
+  }
+
+  private async *turnsWithReplaced(queued: ThreadMemo, ahead: number): AsyncGenerator<Turn> {
+    // The queue is read first. A turn that ends meanwhile is then in both lists, instead of in neither.
+    const open = await this.openOf(queued.turns);
+    const { ended } = await this.transcript.state(queued.ended);
+    const latest = await this.transcript.readEntries(Math.max(0, ended - open.length), ended);
+    const unanswered = open.filter((turn) => latest.every((entry) => entry.turn !== turn));
+    yield* (await mapConcurrently(unanswered, READS_AT_ONCE, (turn) => this.readOpen(turn))).toReversed();
+    yield* this.transcript.conversation(ended, ahead);
+  }
+
+  private async readOpen(turn: string): Promise<Turn> {
+    const records = this.recordsOf(turn);
+    const [sent, said] = await Promise.all([records.message.read(), records.said.accepted()]);
+    if (sent === undefined) return { messages: [] };
+    return { ...sent, messages: [sent, ...said].map((one) => userMessage(turn, one)) };
+  }
+
+  private async withUndone(message: ThreadMessage): Promise<ThreadMessage> {
+    const { turn, parts, failure } = message;
+    if (failure !== undefined || parts.every(({ type }) => type !== 'tool')) return message;
+    const undone = await this.recordsOf(turn).undone.read();
+    return undone === undefined ? message : { ...message, parts: markUndone(parts, undone.undoneCalls) };
+  }
+
+  private recordsOf(turn: string): TurnRecords {
+    return new TurnRecords(this.artifacts, turn);
+  }
+}
+
+function hasMessage({ messages }: Turn, id: string): boolean {
+  return messages.some((message) => message.role === 'user' && message.id === id);
+}

@@ -1,0 +1,75 @@
+/** Lists the threads of an owner from the artifact store, so that the list outlives Temporal's retention. */
+import { CadreError } from '../../../core/failures';
+import type { ThreadMessage } from '../../../core/thread/message';
+import { userMessage } from '../../../core/thread/user-message';
+import { fromRecord } from '../../../storage/record-list';
+import { threadsFolderOf } from '../../../storage/thread/owner-index';
+import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
+import { mapConcurrently } from '../../../util/map-concurrently';
+import { warnOfUnknown } from '../../../util/warn-of-options';
+import { type ThreadClient, validId } from './thread-client';
+import { ThreadQueue } from './thread-queue';
+
+/** A thread in the list of its owner. */
+export interface ListedThread {
+  readonly id: string;
+  /** The user's first message. */
+  readonly first: ThreadMessage;
+  /** Time of the last message or answer, in ms since 1970. */
+  readonly activeAt: number;
+}
+
+const READS_AT_ONCE = 16;
+
+export async function listThreads(
+  client: ThreadClient,
+  options: { readonly owner: string },
+): Promise<ListedThread[]> {
+  const { temporal, cadre, artifacts } = client;
+  const owner = validId('`owner`', options?.owner);
+  warnOfUnknown('client.threads', options, { owner: true });
+  if (artifacts.listRecords === undefined)
+    throw new CadreError(
+      'ConfigInvalid',
+      'Expected the artifact store to have `listRecords`, which lists the threads of an owner',
+    );
+  const names: string[] = [];
+  for await (const { name } of artifacts.listRecords(
+    threadsFolderOf({ namespace: temporal.options.namespace, cadre }, owner),
+  ))
+    if (/\/[0-9a-f]{32}$/.test(name)) names.push(name);
+  const threads = await mapConcurrently(names, READS_AT_ONCE, (name) => readThread(client, name));
+  return threads.filter((one) => one !== undefined).sort((a, b) => b.activeAt - a.activeAt);
+}
+
+/** Returns undefined for a thread that has accepted no message, or that is being deleted. */
+async function readThread(
+  { temporal, cadre, artifacts }: ThreadClient,
+  name: string,
+): Promise<ListedThread | undefined> {
+  const key = name.slice(name.lastIndexOf('/') + 1);
+  const [record, queued] = await Promise.all([
+    artifacts.recall(name),
+    new ThreadQueue(temporal, cadre, key).read(),
+  ]);
+  if (record === undefined || queued.isHeld) return undefined;
+  const transcript = new Transcript(artifacts, key);
+  const { ended, first = 1 } = await transcript.state(queued.ended);
+  const turn = queued.turns.at(-1);
+  const [oldest, newest, sent] = await Promise.all([
+    transcript.entry(first).read(),
+    transcript.entry(ended).read(),
+    turn === undefined ? undefined : new TurnRecords(artifacts, turn).message.read(),
+  ]);
+  const [running] = queued.turns;
+  const opening =
+    oldest || running === undefined ? undefined : await new TurnRecords(artifacts, running).message.read();
+  const message = oldest?.messages[0] ?? (opening && userMessage(running ?? '', opening));
+  return (
+    message && {
+      id: fromRecord<string>(record),
+      first: message,
+      activeAt: Math.max(newest?.at ?? 0, sent?.at ?? 0),
+    }
+  );
+}

@@ -1,0 +1,16 @@
+import type { Client } from '@temporalio/client';
+import { inputInvalid } from '../../../core/failures';
+import type { ArtifactStore } from '../../../storage/artifact-store';
+
+export interface ThreadClient {
+  readonly temporal: Client;
+  readonly cadre: string;
+  readonly artifacts: ArtifactStore;
+}
+
+const ID_MAXIMUM_LENGTH = 1000;
+
+export function validId(what: string, id: unknown): string {
+  if (typeof id === 'string' && id !== '' && id.length <= ID_MAXIMUM_LENGTH) return id;
+  throw inputInvalid(what, `a text of 1 to ${ID_MAXIMUM_LENGTH} characters`, id);
+}

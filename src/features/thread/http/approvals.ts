@@ -1,0 +1,67 @@
+/** The approvals that the user of a chat may answer. */
+import type { TaskHandle } from '../../../assembly/task-handle';
+import { isCadreError } from '../../../core/failures';
+import { isRecord } from '../../../core/json';
+import type { QuestionPart } from '../../../core/streams/part';
+import type { ToolCall } from './message-writer';
+
+export interface Approver {
+  readonly name: string;
+  /** True if the user also approves delegates. */
+  readonly ofDelegates: boolean;
+}
+
+type Asked = Pick<QuestionPart, 'step' | 'hash'>;
+type Turn = Pick<TaskHandle<unknown>, 'question'>;
+
+const DISMISSED =
+  'The user has sent a new message instead, which you get next. Call no more tools, and end with one short sentence.';
+
+/** Returns the call that `asked` is about, if it is an open approval that the user may answer. */
+export async function readApproval(
+  turn: Turn,
+  { step, hash }: Asked,
+  { ofDelegates }: Approver,
+): Promise<Omit<ToolCall, 'toolCallId'> | undefined> {
+  const question = await turn.question(step).catch(unlessNotAsked);
+  if (question?.hash !== hash) return undefined;
+  if (question.kind === 'approval')
+    return ofDelegates ? { tool: question.agent, input: question.input } : undefined;
+  // A tool may give its own question the same name, and that question is not for the user.
+  if (!question.name.endsWith('.approval') || !question.question.startsWith('May the tool '))
+    return undefined;
+  const { tool, input } = isRecord(question.about) ? question.about : {};
+  return { tool: String(tool), input };
+}
+
+/** Does nothing if the approval is not the user's, or if another tab or person has answered first. */
+export async function answerApproval(
+  turn: TaskHandle<unknown>,
+  asked: Asked,
+  approver: Approver,
+  { approved, reason: note }: { readonly approved: boolean; readonly reason: string },
+): Promise<void> {
+  if ((await readApproval(turn, asked, approver)) === undefined) return;
+  const { step, hash } = asked;
+  await turn.answer(step, approved ? 'yes' : 'no', { hash, note, by: approver.name }).catch(unlessNotAsked);
+}
+
+/** Returns the open approvals of a turn. Returns none if the turn also waits for another person. */
+export async function listOwnApprovals(turn: TaskHandle<unknown>, approver: Approver): Promise<Asked[]> {
+  const { state } = await turn.describe();
+  const open = Object.entries(state.steps).flatMap(([step, now]) =>
+    'hash' in now ? [{ step, hash: now.hash }] : [],
+  );
+  const calls = await Promise.all(open.map((asked) => readApproval(turn, asked, approver)));
+  return calls.includes(undefined) ? [] : open;
+}
+
+/** Refuses an approval, because the user has typed a message in its place. */
+export function dismissApproval(turn: TaskHandle<unknown>, asked: Asked, approver: Approver): Promise<void> {
+  return answerApproval(turn, asked, approver, { approved: false, reason: DISMISSED });
+}
+
+function unlessNotAsked(error: unknown): undefined {
+  if (isCadreError(error) && error.type === 'NotAsked') return undefined;
+  throw error;
+}

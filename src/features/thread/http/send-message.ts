@@ -1,0 +1,47 @@
+/**
+ * Sends the message of a chat, and streams its answer.
+ *
+ * `useChat` sends approvals only for its last message, so a second turn could block the first. A chat therefore has one
+ * turn at a time. If that turn waits only for the user's own approval, the message refuses the call and comes next.
+ */
+import { isCadreError } from '../../../core/failures';
+import { valueAt } from '../../../core/json';
+import type { Thread } from '../client/thread';
+import { streamAnswer } from './answer-stream';
+import { type Approver, dismissApproval, listOwnApprovals } from './approvals';
+import type { UserMessage } from './chat-request';
+import type { ChunkSource } from './event-stream';
+import { Refusal } from './refusal';
+
+export async function sendMessage(
+  thread: Thread,
+  message: UserMessage & { readonly undo: boolean },
+  approver: Approver | undefined,
+): Promise<ChunkSource> {
+  const waiting = approver && (await thread.findWaitingTurn());
+  const approvals = approver && waiting ? await listOwnApprovals(waiting, approver) : [];
+  const despite = waiting && approvals.length > 0 ? [waiting.id] : [];
+  const turn = await thread.submit({ ...message, despite }).catch(rethrowForUser);
+  const earlier = despite.length === 0 || waiting?.id === turn.id ? undefined : waiting;
+  if (approver && earlier) for (const asked of approvals) await dismissApproval(earlier, asked, approver);
+  return async function* (signal) {
+    if (approver && earlier) {
+      // The model may ask again, and the user would not see that.
+      for await (const part of earlier.parts({ signal }))
+        if (part.type === 'question') await dismissApproval(earlier, part, approver);
+    }
+    if (message.files.length > 0) await turn.accepted(signal).catch(rethrowForUser);
+    yield* streamAnswer({ thread, turn, approver, start: 'new' }, signal);
+  };
+}
+
+function rethrowForUser(error: unknown): never {
+  if (!isCadreError(error)) throw error;
+  if (error.type === 'InputTooLarge') throw new Refusal(413, 'The message or one of its files is too large.');
+  if (error.type === 'MessageRefused')
+    throw new Refusal(409, 'The last answer is not finished. Wait for it, or stop it.');
+  const field = error.type === 'InputInvalid' ? valueAt(error.details, ['field']) : undefined;
+  if (field === 'files') throw new Refusal(415, `${error.message}.`);
+  if (field === 'replaces') throw new Refusal(409, 'The chat has changed. Reload the page to see it.');
+  throw field === 'owner' ? new Refusal(403, 'You have no access to this chat.') : error;
+}

@@ -1,0 +1,124 @@
+/** Describes a turn that failed or was stopped, for people and for the models of later turns. */
+import { listEffects, openJournalOf } from '../../../client/task/effects';
+import { callersOf } from '../../../core/delegation/call-tree';
+import type { FailureInfo } from '../../../core/failures';
+import { oneLine, truncate } from '../../../core/one-line';
+import type { Step } from '../../../core/task/plan';
+import { type TaskState, actorOf, stepState } from '../../../core/task/state';
+import { type MessagePart, joinTexts, markUndone } from '../../../core/thread/message';
+import type { ChatMessage } from '../../../core/thread/records';
+import { RESULT_BYTES, truncateBytes } from '../../../models/cut-bytes';
+import { isRefusedAnswer } from '../../../models/loop/read-answer';
+import { HIDDEN_MESSAGE } from '../../../models/thread/refused-content';
+import type { TurnDependencies } from './dependencies';
+import { readStreamedParts } from './streamed-parts';
+import { describeEffects } from './turn-effects';
+import { type EndedTask, type TurnReport, keptHandoff } from './turn-report';
+
+/** Length to which a message is cut after it has exceeded the context window. */
+const OVERFLOWED_TEXT_LENGTH = 4000;
+
+export async function reportFailure(ended: EndedTask, dependencies: TurnDependencies): Promise<TurnReport> {
+  const { turn, start, task } = ended;
+  const failure = failureOf(task);
+  const agent = start.task.plan?.steps[0]?.agent ?? start.agent;
+  const speaking = (task.plan?.steps ?? []).filter((step) =>
+    [step, ...callersOf(task, step.id)].every(({ call, conversation }) => !call || conversation),
+  );
+  const refusals = speaking
+    .map(({ id }) => stepState(task, id))
+    .flatMap((step) =>
+      step.kind === 'failed' && step.failure.type === 'ModelRefused' ? [step.failure] : [],
+    );
+  const overflowed = refusals.some(({ message }) => message.includes('context window'));
+  const streamed = await readStreamedParts(turn, dependencies);
+  const parts = markUndone(
+    streamed,
+    (await describeEffects(task, streamed, dependencies.artifacts)).undoneCalls,
+  );
+  const half = failure.type === 'Cancelled' ? truncateBytes(joinTexts(parts), RESULT_BYTES).trim() : '';
+  const isUntrusted = await hasReadUntrusted(task, speaking, parts, dependencies);
+  const note = await failureNote(task, failure, half !== '', dependencies);
+  const messages = [
+    { role: 'user', content: refusals.some(isRefusedAnswer) ? HIDDEN_MESSAGE : askedIn(ended, overflowed) },
+    { role: 'assistant', content: half === '' ? note : `${half}\n\n${note}` },
+  ];
+  return {
+    outcome: { failure },
+    answer: { id: turn, role: 'assistant', turn, text: joinTexts(parts), parts, agent, failure },
+    exchange: [{ agent, messages }],
+    handoff: task.plan === undefined && task.phase.kind === 'failed' ? undefined : keptHandoff(start),
+    ...(overflowed ? { overflowed } : refusals.length > 0 ? { isRefused: true } : {}),
+    ...(isUntrusted ? { failedUntrusted: true } : {}),
+    ...(isUntrusted && half !== '' ? { untrusted: true } : {}),
+  };
+}
+
+/** Returns the user's messages. The next turn hides them if a provider refuses them again. */
+function askedIn({ sent, said }: EndedTask, overflowed: boolean): ChatMessage['content'] {
+  const texts = [sent, ...said].map(({ text }) => text).filter((text) => text.trim() !== '');
+  if (overflowed) {
+    const names = sent.files.map(({ name }) => `[file ${oneLine(name, 100)}]`);
+    return [...texts.map((text) => truncate(text, OVERFLOWED_TEXT_LENGTH)), ...names].join('\n');
+  }
+  if (sent.files.length === 0) return texts.join('\n');
+  return [...(texts.length === 0 ? [] : [{ type: 'text', text: texts.join('\n') }]), ...sent.files];
+}
+
+function failureOf({ phase }: TaskState): FailureInfo {
+  if ('failure' in phase) return { type: phase.failure.type, message: phase.failure.message };
+  return phase.kind === 'cancelled'
+    ? { type: 'Cancelled', message: 'The task was cancelled' }
+    : { type: 'Terminated', message: 'The task was terminated' };
+}
+
+/** Returns true unless the text and the calls of the speaking agents are known to depend on trusted text only. */
+async function hasReadUntrusted(
+  task: TaskState,
+  speaking: readonly Step[],
+  parts: readonly MessagePart[],
+  { artifacts, agents }: TurnDependencies,
+): Promise<boolean> {
+  const trusted = new Set<string>();
+  for (const step of speaking) {
+    const { begun } = await openJournalOf(task, step, artifacts);
+    const { trust } = begun.findLast(({ transcript }) => transcript)?.transcript ?? {};
+    if (trust === undefined ? !agents.get(actorOf(task, step))?.trusted : trust.read || trust.nextFromAgents)
+      return true;
+    for (const { name, use } of begun) if (use?.trusted) trusted.add(name);
+  }
+  // The transcript does not have the results after its last call, nor those of the provider's own tools.
+  return parts.some(
+    (part) =>
+      part.type === 'tool' && 'output' in part && !trusted.has(part.tool) && !agents.get(part.tool)?.trusted,
+  );
+}
+
+/** Returns what the model must know about a failed turn. The failure's message is left out, because it may be untrusted. */
+async function failureNote(
+  task: TaskState,
+  { type }: FailureInfo,
+  hasText: boolean,
+  { artifacts }: TurnDependencies,
+): Promise<string> {
+  const effects = await listEffects(task, artifacts);
+  const refused = (task.plan?.steps ?? []).filter(({ id }) => {
+    const state = stepState(task, id);
+    return 'failure' in state && state.failure?.type === 'ApprovalRefused';
+  });
+  const list = (label: string, names: readonly string[]): string[] =>
+    names.length === 0 ? [] : [`${label}: ${[...new Set(names)].join(', ')}.`];
+  const namesOf = (isUndone: boolean): string[] =>
+    effects.filter(({ fate }) => (fate === 'undone') === isUndone).map(({ name }) => name);
+  const sentences = [
+    hasText ? 'This answer was stopped here.' : `This turn ended without an answer (${type}).`,
+    ...list(
+      'A person refused these calls',
+      refused.map((step) => actorOf(task, step)),
+    ),
+    ...list('These calls were undone and have no effect', namesOf(true)),
+    ...list('These calls ran, so check their effects before you rely on them or repeat them', namesOf(false)),
+    'Do not assume that the request was carried out.',
+  ];
+  return `[${sentences.join(' ')}]`;
+}

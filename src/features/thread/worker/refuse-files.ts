@@ -1,0 +1,51 @@
+/** Refuses a message with a file that the agent's model cannot read. Other agents get every file. */
+import type { AnyAgent } from '../../../activities/define-agent';
+import { isModelAgent } from '../../../activities/model-agent-mark';
+import type { FailureInfo, FailureType } from '../../../core/failures';
+import { oneLine } from '../../../core/one-line';
+import type { StoredFile } from '../../../core/stored-file';
+import { listModels, modelOf, namedModelOf } from '../../../models/agent-model';
+import { type ModelFacts, modelFacts } from '../../../models/model-facts';
+import { inputKindOf } from '../../../models/providers/text-files';
+import type { ArtifactStore } from '../../../storage/artifact-store';
+import { decodeText } from '../../../storage/text-file';
+
+type Inputs = NonNullable<ModelFacts['inputs']>;
+
+const ALL_INPUTS: Inputs = ['image', 'pdf', 'audio', 'video'];
+const IMAGE_TYPES = /^image\/(png|jpeg|gif|webp)$/;
+/** Model objects of these providers also take office documents or further types of images. */
+const TAKES_MORE = /^(amazon-bedrock|bedrock|google|vertex)\//;
+const NAMES: Readonly<Record<Inputs[number], string>> = {
+  image: 'PNG, JPEG, GIF, WebP',
+  pdf: 'PDF',
+  audio: 'audio',
+  video: 'video',
+};
+
+/** Returns undefined if the agent accepts all files. The message is for the user. */
+export async function refuseFiles(
+  agent: AnyAgent | undefined,
+  files: readonly StoredFile[],
+  artifacts: ArtifactStore,
+): Promise<FailureInfo | undefined> {
+  if (agent === undefined || !isModelAgent(agent) || files.length === 0) return undefined;
+  const [first = agent] = listModels(agent);
+  const model = namedModelOf(first) ?? process.env['CADRE_MODEL'] ?? '';
+  if (modelOf(first) === undefined && TAKES_MORE.test(model)) return undefined;
+  const inputs = modelFacts(model)?.inputs ?? ALL_INPUTS;
+  for (const file of files) {
+    const kind = inputKindOf(file.mediaType);
+    const isReadable =
+      kind === undefined
+        ? decodeText(await artifacts.get(file)).kind === 'text'
+        : inputs.includes(kind) && (kind !== 'image' || IMAGE_TYPES.test(file.mediaType));
+    if (isReadable) continue;
+    const expected = ['text', ...inputs.map((one) => NAMES[one])].join(', ');
+    return {
+      type: 'InputInvalid' satisfies FailureType,
+      message: `The file "${oneLine(file.name, 100)}" (${oneLine(file.mediaType, 100)}) cannot be read. Send one of these types: ${expected}`,
+    };
+  }
+  return undefined;
+}

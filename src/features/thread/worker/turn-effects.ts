@@ -1,0 +1,91 @@
+/** Describes the effects of an ended turn for the models of later turns. */
+import { type Effect, listEffects } from '../../../client/task/effects';
+import { callersOf } from '../../../core/delegation/call-tree';
+import { isRecord } from '../../../core/json';
+import { truncate } from '../../../core/one-line';
+import type { Step } from '../../../core/task/plan';
+import { type TaskState, actorOf, planStep, stepState } from '../../../core/task/state';
+import type { MessagePart, ToolPart } from '../../../core/thread/message';
+import type { TurnEffects } from '../../../core/thread/records';
+import type { ArtifactStore } from '../../../storage/artifact-store';
+import { load } from '../../../storage/stored-values';
+
+const VALUE_MAXIMUM_LENGTH = 500;
+
+/**
+ * Describes the calls that the speaking agents made. Those of delegates are left out, because their inputs and outputs
+ * may be untrusted. `parts`: those of the answer.
+ */
+export async function describeEffects(
+  task: TaskState,
+  parts: readonly MessagePart[],
+  artifacts: ArtifactStore,
+): Promise<TurnEffects> {
+  const tools = parts.filter((part) => part.type === 'tool');
+  const found = { undone: [] as string[], standing: [] as string[], undoneCalls: [] as string[] };
+  const byCall = new Map<Step, Effect[]>();
+  const ownTools = new Set<string>();
+  for (const effect of await listEffects(task, artifacts)) {
+    const call = findDelegate(task, effect.step);
+    if (call !== undefined) byCall.set(call, [...(byCall.get(call) ?? []), effect]);
+    else if (effect.kind === 'tool') ownTools.add(effect.name);
+    else found[effect.fate === 'undone' ? 'undone' : 'standing'].push(effect.name);
+  }
+  for (const name of ownTools) {
+    const calls = tools.filter(({ tool, error }) => tool === name && error === undefined);
+    found.standing.push(...(calls.length === 0 ? [name] : calls.map(describeCall)));
+  }
+  for (const [step, effects] of byCall) {
+    const { toolCallId } = step.call ?? {};
+    const text = await describeStep(task, step, tools, artifacts);
+    const undone = effects.filter(({ fate }) => fate === 'undone').length;
+    if (undone < effects.length) found.standing.push(undone === 0 ? text : `${text}, partly undone`);
+    else found.undone.push(text);
+    if (undone === effects.length && toolCallId !== undefined) found.undoneCalls.push(toolCallId);
+  }
+  return found;
+}
+
+/** Describes a turn whose history has expired. Its messages do not show which tools only read. */
+export function describeParts(parts: readonly MessagePart[]): TurnEffects {
+  const tools = parts.filter((part) => part.type === 'tool').filter(({ error }) => error === undefined);
+  const undone = tools.filter((part) => part.undone);
+  return {
+    undone: undone.map(describeCall),
+    standing: tools.filter((part) => !part.undone).map(describeCall),
+    undoneCalls: undone.map(({ toolCallId }) => toolCallId),
+  };
+}
+
+/** Returns the call of a speaking agent to which the step belongs. Undefined for a speaking step. */
+function findDelegate(task: TaskState, id: string): Step | undefined {
+  const chain = [planStep(task, id), ...callersOf(task, id)];
+  return chain.findLast((step) => step?.call !== undefined && step.conversation === undefined);
+}
+
+async function describeStep(
+  task: TaskState,
+  step: Step,
+  tools: readonly ToolPart[],
+  artifacts: ArtifactStore,
+): Promise<string> {
+  const now = stepState(task, step.id);
+  const input = step.storedInput ? await load(artifacts, step.storedInput) : step.input;
+  const output = now.kind === 'completed' ? await load(artifacts, now.output) : undefined;
+  const agent = actorOf(task, step);
+  // The step of a tool with `compensate` wraps the tool's input and output.
+  if (!isRecord(input) || !agent.includes('--') || typeof input['toolCallId'] !== 'string')
+    return describeCall({ tool: agent, input, output });
+  const shown = tools.filter(({ toolCallId }) => toolCallId === input['toolCallId']);
+  const tool = shown.length === 1 ? (shown[0]?.tool ?? agent) : agent;
+  return describeCall({
+    tool,
+    input: input['input'],
+    output: isRecord(output) ? output['output'] : undefined,
+  });
+}
+
+function describeCall({ tool, input, output }: Pick<ToolPart, 'tool' | 'input' | 'output'>): string {
+  const shown = (value: unknown): string => truncate(JSON.stringify(value ?? null), VALUE_MAXIMUM_LENGTH);
+  return `${tool}(${shown(input)})${output === undefined ? '' : ` returned ${shown(output)}`}`;
+}

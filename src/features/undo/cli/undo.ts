@@ -1,0 +1,89 @@
+import type { Command } from 'commander';
+import type { Execute } from '../../../cli/execute';
+import { EXIT } from '../../../cli/exit';
+import { webUiLink } from '../../../cli/links';
+import { type CommonFlags, withCommonOptions } from '../../../cli/options/connection-options';
+import { warnOfFlag } from '../../../cli/options/ignored-flags';
+import { type Output, count } from '../../../cli/output';
+import { type Session, openSessionWithServer } from '../../../cli/session';
+import { follow, withTeam, writeTask } from '../../../cli/task/follow';
+import type { UndoPreview } from '../core/preview';
+import { formatForks, formatItem, formatStaying } from '../format/preview';
+
+interface UndoFlags extends CommonFlags {
+  readonly yes?: boolean;
+  readonly detach?: boolean;
+  readonly worker: boolean;
+}
+
+export function undoCommand(program: Command, execute: Execute): void {
+  withCommonOptions(
+    program
+      .command('undo')
+      .description('undo a completed task, turn or batch')
+      .argument('<id>', 'id of the task, turn or batch')
+      .option('--yes', 'undo it (default: only list what would be undone and what would stay)')
+      .option('--detach', 'start the undo, print its id, and do not wait')
+      .option('--no-worker', 'start no worker here, and use those that run elsewhere'),
+  ).action((id: string, flags: UndoFlags) =>
+    execute(flags, (output) =>
+      flags.yes
+        ? withTeam(flags, output, (session, signal) => undo(id, flags, session, output, signal), {
+            leader: false,
+            keepsLinks: false,
+          })
+        : preview(id, flags, output),
+    ),
+  );
+}
+
+async function preview(id: string, flags: UndoFlags, output: Output): Promise<number> {
+  if (flags.detach) warnOfFlag('--detach', 'without --yes');
+  if (!flags.worker) warnOfFlag('--no-worker', 'without --yes');
+  const session = await openSessionWithServer(flags, output);
+  try {
+    const found = await session.client.task(id).previewUndo();
+    writePreview(found, output);
+    if (found.undoes.length > 0) output.line('Add --yes to undo it.');
+    output.value(found);
+    return EXIT.done;
+  } finally {
+    await session.close();
+    await session.server.stop();
+  }
+}
+
+async function undo(
+  id: string,
+  flags: UndoFlags,
+  { client, at }: Session,
+  output: Output,
+  signal: AbortSignal,
+): Promise<number> {
+  const found = await client.task(id).previewUndo();
+  writePreview(found, output);
+  const task = await client.task(id).undo();
+  const link = webUiLink(at, task.id);
+  writeTask(task, link, output);
+  if (!flags.detach && (await client.openBatch(id)) !== undefined)
+    output.line('  Each row is undone in a task. `cadre inbox` lists those that wait for a person.');
+  const code = await follow(task, flags, link, output, signal);
+  if (code !== undefined) return code;
+  const result = await task.result();
+  const skipped = result.skipped === 0 ? '' : `, ${result.skipped} skipped by a person`;
+  output.line(`${output.paint('green', '✓')} ${id} is undone: ${count(result.undone, 'step')}${skipped}.`);
+  output.value({ ...found, task: task.id, status: 'undone', ...result });
+  return EXIT.done;
+}
+
+function writePreview(found: UndoPreview, output: Output): void {
+  const { id, undoes, stays } = found;
+  output.line(
+    undoes.length === 0 ? `${id} has nothing left to undo.` : `The undo of ${id} compensates, in this order:`,
+  );
+  for (const item of undoes) output.line(`  ${formatItem(item)}`);
+  if (stays.length > 0) output.line('These effects stay:');
+  for (const item of stays) output.line(`  ${formatStaying(item)}`);
+  const warning = formatForks(found);
+  if (warning !== undefined) output.line(`${output.paint('yellow', '!')} ${warning}`);
+}

@@ -1,0 +1,130 @@
+/** Undoes the completed rows of a batch. Their states come from the stored events of their ranges. */
+import { WorkflowExecutionAlreadyStartedError, type WorkflowExecutionDescription } from '@temporalio/client';
+import { unlessNotFound } from '../../../client/connection/grpc-status';
+import { lastState } from '../../../client/task/last-state';
+import type { TaskSource } from '../../../client/task/task-source';
+import { findUndo } from '../../../client/task/undo-status';
+import { countOf } from '../../../core/count-of';
+import { BATCH_MEMO, UNDO_BATCH_WORKFLOW, UNDO_MEMO, resumeId } from '../../../core/names';
+import { fairnessOf } from '../../../core/task-scope';
+import { type TaskState, pivotPassed } from '../../../core/task/state';
+import { type CallStore, callStoreOfRow } from '../../../storage/call-places';
+import { mapConcurrently } from '../../../util/map-concurrently';
+import { BatchReader } from '../../batch/client/batch-reader';
+import { type BatchInput, batchRoot } from '../../batch/core/batch';
+import { RowState } from '../../batch/core/row-state';
+import { type StayReason, Tally, type UndoItem, type UndoPreview } from '../core/preview';
+import type { UndoBatchInput, UndoRangeRequest } from '../core/undo-range';
+import { undoRefused } from './refusal';
+import { fitsTask, hasStepsToUndo, previewState } from './task-undo';
+
+/** A row that has completed. `stays`: the reason why none of its steps can be undone. */
+export type CompletedRow = { readonly row: number } & (
+  | { readonly state: TaskState; readonly calls: CallStore; readonly stays?: undefined }
+  | { readonly stays: StayReason }
+);
+
+const READS_AT_ONCE = 8;
+
+/** Throws UndoRefused. */
+export async function previewBatch(
+  source: TaskSource,
+  found: WorkflowExecutionDescription,
+): Promise<UndoPreview> {
+  const input = await readStopped(source, found);
+  const { id, batch } = input;
+  const undoes = new Tally<UndoItem>();
+  const stays = new Tally<UndoPreview['stays'][number]>();
+  const ofAllRows = <Item extends UndoItem>({ step: _step, ...item }: Item): Omit<Item, 'step'> => item;
+  for (let range = 0; range < batch.rangeCount; range += 1) {
+    await mapConcurrently(
+      await readCompletedRows(source, { ...input, range }),
+      READS_AT_ONCE,
+      async (row) => {
+        if (row.stays !== undefined) {
+          stays.add([{ name: batch.task, count: 1, reason: row.stays }]);
+          return;
+        }
+        const preview = await previewState(row.state, row.calls);
+        undoes.add(preview.undoes.map(ofAllRows));
+        stays.add(preview.stays.map(ofAllRows));
+      },
+    );
+  }
+  if (undoes.list().length === 0) {
+    const isPastPivot = stays.list().some(({ reason }) => reason === 'pivot');
+    throw undoRefused(
+      id,
+      isPastPivot
+        ? 'its rows have passed their pivot, the point of no return'
+        : 'no completed row has a step with `compensate`',
+    );
+  }
+  const isDone = (await findUndo(source.temporal, id))?.status === 'done';
+  return { id, undoes: isDone ? [] : undoes.list(), stays: stays.list(), forks: [] };
+}
+
+/** Starts the undo, unless it runs or has completed. Returns its id. Throws UndoRefused. */
+export async function undoBatch(source: TaskSource, found: WorkflowExecutionDescription): Promise<string> {
+  const { temporal } = source;
+  const { workflowId: id, taskQueue, memo } = found;
+  if ((await findUndo(temporal, id)) === undefined) await previewBatch(source, found);
+  const input: UndoBatchInput = { id, batch: memo?.[BATCH_MEMO] as BatchInput };
+  try {
+    await temporal.workflow.start(UNDO_BATCH_WORKFLOW, {
+      workflowId: resumeId(id),
+      taskQueue,
+      args: [input],
+      // An undo that was cancelled or terminated continues. Each row is still undone once.
+      workflowIdReusePolicy: 'ALLOW_DUPLICATE_FAILED_ONLY',
+      memo: { [UNDO_MEMO]: true },
+      ...fairnessOf(input.batch),
+    });
+  } catch (error) {
+    if (!(error instanceof WorkflowExecutionAlreadyStartedError)) throw error;
+  }
+  return resumeId(id);
+}
+
+/** Returns the completed rows of a range, the last one first. Includes rows that an update has removed. */
+export async function readCompletedRows(
+  { temporal, artifacts }: TaskSource,
+  { id, batch, range, rows }: UndoRangeRequest,
+): Promise<CompletedRow[]> {
+  const { results, entries } = await new BatchReader(
+    temporal,
+    artifacts,
+    batchRoot(id, batch),
+    batch,
+  ).history(range);
+  const records = [...results.values()]
+    .filter(({ kind, row }) => kind !== 'failed' && rows?.includes(row) !== false)
+    .sort((a, b) => b.row - a.row);
+  const read = await mapConcurrently(records, READS_AT_ONCE, async (record): Promise<CompletedRow[]> => {
+    const { row } = record;
+    const run = new RowState(entries.get(row));
+    const state =
+      record.kind === 'task' ? await lastState(temporal, record.task).catch(unlessNotFound) : run.snapshot();
+    if (state === undefined) return [{ row, stays: 'expired' }];
+    if (record.kind === 'task' && state.phase.kind !== 'completed') return [];
+    if (pivotPassed(state)) return [{ row, stays: 'pivot' }];
+    if (hasStepsToUndo(state) && !fitsTask(state)) return [{ row, stays: 'tooLarge' }];
+    return [{ row, state, calls: callStoreOfRow(run, artifacts) }];
+  });
+  return read.flat();
+}
+
+/** Throws UndoRefused if rows may still change. */
+async function readStopped(
+  { temporal, artifacts }: TaskSource,
+  { workflowId: id, status, memo }: WorkflowExecutionDescription,
+): Promise<UndoBatchInput> {
+  const batch = memo?.[BATCH_MEMO] as BatchInput;
+  const first = `Run \`cadre cancel ${id} --undo\` first`;
+  if (status.name === 'RUNNING') throw undoRefused(id, `it has not ended. ${first}`);
+  const reader = new BatchReader(temporal, artifacts, batchRoot(id, batch), batch);
+  const halfDone = (await reader.halfDone()).filter((row) => row.undoable.length > 0 || row.pastPivot).length;
+  const open = halfDone || (await reader.totals()).tasks;
+  if (open > 0) throw undoRefused(id, `it has ${countOf(open, 'half-done row')}. ${first}`);
+  return { id, batch };
+}

@@ -1,0 +1,5 @@
+import { CadreError } from '../../../core/failures';
+
+export function undoRefused(id: string, reason: string): CadreError {
+  return new CadreError('UndoRefused', `${id} cannot be undone: ${reason}`, { details: { task: id } });
+}

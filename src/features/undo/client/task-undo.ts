@@ -1,0 +1,138 @@
+/**
+ * Undoes one completed task or row.
+ *
+ * 1. The undo is the next task in the chain `ID.resume`. Its id is used once, so all callers get the same undo.
+ * 2. A terminated undo is resumed like any terminated task.
+ */
+import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
+import { listEffects } from '../../../client/task/effects';
+import { lastState } from '../../../client/task/last-state';
+import { resumeExecution, startResume } from '../../../client/task/resume';
+import { type TaskLineage, readLineage } from '../../../client/task/task-lineage';
+import { describeResumes, undoStatusOf } from '../../../client/task/undo-status';
+import { sharedSteps } from '../../../client/saga/undone';
+import { executionStatus } from '../../../client/listing/execution-status';
+import type { TaskSource } from '../../../client/task/task-source';
+import { isDiscarded } from '../../../core/delegation/call-tree';
+import { originalId } from '../../../core/names';
+import type { Resume } from '../../../core/resume';
+import { readResume } from '../../../core/task/resume';
+import { type TaskState, actorOf, pivotPassed, stepState } from '../../../core/task/state';
+import { takenBackState } from '../../../core/task/take-back';
+import type { CallStore } from '../../../storage/call-places';
+import { Tally, type UndoItem, type UndoPreview } from '../core/preview';
+import { undoRefused } from './refusal';
+
+type Execution = Parameters<typeof startResume>[1];
+
+/** Throws UndoRefused. For a task whose undo has begun, it lists the remaining steps. */
+export async function previewTask(
+  { temporal, artifacts }: TaskSource,
+  first: WorkflowExecutionDescription,
+): Promise<UndoPreview> {
+  const id = first.workflowId;
+  const last = (await describeResumes(temporal, id)).at(-1) ?? first;
+  const state = await (undoStatusOf(last)
+    ? lastState(temporal, last.workflowId)
+    : readUndoable(temporal, id, last));
+  const { undoes, stays } = await previewState(state, artifacts);
+  const undone = new Set(undoes.map(({ step }) => step));
+  const forks: string[] = [];
+  for (const fork of listForks(await readLineage(temporal, id), originalId(id)))
+    if ([...(await sharedSteps(temporal, fork))].some((step) => undone.has(step))) forks.push(fork);
+  return { id, undoes, stays, forks };
+}
+
+/** Starts the undo, unless it has begun. Returns its id. Throws UndoRefused. */
+export async function undoTask(temporal: Client, first: WorkflowExecutionDescription): Promise<string> {
+  const last = (await describeResumes(temporal, first.workflowId)).at(-1) ?? first;
+  if (undoStatusOf(last)) return continueUndo(temporal, last);
+  return startUndo(temporal, last, await readUndoable(temporal, first.workflowId, last));
+}
+
+/** Returns the id of the workflow that runs the undo `last`, or that has ended it. */
+export async function continueUndo(temporal: Client, last: WorkflowExecutionDescription): Promise<string> {
+  if (!['terminated', 'timedOut'].includes(executionStatus(last))) return last.workflowId;
+  return (await resumeExecution(temporal, last.taskQueue, last.workflowId)).id;
+}
+
+/** Starts the undo of `state` as the next task after `last`. Returns its id. */
+export async function startUndo(temporal: Client, last: Execution, state: TaskState): Promise<string> {
+  return (await startResume(temporal, last, resumeOf(last, state))).id;
+}
+
+/** Returns false if a workflow would reject the state. A row may have larger inputs than a task. */
+export function fitsTask(state: TaskState): boolean {
+  return readResume(JSON.parse(JSON.stringify(resumeOf({ workflowId: '', runId: '' }, state)))) !== undefined;
+}
+
+export function hasStepsToUndo({ stack = [], compensations = [] }: TaskState): boolean {
+  return compensations.length < stack.length;
+}
+
+export async function previewState(
+  state: TaskState,
+  calls: CallStore,
+): Promise<Pick<UndoPreview, 'undoes' | 'stays'>> {
+  const effects = await listEffects(state, calls);
+  const itemOf = ({ name, step }: Omit<UndoItem, 'count'>): UndoItem => ({
+    name,
+    count: 1,
+    ...(step && { step }),
+  });
+  const learning = (state.plan?.steps ?? []).filter(({ id }) => {
+    const step = stepState(state, id);
+    return step.kind === 'completed' && step.knowledge !== undefined && !isDiscarded(state, id);
+  });
+  const stays = new Tally<UndoPreview['stays'][number]>()
+    .add(effects.filter(({ fate }) => fate === 'stays').map((one) => ({ ...itemOf(one), reason: one.kind })))
+    .add(learning.map((step) => ({ name: actorOf(state, step), count: 1, reason: 'knowledge' })));
+  return {
+    undoes: effects
+      .filter(({ fate }) => fate === 'undoable')
+      .map(itemOf)
+      .toReversed(),
+    stays: stays.list(),
+  };
+}
+
+function resumeOf(
+  { workflowId, runId }: Pick<Execution, 'workflowId' | 'runId'>,
+  state: TaskState,
+): Resume<TaskState> {
+  const origin = { kind: 'terminated', workflowId, runId, at: Date.now() } as const;
+  return { snapshot: takenBackState(state), origin, overrides: {} };
+}
+
+/** Returns the last state of the task `id`, whose chain ends with `last`. Throws UndoRefused. */
+async function readUndoable(
+  temporal: Client,
+  id: string,
+  last: WorkflowExecutionDescription,
+): Promise<TaskState> {
+  const { workflowId } = last;
+  const status = executionStatus(last);
+  if (status === 'running')
+    throw undoRefused(id, `it has not ended. To stop and undo it, run \`cadre cancel ${workflowId}\``);
+  if (status === 'terminated' || status === 'timedOut')
+    throw undoRefused(id, `it was terminated. To undo its steps, run \`cadre saga resume ${workflowId}\``);
+  if (status !== 'completed')
+    throw undoRefused(
+      id,
+      `it ${status === 'failed' ? 'has failed' : 'was cancelled'}, and such a task undoes its steps itself`,
+    );
+  const state = await lastState(temporal, workflowId);
+  if (pivotPassed(state)) {
+    const pivot = state.plan?.steps.find(({ kind }) => kind === 'pivot');
+    throw undoRefused(id, `it has passed its pivot "${pivot?.id}", the point of no return`);
+  }
+  if (!hasStepsToUndo(state)) throw undoRefused(id, 'none of its remaining steps has `compensate`');
+  if (!fitsTask(state)) throw undoRefused(id, 'its history is not that of a task or saga');
+  return state;
+}
+
+/** Returns the direct and indirect forks of the task `id` and of its resumes. */
+function listForks({ id: own, forkedAt, children }: TaskLineage, id: string): string[] {
+  const isFork = forkedAt !== undefined && own.startsWith(`${id}.`);
+  return [...(isFork ? [own] : []), ...children.flatMap((child) => listForks(child, id))];
+}

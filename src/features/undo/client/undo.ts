@@ -1,0 +1,46 @@
+/** Undoes a completed task, turn or batch by its id. */
+import type { WorkflowExecutionDescription } from '@temporalio/client';
+import { unlessNotFound } from '../../../client/connection/grpc-status';
+import type { TaskSource } from '../../../client/task/task-source';
+import { CadreError } from '../../../core/failures';
+import { BATCH_WORKFLOW, SERVICE_WORKFLOWS, UNDO_BATCH_WORKFLOW, originalId } from '../../../core/names';
+import { parseRowId } from '../../../core/rows';
+import { idFolder } from '../../../storage/owner-folder';
+import { inputOfRun } from '../../batch/client/batch-workflow';
+import type { UndoPreview } from '../core/preview';
+import { previewBatch, undoBatch } from './batch-undo';
+import { undoRefused } from './refusal';
+import { previewTask, undoTask } from './task-undo';
+
+/** Throws TaskNotFound, UndoRefused. */
+export async function previewUndo(source: TaskSource, id: string): Promise<UndoPreview> {
+  const found = await describeTarget(source, id);
+  return found.type === BATCH_WORKFLOW ? previewBatch(source, found) : previewTask(source, found);
+}
+
+/** Returns the id of the workflow that undoes `id`. Throws TaskNotFound, UndoRefused. */
+export async function undo(source: TaskSource, id: string): Promise<string> {
+  const found = await describeTarget(source, id);
+  return found.type === BATCH_WORKFLOW ? undoBatch(source, found) : undoTask(source.temporal, found);
+}
+
+async function describeTarget(source: TaskSource, id: string): Promise<WorkflowExecutionDescription> {
+  const { temporal, artifacts } = source;
+  const batch = parseRowId(originalId(id))?.batch;
+  if (batch !== undefined && (await inputOfRun(temporal, batch)) !== undefined)
+    throw undoRefused(id, `it is a row. To undo all rows, run \`cadre undo ${batch}\``);
+  const found = await temporal.workflow.getHandle(id).describe().catch(unlessNotFound);
+  if (found?.type === UNDO_BATCH_WORKFLOW) return describeTarget(source, originalId(id));
+  if (found !== undefined && SERVICE_WORKFLOWS.includes(found.type))
+    throw undoRefused(id, `it is a workflow of type ${found.type}, not a task, turn or batch`);
+  if (found !== undefined) return found;
+  for await (const _record of artifacts.listRecords?.(idFolder(id)) ?? [])
+    throw undoRefused(
+      id,
+      "its history has expired, and only the history has its steps. See the namespace's retention",
+    );
+  throw new CadreError(
+    'TaskNotFound',
+    `There is no task, turn or batch "${id}" in namespace "${temporal.options.namespace}", or its history has expired`,
+  );
+}

@@ -1,0 +1,41 @@
+/** The steps that an undo compensates, and the effects that it leaves. */
+export interface UndoPreview {
+  readonly id: string;
+  /** In the order of the undo. */
+  readonly undoes: readonly UndoItem[];
+  readonly stays: readonly (UndoItem & { readonly reason: StayReason })[];
+  /** Ids of forks that share an effect which the undo removes. */
+  readonly forks: readonly string[];
+}
+
+export interface UndoItem {
+  /** Name of the agent or the tool. For rows that stay whole, the name of their task. */
+  readonly name: string;
+  /** Absent in a batch, whose items count the steps of all rows. */
+  readonly step?: string;
+  readonly count: number;
+}
+
+/**
+ * - `step`, `tool`: it has no `compensate`, or a person has skipped that.
+ * - `knowledge`: the agent has saved knowledge.
+ * - `pivot`, `tooLarge`, `expired`: the row has passed its pivot, is too large for a task, or its task has expired.
+ */
+export type StayReason = 'step' | 'tool' | 'knowledge' | 'pivot' | 'tooLarge' | 'expired';
+
+/** Counts equal items, in the order in which they first appear. */
+export class Tally<Item extends UndoItem & { readonly reason?: StayReason }> {
+  private readonly items = new Map<string, Item>();
+
+  add(items: Iterable<Item>): this {
+    for (const item of items) {
+      const key = JSON.stringify([item.name, item.step, item.reason]);
+      this.items.set(key, { ...item, count: item.count + (this.items.get(key)?.count ?? 0) });
+    }
+    return this;
+  }
+
+  list(): Item[] {
+    return [...this.items.values()];
+  }
+}

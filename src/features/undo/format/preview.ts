@@ -1,0 +1,26 @@
+/** The sentences of an undo's preview, for the command line and the page. */
+import { countOf } from '../../../core/count-of';
+import type { StayReason, UndoItem, UndoPreview } from '../core/preview';
+
+const STAYS: Readonly<Record<StayReason, (item: UndoItem) => string>> = {
+  step: (item) => `${formatItem(item)}: it has no \`compensate\`, or a person has skipped it`,
+  tool: ({ name, count }) => `${countOf(count, 'call')} of the tool ${name}: it has no \`compensate\``,
+  knowledge: ({ name }) => `the knowledge that ${name} has saved`,
+  pivot: ({ count }) => `${countOf(count, 'row')} past the pivot`,
+  tooLarge: ({ count }) => `${countOf(count, 'row')} whose input is too large for a task`,
+  expired: ({ count }) => `${countOf(count, 'row')} whose task has expired`,
+};
+
+export function formatItem({ name, step, count }: UndoItem): string {
+  if (step === undefined) return `${countOf(count, 'step')} of ${name}`;
+  return step === name ? step : `${step} (${name})`;
+}
+
+export function formatStaying(item: UndoPreview['stays'][number]): string {
+  return STAYS[item.reason](item);
+}
+
+export function formatForks({ forks }: UndoPreview): string | undefined {
+  if (forks.length === 0) return undefined;
+  return `These forks rely on effects that will be undone: ${forks.join(', ')}`;
+}

@@ -1,0 +1,52 @@
+/** Undoes the completed rows of a batch, the last range first. Rows that wait for a person do not hold up the others. */
+import { continueAsNew, proxyActivities, sleep, workflowInfo } from '@temporalio/workflow';
+import { backoff } from '../../../core/backoff';
+import { UNDO_RANGE_ACTIVITY } from '../../../core/names';
+import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../../core/policy';
+import type { UndoResult } from '../../../core/task/take-back';
+import type { UndoBatchInput, UndoRange, UndoRangeRequest } from '../core/undo-range';
+
+type Part = Pick<UndoRangeRequest, 'range' | 'rows'>;
+
+interface Progress extends UndoResult {
+  readonly queue: readonly Part[];
+  /** Rows that are checked again after the queue. */
+  readonly waiting: readonly Part[];
+  readonly rounds: number;
+}
+
+/** First and longest time in ms between two checks of the rows that wait for a person. */
+const CHECK_INTERVALS = [1000, 10 * 60_000] as const;
+
+const { [UNDO_RANGE_ACTIVITY]: undoRange } = proxyActivities<{ [UNDO_RANGE_ACTIVITY]: UndoRange }>({
+  startToCloseTimeout: '30 days',
+  heartbeatTimeout: DEFAULT_HEARTBEAT_TIMEOUT,
+  retry: { initialInterval: '1 second', maximumInterval: '1 minute' },
+});
+
+export async function cadreUndoBatch(input: UndoBatchInput, progress?: Progress): Promise<UndoResult> {
+  const ranges = Array.from({ length: input.batch.rangeCount }, (_, range) => ({ range })).toReversed();
+  let { queue, waiting, rounds, undone, skipped }: Progress = progress ?? {
+    queue: ranges,
+    waiting: [],
+    rounds: 0,
+    undone: 0,
+    skipped: 0,
+  };
+  while (queue.length + waiting.length > 0) {
+    if (workflowInfo().continueAsNewSuggested)
+      await continueAsNew<typeof cadreUndoBatch>(input, { queue, waiting, rounds, undone, skipped });
+    const [part, ...rest] = queue;
+    if (part === undefined) {
+      await sleep(backoff((rounds += 1), ...CHECK_INTERVALS), { summary: 'check the waiting rows' });
+      [queue, waiting] = [waiting, []];
+      continue;
+    }
+    const outcome = await undoRange({ ...input, ...part });
+    queue = rest;
+    if (outcome.waiting.length > 0) waiting = [...waiting, { range: part.range, rows: outcome.waiting }];
+    undone += outcome.undone;
+    skipped += outcome.skipped;
+  }
+  return { undone, skipped };
+}

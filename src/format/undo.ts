@@ -1,0 +1,6 @@
+import type { UndoStatus } from '../core/task/take-back';
+
+/** Returns the status of a task or batch whose undo was requested. Undefined for others. */
+export function formatUndo(undo: UndoStatus | undefined): string | undefined {
+  return undo && (undo === 'done' ? 'undone' : 'being undone');
+}

@@ -1,0 +1,112 @@
+/**
+ * Finds the content of a thread's earlier turns that a provider refuses, such as an image after a move to a model
+ * without images. A provider does not name that content, but a refused request costs nothing. So the request is sent
+ * again without one suspect after the other, and the thread keeps the first version that is accepted.
+ */
+import { isCadreError } from '../../core/failures';
+import { valueAt } from '../../core/json';
+import { oneLine } from '../../core/one-line';
+import { isOutOfCredit } from '../../core/outcome';
+import { type StoredFile, filesIn, isStoredFile } from '../../core/stored-file';
+import type { ChatMessage, Exchange } from '../../core/thread/records';
+import type { View } from '../../storage/transcript/entries';
+import { isOverflow } from '../context-overflow';
+import type { TurnHooks } from '../loop/conversation-options';
+import type { StepTranscript } from '../loop/transcript';
+
+export const HIDDEN_MESSAGE = '[A message that could not be processed]';
+const HIDDEN_ANSWER =
+  '[This turn is hidden, because the provider refused it. Its calls may have had effects.]';
+
+/** The statuses with which providers refuse content. The AI SDK refuses some files before it sends a request. */
+const REFUSING: readonly unknown[] = [400, 413, 415, 422, undefined];
+/** Number of groups into which old turns are split. */
+const GROUPS = 8;
+
+/** The earlier turns without a suspect. */
+interface Version {
+  readonly exchanges: readonly Exchange[];
+  readonly dropsSummary?: true;
+}
+
+export class RefusedContent {
+  private search: { readonly view: View; readonly versions: Iterator<Version, undefined> } | undefined;
+
+  constructor(
+    private readonly transcript: StepTranscript,
+    private readonly turn: TurnHooks | undefined,
+  ) {}
+
+  /** Hides the next suspect after `error`. Returns false if the error has another cause, or no suspect is left. */
+  async hideNext(error: unknown): Promise<boolean> {
+    const { transcript, turn } = this;
+    if (turn === undefined || transcript.steps.length > 0 || !isRefusedRequest(error)) return false;
+    this.search ??= { view: transcript.view, versions: listVersions(transcript.exchanges, turn.refused) };
+    const { view, versions } = this.search;
+    const { value: version } = versions.next();
+    if (version === undefined || view.earlier === undefined || view.summary !== undefined) return false;
+    const blocks = [await turn.storeTurns(version.exchanges)];
+    const history = version.dropsSummary ? { blocks } : { ...view.earlier.history, blocks };
+    await transcript.setView({ ...view, earlier: { ...view.earlier, history, hasHidden: true } });
+    return true;
+  }
+}
+
+function isRefusedRequest(error: unknown): boolean {
+  if (!isCadreError(error) || error.type !== 'ModelRefused') return false;
+  return REFUSING.includes(valueAt(error.details, ['status'])) && !isOutOfCredit(error) && !isOverflow(error);
+}
+
+/**
+ * Yields the likeliest suspects first. `refused`: number of the last turns that were refused too. Text is suspected
+ * only then, because the cause is usually the new message.
+ */
+function* listVersions(exchanges: readonly Exchange[], refused: number): Generator<Version, undefined> {
+  const change = (from: number, to: number, hide: (exchange: Exchange) => Exchange): Version => ({
+    exchanges: exchanges.map((exchange, index) => (index >= from && index < to ? hide(exchange) : exchange)),
+  });
+  const all = exchanges.length;
+  const old = Math.max(0, all - refused);
+  if (filesIn(exchanges.slice(old)).length > 0) yield change(old, all, (one) => hideFiles(one, () => true));
+  const kinds = new Set(filesIn(exchanges.slice(0, old)).map(kindOf));
+  for (const kind of kinds) yield change(0, all, (one) => hideFiles(one, (file) => kindOf(file) === kind));
+  if (kinds.size > 1) yield change(0, all, (one) => hideFiles(one, () => true));
+  if (old < all) yield change(old, all, (one) => changeMessages(one, hideUserMessage));
+  if (refused < 2) return;
+  const size = Math.ceil(old / GROUPS);
+  for (let to = old; to > 0; to -= size) yield change(to - size, to, hideTurn);
+  yield { ...change(0, all, hideTurn), dropsSummary: true };
+}
+
+function kindOf({ mediaType }: StoredFile): string {
+  return mediaType.replace(/^(image|audio|video|text)\/.*/, '$1');
+}
+
+function hideFiles(exchange: Exchange, isHidden: (file: StoredFile) => boolean): Exchange {
+  const hide = (part: object): object =>
+    isStoredFile(part) && isHidden(part)
+      ? {
+          type: 'text',
+          text: `[The file ${oneLine(part.name, 100)} is hidden, because the provider refused it]`,
+        }
+      : part;
+  return changeMessages(exchange, (message) =>
+    typeof message.content === 'string' ? message : { ...message, content: message.content.map(hide) },
+  );
+}
+
+function hideUserMessage(message: ChatMessage): ChatMessage {
+  return message.role === 'user' ? { role: 'user', content: HIDDEN_MESSAGE } : message;
+}
+
+function hideTurn(exchange: Exchange): Exchange {
+  const messages = [
+    { role: 'user', content: HIDDEN_MESSAGE },
+    { role: 'assistant', content: HIDDEN_ANSWER },
+  ];
+  return exchange.slice(0, 1).map(({ agent }) => ({ agent, messages }));
+}
+
+function changeMessages(exchange: Exchange, change: (message: ChatMessage) => ChatMessage): Exchange {
+  return exchange.map((passage) => ({ ...passage, messages: passage.messages.map(change) }));
+}

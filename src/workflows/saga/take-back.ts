@@ -1,0 +1,48 @@
+/** Undoes a task that had completed. Like any undo, it cannot be cancelled. */
+import { CancellationScope, proxyLocalActivities, sleep } from '@temporalio/workflow';
+import { TURN_UNDONE_ACTIVITY } from '../../core/names';
+import type { Resume } from '../../core/resume';
+import { resultEvents } from '../../core/task/local-decisions';
+import { safeToResumeAt } from '../../core/task/saga-resume';
+import type { TaskResult, TaskState } from '../../core/task/state';
+import { UNDO_REQUESTED, completedEvent, countUndone } from '../../core/task/take-back';
+import type { TurnUndone } from '../../core/thread/turn';
+import { isTurn } from '../../core/thread/turn-of-task';
+import type { HumanInput } from '../task/human-input';
+import type { TaskRecord } from '../task/task-record';
+import { claimLock, giveLockBack } from './claim';
+import { unwind } from './unwinding';
+
+export function takeBack(
+  task: TaskRecord,
+  humanInput: HumanInput,
+  resume: Resume<TaskState>,
+): Promise<TaskResult> {
+  return CancellationScope.nonCancellable(async () => {
+    await waitForTerminated(resume);
+    await claimLock(task);
+    await unwind(task, humanInput, UNDO_REQUESTED);
+    await giveLockBack(task);
+    await notifyThread(task.state);
+    for (const event of [...resultEvents(task.state), completedEvent(task.state)]) task.record(event);
+    return { outputs: { undo: { value: countUndone(task.state) } }, term: task.state.term, result: 'undo' };
+  });
+}
+
+/** Waits until no activity of a terminated execution can still be running. Returns undefined if none can. */
+export function waitForTerminated(resume: Resume<TaskState>): Promise<void> | undefined {
+  const wait = safeToResumeAt(resume) - Date.now();
+  const summary = 'time limit of what was running at the terminate';
+  return wait > 0 ? CancellationScope.nonCancellable(() => sleep(wait, { summary })) : undefined;
+}
+
+async function notifyThread({ root, compensations = [] }: TaskState): Promise<void> {
+  const [turn = ''] = root.split('/');
+  if (!isTurn(turn)) return;
+  const { [TURN_UNDONE_ACTIVITY]: notify } = proxyLocalActivities<{ [TURN_UNDONE_ACTIVITY]: TurnUndone }>({
+    startToCloseTimeout: '1 minute',
+    retry: { initialInterval: 100, maximumInterval: '30 seconds' },
+    localRetryThreshold: '1 second',
+  });
+  await notify({ turn, compensations });
+}
