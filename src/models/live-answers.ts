@@ -7,7 +7,7 @@ import type { OnPiece } from './streamed';
 import { withoutMarks } from '../util/untrusted';
 
 type Answer = LanguageModelV3GenerateResult;
-type Context = Pick<AgentContext, 'stream'>;
+type Context = Pick<AgentContext, 'stream'> & { readonly signal?: AbortSignal };
 
 /** Runs one request, and shows its pieces. Returns the answer to record. */
 export async function showPieces(
@@ -20,7 +20,8 @@ export async function showPieces(
   try {
     return { ...(await request((text, kind) => writer.piece(kind, mark.id, text))), streamed: mark };
   } catch (error) {
-    writer.discard(mark.id);
+    // A stopped answer stays visible. The next attempt, if there is one, replaces it.
+    if (!context.signal?.aborted) writer.discard(mark.id);
     throw error;
   }
 }

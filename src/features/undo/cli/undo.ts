@@ -67,7 +67,8 @@ async function undo(
   writeTask(task, link, output);
   if (!flags.detach && (await client.openBatch(id)) !== undefined)
     output.line('  Each row is undone in a task. `cadre inbox` lists those that wait for a person.');
-  const code = await follow(task, flags, link, output, signal);
+  const isOver = found.undoes.length === 0 && !flags.detach;
+  const code = isOver ? undefined : await follow(task, flags, link, output, signal);
   if (code !== undefined) return code;
   const result = await task.result();
   const skipped = result.skipped === 0 ? '' : `, ${result.skipped} skipped by a person`;

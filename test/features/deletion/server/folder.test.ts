@@ -49,12 +49,12 @@ test('prune lists, then deletes a fork before its original, and expired data onl
     deletions: [],
   });
   expect(await cli.json(['prune', '--older-than', '0s'])).toMatchObject({
-    deletions: [{ id: 'original', kept: [{ what: 'artifacts' }] }, { id: 'original.fork-1' }],
+    deletions: [{ id: 'original', kept: [] }, { id: 'original.fork-1' }],
     refused: [{ id: 'expired', reason: expect.stringContaining('--expired') }],
   });
   expect(await stage.records()).toEqual(records);
   const { stdout } = await cli.run(['prune', '--older-than', '0s', '--yes']);
-  expect(stdout).toMatch(/^Deleted 2 items.*Kept expired: .*Kept 1 artifact: /s);
+  expect(stdout).toMatch(/^Deleted 2 items.*Kept expired: /s);
   expect(await cli.json(['delete', 'expired', '--expired'])).toMatchObject({
     histories: 0,
     removed: { records: expect.any(Number) },

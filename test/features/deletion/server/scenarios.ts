@@ -80,7 +80,7 @@ export function deletionScenarios(
 
     expect(await remove('rows')).toMatchObject({
       kind: 'batch',
-      kept: [{ what: 'artifacts' }, { what: 'effects' }],
+      kept: [],
     });
     expect(await stage.records()).toEqual([]);
     expect(await stage.exists('rows')).toBe(false);

@@ -202,14 +202,14 @@ test('parallel approvals come one at a time, also after a reload, under the name
   expect([first.shown, effects]).toEqual([done, [0]]);
 });
 
-test('an approval needs an approver and the same thread, and blocks new messages', async () => {
+test('an approval needs an approver and the same thread, and blocks the messages of others', async () => {
   replies(calls('pay'), 'Paid.');
   const chat = await send('Pay');
   const copy = (chatId: string) =>
     new BrowserChat(handler, { id: chatId, messages: structuredClone(chat.messages) });
   await copy('another').respond(true);
-  expect((await send('Hello?')).error?.message).toMatch(/not finished/);
   access = {};
+  expect((await send('Hello?')).error?.message).toMatch(/not finished/);
   const stranger = copy(id);
   await stranger.respond(true);
   expect(stranger.error?.message).toBe('You cannot approve tool calls.');

@@ -47,8 +47,8 @@ test.each<[string, Request, RegExp]>([
   ['an empty message', post({ messages: [user({ type: 'text', text: ' ' })] }), /^400.*empty/],
   ['a tool result', post({ messages: [user({ type: 'tool-pay', output: 1 })] }), /^400.*only text/],
   ['a link to a file', post({ messages: [user({ type: 'file', url: `${URL}/a.png` })] }), /^400.*data URL/],
-  ['an edit', post({ messageId: 'm' }), /^400.*edited/],
-  ['a regeneration', post({ trigger: 'regenerate-message' }), /^400.*regenerated/],
+  ['an edit without access', post({ messageId: 'm' }), /^403/],
+  ['a regeneration without access', post({ trigger: 'regenerate-message' }), /^403/],
 ])('%s is refused', async (_, request, expected) => {
   expect(await answerTo(request)).toMatch(expected);
 });
@@ -107,8 +107,8 @@ test('a failed connection goes to onError, not to the browser, and the next requ
 });
 
 test('onError names the team if no worker answers', async () => {
-  const send = () => Promise.reject(new CadreError('NoWorker', 'No worker answers'));
-  const client = { cadre: 'cadre', thread: () => ({ messages: () => Promise.resolve([]), send }) };
+  const submit = () => Promise.reject(new CadreError('NoWorker', 'No worker answers'));
+  const client = { cadre: 'cadre', thread: () => ({ submit }) };
   const onError = jest.fn();
   const authorize = () => ({ thread: 't', agent: 'a' });
   expect(await answerTo(post({}), { authorize, client: () => client as never, onError })).toMatch(/^500/);

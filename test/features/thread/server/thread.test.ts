@@ -382,7 +382,7 @@ test('a cancelled turn keeps only the texts from `say` that the model has read',
   expect(await texts(thread, 3)).toEqual(['hi', 'call pay', 'unread']);
   await turn.cancel();
   await expect(turn.result()).rejects.toMatchObject({ type: 'Cancelled' });
-  expect(await texts(thread, 3)).toEqual(['hi', 'call pay', '']);
+  expect(await texts(thread, 3)).toEqual(['hi', 'call pay', 're: hi']);
   await say(thread, 'well');
   expect(lastPrompt().at(-3)).toBe('user: hi\ncall pay');
 });

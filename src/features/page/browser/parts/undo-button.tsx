@@ -10,12 +10,13 @@ import { Failure } from './failure';
 
 interface UndoButtonProps {
   readonly id: string;
+  readonly label?: string;
   /** Gets the id of the task that undoes it. */
   readonly onStart: (undo: string) => void;
 }
 
 /** Undoes a completed task or batch, after showing what will be undone and what will stay. */
-export function UndoButton({ id, onStart }: UndoButtonProps): JSX.Element {
+export function UndoButton({ id, label = 'Undo…', onStart }: UndoButtonProps): JSX.Element {
   const [asks, setAsks] = useState(false);
   const start = async (): Promise<void> => {
     const undo = await call('undo', { id });
@@ -25,7 +26,7 @@ export function UndoButton({ id, onStart }: UndoButtonProps): JSX.Element {
   return (
     <>
       <button type="button" class="danger" onClick={() => setAsks(true)}>
-        Undo…
+        {label}
       </button>
       {asks && (
         <Dialog title={`Undo ${id}?`} onClose={() => setAsks(false)}>

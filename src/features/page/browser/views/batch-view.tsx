@@ -64,7 +64,9 @@ export function BatchView({ id, facts, onChange }: BatchViewProps): JSX.Element 
             <RetryButton id={id} batch={batch} onStart={onChange} />
           )}
           {ended > 0 && <DownloadButtons id={id} />}
-          {status !== 'running' && completed > 0 && !undo && <UndoButton id={id} onStart={onChange} />}
+          {status !== 'running' && completed > 0 && !undo && (
+            <UndoButton id={id} label="Undo completed rows…" onStart={onChange} />
+          )}
           {status === 'running' && (
             <CancelButton
               id={id}
