@@ -1,11 +1,12 @@
 /** The paths that run the steps as the only row of a batch. */
 import { randomUUID } from 'node:crypto';
 import type { BatchHandle, BatchOptions, RowResult } from '../../../src/features/batch/client';
+import { resumeId } from '../../../src/core/names';
 import { totalOf } from '../../../src/core/usage';
 import { until } from '../../support/cli';
 import type { Outcome, PathContext, Run, Start } from './path';
 import { Person } from './person';
-import { outcomeOfError } from './tasks';
+import { followUndo, outcomeOfError } from './tasks';
 import { rowTaskId } from '../../../src/core/rows';
 
 /** With `asTask`, the second step needs an approval. The first step then runs in the batch, and the others in a task. */
@@ -33,6 +34,7 @@ export function batchRow(context: PathContext, { asTask }: { readonly asTask: bo
         parked: (step) => person.asked(step, 'parked'),
         resolve: (step, how) => task.resolve(step, how, 'checked'),
         resume: (budget) => begin({ budget }),
+        undo: async () => followUndo(await client.task(id).undo(), client.task(resumeId(task.id)), context),
       };
     };
     const run = await begin();

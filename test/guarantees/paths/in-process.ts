@@ -46,6 +46,7 @@ export function inProcess({ cell, service, config: changes = {} }: PathContext):
       parked: (step) => expect(call).rejects.toMatchObject({ type: 'NeedsAttention', details: { step } }),
       resolve: cannotContinue,
       resume: cannotContinue,
+      undo: cannotContinue,
     };
   };
 }

@@ -10,6 +10,7 @@ const shortRows = [
   'Undo',
   'Failed delegate',
   'Cancel',
+  'Requested undo',
   'Pivot',
   'Question',
   'Budget of calls',

@@ -1,6 +1,7 @@
 import type { Amount, Budget, CadreConfig } from '../../../src';
 import type { CadreClient } from '../../../src/assembly/cadre-client';
 import type { Resolution } from '../../../src/core/task/compensation-stack';
+import type { UndoResult } from '../../../src/core/task/take-back';
 import type { TemporaryFolder } from '../../support/temporary-folder';
 import type { HostKind } from '../stage/hosts';
 import type { Service } from '../stage/service';
@@ -59,4 +60,13 @@ export interface Run {
   resolve(step: string, how: Resolution): Promise<void>;
   /** Continues with a larger budget. */
   resume(budget: Budget): Promise<Run>;
+  /** Requests the undo of the completed steps. */
+  undo(): Promise<UndoRun>;
+  /** Replaces the turn's message with other steps. Only the path `thread` has it. */
+  edit?(steps: readonly JobStep[], options: { readonly undo: boolean }): Promise<Run>;
+}
+
+/** The undo of completed steps. */
+export interface UndoRun extends Pick<Run, 'parked' | 'resolve'> {
+  result(): Promise<UndoResult>;
 }

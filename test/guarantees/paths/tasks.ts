@@ -4,7 +4,9 @@ import { stringify } from 'yaml';
 import type { FailureInfo } from '../../../src';
 import { readSagaFile } from '../../../src/client/saga/saga-file';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
-import type { Outcome, PathContext, Run, RunOptions, Start } from './path';
+import type { UndoResult } from '../../../src/core/task/take-back';
+import type { JobStep } from '../team/job';
+import type { Outcome, PathContext, Run, RunOptions, Start, UndoRun } from './path';
 import { Person } from './person';
 
 /** Starts a task of the configuration by its name. */
@@ -25,8 +27,17 @@ export function turn(given: PathContext): Start {
   const { client, cell } = context;
   return withCaller(async (steps, { answers, ...options } = {}) => {
     const thread = client.thread(randomUUID(), { agent: 'listener', ...options });
-    const run = await follow(await thread.send(JSON.stringify({ cell, steps })), context, answers);
-    return { ...run, cost: async () => (await thread.cost()).total };
+    // An edit reuses the id of its message, as `useChat` does.
+    const id = 'message';
+    const send = async (sent: readonly JobStep[], replacing = {}): Promise<Run> => {
+      const task = await thread.send(JSON.stringify({ cell, steps: sent }), { id, ...replacing });
+      return {
+        ...(await follow(task, context, sent === steps ? answers : {})),
+        cost: async () => (await thread.cost()).total,
+        edit: (edited, { undo }) => send(edited, { replaces: id, undo }),
+      };
+    };
+    return send(steps);
   });
 }
 
@@ -69,6 +80,24 @@ async function follow<Result>(
     parked: (step) => person.asked(step, 'parked'),
     resolve: (step, how) => task.resolve(person.idOf(step), how, 'checked'),
     resume: async (budget) => follow(await task.resume({ budget }), context, {}, outputOf),
+    async undo() {
+      const undo = await task.undo();
+      return followUndo(undo, undo, context);
+    },
+  };
+}
+
+/** `asking`: the task that runs the compensations. In a batch, each row has its own. */
+export function followUndo(
+  undo: TaskHandle<UndoResult>,
+  asking: TaskHandle<unknown>,
+  context: PathContext,
+): UndoRun {
+  const person = new Person(asking, context);
+  return {
+    result: () => undo.result(),
+    parked: (step) => person.asked(step, 'parked'),
+    resolve: (step, how) => asking.resolve(person.idOf(step), how, 'checked'),
   };
 }
 

@@ -1,4 +1,4 @@
-import { type Guarantee, NO_PIVOT, step } from './guarantee';
+import { type Guarantee, NO_EDIT, NO_PIVOT, step } from './guarantee';
 
 const except = { call: '`callTask` runs in the process of its caller, so no worker can take over.' };
 
@@ -28,6 +28,37 @@ export const CRASHES: readonly Guarantee[] = [
       await fault();
       expect(await run.outcome()).toEqual({ failed: 'Refused' });
       expect(service.log).toEqual(['a act', 'b act', 'c act', 'c undo', 'b undo', 'b undo', 'a undo']);
+    },
+  },
+  {
+    name: 'Requested undo after a crash',
+    claim: 'The next worker continues the undo of a completed task, and repeats no finished compensation.',
+    except,
+    async scenario({ start, service, fault }) {
+      service.reply('b undo', 'hang');
+      const run = await start(['a', 'b', 'c'].map((id) => step(id, 'booker')));
+      expect(await run.outcome()).toEqual({ result: ['a', 'b', 'c'] });
+      const undo = await run.undo();
+      const { idempotencyKey } = await service.received('b undo');
+      await fault();
+      expect(await undo.result()).toEqual({ undone: 3, skipped: 0 });
+      expect(service.log).toEqual(['a act', 'b act', 'c act', 'c undo', 'b undo', 'b undo', 'a undo']);
+      expect(await service.received('b undo', 2)).toMatchObject({ idempotencyKey });
+    },
+  },
+  {
+    name: 'Edit after a crash',
+    claim: 'The next worker finishes the undo of the replaced turn, and then starts the new turn.',
+    except: NO_EDIT,
+    async scenario({ start, service, fault }) {
+      service.reply('friday undo', 'hang');
+      const run = await start([step('friday', 'booker')]);
+      expect(await run.outcome()).toEqual({ result: ['friday'] });
+      const edited = await run.edit?.([step('monday', 'booker')], { undo: true });
+      await service.received('friday undo');
+      await fault();
+      expect(await edited?.outcome()).toEqual({ result: ['monday'] });
+      expect(service.log).toEqual(['friday act', 'friday undo', 'friday undo', 'monday act']);
     },
   },
   {

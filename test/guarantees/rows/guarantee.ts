@@ -1,5 +1,5 @@
 import type { CadreConfig } from '../../../src';
-import type { PathId } from '../paths';
+import { PATH_IDS, type PathId } from '../paths';
 import type { PathContext, Start } from '../paths/path';
 import type { Stall } from '../stage/stalls';
 import type { JobStep } from '../team/job';
@@ -33,6 +33,14 @@ export interface ScenarioContext extends Pick<PathContext, 'cell' | 'client' | '
 const DELEGATE = 'A delegate cannot be a pivot. Call the pivot from `run`.';
 /** The exception of the rows that need a pivot. */
 export const NO_PIVOT = { delegation: DELEGATE, thread: DELEGATE };
+
+/** The exception of the rows that undo a completed task. */
+export const NO_UNDO = { call: '`callTask` keeps no task that could be undone.' };
+
+/** The exception of the rows that edit a message. */
+export const NO_EDIT = Object.fromEntries(
+  PATH_IDS.filter((id) => id !== 'thread').map((id) => [id, 'Only a thread has messages to edit.']),
+);
 
 /** Returns a step for an agent of `team/agents.ts`. */
 export function step(id: string, agent = 'plain', more: Partial<JobStep> = {}): JobStep {

@@ -1,10 +1,12 @@
 import { BUDGETS } from './budgets';
 import { CONTEXT } from './context';
 import { CRASHES } from './crashes';
+import { EDITS } from './edits';
 import { FRAMEWORKS } from './frameworks';
 import type { Guarantee } from './guarantee';
 import { HOOKS } from './hooks';
 import { PEOPLE } from './people';
+import { REQUESTED_UNDO } from './requested-undo';
 import { STALLS } from './stalls';
 import { STEPS } from './steps';
 import { STREAMS } from './streams';
@@ -15,6 +17,8 @@ import { UNDO } from './undo';
 export const GUARANTEES: readonly Guarantee[] = [
   ...STEPS,
   ...UNDO,
+  ...REQUESTED_UNDO,
+  ...EDITS,
   ...PEOPLE,
   ...TOOL_APPROVAL,
   ...HOOKS,
