@@ -14,7 +14,7 @@ import { FAULT_KINDS, Faults } from './faults';
 import { Machine } from './machine';
 import { type Ended, People } from './people';
 import { Programs } from './program';
-import { formatReport } from './report';
+import { countUndone, formatReport } from './report';
 import { RULES } from './rules';
 import { World } from './world';
 
@@ -110,8 +110,13 @@ const USER_WAIT = 20_000;
     expect(ended.flatMap((one) => violations(rule, one).map((text) => `${one.job.id}: ${text}`))).toEqual([]);
   });
 
-  test('a person decides only about interrupted effects, and each answer arrives', () => {
+  test('a person decides only about interrupted effects, and each answer and undo arrives', () => {
     expect(people.problems).toEqual([]);
+  });
+
+  test('users undo completed tasks and edit turns', () => {
+    expect(countUndone(ended, world, 'user').effects).toBeGreaterThan(0);
+    expect(ended.filter(({ job }) => job.turn?.edit)).not.toEqual([]);
   });
 
   test('faults hit running steps', () => {

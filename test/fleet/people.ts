@@ -1,8 +1,9 @@
-/** The users who start jobs and answer questions. They repeat a request that fails during an outage. */
+/** The users who start, undo and edit jobs, and answer questions. They repeat a request that fails during an outage. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { FailureInfo, QuestionEvent } from 'cadre';
 import type { CadreClient } from '../../src/assembly/cadre-client';
 import type { TaskHandle } from '../../src/assembly/task-handle';
+import { resumeId } from '../../src/core/names';
 import { type Chat, type Job, flatten } from './program';
 import type { World } from './world';
 
@@ -59,7 +60,12 @@ export class People {
       const following = this.follow(task).finally(() => clearInterval(watch));
       ended.push(following.then((outcome) => ({ job, task: task.id, start, end: Date.now(), ...outcome })));
     }
-    return Promise.all(ended);
+    const all = await Promise.all(ended);
+    for (const one of all) {
+      if (one.job.undoneBy === undefined || one.used === undefined) continue;
+      await this.undo(one).catch((error: Error) => this.problems.push(`${one.job.id}: ${error.stack}`));
+    }
+    return all;
   }
 
   async settled(): Promise<void> {
@@ -67,15 +73,30 @@ export class People {
   }
 
   private async start(job: Job): Promise<TaskHandle<unknown>> {
-    const { id, after, parts, calls } = job;
+    const { id, turn, parts, calls } = job;
     const context = { user: { id } };
-    if (after !== undefined) {
-      const thread = this.client.thread(after[0] ?? id, { agent: 'desk', context });
-      return thread.send(`request:${id}/${(parts[0] as Chat).id}`, { id });
+    if (turn !== undefined) {
+      const thread = this.client.thread(turn.thread, { agent: 'desk', context });
+      return thread.send(`request:${id}/${(parts[0] as Chat).id}`, { id, ...turn.edit });
     }
     const options = { id, context, ...(calls === undefined ? {} : { budget: { calls } }) };
     await this.client.start('program', job, options).catch(ignore('TaskExists'));
     return this.client.task(id);
+  }
+
+  /** Undoes a completed job, or waits for the undo that its edit has started. */
+  private async undo({ job, task }: Ended): Promise<void> {
+    const result = this.repeat(async () => {
+      const undo =
+        job.undoneBy === 'user' ? await this.client.task(task).undo() : this.client.task(resumeId(task));
+      return undo.result();
+    });
+    // A job without effects is refused. The rules find a refusal that leaves an effect in place.
+    const outcome = await Promise.race([
+      result.catch(ignore('UndoRefused')),
+      delay(PATIENCE, 'lost', { ref: false }),
+    ]);
+    if (outcome === 'lost') throw new Error(`The undo of ${task} did not end within ${PATIENCE} ms`);
   }
 
   /** At its limit, a task waits 10 minutes for the reservation of an interrupted call. Its user does not. */

@@ -44,8 +44,17 @@ export interface Job {
   readonly parts: readonly Part[];
   /** Budget of model calls. */
   readonly calls?: number;
-  /** Present in a turn: the ids of the turns before it. */
-  readonly after?: readonly string[];
+  /** Present if the job is undone after it has completed: by its user, or by the edit that replaces it. */
+  readonly undoneBy?: 'user' | 'edit';
+  readonly turn?: Turn;
+}
+
+export interface Turn {
+  readonly thread: string;
+  /** The ids of the turns before this one that were not replaced. */
+  readonly after: readonly string[];
+  /** Present in an edit. It replaces the turn `replaces` and all later ones. `undo` undoes only the last one. */
+  readonly edit?: { readonly replaces: string; readonly undo: boolean };
 }
 
 /** Returns a part and everything in it. */
@@ -64,12 +73,13 @@ export function countCalls(parts: readonly Part[]): number {
 export class Programs {
   private jobs = 0;
   private ids = 0;
+  private threads = 0;
 
   constructor(private readonly random: Random) {}
 
   /** Returns one task, or the turns of one thread. */
   next(): Job[] {
-    return this.chance(0.08) ? this.thread() : [this.task()];
+    return this.chance(0.1) ? this.thread() : [this.task()];
   }
 
   private task(): Job {
@@ -77,13 +87,37 @@ export class Programs {
     const parts = this.several(1, 3, () => this.part());
     if (this.chance(0.25)) parts.push(this.failure());
     const needed = countCalls(parts);
-    if (needed === 0 || this.chance(0.6)) return { id, parts };
-    return { id, parts, calls: needed + this.random.oneOf([-1, 0, 0, 3]) };
+    const job: Job = { id, parts, ...(this.chance(0.2) && { undoneBy: 'user' }) };
+    if (needed === 0 || this.chance(0.6)) return job;
+    return { ...job, calls: needed + this.random.oneOf([-1, 0, 0, 3]) };
   }
 
+  /** Threads take turns to have an edit with undo, an edit without undo, and no edit. So a short run has each. */
   private thread(): Job[] {
-    const ids = this.several(2, 3, () => this.jobId());
-    return ids.map((id, index) => ({ id, after: ids.slice(0, index), parts: [this.chat(this.chance(0.2))] }));
+    const thread = `thread${(this.threads += 1)}`;
+    const jobs: Job[] = [];
+    let after: string[] = [];
+    const add = (chat: Chat, edit?: Turn['edit'], more: Partial<Job> = {}): void => {
+      const id = this.jobId();
+      jobs.push({ id, parts: [chat], turn: { thread, after, ...(edit && { edit }) }, ...more });
+      after = [...after, id];
+    };
+    const anyChat = (): Chat => this.chat(this.chance(0.2));
+    if (this.threads % 3 === 0) {
+      this.several(2, 3, () => add(anyChat()));
+      return jobs;
+    }
+    const undo = this.threads % 3 === 1;
+    this.several(0, 2, () => add(anyChat()));
+    // The last replaced turn always books, so that the edit has an effect to undo or to keep.
+    const last = anyChat();
+    const books: Move = { kind: 'delegate', bookings: [this.booking()] };
+    add({ ...last, moves: [books, ...last.moves] }, undefined, undo ? { undoneBy: 'edit' } : {});
+    const replaces = this.random.oneOf(after);
+    after = after.slice(0, after.indexOf(replaces));
+    add(anyChat(), { replaces, undo });
+    this.several(0, 1, () => add(anyChat()));
+    return jobs;
   }
 
   private part(): Part {

@@ -1,5 +1,6 @@
 import { FAULT_KINDS, type Fault } from './faults';
 import type { Ended } from './people';
+import type { Job } from './program';
 import type { World } from './world';
 
 /** Returns what a run of the fleet has done, as text. */
@@ -10,6 +11,8 @@ export function formatReport(ended: readonly Ended[], faults: readonly Fault[], 
   const outcomes = ended.map(({ failure }) => failure?.type ?? 'completed');
   const count = (outcome: string): string => `${outcomes.filter((one) => one === outcome).length} ${outcome}`;
   const seconds = ended.map(({ start, end }) => Math.round((end - start) / 1000)).toSorted((a, b) => a - b);
+  const byUser = countUndone(ended, world, 'user');
+  const byEdit = countUndone(ended, world, 'edit');
   const rows = FAULT_KINDS.map((kind) => {
     const own = faults.filter((fault) => fault.kind === kind);
     const long = own.filter(({ start, end }) => end - start > 10_000);
@@ -17,13 +20,33 @@ export function formatReport(ended: readonly Ended[], faults: readonly Fault[], 
     return [kind, own.length, long.length, own.filter((fault) => fault.open > 0).length, open];
   });
   return [
-    `${ended.length} tasks, ${ended.filter(({ job }) => job.after).length} of them turns: ${[...new Set(outcomes)].map(count).join(', ')}`,
+    `${ended.length} tasks, ${ended.filter(({ job }) => job.turn).length} of them turns: ${[...new Set(outcomes)].map(count).join(', ')}`,
     `Duration of a task: median ${seconds[seconds.length >> 1]} s, longest ${seconds.at(-1)} s`,
     `${effects.filter(({ what }) => what === 'done').length} effects, ${effects.filter(({ what }) => what === 'undone').length} of them undone`,
+    `${byUser.jobs} completed tasks undone by their users, with ${byUser.effects} effects`,
+    `${ended.filter(({ job }) => job.turn?.edit).length} edits, which undid ${byEdit.jobs} turns with ${byEdit.effects} effects`,
     `${calls.length} model calls, ${calls.length - new Set(calls).size} of them repeats`,
     '',
     ...[['fault', 'count', 'over 10 s', 'hit a step', 'open requests'], ...rows].map((row) =>
       row.map((cell) => String(cell).padEnd(15)).join(''),
     ),
   ].join('\n');
+}
+
+/** Counts the effects that were undone after their jobs had completed, and those jobs. */
+export function countUndone(
+  ended: readonly Ended[],
+  world: World,
+  by: NonNullable<Job['undoneBy']>,
+): { readonly jobs: number; readonly effects: number } {
+  const counts = ended
+    .filter(({ job, used }) => job.undoneBy === by && used !== undefined)
+    .map(({ job, end }) =>
+      // An edit may undo a turn before its user has read the result. A completed turn undoes nothing itself.
+      world
+        .dossier(job.id)
+        .effects.filter(({ what, at }) => what === 'undone' && (by === 'edit' || at >= end)),
+    )
+    .map(({ length }) => length);
+  return { jobs: counts.filter((one) => one > 0).length, effects: counts.reduce((sum, one) => sum + one, 0) };
 }

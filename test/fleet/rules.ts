@@ -37,14 +37,17 @@ export const RULES: Readonly<Record<string, (evidence: Evidence) => string[]>> =
     return isExcused ? [] : [JSON.stringify(failure)];
   },
 
-  'a task keeps all its effects or none'({ ended: { job, used }, dossier }) {
+  'a task keeps all its effects or none, and none after its undo'({ ended: { job, used }, dossier }) {
+    const isUndone = used !== undefined && job.undoneBy !== undefined;
     const racers = job.parts.flatMap((part) => (part.kind === 'race' ? part.parts : []));
     return job.parts.flatMap(flatten).flatMap((one) => {
       if (one.kind !== 'book' && one.kind !== 'pay' && one.kind !== 'notify') return [];
       // A message cannot be undone, and the loser of a race keeps its effect if it ended early enough.
       if (one.kind === 'notify' && used === undefined) return [];
-      if (racers.includes(one as Part) && used?.includes(one.id) === false) return [];
-      const stays = used !== undefined && !('fails' in one) && !('approval' in one && one.approval === 'no');
+      if (!isUndone && racers.includes(one as Part) && used?.includes(one.id) === false) return [];
+      const succeeds =
+        used !== undefined && !('fails' in one) && !('approval' in one && one.approval === 'no');
+      const stays = succeeds && (!isUndone || one.kind === 'notify');
       const isInPlace = count(dossier, one.id, 'done') > count(dossier, one.id, 'undone');
       return isInPlace === stays ? [] : [`${one.id} is ${stays ? 'missing' : 'still in place'}`];
     });
@@ -64,15 +67,19 @@ export const RULES: Readonly<Record<string, (evidence: Evidence) => string[]>> =
       .filter(({ id, what }) => count(dossier, id, what) > 1)
       .map((effect) => JSON.stringify(effect)),
 
-  'effects are undone in reverse order'({ ended: { job }, dossier }) {
+  'effects are undone in reverse order'({ ended: { job, used }, dossier }) {
     const position = (id: string): number =>
       job.parts.findIndex((part) => flatten(part).some((one) => 'id' in one && one.id === id));
     // The loser of a race runs at the same time as later parts, and is undone in parallel with them.
     const undone = dossier.effects
       .filter(({ id, what }) => what === 'undone' && job.parts[position(id)]?.kind !== 'race')
       .map(({ id }) => id);
-    const isOrdered = undone.every((id, index) => position(id) <= position(undone[index - 1] ?? id));
-    return isOrdered ? [] : [undone.join()];
+    // A task that completes undoes its caught failures itself. A requested undo then starts again at the last step.
+    const caught = job.parts.flatMap(flatten).flatMap((one) => ('isCaught' in one ? [one.id] : []));
+    const isOwn = (id: string): boolean => used === undefined || caught.includes(id);
+    return [undone.filter(isOwn), undone.filter((id) => !isOwn(id))]
+      .filter((ids) => ids.some((id, index) => position(id) > position(ids[index - 1] ?? id)))
+      .map((ids) => ids.join());
   },
 
   'no effect happens before its approval': ({ ended: { job }, dossier }) =>
@@ -93,9 +100,12 @@ export const RULES: Readonly<Record<string, (evidence: Evidence) => string[]>> =
     });
   },
 
-  'a turn sees the earlier turns of its thread, in order': ({ ended: { job }, dossier: { calls } }) =>
+  'a turn sees the earlier turns that were not replaced, in order': ({
+    ended: { job },
+    dossier: { calls },
+  }) =>
     calls
-      .filter(({ jobs }) => jobs.join() !== [...(job.after ?? []), job.id].join())
+      .filter(({ jobs }) => jobs.join() !== [...(job.turn?.after ?? []), job.id].join())
       .map((call) => JSON.stringify(call)),
 };
 
