@@ -33,6 +33,7 @@ import {
 } from './attempt/run-attempt';
 import { type AttemptScope, toActivity } from './attempt/scope';
 import { readAttemptState } from './attempt/attempt-state';
+import { keepFiles } from '../storage/store-file';
 
 /** Temporal activity that runs an agent. It has the agent's name. */
 export type AgentActivity = (envelope: Envelope, request: ActRequest) => Promise<ActOutcome>;
@@ -266,6 +267,8 @@ async function storeOutcome(
   const returns = isArtifactReference(stored) && stored.bytes <= returnMaximum;
   const { usage, decisions: repeated } = await attempt.report();
   const decisions = [...repeated, ...attempt.decisions];
+  // Knowledge outlives the task.
+  await keepFiles(artifacts, operations);
   return {
     output: stored,
     ...(returns ? { returned: output } : {}),

@@ -73,6 +73,8 @@ export const UNDO_RANGE_ACTIVITY = 'cadreUndoRange';
 export const TURN_UNDONE_ACTIVITY = 'cadreTurnUndone';
 /** Memo that is true if the workflow undoes a completed task, row or batch. */
 export const UNDO_MEMO = 'undo';
+/** Memo field of a task that resumes an execution, with the run id of that execution. */
+export const RESUMES = 'resumes';
 
 /** Cadre's workflow types without steps. They have no task log, no costs and nothing to undo. */
 export const SERVICE_WORKFLOWS: readonly string[] = [

@@ -11,6 +11,7 @@ import { mediaTypeOf } from './media-type';
 import { lastCharacters } from '../core/one-line';
 import { ADOPT, type OwningStore } from './copies/owned-store';
 import { isArtifactReference } from '../core/stored';
+import { unlessMissing } from './copies/find-copy';
 
 export type FileStore = OwningStore;
 
@@ -62,6 +63,17 @@ export async function adoptFiles(artifacts: FileStore, value: unknown): Promise<
   const references = listObjects(value).filter(isArtifactReference);
   for (const reference of new Map(references.map((one) => [one.artifact, one])).values())
     await artifacts[ADOPT](reference);
+}
+
+/** Stores each artifact that `value` refers to without an owner, so that no deletion removes it. */
+export async function keepFiles(
+  artifacts: Pick<ArtifactStore, 'put' | 'get'>,
+  value: unknown,
+): Promise<void> {
+  for (const reference of listObjects(value).filter(isArtifactReference)) {
+    const content = await artifacts.get(reference).catch(unlessMissing);
+    if (content !== undefined) await artifacts.put(content);
+  }
 }
 
 /** Does not recurse, because inputs may be deep or cyclic. Later checks refuse those with a clear message. */

@@ -13,7 +13,7 @@ import { type Budget, type TaskBudget, readBudget, taskAccount } from '../../cor
 import { raisedBudget, raisedState } from '../../core/budget/raise';
 import { formatAmount } from '../../core/budget/format';
 import { CadreError, inputInvalid } from '../../core/failures';
-import { BATCH_WORKFLOW, SERVICE_WORKFLOWS, resumeId } from '../../core/names';
+import { RESUMES, BATCH_WORKFLOW, SERVICE_WORKFLOWS, resumeId } from '../../core/names';
 import { oneLine } from '../../core/one-line';
 import { TaskProjection } from '../../core/task/projection';
 import { type TaskState, isOpen } from '../../core/task/state';
@@ -23,7 +23,6 @@ import { ACCOUNT_TIME_LIMIT, TemporalBudgets } from './budgets';
 import { isNotFound } from '../connection/grpc-status';
 import { readFacts } from '../history/history-reader';
 import { noAnswerError } from '../deployment/no-worker';
-import { RESUMES } from '../task/resume';
 import { withoutUndoneByOriginal } from '../saga/undone';
 import { omitUndefined } from '../../core/omit-undefined';
 import { resumeArguments } from '../task/resume-arguments';

@@ -15,6 +15,8 @@ export interface Effect {
   /** Name of the agent or the tool. */
   readonly name: string;
   readonly fate: 'undoable' | 'undone' | 'stays';
+  /** Present if the call of a tool was stopped before its result, so its effect is unknown. */
+  readonly isInterrupted?: true;
 }
 
 const READS_AT_ONCE = 8;
@@ -53,10 +55,12 @@ async function listStaying(state: TaskState, step: Step, calls: CallStore): Prom
     (entry) => entry.kind === 'tool' && !entry.name.includes(':') && (entry.use?.exclusive ?? !entry.use),
   );
   const effects: Effect[] = [];
-  for (const [call, tool] of new Map(writes.map((entry) => [entry.call, entry.name]))) {
-    const { result } = (await journal.recall(call)) ?? {};
-    if (isRecord(result) && 'output' in result)
-      effects.push({ step: step.id, kind: 'tool', name: tool, fate: 'stays' });
+  for (const entry of new Map(writes.map((one) => [one.call, one])).values()) {
+    const record = await journal.recall(entry.call);
+    const effect = { step: step.id, kind: 'tool', name: entry.name, fate: 'stays' } as const;
+    if (isRecord(record?.result) && 'output' in record.result) effects.push(effect);
+    else if (record === undefined && !(await journal.isMarkedUnpaid(entry)))
+      effects.push({ ...effect, isInterrupted: true });
   }
   return effects;
 }

@@ -19,6 +19,7 @@ import { CadreError, type FailureInfo } from '../../core/failures';
 import type { LockState } from '../../core/lock';
 import {
   BATCH_WORKFLOW,
+  RESUMES,
   SAGA_WORKFLOW,
   SERVICE_WORKFLOWS,
   TASK_WORKFLOW,
@@ -75,8 +76,6 @@ export interface Resumed {
 /** Maximum number of ended executions that a sweep checks, latest first. */
 const SWEPT_MAXIMUM = 1000;
 const GOAL_MAXIMUM_LENGTH = 200;
-/** Memo field of a task that resumes an execution, with the run id of that execution. */
-export const RESUMES = 'resumes';
 
 /**
  * Resumes the execution `id`, which may be any workflow with steps. If a task that resumed it was terminated

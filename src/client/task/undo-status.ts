@@ -1,6 +1,6 @@
 /** Finds the undo of a task or batch. */
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
-import { UNDO_MEMO, resumeId } from '../../core/names';
+import { RESUMES, UNDO_MEMO, resumeId } from '../../core/names';
 import type { UndoStatus } from '../../core/task/take-back';
 import { unlessNotFound } from '../connection/grpc-status';
 
@@ -22,12 +22,20 @@ export function undoStatusOf({
   return status.name === 'COMPLETED' || status.name === 'FAILED' ? 'done' : 'running';
 }
 
+/** Returns true if `resume` belongs to an earlier task with the same id, which has expired or was reset. */
+export function resumesEarlierRun(resume: WorkflowExecutionDescription | undefined, runId: string): boolean {
+  const resumed = resume?.memo?.[RESUMES];
+  return Boolean(resumed) && resumed !== runId;
+}
+
 /** Returns the last workflow that undoes `id`, or undefined if its undo was never requested. */
 export async function findUndo(
   client: Client,
   id: string,
 ): Promise<{ readonly id: string; readonly status: UndoStatus } | undefined> {
-  const last = (await describeResumes(client, id)).at(-1);
+  const resumes = await describeResumes(client, id);
+  const task = resumes[0] && (await client.workflow.getHandle(id).describe().catch(unlessNotFound));
+  const last = task && resumesEarlierRun(resumes[0], task.runId) ? undefined : resumes.at(-1);
   const status = last && undoStatusOf(last);
   return last && status && { id: last.workflowId, status };
 }

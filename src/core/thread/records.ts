@@ -65,6 +65,8 @@ export interface ThreadState {
   readonly overflowed?: true;
   /** Number of turns in a row that a provider has refused, up to the last one. */
   readonly refused?: number;
+  /** Number of further refused turns in that row, which were replaced. */
+  readonly refusedReplaced?: number;
   /** Number of the first entry of the conversation. Default 1. */
   readonly first?: number;
   /** Number of the thread's undone turns that `history` mentions. Default 0. */

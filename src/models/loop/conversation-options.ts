@@ -87,6 +87,8 @@ export interface TurnHooks {
   readonly save: (messages: readonly ModelMessage[]) => Promise<void>;
   /** Number of turns in a row that a provider has refused before this one. */
   readonly refused: number;
+  /** Number of further refused turns, which are not in the conversation because they were replaced. */
+  readonly refusedReplaced: number;
   readonly storeTurns: (exchanges: readonly Exchange[]) => Promise<HistoryBlock>;
   /** Gives the next turn `history` in place of the earlier turns. Returns the history of the first call. */
   readonly keepHistory: (history: History) => Promise<History>;

@@ -20,7 +20,7 @@ const HIDDEN_ANSWER =
 
 /** The statuses with which providers refuse content. The AI SDK refuses some files before it sends a request. */
 const REFUSING: readonly unknown[] = [400, 413, 415, 422, undefined];
-/** Number of groups into which old turns are split. */
+/** Number of groups into which old turns are split, and of turns whose files are suspected one by one. */
 const GROUPS = 8;
 
 /** The earlier turns without a suspect. */
@@ -41,7 +41,7 @@ export class RefusedContent {
   async hideNext(error: unknown): Promise<boolean> {
     const { transcript, turn } = this;
     if (turn === undefined || transcript.steps.length > 0 || !isRefusedRequest(error)) return false;
-    this.search ??= { view: transcript.view, versions: listVersions(transcript.exchanges, turn.refused) };
+    this.search ??= { view: transcript.view, versions: listVersions(transcript.exchanges, turn) };
     const { view, versions } = this.search;
     const { value: version } = versions.next();
     if (version === undefined || view.earlier === undefined || view.summary !== undefined) return false;
@@ -61,18 +61,24 @@ function isRefusedRequest(error: unknown): boolean {
  * Yields the likeliest suspects first. `refused`: number of the last turns that were refused too. Text is suspected
  * only then, because the cause is usually the new message.
  */
-function* listVersions(exchanges: readonly Exchange[], refused: number): Generator<Version, undefined> {
+function* listVersions(
+  exchanges: readonly Exchange[],
+  { refused, refusedReplaced }: TurnHooks,
+): Generator<Version, undefined> {
   const change = (from: number, to: number, hide: (exchange: Exchange) => Exchange): Version => ({
     exchanges: exchanges.map((exchange, index) => (index >= from && index < to ? hide(exchange) : exchange)),
   });
   const all = exchanges.length;
   const old = Math.max(0, all - refused);
   if (filesIn(exchanges.slice(old)).length > 0) yield change(old, all, (one) => hideFiles(one, () => true));
+  const withFiles = exchanges.slice(0, old).flatMap((one, index) => (filesIn(one).length > 0 ? [index] : []));
+  for (const index of withFiles.length > 1 ? withFiles.slice(-GROUPS).toReversed() : [])
+    yield change(index, index + 1, (one) => hideFiles(one, () => true));
   const kinds = new Set(filesIn(exchanges.slice(0, old)).map(kindOf));
   for (const kind of kinds) yield change(0, all, (one) => hideFiles(one, (file) => kindOf(file) === kind));
   if (kinds.size > 1) yield change(0, all, (one) => hideFiles(one, () => true));
   if (old < all) yield change(old, all, (one) => changeMessages(one, hideUserMessage));
-  if (refused < 2) return;
+  if (refused + refusedReplaced < 2) return;
   const size = Math.ceil(old / GROUPS);
   for (let to = old; to > 0; to -= size) yield change(to - size, to, hideTurn);
   yield { ...change(0, all, hideTurn), dropsSummary: true };

@@ -59,7 +59,7 @@ export class Turn<Input> {
   async converse<Value>(given: Unprompted<Value>): Promise<Value> {
     const { context, start, records } = this;
     const { tools } = given;
-    const { history, overflowed = false, refused = 0, untrusted } = start.state;
+    const { history, overflowed = false, refused = 0, refusedReplaced = 0, untrusted } = start.state;
     if (untrusted) tools.readsAgent();
     const isHanded = context.step !== ANSWER_STEP;
     const hasEarlier = !isHanded && (history.summary !== undefined || history.blocks.length > 0);
@@ -78,6 +78,7 @@ export class Turn<Input> {
         return records.addReply(context.idempotencyKey, this.speaker.name, reply);
       },
       refused,
+      refusedReplaced,
       storeTurns: (exchanges) => writeBlock(context.artifacts, start.key, exchanges),
       // The next turn has the summary even if this one fails.
       keepHistory: (kept) => records.summarised.write(kept),

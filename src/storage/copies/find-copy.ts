@@ -2,6 +2,7 @@
  * Finds the copies of an artifact. Cadre stores one copy for each task, thread or batch that has the artifact, as the
  * record `copies/HASH/OWNER/content`. A reference names only the hash, and is readable as long as any copy exists.
  */
+import { isCadreError } from '../../core/failures';
 import type { ArtifactReference } from '../../core/stored';
 import { artifactPath, referenceOf } from '../artifact-path';
 
@@ -52,4 +53,10 @@ export async function recallIntact(
 ): Promise<Uint8Array | undefined> {
   const content = await store.recall(name);
   return content && (await referenceOf(content)).artifact === artifact ? content : undefined;
+}
+
+/** For `catch`. Returns undefined if the error says that no copy of an artifact exists. */
+export function unlessMissing(error: unknown): undefined {
+  if (isCadreError(error) && error.type === 'ArtifactMissing') return undefined;
+  throw error;
 }

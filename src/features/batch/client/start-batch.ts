@@ -1,7 +1,7 @@
 /** Stores the rows of a batch, and starts or continues it. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Client } from '@temporalio/client';
-import { type BatchInput, type BatchWork, addByAgent, batchRoot, workKey } from '../core/batch';
+import { type BatchInput, type BatchWork, addByAgent, batchRoot, workKey, undoneRecord } from '../core/batch';
 import { type Budget, taskBudget } from '../../../core/budget/budget';
 import { failureInfo } from '../../../core/failure-info';
 import { CadreError } from '../../../core/failures';
@@ -24,7 +24,6 @@ import type { TaskView } from './row-meanings';
 import { RowOrder } from './row-order';
 import { updateRows } from './update-rows';
 import { scopeOf } from '../../../core/task-scope';
-import { findUndo } from '../../../client/task/undo-status';
 import { Upload } from '../../../storage/copies/upload';
 
 /** The caller's part in the start of a batch. */
@@ -72,7 +71,7 @@ export async function startFound(
 ): Promise<BatchHandle> {
   const { temporal, cadre, artifacts } = client;
   const { id, known } = found;
-  if (known !== undefined && known.state !== 'running' && (await findUndo(temporal, id)) !== undefined)
+  if (known !== undefined && (await artifacts.recall(undoneRecord(batchRoot(id, known.input)))) !== undefined)
     throw new CadreError(
       'TaskExists',
       `The batch "${id}" was undone. To run its rows again, choose another id`,

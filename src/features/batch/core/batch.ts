@@ -268,3 +268,8 @@ export function batchFolder(root: string): string {
 function digest(text: string): string {
   return bytesToHex(sha256(utf8ToBytes(text)));
 }
+
+/** Returns the name of the record that marks a batch as undone. It outlives the histories. */
+export function undoneRecord(root: string): string {
+  return `${batchFolder(root)}/undone`;
+}

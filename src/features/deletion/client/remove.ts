@@ -26,6 +26,7 @@ import type { Deletion, KeptData } from './report';
 import { type Inventory, type OwnedData, historiesOf } from './survey';
 import { flatCallsFolder } from '../../../storage/call-places';
 import { removeOwnedCopies } from './stored-copies';
+import { UNOWNED, findRemaining } from './survey-copies';
 
 const AT_ONCE = 16;
 /** Number of removals between two checks of the hold. */
@@ -137,8 +138,10 @@ export class Removal {
     const report = describeDeletion(this.client, this.inventory, this.stores);
     const names = [...this.tombstones];
     const reason = 'they stop late attempts from repeating an effect';
+    const remaining = await findRemaining(this.client, this.inventory.copies);
     const kept = [
       ...report.kept,
+      ...(remaining.length === 0 ? [] : [{ what: 'artifacts', reason: UNOWNED, names: remaining } as const]),
       ...(names.length === 0 ? [] : [{ what: 'tombstones', reason, names } as const]),
     ];
     return { ...report, removed: { records: this.records, effects: this.effects }, kept };

@@ -1,7 +1,7 @@
 /** Decides which copies of artifacts a deletion removes, and which of the artifacts that it has seen stay. */
 import { isTurn } from '../../../core/thread/turn-of-task';
 import { ownerKeyOf, owningId } from '../../../storage/copies/copies';
-import { listCopies } from '../../../storage/copies/find-copy';
+import { listCopies, unlessMissing } from '../../../storage/copies/find-copy';
 import type { DeletingStore } from '../../../storage/owner-folder';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { batchFolder } from '../../batch/core/batch';
@@ -10,6 +10,8 @@ import type { Family } from './read-family';
 import { type StoredCopies, listOwnedCopies, readCopyOwner } from './stored-copies';
 
 const READS_AT_ONCE = 8;
+export const UNOWNED =
+  'an earlier release, your own code or a knowledge entry has stored them without an owner, so other tasks may share them';
 
 /** Returns the copies of the families. Without a history, only a note shows that they belong to this team. */
 export async function findCopies(
@@ -52,4 +54,18 @@ export async function findUnowned(
     return false;
   });
   return others.filter((_, index) => !isOwned[index]);
+}
+
+/** Returns the artifacts of the `removed` copies that are still readable, although nobody has a copy. */
+export async function findRemaining(
+  client: BatchClient,
+  removed: readonly StoredCopies[],
+): Promise<string[]> {
+  const { artifacts: store } = client;
+  const lost = await findUnowned(client, new Set(removed.flatMap(({ artifacts }) => [...artifacts])), []);
+  const starts = await mapConcurrently(lost, READS_AT_ONCE, (artifact) => {
+    const reference = { artifact, bytes: Number.MAX_SAFE_INTEGER };
+    return (store.preview?.(reference, 1) ?? store.get(reference)).catch(unlessMissing);
+  });
+  return lost.filter((_, index) => starts[index] !== undefined);
 }

@@ -33,7 +33,7 @@ import { refusal } from './refusal';
 import type { Deletion, KeptData } from './report';
 import { type StoredOwner, listOwners, readNotes } from './stored-owners';
 import { parseRowId } from '../../../core/rows';
-import { findCopies, findLeftCopies, findUnowned, leftCopiesRecord } from './survey-copies';
+import { UNOWNED, findCopies, findLeftCopies, findUnowned, leftCopiesRecord } from './survey-copies';
 import type { StoredCopies } from './stored-copies';
 import { ownedThreadRecord } from '../../../storage/thread/owner-index';
 
@@ -42,8 +42,6 @@ const LIST_DELAY = 2000;
 /** Time in ms after the end of a task during which a late attempt may still start a child. */
 const LATE_START = 60_000;
 const READS_AT_ONCE = 8;
-const UNOWNED =
-  'an earlier release or your own code has stored them without an owner, so other tasks may share them';
 
 /** A task or batch, or a thread with its key. */
 export interface Target {

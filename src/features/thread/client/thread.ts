@@ -180,6 +180,12 @@ export class Thread<Answer = string> {
     return { turns: ended, agents: addCosts(all, 'agent'), models, total: totalCost(models) };
   }
 
+  /** @internal Returns true if this object names an owner, and the thread has another one. */
+  async hasOtherOwner(): Promise<boolean> {
+    const { owner } = this.options;
+    return owner !== undefined && ((await this.transcript.owner.read()) ?? owner) !== owner;
+  }
+
   /** @internal Returns the running turn if it waits for a person. */
   async findWaitingTurn(): Promise<TaskHandle<Answer> | undefined> {
     const [turn] = await this.openTurns();

@@ -106,6 +106,7 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
     if (!access) throw new Refusal(403, 'You have no access to this chat.');
     const { thread: id, approver: name, approvesDelegates, undo, ...settings } = access;
     const thread = await threadOf(id, settings);
+    if (await thread.hasOtherOwner()) throw new Refusal(403, 'You have no access to this chat.');
     const approver = name ? { name, ofDelegates: approvesDelegates === true } : undefined;
     if (asked.type === 'message')
       return sendMessage(thread, { ...asked, undo: undo === true && replaces !== undefined }, approver).catch(

@@ -78,6 +78,7 @@ function nextState(before: ThreadState, history: History, task: TaskState, repor
       handoff,
       overflowed,
       refused: report.isRefused ? (before.refused ?? 0) + 1 : undefined,
+      refusedReplaced: report.isRefused ? before.refusedReplaced : undefined,
       first,
       undosSeen,
       budget,

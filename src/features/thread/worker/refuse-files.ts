@@ -1,4 +1,4 @@
-/** Refuses a message with a file that the agent's model cannot read. Other agents get every file. */
+/** Refuses a message with a file that the agent's model cannot read. Other agents get every file that exists. */
 import type { AnyAgent } from '../../../activities/define-agent';
 import { isModelAgent } from '../../../activities/model-agent-mark';
 import type { FailureInfo, FailureType } from '../../../core/failures';
@@ -8,6 +8,7 @@ import { listModels, modelOf, namedModelOf } from '../../../models/agent-model';
 import { type ModelFacts, modelFacts } from '../../../models/model-facts';
 import { inputKindOf } from '../../../models/providers/text-files';
 import type { ArtifactStore } from '../../../storage/artifact-store';
+import { unlessMissing } from '../../../storage/copies/find-copy';
 import { decodeText } from '../../../storage/text-file';
 
 type Inputs = NonNullable<ModelFacts['inputs']>;
@@ -29,7 +30,13 @@ export async function refuseFiles(
   files: readonly StoredFile[],
   artifacts: ArtifactStore,
 ): Promise<FailureInfo | undefined> {
-  if (agent === undefined || !isModelAgent(agent) || files.length === 0) return undefined;
+  for (const file of files)
+    if ((await artifacts.get(file).catch(unlessMissing)) === undefined)
+      return refusal(
+        file,
+        'is not in the store. It may have been deleted with its task. Send the file itself',
+      );
+  if (agent === undefined || !isModelAgent(agent)) return undefined;
   const [first = agent] = listModels(agent);
   const model = namedModelOf(first) ?? process.env['CADRE_MODEL'] ?? '';
   if (modelOf(first) === undefined && TAKES_MORE.test(model)) return undefined;
@@ -42,10 +49,12 @@ export async function refuseFiles(
         : inputs.includes(kind) && (kind !== 'image' || IMAGE_TYPES.test(file.mediaType));
     if (isReadable) continue;
     const expected = ['text', ...inputs.map((one) => NAMES[one])].join(', ');
-    return {
-      type: 'InputInvalid' satisfies FailureType,
-      message: `The file "${oneLine(file.name, 100)}" (${oneLine(file.mediaType, 100)}) cannot be read. Send one of these types: ${expected}`,
-    };
+    return refusal(file, `cannot be read. Send one of these types: ${expected}`);
   }
   return undefined;
+}
+
+function refusal({ name, mediaType }: StoredFile, problem: string): FailureInfo {
+  const message = `The file "${oneLine(name, 100)}" (${oneLine(mediaType, 100)}) ${problem}`;
+  return { type: 'InputInvalid' satisfies FailureType, message };
 }

@@ -93,12 +93,13 @@ async function restore(transcript: Transcript, now: ThreadState, after: number):
   const then = (after === 0 ? undefined : await transcript.entry(after).read())?.state ?? NEW_THREAD;
   const { ended, usage, steps, budget, beforeAccount } = now;
   const first = after === 0 ? ended + 1 : then.first;
+  const refusedReplaced = now.refused && (now.refusedReplaced ?? 0) + 1;
   return {
     ...then,
     ended,
     usage,
     steps,
-    ...omitUndefined({ untrusted: now.untrusted, budget, beforeAccount, first }),
+    ...omitUndefined({ untrusted: now.untrusted, budget, beforeAccount, first, refusedReplaced }),
   };
 }
 
@@ -139,7 +140,7 @@ function formatNote(
       ? []
       : [`${label}:\n${isUntrusted ? untrusted('earlier calls', lines) : lines}`];
   };
-  const remain = wantsUndo ? 'could not be undone, so their effects remain' : 'ran, and their effects remain';
+  const remain = wantsUndo ? 'were not undone, so their effects remain' : 'ran, and their effects remain';
   const paragraphs = [
     ...list(
       'These earlier calls were undone and have no effect',

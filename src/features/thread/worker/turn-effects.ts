@@ -5,7 +5,7 @@ import { isRecord } from '../../../core/json';
 import { truncate } from '../../../core/one-line';
 import type { Step } from '../../../core/task/plan';
 import { type TaskState, actorOf, planStep, stepState } from '../../../core/task/state';
-import type { MessagePart, ToolPart } from '../../../core/thread/message';
+import { type MessagePart, type ToolPart, UNFINISHED_TOOL } from '../../../core/thread/message';
 import type { TurnEffects } from '../../../core/thread/records';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { load } from '../../../storage/stored-values';
@@ -24,16 +24,22 @@ export async function describeEffects(
   const tools = parts.filter((part) => part.type === 'tool');
   const found = { undone: [] as string[], standing: [] as string[], undoneCalls: [] as string[] };
   const byCall = new Map<Step, Effect[]>();
-  const ownTools = new Set<string>();
+  const [ownTools, interrupted] = [new Set<string>(), new Set<string>()];
   for (const effect of await listEffects(task, artifacts)) {
     const call = findDelegate(task, effect.step);
     if (call !== undefined) byCall.set(call, [...(byCall.get(call) ?? []), effect]);
+    else if (effect.isInterrupted) interrupted.add(effect.name);
     else if (effect.kind === 'tool') ownTools.add(effect.name);
     else found[effect.fate === 'undone' ? 'undone' : 'standing'].push(effect.name);
   }
   for (const name of ownTools) {
     const calls = tools.filter(({ tool, error }) => tool === name && error === undefined);
     found.standing.push(...(calls.length === 0 ? [name] : calls.map(describeCall)));
+  }
+  for (const name of interrupted) {
+    const calls = tools.filter(({ tool, error }) => tool === name && error === UNFINISHED_TOOL);
+    for (const call of calls.length === 0 ? [name] : calls.map(describeCall))
+      found.standing.push(`${call} was stopped, and may have run`);
   }
   for (const [step, effects] of byCall) {
     const { toolCallId } = step.call ?? {};

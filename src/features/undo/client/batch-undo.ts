@@ -11,7 +11,7 @@ import { type TaskState, pivotPassed } from '../../../core/task/state';
 import { type CallStore, callStoreOfRow } from '../../../storage/call-places';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { BatchReader } from '../../batch/client/batch-reader';
-import { type BatchInput, batchRoot } from '../../batch/core/batch';
+import { type BatchInput, batchRoot, undoneRecord } from '../../batch/core/batch';
 import { RowState } from '../../batch/core/row-state';
 import { type StayReason, Tally, type UndoItem, type UndoPreview } from '../core/preview';
 import type { UndoBatchInput, UndoRangeRequest } from '../core/undo-range';
@@ -70,6 +70,7 @@ export async function undoBatch(source: TaskSource, found: WorkflowExecutionDesc
   const { workflowId: id, taskQueue, memo } = found;
   if ((await findUndo(temporal, id)) === undefined) await previewBatch(source, found);
   const input: UndoBatchInput = { id, batch: memo?.[BATCH_MEMO] as BatchInput };
+  await source.artifacts.record(undoneRecord(batchRoot(id, input.batch)), new Uint8Array());
   try {
     await temporal.workflow.start(UNDO_BATCH_WORKFLOW, {
       workflowId: resumeId(id),

@@ -9,12 +9,12 @@ import { listEffects } from '../../../client/task/effects';
 import { lastState } from '../../../client/task/last-state';
 import { resumeExecution, startResume } from '../../../client/task/resume';
 import { type TaskLineage, readLineage } from '../../../client/task/task-lineage';
-import { describeResumes, undoStatusOf } from '../../../client/task/undo-status';
+import { describeResumes, resumesEarlierRun, undoStatusOf } from '../../../client/task/undo-status';
 import { sharedSteps } from '../../../client/saga/undone';
 import { executionStatus } from '../../../client/listing/execution-status';
 import type { TaskSource } from '../../../client/task/task-source';
 import { isDiscarded } from '../../../core/delegation/call-tree';
-import { originalId } from '../../../core/names';
+import { originalId, resumeId } from '../../../core/names';
 import type { Resume } from '../../../core/resume';
 import { readResume } from '../../../core/task/resume';
 import { type TaskState, actorOf, pivotPassed, stepState } from '../../../core/task/state';
@@ -31,7 +31,7 @@ export async function previewTask(
   first: WorkflowExecutionDescription,
 ): Promise<UndoPreview> {
   const id = first.workflowId;
-  const last = (await describeResumes(temporal, id)).at(-1) ?? first;
+  const last = await findLast(temporal, first);
   const state = await (undoStatusOf(last)
     ? lastState(temporal, last.workflowId)
     : readUndoable(temporal, id, last));
@@ -40,12 +40,16 @@ export async function previewTask(
   const forks: string[] = [];
   for (const fork of listForks(await readLineage(temporal, id), originalId(id)))
     if ([...(await sharedSteps(temporal, fork))].some((step) => undone.has(step))) forks.push(fork);
-  return { id, undoes, stays, forks };
+  const shared = await sharedSteps(temporal, id);
+  const explained = stays.map((item) =>
+    shared.has(item.step ?? '') ? { ...item, reason: 'shared' as const } : item,
+  );
+  return { id, undoes, stays: explained, forks };
 }
 
 /** Starts the undo, unless it has begun. Returns its id. Throws UndoRefused. */
 export async function undoTask(temporal: Client, first: WorkflowExecutionDescription): Promise<string> {
-  const last = (await describeResumes(temporal, first.workflowId)).at(-1) ?? first;
+  const last = await findLast(temporal, first);
   if (undoStatusOf(last)) return continueUndo(temporal, last);
   return startUndo(temporal, last, await readUndoable(temporal, first.workflowId, last));
 }
@@ -96,6 +100,21 @@ export async function previewState(
   };
 }
 
+/** Returns the last workflow in the chain of the task `first`. Throws UndoRefused. */
+async function findLast(
+  temporal: Client,
+  first: WorkflowExecutionDescription,
+): Promise<WorkflowExecutionDescription> {
+  const { workflowId: id, runId } = first;
+  const resumes = await describeResumes(temporal, id);
+  if (resumesEarlierRun(resumes[0], runId))
+    throw undoRefused(
+      id,
+      `${resumeId(id)} belongs to an earlier task with this id. Try again when it has expired`,
+    );
+  return resumes.at(-1) ?? first;
+}
+
 function resumeOf(
   { workflowId, runId }: Pick<Execution, 'workflowId' | 'runId'>,
   state: TaskState,
@@ -119,7 +138,7 @@ async function readUndoable(
   if (status !== 'completed')
     throw undoRefused(
       id,
-      `it ${status === 'failed' ? 'has failed' : 'was cancelled'}, and such a task undoes its steps itself`,
+      `it ${status === 'failed' ? 'has failed' : 'was cancelled'}. To see which of its steps were undone, run \`cadre show ${workflowId}\``,
     );
   const state = await lastState(temporal, workflowId);
   if (pivotPassed(state)) {

@@ -18,10 +18,11 @@ export interface UndoItem {
 
 /**
  * - `step`, `tool`: it has no `compensate`, or a person has skipped that.
+ * - `shared`: the task is a fork, and the step belongs to its original.
  * - `knowledge`: the agent has saved knowledge.
  * - `pivot`, `tooLarge`, `expired`: the row has passed its pivot, is too large for a task, or its task has expired.
  */
-export type StayReason = 'step' | 'tool' | 'knowledge' | 'pivot' | 'tooLarge' | 'expired';
+export type StayReason = 'step' | 'tool' | 'shared' | 'knowledge' | 'pivot' | 'tooLarge' | 'expired';
 
 /** Counts equal items, in the order in which they first appear. */
 export class Tally<Item extends UndoItem & { readonly reason?: StayReason }> {

@@ -5,6 +5,7 @@ import type { StayReason, UndoItem, UndoPreview } from '../core/preview';
 const STAYS: Readonly<Record<StayReason, (item: UndoItem) => string>> = {
   step: (item) => `${formatItem(item)}: it has no \`compensate\`, or a person has skipped it`,
   tool: ({ name, count }) => `${countOf(count, 'call')} of the tool ${name}: it has no \`compensate\``,
+  shared: (item) => `${formatItem(item)}: it belongs to the task that was forked`,
   knowledge: ({ name }) => `the knowledge that ${name} has saved`,
   pivot: ({ count }) => `${countOf(count, 'row')} past the pivot`,
   tooLarge: ({ count }) => `${countOf(count, 'row')} whose input is too large for a task`,
