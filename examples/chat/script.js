@@ -1,6 +1,15 @@
 // Replies of the scripted model, which replaces a real one if CADRE_MODEL is not set.
 
 const OPENINGS = ['I am sorry for the wait.', 'Thank you for your patience.'];
+const DAYS = ['Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday'];
+
+function replyToBooking(day, last, undone, remaining) {
+  if (remaining.includes(`"booked":"${day}"`)) return { text: `${day} is already booked.` };
+  if (last.role === 'user') return { toolCalls: [{ name: 'bookDelivery', input: { day } }] };
+  const cancelled = DAYS.find((one) => one !== day && undone.includes(`"booked":"${one}"`));
+  const opening = cancelled === undefined ? '' : `I have cancelled ${cancelled}. `;
+  return { text: `${opening}Your delivery is booked for ${day}. The driver will call you an hour before.` };
+}
 
 /** Returns a script. Like a real model, it words an answer differently when it is asked again. */
 function supportScript() {
@@ -9,9 +18,16 @@ function supportScript() {
   const script = ({ messages }) => {
     const answer = (fields) => ({ kind: 'answer', pace: 40, ...fields });
     const last = messages.at(-1);
-    const asked = messages.findLast(({ role }) => role === 'user')?.text ?? '';
+    const index = messages.findLastIndex(({ role }) => role === 'user');
+    const asked = messages[index].text;
+    // After an edit or a retry, a note of Cadre lists the calls that were undone, then those whose effects remain.
+    const [undone, remaining = ''] = (messages[index - 1]?.text ?? '').split('effects remain');
+    const day = DAYS.find((one) => asked.toLowerCase().includes(one.toLowerCase()));
+    if (day !== undefined) return answer(replyToBooking(day, last, undone, remaining));
     const [order] = messages.flatMap(({ text }) => text.match(/\b[AB]-\d+\b/) ?? []);
     const wantsRefund = /refund/i.test(asked);
+    if (wantsRefund && remaining.includes('"refunded"'))
+      return answer({ text: 'I have already refunded it.' });
     if (last.role === 'user' && order === undefined) {
       return answer({
         reasoning: 'I need the orders first.',

@@ -38,6 +38,7 @@ async function main() {
   run(program('next'), 'build');
   const model = process.env.CADRE_MODEL ? undefined : await startModel();
   process.env.REFUNDS_FILE ??= join(__dirname, 'refunds.log');
+  process.env.BOOKINGS_FILE ??= join(__dirname, 'bookings.log');
   // Each child has its own process group, so it gets Ctrl-C only once, from this process.
   const options = { stdio: ['ignore', 'inherit', 'inherit'], detached: true };
   const children = [

@@ -7,7 +7,7 @@ import { cacheFolder } from '../../src/storage/folders';
 import { ScriptedModel } from '../../src/testing/scripted-model';
 import { pickPort } from '../../src/features/dev-server/worker';
 import { browserTest, useBrowser } from '../support/browser';
-import { Cli, type CliProcess, until } from '../support/cli';
+import { Cli, type CliProcess, ROOT, until } from '../support/cli';
 import { type DevServer, startDevServer } from '../support/dev-server';
 import { InstalledProject, packRepository } from '../support/installed-project';
 import { ModelGate, type Pause } from '../support/model-gate';
@@ -22,6 +22,8 @@ const ANSWER =
   'evening. The carrier has not scanned it since, and now reports it as lost. You can wait a few more days in case ' +
   'it turns up, or ask me for a refund.';
 
+const HAS_REFRESHED = "performance.getEntriesByType('resource').some(({ name }) => name.includes('_rsc='))";
+
 const project = new InstalledProject();
 const example = join(project.folder.path, 'package', 'examples', 'chat');
 const openPage = useBrowser();
@@ -32,6 +34,9 @@ let server: DevServer | undefined;
 let cli: Cli;
 let url: string;
 let refundsFile: string;
+let bookingsFile: string;
+/** True: the model refuses every request that ends with a tool's result. */
+let failsAfterTools: boolean;
 let started: CliProcess | undefined;
 
 beforeAll(async () => {
@@ -43,7 +48,12 @@ beforeAll(async () => {
 
 beforeEach(async () => {
   const script = supportScript();
-  model.becomes(async (request) => ({ ...((await script(request)) as { kind: 'answer' }), pace: 0 }));
+  failsAfterTools = false;
+  model.becomes(async (request) =>
+    failsAfterTools && request.messages.at(-1)?.role === 'tool'
+      ? { kind: 'error', status: 403 }
+      : { ...((await script(request)) as { kind: 'answer' }), pace: 0 },
+  );
   const folder = new TemporaryFolder();
   folders.push(folder);
   // The servers start much later. Until then, an outgoing connection could take a port that the system has picked.
@@ -51,6 +61,7 @@ beforeEach(async () => {
   const port = await pickPort(unassigned);
   url = `http://127.0.0.1:${port}`;
   refundsFile = join(folder.path, 'refunds.log');
+  bookingsFile = join(folder.path, 'bookings.log');
   cli = new Cli(folder, {
     // npm and Cadre keep their settings and downloads there.
     HOME: process.env['HOME'] ?? '',
@@ -59,6 +70,7 @@ beforeEach(async () => {
     TEMPORAL_ADDRESS: `127.0.0.1:${await pickPort(unassigned, [port])}`,
     PORT: String(port),
     REFUNDS_FILE: refundsFile,
+    BOOKINGS_FILE: bookingsFile,
     NEXT_TELEMETRY_DISABLED: '1',
   });
 });
@@ -84,7 +96,14 @@ const gatedModel = (): Record<string, string> => ({
   OPENAI_BASE_URL: gate.url,
   OPENAI_API_KEY: 'scripted-key',
 });
-const refunds = (): string => (existsSync(refundsFile) ? readFileSync(refundsFile, 'utf8') : '');
+const readLog = (file: string): string => (existsSync(file) ? readFileSync(file, 'utf8') : '');
+const refunds = (): string => readLog(refundsFile);
+const bookings = (): string[] => readLog(bookingsFile).match(/^\w+ \w+/gm) ?? [];
+const booked = (day: string): string =>
+  `Your delivery is booked for ${day}. The driver will call you an hour before.`;
+const chatIdOf = (page: Page): string => new URL(page.url()).searchParams.get('chat') ?? '';
+const chatItems = (page: Page): Locator => page.getByRole('navigation').getByRole('listitem');
+const toolStates = (page: Page): Promise<string[]> => page.locator('.tool span').allTextContents();
 const button = (page: Page, name: string): Locator => page.getByRole('button', { name, exact: true });
 const texts = (page: Page): Promise<string[]> => page.locator('article .text').allTextContents();
 
@@ -105,6 +124,26 @@ function start(
   return whenReady(started, ready, /Ready in/);
 }
 
+/** Starts Temporal, a worker and the web server as separate processes. `ofWorker`: variables of that first worker. */
+async function startSeparately(ofWorker: Record<string, string> = {}) {
+  server = await startDevServer();
+  const environment = { ...gatedModel(), TEMPORAL_ADDRESS: server.address };
+  // The first test has installed and built the example, unless it was left out.
+  if (!existsSync(join(example, '.next', 'BUILD_ID')))
+    (await start([], environment, /worker ready/)).kill('SIGTERM');
+  await started?.ended;
+  const run = (name: string, args: string[], ready: RegExp, more = {}): Promise<CliProcess> =>
+    whenReady(
+      cli.spawn(join(example, 'node_modules', '.bin', name), args, { ...environment, ...more }),
+      ready,
+    );
+  const startWorker = (more = {}) =>
+    run('cadre', ['worker', '--config', join(example, 'cadre.config.ts')], /worker ready/, more);
+  const startWeb = () => run('next', ['start', example, '--hostname', '127.0.0.1'], /Ready in/);
+  const [worker, web] = await Promise.all([startWorker(ofWorker), startWeb()]);
+  return { worker, web, startWorker, startWeb };
+}
+
 async function signIn(page: Page, user: string): Promise<void> {
   await button(page, user).click();
   await page.getByRole('button', { name: user, pressed: true }).waitFor();
@@ -119,6 +158,27 @@ async function open(): Promise<Page> {
   await signIn(page, 'ada');
   await resumed;
   return page;
+}
+
+/** Loads a page with `navigate`, and waits until it has repeated its last answer. */
+async function load(page: Page, navigate: () => Promise<unknown>): Promise<void> {
+  const resumed = page.waitForResponse(/\/stream$/);
+  await navigate();
+  const response = await resumed;
+  // The page refreshes its list after an answer.
+  if (response.status() === 200) await page.waitForFunction(HAS_REFRESHED);
+  await page.locator('[aria-busy=false]').waitFor();
+}
+
+async function expectChats(page: Page, titles: readonly string[]): Promise<void> {
+  const shown = (): Promise<string[]> => chatItems(page).getByRole('link').allTextContents();
+  await until(async () => (await shown()).join() === titles.join()).catch(() => undefined);
+  expect(await shown()).toEqual(titles);
+}
+
+async function deleteChat(page: Page, title: string): Promise<void> {
+  page.once('dialog', (dialog) => void dialog.accept());
+  await chatItems(page).filter({ hasText: title }).getByRole('button', { name: 'Delete' }).click();
 }
 
 async function send(page: Page, text: string): Promise<void> {
@@ -188,7 +248,8 @@ async function converse({ loseAttempt, restartWebServer }: Faults): Promise<void
 /** Bob knows the ids of Ada's chat, turn and approval. */
 async function expectNoAccessForBob(page: Page): Promise<void> {
   const [api, ada, bob] = [`${url}/api/chat`, { cookie: 'user=ada' }, { cookie: 'user=bob' }];
-  const stream = await (await fetch(`${api}/support-ada/stream`, { headers: ada })).text();
+  const chatId = chatIdOf(page);
+  const stream = await (await fetch(`${api}/${chatId}/stream`, { headers: ada })).text();
   const [turn, id] = [/"messageId":"(.+?)"/, /"approvalId":"(.+?)"/].map((field) => field.exec(stream)?.[1]);
   expect([turn, id]).toEqual([expect.any(String), expect.any(String)]);
   const parts = [{ type: 'tool-refund', state: 'approval-responded', approval: { id, approved: true } }];
@@ -198,15 +259,24 @@ async function expectNoAccessForBob(page: Page): Promise<void> {
       headers: { ...bob, 'content-type': 'application/json' },
       body: JSON.stringify({ id: chat, messages: [{ id: turn, role: 'assistant', parts }] }),
     });
-  const refused = await Promise.all([
-    fetch(`${api}/support-ada/stream`, { headers: bob }),
-    fetch(`${api}/support-ada/stream`, { headers: bob, method: 'DELETE' }),
-    approveIn('support-ada'),
-  ]);
-  expect(refused.map(({ status }) => status)).toEqual([403, 403, 403]);
-  expect(await (await approveIn('support-bob')).text()).toContain('outdated');
+  const tryChat = async (chat: string, headers: Record<string, string>): Promise<number[]> => {
+    const path = encodeURIComponent(chat);
+    const responses = await Promise.all([
+      fetch(`${api}/${path}/stream`, { headers }),
+      fetch(`${api}/${path}/stream`, { headers, method: 'DELETE' }),
+      fetch(`${url}/api/chats/${path}`, { headers, method: 'DELETE' }),
+    ]);
+    return responses.map(({ status }) => status);
+  };
+  expect(await tryChat(chatId, {})).toEqual([403, 403, 403]);
+  expect(await tryChat(`ada/${chatId}`, bob)).toEqual([403, 403, 403]);
+  expect((await approveIn(`ada/${chatId}`)).status).toBe(403);
+  // For Bob, the same id is an empty chat.
+  expect(await tryChat(chatId, bob)).toEqual([204, 204, 202]);
+  expect(await (await approveIn(chatId)).text()).toContain('outdated');
   await signIn(page, 'bob');
   expect(await texts(page)).toEqual([]);
+  await expectChats(page, []);
   await signIn(page, 'ada');
   await button(page, 'Approve').waitFor();
 }
@@ -225,18 +295,7 @@ browserTest('one command starts the example without a key', async () => {
 browserTest(
   'a conversation survives a reload, SIGKILL of the worker and a restart of the web server',
   async () => {
-    server = await startDevServer();
-    const environment = { ...gatedModel(), TEMPORAL_ADDRESS: server.address };
-    // The first test has installed and built the example, unless this one runs alone.
-    if (!existsSync(join(example, '.next', 'BUILD_ID')))
-      (await start([], environment, /worker ready/)).kill('SIGTERM');
-    await started?.ended;
-    const run = (name: string, args: string[], ready: RegExp): Promise<CliProcess> =>
-      whenReady(cli.spawn(join(example, 'node_modules', '.bin', name), args, environment), ready);
-    const startWorker = () =>
-      run('cadre', ['worker', '--config', join(example, 'cadre.config.ts')], /worker ready/);
-    const startWeb = () => run('next', ['start', example, '--hostname', '127.0.0.1'], /Ready in/);
-    const [worker, web] = await Promise.all([startWorker(), startWeb()]);
+    const { worker, web, startWorker, startWeb } = await startSeparately();
     await converse({
       async loseAttempt() {
         worker.kill('SIGKILL');
@@ -253,6 +312,116 @@ browserTest(
     });
   },
 );
+
+/** Changes Friday to Monday. `interruptUndo` runs after Friday's booking is cancelled, but before Cadre knows that. */
+async function editWithUndo(page: Page, interruptUndo: () => Promise<void>): Promise<void> {
+  await send(page, 'Deliver it on Friday.');
+  await expectChats(page, ['Deliver it on Friday.']);
+  expect(bookings()).toEqual(['booked Friday']);
+  await button(page, 'Edit').click();
+  await page.getByLabel('New text').fill('Deliver it on Monday.');
+  await screenshot(page, 'editing');
+  await button(page, 'Save').click();
+  await until(() => bookings().length > 1, PATIENCE);
+  expect(bookings()).toEqual(['booked Friday', 'cancelled Friday']);
+  await screenshot(page, 'undoing');
+  await interruptUndo();
+
+  await button(page, 'Retry').waitFor();
+  const edited = ['Deliver it on Monday.', `I have cancelled Friday. ${booked('Monday')}`];
+  expect(await texts(page)).toEqual(edited);
+  expect(bookings()).toEqual(['booked Friday', 'cancelled Friday', 'booked Monday']);
+  await expectChats(page, ['Deliver it on Monday.']);
+  await load(page, () => page.reload());
+  expect(await texts(page)).toEqual(edited);
+  await screenshot(page, 'edited');
+}
+
+async function failAndRetry(page: Page): Promise<void> {
+  const earlier = bookings().length;
+  failsAfterTools = true;
+  await send(page, 'Deliver it on Tuesday.');
+  await page.locator('[data-status=failed]').waitFor();
+  expect(await toolStates(page)).toEqual(['Undone']);
+  await screenshot(page, 'failed');
+  failsAfterTools = false;
+  await button(page, 'Retry').click();
+  await page.locator('[data-status=completed]').waitFor();
+  expect(await texts(page)).toEqual(['Deliver it on Tuesday.', booked('Tuesday')]);
+  expect(await toolStates(page)).toEqual(['Done']);
+  expect(bookings().slice(earlier)).toEqual(['booked Tuesday', 'cancelled Tuesday', 'booked Tuesday']);
+}
+
+async function stopAndReload(page: Page): Promise<void> {
+  const earlier = bookings().length;
+  const paused = gate.pauseAfter('for Thursday');
+  await send(page, 'And another one on Thursday.');
+  await page.getByText('for Thursday').waitFor();
+  await button(page, 'Stop').click();
+  await page.locator('[data-status=cancelled]').waitFor();
+  (await paused).cut();
+  const half = await texts(page);
+  expect(half.at(-1)).toMatch(/^Your delivery is booked for Thursday.{0,10}$/);
+  expect(await toolStates(page)).toEqual(['Done', 'Undone']);
+  await load(page, () => page.reload());
+  expect(await texts(page)).toEqual(half);
+  expect(await toolStates(page)).toEqual(['Done', 'Undone']);
+  expect(bookings().slice(earlier)).toEqual(['booked Thursday', 'cancelled Thursday']);
+  await screenshot(page, 'stopped');
+}
+
+async function typeDuringApproval(page: Page): Promise<void> {
+  await send(page, 'Refund my order.');
+  await button(page, 'Approve').waitFor();
+  await send(page, 'Wait. Is a refund free?');
+  await page.locator('[data-status=waiting]').nth(1).waitFor();
+  expect((await toolStates(page)).slice(-2)).toEqual(['No longer waiting', 'Needs your approval']);
+  expect(await button(page, 'Approve').count()).toBe(1);
+  await screenshot(page, 'typed');
+  expect(refunds()).toBe('');
+  await button(page, 'Approve').click();
+  await page.locator('[data-status=completed]').waitFor();
+  expect(refunds()).toBe('A-17 120\n');
+}
+
+browserTest('a user edits, retries, stops and deletes chats, and an undo survives SIGKILL', async () => {
+  const preload = join(ROOT, 'test', 'support', 'hang-after-cancel.js');
+  const { worker, startWorker } = await startSeparately({
+    NODE_OPTIONS: `--require ${JSON.stringify(preload)}`,
+  });
+  const page = await open();
+  const newChat = (): Promise<void> => load(page, () => page.getByRole('link', { name: 'New chat' }).click());
+  await editWithUndo(page, async () => {
+    worker.kill('SIGKILL');
+    await startWorker();
+  });
+  const first = page.url();
+  await newChat();
+  await failAndRetry(page);
+  await stopAndReload(page);
+  await newChat();
+  await typeDuringApproval(page);
+  await expectChats(page, ['Refund my order.', 'Deliver it on Tuesday.', 'Deliver it on Monday.']);
+
+  await deleteChat(page, 'Monday');
+  await expectChats(page, ['Refund my order.', 'Deliver it on Tuesday.']);
+  // A chat with an unfinished turn can be deleted too. A new chat takes its place.
+  await send(page, 'Refund it again.');
+  await button(page, 'Approve').waitFor();
+  await load(page, () => deleteChat(page, 'Refund'));
+  expect(await texts(page)).toEqual([]);
+  await expectChats(page, ['Deliver it on Tuesday.']);
+  await screenshot(page, 'deleted');
+  // The messages go first. The test does not wait for Temporal, which needs up to a minute for the histories.
+  const readFirst = async (): Promise<string> => {
+    const response = await fetch(first, { headers: { cookie: 'user=ada' } });
+    return response.ok ? response.text() : 'Monday';
+  };
+  await until(async () => !(await readFirst()).includes('Monday'));
+  await load(page, () => chatItems(page).getByRole('link').click());
+  expect((await texts(page))[0]).toBe('Deliver it on Tuesday.');
+  expect(refunds()).toBe('A-17 120\n');
+});
 
 const serverlessTest = process.env['CADRE_TEST_CONTROLLER'] === '0' ? test.skip : browserTest;
 

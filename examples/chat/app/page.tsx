@@ -1,11 +1,16 @@
+import { redirect } from 'next/navigation';
 import type { ReactNode } from 'react';
-import { accessOf, chat } from '../lib/chat';
+import { authorize, chat, listChats } from '../lib/chat';
 import { USERS, signIn, signedInUser } from '../lib/session';
+import { ChatList } from './chat-list';
 import { Conversation } from './conversation';
 
-export default async function Page(): Promise<ReactNode> {
+export default async function Page({ searchParams }: PageProps<'/'>): Promise<ReactNode> {
+  const { chat: id } = await searchParams;
+  // A new chat is only an id until its first message.
+  if (typeof id !== 'string') redirect(`/?chat=${crypto.randomUUID()}`);
   const user = await signedInUser();
-  const access = user === undefined ? undefined : accessOf(user);
+  const access = await authorize(id);
   return (
     <main>
       <header>
@@ -19,10 +24,11 @@ export default async function Page(): Promise<ReactNode> {
           ))}
         </form>
       </header>
+      {user !== undefined && <ChatList chats={await listChats(user)} current={id} />}
       {access === undefined ? (
-        <p className="empty">Choose a user to start.</p>
+        <p className="empty">{user === undefined ? 'Choose a user to start.' : 'There is no such chat.'}</p>
       ) : (
-        <Conversation key={access.thread} id={access.thread} history={await chat.messages(access)} />
+        <Conversation key={access.thread} id={id} history={await chat.messages(access)} />
       )}
     </main>
   );

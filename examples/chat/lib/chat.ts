@@ -2,16 +2,41 @@ import { CadreClient } from 'cadre/client';
 import { type ChatAccess, chatHandler } from 'cadre/http';
 import { signedInUser } from './session';
 
-/** Each user has one thread. */
-export function accessOf(user: string): ChatAccess {
-  return { thread: `support-${user}`, agent: 'support', context: { user }, approver: user };
+let connecting: Promise<CadreClient> | undefined;
+
+/** Returns the shared client. A failed connection is not kept. */
+export function connect(): Promise<CadreClient> {
+  connecting ??= CadreClient.connect({ cadre: 'shop' }).catch((error: unknown) => {
+    connecting = undefined;
+    throw error;
+  });
+  return connecting;
 }
 
-export const chat = chatHandler({
-  client: () => CadreClient.connect({ cadre: 'shop' }),
-  async authorize(_request, { chatId }) {
-    const user = await signedInUser();
-    const access = user === undefined ? undefined : accessOf(user);
-    return access?.thread === chatId ? access : undefined;
-  },
-});
+/** The browser chooses `chatId`. The thread's id starts with the user, so no id leads to another user's chat. */
+export async function authorize(chatId: string) {
+  const user = await signedInUser();
+  if (user === undefined || !/^[\w-]{1,64}$/.test(chatId)) return undefined;
+  return {
+    thread: `${user}/${chatId}`,
+    owner: user,
+    agent: 'support',
+    context: { user },
+    approver: user,
+    // Edit and Retry first undo the last turn.
+    undo: true,
+  } satisfies ChatAccess;
+}
+
+export const chat = chatHandler({ client: connect, authorize: (_request, { chatId }) => authorize(chatId) });
+
+export interface ListedChat {
+  id: string;
+  title: string;
+}
+
+/** Returns the user's chats, the most recently active first. */
+export async function listChats(user: string): Promise<ListedChat[]> {
+  const threads = await (await connect()).threads({ owner: user });
+  return threads.map(({ id, first }) => ({ id: id.slice(`${user}/`.length), title: first.text }));
+}

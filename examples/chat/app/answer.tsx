@@ -7,7 +7,8 @@ import {
 import type { ChatMessage } from 'cadre/http';
 import type { ReactNode } from 'react';
 
-type Respond = ChatAddToolApproveResponseFunction;
+/** Only the last message can be approved, so the others have no such function. */
+type Respond = ChatAddToolApproveResponseFunction | undefined;
 
 const STATES: Record<ToolUIPart['state'], string> = {
   'input-streaming': 'Running',
@@ -19,12 +20,15 @@ const STATES: Record<ToolUIPart['state'], string> = {
   'output-denied': 'Denied',
 };
 
-export function Message({ message, respond }: { message: ChatMessage; respond: Respond }): ReactNode {
-  const status = message.metadata?.status;
+export function Answer({ message, respond }: { message: ChatMessage; respond: Respond }): ReactNode {
+  const { status, undone = [] } = message.metadata ?? {};
   return (
-    <article className={message.role} data-status={status}>
+    <article data-status={status}>
       {message.parts.map((part, index) => {
-        if (isStaticToolUIPart(part)) return <Tool key={index} part={part} respond={respond} />;
+        if (isStaticToolUIPart(part))
+          return (
+            <Tool key={index} part={part} isUndone={undone.includes(part.toolCallId)} respond={respond} />
+          );
         if (part.type !== 'text' && part.type !== 'reasoning') return null;
         return (
           <p key={index} className={part.type}>
@@ -33,19 +37,29 @@ export function Message({ message, respond }: { message: ChatMessage; respond: R
         );
       })}
       {status === 'cancelled' && <p className="reasoning">Stopped</p>}
-      {status === 'failed' && <p className="reasoning">Failed</p>}
+      {status === 'failed' && <p className="notice">The answer failed.</p>}
     </article>
   );
 }
 
-function Tool({ part, respond }: { part: ToolUIPart; respond: Respond }): ReactNode {
+function Tool({
+  part,
+  isUndone,
+  respond,
+}: {
+  part: ToolUIPart;
+  isUndone: boolean;
+  respond: Respond;
+}): ReactNode {
+  const isClosed = part.state === 'approval-requested' && respond === undefined;
+  const label = isUndone ? 'Undone' : isClosed ? 'No longer waiting' : STATES[part.state];
   return (
-    <div className="tool" data-state={part.state}>
+    <div className="tool" data-label={label}>
       <code>
         {getToolName(part)}({JSON.stringify(part.input)})
       </code>
-      <span>{STATES[part.state]}</span>
-      {part.state === 'approval-requested' && (
+      <span>{label}</span>
+      {part.state === 'approval-requested' && respond && (
         <div>
           <button className="primary" onClick={() => void respond({ id: part.approval.id, approved: true })}>
             Approve
