@@ -1,4 +1,4 @@
-import { isCancellation } from '@temporalio/workflow';
+import { isCancellation, sleep } from '@temporalio/workflow';
 import { failureInfo } from '../../core/failure-info';
 import { acquireLock, releaseLock } from './locking';
 import type { TaskRecord } from '../task/task-record';
@@ -13,11 +13,23 @@ export async function claimLock(task: TaskRecord): Promise<void> {
   if (key === undefined || locked) return;
   task.record({ type: 'lockRequested', key });
   try {
-    await acquireLock(task.envelope('lock', 'lock'), takenBack ? { key, waits: true } : { key });
+    await (takenBack ? waitForLock(task, key) : acquireLock(task.envelope('lock', 'lock'), { key }));
     task.record({ type: 'lockAcquired', key });
   } catch (error) {
     if (!isCancellation(error)) task.record({ type: 'lockRefused', key, failure: failureInfo(error) });
     throw error;
+  }
+}
+
+/** The activity waits itself, except on a worker of an earlier version. */
+async function waitForLock(task: TaskRecord, key: string): Promise<void> {
+  for (;;) {
+    try {
+      return await acquireLock(task.envelope('lock', 'lock'), { key, waits: true });
+    } catch (error) {
+      if (failureInfo(error).type !== 'LockHeld') throw error;
+      await sleep('1 minute', { summary: 'wait for the lock' });
+    }
   }
 }
 
