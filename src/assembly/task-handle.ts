@@ -122,7 +122,7 @@ export class TaskHandle<Result = Record<string, unknown>> {
     return { namespace: client.options.namespace, id, artifacts, events };
   }
 
-  /** @internal Yields the events and the streamed text in order, for `--follow`. */
+  /** Yields the events and the streamed text in order, for `--follow`. */
   async *eventsAndText(signal: AbortSignal): AsyncGenerator<LoggedTaskEvent | StreamedText> {
     yield* readEventsAndText(this.outputSource(), { signal, tolerant: true });
   }

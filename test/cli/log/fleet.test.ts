@@ -3,7 +3,7 @@ import type { CadreClient } from '../../../src/assembly/cadre-client';
 import type { FleetCut } from '../../../src/client/deployment/fleet';
 import { pickPort } from '../../../src/features/dev-server/worker';
 import { step } from '../../support/agents';
-import { type Ended, json, sane, until } from '../../support/cli';
+import { type CliProcess, type Ended, json, sane, until } from '../../support/cli';
 import { memorySource } from '../../support/cli-memory';
 import { CliStage } from '../../support/cli-stage';
 
@@ -34,11 +34,18 @@ beforeAll(async () => {
   await client.task('verdict').answer('judge', 'yes', { hash });
   await client.task('verdict').result();
   await until(async () => (await client.checkKnowledge()).agree && (await client.agents()).length === 1);
-  // The rest needs no worker. SIGTERM lets it finish its work, because a replica with an interrupted workflow
-  // task counts as busy.
+  // The rest needs no worker. A replica counts as busy if its gossip timer fires while the worker stops.
+  await stopWhenIdle(worker);
+  while (await isBusy()) await stopWhenIdle(await cli.worker());
+});
+
+const isBusy = async (): Promise<boolean> => (await client.fleetAt()).agents.some(({ busy }) => busy);
+
+async function stopWhenIdle(worker: CliProcess): Promise<void> {
+  await until(async () => !(await isBusy()));
   worker.kill('SIGTERM');
   await worker.ended;
-});
+}
 
 afterAll(() => cli.close());
 

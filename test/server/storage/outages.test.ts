@@ -90,6 +90,21 @@ const down = <Store extends object>(store: Store, method: keyof Store) =>
     .mockRejectedValue(
       new CadreError(store === FileLedger.prototype ? 'LedgerUnavailable' : 'ArtifactsUnavailable', 'Down'),
     );
+const record = Reflect.get(FileArtifactStore.prototype, 'record');
+const refuse = (): Promise<never> => Promise.reject(new CadreError('ArtifactsUnavailable', 'Down'));
+
+/** Answers the writes of large values until the returned mock is restored. Other records are still written. */
+function largeWrites(answer: () => Promise<Uint8Array> | undefined = refuse) {
+  const outage = jest.fn(answer);
+  jest.spyOn(FileArtifactStore.prototype, 'record').mockImplementation(function (
+    this: FileArtifactStore,
+    name,
+    content,
+  ) {
+    return (content.length < LARGE.length ? undefined : outage()) ?? record.call(this, name, content);
+  });
+  return outage;
+}
 const start = (...steps: ReturnType<typeof step>[]): Promise<TaskHandle> =>
   cadre.client.start({ goal: 'outage', plan: { steps } });
 async function typesOf(task: TaskHandle<unknown>): Promise<string[]> {
@@ -100,10 +115,10 @@ async function typesOf(task: TaskHandle<unknown>): Promise<string[]> {
 const stateOf = async (task: TaskHandle, id: string) => (await task.describe()).state.steps[id];
 
 test.each([
-  ['a large output', 'exporter', FileArtifactStore.prototype, 'put', ['export 1']],
-  ['the outcome of an effect', 'payer', FileLedger.prototype, 'settle', ['pay 1']],
-])('the worker keeps %s until it can be written', async (_what, name, store, method, expected) => {
-  const outage = down(store, method as never);
+  ['a large output', 'exporter', () => largeWrites(), ['export 1']],
+  ['the outcome of an effect', 'payer', () => down(FileLedger.prototype, 'settle'), ['pay 1']],
+])('the worker keeps %s until it can be written', async (_what, name, begin, expected) => {
+  const outage = begin();
   const task = await start(step('one', name));
   await until(() => outage.mock.calls.length >= 4);
   outage.mockRestore();
@@ -124,7 +139,7 @@ test("the worker keeps a model's answer, and the breaker ignores the call", asyn
 });
 
 test('a step waits through an outage that outlasts its time limit, without using an attempt', async () => {
-  const outage = down(FileArtifactStore.prototype, 'put');
+  const outage = largeWrites();
   const task = await start(step('one', 'hasty'));
   await until(async () => (await stateOf(task, 'one'))?.kind === 'refused');
   expect(await stateOf(task, 'one')).toMatchObject({ breaker: 'artifact store' });
@@ -134,7 +149,7 @@ test('a step waits through an outage that outlasts its time limit, without using
 });
 
 test('a request that hangs until the time limit counts as an outage', async () => {
-  const outage = jest.spyOn(FileArtifactStore.prototype, 'put').mockReturnValue(new Promise(() => undefined));
+  const outage = largeWrites(() => new Promise(() => undefined));
   const task = await start(step('one', 'hasty'));
   await until(async () => (await stateOf(task, 'one'))?.kind === 'refused');
   outage.mockRestore();
@@ -143,7 +158,7 @@ test('a request that hangs until the time limit counts as an outage', async () =
 });
 
 test('a cancellation ends the wait', async () => {
-  const outage = down(FileArtifactStore.prototype, 'put');
+  const outage = largeWrites();
   const task = await start(step('one', 'exporter'));
   await until(() => outage.mock.calls.length >= 2);
   await task.cancel();
@@ -179,23 +194,15 @@ test('a row keeps an answer through an outage that outlasts its time limit, and 
 });
 
 test("a row's pass waits for the store, and its range continues", async () => {
-  const put = Reflect.get(FileArtifactStore.prototype, 'put');
   const ranges: number[] = [];
-  jest.spyOn(FileArtifactStore.prototype, 'put').mockImplementation(function (
-    this: FileArtifactStore,
-    content,
-  ) {
-    if (content.length < LARGE.length || ranges.length === 2) return put.call(this, content);
-    ranges.push(activityInfo().attempt);
-    return Promise.reject(new CadreError('ArtifactsUnavailable', 'Down'));
-  });
+  largeWrites(() => (ranges.length === 2 ? undefined : (ranges.push(activityInfo().attempt), refuse())));
   const batch = await cadre.client.batch({ task: 'reading', rows: [{}] });
   expect((await batch.results().next()).value).toMatchObject({ kind: 'completed', output: LARGE.length });
   expect(ranges).toEqual([1, 1]);
 });
 
 test("a task's pass waits for the store, and asks no person", async () => {
-  const outage = down(FileArtifactStore.prototype, 'put');
+  const outage = largeWrites();
   const task = await cadre.client.start('reading', {});
   await until(() => outage.mock.calls.length >= 8);
   outage.mockRestore();
@@ -225,9 +232,13 @@ test('the results of a batch wait for the store', async () => {
 });
 
 test('missing data parks the step until a person has restored it', async () => {
-  const missing = jest
-    .spyOn(FileArtifactStore.prototype, 'get')
-    .mockRejectedValue(new CadreError('ArtifactMissing', 'Gone'));
+  const recall = Reflect.get(FileArtifactStore.prototype, 'recall');
+  const missing = jest.spyOn(FileArtifactStore.prototype, 'recall').mockImplementation(function (
+    this: FileArtifactStore,
+    name,
+  ) {
+    return name.startsWith('copies/') ? Promise.resolve(undefined) : recall.call(this, name);
+  });
   const task = await start(
     step('one', 'exporter'),
     step('two', 'reader', { needs: ['one'], input: { $output: 'one' } }),

@@ -78,7 +78,7 @@ test('an attempt on another machine reuses the recorded calls in the bucket, whi
 
   const keys = [...bucket.objects.keys()];
   expect(keys.filter((key) => /^cadre\/tasks\/.+\/calls\//.test(key)).length).toBeGreaterThanOrEqual(3);
-  expect(keys.filter((key) => /^cadre\/[0-9a-f]{2}\//.test(key))).not.toEqual([]);
+  expect(keys.filter((key) => /^cadre\/copies\/[0-9a-f]{64}\//.test(key))).not.toEqual([]);
   for (const name of ['one', 'two']) expect(existsSync(join(cli.folder.path, name, 'artifacts'))).toBe(false);
   const shown = await cli.run(['why', 'share', 'call'], bucket.environment());
   expect(shown.stdout).toContain(`{"by":[${first.pid},`);

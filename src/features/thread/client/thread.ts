@@ -55,7 +55,7 @@ export interface ThreadSendOptions {
   readonly undo?: boolean;
 }
 
-/** @internal A message from the chat handler. */
+/** A message from the chat handler. */
 export interface Submission extends ThreadSendOptions {
   readonly text: string;
   /** Present if the message is refused while other turns than these are unfinished. */
