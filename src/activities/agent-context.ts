@@ -10,6 +10,7 @@ import type { Once } from './once';
 import type { CallAgent } from './delegation/call';
 import type { Stored } from '../core/stored';
 import type { ScopeFields } from '../core/task-scope';
+import type { StoredFolder } from '../core/stored-folder';
 
 /** Context of one attempt: the second argument of an agent's `act` and `compensate`. */
 export interface AgentContext extends ScopeFields {
@@ -34,6 +35,8 @@ export interface AgentContext extends ScopeFields {
   readonly caller?: string;
   /** Text of the conversation that the caller has handed over. Model agents continue it. */
   readonly conversation?: Stored<string>;
+  /** The version of the caller's workspace when it made the call. */
+  readonly workspace?: StoredFolder;
   /** Workflow id of the task. */
   readonly task: string;
   /**

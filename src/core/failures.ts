@@ -46,6 +46,14 @@ export const FAILURES = {
     retryable: true,
     fix: "If the program did not start, correct the agent's `command`, `root` or `cwd`. Otherwise, read its standard error in the worker's log, and run the program there by hand with the same input.",
   },
+  SandboxFailed: {
+    retryable: true,
+    fix: 'Check that the worker can reach the sandbox, and that the command in `workspace.setup` works on the uploaded folder.',
+  },
+  MergeConflict: {
+    retryable: false,
+    fix: 'Catch the failure, and let an agent make the change again on the other version.',
+  },
   CheckpointTooLarge: {
     retryable: false,
     fix: 'Store the value with `context.artifacts`, and put its reference into the checkpoint.',

@@ -1,6 +1,7 @@
 import { isStoredFile } from '../core/stored-file';
 import { isRecord } from '../core/json';
 import { oneLine } from '../core/one-line';
+import { isStoredFolder, nameFolder } from '../core/stored-folder';
 
 /** The name of a field, and its value on one line. */
 export type Field = readonly [name: string, text: string];
@@ -10,7 +11,10 @@ export const FIELDS_MAXIMUM = 20;
 
 /** Returns the first fields of an object for a title or a table. Any other value becomes one field named `name`. */
 export function fieldsOf(value: unknown, name: string): Field[] {
-  const entries = isRecord(value) && !isStoredFile(value) ? Object.entries(value) : [[name, value] as const];
+  const entries =
+    isRecord(value) && !isStoredFile(value) && !isStoredFolder(value)
+      ? Object.entries(value)
+      : [[name, value] as const];
   return entries.slice(0, FIELDS_MAXIMUM).map(([key, one]) => [cellOf(key), cellOf(one)]);
 }
 
@@ -19,6 +23,7 @@ export function textOf(value: unknown, depth = 0): string {
   if (typeof value !== 'object' || value === null)
     return typeof value === 'string' ? value : JSON.stringify(value ?? null);
   if (isStoredFile(value)) return value.name;
+  if (isStoredFolder(value)) return nameFolder(value);
   // Very deep values would exhaust the stack.
   if (depth > 10) return JSON.stringify(value);
   const parts = Array.isArray(value)

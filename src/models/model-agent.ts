@@ -32,9 +32,46 @@ import { holdsUntrusted } from '../util/untrusted';
 import { StepTranscript } from './loop/transcript';
 import { checkNumber, makeAgentLoop, makeModelLoop } from './loop/loop-factory';
 import type { Answer, LoopSettings, Model, Reading } from './loop/conversation-options';
-import type { ModelAgentDefinition, WrappedAgentDefinition } from './model-definition';
+import type { ModelAgentDefinition, WorkspaceField, WrappedAgentDefinition } from './model-definition';
 import type { ToolRights } from './tools/tool-types';
+import type { WithWorkspace } from '../core/stored-folder';
+import { Workspace } from './workspace/workspace';
+import { callLimitOf, readWorkspace, withWorkspaceSchema } from './workspace/options';
 
+/** The result of an agent to which the conversation is handed. Its workspace becomes that of the step. */
+type ResultOf<Output> = Output extends WithWorkspace<infer Result> ? Result : Output;
+
+/**
+ * Defines an agent that uses a model and works on files. It returns `{ result, workspace }`: the answer, and the new
+ * version of the folder.
+ *
+ * @example
+ * const coder = modelAgent({
+ *   name: 'coder',
+ *   description: 'Fixes a bug',
+ *   instructions: 'Fix the bug.',
+ *   input: z.object({ bug: z.string(), repo: folder() }),
+ *   workspace: ({ repo }) => repo,
+ * });
+ */
+export function modelAgent<
+  Input = unknown,
+  Output = string,
+  const Name extends string = string,
+  Tools = Record<string, never>,
+  const Handoffs extends readonly AnyAgent[] = [],
+  Given = unknown,
+>(
+  definition: (ModelAgentDefinition<Input, Output, Tools> | WrappedAgentDefinition<Input, Output>) &
+    WorkspaceField<Input> & {
+      readonly name: Name;
+      readonly input?: StandardSchemaV1<Given, Input>;
+      readonly handoffs?: Handoffs;
+    },
+): Agent<Input, WithWorkspace<Output | NoInfer<ResultOf<OutputOf<Handoffs[number]>>>>> & {
+  readonly name: Name;
+  readonly input: StandardSchemaV1<Given, Input>;
+};
 /**
  * Defines an agent that uses a model. Without `output`, the agent returns the text of the answer.
  *
@@ -97,14 +134,16 @@ export function modelAgent<
   definition: (
     | (ModelAgentDefinition<Input, Output, Tools> & { readonly agent?: undefined })
     | (WrappedAgentDefinition<Input, Output> & { readonly model?: undefined; readonly tools?: undefined })
-  ) & { readonly name: Name },
+  ) &
+    Partial<WorkspaceField<Input>> & { readonly name: Name },
 ): Agent<Input, Output> & { readonly name: Name };
 export function modelAgent<Input, Output, Name extends string>(
-  definition: (ModelAgentDefinition<Input, Output, unknown> | WrappedAgentDefinition<Input, Output>) & {
-    readonly name: Name;
-  },
-): Agent<Input, Output> & { readonly name: Name } {
-  const { input, output, maxSteps = STEPS, stream, policy, ...rest } = definition;
+  definition: (ModelAgentDefinition<Input, Output, unknown> | WrappedAgentDefinition<Input, Output>) &
+    Partial<WorkspaceField<Input>> & {
+      readonly name: Name;
+    },
+): AnyAgent {
+  const { input, output, maxSteps = STEPS, stream, policy, workspace: option, ...rest } = definition;
   checkNumber(definition.name, 'maxSteps', maxSteps, STEPS_RANGE);
   if (stream !== undefined && typeof stream !== 'boolean')
     throw invalid(definition.name, 'stream', 'true or false', stream);
@@ -115,14 +154,22 @@ export function modelAgent<Input, Output, Name extends string>(
   const factory = 'agent' in definition ? makeAgentLoop(definition) : makeModelLoop(definition);
   const toolNames = Object.keys(('agent' in definition ? definition.rights : definition.tools) ?? {});
   const delegates = readDelegates(definition.name, definition, toolNames);
+  const space =
+    option === undefined
+      ? undefined
+      : readWorkspace(definition.name, option, [...toolNames, ...delegates.keys()]);
+  const returned = (space ? withWorkspaceSchema(output) : (output ?? ANYTHING)) as StandardSchemaV1<
+    unknown,
+    Output
+  >;
   const { toolSteps } = factory;
   const agents = [...[...delegates.values()].map((one) => one.agent), ...toolSteps.values()];
   const agent = defineAgent<Input, Output, Name>({
     ...without(rest, OWN_FIELDS),
     name: definition.name,
     input: input ?? (ANYTHING as StandardSchemaV1<unknown, Input>),
-    output: output ?? (ANYTHING as StandardSchemaV1<unknown, Output>),
-    policy: modelPolicy(factory.model, policy),
+    output: returned,
+    policy: modelPolicy(factory.model, space ? { startToClose: callLimitOf(space), ...policy } : policy),
     resumable: true,
     ...(agents.length === 0 ? {} : { agents }),
     settings: [
@@ -134,13 +181,21 @@ export function modelAgent<Input, Output, Name extends string>(
         .slice(1)
         .map((one) => modelName(one as Model)),
       ...readPromptFunctions(definition),
+      ...(space
+        ? [`workspace: ${JSON.stringify(space)} ${String(space.from)} ${String(space.rights.approval)}`]
+        : []),
     ],
     act: async (given, context) => {
       const asked = output === undefined ? undefined : structured(context, output);
-      const said = await factory.open(context);
+      const opened = await factory.open(context);
+      const turn = await Turn.of(definition, given, context);
       const transcript = new StepTranscript(context, { name: definition.name, input: given });
-      const tools = new ToolRun(transcript.context, definition.name);
-      const delegation = new Delegation(definition.name, delegates, transcript.context, tools);
+      const inherited = context.workspace ?? turn?.workspace;
+      const workspace =
+        space && (await Workspace.open(definition.name, space, given, transcript.context, inherited));
+      const said = workspace?.addTools(opened) ?? opened;
+      const tools = new ToolRun(transcript.context, definition.name, workspace);
+      const delegation = new Delegation(definition.name, delegates, transcript.context, tools, workspace);
       const instructions =
         typeof definition.instructions === 'function'
           ? await new PromptFunctions(definition.name, given, context).instructions(definition.instructions)
@@ -163,12 +218,19 @@ export function modelAgent<Input, Output, Name extends string>(
         read:
           asked === undefined ? makeAnswerReader<Output>(said.settings) : (_answer, text) => asked.read(text),
       };
-      const turn = await Turn.of(definition, given, context);
-      const answer = await (turn?.converse(conversation) ??
+      const answer = await (
+        turn?.converse(conversation) ??
         converse({
           ...conversation,
           prompt: await withHandedFiles(await buildPrompt(definition, given, context), context),
-        }));
+        })
+      ).finally(() => workspace?.close());
+      if (workspace !== undefined) {
+        // A thread keeps its workspace itself, so the output of a turn is only the answer.
+        const whole = turn ? answer : workspace.addTo(answer, delegation.handsOver);
+        markParsed(context, returned, whole);
+        return whole as Output;
+      }
       // The schema of the other agent has checked its output.
       if (output !== undefined && delegation.handsOver) markParsed(context, output, answer);
       return answer;

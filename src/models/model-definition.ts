@@ -10,6 +10,7 @@ import type { ReasoningEffort } from './providers/reasoning-effort';
 import type { ModelTools } from './tools/model-tools';
 import type { ToolCompensation } from './tools/tool-step';
 import type { ToolRights } from './tools/tool-types';
+import type { WorkspaceOption } from './workspace/options';
 
 /** Fields that both kinds of model agents have in addition to those of `defineAgent`. */
 interface Common<Input, Output>
@@ -92,4 +93,13 @@ export interface WrappedAgentDefinition<Input, Output> extends Common<Input, Out
   readonly instructions?: PromptFunction<NoInfer<Input>, string>;
   /** Rights of the agent's tools, by name. Required for each tool. Default: the agent has no tools. */
   readonly rights?: Readonly<Record<string, ToolRights & ToolCompensation>>;
+}
+
+/** The option of {@link modelAgent} that changes the agent's output to `{ result, workspace }`. */
+export interface WorkspaceField<Input> {
+  /**
+   * Gives the model a folder, with tools to read, write, edit and search files and to run commands. A function returns
+   * the version to start with, and true starts with an empty folder. Default: no workspace.
+   */
+  readonly workspace: WorkspaceOption<NoInfer<Input>>;
 }

@@ -9,14 +9,20 @@ import { referenceOf } from './artifact-path';
 import type { ArtifactStore } from './artifact-store';
 import { mediaTypeOf } from './media-type';
 import { lastCharacters } from '../core/one-line';
-import { ADOPT, type OwningStore } from './copies/owned-store';
-import { isArtifactReference } from '../core/stored';
+import { ADOPT } from './copies/owned-store';
+import { type ArtifactReference, isArtifactReference } from '../core/stored';
 import { unlessMissing } from './copies/find-copy';
+import { type StoredFolder, isStoredFolder } from '../core/stored-folder';
+import { listFolderParts, localPathOf, storeFolder } from './folder/store-folder';
+import type { FolderStore } from './folder/packs';
 
-export type FileStore = OwningStore;
+export type FileStore = FolderStore;
 
 /** Computes references and stores nothing, for validating inputs. */
-export const NO_STORE: FileStore = { put: referenceOf };
+export const NO_STORE: FileStore = {
+  put: referenceOf,
+  get: ({ artifact }) => Promise.reject(new CadreError('ArtifactMissing', `${artifact} is not stored`)),
+};
 
 const NAME_MAXIMUM_LENGTH = 255;
 
@@ -45,24 +51,25 @@ export async function storePath(artifacts: FileStore, path: string): Promise<Sto
 }
 
 /**
- * Returns `value` with each `File` and `Blob` stored and replaced. Returns the same value if it has none. The owner
+ * Returns `value` with each `File`, `Blob` and local folder stored and replaced. Returns the same value if it has none. The owner
  * also gets the files that were stored before.
  */
 export async function storeFiles(artifacts: FileStore, value: unknown): Promise<unknown> {
   await adoptFiles(artifacts, value);
-  const blobs = listObjects(value).filter(isBlob);
-  if (blobs.length === 0) return value;
-  const stored = new Map<unknown, StoredFile>();
-  for (const blob of blobs) stored.set(blob, await storeFile(artifacts, blob));
+  const stored = new Map<unknown, StoredFile | StoredFolder>();
+  for (const item of listObjects(value)) {
+    const path = localPathOf(item);
+    if (path !== undefined) stored.set(item, await storeFolder(artifacts, path));
+    else if (isBlob(item)) stored.set(item, await storeFile(artifacts, item));
+  }
+  if (stored.size === 0) return value;
   return JSON.parse(JSON.stringify(value, (_key, item: unknown) => stored.get(item) ?? item));
 }
 
 /** Gives the store's owner a copy of each artifact that `value` refers to. */
 export async function adoptFiles(artifacts: FileStore, value: unknown): Promise<void> {
   if (artifacts[ADOPT] === undefined) return;
-  const references = listObjects(value).filter(isArtifactReference);
-  for (const reference of new Map(references.map((one) => [one.artifact, one])).values())
-    await artifacts[ADOPT](reference);
+  for (const reference of await listReferences(artifacts, value)) await artifacts[ADOPT](reference);
 }
 
 /** Stores each artifact that `value` refers to without an owner, so that no deletion removes it. */
@@ -70,10 +77,18 @@ export async function keepFiles(
   artifacts: Pick<ArtifactStore, 'put' | 'get'>,
   value: unknown,
 ): Promise<void> {
-  for (const reference of listObjects(value).filter(isArtifactReference)) {
+  for (const reference of await listReferences(artifacts, value)) {
     const content = await artifacts.get(reference).catch(unlessMissing);
     if (content !== undefined) await artifacts.put(content);
   }
+}
+
+/** Returns each artifact that `value` refers to once, including the parts of folders. */
+async function listReferences(artifacts: FileStore, value: unknown): Promise<ArtifactReference[]> {
+  const references = listObjects(value).filter(isArtifactReference);
+  for (const folder of references.filter(isStoredFolder))
+    references.push(...(await listFolderParts(artifacts, folder)));
+  return [...new Map(references.map((one) => [one.artifact, one])).values()];
 }
 
 /** Does not recurse, because inputs may be deep or cyclic. Later checks refuse those with a clear message. */

@@ -4,7 +4,7 @@ import { strictJson } from '../core/strict-json';
 import type { ArtifactStore } from './artifact-store';
 import { isSmall, readJson, textBytes, writeJson } from './large-json';
 import { ADOPT, type OwningStore, putOwned } from './copies/owned-store';
-import { adoptFiles } from './store-file';
+import { type FileStore, adoptFiles } from './store-file';
 
 /**
  * Maximum size of a value as JSON, in bytes. Version 0.1.0 could not store larger values either: its worker
@@ -34,7 +34,7 @@ export async function store<Value>(
 
 /** Like {@link store} for a result. The task gets its own copy of each file in it that another task owns. */
 export async function storeResult<Value>(
-  artifacts: OwningStore,
+  artifacts: FileStore,
   value: Value,
   inlineMaximum: number,
   what: string,

@@ -23,6 +23,7 @@ export const builtFunction: BuiltFunction | undefined =
 /** Names of files in the function's folder. */
 export const WORKFLOWS_FILE = 'workflows.js';
 export const WORKER_THREADS_FILE = 'agent-threads.js';
+export const SHELL_THREAD_FILE = 'shell-thread.js';
 
 /**
  * Key in `globalThis` for a list. While `cadre build lambda` loads a module, `lambdaWorker` adds its

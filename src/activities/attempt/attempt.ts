@@ -60,6 +60,7 @@ export interface AttemptStart extends TaskGoal {
   readonly madeByCode?: ActRequest['madeByCode'];
   readonly caller?: string;
   readonly conversation?: StepInputs['conversation'];
+  readonly workspace?: StepInputs['workspace'];
   readonly untrusted?: string;
   /** Absent: the agent cannot call other agents. */
   readonly delegation?: AgentCalls | undefined;
@@ -381,7 +382,7 @@ export class Attempt {
     const bind = (copy: () => AgentContext): ContextModels =>
       bindModels(start.models ?? {}, this, scope, start.handedBack?.waited === true, copy);
     const signal = (): AbortSignal => this.signal;
-    const { delegation, caller, conversation } = start;
+    const { delegation, caller, conversation, workspace } = start;
     const tracked = <Result>(work: () => Promise<Result>): Promise<Result> =>
       delegation?.uninterrupted(work) ?? work();
     const calls: RecordedCalls = {
@@ -396,7 +397,9 @@ export class Attempt {
       instruction,
       inputFrom: listInputSteps(envelope, start),
       step,
-      ...(caller === undefined || delegation === undefined ? {} : omitUndefined({ caller, conversation })),
+      ...(caller === undefined || delegation === undefined
+        ? {}
+        : omitUndefined({ caller, conversation, workspace })),
       task,
       ...scopeFields(envelope),
       parent: { task, ...spendingOf(envelope.budget ?? { lines: [] }), ...readScope(envelope) },

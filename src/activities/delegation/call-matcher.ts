@@ -72,7 +72,7 @@ export class CallMatcher {
     all: HandoffOptions & VoteCallOptions = {},
   ): MatchedCall {
     checkAgents(who, 'call');
-    const { trusted, id: own, conversation, place, toolCallId, ...options } = all;
+    const { trusted, id: own, conversation, workspace, place, toolCallId, ...options } = all;
     const placed = this.findAt(place);
     if (placed !== undefined) return this.take(placed);
     const name = 'name' in who ? who.name : 'vote';
@@ -91,7 +91,7 @@ export class CallMatcher {
       untrusted,
       (id) => ({
         ...makeStep(id, who, undefined, options),
-        ...omitUndefined({ input, conversation }),
+        ...omitUndefined({ input, conversation, workspace }),
       }),
       omitUndefined({ place, toolCallId }),
     );

@@ -9,6 +9,7 @@ import type {
   VoteOptions,
 } from '../tasks/step';
 import type { Stored } from '../../core/stored';
+import type { StoredFolder } from '../../core/stored-folder';
 
 interface Trust {
   /**
@@ -24,6 +25,7 @@ export type AgentCallOptions<Output = unknown> = Omit<StepOptions<Output>, 'need
 /** Options of a model agent's call: its place in the transcript, and the conversation that it hands over. */
 export type HandoffOptions = AgentCallOptions & {
   readonly conversation?: Stored<string>;
+  readonly workspace?: StoredFolder;
   readonly place?: string;
   readonly toolCallId?: string;
 };

@@ -26,7 +26,13 @@ export async function prepareCalls(
   const ofAgents = added.filter(({ wait }) => wait === undefined);
   const policies = policiesOf(ofAgents.flatMap(agentsOf), agents);
   const names = new Set(agents.keys());
-  for (const { call: _call, input: _input, conversation: _conversation, ...step } of ofAgents) {
+  for (const {
+    call: _call,
+    input: _input,
+    conversation: _conversation,
+    workspace: _workspace,
+    ...step
+  } of ofAgents) {
     const plan = { steps: [step] };
     const problem = planProblems(plan, names)[0] ?? kindProblem(plan, policies);
     if (problem === undefined) continue;

@@ -1,14 +1,17 @@
-/** Fields of a task that take files, which the command line names by path. */
+/** Fields of a task that take files or folders, which the command line names by path. */
 import type { Task } from '../../activities/tasks/define-task';
 import { inputSchemaOf } from '../../activities/tasks/input-schema';
 import { fileFieldOf } from '../../core/file-field';
 import { isRecord } from '../../core/json';
 import { type FileStore, storePath } from '../../storage/store-file';
+import { isFolderSchema } from '../../core/stored-folder';
+import { storeFolder } from '../../storage/folder/store-folder';
 
-/** Stores the files whose paths are in the task's file fields, at any depth. Throws InputInvalid and InputTooLarge. */
+/** Stores the files and folders whose paths are in the task's file fields, at any depth. Throws InputInvalid and InputTooLarge. */
 export function withStoredFiles(task: Task, input: unknown, artifacts: () => FileStore): Promise<unknown> {
   const stored = async (schema: unknown, value: unknown): Promise<unknown> => {
     if (!isRecord(schema)) return value;
+    if (typeof value === 'string' && isFolderSchema(schema)) return storeFolder(artifacts(), value);
     if (typeof value === 'string')
       return fileFieldOf(schema)?.isList === false ? storePath(artifacts(), value) : value;
     const { items, properties } = withoutNull(schema);

@@ -7,6 +7,7 @@ import { isRecord } from '../../core/json';
 import { correctNumber } from '../../core/typed-number';
 import { fileFieldOf } from '../../core/file-field';
 import { parseJsonOption } from '../options/json-option';
+import { isFolderSchema } from '../../core/stored-folder';
 
 /** Options of `cadre run`. A field with one of these names must be passed in `--input`. */
 export const RUN_OPTIONS: readonly string[] = [
@@ -44,7 +45,9 @@ export function fieldsUsage(task: Task): string {
   for (const [name, property] of fields) {
     const type = fileFieldOf(property)
       ? 'file'
-      : (shortChoices(property) ?? typesOf(property)).join('|') || 'json';
+      : isFolderSchema(property)
+        ? 'folder'
+        : (shortChoices(property) ?? typesOf(property)).join('|') || 'json';
     const optional = !required.includes(name) || 'default' in property;
     if (RUN_OPTIONS.includes(name)) {
       inInput.push(`"${name}": <${type}>`);
@@ -82,7 +85,7 @@ export function readFields(args: readonly string[], json: string | undefined, ta
     const isSwitch = types.includes('boolean') && !/^(true|false)$/.test(left[0] ?? '');
     const text = inline ?? (isSwitch ? 'true' : left.shift());
     if (text === undefined) throw new CadreError('InputInvalid', `Expected a value after ${argument}`);
-    const value = fileFieldOf(property) ? text : valueOf(name, text, types);
+    const value = fileFieldOf(property) || isFolderSchema(property) ? text : valueOf(name, text, types);
     // A list can be passed item by item, or as a whole.
     fields[name] =
       (fileFieldOf(property)?.isList ?? types.includes('array')) && !Array.isArray(value)
@@ -142,7 +145,7 @@ export function choiceLines(task: Task): string[] {
 }
 
 function choicesAt(path: string, schema: unknown): string[] {
-  if (!isRecord(schema) || schema['type'] === 'null') return [];
+  if (!isRecord(schema) || schema['type'] === 'null' || isFolderSchema(schema)) return [];
   const choices = fileFieldOf(schema)?.accept ?? choicesOf(schema);
   if (choices !== undefined) return [`${path}: ${choices.join(' | ')}`];
   return [

@@ -16,12 +16,11 @@ import type { Stored } from '../../core/stored';
 import { formatPhase } from '../../core/task/details';
 import { TaskProjection } from '../../core/task/projection';
 import { type TaskState, isOpen, planStep } from '../../core/task/state';
-import { storeFiles } from '../../storage/store-file';
+import { type FileStore, storeFiles } from '../../storage/store-file';
 import { store } from '../../storage/stored-values';
 import { isNotFound } from '../connection/grpc-status';
 import { readFacts } from '../history/history-reader';
 import type { TaskTarget } from './task-source';
-import type { OwningStore } from '../../storage/copies/owned-store';
 
 /** Options of `task.send`. */
 export interface SendOptions {
@@ -38,7 +37,7 @@ export interface SentMessage {
 
 /** Checks a message and stores large data. Throws InputInvalid. */
 export async function makeMessage(
-  artifacts: OwningStore,
+  artifacts: FileStore,
   name: string,
   data: unknown,
   { id = randomUUID() }: SendOptions,
@@ -51,7 +50,7 @@ export async function makeMessage(
   return { id, name, data: await storeData(artifacts, value), sentAt: Date.now() };
 }
 
-async function storeData(artifacts: OwningStore, data: unknown): Promise<Stored> {
+async function storeData(artifacts: FileStore, data: unknown): Promise<Stored> {
   try {
     return await store(artifacts, data, MESSAGE_INLINE_BYTES, 'The `data` of the message');
   } catch (cause) {

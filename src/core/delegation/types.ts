@@ -4,6 +4,7 @@
  */
 import type { FailureInfo } from '../failures';
 import type { Stored } from '../stored';
+import type { StoredFolder } from '../stored-folder';
 
 /** Id of the step that stands for the function `run` of a task. */
 export const RUN_STEP = 'run';
@@ -20,6 +21,8 @@ export interface InternalStepFields {
   readonly storedInput?: Stored;
   /** Text of the conversation that the caller has handed over. */
   readonly conversation?: Stored<string>;
+  /** The version of the caller's workspace when it made the call. */
+  readonly workspace?: StoredFolder;
 }
 
 export interface CallOrigin {

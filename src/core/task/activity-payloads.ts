@@ -12,6 +12,7 @@ import type { SagaOptions, StepOutcome } from './compensation-stack';
 import type { Stored } from '../stored';
 import type { ModelUsage } from '../usage';
 import type { CallRecord, Delivery, Logged } from '../delegation/types';
+import type { StoredFolder } from '../stored-folder';
 
 /** The data that an agent receives to run or undo a step. */
 export interface StepInputs extends TaskGoal {
@@ -24,6 +25,8 @@ export interface StepInputs extends TaskGoal {
   readonly caller?: string;
   /** Text of the conversation that the caller has handed over. */
   readonly conversation?: Stored<string>;
+  /** The version of the caller's workspace when it made the call. */
+  readonly workspace?: StoredFolder;
   /** The first step whose untrusted output the caller had. */
   readonly untrusted?: string;
   /** Outputs of the steps that this step needs, by step id. */

@@ -8,6 +8,7 @@ import { type Plan, validatePlan } from './plan';
 import { type GivenSagaOptions, sagaOptionProblems } from './compensation-stack';
 import { omitUndefined } from '../omit-undefined';
 import { type TaskScope, readScope } from '../task-scope';
+import { isStoredFolder, nameFolder } from '../stored-folder';
 
 /** The input that starts a task. Only `goal` is required. */
 export interface TaskInput extends GivenSagaOptions, TaskScope {
@@ -120,6 +121,7 @@ export function makeGoal(task: string, input: unknown): string {
 function makeTitle(value: unknown): string {
   if (Array.isArray(value) && value.some(isStoredFile)) return value.map(makeTitle).join(' ');
   if (isStoredFile(value)) return value.name;
+  if (isStoredFolder(value)) return nameFolder(value);
   return typeof value === 'string' ? value : shownJson(value);
 }
 

@@ -8,7 +8,7 @@ import { omitUndefined } from '../omit-undefined';
 
 /** Returns the data that an agent receives to run or undo a step. */
 export function stepInputs(state: TaskState, step: Step): StepInputs {
-  const { instruction, input, storedInput, conversation, call } = step;
+  const { instruction, input, storedInput, conversation, workspace, call } = step;
   const outputs: Record<string, Stored> = {};
   for (const need of stepNeeds(step)) {
     const needed = stepState(state, need);
@@ -17,7 +17,14 @@ export function stepInputs(state: TaskState, step: Step): StepInputs {
   return {
     ...goalFields(state),
     instruction,
-    ...omitUndefined({ input, storedInput, conversation, caller: call?.by, untrusted: call?.untrusted }),
+    ...omitUndefined({
+      input,
+      storedInput,
+      conversation,
+      workspace,
+      caller: call?.by,
+      untrusted: call?.untrusted,
+    }),
     outputs,
   };
 }

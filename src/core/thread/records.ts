@@ -7,6 +7,7 @@ import type { ArtifactReference, Stored } from '../stored';
 import type { TaskInput } from '../task/input';
 import type { ModelUsage } from '../usage';
 import type { ThreadMessage } from './message';
+import type { StoredFolder } from '../stored-folder';
 
 /** A message from `thread.send`. */
 export interface SentText {
@@ -72,6 +73,8 @@ export interface ThreadState {
   /** Number of the thread's undone turns that `history` mentions. Default 0. */
   readonly undosSeen?: number;
   readonly handoff?: Handoff;
+  /** The version of the workspace, and the turn that made it. */
+  readonly workspace?: { readonly version: StoredFolder; readonly turn: string };
   /** The budget that a sender gave last. */
   readonly budget?: Budget;
   /** Usage that the thread's budget account has not seen, because it started later. */
@@ -118,6 +121,7 @@ export interface StartedTurn {
 export interface Reply {
   readonly messages: readonly ChatMessage[];
   readonly untrusted: boolean;
+  readonly workspace?: StoredFolder;
   /** Time at which the server scheduled the attempt, in ms since 1970. */
   readonly scheduledAt?: number;
 }

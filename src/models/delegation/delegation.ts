@@ -19,10 +19,15 @@ import { readAttemptState } from '../../activities/attempt/attempt-state';
 import { aiSdk } from '../ai-sdk';
 import type { ToolSlot } from '../loop/open-step';
 import type { AiTool } from '../tools/tool-types';
+import { isWithWorkspace } from '../../core/stored-folder';
+import type { Workspace } from '../workspace/workspace';
+
+const DROPPED = '\n[It has changed nothing in the workspace.]';
 
 interface Handoff {
   readonly agent: AnyAgent;
-  readonly input: unknown;
+  /** The input may have the workspace, which delegates of the same answer can still change. */
+  readonly readInput: () => unknown;
   readonly place: string | undefined;
 }
 
@@ -35,21 +40,23 @@ export class Delegation {
     delegates: Delegates,
     private readonly context: AgentContext,
     private readonly run: ToolRun,
+    private readonly workspace?: Workspace,
   ) {
     for (const [tool, { isHandoff, ...delegate }] of delegates) {
       const { agent } = delegate;
-      const { inputSchema, inputOf } = toolInput(agent, isHandoff);
+      const { inputSchema, inputOf } = toolInput(agent, isHandoff, workspace);
       this.tools[tool] = {
         description: isHandoff
           ? `Hands the conversation to ${agent.name}, which then gives the answer: ${agent.description}`
           : agent.description,
         inputSchema,
-        execute: (given: unknown, { toolCallId }) => {
-          const slot = run.takeSlot(toolCallId, tool);
-          return isHandoff
-            ? this.choose(agent, inputOf(given), slot)
-            : this.call(delegate, inputOf(given), slot);
-        },
+        execute: (given: unknown, { toolCallId }) =>
+          run.inOrder(tool, async () => {
+            const slot = run.takeSlot(toolCallId, tool);
+            return isHandoff
+              ? this.choose(agent, () => inputOf(given), slot)
+              : this.call(delegate, inputOf(given), slot);
+          }),
       };
     }
   }
@@ -66,29 +73,31 @@ export class Delegation {
     const name = called ?? delegation?.agentAt(handoffPlace(place));
     if (name === undefined) return undefined;
     const agent = { name } as AnyAgent;
-    const execute = (input: unknown, { toolCallId }: { readonly toolCallId: string }): unknown => {
+    const start = async (input: unknown, toolCallId: string): Promise<string> => {
       const slot = this.run.takeSlot(toolCallId, call.toolName);
-      if (called === undefined) return this.choose(agent, input, slot);
+      if (called === undefined) return this.choose(agent, () => input, slot);
       if (slot && delegation?.agentAt(slot.place))
         return this.call({ agent, onFailure: 'return' }, input, slot);
       throw new Error(`The tool ${call.toolName} no longer exists`);
     };
+    const execute = (input: unknown, { toolCallId }: { readonly toolCallId: string }): unknown =>
+      this.run.inOrder(call.toolName, () => start(input, toolCallId));
     return { inputSchema: aiSdk().jsonSchema({ type: 'object' }), execute };
   }
 
   /** Gives the conversation to the chosen agent, and returns its output. `namesUser`: see {@link asText}. */
   async handOver(messages: readonly ModelMessage[], namesUser: boolean): Promise<unknown> {
-    const { agent, input, place } = this.handoff as Handoff;
+    const { agent, readInput, place } = this.handoff as Handoff;
     // The conversation includes the results of the last tools.
     this.run.beforeCall();
     const conversation = await store(this.context.artifacts, asText(this.name, messages, namesUser), 0);
     const options = { conversation: withFilesOf(messages, conversation), ...omitUndefined({ place }) };
     this.context.decide({ type: 'handedOff', rationale: `The conversation was handed to ${agent.name}` });
-    return this.run.callStep(agent, input, options, undefined).output;
+    return this.run.callStep(agent, readInput(), options, undefined).output;
   }
 
-  private choose(agent: AnyAgent, input: unknown, slot: ToolSlot | undefined): string {
-    this.handoff ??= { agent, input, place: slot && handoffPlace(slot.place) };
+  private choose(agent: AnyAgent, readInput: () => unknown, slot: ToolSlot | undefined): string {
+    this.handoff ??= { agent, readInput, place: slot && handoffPlace(slot.place) };
     return `${this.handoff.agent.name} continues the conversation.`;
   }
 
@@ -98,17 +107,32 @@ export class Delegation {
     slot: ToolSlot | undefined,
   ): Promise<string> {
     let isTrusted = false;
+    let output: unknown;
+    let merging: Promise<string | undefined> | undefined;
     try {
       const step = this.run.callStep(agent, input, omitUndefined(options), slot);
       ({ isTrusted } = step);
-      const output = await step.output;
-      return this.shown(agent, isTrusted, typeof output === 'string' ? output : JSON.stringify(output));
+      const returned = step.output.then(
+        (value) => (isWithWorkspace(value) ? value.workspace : undefined),
+        () => undefined,
+      );
+      merging = this.workspace?.merge(agent.name, returned);
+      output = await step.output;
     } catch (error) {
       if (onFailure === 'return' && isCadreError(error) && error.type !== 'CallInvalid')
-        throw new Error(this.shown(agent, isTrusted, error.message), { cause: error });
+        throw new Error(this.shown(agent, isTrusted, error.message) + (merging ? DROPPED : ''), {
+          cause: error,
+        });
       this.run.failSteps(error);
       throw error;
     }
+    const note = await merging?.catch((error: unknown) => {
+      this.run.failSteps(error);
+      throw error;
+    });
+    const result = isWithWorkspace(output) ? output.result : output;
+    const shown = this.shown(agent, isTrusted, typeof result === 'string' ? result : JSON.stringify(result));
+    return note === undefined ? shown : `${shown}\n${note}`;
   }
 
   private shown({ name }: AnyAgent, isTrusted: boolean, text: string): string {

@@ -1,31 +1,38 @@
 import type { Schema } from 'ai';
-import { ANYTHING } from '../../activities/agent-fields';
+import { ANYTHING, without } from '../../activities/agent-fields';
 import type { AnyAgent } from '../../activities/define-agent';
 import { type JsonSchema, jsonSchemaOf } from '../../activities/json-schema';
 import { isRecord } from '../../core/json';
 import { aiSdk } from '../ai-sdk';
 import { checked } from '../tools/model-tools';
+import { type StoredFolder, isFolderSchema } from '../../core/stored-folder';
 
 const REQUEST = { type: 'string', description: 'The request, with all facts that the agent needs' };
 
 /**
  * Returns the schema of an agent's tool, and the function that reads the agent's input from a tool call. Providers
- * accept only objects, so any other input is in the field `input`. The agent's step parses the input.
+ * accept only objects, so any other input is in the field `input`. The agent's step parses the input. If it has
+ * exactly one folder, that is the caller's `workspace`, and the model does not see the field.
  */
 export function toolInput(
   agent: AnyAgent,
   isHandoff: boolean,
+  workspace?: { readonly version: StoredFolder },
 ): { readonly inputSchema: Schema; readonly inputOf: (given: unknown) => unknown } {
   const takesAnything = agent.input['~standard'].vendor === ANYTHING['~standard'].vendor;
   const { $schema: _draft, ...own }: JsonSchema = takesAnything ? REQUEST : (jsonSchemaOf(agent.input) ?? {});
   const isObject = own['type'] === 'object';
   // The conversation is the input of such an agent.
   const properties = takesAnything && isHandoff ? {} : { input: own };
-  const inputOf = (given: unknown): unknown =>
-    isObject || !isRecord(given)
-      ? given
-      : (given['input'] ?? (Object.keys(given).length === 0 ? null : given));
-  const schema = isObject ? own : { type: 'object', properties, required: Object.keys(properties) };
+  const field = workspace && findOnlyFolder(own);
+  const inputOf = (given: unknown): unknown => {
+    if (!isRecord(given)) return given;
+    if (field !== undefined) return { ...given, [field]: workspace?.version };
+    return isObject ? given : (given['input'] ?? (Object.keys(given).length === 0 ? null : given));
+  };
+  const schema = isObject
+    ? withoutField(own, field)
+    : { type: 'object', properties, required: Object.keys(properties) };
   const inputSchema = aiSdk().jsonSchema(schema, {
     validate: async (value) => {
       const result = await checked(agent.input, inputOf(value));
@@ -33,4 +40,21 @@ export function toolInput(
     },
   });
   return { inputSchema, inputOf };
+}
+
+function findOnlyFolder({ properties }: JsonSchema): string | undefined {
+  const fields = Object.entries(isRecord(properties) ? properties : {}).filter(([, one]) =>
+    isFolderSchema(one),
+  );
+  return fields.length === 1 ? fields[0]?.[0] : undefined;
+}
+
+function withoutField(schema: JsonSchema, field: string | undefined): JsonSchema {
+  if (field === undefined) return schema;
+  const { properties, required = [] } = schema as { properties: object; required?: string[] };
+  return {
+    ...schema,
+    properties: without(properties, [field]),
+    required: required.filter((one) => one !== field),
+  };
 }

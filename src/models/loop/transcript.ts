@@ -39,6 +39,7 @@ import { storeFixedInstructions } from './fixed-instructions';
 import { OpenStep } from './open-step';
 import { canonicalJson } from '../../core/json';
 import { type Conversation, readsSteps } from './conversation-options';
+import type { StoredFolder } from '../../core/stored-folder';
 
 /** The call of the model that comes next, or whose tools are running. */
 interface Position {
@@ -73,6 +74,7 @@ export class StepTranscript {
   private saved: { position?: number; length: number; steps: number; view?: View } = { length: 0, steps: 0 };
   private decisions: Decision[] = [];
   private savedFiles = new Map<string, string>();
+  private savedWorkspace: StoredFolder | undefined;
   private lastSystem: { readonly texts: readonly string[]; readonly hash: string } | undefined;
   private parts: { conversation: Conversation<unknown>; steering: Steering } | undefined;
   private readonly files: FileContents;
@@ -282,6 +284,7 @@ export class StepTranscript {
       view: this.view,
     };
     this.earlierRelease = undefined;
+    this.savedWorkspace = change.workspace ?? this.savedWorkspace;
     this.decisions = this.decisions.slice(change.decisions?.length ?? 0);
     for (const [path, version] of Object.entries(change.files ?? {})) this.savedFiles.set(path, version);
   }
@@ -327,6 +330,8 @@ export class StepTranscript {
     for (const one of finished.flatMap((tool) => tool.keys)) keys.take(one, 'tool');
     this.savedFiles = new Map(changes.flatMap(({ files = {} }) => Object.entries(files)));
     conversation.tools.restore(last.trust, finished, this.savedFiles);
+    this.savedWorkspace = changes.findLast(({ workspace }) => workspace)?.workspace;
+    if (this.savedWorkspace) conversation.tools.workspace?.restore(this.savedWorkspace, finished.length > 0);
     steering.restore(last.steering);
     for (const { decisions = [] } of changes) for (const one of decisions) this.attemptContext.decide(one);
 
@@ -355,6 +360,7 @@ export class StepTranscript {
     const files = [...conversation.tools.files].filter(
       ([path, version]) => this.savedFiles.get(path) !== version,
     );
+    const workspace = conversation.tools.workspace?.version;
     return {
       position,
       from: saved.length,
@@ -365,6 +371,7 @@ export class StepTranscript {
         steps: steps.length === 0 ? undefined : steps,
         decisions: decisions.length === 0 ? undefined : [...decisions],
         files: files.length === 0 ? undefined : Object.fromEntries(files),
+        workspace: workspace?.artifact === this.savedWorkspace?.artifact ? undefined : workspace,
         view: view === saved.view ? undefined : view,
       }),
       state: { ...this.state },

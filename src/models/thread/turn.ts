@@ -24,6 +24,8 @@ import { readAttemptState } from '../../activities/attempt/attempt-state';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { TurnHooks } from '../loop/conversation-options';
 import type { ToolRights } from '../tools/tool-types';
+import type { StoredFolder } from '../../core/stored-folder';
+import { adoptFiles } from '../../storage/store-file';
 
 interface Speaker<Input> {
   readonly name: string;
@@ -56,6 +58,11 @@ export class Turn<Input> {
     return new Turn(speaker, input, context, records, start);
   }
 
+  /** The version of the workspace after the turn before. */
+  get workspace(): StoredFolder | undefined {
+    return this.start.state.workspace?.version;
+  }
+
   async converse<Value>(given: Unprompted<Value>): Promise<Value> {
     const { context, start, records } = this;
     const { tools } = given;
@@ -70,11 +77,18 @@ export class Turn<Input> {
       folder: isTurn(context.task) ? transcriptFolder(start.key) : undefined,
       hasOverflowed: overflowed,
       isHanded,
-      save: (messages) => {
+      save: async (messages) => {
         // Includes the results of the last tools.
         tools.beforeCall();
         const scheduledAt = readAttemptState(context).scope?.scheduledAt ?? Date.now();
-        const reply = { messages, untrusted: tools.hasReadUntrusted, scheduledAt };
+        const workspace = tools.workspace?.version;
+        await adoptFiles(context.artifacts, workspace);
+        const reply = {
+          messages,
+          untrusted: tools.hasReadUntrusted,
+          scheduledAt,
+          ...omitUndefined({ workspace }),
+        };
         return records.addReply(context.idempotencyKey, this.speaker.name, reply);
       },
       refused,

@@ -41,9 +41,19 @@ import type { AgentLike } from '../../activities/tasks/step';
 import type { ToolNames, Trust } from '../../storage/transcript/entries';
 import type { OpenStep, ToolSlot } from '../loop/open-step';
 import { ToolNamer } from './tool-names';
-import type { ToolRights, ToolContext, ToolCall, ToolStepInput, ToolStepOutput, Ran } from './tool-types';
+import type {
+  Ran,
+  ToolCall,
+  ToolContext,
+  ToolRights,
+  ToolStepInput,
+  ToolStepOutput,
+  ToolWorkspace,
+  WorkspaceResult,
+} from './tool-types';
 import { planCall } from './plan-call';
 import { turnOfTask } from '../../core/thread/turn-of-task';
+import type { StoredFolder } from '../../core/stored-folder';
 
 /** A call of an agent. `isTrusted`: true if its result contains no untrusted text. */
 interface StepCall {
@@ -72,6 +82,7 @@ export class ToolRun {
   constructor(
     private readonly context: AgentContext,
     private readonly agent = '',
+    readonly workspace?: ToolWorkspace,
   ) {
     this.namer = new ToolNamer(readQuestionState(context).counts);
     const [step] = context.inputFrom;
@@ -91,6 +102,7 @@ export class ToolRun {
   /** Must run before each model call. Throws the error with which a tool ended the attempt. */
   beforeCall(): void {
     this.throwIfEnded();
+    this.workspace?.takeMerges();
     this.trust.known = this.trust.read?.origin;
     this.trust.fromAgents = this.trust.nextFromAgents;
   }
@@ -166,7 +178,7 @@ export class ToolRun {
     const toolCallId = turnOfTask(this.context.task) && slot?.call.toolCallId;
     const all: HandoffOptions = {
       ...trust,
-      ...omitUndefined({ place: slot?.place, toolCallId }),
+      ...omitUndefined({ place: slot?.place, toolCallId, workspace: this.workspace?.version }),
       ...options,
     };
     const result: Promise<unknown> = this.context.call(agent as AnyAgent, input, all);
@@ -197,7 +209,17 @@ export class ToolRun {
    * in the order in which they start.
    */
   execute(call: ToolCall): Promise<unknown> {
+    return this.inOrder(call.name, () => this.start(call));
+  }
+
+  /** Runs `start` at once, unless tools of the workspace must end first. */
+  inOrder<Result>(tool: string, start: () => Promise<Result>): Promise<Result> {
+    return this.workspace?.inOrder(tool, () => (this.throwIfEnded(), start())) ?? start();
+  }
+
+  private start(call: ToolCall): Promise<unknown> {
     const { toolCallId, name, rights, run } = call;
+    const version = this.workspace?.version;
     const place = (this.trust.calls += 1);
     const slot = this.takeSlot(toolCallId, name);
     const { known } = this.trust;
@@ -233,7 +255,8 @@ export class ToolRun {
       const recorded: Call<Ran> = {
         kind: 'tool',
         name,
-        request: { input },
+        // The same command has another result on another version.
+        request: { input, ...(this.workspace?.has(name) && { version }) },
         trace: call.step === undefined && toolTrace(toolCallId, input),
         run: async () => {
           // An error of an approval function ends the attempt, and is not the result of the tool.
@@ -243,11 +266,13 @@ export class ToolRun {
             id,
             name,
             (question) => (stopWorking(), ask(question)),
-            call.step === undefined ? (context) => run(context, input) : undefined,
+            call.step === undefined
+              ? (context) => run({ ...context, ...omitUndefined({ workspace: version }) }, input)
+              : undefined,
             approve,
           );
           return {
-            ...result,
+            ...(version && this.workspace?.has(name) ? withVersions(result, version) : result),
             ...omitUndefined({ streamed: result.step === undefined ? streamed : undefined }),
           };
         },
@@ -259,7 +284,9 @@ export class ToolRun {
       record.step === undefined ? record : this.runAsStep(call, input, record, slot),
     );
     return outcome.then(
-      ({ output, error, refusal, decisions = [], files = {} }) => {
+      (record) => {
+        const { output, error, refusal, decisions = [], files = {} } = record;
+        this.workspace?.noteRecord(name, record);
         const { maxResultBytes = RESULT_BYTES } = rights;
         if (slot?.begun !== undefined && !slot.begun.trusted) this.distrusted.add(toolCallId);
         const trusted = this.isTrusted(toolCallId, rights);
@@ -376,6 +403,13 @@ export class ToolRun {
   private endsAttempt(error: unknown): boolean {
     return this.context.signal.aborted || isCadreError(error) || error instanceof TemporalFailure;
   }
+}
+
+/** Returns the record of a workspace tool, with the version after it. */
+function withVersions(result: Ran, before: StoredFolder): Ran {
+  const ran = result.output as WorkspaceResult | undefined;
+  const isChanged = ran !== undefined && ran.workspace.artifact !== before.artifact;
+  return { ...result, workspace: before, ...ran, ...(isChanged && { workspaceBefore: before }) };
 }
 
 function toolContext(context: AgentContext, id: string): ToolContext {

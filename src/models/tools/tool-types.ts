@@ -6,6 +6,7 @@ import type { Decision } from '../../core/decision';
 import type { SourceField } from '../../core/source/error-source';
 import type { StreamMark } from '../../core/streams/entry';
 import type { ToolApproval } from './tool-approval';
+import type { StoredFolder } from '../../core/stored-folder';
 
 /** Rights of a tool and limits for its results. All fields are optional. */
 export interface ToolRights<Input = unknown> {
@@ -89,6 +90,27 @@ export interface Ran extends SourceField {
   /** Versions of the files that the tool changed in {@link ToolContext}. */
   readonly files?: Readonly<Record<string, string>>;
   readonly streamed?: StreamMark;
+  /** The version after a tool of the workspace. */
+  readonly workspace?: StoredFolder;
+  /** The version before it, if that differs. */
+  readonly workspaceBefore?: StoredFolder;
+}
+
+/** The value that a tool of the workspace returns. */
+export type WorkspaceResult = Required<Pick<Ran, 'output' | 'workspace'>>;
+
+/** The workspace of a conversation, as its tool calls need it. */
+export interface ToolWorkspace {
+  readonly version: StoredFolder;
+  has(tool: string): boolean;
+  /** Starts a call of the latest answer when the workspace tools before it have ended. Other tools wait for all. */
+  inOrder<Result>(tool: string, start: () => Promise<Result>): Promise<Result>;
+  /** Continues with the version in a transcript. `hasCalls`: true if tools have run before it. */
+  restore(version: StoredFolder, hasCalls: boolean): void;
+  /** Continues with the changes of the latest answer's delegates, when all have ended. */
+  takeMerges(): void;
+  /** Continues with the version in the record of a call. */
+  noteRecord(tool: string, record: Ran): void;
 }
 
 export type AiTool = ToolSet[string];

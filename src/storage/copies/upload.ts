@@ -63,6 +63,6 @@ export class Upload implements OwningStore {
 }
 
 /** Returns a store for files whose task is not known yet. The task that gets their references takes them over. */
-export function withoutOwnerYet(artifacts: ArtifactStore): OwningStore {
+export function withoutOwnerYet(artifacts: ArtifactStore): Copies {
   return new Copies(artifacts, 'given');
 }

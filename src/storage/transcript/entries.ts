@@ -10,6 +10,7 @@ import type { ModelMessage } from 'ai';
 import type { Decision } from '../../core/decision';
 import type { History } from '../../core/thread/records';
 import type { Packed } from './packed';
+import type { StoredFolder } from '../../core/stored-folder';
 
 /** The fields that a conversation adds to the entry of a call. */
 export interface TranscriptFields {
@@ -45,6 +46,8 @@ export interface TranscriptChange {
   readonly decisions?: readonly Decision[];
   /** Versions of the files that tools have read or written, by path. */
   readonly files?: Readonly<Record<string, string>>;
+  /** The version of the workspace. Absent if it has not changed. */
+  readonly workspace?: StoredFolder;
   /** Absent if it has not changed. */
   readonly view?: View;
   readonly state: LoopState;

@@ -39,7 +39,7 @@ export async function endTurn(turn: string, dependencies: TurnDependencies): Pro
   let earlier = summarised ?? before.history;
   for (;;) {
     const history = await appendExchange(artifacts, start.key, earlier, report.exchange);
-    const state = nextState(before, history, task, report);
+    const state = nextState(turn, before, history, task, report);
     const { outcome, failedUntrusted: untrusted } = report;
     const entry = await transcript
       .entry(state.ended)
@@ -63,11 +63,18 @@ async function finalState(turn: string, { temporal, artifacts }: TurnDependencie
   return (await knownUsage({ state: described.state }, artifacts)).state;
 }
 
-function nextState(before: ThreadState, history: History, task: TaskState, report: TurnReport): ThreadState {
+function nextState(
+  turn: string,
+  before: ThreadState,
+  history: History,
+  task: TaskState,
+  report: TurnReport,
+): ThreadState {
   const usage = new Map(Object.entries(before.usage));
   for (const [agent, rows] of usageByAgent(task)) usage.set(agent, addUsage(usage.get(agent) ?? [], rows));
   const { budget, beforeAccount, first, undosSeen } = before;
-  const { handoff, overflowed } = report;
+  const { handoff, overflowed, workspace: version } = report;
+  const isChanged = version !== undefined && version.artifact !== before.workspace?.version.artifact;
   return {
     ended: before.ended + 1,
     history,
@@ -76,6 +83,7 @@ function nextState(before: ThreadState, history: History, task: TaskState, repor
     ...omitUndefined({
       untrusted: before.untrusted ?? report.untrusted,
       handoff,
+      workspace: isChanged ? { version, turn } : before.workspace,
       overflowed,
       refused: report.isRefused ? (before.refused ?? 0) + 1 : undefined,
       refusedReplaced: report.isRefused ? before.refusedReplaced : undefined,

@@ -1,7 +1,7 @@
 /**
  * Prepares the conversation for a turn after earlier turns were replaced or undone.
  *
- * 1. The history and the handoff return to those before the replaced turns, and so lose their summaries.
+ * 1. The history, the handoff and the workspace return to those before the replaced turns, and so lose their summaries.
  * 2. Budget, usage and the mark of untrusted text stay.
  * 3. A note in the history names the calls whose effects remain, and those that were undone.
  */
@@ -25,6 +25,7 @@ import { untrusted } from '../../../util/untrusted';
 import { undo } from '../../undo/client/undo';
 import type { TurnDependencies } from './dependencies';
 import { describeEffects, describeParts } from './turn-effects';
+import type { ArtifactStore } from '../../../storage/artifact-store';
 
 export interface Rewound {
   readonly state: ThreadState;
@@ -35,6 +36,7 @@ export interface Rewound {
 /** Time in ms for which a turn waits for the undo of the turn that it replaces. */
 const UNDO_WAIT = 2 * 60_000;
 const READS_AT_ONCE = 8;
+const UNDONE_FILES = 'the changes that the undone turns made in the workspace';
 
 /** Returns `waits` while the last turn is being undone. */
 export async function rewind(
@@ -52,6 +54,8 @@ export async function rewind(
   let state = after === undefined ? before : await restore(transcript, before, after);
   const undone = await transcript.readUndone(state.undosSeen ?? 0);
   if (undone.length > 0) state = { ...state, undosSeen: (state.undosSeen ?? 0) + undone.length };
+  const earlier = state.workspace;
+  state = await dropUndoneFiles(state, artifacts);
   const others = undone.filter((turn) => replaced.every((entry) => entry.turn !== turn));
   const effects = [
     ...(await mapConcurrently(others, READS_AT_ONCE, (turn) =>
@@ -60,6 +64,7 @@ export async function rewind(
     ...(await mapConcurrently(replaced, READS_AT_ONCE, (entry) => readEffects(entry, dependencies))),
   ].filter((one) => one !== undefined);
   const isUntrusted = before.untrusted ?? replaced.find((entry) => entry.untrusted)?.untrusted;
+  if (state.workspace !== earlier) effects.push({ undone: [UNDONE_FILES], standing: [], undoneCalls: [] });
   const note = formatNote(effects, sent.undo === true, isUntrusted === true);
   if (note === undefined) return { state, ...omitUndefined({ after }) };
   const cause =
@@ -101,6 +106,16 @@ async function restore(transcript: Transcript, now: ThreadState, after: number):
     steps,
     ...omitUndefined({ untrusted: now.untrusted, budget, beforeAccount, first, refusedReplaced }),
   };
+}
+
+/** Returns to the workspace before the last changes, if their turns were undone. Later changes may depend on others. */
+async function dropUndoneFiles(state: ThreadState, artifacts: ArtifactStore): Promise<ThreadState> {
+  const { workspace, ...rest } = state;
+  if (workspace === undefined || !state.undosSeen) return state;
+  const records = new TurnRecords(artifacts, workspace.turn);
+  const start = (await records.undone.read()) && (await records.start.read());
+  if (start?.kind !== 'started') return state;
+  return dropUndoneFiles({ ...rest, ...omitUndefined({ workspace: start.state.workspace }) }, artifacts);
 }
 
 /** Starts the undo of `turn`. Returns false once it has ended, was refused, waits for a person or takes too long. */

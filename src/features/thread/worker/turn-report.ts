@@ -23,6 +23,7 @@ import type { TurnRecords } from '../../../storage/thread/thread-store';
 import type { TurnDependencies } from './dependencies';
 import { untrusted } from '../../../util/untrusted';
 import { describeEffects } from './turn-effects';
+import type { StoredFolder } from '../../../core/stored-folder';
 
 export interface EndedTask {
   readonly turn: string;
@@ -40,6 +41,8 @@ export interface TurnReport {
   readonly exchange: Exchange;
   /** The handoff that applies to the next turn. */
   readonly handoff?: Handoff | undefined;
+  /** Present if the turn completed, and one of its agents has a workspace. */
+  readonly workspace?: StoredFolder | undefined;
   readonly untrusted?: true;
   readonly overflowed?: true;
   /** Present if a provider has refused a request of the turn. */
@@ -58,12 +61,14 @@ export async function reportAnswer(
   const steps = speakingSteps(task, planStep(task, ANSWER_STEP));
   const exchange: Passage[] = [];
   let isUntrusted = false;
+  let workspace: StoredFolder | undefined;
   for (const step of steps) {
     const agent = actorOf(task, step);
     const action = idempotencyKey({ root: rootOfStep(task, step.id), step: step.id, kind: 'act' });
     const reply = await records.lastReply(action, agent);
     const isTrusted = reply === undefined ? agents.get(agent)?.trusted === true : !reply.untrusted;
     isUntrusted ||= !isTrusted;
+    workspace = reply?.workspace ?? workspace;
     if (reply !== undefined) {
       exchange.push({ agent, messages: reply.messages });
       continue;
@@ -95,6 +100,7 @@ export async function reportAnswer(
       ...omitUndefined({ agent: exchange.at(-1)?.agent }),
     },
     exchange,
+    workspace,
     handoff:
       last?.agent === undefined
         ? keptHandoff(start)

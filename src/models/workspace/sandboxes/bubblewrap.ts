@@ -1,0 +1,141 @@
+/**
+ * Runs real programs in the namespaces of Linux, with the program `bwrap`.
+ *
+ * 1. The first process in the sandbox is our shell. Linux ends all others with it, and only then does `bwrap` exit. So
+ *    no process can change a file while the worker reads it.
+ * 2. That shell dies with `bwrap`, and `bwrap` dies with the worker.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, lstatSync, readlinkSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { delimiter, isAbsolute, join } from 'node:path';
+import type { Readable } from 'node:stream';
+import { CadreError, fieldError } from '../../../core/failures';
+import { type LocalFolders, LocalSession } from './local-session';
+import type { Sandbox, SandboxCommand } from './sandbox';
+
+export interface BubblewrapOptions {
+  /**
+   * Absolute paths of installations outside /usr, such as that of Node from nvm. Commands can read all their files, and
+   * find the programs in their folder `bin`. Default: none.
+   */
+  readonly programs?: readonly string[];
+  /** Memory that each process can allocate, in MiB. Default 2,048. */
+  readonly memoryMiB?: number;
+  /** Number of processes and threads. Linux does not apply it if the worker runs as root. Default 512. */
+  readonly processes?: number;
+}
+
+const SYSTEM_FOLDERS = ['/usr', '/bin', '/sbin', '/lib', '/lib32', '/lib64'];
+const SYSTEM_FILES = ['/etc/alternatives', '/etc/ld.so.cache'];
+const NETWORK_FILES = ['/etc/resolv.conf', '/etc/hosts', '/etc/nsswitch.conf', '/etc/ssl/certs'];
+const FILE_MAXIMUM_BYTES = 1024 ** 3;
+
+/**
+ * Returns a sandbox that runs real programs, such as `node` and `python3`. It needs Linux with `bwrap`, `prlimit` and
+ * user namespaces. Commands get no variable of the worker, and no file of the machine except its programs. Throws
+ * ConfigInvalid.
+ *
+ * @example
+ * const coder = modelAgent({ name, description, instructions, workspace: { sandbox: bubblewrap() } });
+ */
+export function bubblewrap(options: BubblewrapOptions = {}): Sandbox {
+  const { programs = [], memoryMiB = 2048, processes = 512, ...unknown } = options;
+  const invalid = (field: string, expected: string, got: unknown): CadreError =>
+    fieldError('ConfigInvalid', `${field} of bubblewrap()`, expected, got);
+  for (const name of Object.keys(unknown))
+    throw invalid('the options', 'programs, memoryMiB and processes', name);
+  if (!Array.isArray(programs) || !programs.every((path) => typeof path === 'string' && isAbsolute(path)))
+    throw invalid('`programs`', 'a list of absolute paths', programs);
+  for (const [field, value] of Object.entries({ memoryMiB, processes }))
+    if (!Number.isInteger(value) || value < 16)
+      throw invalid(`\`${field}\``, 'a whole number from 16', value);
+  // `--as` would stop Node, which reserves far more addresses than it uses.
+  const limits = `--data=${memoryMiB * 1024 ** 2} --nproc=${processes} --fsize=${FILE_MAXIMUM_BYTES} --core=0`;
+  return async ({ signal }) => {
+    const program = findProgram();
+    const session = await LocalSession.open((folders, command) =>
+      run({ program, programs, limits }, folders, command),
+    );
+    let output = '';
+    const onOutput = (text: string): void => void (output += text);
+    if ((await session.run({ command: 'true', network: false, signal, onOutput })) === 0) return session;
+    await session.close();
+    signal.throwIfAborted();
+    throw cannotRun(`${output.trim()}. It needs user namespaces, which most containers and functions lack`);
+  };
+}
+
+function findProgram(): string {
+  const folders = (process.env['PATH'] ?? '').split(delimiter).filter(isAbsolute);
+  const found = folders.map((folder) => join(folder, 'bwrap')).find(existsSync);
+  if (found === undefined)
+    throw cannotRun('`bwrap` is not on PATH. Install the package bubblewrap, on Linux');
+  return found;
+}
+
+function cannotRun(reason: string): CadreError {
+  return new CadreError('ConfigInvalid', `The sandbox bubblewrap cannot run on this worker: ${reason}`);
+}
+
+async function run(
+  { program, programs, limits }: { program: string; programs: readonly string[]; limits: string },
+  { root, files, home }: LocalFolders,
+  { command, network, signal, onOutput }: SandboxCommand,
+): Promise<number> {
+  // An argument is limited to 128 KiB.
+  const script = join(root, 'command');
+  await writeFile(script, command);
+  const args = [
+    ['--unshare-all', '--unshare-user', ...(network ? ['--share-net'] : []), '--hostname', 'sandbox'],
+    ['--die-with-parent', '--new-session', '--as-pid-1', '--cap-drop', 'ALL', '--info-fd', '3'],
+    SYSTEM_FOLDERS.filter(existsSync).flatMap((path) =>
+      lstatSync(path).isSymbolicLink() ? ['--symlink', readlinkSync(path), path] : ['--ro-bind', path, path],
+    ),
+    [...SYSTEM_FILES, ...(network ? NETWORK_FILES : [])].flatMap((path) => ['--ro-bind-try', path, path]),
+    ['--proc', '/proc', '--dev', '/dev', '--bind', files, '/workspace', '--bind', home, '/tmp'],
+    programs.flatMap((path) => ['--ro-bind', path, path]),
+    // The root and /dev are in memory, so writing there would get around the limit.
+    [
+      '--ro-bind',
+      script,
+      '/command',
+      '--remount-ro',
+      '/',
+      '--bind',
+      home,
+      '/dev/shm',
+      '--remount-ro',
+      '/dev',
+    ],
+    ['--chdir', '/workspace', '/bin/sh', '-c', `prlimit ${limits} bash /command 2>&1; exit $?`],
+  ].flat();
+  const PATH = [...programs.map((path) => join(path, 'bin')), '/usr/local/bin', '/usr/bin', '/bin'].join(':');
+  const child = spawn(program, args, {
+    env: { PATH, HOME: '/tmp', LANG: 'C.UTF-8' },
+    stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
+    // Ctrl+C in the worker's terminal would otherwise end the command, and the model would take that for its result.
+    detached: true,
+  });
+  for (const stream of [child.stdout, child.stderr]) stream?.setEncoding('utf8').on('data', onOutput);
+  let info = '';
+  const kill = (): void => {
+    const pid = /"child-pid": *(\d+)\D/.exec(info)?.[1];
+    try {
+      if (signal.aborted && pid !== undefined && child.exitCode === null)
+        process.kill(Number(pid), 'SIGKILL');
+    } catch {
+      // It has just ended.
+    }
+  };
+  (child.stdio[3] as Readable).setEncoding('utf8').on('data', (text: string) => ((info += text), kill()));
+  signal.addEventListener('abort', kill);
+  try {
+    const [code, by] = (await once(child, 'close')) as [number | null, string | null];
+    if (code === null) throw new Error(`bwrap was ended by ${by}`);
+    return code;
+  } finally {
+    signal.removeEventListener('abort', kill);
+  }
+}

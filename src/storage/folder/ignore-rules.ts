@@ -1,0 +1,80 @@
+/** The rules of all `.gitignore` files that apply to a folder, as one list. They are fixed at the upload. */
+import { lstatSync, readFileSync } from 'node:fs';
+import { dirname, join, relative } from 'node:path';
+import ignore from 'ignore';
+import { isInGit } from './entries';
+
+/** Stored data, so only add fields. */
+export interface IgnoreList {
+  /** Path of the folder in its repository, with a final `/`. Empty at the top. */
+  readonly prefix: string;
+  /** Patterns from the top of the repository. A later one takes precedence. */
+  readonly patterns: readonly string[];
+}
+
+export class IgnoreRules {
+  private readonly matcher = ignore({ ignorecase: false, allowRelativePaths: true });
+  private readonly patterns: string[] = [];
+  private readonly prefix: string;
+
+  constructor({ prefix, patterns }: IgnoreList = { prefix: '', patterns: [] }) {
+    this.prefix = prefix;
+    this.addPatterns(patterns);
+  }
+
+  /** Returns the rules of the repository above `root`. A folder that they ignore as a whole gets none of them. */
+  static above(root: string): IgnoreRules {
+    const folders = [root];
+    for (let top = root; lstatSync(join(top, '.git'), { throwIfNoEntry: false }) === undefined; ) {
+      if (dirname(top) === top) return new IgnoreRules();
+      folders.unshift((top = dirname(top)));
+    }
+    const [top = root] = folders;
+    const prefixOf = (folder: string): string => (folder === top ? '' : `${relative(top, folder)}/`);
+    const rules = new IgnoreRules({ prefix: prefixOf(root), patterns: [] });
+    if (lstatSync(join(top, '.git')).isDirectory()) rules.addFile(join(top, '.git', 'info', 'exclude'), '');
+    for (const folder of folders.slice(0, -1)) rules.addFile(join(folder, '.gitignore'), prefixOf(folder));
+    return root !== top && rules.matcher.ignores(rules.prefix) ? new IgnoreRules() : rules;
+  }
+
+  get list(): IgnoreList {
+    return { prefix: this.prefix, patterns: this.patterns };
+  }
+
+  /** Adds the `.gitignore` of `folder`, which is a path in `root`. */
+  addFolder(root: string, folder: string): void {
+    this.addFile(join(root, folder, '.gitignore'), this.prefix + (folder && `${folder}/`));
+  }
+
+  ignores(path: string, isFolder: boolean): boolean {
+    return isInGit(path) || this.matcher.ignores(`${this.prefix}${path}${isFolder ? '/' : ''}`);
+  }
+
+  private addFile(file: string, folder: string): void {
+    // Like git, this does not follow a link.
+    if (!lstatSync(file, { throwIfNoEntry: false })?.isFile()) return;
+    const lines = decode(readFileSync(file)).split(/\r\n?|\n/);
+    const patterns = lines.filter((line) => line.trim() !== '' && !line.startsWith('#'));
+    this.addPatterns(patterns.map((pattern) => moveToTop(pattern, folder)));
+  }
+
+  private addPatterns(patterns: readonly string[]): void {
+    for (const pattern of patterns) this.patterns.push(pattern);
+    if (patterns.length > 0) this.matcher.add(patterns);
+  }
+}
+
+/** PowerShell writes UTF-16. Reading that as UTF-8 would upload the files that it lists. */
+function decode(bytes: Buffer): string {
+  const mark = bytes.subarray(0, 2).toString('hex');
+  return new TextDecoder({ fffe: 'utf-16le', feff: 'utf-16be' }[mark] ?? 'utf-8').decode(bytes);
+}
+
+/** Returns the pattern that means at the top what `line` means in `folder`. */
+function moveToTop(line: string, folder: string): string {
+  if (folder === '') return line;
+  const [, negation = '', pattern = ''] = /^(!?)([^]*)$/.exec(line) ?? [];
+  const isAnchored = pattern.trimEnd().slice(0, -1).includes('/');
+  const rest = isAnchored ? pattern.replace(/^\//, '') : `**/${pattern}`;
+  return `${negation}/${folder.replace(/[\\*?[]/g, '\\$&')}${rest}`;
+}

@@ -1,0 +1,105 @@
+/** Moves local folders to the artifact store. */
+import { realpath, stat } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import { codeOf } from '../../core/error-code';
+import { CadreError, inputInvalid, isCadreError } from '../../core/failures';
+import type { ArtifactReference } from '../../core/stored';
+import { type StoredFolder, isStoredFolder } from '../../core/stored-folder';
+import { warnOfUnknown } from '../../util/warn-of-options';
+import type { ArtifactStore } from '../artifact-store';
+import { listDisk, readDisk } from './disk';
+import type { FileChange } from './entries';
+import { IgnoreRules } from './ignore-rules';
+import type { FolderStore } from './packs';
+import { FolderVersion } from './version';
+
+/** A registered symbol. JSON has no symbols, so a request from outside cannot name a folder of this machine. */
+const PATH = Symbol.for('cadre.local-folder');
+
+/** A folder on this machine, which the client uploads. */
+export interface LocalFolder {
+  readonly type: 'localFolder';
+}
+
+/**
+ * Names a folder on this machine for a field of `folder()`. The client uploads it without `.git` and without the files
+ * that `.gitignore` lists. Deleting the task deletes the upload.
+ *
+ * @example
+ * await client.start('fix', { bug: 'The total is wrong', repo: localFolder('./shop') });
+ */
+export function localFolder(path: string): LocalFolder {
+  return { type: 'localFolder', [PATH]: resolve(checkGiven(path)) } as LocalFolder;
+}
+
+/** Returns the path in a result of {@link localFolder}, and undefined for any other value. */
+export function localPathOf(value: unknown): string | undefined {
+  return typeof value === 'object' && value !== null
+    ? (Reflect.get(value, PATH) as string | undefined)
+    : undefined;
+}
+
+/**
+ * Stores a local folder, without `.git` and without the files that `.gitignore` lists. With `base`, it stores only the
+ * differences from that version, and uses its ignore rules. With `context.artifacts`, the task owns the result; with
+ * `client.artifacts`, no deletion removes it. Throws InputInvalid and InputTooLarge.
+ */
+export async function storeFolder(
+  artifacts: Pick<ArtifactStore, 'put' | 'get'>,
+  path: string,
+  options: { readonly base?: StoredFolder } = {},
+): Promise<StoredFolder> {
+  warnOfUnknown('storeFolder', options, { base: true });
+  const root = await findFolder(path);
+  const base = options.base && (await FolderVersion.open(artifacts, checkFolder('`base`', options.base)));
+  const rules = base?.rules ?? IgnoreRules.above(root);
+  const listed = await listDisk(
+    root,
+    (one, isFolder) => rules.ignores(one, isFolder),
+    base ? undefined : (folder) => rules.addFolder(root, folder),
+  );
+  listed.sort((one, other) => (one.path < other.path ? -1 : 1));
+  function* readChanges(): Generator<FileChange> {
+    const present = new Set(listed.map((one) => one.path));
+    for (const old of base?.entries.keys() ?? []) if (!present.has(old)) yield { path: old, kind: 'removed' };
+    for (const { path: one, kind } of listed)
+      yield kind === 'folder' ? { path: one, kind } : { path: one, kind, content: readDisk(root, one, kind) };
+  }
+  return (await (base?.commit(readChanges()) ?? FolderVersion.create(artifacts, readChanges(), rules)))
+    .reference;
+}
+
+/** Returns the real path of a folder. Throws InputInvalid. */
+export async function findFolder(path: string): Promise<string> {
+  const root = await realpath(checkGiven(path)).catch((cause: unknown) => {
+    throw new CadreError('InputInvalid', `Cannot read the folder ${path}: ${codeOf(cause)}`, { cause });
+  });
+  if (!(await stat(root)).isDirectory()) throw inputInvalid('the path', 'that of a folder', path);
+  return root;
+}
+
+/** Throws InputInvalid. */
+export function checkFolder(what: string, value: unknown): StoredFolder {
+  if (isStoredFolder(value)) return value;
+  throw inputInvalid(what, 'a stored folder, such as a field of folder()', value);
+}
+
+/** An empty path would name the current folder. */
+function checkGiven(path: string): string {
+  if (typeof path === 'string' && path !== '') return path;
+  throw inputInvalid('the path of a folder', 'a non-empty string', path);
+}
+
+/** Returns all artifacts of a version and of its origin. Returns none for a value that only looks like a folder. */
+export async function listFolderParts(
+  artifacts: FolderStore,
+  folder: StoredFolder,
+): Promise<ArtifactReference[]> {
+  try {
+    const version = await FolderVersion.open(artifacts, folder);
+    return [...(await version.openOther(version.origin)).parts, ...version.parts];
+  } catch (error) {
+    if (isCadreError(error) && ['InputInvalid', 'ArtifactMissing'].includes(error.type)) return [];
+    throw error;
+  }
+}
