@@ -4,7 +4,7 @@
  * skipped. Without arguments, it leaves out the system tests; `--system` runs only those. `--long` runs all
  * rounds and the long tests; without further arguments, it leaves out the tests that have their own commands.
  */
-const { spawn } = require('node:child_process');
+const { spawn, spawnSync } = require('node:child_process');
 const { mkdtempSync, readFileSync, rmSync } = require('node:fs');
 const { tmpdir } = require('node:os');
 const path = require('node:path');
@@ -53,6 +53,7 @@ async function main(allArgs) {
     return;
   }
   checkBrowser();
+  checkBubblewrap();
   const environment = { ...process.env, ...(await fetchServers()) };
   const folder = mkdtempSync(path.join(tmpdir(), 'cadre-jest-'));
   try {
@@ -86,6 +87,15 @@ function checkBrowser() {
   const why = 'there is no Chromium on PATH, nor in CADRE_TEST_BROWSER';
   if (process.env.CI) throw new Error(`The tests of the page need a browser: ${why}.`);
   say(`Skipping the tests of the page in a browser: ${why}.`);
+}
+
+/** The same for the tests of the sandbox for real programs. */
+function checkBubblewrap() {
+  const { status, error, stderr } = spawnSync('bwrap', ['--unshare-all', '--ro-bind', '/', '/', 'true']);
+  if (status === 0) return;
+  const why = error === undefined ? String(stderr).trim() : 'there is no bwrap on PATH';
+  if (process.env.CI) throw new Error(`The tests of workspaces need bubblewrap: ${why}.`);
+  say(`Skipping the tests of the sandbox bubblewrap: ${why}.`);
 }
 
 async function fetchServers() {

@@ -39,8 +39,8 @@ async function run(
   { files, home }: LocalFolders,
   { command, signal, onOutput }: SandboxCommand,
 ): Promise<number> {
-  const threads = await import('piscina');
-  pool ??= new threads.Piscina({
+  const { default: Pool } = await import('piscina');
+  pool ??= new Pool({
     filename: ENTRY,
     minThreads: 0,
     maxThreads: THREADS_MAXIMUM,

@@ -1,0 +1,205 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, readFileSync, readdirSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { type Sandbox, type WorkspaceOptions, bubblewrap, storeFolder } from '../../../src';
+import { ROOT, until } from '../../support/cli';
+import { bash, bubblewrapTest, write } from '../../support/folders';
+import { TemporaryFolder } from '../../support/temporary-folder';
+import { startHostedSandbox } from './http-sandbox';
+import { artifacts, coder, useStage } from './stage';
+
+const { work } = useStage();
+const disk = TemporaryFolder.ofEachTest();
+const has = (text: string) => expect.stringContaining(text);
+const real = bubblewrap({ programs: [dirname(dirname(process.execPath))], memoryMiB: 512, processes: 99 });
+let host: Awaited<ReturnType<typeof startHostedSandbox>>;
+const hosted: Sandbox = (options) => host.sandbox(options);
+beforeEach(async () => {
+  host = await startHostedSandbox();
+});
+afterEach(() => host.close());
+
+const ownFolders = (pid = process.pid): string[] =>
+  readdirSync(tmpdir()).filter((name) => new RegExp(`^cadre-sandbox-\\w+-${pid}-`).test(name));
+const upload = (files: Record<string, string>) => {
+  for (const [path, text] of Object.entries(files)) disk.write(`repo/${path}`, text);
+  return storeFolder(artifacts, join(disk.path, 'repo'));
+};
+
+describe.each<[string, WorkspaceOptions, typeof test]>([
+  ['just-bash', {}, test],
+  ['a hosted sandbox', { sandbox: hosted }, test],
+  ['bubblewrap', { sandbox: real }, bubblewrapTest],
+])('%s', (_name, options, it) => {
+  it('records each kind of change, and leaves no folder behind', async () => {
+    const { tree, seen } = await work(
+      coder('a', options),
+      { 'd/x': '1', f: '1', same: 'a', 'l@': 'f', 'in/a': 'a' },
+      {
+        a: [
+          bash(
+            'cat l; rm -r d f; echo 2 > d; mkdir -p f/e; echo ü > "ü 😀"; chmod +x d; printf b > same; ln -s same new',
+          ),
+          bash('printf c > same; mv in out; cat <<EOF > here\n  indented\nEOF\necho bad >&2; exit 3'),
+        ],
+      },
+    );
+    expect(tree).toEqual({
+      'd*': '2\n',
+      'f/e/': '',
+      'ü 😀': 'ü\n',
+      same: 'c',
+      'l@': 'f',
+      'new@': 'same',
+      'out/a': 'a',
+      here: '  indented\n',
+    });
+    expect(seen).toEqual([has('Exit code 0\n1'), has('Exit code 3\nbad')]);
+    expect(ownFolders()).toEqual([]);
+  });
+
+  it('stops a command at the time limit, and shortens its output', async () => {
+    const { seen } = await work(
+      coder('a', { ...options, timeLimit: '300ms' }),
+      {},
+      { a: [bash('sleep 1000')] },
+    );
+    expect(seen).toEqual([has('Stopped at the time limit of 0.3 s')]);
+    const long = await work(coder('a', options), {}, { a: [bash('seq 1 20000')] });
+    expect(long.seen[0]).toMatch(/\n1\n2\n[^]*the middle of 108894 characters is left out[^]*19999\n20000/);
+  });
+
+  it("reaches neither the worker's files nor its variables", async () => {
+    const secret = disk.write('secret', 'planted');
+    process.env['PLANTED'] = 'planted';
+    const command = `env; cat ${secret} out up /proc/*/environ; echo x > out; echo x > ${secret}2`;
+    const { seen } = await work(
+      coder('a', options),
+      { 'out@': secret, 'up@': `../../../..${secret}` },
+      { a: command.split('; ').map(bash) },
+    );
+    delete process.env['PLANTED'];
+    expect(seen[0]).toContain('HOME=/tmp');
+    expect(seen.join()).not.toContain('planted');
+    expect([readdirSync(disk.path), readFileSync(secret, 'utf8')]).toEqual([['secret'], 'planted']);
+  });
+
+  it('runs `setup` on the upload, and not on the edits of a caller', async () => {
+    const repo = await upload({ '.gitignore': 'built/', source: 'original', lock: 'old' });
+    const setup = 'mkdir built; cp source built/out; echo new > lock; echo x > stray';
+    const lead = coder('lead', {}, { agents: [coder('a', { ...options, setup })] });
+    const { tree } = await work(lead, repo, {
+      lead: [[write('source', 'edited'), { name: 'a', input: {} }]],
+      a: [bash('cat built/out source > result')],
+    });
+    expect(tree).toEqual({ '.gitignore': 'built/', source: 'edited', lock: 'old', result: 'originaledited' });
+  });
+});
+
+test('an interrupted command runs again on the version before it, and the model reads of the new sandbox', async () => {
+  host.state.failsAfter = 'echo 2 >> log';
+  const agent = coder('a', { sandbox: hosted, setup: 'true' });
+  const { tree, seen } = await work(
+    agent,
+    {},
+    { a: [bash('echo 1 >> log'), bash('echo 2 >> log')] },
+    { full: true },
+  );
+  expect(tree).toEqual({ log: '1\n2\n' });
+  expect(host.state.commands).toEqual(['true', 'echo 1 >> log', 'echo 2 >> log', 'true', 'echo 2 >> log']);
+  expect(seen).toEqual([
+    expect.not.stringContaining('new sandbox'),
+    expect.stringMatching(/new sandbox[^]*setup command has built/),
+  ]);
+  expect(host.sessions.size).toBe(0);
+});
+
+test('a failing `setup` fails the step with its output', async () => {
+  await expect(
+    work(coder('a', { setup: 'echo no registry; exit 2' }), {}, { a: [bash('true')] }),
+  ).rejects.toThrow('`workspace.setup` ended with exit code 2: no registry');
+});
+
+test('without bwrap, the step fails and no command runs', async () => {
+  const { PATH } = process.env;
+  process.env['PATH'] = disk.path;
+  const marker = join(disk.path, 'ran');
+  const ended = await work(coder('a', { sandbox: real }), {}, { a: [bash(`echo > ${marker}`)] }).catch(
+    (error: unknown) => error,
+  );
+  process.env['PATH'] = PATH;
+  expect(ended).toMatchObject({ message: has('`bwrap` is not on PATH') });
+  expect(existsSync(marker)).toBe(false);
+});
+
+describe('bubblewrap', () => {
+  const run = async (commands: string[], options: WorkspaceOptions = {}) =>
+    work(coder('a', { sandbox: real, ...options }), {}, { a: commands.map(bash) });
+
+  bubblewrapTest('runs real programs within limits, and ends their processes', async () => {
+    const { seen, tree } = await run([
+      `node -e "fs.writeFileSync('x', 'node')"`,
+      'node -e "Buffer.alloc(600 * 2 ** 20, 1)"',
+      'ulimit -u; touch /usr/x /x /dev/x; ls /',
+      'yes',
+      '(sleep 1000 &) ; setsid sleep 1000 >/dev/null 2>&1 & mkfifo pipe',
+      'truncate -s 65M large; echo 1 > small',
+      'ls; cat /proc/*/comm',
+    ]);
+    expect(tree).toEqual({ x: 'node' });
+    expect(seen[1]).toContain('allocation failed');
+    expect(seen[2]).toMatch(/\n99\n(touch: .*Read-only file system\n){3}/);
+    expect(seen[2]).not.toMatch(/^(home|root|var|opt)$/m);
+    expect(seen[3]).toContain('Stopped at the limit of its output');
+    expect(seen[5]).toContain('All changes of this command were dropped. The file large has');
+    expect(seen[6]).not.toMatch(/small|sleep/);
+  });
+
+  bubblewrapTest('has a network only if the option allows it, and bash is then a write tool', async () => {
+    const paths: unknown[] = [];
+    const server = createServer(({ url }, response) => (paths.push(url), response.end()));
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const get = (path: string) =>
+      `node -e "fetch('http://127.0.0.1:${(server.address() as AddressInfo).port}/${path}').catch(() => {})"`;
+    await run([get('no')], { setup: get('no-setup') });
+    await run([get('no')], { setup: get('setup'), network: 'setup' });
+    const { seen } = await run([get('first'), get('refused')], { network: true });
+    await run(['true', get('allowed')], { network: true, rights: { allowWritesAfterUntrusted: true } });
+    server.close();
+    expect(paths).toEqual(['/setup', '/first', '/allowed']);
+    expect(seen[1]).toContain('not available any more');
+  });
+
+  bubblewrapTest('a command dies with its worker, and the next worker removes its folder', async () => {
+    const start = (command: string) =>
+      spawn(process.execPath, [
+        '-e',
+        `
+        const { signal } = new AbortController();
+        require(${JSON.stringify(join(ROOT, 'dist'))}).bubblewrap()({ signal }).then(async (session) => {
+          await session.run({ command: '${command}', signal, onOutput: console.log });
+          await session.close();
+        });`,
+      ]);
+    const mark = `1000.${process.pid}`;
+    const isAlive = () => readdirSync('/proc').some((pid) => readProcess(pid) === `sleep\0${mark}\0`);
+    const worker = start(`sleep ${mark} & wait`);
+    await until(isAlive);
+    worker.kill('SIGKILL');
+    await until(() => !isAlive());
+    await once(start('true'), 'exit');
+    expect(ownFolders(worker.pid)).toEqual([]);
+  });
+});
+
+function readProcess(pid: string): string {
+  try {
+    return readFileSync(`/proc/${pid}/cmdline`, 'utf8');
+  } catch {
+    return '';
+  }
+}
