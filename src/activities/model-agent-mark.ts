@@ -20,3 +20,14 @@ export function markToolAgent<Agent extends object>(agent: Agent): Agent {
 export function isToolAgent(agent: object): boolean {
   return TOOL_AGENT in agent;
 }
+
+const DEFAULT_SANDBOX = Symbol.for('cadre.default-sandbox');
+
+export function markDefaultSandbox<Agent extends object>(agent: Agent): Agent {
+  return { ...agent, [DEFAULT_SANDBOX]: true };
+}
+
+/** Returns true if the workspace of `agent` needs the package just-bash. */
+export function usesDefaultSandbox(agent: object): boolean {
+  return DEFAULT_SANDBOX in agent;
+}

@@ -24,3 +24,9 @@ runs:
       with:
         path: ~/.cache/cadre
         key: cadre-${{ runner.os }}-${{ hashFiles('src/features/dev-server/worker/*.ts', 'package-lock.json') }}
+    # Ubuntu restricts the user namespaces that the sandbox needs.
+    - run: |
+        sudo apt-get update -q
+        sudo apt-get install -qy bubblewrap
+        sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      shell: bash
