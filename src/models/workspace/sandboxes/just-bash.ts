@@ -1,7 +1,7 @@
 /** The default sandbox: `just-bash` interprets commands in a worker thread, which can be killed. It starts no program. */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import type { Piscina } from 'piscina';
+import type * as piscina from 'piscina';
 import { codeOf } from '../../../core/error-code';
 import { CadreError } from '../../../core/failures';
 import { SHELL_THREAD_FILE, builtFunction } from '../../../util/built-function';
@@ -21,7 +21,7 @@ const IDLE_MILLISECONDS = 30_000;
 /** The exit code of a command after SIGKILL. */
 const KILLED = 137;
 
-let pool: Piscina<ShellRequest, ShellResult> | undefined;
+let pool: piscina.Piscina<ShellRequest, ShellResult> | undefined;
 
 export const justBash: Sandbox = () => LocalSession.open(run);
 
@@ -39,8 +39,7 @@ async function run(
   { files, home }: LocalFolders,
   { command, signal, onOutput }: SandboxCommand,
 ): Promise<number> {
-  const { default: Pool } = await import('piscina');
-  pool ??= new Pool({
+  pool ??= new (require('piscina') as typeof piscina).Piscina({
     filename: ENTRY,
     minThreads: 0,
     maxThreads: THREADS_MAXIMUM,
