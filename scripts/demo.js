@@ -5,6 +5,7 @@ const { ROOT, exitOnFailure, prepare } = require('./prepare');
 /** Folder in examples/ for each demo. */
 const DEMOS = {
   trip: 'trip',
+  code: 'code',
   crash: 'crash',
   saga: 'publishing',
   offline: 'offline',
