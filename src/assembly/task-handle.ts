@@ -51,6 +51,8 @@ import { callStoreOfRow } from '../storage/call-places';
 import { previewUndo, undo } from '../features/undo/client/undo';
 import type { UndoPreview } from '../features/undo/core/preview';
 import type { UndoResult } from '../core/task/take-back';
+import { readFiles } from '../features/workspace/client/read-files';
+import type { TaskFiles } from '../features/workspace/client/task-files';
 import { Upload } from '../storage/copies/upload';
 
 /** Options of {@link TaskHandle.answer}. */
@@ -186,6 +188,30 @@ export class TaskHandle<Result = Record<string, unknown>> {
     for (const [id, step] of Object.entries(state.steps))
       if (step.kind === 'completed') outputs[id] = step.output;
     return loadAll(this.artifacts, outputs);
+  }
+
+  /**
+   * Returns the changes to the folder in the result of a completed task or row, or to the workspace after a turn. With
+   * `step`, uses the output of that step, in any state of the task. Needs no worker. Throws FolderNotFound unless there
+   * is exactly one folder. Also throws ArtifactMissing, TaskNotFound.
+   *
+   * @example
+   * await (await task.files()).apply('./shop');
+   */
+  async files(options: { readonly step?: string } = {}): Promise<TaskFiles> {
+    warnOfUnknown('task.files', options, { step: true });
+    const { client: temporal, artifacts, id } = this;
+    return readFiles(
+      {
+        temporal,
+        artifacts,
+        id,
+        readState: () => this.stateOfTaskOrRow(),
+        readResult: () => this.result(),
+        logOf: (other) => new TaskHandle(temporal, artifacts, other).log,
+      },
+      options.step,
+    );
   }
 
   /**

@@ -6,7 +6,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
   'Everyday commands:': ['init', 'dev', 'run', 'ui', 'list', 'show'],
   'Start work:': ['tasks', 'chat', 'batch', 'eval', 'schedules', 'saga'],
   'Answer and steer:': ['inbox', 'answer', 'send', 'cancel', 'undo', 'resume'],
-  'Explain a task:': ['log', 'why', 'state', 'diff', 'fork', 'export', 'verify'],
+  'Explain a task:': ['files', 'log', 'why', 'state', 'diff', 'fork', 'export', 'verify'],
   'Watch the team:': ['status', 'cost', 'budget', 'breakers', 'breaker', 'leader'],
   'Shared knowledge:': ['knowledge', 'agents', 'agent'],
   'Deploy and operate:': ['worker', 'server', 'build', 'deploy', 'doctor', 'codec', 'delete', 'prune'],

@@ -25,6 +25,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   status: async () => (await import('./commands/status.js')).statusCommand,
   list: async () => (await import('./commands/list.js')).listCommand,
   show: async () => (await import('./commands/show.js')).showCommand,
+  files: async () => (await import('../features/workspace/cli/files.js')).filesCommand,
   log: async () => (await import('./commands/log.js')).logCommand,
   state: async () => (await import('./commands/state.js')).stateCommand,
   diff: async () => (await import('./commands/diff.js')).diffCommand,

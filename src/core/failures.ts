@@ -54,6 +54,14 @@ export const FAILURES = {
     retryable: false,
     fix: 'Catch the failure, and let an agent make the change again on the other version.',
   },
+  FolderNotFound: {
+    retryable: false,
+    fix: 'Return one folder from the task, or choose a step that has one: `cadre files ID --step STEP`.',
+  },
+  ApplyConflict: {
+    retryable: false,
+    fix: 'Nothing was written. Restore these paths, or merge the changes: pass the patch to `git apply --3way`.',
+  },
   CheckpointTooLarge: {
     retryable: false,
     fix: 'Store the value with `context.artifacts`, and put its reference into the checkpoint.',

@@ -25,6 +25,7 @@ import { type Session, openSession } from '../session';
 import { formatUsage } from '../../format/usage';
 import { FAILING_ATTEMPTS } from '../../client/task/stuck-workflow';
 import { stepTable, writeMessages } from '../task/call-lines';
+import { formatCallResult } from '../../features/workspace/format/call-result';
 import { uncaughtCall } from '../../core/delegation/call-results';
 import { reportFailedHooks } from '../failed-hooks';
 import { isTurn } from '../../core/thread/turn-of-task';
@@ -120,7 +121,7 @@ async function showCalls(task: TaskHandle, step: string, output: Output): Promis
     name,
     number === 1 ? '' : `try ${number}`,
     usage === undefined ? '' : formatUsage([usage]),
-    result === undefined ? 'no result' : oneLine(JSON.stringify(result), RESULT_LINE_LENGTH),
+    result === undefined ? 'no result' : oneLine(formatCallResult(result), RESULT_LINE_LENGTH),
   ]);
   for (const line of table(rows)) output.line(line);
 }

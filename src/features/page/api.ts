@@ -32,6 +32,8 @@ import type { SaidMessage } from '../../client/task/say';
 import type { PromptMessage } from '../../core/prompt-message';
 import type { TimelineSpan } from '../../core/timeline/span';
 import type { UndoPreview } from '../undo/core/preview';
+import type { StoredFolder } from '../../core/stored-folder';
+import type { ChangedFile } from '../workspace/storage/list-changes';
 import type { UndoStatus } from '../../core/task/take-back';
 
 /** Each function is a POST to `/api/NAME` with its request as JSON. */
@@ -69,6 +71,8 @@ export interface PageApi {
   question(request: StepRequest): Promise<StepQuestion>;
   /** Reads a value from the artifact store. */
   stored(request: { readonly value: Stored }): Promise<StoredValue>;
+  /** The beginning of the difference between two versions of a folder. */
+  folderChanges(request: FolderChangesRequest): Promise<FolderChanges>;
   /** Stores a file for the input of a task. */
   upload(request: {
     readonly name: string;
@@ -262,6 +266,28 @@ export interface StoredValue {
   readonly value: unknown;
   /** Present if the value is too large for the page. `value` is then its beginning as text. */
   readonly bytes?: number;
+}
+
+export interface FolderChangesRequest {
+  readonly version: StoredFolder;
+  /** Default: the first version, from which `version` descends. */
+  readonly base?: StoredFolder;
+}
+
+export interface FolderChanges {
+  readonly files: readonly ShownChange[];
+  /** Number of changes, including those that `files` leaves out. */
+  readonly total: number;
+}
+
+/** A change whose path is quoted if it has special characters. */
+export interface ShownChange extends ChangedFile {
+  /** The kind before the change, if that differs. */
+  readonly was?: ChangedFile['kind'];
+  /** The lines of a unified diff. */
+  readonly lines?: readonly string[];
+  /** The reason if `lines` is absent or shortened. */
+  readonly omitted?: 'binary' | 'size';
 }
 
 export interface StartRequest {

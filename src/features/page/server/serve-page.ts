@@ -184,6 +184,7 @@ const CALLS: ReadonlySet<string> = new Set<keyof PageApi>([
   'cost',
   'evaluation',
   'feed',
+  'folderChanges',
   'fork',
   'forkPreview',
   'halfDoneRows',

@@ -5,6 +5,7 @@ import { jsonSchemaOf } from '../../../activities/json-schema';
 import type { HalfDoneRow } from '../../batch/client';
 import { inputOfRun } from '../../batch/client/batch-workflow';
 import { readRow } from '../../batch/client/read-row';
+import { readTaskInput } from '../../batch/client/read-task-input';
 import { retryBatch } from '../../batch/client/retry-batch';
 import { TemporalBreakers } from '../../../client/breakers';
 import { TemporalBudgets } from '../../../client/budget/budgets';
@@ -38,11 +39,11 @@ import type {
   TeamInfo,
 } from '../api';
 import { batchRows } from './batch-rows';
+import { readFolderChanges } from './folder-changes';
 import { resultsText } from './results-download';
 import { readScores } from './row-scores';
 import { storedValue } from './stored-value';
 import { taskFeed } from './task-feed';
-import { taskInput } from './task-input';
 import { TaskSearch } from './task-search';
 import { TeamThreads } from './team-threads';
 import { findUndo } from '../../../client/task/undo-status';
@@ -143,7 +144,7 @@ export class TeamApi implements PageApi {
     return { ...omitUndefined({ webUi: this.options.webUi(id), batch, thread, undo }), family };
   }
 
-  input: PageApi['input'] = ({ id }) => taskInput(this.client, id);
+  input: PageApi['input'] = ({ id }) => readTaskInput(this.client, id, this.client.task(id).log);
   threads: PageApi['threads'] = ({ id = '', limit }) => new TeamThreads(this.client).list(id, limit);
   thread: PageApi['thread'] = ({ key, limit }) => new TeamThreads(this.client).chat(key, limit);
 
@@ -186,6 +187,7 @@ export class TeamApi implements PageApi {
   timeline: PageApi['timeline'] = ({ id }) => this.client.task(id).timeline();
   question: PageApi['question'] = ({ id, step }) => this.client.task(id).question(step);
   stored: PageApi['stored'] = ({ value }) => storedValue(this.client.artifacts, value);
+  folderChanges: PageApi['folderChanges'] = (request) => readFolderChanges(this.client.artifacts, request);
 
   upload: PageApi['upload'] = ({ name, type, base64 }) =>
     storeFile(

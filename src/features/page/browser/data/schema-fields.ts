@@ -1,6 +1,7 @@
 /** Turns the JSON schema of a task's input into the fields of a form, and the texts of these fields into the input. */
 import { type FileField, fileFieldOf } from '../../../../core/file-field';
 import { assertNever, isRecord, parseJson } from '../../../../core/json';
+import { isFolderSchema } from '../../../../core/stored-folder';
 
 export interface SchemaField {
   readonly name: string;
@@ -11,6 +12,8 @@ export interface SchemaField {
   readonly choices: readonly string[];
   /** Present if the field takes files. Its text is then the JSON of the stored files. */
   readonly file?: FileField | undefined;
+  /** True if the field takes a folder, or a list or object that needs one. The page cannot upload one. */
+  readonly needsFolder: boolean;
   /** Text that the field has at first. */
   readonly initial: string;
 }
@@ -30,10 +33,22 @@ export function schemaFields(schema: unknown): SchemaField[] | undefined {
       required: required.includes(name) && initial === undefined,
       kind,
       file: fileFieldOf(rules),
+      needsFolder: needsFolder(rules),
       choices: kind === 'choice' ? (rules['enum'] as unknown[]).map(String) : [],
       initial: initial === undefined ? '' : initialText(kind, initial),
     };
   });
+}
+
+function needsFolder(schema: unknown): boolean {
+  if (!isRecord(schema)) return false;
+  const { items, properties, required } = schema;
+  if (isFolderSchema(schema) || needsFolder(items)) return true;
+  return (
+    isRecord(properties) &&
+    Array.isArray(required) &&
+    required.some((name: string) => needsFolder(properties[name]))
+  );
 }
 
 function kindOf({ type, format, enum: choices, items }: Record<string, unknown>): SchemaField['kind'] {

@@ -2,12 +2,22 @@
 import type { JSX } from 'preact';
 import type { StepCall } from '../../../../client/task/step-calls';
 import { isRecord } from '../../../../core/json';
+import { type StoredFolder, isStoredFolder } from '../../../../core/stored-folder';
 import { jsonOrText } from '../data/schema-fields';
+import { FolderChanges } from './folder-changes';
+import { LongText } from './long-text';
 import { Value } from './value';
 import { Source } from './failure';
 
-export function CallResult({ kind, result }: Pick<StepCall, 'kind' | 'result'>): JSX.Element | null {
+interface CallResultProps extends Pick<StepCall, 'kind' | 'result'> {
+  /** The changes of a workspace tool are read only while this is true. */
+  readonly isOpen: boolean;
+}
+
+export function CallResult({ kind, result, isOpen }: CallResultProps): JSX.Element | null {
   if (result === undefined) return null;
+  if (kind === 'tool' && isRecord(result) && isStoredFolder(result['workspace']))
+    return isOpen ? <WorkspaceResult record={result} version={result['workspace']} /> : null;
   if (kind === 'tool' && isRecord(result))
     return (
       <>
@@ -22,6 +32,27 @@ export function CallResult({ kind, result }: Pick<StepCall, 'kind' | 'result'>):
       {(content as unknown[]).map((part, index) => (
         <Part key={index} part={part} />
       ))}
+    </>
+  );
+}
+
+interface WorkspaceResultProps {
+  readonly record: Readonly<Record<string, unknown>>;
+  readonly version: StoredFolder;
+}
+
+/** The text of a workspace tool is code or the output of a command, and not Markdown. */
+function WorkspaceResult({ record, version }: WorkspaceResultProps): JSX.Element {
+  const { error, refusal, output, workspaceBefore: base } = record;
+  const text = error ?? refusal ?? output ?? '';
+  return (
+    <>
+      {typeof text === 'string' ? (
+        text !== '' && <LongText text={text} class="tool-text" />
+      ) : (
+        <Value value={text} />
+      )}
+      {isStoredFolder(base) && <FolderChanges base={base} version={version} />}
     </>
   );
 }

@@ -6,6 +6,7 @@ import type { Decision } from '../../../../core/decision';
 import { fixFor } from '../../../../core/failures';
 import { isRecord } from '../../../../core/json';
 import type { Stored } from '../../../../core/stored';
+import { isStoredFolder } from '../../../../core/stored-folder';
 import type { AgentStep, Step } from '../../../../core/task/plan';
 import { type TaskState, actorOf, planStep, stepState } from '../../../../core/task/state';
 import { usageRows } from '../../../../core/task/usage';
@@ -240,7 +241,7 @@ function CallDetails({ made, span, ...place }: CallDetailsProps): JSX.Element {
       </summary>
       {isModel && isOpen && <CallMessages {...place} />}
       {isModel && made.result !== undefined && <h4>Answer</h4>}
-      <CallResult {...made} />
+      <CallResult {...made} isOpen={isOpen} />
     </details>
   );
 }
@@ -250,6 +251,7 @@ function formatCall({ try: number, result, usage, duration: ms }: StepCall): str
   return [
     ...(number > 1 ? [`try ${number}`] : []),
     ...(result === undefined ? ['no result'] : failed ? ['failed'] : []),
+    ...(isRecord(result) && isStoredFolder(result['workspaceBefore']) ? ['changed files'] : []),
     ...(usage === undefined ? [] : [formatUsage([usage])]),
     ...(ms === undefined ? [] : [duration(ms)]),
   ]

@@ -2,9 +2,11 @@
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { isStoredFile } from '../../../../core/stored-file';
+import { isStoredFolder } from '../../../../core/stored-folder';
 import { isDeeperThan } from '../../../../core/json';
 import { size } from '../../../../format/units';
 import { exactText, visibleText } from '../data/visible-text';
+import { FolderValue } from './folder-changes';
 import { Markdown } from './markdown';
 
 /** Number of entries of an object or list that are shown at first. */
@@ -37,9 +39,10 @@ export function Value({ value, exact: exactAtFirst = false }: ValueProps): JSX.E
   );
 }
 
-/** Returns true if a text in the value may look different as Markdown. */
+/** Returns true if the value has a folder, or a text that may look different as Markdown. */
 function hasFormat(value: unknown): boolean {
   if (typeof value === 'string') return /[\n*_`#|[<>~\\&]/.test(value) || exactText(value) !== value;
+  if (isStoredFolder(value)) return true;
   return typeof value === 'object' && value !== null && Object.values(value).some(hasFormat);
 }
 
@@ -66,6 +69,7 @@ function Tree({ value, depth, exact }: TreeProps): JSX.Element {
     return (
       <span class="literal">{visibleText(`${value.name} (${value.mediaType}, ${size(value.bytes)})`)}</span>
     );
+  if (!exact && isStoredFolder(value)) return <FolderValue folder={value} />;
   if (depth > DEPTH_MAXIMUM) return <ExactText text={JSON.stringify(value)} />;
   const entries = Object.entries(value);
   const isList = Array.isArray(value);

@@ -157,7 +157,12 @@ function Field({ field, text, problem, onChange, onPending }: FieldProps): JSX.E
       {!required && <span class="faint"> optional</span>}
       {description !== undefined && <span class="hint">{description}</span>}
       {problem !== undefined && <span class="problem">{problem}</span>}
-      {field.file !== undefined ? (
+      {field.needsFolder ? (
+        <span class="hint">
+          The page cannot upload a folder. Start this task with <code>cadre run</code>, or with{' '}
+          <code>localFolder</code> and the client.
+        </span>
+      ) : field.file !== undefined ? (
         <FileInput field={field.file} onChange={onChange} onPending={onPending} />
       ) : kind === 'choice' || kind === 'yesNo' ? (
         <select value={text} onChange={({ currentTarget }) => onChange(currentTarget.value)}>

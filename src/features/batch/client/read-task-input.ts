@@ -1,16 +1,20 @@
-import { readRow } from '../../batch/client/read-row';
-import type { CadreClient } from '../../../assembly/cadre-client';
+import type { TaskLog } from '../../../client/history/task-log';
+import type { TaskSource } from '../../../client/task/task-source';
 import { isCadreError } from '../../../core/failures';
 import { isRecord } from '../../../core/json';
 import { TASK_WORKFLOW } from '../../../core/names';
-import type { StoredValue } from '../api';
+import { readRow } from './read-row';
 
 /** Returns the input of a row, or of a task that was started by name. Null if the history no longer has it. */
-export async function taskInput(client: CadreClient, id: string): Promise<StoredValue | null> {
-  const row = await readRow(client, id);
+export async function readTaskInput(
+  source: TaskSource,
+  id: string,
+  log: TaskLog,
+): Promise<{ readonly value: unknown } | null> {
+  const row = await readRow(source, id);
   if (row !== undefined) return { value: row.input };
   try {
-    for await (const fact of client.task(id).log.facts()) {
+    for await (const fact of log.facts()) {
       if (fact.kind !== 'workflowStarted' || fact.continuedFrom !== undefined) break;
       const { workflowType, input } = fact;
       if (workflowType !== TASK_WORKFLOW) return { value: input };

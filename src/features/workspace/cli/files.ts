@@ -1,0 +1,97 @@
+import { type Command, Option } from 'commander';
+import type { Execute } from '../../../cli/execute';
+import { EXIT } from '../../../cli/exit';
+import { type CommonFlags, withCommonOptions } from '../../../cli/options/connection-options';
+import { Output, count, size, table } from '../../../cli/output';
+import { reportError } from '../../../cli/report-error';
+import { openSessionWithServer } from '../../../cli/session';
+import { omitUndefined } from '../../../core/omit-undefined';
+import type { TaskFiles } from '../client/task-files';
+import { quotePath } from '../core/quote-path';
+
+interface FilesFlags extends CommonFlags {
+  readonly step?: string;
+  readonly patch?: boolean;
+  readonly apply?: string;
+}
+
+export function filesCommand(program: Command, execute: Execute): void {
+  withCommonOptions(
+    program
+      .command('files')
+      .description('list, print or apply the changes that a task has made to a folder')
+      .argument('<id>', 'id of the task, turn or row')
+      .option('--step <step>', "use this step's output (default: the task's result)")
+      .addOption(new Option('--patch', 'print the changes as a patch for git apply').conflicts('apply'))
+      .option(
+        '--apply <folder>',
+        'write the changes to this folder, unless its files have changed meanwhile',
+      ),
+  ).action((id: string, flags: FilesFlags) =>
+    // With --patch, standard output is the patch, so notes and errors go to standard error.
+    execute(flags, async (output) => {
+      if (!flags.patch || output.json) return showFiles(id, flags, output);
+      const notes = new Notes();
+      return showFiles(id, flags, notes).catch((error: unknown) => reportError(error, notes));
+    }),
+  );
+}
+
+/** Writes lines to standard error, and no JSON. */
+class Notes extends Output {
+  constructor() {
+    super(true);
+  }
+
+  override value(): void {}
+}
+
+async function showFiles(id: string, flags: FilesFlags, output: Output): Promise<number> {
+  const session = await openSessionWithServer(flags, output);
+  try {
+    const files = await session.client.task(id).files(omitUndefined({ step: flags.step }));
+    const patch = flags.patch ? await files.patch() : undefined;
+    if (flags.apply !== undefined) await files.apply(flags.apply);
+    if (patch === undefined) writeChanges(files, flags.apply, output);
+    else {
+      if (!flags.json) writePatch(patch);
+      writePatchNotes(files, output);
+    }
+    const { base, version, changes } = files;
+    output.value({ task: id, base, version, changes, ...omitUndefined({ patch, applied: flags.apply }) });
+    return EXIT.done;
+  } finally {
+    await session.close();
+    await session.server.stop();
+  }
+}
+
+function writeChanges({ changes }: TaskFiles, applied: string | undefined, output: Output): void {
+  if (changes.length === 0) return output.line('No files have changed.');
+  const rows = changes.map(({ path, change, kind, size: bytes }) => [
+    change,
+    kind,
+    kind === 'folder' ? '' : size(bytes),
+    quotePath(path),
+  ]);
+  for (const line of table(rows)) output.line(line);
+  const total = count(changes.length, 'change');
+  output.line(
+    applied === undefined
+      ? `${total}. Add --patch to print a patch, or --apply FOLDER to write to a folder.`
+      : `${output.paint('green', '✓')} ${applied} has the ${total}.`,
+  );
+}
+
+/** A pipe or file gets the exact bytes. A terminal would obey the control characters in the files. */
+function writePatch(patch: string): void {
+  if (process.stdout.isTTY) new Output(false).text(patch);
+  else process.stdout.write(patch);
+}
+
+function writePatchNotes({ changes }: TaskFiles, output: Output): void {
+  if (changes.length === 0) output.line('No files have changed.');
+  const folders = changes.filter(({ kind }) => kind === 'folder').length;
+  if (folders > 0)
+    output.line(`${output.paint('yellow', '!')} The patch leaves out ${count(folders, 'empty folder')}.`);
+}

@@ -1,0 +1,68 @@
+/** Compares the folder that a task returns with the one that it got. */
+import { constants } from 'node:buffer';
+import { CadreError, isCadreError } from '../../../core/failures';
+import type { StoredFolder } from '../../../core/stored-folder';
+import type { FolderStore } from '../../../storage/folder/packs';
+import { FolderVersion } from '../../../storage/folder/version';
+import { applyChanges } from '../storage/apply-changes';
+import { formatPatch } from '../storage/format-patch';
+import { type ChangedFile, listChanges } from '../storage/list-changes';
+
+/** The changes that a task has made to a folder. */
+export interface TaskFiles {
+  /** The version that the task got. For a turn, it is the version with which the thread started. */
+  readonly base: StoredFolder;
+  readonly version: StoredFolder;
+  /** The files, links and empty folders that differ, sorted by path. */
+  readonly changes: readonly ChangedFile[];
+  /** Returns the changes as a patch for `git apply`, without empty folders. Throws ArtifactMissing and OutputTooLarge. */
+  patch(): Promise<string>;
+  /**
+   * Writes the changes to a local folder. Throws ApplyConflict and writes nothing if one of their paths has other
+   * changes there. Paths that already have their new state are skipped. Also throws ArtifactMissing and InputInvalid.
+   */
+  apply(folder: string): Promise<void>;
+}
+
+/** `given`: the folders in the task's input. Throws ArtifactMissing and InputInvalid. */
+export async function openTaskFiles(
+  artifacts: FolderStore,
+  folder: StoredFolder,
+  given: readonly StoredFolder[],
+): Promise<TaskFiles> {
+  const version = await FolderVersion.open(artifacts, folder);
+  const base = await findBase(version, given);
+  return {
+    base: base.reference,
+    version: version.reference,
+    changes: listChanges(base.entries, version.entries),
+    async patch() {
+      let patch = '';
+      for await (const piece of formatPatch(base, version)) {
+        if (patch.length + piece.length > constants.MAX_STRING_LENGTH)
+          throw new CadreError(
+            'OutputTooLarge',
+            'The patch is too long for a string. Apply the changes instead',
+          );
+        patch += piece;
+      }
+      return patch;
+    },
+    apply: (path) => applyChanges(base, version, path),
+  };
+}
+
+async function findBase(version: FolderVersion, given: readonly StoredFolder[]): Promise<FolderVersion> {
+  const { origin } = version;
+  const related: FolderVersion[] = [];
+  for (const folder of given) {
+    const other = await version.openOther(folder).catch(unlessInvalid);
+    if (other?.origin.artifact === origin.artifact) related.push(other);
+  }
+  return related.length === 1 ? (related[0] as FolderVersion) : version.openOther(origin);
+}
+
+/** An input may have a value that only looks like a folder. */
+function unlessInvalid(error: unknown): undefined {
+  if (!isCadreError(error) || error.type !== 'InputInvalid') throw error;
+}

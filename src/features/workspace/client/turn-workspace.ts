@@ -1,0 +1,37 @@
+/** Reads the workspace after a turn from the records of its thread. */
+import { idempotencyKey } from '../../../core/envelope';
+import type { StoredFolder } from '../../../core/stored-folder';
+import { type TaskState, actorOf, rootOfStep, stepState } from '../../../core/task/state';
+import { ANSWER_STEP } from '../../../core/thread/turn';
+import type { ArtifactStore } from '../../../storage/artifact-store';
+import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
+
+/** Returns undefined unless the transcript has the turn with an answer and a workspace, and it was not undone. */
+export async function readEndedTurn(
+  artifacts: ArtifactStore,
+  turn: string,
+): Promise<StoredFolder | undefined> {
+  const records = new TurnRecords(artifacts, turn);
+  const [start, undone] = await Promise.all([records.start.read(), records.undone.read()]);
+  if (start?.kind !== 'started' || undone !== undefined) return undefined;
+  const entry = await new Transcript(artifacts, start.key).entry(start.state.ended + 1).read();
+  return entry?.turn === turn && 'output' in entry.outcome ? entry.state.workspace?.version : undefined;
+}
+
+/** Reads the replies of a completed task, because a worker adds the turn to the transcript only later. */
+export async function readTurnWorkspace(
+  artifacts: ArtifactStore,
+  turn: string,
+  state: TaskState,
+): Promise<StoredFolder | undefined> {
+  const records = new TurnRecords(artifacts, turn);
+  for (const step of state.plan?.steps.toReversed() ?? []) {
+    const speaks = step.id === ANSWER_STEP || (step.conversation !== undefined && !step.call?.spare);
+    if (!speaks || stepState(state, step.id).kind !== 'completed') continue;
+    const action = idempotencyKey({ root: rootOfStep(state, step.id), step: step.id, kind: 'act' });
+    const reply = await records.lastReply(action, actorOf(state, step));
+    if (reply?.workspace !== undefined) return reply.workspace;
+  }
+  const start = await records.start.read();
+  return start?.kind === 'started' ? start.state.workspace?.version : undefined;
+}
