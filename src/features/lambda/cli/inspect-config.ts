@@ -7,11 +7,13 @@ import { importConfig } from '../../../assembly/config';
 import { teamHash } from '../../../workers/team-hash';
 import { changesBundle } from '../../../workers/extensions/bundle-extensions';
 import type { FunctionWorkflows } from '../worker/function-workflows';
+import { needsShell } from '../worker/needs-shell';
 
 export interface ConfigSummary {
   readonly kind: 'loaded';
   readonly cadre: string;
   readonly team: string;
+  readonly hasShell: boolean;
   readonly workflowsPath: string | undefined;
   /** Present if the configuration extends the bundle, because plugins cannot be sent to the parent. */
   readonly workflows?: FunctionWorkflows;
@@ -25,7 +27,8 @@ async function inspect(file: string | undefined): Promise<Inspection> {
   try {
     const config = await importConfig(file);
     const { cadre, agents, tasks, workflowsPath } = config;
-    const summary = { kind: 'loaded', cadre, team: teamHash(agents, tasks), workflowsPath } as const;
+    const team = teamHash(agents, tasks);
+    const summary = { kind: 'loaded', cadre, team, hasShell: needsShell(agents), workflowsPath } as const;
     if (!changesBundle(config)) return summary;
     const { installRuntime } = await import('../../../workers/runtime.js');
     const { functionWorkflows } = await import('../worker/function-workflows.js');

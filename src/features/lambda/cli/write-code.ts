@@ -28,7 +28,7 @@ export async function writeCode(
   await mkdir(folder, { recursive: true });
   const file = configFile(flags.config, process.cwd());
   const project = file === undefined ? process.cwd() : dirname(file);
-  const { team, workflowsPath, cadre: configured, workflows: extended } = await inspect(file);
+  const { team, hasShell, workflowsPath, cadre: configured, workflows: extended } = await inspect(file);
   onModules?.(workflowsPath === undefined ? [] : [workflowsPath]);
   const cadre = validName('cadre', flags.cadre ?? configured);
   const entry = `
@@ -38,7 +38,7 @@ export async function writeCode(
     export const handler = lambdaWorker({ ...defaultOf(defaultOf(config)), cadre: ${JSON.stringify(cadre)} });`;
   const workflows = extended ?? (await functionWorkflows(workflowsPath));
   await writeFunction(
-    { entry, project, team, workflows, local: true, platform: THIS_PLATFORM, include: [] },
+    { entry, project, team, hasShell, workflows, local: true, platform: THIS_PLATFORM, include: [] },
     folder,
   );
   const hash = createHash('sha256').update(project);

@@ -9,6 +9,7 @@ import { importModule } from '../../../workers/load-module';
 import { teamHash } from '../../../workers/team-hash';
 import { WORKFLOW_THREAD_FILE } from './bundle-function';
 import { type FunctionSize, checkSize, sizeOf } from './function-size';
+import { needsShell } from './needs-shell';
 import { writeFunction } from './write-function';
 import { functionWorkflows } from './function-workflows';
 
@@ -22,8 +23,8 @@ export interface FunctionFolder extends FunctionSize {
 
 /**
  * Bundles the module `file`, which exports `handler`, into `folder`, and copies the paths in `include`. Throws
- * ConfigInvalid if there is no such module, if the folder contains other files, or if the function does not
- * load or is too large.
+ * ConfigInvalid if there is no such module, if the folder contains other files, if a workspace needs just-bash
+ * and it is missing, or if the function does not load or is too large.
  */
 export async function buildFunction(
   file: string,
@@ -39,6 +40,7 @@ export async function buildFunction(
     entry: `export * from ${JSON.stringify(path)}; export { handler } from ${JSON.stringify(path)};`,
     project: dirname(path),
     local: false,
+    hasShell: needsShell(agents),
     platform: { os: 'linux', cpu: architecture },
     team: teamHash(agents, tasks),
     include,

@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { type BuildFailure, type BuildOptions, type Plugin, build, transform } from 'esbuild';
 import { CadreError } from '../../../core/failures';
 import * as workerThreadTasks from '../../research/worker/worker-threads/entry';
-import { type BuiltFunction, WORKER_THREADS_FILE } from '../../../util/built-function';
+import { type BuiltFunction, SHELL_THREAD_FILE, WORKER_THREADS_FILE } from '../../../util/built-function';
 import type { Packages } from './copy-packages';
 import { ExternalPackages } from './external-packages';
 import { packageOf } from './installed-package';
@@ -18,6 +18,8 @@ export interface FunctionSource {
   readonly project: string;
   /** True if the function runs on this machine. It can then use the project's files and a SQLite ledger. */
   readonly local: boolean;
+  /** True if an agent uses the default sandbox. */
+  readonly hasShell: boolean;
 }
 
 export const HANDLER_FILE = 'index.js';
@@ -28,6 +30,8 @@ export const WORKFLOW_THREAD_FILE = 'workflow-worker-thread.js';
 const COMMON_JS =
   "var require = process.getBuiltinModule('module').createRequire(import.meta.url), __filename = import.meta.filename, __dirname = import.meta.dirname;";
 const UNUSED = ['jiti', '@temporalio/testing'];
+/** Packages that just-bash loads on demand, for commands that the default sandbox cannot run. They have over 50 MB. */
+const UNUSED_BY_SHELL = ['run', 'sql.js', 'guarded-fetch', 'node-liblzma', '@mongodb-js/zstd'];
 
 /**
  * Writes the scripts to `folder`, and returns the packages that must be copied there. Throws ConfigInvalid
@@ -48,7 +52,7 @@ export async function bundleFunction(
     [WORKFLOW_THREAD_FILE]: `require(${JSON.stringify(join(sdk, 'workflow', WORKFLOW_THREAD_FILE))});`,
   };
   const options = {
-    entryPoints: Object.keys(entries).map((name) => ({ in: `entry:${name}`, out: basename(name, '.js') })),
+    entryPoints: listEntryPoints(entries),
     absWorkingDir: project,
     outdir: folder,
     bundle: true,
@@ -72,10 +76,29 @@ export async function bundleFunction(
   const { metafile } = await build(options).catch(rethrow);
   const files = Object.keys(metafile.inputs).map((file) => resolve(project, file));
   if (external.addFileReaders(files)) await build(options).catch(rethrow);
+  if (source.hasShell) await bundleShell(options, project);
   await writeFile(join(folder, 'package.json'), '{ "type": "module" }\n');
   // SDK 1.28 resolves this path when it is loaded. The module's code is in the workflow bundle.
   await writeFile(join(folder, 'workflow-log-interceptor.js'), '');
   return external.copied;
+}
+
+/** Writes the script of the default sandbox. With the plugins of the handler, all of just-bash would be copied. */
+async function bundleShell(options: BuildOptions, project: string): Promise<void> {
+  const thread = join(DIST, 'models', 'workspace', 'sandboxes', 'just-bash-thread.js');
+  const entries = { [SHELL_THREAD_FILE]: `export { runShell } from ${JSON.stringify(thread)};` };
+  await build({
+    ...options,
+    entryPoints: listEntryPoints(entries),
+    external: UNUSED_BY_SHELL,
+    // The package is minified, so a source map would not help.
+    sourcemap: false,
+    plugins: [entryModules(entries, project)],
+  }).catch(rethrow);
+}
+
+function listEntryPoints(entries: Readonly<Record<string, string>>): { in: string; out: string }[] {
+  return Object.keys(entries).map((name) => ({ in: `entry:${name}`, out: basename(name, '.js') }));
 }
 
 /** Provides the code of the entry points. */

@@ -6,14 +6,14 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { CadreError } from '../../../core/failures';
 import { LOCAL_FUNCTIONS } from '../../../core/names';
-import { WORKER_THREADS_FILE } from '../../../util/built-function';
+import { SHELL_THREAD_FILE, WORKER_THREADS_FILE } from '../../../util/built-function';
 import { type FunctionSource, HANDLER_FILE, WORKFLOW_THREAD_FILE } from './bundle-function';
 import { type Packages, THIS_PLATFORM, copyPackages } from './copy-packages';
 
 const TIMEOUT_SECONDS = 60;
 /** AWS Lambda disables these features of Node. */
 const LAMBDA_FLAGS = ['--no-experimental-require-module', '--no-experimental-detect-module'];
-/** Loads the handler and the scripts of both kinds of worker threads. */
+/** Loads the handler and the scripts of its worker threads. */
 const PROGRAM = `
 const url = (name) => require('node:url').pathToFileURL(process.env.LAMBDA_TASK_ROOT + '/' + name);
 process.exitCode = 1;
@@ -26,6 +26,7 @@ import(url('${HANDLER_FILE}')).then(async ({ handler }) => {
   const thread = new (require('node:worker_threads').Worker)(url('${WORKFLOW_THREAD_FILE}'));
   thread.postMessage({ requestId: 0n, input: { type: 'destroy' } });
   await Promise.all([require('node:events').once(thread, 'message'), import(url('${WORKER_THREADS_FILE}'))]);
+  if (require('node:fs').existsSync(url('${SHELL_THREAD_FILE}'))) await import(url('${SHELL_THREAD_FILE}'));
   process.exit(0);
 });
 `;
