@@ -8,7 +8,8 @@ import { HAS_CONTROLLER, type Stage } from './stage/stage';
 
 function testOf(guarantee: Guarantee, path: PathId): jest.It {
   const { host, shortRows }: Path = PATHS[path];
-  const isLong = shortRows?.map(guaranteeNamed).includes(guarantee) === false;
+  const isLong =
+    (guarantee.shortPaths?.includes(path) ?? shortRows?.map(guaranteeNamed).includes(guarantee)) === false;
   if ((isLong && !LONG) || (host === 'lambda' && !HAS_CONTROLLER)) return test.concurrent.skip;
   return guarantee.broken?.[path] === undefined ? test.concurrent : test.concurrent.failing;
 }

@@ -2,6 +2,8 @@ import { join } from 'node:path';
 // Once a concurrent test has ended, Jest refuses to load modules until the next one starts. So load them here.
 // oxlint-disable-next-line import/no-unassigned-import -- see above.
 import '@ai-sdk/openai';
+// oxlint-disable-next-line import/no-unassigned-import -- see above.
+import 'piscina';
 // The team imports the built package, and `callTask` must come from the same copy.
 import { Replica } from 'cadre/knowledge';
 import { callTask } from 'cadre/testing';

@@ -2,7 +2,7 @@ import type { ParentTask } from '../../../src';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
 import type { PathId } from '../paths';
 import type { Outcome } from '../paths/path';
-import { type Guarantee, type ScenarioContext, step } from './guarantee';
+import { type Guarantee, NO_RESUME, type ScenarioContext, step } from './guarantee';
 
 /** Two steps with two model calls each. A call uses up to 10,100 tokens, which cost $0.0201. */
 const FOUR_CALLS = [step('a', 'writer'), step('b', 'writer')];
@@ -135,10 +135,7 @@ export const BUDGETS: readonly Guarantee[] = [
   {
     name: 'Larger budget',
     claim: 'If nothing was undone, the work continues with a larger budget. No call is paid twice.',
-    except: {
-      call: '`callTask` keeps no task that could be resumed.',
-      thread: 'A turn cannot be resumed. Send a new message with a larger budget.',
-    },
+    except: NO_RESUME,
     async scenario({ start, service }) {
       const run = await start(FOUR_CALLS, { budget: { calls: 3 } });
       expect(await run.outcome()).toEqual(REACHED);

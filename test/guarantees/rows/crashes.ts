@@ -1,6 +1,6 @@
-import { type Guarantee, NO_EDIT, NO_PIVOT, step } from './guarantee';
+import { type Guarantee, NO_CRASH, NO_EDIT, NO_PIVOT, step } from './guarantee';
 
-const except = { call: '`callTask` runs in the process of its caller, so no worker can take over.' };
+const except = NO_CRASH;
 
 export const CRASHES: readonly Guarantee[] = [
   {

@@ -1,6 +1,7 @@
 import type { CadreConfig } from '../../../src';
 import { PATH_IDS, type PathId } from '../paths';
 import type { PathContext, Start } from '../paths/path';
+import type { Sandboxes } from '../stage/sandboxes';
 import type { Stall } from '../stage/stalls';
 import type { JobStep } from '../team/job';
 
@@ -13,6 +14,8 @@ export interface Guarantee {
   readonly except?: Partial<Record<PathId, string>>;
   /** Paths on which the guarantee is broken, each with the symptom. Their tests must fail. */
   readonly broken?: Partial<Record<PathId, string>>;
+  /** Paths on which `npm run test:system` runs the row. Default: those that `shortRows` does not exclude. */
+  readonly shortPaths?: readonly PathId[];
   /** Changes to the team's configuration. With `budget`, each cell starts its own worker. */
   readonly config?: Pick<CadreConfig, 'budget' | 'tenantBudget'> & { readonly hooks?: true };
   /** The fault that `fault` causes. Default: a crash. */
@@ -25,6 +28,7 @@ export interface ScenarioContext extends Pick<PathContext, 'cell' | 'client' | '
   readonly path: PathId;
   /** Number of workers that run the team, on paths with workers. */
   readonly workers: number;
+  readonly sandboxes: Sandboxes;
   readonly start: Start;
   /** Kills the worker or the function, or causes the row's stall. Call it while a request hangs or is held. */
   readonly fault: () => Promise<void>;
@@ -36,6 +40,15 @@ export const NO_PIVOT = { delegation: DELEGATE, thread: DELEGATE };
 
 /** The exception of the rows that undo a completed task. */
 export const NO_UNDO = { call: '`callTask` keeps no task that could be undone.' };
+
+/** The exception of the rows that kill a worker. */
+export const NO_CRASH = { call: '`callTask` runs in the process of its caller, so no worker can take over.' };
+
+/** The exception of the rows that continue with a larger budget. */
+export const NO_RESUME = {
+  call: '`callTask` keeps no task that could be resumed.',
+  thread: 'A turn cannot be resumed. Send a new message with a larger budget.',
+};
 
 /** The exception of the rows that edit a message. */
 export const NO_EDIT = Object.fromEntries(

@@ -12,6 +12,7 @@ import { STEPS } from './steps';
 import { STREAMS } from './streams';
 import { TOOL_APPROVAL } from './tool-approval';
 import { UNDO } from './undo';
+import { WORKSPACES, WORKSPACE_CRASHES } from './workspaces';
 
 /** The rows of the table. Crashes come last, because each one waits for the other running cells. */
 export const GUARANTEES: readonly Guarantee[] = [
@@ -26,6 +27,8 @@ export const GUARANTEES: readonly Guarantee[] = [
   ...FRAMEWORKS,
   ...STREAMS,
   ...CONTEXT,
+  ...WORKSPACES,
   ...CRASHES,
+  ...WORKSPACE_CRASHES,
   ...STALLS,
 ];

@@ -1,6 +1,11 @@
 import { type Guarantee, step } from './guarantee';
+import { continuesCommand } from './workspaces';
 
 const except = { call: '`callTask` runs in the process of its caller, without a server or a shared store.' };
+const NO_FREEZE = {
+  ...except,
+  lambda: 'Not tested, because the emulator cannot freeze a running invocation.',
+};
 
 /** Lets the stall happen while the provider works on an answer. */
 const paysOnce: Guarantee['scenario'] = async ({ start, service, fault }) => {
@@ -32,7 +37,7 @@ export const STALLS: readonly Guarantee[] = [
     name: 'Frozen worker',
     claim: 'Another worker continues the step. The retries that the frozen worker takes use up no attempt.',
     stall: 'frozen worker',
-    except: { ...except, lambda: 'Not tested, because the emulator cannot freeze a running invocation.' },
+    except: NO_FREEZE,
     async scenario({ start, service, fault }) {
       service.reply('b receipt', 'hang', 'fail');
       const run = await start([step('a', 'booker'), step('b', 'payer')]);
@@ -41,5 +46,13 @@ export const STALLS: readonly Guarantee[] = [
       expect(await run.outcome()).toEqual({ result: 'paid' });
       expect(service.log).toEqual(['a act', 'b charge', 'b receipt', 'b receipt', 'b receipt']);
     },
+  },
+  {
+    name: 'Workspace of a frozen worker',
+    claim: 'Another worker has the files that the model last saw. The frozen command changes them once.',
+    stall: 'frozen worker',
+    except: NO_FREEZE,
+    shortPaths: [],
+    scenario: continuesCommand,
   },
 ];

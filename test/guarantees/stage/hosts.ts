@@ -6,6 +6,7 @@ import { LOCAL_FUNCTIONS } from '../../../src/core/names';
 import type { LambdaEmulator } from '../../../src/testing/lambda/lambda-emulator';
 import type { Cli } from '../../support/cli';
 import type { Backend } from './backend';
+import { makeTemporaryFolder } from './sandboxes';
 
 const TEAM = join(__dirname, '..', 'team');
 export const CONFIG = join(TEAM, 'cadre.config.ts');
@@ -49,7 +50,12 @@ async function lambda({ client: { cadre, temporal }, cli, emulator }: HostOption
     timeout: 900,
     // Each invocation has its own copy of a breaker, so only a single one makes an exact number of calls.
     concurrency: 1,
-    environment: { ...cli.environment, HOME: cli.folder.path, [LOCAL_FUNCTIONS]: '1' },
+    environment: {
+      ...cli.environment,
+      HOME: cli.folder.path,
+      TMPDIR: makeTemporaryFolder(cli.folder),
+      [LOCAL_FUNCTIONS]: '1',
+    },
   });
   await deployFunction(temporal, cadre, { arn: emulator.arn(`${cadre}:1`) });
   return {

@@ -18,6 +18,10 @@ export interface ServiceRequest extends TaskScope {
   readonly parent?: ParentTask;
   readonly prompt?: string;
   readonly system?: string;
+  /** The last tool result that the model has seen. */
+  readonly toolResult?: string | undefined;
+  /** The files of a folder, by path. */
+  readonly files?: Readonly<Record<string, string>>;
 }
 
 /** The outside world of one cell. It logs what agents and people do, independently of Cadre's records. */
@@ -27,6 +31,8 @@ export class Service {
   readonly billed = { calls: 0, tokens: 0, microUsd: 0 };
   /** Number of hanging requests whose agent still waits. */
   hanging = 0;
+  /** The commands that a model with a workspace runs, one per call. */
+  commands: readonly string[] = [];
   private readonly replies = new Map<string, Reply[]>();
 
   /** Names of all requests, in order. */

@@ -1,7 +1,12 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { addressOf, listen } from '../../../src/testing/loopback';
-import { ScriptedModel, type ScriptedReply, type ScriptedRequest } from '../../../src/testing/scripted-model';
+import {
+  ScriptedModel,
+  type ScriptedReply,
+  type ScriptedRequest,
+  type ScriptedToolCall,
+} from '../../../src/testing/scripted-model';
 import { Service, type ServiceRequest } from './service';
 
 /** Price of the scripted model in US dollars per million tokens. */
@@ -67,7 +72,7 @@ export class Services {
     }
   }
 
-  /** Calls the tool or delegates the bookings, and then answers. Each turn uses all output tokens that it may. */
+  /** Makes the tool calls of each turn, and then answers. Each turn uses all output tokens that it may. */
   private async answer({
     messages,
     system,
@@ -78,20 +83,31 @@ export class Services {
     const prompt = messages[0]?.text ?? '';
     const [, cell = '', id = ''] = /"cell":"([^"]+)","id":"([^"]+)"/.exec(prompt) ?? [];
     const service = this.of(cell);
-    const reply = service.receive({ name: `${id} call ${turn}`, prompt, system });
+    const toolResult = messages.findLast(({ role }) => role === 'tool')?.text;
+    const reply = service.receive({ name: `${id} call ${turn}`, prompt, system, toolResult });
     if (reply === 'hang') return { kind: 'hang' };
     if (reply === 'hold') await new Promise<void>((resolve) => this.held.push(resolve));
     else if (reply !== 'ok') return { kind: 'error', status: reply === 'fail' ? 500 : 400 };
     service.billed.calls += 1;
     service.billed.tokens += INPUT_TOKENS + outputTokens;
     service.billed.microUsd += INPUT_TOKENS * PRICE.input + outputTokens * PRICE.output;
-    const turns = tools.some(({ name }) => name === 'booker')
-      ? BOOKINGS.map((ids) =>
-          ids.map((one) => ({ name: 'booker', input: { cell, id: one, previous: null } })),
-        )
-      : [[{ name: 'lookup', input: { cell, id } }]];
-    const toolCalls = turns[turn - 1];
+    const toolCalls = listToolCalls(tools, service, cell, id)[turn - 1];
     const content = toolCalls === undefined ? { text: 'written' } : { toolCalls };
     return { kind: 'answer', usage: { inputTokens: INPUT_TOKENS, outputTokens }, ...content };
   }
+}
+
+/** Returns the tool calls of a step, by turn: the commands, the bookings, or one lookup. */
+function listToolCalls(
+  tools: ScriptedRequest['tools'],
+  { commands }: Service,
+  cell: string,
+  id: string,
+): ScriptedToolCall[][] {
+  const has = (tool: string): boolean => tools.some(({ name }) => name === tool);
+  if (has('bash')) return commands.map((command) => [{ name: 'bash', input: { command } }]);
+  if (!has('booker')) return [[{ name: 'lookup', input: { cell, id } }]];
+  return BOOKINGS.map((ids) =>
+    ids.map((one) => ({ name: 'booker', input: { cell, id: one, previous: null } })),
+  );
 }

@@ -11,6 +11,7 @@ import { PATHS, PATH_IDS, type PathId } from '../paths';
 import type { Guarantee } from '../rows/guarantee';
 import { type Backend, type StartBackend, startDevBackend } from './backend';
 import { CONFIG, HOSTS, type Host, type HostKind } from './hosts';
+import { IsolatingCli, Sandboxes } from './sandboxes';
 import { PATIENCE } from './service';
 import { PRICE, Services } from './services';
 import type { Stall } from './stalls';
@@ -84,7 +85,8 @@ export class Stage {
       timer = setTimeout(giveUp, (stall === 'frozen worker' ? 3 : 1) * PATIENCE);
     };
     try {
-      const context = { cell, path, client, service, start, fault, workers: this.backend.workers };
+      const sandboxes = new Sandboxes(this.folder, cell, path === 'call');
+      const context = { cell, path, client, service, sandboxes, start, fault, workers: this.backend.workers };
       await waves.use(() => {
         timer = setTimeout(giveUp, PATIENCE);
         return orAborted(scenario(context), signal);
@@ -127,7 +129,7 @@ export class Stage {
     const start = async (): Promise<SharedHost> => {
       const { backend, emulator } = this;
       const client = await backend.client(cadre);
-      const cli = new Cli(this.folder, {
+      const cli = new IsolatingCli(this.folder, {
         ...this.environment,
         ...backend.workerEnvironment,
         TEAM_CONFIG: JSON.stringify(config),

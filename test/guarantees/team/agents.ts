@@ -14,6 +14,7 @@ import {
 } from 'cadre';
 import { z } from 'zod';
 import type { Job, StepInput } from './job';
+import { workspaceAgents } from './workspace-agents';
 
 const input = z.object({ cell: z.string(), id: z.string(), previous: z.unknown() });
 const retry = { maximumAttempts: 3, initialInterval: 10 };
@@ -193,6 +194,7 @@ export const agents: readonly AnyAgent[] = [
     output: z.unknown(),
     act: (text, context) => callSteps(JSON.parse(text) as Job, context),
   }),
+  ...workspaceAgents,
   // The variable is not set for `callTask`, which runs in the test's process.
   ...(process.env['TEAM_PATHS'] ?? 'call').split(',').flatMap(agentsOfPath),
 ];
