@@ -23,6 +23,7 @@ const BENCHMARKS = {
   growth: ['40 minutes', 'four minutes'],
   'long-agents': ['four minutes', 'one minute'],
   thread: ['five minutes', 'half a minute'],
+  workspaces: ['four minutes', 'one minute'],
 };
 
 const OPTIONS = {

@@ -10,9 +10,9 @@ const DELAY = 30;
 
 /**
  * Runs `work({ variables, take })`. `variables` point Cadre at the bucket. `take()` returns the `reads` and `writes`
- * since its last call. Each request other than GET and HEAD is a write.
+ * since its last call. Each request other than GET and HEAD is a write. `delay` is in ms.
  */
-async function withBucket(work) {
+async function withBucket(work, delay = DELAY) {
   const folder = mkdtempSync(join(tmpdir(), 'cadre-bench-s3-'));
   const port = await s3.freePort();
   const server = s3.spawnS3({ program: s3.installS3(console.error), port, folder });
@@ -30,7 +30,7 @@ async function withBucket(work) {
         answer.pipe(response.writeHead(answer.statusCode, answer.headers)),
       );
       request.pipe(onward.on('error', () => response.destroy()));
-    }, DELAY);
+    }, delay);
   });
   const take = () => {
     const taken = counts;
