@@ -121,6 +121,7 @@ describe('on a file system that ignores case', () => {
     };
     const places = {
       lstatSync: 0,
+      accessSync: 0,
       mkdirSync: 0,
       writeFileSync: 0,
       unlinkSync: 0,

@@ -10,6 +10,7 @@ import { type TaskState, isOpen, planStep, resultOf, stepState } from '../../../
 import { isTurn, turnOfTask } from '../../../core/thread/turn-of-task';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { load, loadAll } from '../../../storage/stored-values';
+import { readRow } from '../../batch/client/read-row';
 import { readTaskInput } from '../../batch/client/read-task-input';
 import { type TaskFiles, openTaskFiles } from './task-files';
 import { readEndedTurn, readTurnWorkspace } from './turn-workspace';
@@ -33,7 +34,9 @@ export async function readFiles(source: FilesSource, step: string | undefined): 
     step === undefined && undo === undefined && isTurn(id) && (await readEndedTurn(artifacts, id));
   if (ended) return openTaskFiles(artifacts, ended, []);
 
-  const state = await source.readState();
+  const [state, row] = await Promise.all([source.readState(), readRow(source, id)]);
+  // The state of a row does not have its end.
+  const end = row?.record?.kind === 'task' ? undefined : row?.record;
   const refuse = async (reason: string): Promise<CadreError> => {
     const steps = await listStepsWithFolder(artifacts, state);
     const others = steps.length === 0 ? 'No step has returned one' : `These steps have one: ${someOf(steps)}`;
@@ -41,9 +44,14 @@ export async function readFiles(source: FilesSource, step: string | undefined): 
       details: { task: id, steps },
     });
   };
-  const problem = step === undefined ? explainTask(state, undo !== undefined) : explainStep(state, step);
+  const problem =
+    step === undefined ? explainTask(state, undo !== undefined, end?.kind) : explainStep(state, step);
   if (problem !== undefined) throw await refuse(problem);
-  const folders = listFolders(await readOutput(source, state, step));
+  const folders = listFolders(
+    await (step === undefined && end?.kind === 'completed'
+      ? load(artifacts, end.output)
+      : readOutput(source, state, step)),
+  );
   const [folder] = folders;
   if (folder === undefined || folders.length > 1) {
     const subject = step === undefined ? 'its result' : `the output of the step "${step}"`;
@@ -54,8 +62,13 @@ export async function readFiles(source: FilesSource, step: string | undefined): 
   return openTaskFiles(artifacts, folder, turnOfTask(id) ? [] : listFolders(await readInput(source, state)));
 }
 
-function explainTask({ phase, takenBack }: TaskState, isUndone: boolean): string | undefined {
+function explainTask(
+  { phase, takenBack }: TaskState,
+  isUndone: boolean,
+  rowEnd?: 'completed' | 'failed',
+): string | undefined {
   if (isUndone || takenBack) return 'it was undone';
+  if (rowEnd !== undefined) return rowEnd === 'failed' ? 'it has failed' : undefined;
   if (isOpen(phase)) return 'it has not ended';
   if (phase.kind === 'completed') return undefined;
   return phase.kind === 'cancelled' || phase.kind === 'terminated' ? `it was ${phase.kind}` : 'it has failed';
