@@ -37,6 +37,12 @@ declare global {
   function sendMail(text: string, options: { idempotencyKey: string }): Promise<void>;
   function payBack(order: string, amount: number): Promise<void>;
 
+  // workspaces.md
+  function nameBranch(key: string): string;
+  function withClone(
+    work: (git: (...args: string[]) => Promise<unknown>, files: string) => Promise<unknown>,
+  ): Promise<void>;
+
   // breakers.md
   function callTheModel(text: string, signal: AbortSignal): Promise<string>;
   function locate(address: string): Promise<{ latitude: number; longitude: number }>;

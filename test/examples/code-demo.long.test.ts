@@ -17,7 +17,7 @@ test('the patch applies after a kill, and a failed task leaves no branch', async
       { TMPDIR: temporary.path },
     );
     const { code, stdout } = await demo.ended;
-    expect(stdout).not.toContain('✗');
+    expect(stdout.match(/^✗.*/gm)).toEqual([expect.stringContaining('There is no reviewer bob')]);
     expect(stdout).toContain('✓ The patch applies, and the tests pass.');
     expect(stdout).toContain('✓ Its branch was pushed, and deleted again.');
     expect(code).toBe(0);

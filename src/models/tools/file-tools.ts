@@ -79,6 +79,9 @@ const ENTRIES_MAXIMUM = 1000;
  * `write: true` also `writeFile`. They do not follow links out of the folder. File contents are untrusted
  * text. If a path is invalid, the model gets the error.
  *
+ * The files stay on this machine: they do not follow a step to another worker, and are not undone. For files
+ * that an agent changes, use the option `workspace` of `modelAgent`.
+ *
  * Throws CadreError ConfigInvalid for invalid options.
  */
 export function fileTools(options: FileToolOptions & { readonly write: true }): WritingFileTools;
