@@ -4,11 +4,14 @@ import {
   type AgentContext,
   ApplicationFailure,
   type RunContext,
+  type StoredFolder,
   type Undo,
   defineAgent,
   defineConfig,
   defineTask,
+  folder,
   modelAgent,
+  openFolder,
 } from 'cadre';
 import { z } from 'zod';
 import type { Booking, Job, Part } from './program';
@@ -102,6 +105,38 @@ const desk = modelAgent({
   },
 });
 
+const helper = modelAgent({
+  name: 'helper',
+  description: "Works on a copy of its caller's files",
+  model: 'openai/scripted',
+  instructions: ({ job, id }) => `Help with request:${job}/${id}`,
+  input: place,
+  workspace: true,
+});
+
+const coder = modelAgent({
+  name: 'coder',
+  description: 'Works on files',
+  model: 'openai/scripted',
+  instructions: `Handle the request. Release ${randomUUID()}`,
+  agents: [helper],
+  workspace: true,
+});
+
+const inspector = defineAgent<Place & { workspace: StoredFolder }, null>({
+  name: 'inspector',
+  description: 'Shows the files of a workspace to the world',
+  input: place.extend({ workspace: folder() }),
+  output: z.null(),
+  async act({ job, id, workspace }, { artifacts }) {
+    const version = await openFolder(artifacts, workspace);
+    const files: Record<string, string> = {};
+    for (const { path } of version.entries) files[path] = (await version.read(path)).toString();
+    await post({ type: 'tree', job, id, files });
+    return null;
+  },
+});
+
 /** Runs a part, and returns the ids of the steps whose results it has used. */
 async function runPart(job: string, part: Part, context: RunContext): Promise<string[]> {
   const { call, sleep } = context;
@@ -111,7 +146,12 @@ async function runPart(job: string, part: Part, context: RunContext): Promise<st
   }
   const { id } = part;
   if (part.kind === 'sleep') return sleep(part.ms).then(() => [id]);
-  if (part.kind === 'chat') return [await call(desk, `request:${job}/${id}`, { id })];
+  if ('moves' in part) {
+    if (part.kind === 'chat') return [await call(desk, `request:${job}/${id}`, { id })];
+    const { result, workspace } = await call(coder, `request:${job}/${id}`, { id });
+    await call(inspector, { job, id, workspace }, { id: `${id}-tree` });
+    return [result];
+  }
   if (part.kind === 'lead') return [await call(lead, { job, id, bookings: part.bookings }, { id })];
   // If a person skips the step, there is no output.
   if (part.kind === 'pay') return call(payer, { job, id }, { id }).then(() => [id]);
@@ -128,7 +168,7 @@ async function runPart(job: string, part: Part, context: RunContext): Promise<st
 export default defineConfig({
   cadre: 'fleet',
   embedded: false,
-  agents: [booker, payer, lead, desk],
+  agents: [booker, payer, lead, desk, coder, inspector],
   tasks: [
     defineTask({
       name: 'program',

@@ -14,7 +14,7 @@ import { FAULT_KINDS, Faults } from './faults';
 import { Machine } from './machine';
 import { type Ended, People } from './people';
 import { Programs } from './program';
-import { countUndone, formatReport } from './report';
+import { countTrees, countUndone, formatReport } from './report';
 import { RULES } from './rules';
 import { World } from './world';
 
@@ -117,6 +117,10 @@ const USER_WAIT = 20_000;
   test('users undo completed tasks and edit turns', () => {
     expect(countUndone(ended, world, 'user').effects).toBeGreaterThan(0);
     expect(ended.filter(({ job }) => job.turn?.edit)).not.toEqual([]);
+  });
+
+  test('agents work in workspaces', () => {
+    expect(countTrees(ended, world)).toBeGreaterThan(0);
   });
 
   test('faults hit running steps', () => {

@@ -29,8 +29,10 @@ export class Machine {
     const targets = [temporal.address, `127.0.0.1:${s3.port}`, world.address, await world.modelFor(name)];
     const links = await Promise.all(targets.map((target) => TcpProxy.listen(target)));
     const [toTemporal = '', toS3 = '', toWorld, toModel] = links.map(({ address }) => address);
-    const cli = new Cli(new TemporaryFolder(), {
+    const folder = new TemporaryFolder();
+    const cli = new Cli(folder, {
       MACHINE: name,
+      TMPDIR: folder.path,
       TEMPORAL_ADDRESS: toTemporal,
       WORLD_URL: `http://${toWorld}`,
       OPENAI_BASE_URL: `http://${toModel}/v1`,

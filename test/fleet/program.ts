@@ -19,11 +19,15 @@ export type Move =
   | { readonly kind: 'lookup' }
   /** Calls a write tool, which needs an approval and cannot be undone. */
   | { readonly kind: 'notify'; readonly id: string; readonly approval: 'yes' | 'no' }
-  | { readonly kind: 'delegate'; readonly bookings: readonly Booking[] };
+  | { readonly kind: 'delegate'; readonly bookings: readonly Booking[] }
+  /** Runs a command that adds its id to the file `ID.txt`, and to one end of the file `log.txt`. */
+  | { readonly kind: 'command'; readonly id: string; readonly end: 'top' | 'bottom' }
+  /** Calls helpers in parallel. Each works on a copy of the workspace, and on its own end of `log.txt`. */
+  | { readonly kind: 'share'; readonly helpers: readonly Chat[] };
 
-/** A step of the model agent. */
+/** A step of a model agent. With `code`, the agent has a workspace. */
 export interface Chat {
-  readonly kind: 'chat';
+  readonly kind: 'chat' | 'code';
   readonly id: string;
   readonly moves: readonly Move[];
 }
@@ -61,8 +65,25 @@ export interface Turn {
 export function flatten(part: Part): (Part | Move)[] {
   if ('parts' in part) return [part, ...part.parts.flatMap(flatten)];
   if (part.kind === 'lead') return [part, ...part.bookings];
-  if (part.kind !== 'chat') return [part];
-  return [part, ...part.moves, ...part.moves.flatMap((move) => ('bookings' in move ? move.bookings : []))];
+  if (!('moves' in part)) return [part];
+  const delegated = part.moves.flatMap((move): readonly Part[] =>
+    'bookings' in move ? move.bookings : 'helpers' in move ? move.helpers : [],
+  );
+  return [part, ...part.moves, ...delegated.flatMap(flatten)];
+}
+
+/** Returns the files that a step with a workspace leaves without faults, by path. */
+export function predictTree(chat: Chat): Record<string, string> {
+  const tree: Record<string, string> = {};
+  const play = (move: Move): void => {
+    if (move.kind === 'share') for (const { moves } of move.helpers) moves.forEach(play);
+    if (move.kind !== 'command') return;
+    const [line, log = ''] = [`${move.id}\n`, tree['log.txt']];
+    tree[`${move.id}.txt`] = line;
+    tree['log.txt'] = move.end === 'top' ? line + log : log + line;
+  };
+  chat.moves.forEach(play);
+  return tree;
 }
 
 /** Returns the number of model calls that the parts need without faults. */
@@ -139,6 +160,7 @@ export class Programs {
       () => ({ kind: 'lead', id: this.id(), bookings: this.several(1, 2, () => this.booking()) }),
       () => this.chat(false),
       () => this.chat(false),
+      () => this.code(),
     ])();
   }
 
@@ -164,6 +186,24 @@ export class Programs {
     );
     if (fails) moves.push({ kind: 'delegate', bookings: [this.booking({ fails: this.when() })] });
     return { kind: 'chat', id: this.id(), moves };
+  }
+
+  /** The first command makes the line that separates the changes of parallel helpers. */
+  private code(): Chat {
+    const command = (end: 'top' | 'bottom'): Move => ({ kind: 'command', id: this.id(), end });
+    const helper = (end: 'top' | 'bottom'): Chat => ({
+      kind: 'code',
+      id: this.id(),
+      moves: this.several(1, 2, () => command(end)),
+    });
+    const moves = [command('bottom')];
+    if (this.chance(0.7))
+      moves.push({
+        kind: 'share',
+        helpers: (['top', 'bottom'] as const).slice(this.chance(0.3) ? 1 : 0).map(helper),
+      });
+    moves.push(...this.several(0, 1, () => command('bottom')));
+    return { kind: 'code', id: this.id(), moves };
   }
 
   private booking(more: Partial<Booking> = {}): Booking {

@@ -25,12 +25,19 @@ export function formatReport(ended: readonly Ended[], faults: readonly Fault[], 
     `${effects.filter(({ what }) => what === 'done').length} effects, ${effects.filter(({ what }) => what === 'undone').length} of them undone`,
     `${byUser.jobs} completed tasks undone by their users, with ${byUser.effects} effects`,
     `${ended.filter(({ job }) => job.turn?.edit).length} edits, which undid ${byEdit.jobs} turns with ${byEdit.effects} effects`,
+    `${countTrees(ended, world)} workspaces compared with their commands`,
     `${calls.length} model calls, ${calls.length - new Set(calls).size} of them repeats`,
     '',
     ...[['fault', 'count', 'over 10 s', 'hit a step', 'open requests'], ...rows].map((row) =>
       row.map((cell) => String(cell).padEnd(15)).join(''),
     ),
   ].join('\n');
+}
+
+/** Counts the steps with a workspace whose files the world has seen. */
+export function countTrees(ended: readonly Ended[], world: World): number {
+  return new Set(ended.flatMap(({ job }) => world.dossier(job.id).trees.map(({ id }) => `${job.id} ${id}`)))
+    .size;
 }
 
 /** Counts the effects that were undone after their jobs had completed, and those jobs. */

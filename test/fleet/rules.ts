@@ -1,7 +1,8 @@
 /** Compares what the world has seen of a job with its program. Each rule returns its violations. */
+import { isDeepStrictEqual } from 'node:util';
 import type { Fault } from './faults';
 import type { Ended } from './people';
-import { type Part, countCalls, flatten } from './program';
+import { type Part, countCalls, flatten, predictTree } from './program';
 import type { Dossier, ModelCall } from './world';
 
 /** Longest stall in ms that must not repeat a model call. */
@@ -60,6 +61,19 @@ export const RULES: Readonly<Record<string, (evidence: Evidence) => string[]>> =
     };
     const text = used?.map((id) => `${id},`).join('');
     return text === undefined || new RegExp(`^${job.parts.map(pattern).join('')}$`).test(text) ? [] : [text];
+  },
+
+  'a workspace ends with the changes of each command, exactly once'({ ended: { job, used }, dossier }) {
+    const steps = job.parts.flatMap((part) => ('parts' in part ? part.parts : [part]));
+    return steps.flatMap((step) => {
+      if (step.kind !== 'code') return [];
+      const trees = dossier.trees.filter(({ id }) => id === step.id);
+      if (trees.length === 0 && used !== undefined) return [`${step.id} has no tree`];
+      const expected = predictTree(step);
+      return trees
+        .filter(({ files }) => !isDeepStrictEqual({ ...files }, expected))
+        .map(({ files }) => `${step.id} has ${JSON.stringify(files)}, expected ${JSON.stringify(expected)}`);
+    });
   },
 
   'no effect happens twice': ({ dossier }) =>

@@ -22,7 +22,13 @@ export interface Effect {
   readonly resolutions: number;
 }
 
+/** The files that a step with a workspace has returned, by path. */
+export interface Tree extends Pick<Effect, 'job' | 'id'> {
+  readonly files: Readonly<Record<string, string>>;
+}
+
 export type WorldRequest =
+  | ({ readonly type: 'tree' } & Tree)
   | { readonly type: 'effect' | 'reconcile'; readonly effect: Effect }
   | ({ readonly type: 'close' } & Pick<Effect, 'job' | 'id' | 'key'>)
   | { readonly type: 'question'; readonly event: QuestionEvent };
@@ -48,6 +54,7 @@ export interface ModelCall extends Seen {
 export class Dossier {
   readonly effects: (Effect & Seen)[] = [];
   readonly calls: ModelCall[] = [];
+  readonly trees: Tree[] = [];
   /** Times at which a person sent `yes`, by id. */
   readonly approved = new Map<string, number>();
   /** Lowest rank of an attempt that is still accepted, by id and `what`. */
@@ -130,6 +137,10 @@ export class World {
       this.onQuestion(request.event);
       return true;
     }
+    if (request.type === 'tree') {
+      this.dossier(request.job).trees.push(request);
+      return true;
+    }
     if (request.type === 'close') {
       const last = { attempt: 0, resolutions: Infinity };
       return this.dossier(request.job).fence({ id: request.id, what: 'done', ...last })?.key === request.key;
@@ -146,8 +157,9 @@ export class World {
     });
   }
 
-  /** Makes the next move of the chat that the last request in the prompt names. */
-  private answer({ messages }: ScriptedRequest, machine: string): Promise<ScriptedReply> {
+  /** Makes the next move of the chat that the last request in the prompt names. A helper has it in its instructions. */
+  private answer({ system, messages: sent }: ScriptedRequest, machine: string): Promise<ScriptedReply> {
+    const messages = [{ role: 'user', text: system }, ...sent];
     const named = messages.map(({ role, text }) => (role === 'user' ? [...text.matchAll(REQUEST)] : []));
     const last = named.findLastIndex((found) => found.length > 0);
     const [, job = '', id = ''] = named[last]?.at(-1) ?? [];
@@ -173,5 +185,13 @@ export class World {
 function toolCallsOf(move: Move, job: string, index: number): { name: string; input: unknown }[] {
   if (move.kind === 'lookup') return [{ name: 'lookup', input: { job, id: `page${index}` } }];
   if (move.kind === 'notify') return [{ name: 'notify', input: { job, id: move.id } }];
+  if (move.kind === 'share') return move.helpers.map(({ id }) => ({ name: 'helper', input: { job, id } }));
+  if (move.kind === 'command') {
+    const { id, end } = move;
+    const adds =
+      end === 'top' ? `cat ${id}.txt log.txt > /tmp/log; cp /tmp/log log.txt` : `echo ${id} >> log.txt`;
+    // The pause lets faults hit a command that has made half of its changes.
+    return [{ name: 'bash', input: { command: `echo ${id} >> ${id}.txt; sleep 1; ${adds}` } }];
+  }
   return move.bookings.map(({ id, fails }) => ({ name: 'booker', input: { job, id, fails } }));
 }
