@@ -13,6 +13,8 @@ export interface DeployOptions {
   readonly sdk: string;
   /** Whether other packages keep the versions in the repository's lock file. */
   readonly locked: boolean;
+  /** Whether the team has an agent with the default sandbox. */
+  readonly hasWorkspaces: boolean;
   /** Variables that the agents need. */
   readonly variables: Readonly<Record<string, string>>;
   /** Registers a clean-up. The caller runs them in reverse order, also after a failed deployment. */
@@ -31,13 +33,14 @@ export interface DeployedTeam {
 const FUNCTION = 'press:1';
 
 /** Installs a team, builds its function, and deploys the unzipped folder as the team's only worker. */
-export async function deployTeam({ sdk, locked, variables, defer }: DeployOptions): Promise<DeployedTeam> {
+export async function deployTeam(options: DeployOptions): Promise<DeployedTeam> {
+  const { sdk, locked, hasWorkspaces, variables, defer } = options;
   const s3 = await RealS3.start();
   defer(() => s3.close());
   const source = new InstalledProject();
   defer(() => source.remove());
   if (locked) source.lockAsRepository();
-  await installTeam(source, sdk);
+  await installTeam(source, sdk, hasWorkspaces);
   await source.cadre('build', 'lambda', 'lambda.ts', '--arch', process.arch);
 
   const machine = new TemporaryFolder();

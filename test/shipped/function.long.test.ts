@@ -1,6 +1,6 @@
 // Runs the function that a user would upload, under Temporal's worker controller and with a real S3 server.
 // Needs the npm registry and `python3`. CADRE_TEST_SDK selects versions of the Temporal SDK, such as `latest`.
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Script, ScriptedModel } from '../../src/testing';
 import { PDF } from '../files/samples';
@@ -21,10 +21,15 @@ steps:
   - { id: pay, agent: decliner, input: {} }
 `;
 
-/** Calls each tool and returns the results. Without tools, returns the prompt. */
-const script: Script = ({ tools, turn, messages }) => {
+/**
+ * Calls each tool and returns the results. Without tools, returns the prompt. In a workspace, it only runs the first
+ * line of its instructions.
+ */
+const script: Script = ({ system, tools, turn, messages }) => {
   const prompt = messages[0]?.text ?? '';
   if (tools.length === 0) return { kind: 'answer', output: { text: prompt } };
+  if (turn === 1 && tools.some(({ name }) => name === 'bash'))
+    return { kind: 'answer', toolCalls: [{ name: 'bash', input: { command: system.split('\n')[0] } }] };
   const [topic] = TOPICS.exec(prompt) ?? [];
   if (turn === 1) return { kind: 'answer', toolCalls: tools.map(({ name }) => ({ name, input: { topic } })) };
   const results = messages.filter(({ role }) => role === 'tool').map(({ text }) => text);
@@ -36,6 +41,8 @@ const containing = (text: string): unknown => expect.stringContaining(text);
 jest.setTimeout(2 * MINUTES);
 
 describe.each(SDKS)('the built function with Temporal SDK %s', (sdk) => {
+  // The other versions show that a team without workspaces does not need just-bash.
+  const hasWorkspaces = sdk === SDKS[0];
   const cleanUps: (() => unknown)[] = [];
   const defer = (cleanUp: () => unknown): void => void cleanUps.unshift(cleanUp);
   let model: ScriptedModel;
@@ -66,7 +73,7 @@ describe.each(SDKS)('the built function with Temporal SDK %s', (sdk) => {
       EFFECTS_URL: `${service.url}/effects`,
     };
     // A release of another package must not break the default run.
-    team = await deployTeam({ sdk, locked: !CHOSEN_SDKS, variables, defer });
+    team = await deployTeam({ sdk, locked: !CHOSEN_SDKS, hasWorkspaces, variables, defer });
   }, 10 * MINUTES);
 
   beforeEach(() => {
@@ -168,6 +175,32 @@ describe.each(SDKS)('the built function with Temporal SDK %s', (sdk) => {
       topics.map((topic) => ({ result: { text: containing(`no article about ${topic} yet`) } })),
     );
   });
+
+  test('has the default sandbox only if an agent uses it', () => {
+    expect(existsSync(join(team.project.folder.path, 'build', 'lambda', 'shell-thread.js'))).toBe(
+      hasWorkspaces,
+    );
+  });
+
+  if (hasWorkspaces) {
+    test('runs commands in workspaces, and merges their versions', async () => {
+      team.project.folder.write('notes/notes.txt', 'one\ntwo\n');
+      team.project.folder.write('notes/.gitignore', '*.log\n');
+      expect(await run('revise', '--repo', 'notes')).toMatchObject({
+        status: 'completed',
+        outputs: { results: [containing('Exit code 0\nnotes.txt\nONE\ntwo\nthree\n')] },
+      });
+    });
+
+    test('is not built if a workspace needs just-bash, and it is missing', async () => {
+      const installed = join(team.project.folder.path, 'node_modules', 'just-bash');
+      renameSync(installed, `${installed}-moved`);
+      const building = team.project.cadre('build', 'lambda', 'lambda.ts');
+      await expect(building.finally(() => renameSync(`${installed}-moved`, installed))).rejects.toThrow(
+        /ended with 2:.*agent "scribe".*npm install just-bash/s,
+      );
+    });
+  }
 
   test('ends every invocation without an error', async () => {
     await team.emulator.settled();
