@@ -42,3 +42,13 @@ export function isFolderSchema(schema: unknown): boolean {
   if (!isRecord(properties) || !('artifact' in properties)) return false;
   return isRecord(properties['type']) && properties['type']['const'] === 'folder';
 }
+
+/** A registered symbol. JSON has no symbols, so a request from outside cannot name a folder of this machine. */
+export const LOCAL_PATH = Symbol.for('cadre.local-folder');
+
+/** Returns the path in a result of `localFolder`, and undefined for any other value. */
+export function localPathOf(value: unknown): string | undefined {
+  return typeof value === 'object' && value !== null
+    ? (Reflect.get(value, LOCAL_PATH) as string | undefined)
+    : undefined;
+}

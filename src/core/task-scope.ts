@@ -2,6 +2,7 @@
 import { CadreError, inputInvalid } from './failures';
 import { isJson, isRecord, jsonBytes } from './json';
 import { omitUndefined } from './omit-undefined';
+import { localPathOf } from './stored-folder';
 
 /**
  * Data from the caller of a task, such as the signed-in user. Declare its fields once per project:
@@ -70,7 +71,11 @@ function sizeOf(candidate: unknown): number | undefined {
 }
 
 function copyOf(context: object): TaskContext {
-  return JSON.parse(JSON.stringify(context)) as TaskContext;
+  const refuseLocal = (field: string, value: unknown): unknown => {
+    if (localPathOf(value) === undefined) return value;
+    throw inputInvalid(`\`${field}\` in \`context\``, 'the result of `storeFolder`', 'a local folder');
+  };
+  return JSON.parse(JSON.stringify(context, refuseLocal)) as TaskContext;
 }
 
 /** Returns the scope of `own`. A missing field comes from `parent`. */

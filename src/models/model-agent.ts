@@ -34,9 +34,10 @@ import { checkNumber, makeAgentLoop, makeModelLoop } from './loop/loop-factory';
 import type { Answer, LoopSettings, Model, Reading } from './loop/conversation-options';
 import type { ModelAgentDefinition, WorkspaceField, WrappedAgentDefinition } from './model-definition';
 import type { ToolRights } from './tools/tool-types';
-import type { WithWorkspace } from '../core/stored-folder';
+import { type WithWorkspace, isWithWorkspace } from '../core/stored-folder';
 import { Workspace } from './workspace/workspace';
 import { callLimitOf, readWorkspace, withWorkspaceSchema } from './workspace/options';
+import { ANSWER_STEP } from '../core/thread/turn';
 
 /** The result of an agent to which the conversation is handed. Its workspace becomes that of the step. */
 type ResultOf<Output> = Output extends WithWorkspace<infer Result> ? Result : Output;
@@ -225,15 +226,16 @@ export function modelAgent<Input, Output, Name extends string>(
           prompt: await withHandedFiles(await buildPrompt(definition, given, context), context),
         })
       ).finally(() => workspace?.close());
-      if (workspace !== undefined) {
-        // A thread keeps its workspace itself, so the output of a turn is only the answer.
-        const whole = turn ? answer : workspace.addTo(answer, delegation.handsOver);
-        markParsed(context, returned, whole);
-        return whole as Output;
-      }
-      // The schema of the other agent has checked its output.
-      if (output !== undefined && delegation.handsOver) markParsed(context, output, answer);
-      return answer;
+      const { handsOver } = delegation;
+      const whole = workspace?.addTo(answer, handsOver) ?? answer;
+      // A thread keeps its workspace itself, so the output of a turn is only the answer.
+      const isAnswer =
+        turn !== undefined && context.step === ANSWER_STEP && (workspace !== undefined || handsOver);
+      const value = (isAnswer && isWithWorkspace(whole) ? whole.result : whole) as Output;
+      // The conversation, or the schema of the other agent, has checked the answer.
+      if (workspace !== undefined || (output !== undefined && handsOver))
+        markParsed(context, returned, value);
+      return value;
     },
   });
   const resolvedPolicy = { ...agent.resolvedPolicy, perCall: perCallLimits(policy) };

@@ -12,8 +12,8 @@ import { lastCharacters } from '../core/one-line';
 import { ADOPT } from './copies/owned-store';
 import { type ArtifactReference, isArtifactReference } from '../core/stored';
 import { unlessMissing } from './copies/find-copy';
-import { type StoredFolder, isStoredFolder } from '../core/stored-folder';
-import { listFolderParts, localPathOf, storeFolder } from './folder/store-folder';
+import { type StoredFolder, isStoredFolder, localPathOf } from '../core/stored-folder';
+import { listFolderParts, storeFolder } from './folder/store-folder';
 import type { FolderStore } from './folder/packs';
 
 export type FileStore = FolderStore;

@@ -44,7 +44,11 @@ export class Delegation {
   ) {
     for (const [tool, { isHandoff, ...delegate }] of delegates) {
       const { agent } = delegate;
-      const { inputSchema, inputOf } = toolInput(agent, isHandoff, workspace);
+      const { inputSchema, inputOf } = toolInput(
+        agent,
+        isHandoff,
+        workspace ?? (context.workspace && { version: context.workspace }),
+      );
       this.tools[tool] = {
         description: isHandoff
           ? `Hands the conversation to ${agent.name}, which then gives the answer: ${agent.description}`
@@ -131,8 +135,19 @@ export class Delegation {
       throw error;
     });
     const result = isWithWorkspace(output) ? output.result : output;
+    const end = note ?? this.describeLostFiles(agent, output);
     const shown = this.shown(agent, isTrusted, typeof result === 'string' ? result : JSON.stringify(result));
-    return note === undefined ? shown : `${shown}\n${note}`;
+    return end === undefined ? shown : `${shown}\n${end}`;
+  }
+
+  /** An agent without a workspace passes that of its caller on, but cannot return the changes. */
+  private describeLostFiles({ name }: AnyAgent, output: unknown): string | undefined {
+    const given = this.workspace ? undefined : this.context.workspace;
+    if (given === undefined || !isWithWorkspace(output) || output.workspace.artifact === given.artifact)
+      return undefined;
+    const rationale = `The changes of ${name} were dropped, because ${this.name} has no workspace`;
+    this.context.decide({ type: 'mergeConflict', rationale });
+    return `[${rationale}.]`;
   }
 
   private shown({ name }: AnyAgent, isTrusted: boolean, text: string): string {

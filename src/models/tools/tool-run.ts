@@ -178,7 +178,11 @@ export class ToolRun {
     const toolCallId = turnOfTask(this.context.task) && slot?.call.toolCallId;
     const all: HandoffOptions = {
       ...trust,
-      ...omitUndefined({ place: slot?.place, toolCallId, workspace: this.workspace?.version }),
+      ...omitUndefined({
+        place: slot?.place,
+        toolCallId,
+        workspace: this.workspace?.version ?? this.context.workspace,
+      }),
       ...options,
     };
     const result: Promise<unknown> = this.context.call(agent as AnyAgent, input, all);

@@ -165,7 +165,7 @@ async function listBelow(version: FolderVersion, given: string): Promise<[string
 
 async function readText(version: FolderVersion, path: string): Promise<string> {
   const text = decodeText(await version.read(findFile(version, path)));
-  if (text === undefined) throw refusal(`${path} is not a text in UTF-8. Use bash for it`);
+  if (text === undefined) throw refusal(`${path} is not a text in UTF-8`);
   return text;
 }
 

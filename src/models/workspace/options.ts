@@ -14,8 +14,8 @@ import type { Sandbox } from './sandboxes/sandbox';
 
 export interface WorkspaceOptions<Input = unknown> {
   /**
-   * Returns the version with which the agent starts, or undefined for an empty folder. It is not called if the agent
-   * gets the workspace of its caller, or that of the turn before. Default: an empty folder.
+   * Returns the version with which the agent starts, or undefined for an empty folder. It runs in every attempt, unless
+   * the agent gets the workspace of its caller, or that of the turn before. Default: an empty folder.
    */
   readonly from?: PromptFunction<Input, StoredFolder | undefined>;
   /** Runs the commands. Default: the package `just-bash`, which simulates a shell and starts no programs. */
@@ -30,7 +30,7 @@ export interface WorkspaceOptions<Input = unknown> {
    * and what it does outside the workspace is not undone. Needs `sandbox`. Default false.
    */
   readonly network?: boolean | 'setup';
-  /** Rights of the tool `bash`. Default: it needs no approval, unless `network` is true. */
+  /** Rights of the tool `bash`. Default: with `network: true`, it asks a person after untrusted text, such as its own output. */
   readonly rights?: Pick<ToolRights<{ command: string }>, 'approval' | 'allowWritesAfterUntrusted'>;
   /** Time after which a command is stopped, up to one hour. It also applies to `setup`. Default 2 minutes. */
   readonly timeLimit?: Duration;
@@ -106,8 +106,9 @@ export function readWorkspace(agent: string, given: unknown, tools: readonly str
       `without the names of the workspace's tools (${WORKSPACE_TOOLS.join(', ')})`,
       taken,
     );
-  const effect = network === true ? 'write' : 'read';
-  return { from, sandbox, setup, network, rights: { ...(rights as ToolRights), effect }, timeLimit: limit };
+  // A rule makes the tool ask after untrusted text. Without one, it would be refused after its own first result.
+  const own: ToolRights = network === true ? { effect: 'write', approval: () => false } : { effect: 'read' };
+  return { from, sandbox, setup, network, rights: { ...own, ...(rights as ToolRights) }, timeLimit: limit };
 }
 
 /** Returns the time in ms that one call of `bash` may take: a restore, `setup` and the command. */

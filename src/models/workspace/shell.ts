@@ -16,6 +16,7 @@ import type { FolderVersion } from '../../storage/folder/version';
 import { CommandOutput } from './command-output';
 import type { WorkspaceSettings } from './options';
 import type { Sandbox, SandboxSession } from './sandboxes/sandbox';
+import { lastCharacters } from '../../core/one-line';
 
 /** The result of a workspace tool, and the version after it. */
 export interface ToolEffect {
@@ -41,6 +42,8 @@ export class Shell {
   /** The version that the sandbox has, and the stamps of the entries that are known to be unchanged. */
   private held: FolderVersion | undefined;
   private stamps = new Map<string, ListedFile>();
+  /** The folders that `setup` has made. A version gets one only together with a file in it. */
+  private setupFolders = new Set<string>();
 
   constructor(
     private readonly settings: WorkspaceSettings & { readonly sandbox: Sandbox },
@@ -95,7 +98,7 @@ export class Shell {
       const end = limit === undefined ? `ended with exit code ${exitCode}` : `was stopped at ${limit}`;
       throw new CadreError(
         'SandboxFailed',
-        `The command in \`workspace.setup\` ${end}: ${output.slice(-2000)}`,
+        `The command in \`workspace.setup\` ${end}: ${lastCharacters(output, 2000)}`,
       );
     }
     const { removed, touched } = await this.scan(origin).catch((cause: unknown) => {
@@ -109,12 +112,15 @@ export class Shell {
       log.warn('`workspace.setup` has made files that are not ignored, so they are removed', {
         file: added[0]?.path,
       });
-    // A new folder may hold only ignored files, so it stays.
-    const reset = touched.filter(({ path, kind }) => kind !== 'folder' || origin.entries.has(path));
+    // A new folder may hold ignored files, so it stays.
+    const folders = touched.filter(({ path, kind }) => kind === 'folder' && !origin.entries.has(path));
+    this.setupFolders = new Set(folders.map(({ path }) => path));
+    const reset = touched.filter(({ path }) => !this.setupFolders.has(path));
     await this.restore(version, [...removed, ...reset.map(({ path }) => path)]);
     return [
       ...lost,
       '[The setup command has built the ignored files from the original files, without your changes.]',
+      ...(added.length === 0 ? [] : [`[Its other files were removed, such as ${added[0]?.path}.]`]),
     ];
   }
 
@@ -185,7 +191,9 @@ export class Shell {
 
   private async *readChanges({ removed, touched }: Scan): AsyncGenerator<FileChange> {
     for (const path of removed) yield { path, kind: 'removed' };
-    for (const { path, kind } of touched) if (kind === 'folder') yield { path, kind };
+    for (const { path, kind } of touched)
+      if (kind === 'folder' && (!this.setupFolders.has(path) || this.held?.entries.has(path)))
+        yield { path, kind };
     const files = touched.filter(({ kind }) => kind !== 'folder');
     for await (const some of inBatches(files, ({ size }) => size)) {
       const contents = await this.sandbox.read(some);

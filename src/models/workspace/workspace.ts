@@ -26,6 +26,11 @@ import { SHELL_TOOL, type WorkspaceSettings } from './options';
 import { checkJustBash, justBash } from './sandboxes/just-bash';
 import { Shell, isRefusal } from './shell';
 import type { Conversation } from '../loop/conversation-options';
+import { IgnoreRules } from '../../storage/folder/ignore-rules';
+import { digest } from '../../util/digest';
+import { omitUndefined } from '../../core/omit-undefined';
+import { oneLine } from '../../core/one-line';
+import { CadreError } from '../../core/failures';
 
 const COMMAND = z.object({ command: z.string().min(1) });
 const CONFLICTS_SHOWN = 50;
@@ -75,11 +80,7 @@ export class Workspace implements ToolWorkspace {
         'a function that returns a stored folder, such as a field of folder()',
         given,
       );
-    return new Workspace(
-      settings,
-      context,
-      given ?? (await FolderVersion.create(context.artifacts, [])).reference,
-    );
+    return new Workspace(settings, context, given ?? (await storeEmpty(context)));
   }
 
   /** Returns the parts of a conversation with the tools of the workspace. */
@@ -88,9 +89,21 @@ export class Workspace implements ToolWorkspace {
       const onVersion = (given: unknown): Promise<WorkspaceResult> => this.runTool(run, given);
       return [name, toAiTool({ description, input, run: onVersion })] as const;
     });
+    // The tools of MCP servers are not known before.
+    const taken = Object.keys(parts.settings.tools ?? {}).find((tool) => this.has(tool));
+    if (taken !== undefined)
+      throw new CadreError(
+        'ConfigInvalid',
+        `The tool ${taken} has the name of a tool of the workspace: rename it`,
+      );
+    const activeTools = parts.settings.activeTools?.concat(Object.keys(this.ownTools));
     return {
       ...parts,
-      settings: { ...parts.settings, tools: { ...parts.settings.tools, ...Object.fromEntries(tools) } },
+      settings: {
+        ...parts.settings,
+        ...omitUndefined({ activeTools }),
+        tools: { ...parts.settings.tools, ...Object.fromEntries(tools) },
+      },
       rights: (tool: string) => (this.has(tool) ? this.ownTools[tool]?.rights : parts.rights(tool)),
     };
   }
@@ -192,11 +205,18 @@ export class Workspace implements ToolWorkspace {
   }
 }
 
+/** The comment gives the folder of each step its own origin, so that a merge can tell them apart. */
+async function storeEmpty({ artifacts, idempotencyKey }: AgentContext): Promise<StoredFolder> {
+  const rules = new IgnoreRules({ prefix: '', patterns: [`# ${digest(idempotencyKey, 16)}`] });
+  return (await FolderVersion.create(artifacts, [], rules)).reference;
+}
+
 function describeShell({ sandbox, network, timeLimit }: WorkspaceSettings): string {
   return [
     'Runs a bash command in the workspace, which is at /workspace. Each command starts there, and no process outlives it.',
     sandbox === undefined &&
       'The shell is simulated: it has the usual file and text tools, but no node, python or git.',
+    sandbox === undefined && 'Its tools damage text that is not UTF-8.',
     network !== true && 'There is no network.',
     `A command is stopped after ${timeLimit / 1000} s.`,
     'Files in /tmp, in .git and those that .gitignore listed at the start are not kept.',
@@ -209,7 +229,7 @@ export function listPaths(conflicts: readonly Conflict[]): string {
   const more = conflicts.length > CONFLICTS_SHOWN ? ` and ${conflicts.length - CONFLICTS_SHOWN} more` : '';
   return `${conflicts
     .slice(0, CONFLICTS_SHOWN)
-    .map(({ path }) => path)
+    .map(({ path }) => oneLine(path, 200))
     .join(', ')}${more}`;
 }
 

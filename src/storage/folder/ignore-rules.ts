@@ -1,6 +1,8 @@
 /** The rules of all `.gitignore` files that apply to a folder, as one list. They are fixed at the upload. */
-import { lstatSync, readFileSync } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
+import { spawnSync } from 'node:child_process';
+import { existsSync, lstatSync, readFileSync, realpathSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { dirname, join, relative, resolve } from 'node:path';
 import ignore from 'ignore';
 import { isInGit } from './entries';
 
@@ -32,7 +34,7 @@ export class IgnoreRules {
     const [top = root] = folders;
     const prefixOf = (folder: string): string => (folder === top ? '' : `${relative(top, folder)}/`);
     const rules = new IgnoreRules({ prefix: prefixOf(root), patterns: [] });
-    if (lstatSync(join(top, '.git')).isDirectory()) rules.addFile(join(top, '.git', 'info', 'exclude'), '');
+    for (const file of findExcludeFiles(top)) rules.addFile(realpathSync(file), '');
     for (const folder of folders.slice(0, -1)) rules.addFile(join(folder, '.gitignore'), prefixOf(folder));
     return root !== top && rules.matcher.ignores(rules.prefix) ? new IgnoreRules() : rules;
   }
@@ -62,6 +64,20 @@ export class IgnoreRules {
     for (const pattern of patterns) this.patterns.push(pattern);
     if (patterns.length > 0) this.matcher.add(patterns);
   }
+}
+
+/** Returns the user's own list and that of the repository, if they exist. Without git, it looks in the usual places. */
+function findExcludeFiles(top: string): string[] {
+  const ask = (...args: string[]): string | undefined => {
+    const { status, stdout } = spawnSync('git', args, { cwd: top, encoding: 'utf8', timeout: 10_000 });
+    return (status === 0 && stdout.trim()) || undefined;
+  };
+  const settings = process.env['XDG_CONFIG_HOME'] || join(homedir(), '.config');
+  const files = [
+    ask('config', '--path', 'core.excludesFile') ?? join(settings, 'git', 'ignore'),
+    ask('rev-parse', '--git-path', 'info/exclude') ?? join('.git', 'info', 'exclude'),
+  ];
+  return files.map((file) => resolve(top, file)).filter(existsSync);
 }
 
 /** PowerShell writes UTF-16. Reading that as UTF-8 would upload the files that it lists. */

@@ -2,6 +2,8 @@
 import { type Entry, isSame, listDifferences, parentOf } from './entries';
 import { Pacer } from './pacer';
 import type { FolderVersion, VersionChange } from './version';
+import { CadreError } from '../../core/failures';
+import { mergeLines } from './merge-lines';
 
 export interface Conflict {
   readonly path: string;
@@ -17,13 +19,19 @@ export interface Merged {
 /** The merge runs in the worker's main thread, so a larger file that both sides have changed is a conflict. */
 const MERGE_MAXIMUM_BYTES = 1024 * 1024;
 
-/** Adds the changes from `base` to `theirs` to `ours`. `name` labels their side of a conflict. */
+/** Adds the changes from `base` to `theirs` to `ours`. `name` labels their side of a conflict. Throws InputInvalid. */
 export async function mergeVersions(
   base: FolderVersion,
   ours: FolderVersion,
   theirs: FolderVersion,
   name: string,
 ): Promise<Merged> {
+  // Another folder would look as if it had removed every file.
+  if (theirs.origin.artifact !== base.origin.artifact)
+    throw new CadreError(
+      'InputInvalid',
+      `The files of ${name} descend from another folder, and cannot be merged`,
+    );
   const conflicts: Conflict[] = [];
   const ourFolders = listAncestors(
     listDifferences(base.entries, ours.entries).filter((one) => ours.entries.has(one)),
@@ -90,25 +98,6 @@ async function mergeFile(
     sides.map(async (side) => (side ? Buffer.from(await version.read(side)).toString('latin1') : '')),
   );
   if (texts.some((text) => text.includes('\0'))) return undefined;
-  const [a = [], o = [], b = []] = texts.map((text): string[] => text.match(/[^\n]*\n|[^\n]+/g) ?? []);
-  const { diff3Merge } = await import('node-diff3');
-  let isMarked = false;
-  const parts = diff3Merge(a, o, b).map(({ ok = [], conflict }) => {
-    const lines = conflict === undefined ? ok : mergeNeighbours(conflict);
-    if (lines !== undefined) return lines.join('');
-    isMarked = true;
-    return `<<<<<<< workspace\n${toBlock(conflict?.a)}=======\n${toBlock(conflict?.b)}>>>>>>> ${name}\n`;
-  });
-  return { kind, content: Buffer.from(parts.join(''), 'latin1'), isMarked };
-}
-
-/** The library takes changes of neighbouring lines for a conflict. Returns undefined if it really is one. */
-function mergeNeighbours({ a, o, b }: Record<'a' | 'o' | 'b', string[]>): string[] | undefined {
-  if (a.length !== o.length || b.length !== o.length) return undefined;
-  const isApart = o.every((line, at) => a[at] === line || b[at] === line);
-  return isApart ? o.map((line, at) => (a[at] === line ? b[at] : a[at]) as string) : undefined;
-}
-
-function toBlock(lines: readonly string[] = []): string {
-  return lines.join('').replace(/[^\n]$/, '$&\n');
+  const { text, isMarked } = mergeLines(texts as [string, string, string], name);
+  return { kind, content: Buffer.from(text, 'latin1'), isMarked };
 }

@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { codeOf } from '../../core/error-code';
 import { CadreError, inputInvalid, isCadreError } from '../../core/failures';
 import type { ArtifactReference } from '../../core/stored';
-import { type StoredFolder, isStoredFolder } from '../../core/stored-folder';
+import { type StoredFolder, LOCAL_PATH, isStoredFolder } from '../../core/stored-folder';
 import { warnOfUnknown } from '../../util/warn-of-options';
 import type { ArtifactStore } from '../artifact-store';
 import { listDisk, readDisk } from './disk';
@@ -12,9 +12,6 @@ import type { FileChange } from './entries';
 import { IgnoreRules } from './ignore-rules';
 import type { FolderStore } from './packs';
 import { FolderVersion } from './version';
-
-/** A registered symbol. JSON has no symbols, so a request from outside cannot name a folder of this machine. */
-const PATH = Symbol.for('cadre.local-folder');
 
 /** A folder on this machine, which the client uploads. */
 export interface LocalFolder {
@@ -29,14 +26,7 @@ export interface LocalFolder {
  * await client.start('fix', { bug: 'The total is wrong', repo: localFolder('./shop') });
  */
 export function localFolder(path: string): LocalFolder {
-  return { type: 'localFolder', [PATH]: resolve(checkGiven(path)) } as LocalFolder;
-}
-
-/** Returns the path in a result of {@link localFolder}, and undefined for any other value. */
-export function localPathOf(value: unknown): string | undefined {
-  return typeof value === 'object' && value !== null
-    ? (Reflect.get(value, PATH) as string | undefined)
-    : undefined;
+  return { type: 'localFolder', [LOCAL_PATH]: resolve(checkGiven(path)) } as LocalFolder;
 }
 
 /**

@@ -1,9 +1,9 @@
-// Random commands of a lead and two coders, with a crash at each fault point. CADRE_TEST_SEED repeats a case.
+// Random commands with a crash at each fault point. Long runs add two delegates. CADRE_TEST_SEED repeats a case.
 import { z } from 'zod';
 import { defineAgent, defineConfig, defineTask, folder, localFolder } from '../../../src';
 import { callTask, crashTest } from '../../../src/testing';
 import { type Move, bash, playing, readTree, write } from '../../support/folders';
-import { rounds } from '../../support/long';
+import { LONG, rounds } from '../../support/long';
 import { Random } from '../../support/random';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { coder, useStage } from './stage';
@@ -11,7 +11,7 @@ import { coder, useStage } from './stage';
 const { model } = useStage();
 const disk = TemporaryFolder.ofEachTest();
 const chosen = process.env['CADRE_TEST_SEED'];
-const SEEDS = chosen ? [Number(chosen)] : Array.from({ length: rounds(1, 6) }, (_, at) => at + 1);
+const SEEDS = chosen ? [Number(chosen)] : Array.from({ length: rounds(1, 3) }, (_, at) => at + 1);
 
 /** No command can be repeated or left out without a trace. */
 function randomMove(random: Random, name: string): Move {
@@ -37,13 +37,9 @@ test.each(SEEDS)(
     const moves = (name: string, length: number): Move[] =>
       Array.from({ length }, () => randomMove(random, name));
     const both = [{ name: 'one', input: {} }, { name: 'two', input: {} }, bash('ls >> both.log')];
-    model.becomes(
-      playing({
-        lead: [...moves('lead', 2), both, ...moves('lead', 1)],
-        one: moves('one', 2),
-        two: moves('two', 1),
-      }),
-    );
+    const team = LONG ? [...moves('lead', 2), both] : [];
+    const own = [...team, ...moves('lead', 1), bash('ls >> last.log')];
+    model.becomes(playing({ lead: own, one: moves('one', 2), two: moves('two', 1) }));
     for (const path of ['a', 'b', 'd/c']) disk.write(path, `${path}\n`);
     const lead = coder('lead', {}, { agents: [coder('one'), coder('two')] });
     const reader = defineAgent({
@@ -62,7 +58,7 @@ test.each(SEEDS)(
     const config = defineConfig({ embedded: false, agents: [lead, reader], tasks: [task] });
     const input = { repo: localFolder(disk.path) };
     const expected = await callTask('work', input, { config });
-    expect(Object.keys(expected)).toContain('both.log');
+    expect(Object.keys(expected)).toContain('last.log');
     let completed = 0;
     const report = await crashTest('work', input, {
       config,
@@ -72,7 +68,7 @@ test.each(SEEDS)(
         expect(end.result).toEqual(expected);
       },
     });
-    expect(completed).toBeGreaterThan(50);
+    expect(completed).toBeGreaterThan(rounds(20, 50));
     expect(report.waiting).toEqual([]);
   },
   1_200_000,

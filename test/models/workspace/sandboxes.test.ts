@@ -90,7 +90,7 @@ describe.each<[string, WorkspaceOptions, typeof test]>([
 
   it('runs `setup` on the upload, and not on the edits of a caller', async () => {
     const repo = await upload({ '.gitignore': 'built/', source: 'original', lock: 'old' });
-    const setup = 'mkdir built; cp source built/out; echo new > lock; echo x > stray';
+    const setup = 'mkdir -p built deps/a; cp source built/out; echo new > lock; echo x > deps/a/stray';
     const lead = coder('lead', {}, { agents: [coder('a', { ...options, setup })] });
     const { tree } = await work(lead, repo, {
       lead: [[write('source', 'edited'), { name: 'a', input: {} }]],
@@ -116,6 +116,15 @@ test('an interrupted command runs again on the version before it, and the model 
     expect.stringMatching(/new sandbox[^]*setup command has built/),
   ]);
   expect(host.sessions.size).toBe(0);
+});
+
+test("a link of the default sandbox does not name the worker's folder", async () => {
+  const { tree } = await work(
+    coder('a'),
+    { 'd/x': '' },
+    { a: [bash('ln -s /workspace/d/x d/in; ln -s /tmp out')] },
+  );
+  expect(tree).toEqual({ 'd/x': '', 'd/in@': 'x' });
 });
 
 test('a failing `setup` fails the step with its output', async () => {
@@ -149,6 +158,7 @@ describe('bubblewrap', () => {
       '(sleep 1000 &) ; setsid sleep 1000 >/dev/null 2>&1 & mkfifo pipe',
       'truncate -s 65M large; echo 1 > small',
       'ls; cat /proc/*/comm',
+      'echo $(whoami) $(getent hosts localhost) > /dev/stderr; ls /usr/src',
     ]);
     expect(tree).toEqual({ x: 'node' });
     expect(seen[1]).toContain('allocation failed');
@@ -156,6 +166,7 @@ describe('bubblewrap', () => {
     expect(seen[2]).not.toMatch(/^(home|root|var|opt)$/m);
     expect(seen[3]).toContain('Stopped at the limit of its output');
     expect(seen[5]).toContain('All changes of this command were dropped. The file large has');
+    expect(seen[7]).toMatch(/agent \S+ localhost[^]*No such file/);
     expect(seen[6]).not.toMatch(/small|sleep/);
   });
 
@@ -167,11 +178,12 @@ describe('bubblewrap', () => {
       `node -e "fetch('http://127.0.0.1:${(server.address() as AddressInfo).port}/${path}').catch(() => {})"`;
     await run([get('no')], { setup: get('no-setup') });
     await run([get('no')], { setup: get('setup'), network: 'setup' });
-    const { seen } = await run([get('first'), get('refused')], { network: true });
+    await expect(run([get('first'), get('asked')], { network: true })).rejects.toMatchObject({
+      type: 'QuestionAsked',
+    });
     await run(['true', get('allowed')], { network: true, rights: { allowWritesAfterUntrusted: true } });
     server.close();
     expect(paths).toEqual(['/setup', '/first', '/allowed']);
-    expect(seen[1]).toContain('not available any more');
   });
 
   bubblewrapTest('a command dies with its worker, and the next worker removes its folder', async () => {

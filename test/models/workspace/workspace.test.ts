@@ -178,6 +178,50 @@ describe('delegates', () => {
     expect(seen[0]).toContain('It has changed nothing in the workspace');
   });
 
+  test('cannot replace the files by those of another folder', async () => {
+    const inner = coder('inner', { from: () => undefined }, { input: z.unknown() });
+    const outer = defineAgent({
+      name: 'outer',
+      description: 'outer',
+      input: z.object({}),
+      output: z.unknown(),
+      agents: [inner],
+      act: (_input, { call }) => call(inner, {}),
+    });
+    const lead = coder('lead', { from: () => undefined }, { agents: [outer] });
+    const { tree, seen } = await work(
+      lead,
+      {},
+      { lead: [write('x', ''), use('outer')], inner: [write('y', '')] },
+    );
+    expect(tree).toEqual({ x: '' });
+    expect(seen[1]).toContain('descend from another folder');
+  });
+
+  test('an agent without a workspace hands the files on, and reports the changes that it cannot return', async () => {
+    const [helper, last] = [coder('helper'), coder('last')];
+    const triage = modelAgent({
+      name: 'triage',
+      description: 'triage',
+      model: MODEL,
+      instructions: 'triage',
+      agents: [helper],
+      handoffs: [last],
+    });
+    const { tree } = await work(
+      coder('lead', {}, { handoffs: [triage] }),
+      {},
+      {
+        lead: [write('x', ''), use('transfer_to_triage')],
+        triage: [use('helper'), use('transfer_to_last')],
+        helper: [write('lost', '')],
+        last: [write('y', '')],
+      },
+    );
+    expect(tree).toEqual({ x: '', y: '' });
+    expect(model.calls.at(-1)?.request.messages[0]?.text).toContain('The changes of helper were dropped');
+  });
+
   test.each([
     ['with a workspace', coder('next'), { x: '', y: '' }],
     [

@@ -6,6 +6,7 @@ import { storeFiles } from '../../../src/storage/store-file';
 import { MemoryArtifacts } from '../../../src/testing/memory-artifacts';
 import { type Tree, readTree, storeTree } from '../../support/folders';
 import { TemporaryFolder } from '../../support/temporary-folder';
+import { readScope } from '../../../src/core/task-scope';
 
 const disk = TemporaryFolder.ofEachTest();
 const store = new MemoryArtifacts();
@@ -37,6 +38,7 @@ test('binary files, run bits, empty folders, links and all names survive', async
 
 test('the upload has the files that git would add', async () => {
   git('init', '-q');
+  git('config', 'core.excludesFile', disk.write('.git/own', 'top\n'));
   fill({
     '.gitignore': '\ufeff.env\r\n# note\r\n*.log\r\n!keep.log\r\nbuild/\r\n/top\r\n',
     '.git/info/exclude': 'private\n',
@@ -111,6 +113,9 @@ test('only localFolder names a folder of this machine, and JSON cannot', async (
   fill({ a: '1' });
   const input = { repo: localFolder(disk.path) };
   expect(await storeFiles(store, input)).toMatchObject({ repo: { type: 'folder', files: 1 } });
+  expect(() => readScope({ context: input })).toThrow(
+    '`repo` in `context` to be the result of `storeFolder`',
+  );
   const sent = { repo: { ...JSON.parse(JSON.stringify(input.repo)), path: disk.path } };
   expect(await storeFiles(store, sent)).toBe(sent);
 });

@@ -6,6 +6,7 @@ import { FolderVersion } from '../../../src/storage/folder/version';
 import { MemoryArtifacts } from '../../../src/testing/memory-artifacts';
 import { type Tree, changesOf, readTree } from '../../support/folders';
 import { cases } from '../../support/long';
+import { mergeLines } from '../../../src/storage/folder/merge-lines';
 
 function countingStore() {
   const inner = new MemoryArtifacts();
@@ -115,6 +116,8 @@ test('no entry can be below a link', async () => {
 });
 
 describe('a merge', () => {
+  const MANY = Array.from({ length: 150_000 }, (_, at) => `${at}\n`).join('');
+
   async function merge(base: Tree, ours: Tree, theirs: Tree) {
     const store = new MemoryArtifacts();
     const start = await FolderVersion.create(store, changesOf(base));
@@ -136,6 +139,14 @@ describe('a merge', () => {
       { a: '1\r\nü\r\n' },
       { a: 'x\r\nü\r\n' },
     ],
+    [
+      'a removed line and an edit of the next',
+      { a: 'a\nb\nc' },
+      { a: 'b\nc' },
+      { a: 'a\nx\nc' },
+      { a: 'x\nc' },
+    ],
+    ['both ends of a long file', { a: MANY }, { a: `x\n${MANY}` }, { a: `${MANY}y` }, { a: `x\n${MANY}y` }],
     ['the same edit', { a: '1' }, { a: '2' }, { a: '2' }, { a: '2' }],
     ['a run bit and an edit', { a: '\0' }, { 'a*': '\0' }, { a: '\0x' }, { 'a*': '\0x' }],
     ['a removed folder and a new file in it', { 'd/a': '1' }, { 'd/a': '1', 'd/b': '2' }, {}, { 'd/b': '2' }],
@@ -161,6 +172,23 @@ describe('a merge', () => {
       tree: ours,
       conflicts: [{ path: 'a', isMarked: false }],
     });
+  });
+
+  test('joins any edits of different lines, and adds no line twice', () => {
+    const edits = fc.array(fc.constantFrom('', '', 'ours', 'theirs', 'both'), { maxLength: 30 });
+    fc.assert(
+      fc.property(edits, (by) => {
+        const textOf = (...sides: string[]): string =>
+          by.map((who, at) => `${sides.includes(who) ? who : ''}${at}\n`).join('');
+        const { text, isMarked } = mergeLines(
+          [textOf('ours', 'both'), textOf(), textOf('theirs', 'both')],
+          'coder',
+        );
+        expect(isMarked ? by.includes('both') : text === textOf('ours', 'theirs', 'both')).toBe(true);
+      }),
+      cases(300, 10_000),
+    );
+    expect(mergeLines(['x\nA\n', 'a\n', 'x\na\n'], 'coder').isMarked).toBe(true);
   });
 
   test('loses no changed file without a conflict', () =>

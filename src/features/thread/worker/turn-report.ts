@@ -23,7 +23,8 @@ import type { TurnRecords } from '../../../storage/thread/thread-store';
 import type { TurnDependencies } from './dependencies';
 import { untrusted } from '../../../util/untrusted';
 import { describeEffects } from './turn-effects';
-import type { StoredFolder } from '../../../core/stored-folder';
+import { type StoredFolder, isWithWorkspace } from '../../../core/stored-folder';
+import type { ArtifactStore } from '../../../storage/artifact-store';
 
 export interface EndedTask {
   readonly turn: string;
@@ -68,7 +69,7 @@ export async function reportAnswer(
     const reply = await records.lastReply(action, agent);
     const isTrusted = reply === undefined ? agents.get(agent)?.trusted === true : !reply.untrusted;
     isUntrusted ||= !isTrusted;
-    workspace = reply?.workspace ?? workspace;
+    workspace = (reply ? reply.workspace : await readReturnedFolder(task, step, artifacts)) ?? workspace;
     if (reply !== undefined) {
       exchange.push({ agent, messages: reply.messages });
       continue;
@@ -107,6 +108,17 @@ export async function reportAnswer(
         : { from: start.agent, to: last.agent, input: last.storedInput ?? { value: last.input ?? null } },
     ...(isUntrusted ? { untrusted: true } : {}),
   };
+}
+
+/** An agent without a model returns the workspace that was handed to it in its output. */
+async function readReturnedFolder(
+  task: TaskState,
+  step: Step,
+  artifacts: ArtifactStore,
+): Promise<StoredFolder | undefined> {
+  const state = stepState(task, step.id);
+  const output = step.workspace && state.kind === 'completed' && (await load(artifacts, state.output));
+  return isWithWorkspace(output) ? output.workspace : undefined;
 }
 
 /** Returns `step` and the steps to which it has handed the conversation, in order. */

@@ -9,7 +9,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, lstatSync, readlinkSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
-import { delimiter, isAbsolute, join } from 'node:path';
+import { basename, delimiter, isAbsolute, join, resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import { CadreError, fieldError } from '../../../core/failures';
 import { type LocalFolders, LocalSession } from './local-session';
@@ -17,7 +17,7 @@ import type { Sandbox, SandboxCommand } from './sandbox';
 
 export interface BubblewrapOptions {
   /**
-   * Absolute paths of installations outside /usr, such as that of Node from nvm. Commands can read all their files, and
+   * Absolute paths of installations outside the system's folders, such as that of Node from nvm. Commands can read all their files, and
    * find the programs in their folder `bin`. Default: none.
    */
   readonly programs?: readonly string[];
@@ -27,9 +27,15 @@ export interface BubblewrapOptions {
   readonly processes?: number;
 }
 
-const SYSTEM_FOLDERS = ['/usr', '/bin', '/sbin', '/lib', '/lib32', '/lib64'];
+/** Not all of /usr, because images of containers keep the application in /usr/src. */
+const SYSTEM_FOLDERS = [
+  ...['bin', 'sbin', 'lib', 'lib32', 'lib64'].flatMap((name) => [`/${name}`, `/usr/${name}`]),
+  ...['libexec', 'include', 'share', 'local'].map((name) => `/usr/${name}`),
+];
 const SYSTEM_FILES = ['/etc/alternatives', '/etc/ld.so.cache'];
 const NETWORK_FILES = ['/etc/resolv.conf', '/etc/hosts', '/etc/nsswitch.conf', '/etc/ssl/certs'];
+const MADE_FILES = { '/etc/passwd': 'agent:x:1000:1000::/tmp:/bin/bash\n', '/etc/group': 'agent:x:1000:\n' };
+const HOSTS = '127.0.0.1 localhost sandbox\n';
 const FILE_MAXIMUM_BYTES = 1024 ** 3;
 
 /**
@@ -79,37 +85,40 @@ function cannotRun(reason: string): CadreError {
   return new CadreError('ConfigInvalid', `The sandbox bubblewrap cannot run on this worker: ${reason}`);
 }
 
+/** Node's pipes are sockets, which /dev/stdout cannot open. So `cat` passes the output on, and outlives all others. */
+function makeFirstProcess(limits: string): string {
+  return `exec 5> >(exec cat); cat=$!
+    prlimit ${limits} bash /command >&5 2>&5 5>&-; code=$?
+    for one in /proc/[0-9]*; do case \${one#/proc/} in 1 | $cat) ;; *) kill -9 \${one#/proc/} 2>&- ;; esac; done
+    exec 5>&-; wait $cat; exit $code`;
+}
+
 async function run(
   { program, programs, limits }: { program: string; programs: readonly string[]; limits: string },
   { root, files, home }: LocalFolders,
   { command, network, signal, onOutput }: SandboxCommand,
 ): Promise<number> {
-  // An argument is limited to 128 KiB.
-  const script = join(root, 'command');
-  await writeFile(script, command);
+  // The command is a file, because an argument is limited to 128 KiB.
+  const made = Object.entries({
+    ...MADE_FILES,
+    ...(!network && { '/etc/hosts': HOSTS }),
+    '/command': command,
+  });
+  await Promise.all(made.map(([path, text]) => writeFile(join(root, basename(path)), text)));
   const args = [
     ['--unshare-all', '--unshare-user', ...(network ? ['--share-net'] : []), '--hostname', 'sandbox'],
-    ['--die-with-parent', '--new-session', '--as-pid-1', '--cap-drop', 'ALL', '--info-fd', '3'],
+    ['--uid', '1000', '--gid', '1000', '--cap-drop', 'ALL'],
+    ['--die-with-parent', '--new-session', '--as-pid-1', '--info-fd', '3'],
     SYSTEM_FOLDERS.filter(existsSync).flatMap((path) =>
       lstatSync(path).isSymbolicLink() ? ['--symlink', readlinkSync(path), path] : ['--ro-bind', path, path],
     ),
     [...SYSTEM_FILES, ...(network ? NETWORK_FILES : [])].flatMap((path) => ['--ro-bind-try', path, path]),
+    made.flatMap(([path]) => ['--ro-bind', join(root, basename(path)), path]),
     ['--proc', '/proc', '--dev', '/dev', '--bind', files, '/workspace', '--bind', home, '/tmp'],
-    programs.flatMap((path) => ['--ro-bind', path, path]),
+    programs.flatMap((path) => (resolve(path) === '/usr' ? [] : ['--ro-bind', path, path])),
     // The root and /dev are in memory, so writing there would get around the limit.
-    [
-      '--ro-bind',
-      script,
-      '/command',
-      '--remount-ro',
-      '/',
-      '--bind',
-      home,
-      '/dev/shm',
-      '--remount-ro',
-      '/dev',
-    ],
-    ['--chdir', '/workspace', '/bin/sh', '-c', `prlimit ${limits} bash /command 2>&1; exit $?`],
+    ['--bind', home, '/dev/shm', '--remount-ro', '/dev', '--remount-ro', '/'],
+    ['--chdir', '/workspace', 'bash', '--norc', '-c', makeFirstProcess(limits)],
   ].flat();
   const PATH = [...programs.map((path) => join(path, 'bin')), '/usr/local/bin', '/usr/bin', '/bin'].join(':');
   const child = spawn(program, args, {

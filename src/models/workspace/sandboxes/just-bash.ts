@@ -39,7 +39,8 @@ async function run(
   { files, home }: LocalFolders,
   { command, signal, onOutput }: SandboxCommand,
 ): Promise<number> {
-  pool ??= new (require('piscina') as typeof piscina).Piscina({
+  const { Piscina } = require('piscina') as typeof piscina;
+  pool ??= new Piscina({
     filename: ENTRY,
     minThreads: 0,
     maxThreads: THREADS_MAXIMUM,

@@ -40,7 +40,12 @@ export class LocalSession implements SandboxSession {
   }
 
   write(changes: readonly FileChange[]): Promise<void> {
-    return (this.working = writeDisk(this.folders.files, changes));
+    const { files } = this.folders;
+    return (this.working = writeDisk(files, changes).catch(async (error: unknown) => {
+      if (codeOf(error) !== 'EACCES') throw error;
+      await unlock(files);
+      await writeDisk(files, changes);
+    }));
   }
 
   run(command: SandboxCommand): Promise<number> {
@@ -95,13 +100,18 @@ function isRunning(pid: number): boolean {
   }
 }
 
-/** Programs such as Go make folders that cannot be changed. */
 async function removeAll(root: string): Promise<void> {
   const remove = (): Promise<void> => rm(root, { recursive: true, force: true });
-  const unlock = async (folder: string): Promise<void> => {
-    await chmod(folder, 0o700);
-    for (const found of await readdir(folder, { withFileTypes: true }))
-      if (found.isDirectory()) await unlock(join(folder, found.name)).catch(() => undefined);
-  };
-  await remove().catch(() => unlock(root).then(remove));
+  await remove().catch(() =>
+    Promise.all(['workspace', 'home'].map((name) => unlock(join(root, name)).catch(() => undefined))).then(
+      remove,
+    ),
+  );
+}
+
+/** Programs such as Go make folders that cannot be changed. */
+async function unlock(folder: string): Promise<void> {
+  await chmod(folder, 0o755);
+  for (const found of await readdir(folder, { withFileTypes: true }))
+    if (found.isDirectory()) await unlock(join(folder, found.name)).catch(() => undefined);
 }
