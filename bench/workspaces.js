@@ -35,7 +35,8 @@ async function countRequests(tree, { variables, take }) {
     take();
     const version = await FolderVersion.open(openStore(), reference);
     // The command writes an ignored file. So the version is the same only if the sandbox has all its files.
-    const after = await shell.run('restored.log', version).finally(() => shell.close());
+    const after = await shell.run('restored.log', version);
+    await shell.close();
     assert.equal(after.version, version);
     const { reads, writes } = take();
     return reads + writes;

@@ -196,5 +196,5 @@ async function cleanUp(model) {
 void ScriptedModel.start(() => 'No script yet', { strict: true }).then((model) =>
   main(model)
     .catch((error) => check(false, error.message))
-    .finally(() => cleanUp(model)),
+    .then(() => cleanUp(model)),
 );

@@ -40,7 +40,7 @@ import { callLimitOf, readWorkspace, withWorkspaceSchema } from './workspace/opt
 import { ANSWER_STEP } from '../core/thread/turn';
 
 /** The result of an agent to which the conversation is handed. Its workspace becomes that of the step. */
-type ResultOf<Output> = Output extends WithWorkspace<infer Result> ? Result : Output;
+type HandedResult<Output> = Output extends WithWorkspace<infer Result> ? Result : Output;
 
 /**
  * Defines an agent that uses a model and works on files. It returns `{ result, workspace }`: the answer, and the new
@@ -69,7 +69,7 @@ export function modelAgent<
       readonly input?: StandardSchemaV1<Given, Input>;
       readonly handoffs?: Handoffs;
     },
-): Agent<Input, WithWorkspace<Output | NoInfer<ResultOf<OutputOf<Handoffs[number]>>>>> & {
+): Agent<Input, WithWorkspace<Output | NoInfer<HandedResult<OutputOf<Handoffs[number]>>>>> & {
   readonly name: Name;
   readonly input: StandardSchemaV1<Given, Input>;
 };
@@ -196,7 +196,7 @@ export function modelAgent<Input, Output, Name extends string>(
         space && (await Workspace.open(definition.name, space, given, transcript.context, inherited));
       const said = workspace?.addTools(opened) ?? opened;
       const tools = new ToolRun(transcript.context, definition.name, workspace);
-      const delegation = new Delegation(definition.name, delegates, transcript.context, tools, workspace);
+      const delegation = new Delegation(definition.name, delegates, transcript.context, tools);
       const instructions =
         typeof definition.instructions === 'function'
           ? await new PromptFunctions(definition.name, given, context).instructions(definition.instructions)
@@ -219,13 +219,16 @@ export function modelAgent<Input, Output, Name extends string>(
         read:
           asked === undefined ? makeAnswerReader<Output>(said.settings) : (_answer, text) => asked.read(text),
       };
-      const answer = await (
-        turn?.converse(conversation) ??
-        converse({
-          ...conversation,
-          prompt: await withHandedFiles(await buildPrompt(definition, given, context), context),
-        })
-      ).finally(() => workspace?.close());
+      let answer: Output;
+      try {
+        answer = await (turn?.converse(conversation) ??
+          converse({
+            ...conversation,
+            prompt: await withHandedFiles(await buildPrompt(definition, given, context), context),
+          }));
+      } finally {
+        await workspace?.close();
+      }
       const { handsOver } = delegation;
       const whole = workspace?.addTo(answer, handsOver) ?? answer;
       // A thread keeps its workspace itself, so the output of a turn is only the answer.

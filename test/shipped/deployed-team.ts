@@ -11,9 +11,9 @@ import { installTeam } from './install-team';
 export interface DeployOptions {
   /** Version or tag of the Temporal SDK. */
   readonly sdk: string;
-  /** Whether other packages keep the versions in the repository's lock file. */
+  /** True if other packages keep the versions in the repository's lock file. */
   readonly locked: boolean;
-  /** Whether the team has an agent with the default sandbox. */
+  /** True if the team has an agent with the default sandbox. */
   readonly hasWorkspaces: boolean;
   /** Variables that the agents need. */
   readonly variables: Readonly<Record<string, string>>;

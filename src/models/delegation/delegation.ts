@@ -20,7 +20,6 @@ import { aiSdk } from '../ai-sdk';
 import type { ToolSlot } from '../loop/open-step';
 import type { AiTool } from '../tools/tool-types';
 import { isWithWorkspace } from '../../core/stored-folder';
-import type { Workspace } from '../workspace/workspace';
 
 const DROPPED = '\n[It has changed nothing in the workspace.]';
 
@@ -40,8 +39,8 @@ export class Delegation {
     delegates: Delegates,
     private readonly context: AgentContext,
     private readonly run: ToolRun,
-    private readonly workspace?: Workspace,
   ) {
+    const { workspace } = run;
     for (const [tool, { isHandoff, ...delegate }] of delegates) {
       const { agent } = delegate;
       const { inputSchema, inputOf } = toolInput(
@@ -120,7 +119,7 @@ export class Delegation {
         (value) => (isWithWorkspace(value) ? value.workspace : undefined),
         () => undefined,
       );
-      merging = this.workspace?.merge(agent.name, returned);
+      merging = this.run.workspace?.merge(agent.name, returned);
       output = await step.output;
     } catch (error) {
       if (onFailure === 'return' && isCadreError(error) && error.type !== 'CallInvalid')
@@ -142,7 +141,7 @@ export class Delegation {
 
   /** An agent without a workspace passes that of its caller on, but cannot return the changes. */
   private describeLostFiles({ name }: AnyAgent, output: unknown): string | undefined {
-    const given = this.workspace ? undefined : this.context.workspace;
+    const given = this.run.workspace ? undefined : this.context.workspace;
     if (given === undefined || !isWithWorkspace(output) || output.workspace.artifact === given.artifact)
       return undefined;
     const rationale = `The changes of ${name} were dropped, because ${this.name} has no workspace`;

@@ -223,7 +223,7 @@ export class ToolRun {
 
   private start(call: ToolCall): Promise<unknown> {
     const { toolCallId, name, rights, run } = call;
-    const version = this.workspace?.version;
+    const before = this.workspace?.version;
     const place = (this.trust.calls += 1);
     const slot = this.takeSlot(toolCallId, name);
     const { known } = this.trust;
@@ -260,7 +260,7 @@ export class ToolRun {
         kind: 'tool',
         name,
         // The same command has another result on another version.
-        request: { input, ...(this.workspace?.has(name) && { version }) },
+        request: { input, ...(this.workspace?.has(name) && { version: before }) },
         trace: call.step === undefined && toolTrace(toolCallId, input),
         run: async () => {
           // An error of an approval function ends the attempt, and is not the result of the tool.
@@ -271,12 +271,12 @@ export class ToolRun {
             name,
             (question) => (stopWorking(), ask(question)),
             call.step === undefined
-              ? (context) => run({ ...context, ...omitUndefined({ workspace: version }) }, input)
+              ? (context) => run({ ...context, ...omitUndefined({ workspace: before }) }, input)
               : undefined,
             approve,
           );
           return {
-            ...(version && this.workspace?.has(name) ? withVersions(result, version) : result),
+            ...(before && this.workspace?.has(name) ? withVersions(result, before) : result),
             ...omitUndefined({ streamed: result.step === undefined ? streamed : undefined }),
           };
         },

@@ -107,6 +107,11 @@ export interface ToolWorkspace {
   inOrder<Result>(tool: string, start: () => Promise<Result>): Promise<Result>;
   /** Continues with the version in a transcript. `hasCalls`: true if tools have run before it. */
   restore(version: StoredFolder, hasCalls: boolean): void;
+  /**
+   * Merges the version that a delegate returns, after those of the delegates before it. Call it when the delegate
+   * starts. Resolves to a note for the model, or to undefined if there is nothing to report.
+   */
+  merge(agent: string, returned: Promise<StoredFolder | undefined>): Promise<string | undefined>;
   /** Continues with the changes of the latest answer's delegates, when all have ended. */
   takeMerges(): void;
   /** Continues with the version in the record of a call. */

@@ -8,7 +8,12 @@ import { Pacer } from '../../storage/folder/pacer';
 import { sortByPack } from '../../storage/folder/packs';
 import type { FolderVersion } from '../../storage/folder/version';
 import type { ToolRights } from '../tools/tool-types';
-import type { ToolEffect } from './shell';
+
+/** The result of a workspace tool, and the version after it. */
+export interface ToolEffect {
+  readonly text: string;
+  readonly version: FolderVersion;
+}
 
 export interface VersionTool<Input = never> {
   readonly description: string;

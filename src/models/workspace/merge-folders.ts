@@ -7,11 +7,12 @@ import { mergeVersions } from '../../storage/folder/merge';
 import { FolderVersion } from '../../storage/folder/version';
 import { listPaths } from './workspace';
 
-interface Versions {
+/** An alias can be spelt out in a user's declarations, unlike an interface that is not exported. */
+type Versions = {
   /** The version from which the others descend. */
   readonly base: StoredFolder;
   readonly versions: readonly StoredFolder[];
-}
+};
 
 /**
  * The agent that merges versions of a folder, in their order. Add it to the team's agents. Its step fails with

@@ -97,7 +97,7 @@ export function readWorkspace(agent: string, given: unknown, tools: readonly str
   check('rights', isRecord(rights), 'an object');
   const known = network === true ? ['approval', 'allowWritesAfterUntrusted'] : ['approval'];
   refuseUnknown(agent, 'workspace.rights', rights, known);
-  checkRights(agent, 'workspace.rights', rights as ToolRights);
+  checkRights(agent, 'workspace.rights', rights);
   const taken = tools.find((tool) => WORKSPACE_TOOLS.includes(tool));
   if (taken !== undefined)
     throw invalid(

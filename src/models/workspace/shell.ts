@@ -17,12 +17,7 @@ import { CommandOutput } from './command-output';
 import type { WorkspaceSettings } from './options';
 import type { Sandbox, SandboxSession } from './sandboxes/sandbox';
 import { lastCharacters } from '../../core/one-line';
-
-/** The result of a workspace tool, and the version after it. */
-export interface ToolEffect {
-  readonly text: string;
-  readonly version: FolderVersion;
-}
+import type { ToolEffect } from './file-tools';
 
 interface Ended {
   readonly exitCode: number;

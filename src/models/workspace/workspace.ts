@@ -142,10 +142,6 @@ export class Workspace implements ToolWorkspace {
     return result;
   }
 
-  /**
-   * Merges the version that a delegate returns, after those of the delegates before it. Call it when the delegate
-   * starts. Resolves to a note for the model, or to undefined if the delegate returns no version.
-   */
   merge(agent: string, returned: Promise<StoredFolder | undefined>): Promise<string | undefined> {
     const base = this.version;
     const note = Promise.all([returned, this.lastMerge]).then(

@@ -25,6 +25,7 @@ async function expectConflict(
   expect(await snapshot(disk.path)).toEqual(before);
 }
 
+// oxlint-disable-next-line jest/expect-expect -- `expectConflict` has the assertions.
 test('writes nothing if changed paths have other changes, and names them', async () => {
   const { files } = await change(
     { a: '1', b: '1', c: '1', d: '1', e: '1' },
@@ -77,6 +78,7 @@ test('keeps ignored files in a removed folder', async () => {
   expect(await snapshot(disk.path)).toEqual({ new: 'folder', old: 'folder', 'old/.env': 'file secret' });
 });
 
+// oxlint-disable-next-line jest/expect-expect -- `expectConflict` has the assertions.
 test('does not replace a folder that has ignored files', async () => {
   const { files } = await change({ 'old/deep/a': '1' }, { old: '2' });
   disk.write('old/deep/.env', 'secret');

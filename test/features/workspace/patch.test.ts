@@ -86,6 +86,7 @@ async function checkTrees(before: readonly FileChange[], after: readonly FileCha
   }
 }
 
+// oxlint-disable-next-line jest/expect-expect -- `checkTrees` has the assertions.
 test.each(SEEDS)('git apply and apply both give the version of the seed %i', async (seed) => {
   const random = new Random(seed);
   const before = randomTree(random, []);

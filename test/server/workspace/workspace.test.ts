@@ -46,7 +46,7 @@ const chat = modelAgent({
   tools: { fail, book },
   agents: [helper],
   handoffs: [next],
-  workspace: (_text, { context }) => context?.['repo'] as StoredFolder | undefined,
+  workspace: (_text, { context }) => (context as { repo?: StoredFolder }).repo,
 });
 const coder = modelAgent({
   name: 'coder',
@@ -102,7 +102,7 @@ test('a thread keeps its files, except those of failed, replaced and undone turn
   disk.write('log', 'start ');
   const options: ThreadOptions = {
     agent: 'chat',
-    context: { repo: { ...(await storeFolder(cadre.client.artifacts, disk.path)) } },
+    context: { repo: await storeFolder(cadre.client.artifacts, disk.path) } as never,
   };
   const thread = cadre.client.thread('files', options);
   const send = async (text: string, more = {}) => (await thread.send(text, { id: text, ...more })).result();

@@ -1,4 +1,5 @@
 // Gets the files of tasks, rows and turns with the command line, the client and the page, on a real server.
+import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -68,16 +69,15 @@ beforeAll(async () => {
   const worker = cli.start(['worker'], { OPENAI_BASE_URL: model.url, OPENAI_API_KEY: 'key' });
   await worker.says(/worker ready/);
   client = await cli.client();
-  expect(await cli.run(['run', 'fix', '--repo', 'shop', '--id', 'fixed', '--no-worker'])).toMatchObject({
-    code: 0,
-  });
+  const { code, stderr } = await cli.run(['run', 'fix', '--repo', 'shop', '--id', 'fixed', '--no-worker']);
+  assert.equal(code, 0, stderr);
   for (const ends of ['failed', 'both', 'booked']) {
     const task = await client.start('fix', { repo: localFolder(repo), ends }, { id: ends });
     await task.result().catch(() => undefined);
   }
   await (await client.task('booked').undo()).result();
   const batch = await client.batch({ id: 'rows', task: 'fix', rows: [{ repo: localFolder(repo) }] });
-  for await (const row of batch.results()) expect(row.kind).toBe('completed');
+  for await (const row of batch.results()) assert.equal(row.kind, 'completed');
   turns = [];
   for (const text of ['first', 'second']) {
     const turn = await client.thread('chat', { agent: 'helper' }).send(text);
