@@ -32,7 +32,7 @@ export class PackReader {
     this.cache.set(artifact, bytes);
     if (!isNew) return;
     let total = 0;
-    for (const [key, kept] of [...this.cache].reverse())
+    for (const [key, kept] of [...this.cache].toReversed())
       if ((total += kept.byteLength) > CACHE_BYTES && key !== artifact) this.cache.delete(key);
   }
 }
