@@ -78,8 +78,16 @@ async function checkTrees(before: readonly FileChange[], after: readonly FileCha
   const { files } = await prepare(patched, before, after);
   await writeDisk(applied, before);
   await writeDisk(expected, after);
-  gitApply(patched, await files.patch());
-  expect(await snapshot(patched, { folders: false })).toEqual(await snapshot(expected, { folders: false }));
+  // Git looks through the old link in such a change, and may then refuse even its own patch.
+  const hasLinkToFolder = before.some(
+    ({ kind, path }) => kind === 'link' && after.some((one) => one.path.startsWith(`${path}/`)),
+  );
+  try {
+    gitApply(patched, await files.patch());
+    expect(await snapshot(patched, { folders: false })).toEqual(await snapshot(expected, { folders: false }));
+  } catch (error) {
+    if (!hasLinkToFolder || !/^error: .*symbolic link/m.test(String(error))) throw error;
+  }
   for (const _repetition of [1, 2]) {
     await files.apply(applied);
     expect(await snapshot(applied)).toEqual(await snapshot(expected));

@@ -56,7 +56,7 @@ export async function findUnowned(
   return others.filter((_, index) => !isOwned[index]);
 }
 
-/** Returns the artifacts of the `removed` copies that are still readable, although nobody has a copy. */
+/** Returns the artifacts of the `removed` copies that are still readable, although no owner has a copy. */
 export async function findRemaining(
   client: BatchClient,
   removed: readonly StoredCopies[],

@@ -49,7 +49,7 @@ export async function chooseReplacement(
       `Expected \`replaces\` to be the id of a user's message in the conversation, got ${JSON.stringify(replaces)}. It may have been replaced already`,
       { details: { field: 'replaces' } },
     );
-  // A text from `turn.say` has no turn of its own, so the new turn also needs the messages before it.
+  // A text from `turn.say` has no separate turn, so the new turn also needs the messages before it.
   const index = replaced?.findIndex((one) => one.id === replaces) ?? 0;
   const earlier = replaced?.slice(0, index) ?? [];
   const kept = filesIn(replaced?.[index]?.parts).filter(({ name }) => keptFiles.includes(name));

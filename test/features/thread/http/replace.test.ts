@@ -162,7 +162,7 @@ test('Retry answers a failed message, and regenerate replaces an answer', async 
   }
 });
 
-test('an undone turn is marked in the history, and the next turn is told', async () => {
+test('an undone turn is marked in the history, and the next turn reads of it', async () => {
   const chat = await send('book Friday');
   await (await cadre.client.task(chat.lastMessage?.id ?? '').undo()).result();
   expect((await load()).lastMessage?.metadata?.undone).toHaveLength(1);
