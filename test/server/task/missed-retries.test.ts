@@ -8,6 +8,10 @@ import type { TaskState } from '../../../src/core/task/state';
 import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import { agent, step } from '../../support/agents';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
+import { MemoryLedger } from '../../../src/storage/memory-ledger';
+
+// One test runs three workers in a row, and each of them may have to wait for a poll of 60 s to end.
+jest.setTimeout(400_000);
 
 const attempts: Record<string, number[]> = {};
 const retry = { maximumAttempts: 3, initialInterval: 10 };
@@ -34,13 +38,19 @@ const agents = [
   pooled('single', 1, 1),
   agent('booker', () => 'booked', {
     pool: 'booker',
+    policy: limits,
     compensate: async (_undo, { attempt }) => void count('booker', attempt),
     compensation: { ...limits, retry: { ...retry, maximumAttempts: 2 } },
   }),
-  agent('broken', () => Promise.reject(ApplicationFailure.nonRetryable('no', 'Broken')), { pool: 'broken' }),
+  agent('broken', () => Promise.reject(ApplicationFailure.nonRetryable('no', 'Broken')), {
+    pool: 'broken',
+    policy: limits,
+  }),
   agent('plain', () => 'done', { pool: 'plain' }),
 ];
 
+/** The default ledger is a file that all test files share. */
+const ledger = new MemoryLedger();
 let cadre: ServerCadre;
 beforeAll(async () => {
   cadre = await startServerCadre(agents, { serve: ['main'] });
@@ -71,6 +81,7 @@ async function serve<Result>(pool: string, work: () => Promise<Result>): Promise
     connection,
     agents,
     artifacts: client.artifacts,
+    ledger,
     roles: ['agents'],
     serve: [pool],
   });
