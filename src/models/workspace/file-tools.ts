@@ -3,11 +3,11 @@ import { z } from 'zod';
 import { CadreError } from '../../core/failures';
 import { truncate } from '../../core/one-line';
 import { type Entry, checkPath } from '../../storage/folder/entries';
-import { decodeText, findFile, followLinks } from '../../storage/folder/open-folder';
-import { Pacer } from '../../storage/folder/pacer';
+import { decodeUtf8, findFile, followLinks } from '../../storage/folder/open-folder';
 import { sortByPack } from '../../storage/folder/packs';
 import type { FolderVersion } from '../../storage/folder/version';
 import type { ToolRights } from '../tools/tool-types';
+import { Pauses } from '../../util/pauses';
 
 /** The result of a workspace tool, and the version after it. */
 export interface ToolEffect {
@@ -128,14 +128,14 @@ export const FILE_TOOLS: Readonly<Record<string, VersionTool>> = {
         ([, { kind }]) => kind === 'file' || kind === 'executable',
       );
       const searched = files.filter(([, { size }]) => size <= SEARCHED_MAXIMUM_BYTES);
-      const [wanted, found, pacer] = [text.toLowerCase(), [] as string[], new Pacer()];
+      const [wanted, found, pauses] = [text.toLowerCase(), [] as string[], new Pauses()];
       for (const [file, entry] of sortByPack(searched, ([, one]) => one)) {
-        const content = decodeText(await version.read(entry)) ?? '';
+        const content = decodeUtf8(await version.read(entry)) ?? '';
         for (const [at, line] of content.toLowerCase().includes(wanted) ? content.split('\n').entries() : [])
           if (found.length <= RESULTS_MAXIMUM && line.toLowerCase().includes(wanted))
             found.push(`${file}:${at + 1}: ${truncate(line.trimEnd(), 300)}`);
         if (found.length > RESULTS_MAXIMUM) break;
-        if (pacer.isDue) await pacer.pause();
+        await pauses.pause();
       }
       if (found.length > RESULTS_MAXIMUM)
         found[RESULTS_MAXIMUM] = '[There are more. Search a folder to see them.]';
@@ -169,7 +169,7 @@ async function listBelow(version: FolderVersion, given: string): Promise<[string
 }
 
 async function readText(version: FolderVersion, path: string): Promise<string> {
-  const text = decodeText(await version.read(findFile(version, path)));
+  const text = decodeUtf8(await version.read(findFile(version, path)));
   if (text === undefined) throw refusal(`${path} is not a text in UTF-8`);
   return text;
 }

@@ -39,7 +39,7 @@ export class Workspace implements ToolWorkspace {
   private readonly shell: Shell;
   private readonly ownTools: Readonly<Record<string, VersionTool>>;
   private opened: FolderVersion | undefined;
-  /** The version with the changes of the latest answer's delegates. They all start from the one without. */
+  /** The version with the changes of the latest answer's delegates. Each of them starts from `version`. */
   private merged: FolderVersion | undefined;
   /** Settle when the last workspace tool, and the last merge, have ended. */
   private lastTool: Promise<unknown> = Promise.resolve();
@@ -201,7 +201,7 @@ export class Workspace implements ToolWorkspace {
   }
 }
 
-/** The comment gives the folder of each step its own origin, so that a merge can tell them apart. */
+/** Stores an empty folder. A comment in its ignore rules names the step, so a merge can tell two such folders apart. */
 async function storeEmpty({ artifacts, idempotencyKey }: AgentContext): Promise<StoredFolder> {
   const rules = new IgnoreRules({ prefix: '', patterns: [`# ${digest(idempotencyKey, 16)}`] });
   return (await FolderVersion.create(artifacts, [], rules)).reference;

@@ -1,4 +1,7 @@
-/** Lists, reads and writes the entries of a local folder. No function here follows a link inside that folder. */
+/**
+ * Lists, reads and writes the entries of a local folder. No function here follows a link inside that folder. The calls
+ * are synchronous, with pauses, because that is several times faster for many small files.
+ */
 import {
   type Stats,
   closeSync,
@@ -16,7 +19,7 @@ import { rm } from 'node:fs/promises';
 import { codeOf } from '../../core/error-code';
 import { CadreError } from '../../core/failures';
 import { type EntryKind, type FileChange, SizeCheck, parentOf } from './entries';
-import { Pacer } from './pacer';
+import { Pauses } from '../../util/pauses';
 
 /** A file, link or folder, without its content. */
 export interface ListedFile {
@@ -44,7 +47,7 @@ export async function listDisk(
   onFolder?: (path: string) => void,
 ): Promise<ListedFile[]> {
   const listed: ListedFile[] = [];
-  const [pacer, check, folders] = [new Pacer(), new SizeCheck(), ['']];
+  const [pauses, check, folders] = [new Pauses(), new SizeCheck(), ['']];
   let path = '';
   try {
     for (const folder of folders) {
@@ -60,7 +63,7 @@ export async function listDisk(
         if (kind === 'folder') folders.push(path);
         // No program can set the time of the last change. Renaming a folder keeps it, but brings other inodes.
         listed.push({ path, kind, size, stamp: kind === 'folder' ? 0 : `${stats.ino} ${stats.ctimeMs}` });
-        if (listed.length % 256 === 0 && pacer.isDue) await pacer.pause();
+        if (listed.length % 256 === 0) await pauses.pause();
       }
     }
   } catch (cause) {
@@ -97,7 +100,7 @@ export async function writeDisk(
   root: string,
   changes: Iterable<FileChange> | AsyncIterable<FileChange>,
 ): Promise<void> {
-  const pacer = new Pacer();
+  const pauses = new Pauses();
   /** Paths that are known to be real folders. */
   const folders = new Set<string>();
   const remove = async (path: string): Promise<void> => {
@@ -123,7 +126,7 @@ export async function writeDisk(
       if (find(path) !== undefined) await remove(path);
       createEntry(`${root}/${path}`, change);
     } else if (isFolder(parentOf(path)) && find(path) !== undefined) await remove(path);
-    if (pacer.isDue) await pacer.pause();
+    await pauses.pause();
   }
 }
 

@@ -5,6 +5,8 @@ import { homedir } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path';
 import ignore from 'ignore';
 import { isInGit } from './entries';
+import { decodeText } from '../text-file';
+import { CadreError } from '../../core/failures';
 
 /** Stored data, so only add fields. */
 export interface IgnoreList {
@@ -55,7 +57,10 @@ export class IgnoreRules {
   private addFile(file: string, folder: string): void {
     // Like git, this does not follow a link.
     if (!lstatSync(file, { throwIfNoEntry: false })?.isFile()) return;
-    const lines = decode(readFileSync(file)).split(/\r\n?|\n/);
+    const decoded = decodeText(readFileSync(file));
+    // Skipping the file would upload the files that it lists.
+    if (decoded.kind === 'binary') throw new CadreError('InputInvalid', `Expected ${file} to be a text`);
+    const lines = decoded.text.split('\n');
     const patterns = lines.filter((line) => line.trim() !== '' && !line.startsWith('#'));
     this.addPatterns(patterns.map((pattern) => moveToTop(pattern, folder)));
   }
@@ -78,12 +83,6 @@ function findExcludeFiles(top: string): string[] {
     ask('rev-parse', '--git-path', 'info/exclude') ?? join('.git', 'info', 'exclude'),
   ];
   return files.map((file) => resolve(top, file)).filter(existsSync);
-}
-
-/** PowerShell writes UTF-16. Reading that as UTF-8 would upload the files that it lists. */
-function decode(bytes: Buffer): string {
-  const mark = bytes.subarray(0, 2).toString('hex');
-  return new TextDecoder({ fffe: 'utf-16le', feff: 'utf-16be' }[mark] ?? 'utf-8').decode(bytes);
 }
 
 /** Returns the pattern that means at the top what `line` means in `folder`. */

@@ -1,9 +1,9 @@
 /** Three-way merge of two versions of a folder. The same versions always give the same result. */
 import { type Entry, isSame, listDifferences, parentOf } from './entries';
-import { Pacer } from './pacer';
 import type { FolderVersion, VersionChange } from './version';
 import { CadreError } from '../../core/failures';
 import { mergeLines } from './merge-lines';
+import { Pauses } from '../../util/pauses';
 
 export interface Conflict {
   readonly path: string;
@@ -37,7 +37,7 @@ export async function mergeVersions(
     listDifferences(base.entries, ours.entries).filter((one) => ours.entries.has(one)),
   );
   const blocked = new Set<string>();
-  const pacer = new Pacer();
+  const pauses = new Pauses();
   async function* listChanges(): AsyncGenerator<VersionChange> {
     for (const path of listDifferences(base.entries, theirs.entries)) {
       const [old, our, their] = [base, ours, theirs].map(({ entries }) => entries.get(path));
@@ -55,7 +55,7 @@ export async function mergeVersions(
       if (merged === undefined) blocked.add(path);
       else yield { path, kind: merged.kind, content: merged.content };
       if (merged?.isMarked !== false) conflicts.push({ path, isMarked: merged !== undefined });
-      if (pacer.isDue) await pacer.pause();
+      await pauses.pause();
     }
   }
   return { version: await ours.commit(listChanges()), conflicts };

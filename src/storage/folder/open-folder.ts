@@ -82,7 +82,7 @@ export async function followLinks(version: FolderVersion, path: string): Promise
 }
 
 /** Returns undefined for content that is not text in UTF-8. A byte order mark stays in the text. */
-export function decodeText(content: Uint8Array): string | undefined {
+export function decodeUtf8(content: Uint8Array): string | undefined {
   if (content.includes(0)) return undefined;
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(content);

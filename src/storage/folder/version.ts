@@ -22,8 +22,8 @@ import {
 } from './entries';
 import { IgnoreRules } from './ignore-rules';
 import { type LayerEntries, type StoredLayer, encodeLayer, notAFolder, readLayer, weigh } from './layers';
-import { Pacer } from './pacer';
 import { type FolderStore, PACK_BYTES, PackReader, PackWriter, sortByPack } from './packs';
+import { Pauses } from '../../util/pauses';
 
 /** A change, or an entry of another version. The changes of a removed folder include its entries. */
 export type VersionChange =
@@ -142,7 +142,7 @@ export class FolderVersion {
 
   private async collect(changes: Changes, writer: PackWriter): Promise<LayerEntries> {
     const changed: LayerEntries = new Map();
-    const pacer = new Pacer();
+    const pauses = new Pauses();
     for await (const change of changes) {
       checkPath(change.path);
       const old = this.entries.get(change.path);
@@ -154,7 +154,7 @@ export class FolderVersion {
         entry = old?.hash === hash ? { ...old, kind } : await writer.add({ kind, hash }, content);
       }
       if (!isSame(old, entry)) changed.set(change.path, entry);
-      if (pacer.isDue) await pacer.pause();
+      await pauses.pause();
     }
     return changed;
   }

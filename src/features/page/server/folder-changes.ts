@@ -1,6 +1,6 @@
 import { truncate } from '../../../core/one-line';
 import type { Entry } from '../../../storage/folder/entries';
-import { decodeText } from '../../../storage/folder/open-folder';
+import { decodeUtf8 } from '../../../storage/folder/open-folder';
 import type { FolderStore } from '../../../storage/folder/packs';
 import { checkFolder } from '../../../storage/folder/store-folder';
 import { FolderVersion } from '../../../storage/folder/version';
@@ -47,7 +47,7 @@ async function compare(
 ): Promise<Pick<ShownChange, 'lines' | 'omitted'>> {
   if (old?.hash === now?.hash) return {};
   if (Math.max(old?.size ?? 0, now?.size ?? 0) > FILE_MAXIMUM_BYTES) return { omitted: 'size' };
-  const read = async (entry: Entry | undefined) => (entry ? decodeText(await version.read(entry)) : '');
+  const read = async (entry: Entry | undefined) => (entry ? decodeUtf8(await version.read(entry)) : '');
   const [before, after] = [await read(old), await read(now)];
   if (before === undefined || after === undefined) return { omitted: 'binary' };
   const all = (await formatHunks(before, after)).split('\n').slice(0, -1);

@@ -1,7 +1,7 @@
 /**
  * Prepares the conversation for a turn after earlier turns were replaced or undone.
  *
- * 1. The history, the handoff and the workspace return to those before the replaced turns, and so lose their summaries.
+ * 1. The history, the handoff and the workspace return to those before the replaced turns. Later summaries are lost.
  * 2. Budget, usage and the mark of untrusted text stay.
  * 3. A note in the history names the calls whose effects remain, and those that were undone.
  */
@@ -108,7 +108,7 @@ async function restore(transcript: Transcript, now: ThreadState, after: number):
   };
 }
 
-/** Returns to the workspace before the last changes, if their turns were undone. Later changes may depend on others. */
+/** Takes back the changes of undone turns, from the last one. It stops at a turn whose changes must stay. */
 async function dropUndoneFiles(state: ThreadState, artifacts: ArtifactStore): Promise<ThreadState> {
   const { workspace, ...rest } = state;
   if (workspace === undefined || !state.undosSeen) return state;

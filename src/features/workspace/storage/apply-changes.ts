@@ -23,11 +23,11 @@ import { codeOf } from '../../../core/error-code';
 import { CadreError, inputInvalid } from '../../../core/failures';
 import { createEntry } from '../../../storage/folder/disk';
 import { type Entries, isInGit, listDifferences, parentOf } from '../../../storage/folder/entries';
-import { Pacer } from '../../../storage/folder/pacer';
 import { findFolder } from '../../../storage/folder/store-folder';
 import type { FolderVersion } from '../../../storage/folder/version';
 import { quotePath } from '../core/quote-path';
 import { planApply } from './plan-apply';
+import { Pauses } from '../../../util/pauses';
 
 const PATHS_SHOWN = 20;
 
@@ -68,7 +68,7 @@ function conflict(problem: string, paths: readonly string[]): CadreError {
 
 /** Creates each entry exclusively, which also finds names that the file system cannot tell apart. */
 async function stage(staged: string, version: FolderVersion, paths: readonly string[]): Promise<void> {
-  const [pacer, folders] = [new Pacer(), new Set<string>()];
+  const [pauses, folders] = [new Pauses(), new Set<string>()];
   const makeFolder = (path: string): void => {
     if (folders.has(path)) return;
     if (path !== '') makeFolder(parentOf(path));
@@ -86,7 +86,7 @@ async function stage(staged: string, version: FolderVersion, paths: readonly str
       if (codeOf(error) !== 'EEXIST') throw error;
       throw conflict('This file system treats another changed path as the same as', [change.path]);
     }
-    if (pacer.isDue) await pacer.pause();
+    await pauses.pause();
   }
 }
 

@@ -3,10 +3,10 @@ import { createHash } from 'node:crypto';
 import { promisify } from 'node:util';
 import { deflate } from 'node:zlib';
 import { listDifferences } from '../../../storage/folder/entries';
-import { decodeText } from '../../../storage/folder/open-folder';
-import { Pacer } from '../../../storage/folder/pacer';
+import { decodeUtf8 } from '../../../storage/folder/open-folder';
 import type { FolderVersion } from '../../../storage/folder/version';
 import { formatHunks } from './format-hunks';
+import { Pauses } from '../../../util/pauses';
 
 /** A file or link, as git sees it. */
 interface GitBlob {
@@ -24,14 +24,14 @@ const LENGTH_LETTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
 
 /** Yields the patch of each changed file. Git has no empty folders, so they are left out. Throws ArtifactMissing. */
 export async function* formatPatch(base: FolderVersion, version: FolderVersion): AsyncGenerator<string> {
-  const pacer = new Pacer();
+  const pauses = new Pauses();
   for (const path of listDifferences(base.entries, version.entries)) {
     const [old, now] = [await readBlob(base, path), await readBlob(version, path)];
     if (old && now && (old.mode === MODES.link) !== (now.mode === MODES.link)) {
       yield await formatFile(path, old, undefined);
       yield await formatFile(path, undefined, now);
     } else if (old ?? now) yield await formatFile(path, old, now);
-    if (pacer.isDue) await pacer.pause();
+    await pauses.pause();
   }
 }
 
@@ -52,7 +52,7 @@ async function formatFile(path: string, old: GitBlob | undefined, now: GitBlob |
   header += `index ${oldHash}..${newHash}${old?.mode === now?.mode ? ` ${old?.mode}` : ''}\n`;
 
   const [before, after] = [old?.content ?? EMPTY, now?.content ?? EMPTY];
-  const [oldText, newText] = [decodeText(before), decodeText(after)];
+  const [oldText, newText] = [decodeUtf8(before), decodeUtf8(after)];
   if (oldText === undefined || newText === undefined)
     return `${header}GIT binary patch\n${await formatLiteral(after)}${await formatLiteral(before)}`;
   const hunks = await formatHunks(oldText, newText);

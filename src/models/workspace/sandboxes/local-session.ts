@@ -7,9 +7,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { codeOf } from '../../../core/error-code';
 import { type IsIgnored, type ListedFile, listDisk, readDisk, writeDisk } from '../../../storage/folder/disk';
 import type { FileChange } from '../../../storage/folder/entries';
-import { Pacer } from '../../../storage/folder/pacer';
 import { digest } from '../../../util/digest';
 import type { SandboxCommand, SandboxSession } from './sandbox';
+import { Pauses } from '../../../util/pauses';
 
 /** Places on the worker's machine. The command sees `files` as /workspace, and `home` as /tmp. */
 export interface LocalFolders {
@@ -62,10 +62,10 @@ export class LocalSession implements SandboxSession {
 
   async read(files: readonly ListedFile[]): Promise<Uint8Array[]> {
     const contents: Uint8Array[] = [];
-    const pacer = new Pacer();
+    const pauses = new Pauses();
     for (const { path, kind } of files) {
       contents.push(readDisk(this.folders.files, path, kind));
-      if (pacer.isDue) await pacer.pause();
+      await pauses.pause();
     }
     return contents;
   }
