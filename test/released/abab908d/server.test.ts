@@ -201,10 +201,13 @@ describe.each(Object.keys(STORES) as StoreName[])('%s', (store) => {
         { task: 'inspect', change: 'none' },
         { task: 'report', change: 'none' },
       ]);
-      expect(await client.schedules.list(declared)).toMatchObject([
-        { task: 'inspect', state: 'active', lastTask: seen.scheduled },
+      const listed = await client.schedules.list(declared);
+      expect(listed).toMatchObject([
+        { task: 'inspect', state: 'active', lastTask: expect.stringMatching(/^hotel_inspect-\d{4}-/) },
         { task: 'report', state: 'paused' },
       ]);
+      // The server starts the tasks that were due since the data was stored. Their ids end with the time.
+      expect([listed[0]?.lastTask, seen.scheduled].sort()[0]).toBe(seen.scheduled);
     });
 
     test('the open task of a schedule continues', async () => {

@@ -23,8 +23,14 @@ import { longTest } from '../../../support/long';
 const gates = new Gates();
 const undone: string[] = [];
 const hotel = agent('hotel', (input) => input, {
+  compensate: ({ input }) => void undone.push(String(input)),
+});
+const inn = agent('inn', (input) => input, {
+  // After a terminate, a running compensation continues only when this limit has passed.
+  compensation: { startToClose: '3 seconds' },
   compensate: async ({ input }) => {
-    if (input === 'slow') await gates.pass('undo');
+    gates.open('begun');
+    await gates.pass('undo');
     undone.push(String(input));
   },
 });
@@ -52,7 +58,7 @@ beforeAll(async () => {
   cli = await CliStage.start();
   client = await cli.client();
   const connection = await NativeConnection.connect({ address: cli.server.address });
-  const agents = [person, hotel, mail];
+  const agents = [person, hotel, inn, mail];
   const { artifacts } = client;
   const ledger = new FileLedger(join(cli.folder.path, 'ledger.db'));
   const worker = await CadreWorker.create({
@@ -152,11 +158,14 @@ test('the preview warns of a fork that shares an effect', async () => {
 });
 
 test('a terminated undo continues at the next request', async () => {
-  const steps = ['slow', 'fast'].map((input) => ({ id: input, agent: 'hotel', input }));
+  const steps = [
+    { id: 'slow', agent: 'inn', input: 'slow' },
+    { id: 'fast', agent: 'hotel', input: 'fast' },
+  ];
   const task = await startSaga('cut', steps);
   await task.result();
   const first = await task.undo();
-  await until(() => undone.length === 1);
+  await gates.pass('begun');
   await client.temporal.workflow.getHandle(first.id).terminate();
   const second = await task.undo();
   gates.open('undo');
