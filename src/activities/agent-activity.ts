@@ -1,7 +1,7 @@
 import { omitErrorFields } from '../core/error-fields';
 import { failureInfo } from '../core/failure-info';
 import type { Envelope } from '../core/envelope';
-import type { Operation } from '../core/crdt/replica';
+import { ReplicaState } from '../core/crdt/replica';
 import { actInput, inputSteps } from '../core/task/step-inputs';
 import type {
   ActOutcome,
@@ -17,9 +17,9 @@ import type { ArtifactStore } from '../storage/artifact-store';
 import type { Attempt } from './attempt/attempt';
 import { asAgentError } from './agent-error';
 import type { AnyAgent, Undo } from './define-agent';
-import type { Learning } from './knowledge/learning';
-import { startLearning } from './knowledge/learning';
-import type { Memory } from './knowledge/memory';
+import { UNSAVED } from './knowledge/knowledge-draft';
+import { Learning } from './knowledge/learning';
+import { StepKnowledge } from './knowledge/step-knowledge';
 import { load, loadAll, store, storeResult } from '../storage/stored-values';
 import { INLINE_MAXIMUM_BYTES, isArtifactReference } from '../core/stored';
 import { isParsed } from './attempt/parsed-values';
@@ -33,7 +33,7 @@ import {
 } from './attempt/run-attempt';
 import { type AttemptScope, toActivity } from './attempt/scope';
 import { readAttemptState } from './attempt/attempt-state';
-import { keepFiles } from '../storage/store-file';
+import { omitUndefined } from '../core/omit-undefined';
 
 /** Temporal activity that runs an agent. It has the agent's name. */
 export type AgentActivity = (envelope: Envelope, request: ActRequest) => Promise<ActOutcome>;
@@ -53,7 +53,8 @@ export function runStep(
 ): Promise<ActOutcome> {
   const { agents, artifacts, memory } = dependencies;
   const { ballot, undoes } = request;
-  const learning = openLearning(agent, envelope, request, memory);
+  const known = openKnowledge(scope, agent, envelope, request.learned, dependencies);
+  const learning = new Learning(known, isStep(envelope, request) ? undefined : READ_ONLY);
   const answers = isStep(envelope, request) ? (request.answers ?? []) : undefined;
   const delegation =
     agents &&
@@ -86,9 +87,14 @@ export function runStep(
         const made = await reportCalls(attempt, request.inlineMaximum);
         return { output: { value: ballotOf(output, ballot.choices) }, ...made };
       }
-      const { operations } = learning;
-      await memory?.checkRoom(agent, envelope.root, operations);
-      return storeOutcome(attempt, agent, output, request, operations);
+      const changes = await learning.settle();
+      await memory?.checkRoom(
+        agent,
+        envelope.root,
+        changes.filter(({ user }) => user === undefined),
+      );
+      const knowledge = await known.store(changes, request.inlineMaximum);
+      return { ...(await storeOutcome(attempt, agent, output, request)), ...omitUndefined({ knowledge }) };
     },
   };
   return observeAndRunAttempt(scope, work, dependencies);
@@ -103,15 +109,16 @@ async function suspend(attempt: Attempt, delegation: AgentCalls): Promise<ActOut
   return { output: { value: null }, suspension, ...usageField(await attempt.report()) };
 }
 
-/** Returns the knowledge for one attempt. Only attempts that run a step can write to it. */
-function openLearning(
+function openKnowledge(
+  scope: AttemptScope,
   agent: AnyAgent,
   envelope: Envelope,
-  request: Pick<ActRequest, 'ballot' | 'undoes'>,
-  memory: Memory | undefined,
-): Learning {
-  const refusal = isStep(envelope, request) ? undefined : READ_ONLY;
-  return memory?.learning(agent, envelope.root, refusal) ?? startLearning({ refusal });
+  learned: ActRequest['learned'],
+  { artifacts, memory }: AgentDependencies,
+): StepKnowledge {
+  const readTeam = async (): Promise<ReplicaState> =>
+    memory?.read(agent, envelope.root) ?? ReplicaState.create(UNSAVED);
+  return new StepKnowledge({ scope, envelope, learned, artifacts, readTeam });
 }
 
 /** True if the request runs a step. False if it undoes a step or asks for a vote. */
@@ -165,10 +172,11 @@ export function runCompensation(
   request: CompensateRequest,
   dependencies: AgentDependencies,
 ): Promise<UndoOutcome> {
+  const learning = new Learning(openKnowledge(scope, agent, envelope, undefined, dependencies), READ_ONLY);
   const work: AttemptWork<void, UndoOutcome> = {
     agent,
     envelope,
-    start: { ...request, learning: openLearning(agent, envelope, {}, dependencies.memory) },
+    start: { ...request, learning },
     async act({ context }) {
       const input = await parseRecordedInput(agent, await loadInput(request, context.artifacts));
       await agent.compensate?.(await loadUndo(envelope, input, request, context.artifacts), context);
@@ -259,7 +267,6 @@ async function storeOutcome(
   { name }: AnyAgent,
   output: unknown,
   { inlineMaximum, returnMaximum = 0 }: Pick<ActRequest, 'inlineMaximum' | 'returnMaximum'>,
-  operations: readonly Operation[],
 ): Promise<ActOutcome> {
   const { artifacts } = attempt.context;
   const what = `The output of agent "${name}"`;
@@ -267,13 +274,10 @@ async function storeOutcome(
   const returns = isArtifactReference(stored) && stored.bytes <= returnMaximum;
   const { usage, decisions: repeated } = await attempt.report();
   const decisions = [...repeated, ...attempt.decisions];
-  // Knowledge outlives the task.
-  await keepFiles(artifacts, operations);
   return {
     output: stored,
     ...(returns ? { returned: output } : {}),
     ...(decisions.length === 0 ? {} : { decisions: await store(artifacts, decisions, inlineMaximum) }),
-    ...(operations.length === 0 ? {} : { knowledge: await store(artifacts, operations, inlineMaximum) }),
     ...usageField({ usage }),
   };
 }

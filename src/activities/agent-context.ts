@@ -95,9 +95,7 @@ export interface AgentContext extends ScopeFields {
   /** Returns a recorded embedding model of the AI SDK. See {@link ModelAccess.embeddingModel}. */
   readonly embeddingModel: ModelAccess<never>['embeddingModel'];
   /** Returns a function whose results are recorded, for tools of other frameworks. See {@link ModelAccess.tool}. */
-  readonly tool: ModelAccess<
-    Omit<AgentContext, 'call' | 'calls' | 'knowledge' | 'checkpoint' | 'lastCheckpoint'>
-  >['tool'];
+  readonly tool: ModelAccess<Omit<AgentContext, 'call' | 'calls' | 'checkpoint' | 'lastCheckpoint'>>['tool'];
   /**
    * Asks a person and resolves to the answer. If there is no answer yet, the attempt ends and the step waits
    * without occupying a worker. When the answer arrives, the step runs again from its start. Only agents that
@@ -114,9 +112,10 @@ export interface AgentContext extends ScopeFields {
   readonly decide: (decision: Decision) => void;
   /**
    * The agent's replica of the team's shared knowledge, as of the attempt's first read, with the attempt's
-   * own changes. The changes are applied once, when the task has ended, if the attempt succeeds and the step
-   * is not undone. An attempt can make up to 1,000 changes of 64 KiB in total. Only agents that run a step
-   * can write; agents that undo, vote or lead can only read.
+   * own changes. In a task with `sharesKnowledge`, it also has the changes of the steps that completed before
+   * this one started. The changes are applied once, when the task has ended, if the attempt succeeds and the step
+   * is not undone. A step can make up to 1,000 changes of 64 KiB in total, including those of its tools.
+   * Only agents that run a step can write; agents that undo, vote or lead can only read.
    */
   readonly knowledge: AgentKnowledge;
   readonly artifacts: ArtifactStore;

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { type Client, WorkflowExecutionAlreadyStartedError } from '@temporalio/client';
-import { CadreError } from '../core/failures';
+import { CadreError, inputInvalid } from '../core/failures';
 import {
   BUILT_IN_WORKFLOWS,
   DEFAULT_CADRE,
@@ -68,6 +68,7 @@ import { type TaskScope, fairnessOf, readScope, scopeOf } from '../core/task-sco
 import { startTaskWorkflow } from '../client/task/start-workflow';
 import { type ListedThread, listThreads } from '../features/thread/client/list-threads';
 import { Upload } from '../storage/copies/upload';
+import { UserKnowledge } from '../client/knowledge/user-knowledge';
 
 export interface CadreClientOptions extends ConnectionFlags, TemporalExtensions {
   /** Name of the cadre. Default `cadre`. */
@@ -120,7 +121,14 @@ export class CadreClient extends DeprecatedMethods {
   /** The agents that remember tasks. */
   readonly agents: MethodGroup<Agents, 'list', 'read' | 'decisions' | 'leave'>;
   /** The knowledge that the agents share. */
-  readonly knowledge: MethodGroup<SharedKnowledge, 'read', 'watch' | 'check' | 'exchange'>;
+  readonly knowledge: MethodGroup<SharedKnowledge, 'read', 'watch' | 'check' | 'exchange'> & {
+    /** Returns the knowledge of the user whose `id` tasks have in this `field` of their context. Throws InputInvalid. */
+    per(
+      field: string,
+      id: string | number,
+      options?: { readonly tenant?: string | undefined },
+    ): UserKnowledge;
+  };
   /** The schedules that start tasks. */
   readonly schedules: Pick<Schedules, 'list' | 'apply' | 'pause' | 'resume'>;
 
@@ -139,7 +147,20 @@ export class CadreClient extends DeprecatedMethods {
     this.breakers = methodGroup(new TemporalBreakers(temporal, cadre), 'list', 'read', 'watch', 'operate');
     this.budgets = methodGroup(new TemporalBudgets(temporal, cadre), 'list', 'read');
     this.agents = methodGroup(new Agents(temporal, cadre), 'list', 'read', 'decisions', 'leave');
-    this.knowledge = methodGroup(new SharedKnowledge(temporal, cadre), 'read', 'watch', 'check', 'exchange');
+    const shared = methodGroup(new SharedKnowledge(temporal, cadre), 'read', 'watch', 'check', 'exchange');
+    const per: CadreClient['knowledge']['per'] = (field, id, given = {}) => {
+      if (!isRecord(given) || Object.keys(given).some((option) => option !== 'tenant'))
+        throw inputInvalid('the options of `knowledge.per`', '{ tenant }', given);
+      const { namespace } = temporal.options;
+      return new UserKnowledge(this.artifacts, {
+        namespace,
+        cadre,
+        tenant: given.tenant as string | undefined,
+        field,
+        id,
+      });
+    };
+    this.knowledge = Object.assign(shared, { per });
     this.schedules = new Schedules(temporal, cadre);
   }
 

@@ -36,6 +36,7 @@ export {
 export type { AgentStatus, ReplicaStatus } from './knowledge/agents';
 export type { KnowledgeCheck } from './knowledge/knowledge-check';
 export type { CrdtStatus, EntryStatus, KnowledgeStatus, Written } from './knowledge/knowledge-status';
+export type { UserKnowledge, UserKnowledgeStatus } from './knowledge/user-knowledge';
 export type { Exchange } from './knowledge/shared-knowledge';
 export type { DatedDecision } from '../core/agent/agent-state';
 export type { BreakerStatus } from './breakers';

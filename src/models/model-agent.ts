@@ -38,6 +38,8 @@ import { type WithWorkspace, isWithWorkspace } from '../core/stored-folder';
 import { Workspace } from './workspace/workspace';
 import { callLimitOf, readWorkspace, withWorkspaceSchema } from './workspace/options';
 import { ANSWER_STEP } from '../core/thread/turn';
+import { readMemoryField, describeMemory, makeMemoryTools } from './memory/user-memory';
+import { addTools } from './tools/add-tools';
 
 /** The result of an agent to which the conversation is handed. Its workspace becomes that of the step. */
 type HandedResult<Output> = Output extends WithWorkspace<infer Result> ? Result : Output;
@@ -145,6 +147,7 @@ export function modelAgent<Input, Output, Name extends string>(
     },
 ): AnyAgent {
   const { input, output, maxSteps = STEPS, stream, policy, workspace: option, ...rest } = definition;
+  const { per: field, ...memory } = isRecord(definition.memory) ? definition.memory : {};
   checkNumber(definition.name, 'maxSteps', maxSteps, STEPS_RANGE);
   if (stream !== undefined && typeof stream !== 'boolean')
     throw invalid(definition.name, 'stream', 'true or false', stream);
@@ -155,6 +158,10 @@ export function modelAgent<Input, Output, Name extends string>(
   const factory = 'agent' in definition ? makeAgentLoop(definition) : makeModelLoop(definition);
   const toolNames = Object.keys(('agent' in definition ? definition.rights : definition.tools) ?? {});
   const delegates = readDelegates(definition.name, definition, toolNames);
+  const per =
+    field === undefined
+      ? undefined
+      : readMemoryField(definition.name, field, [...toolNames, ...delegates.keys()]);
   const space =
     option === undefined
       ? undefined
@@ -168,6 +175,7 @@ export function modelAgent<Input, Output, Name extends string>(
   const agent = defineAgent<Input, Output, Name>({
     ...without(rest, OWN_FIELDS),
     name: definition.name,
+    ...(isRecord(definition.memory) && { memory }),
     input: input ?? (ANYTHING as StandardSchemaV1<unknown, Input>),
     output: returned,
     policy: modelPolicy(factory.model, space ? { startToClose: callLimitOf(space), ...policy } : policy),
@@ -182,20 +190,23 @@ export function modelAgent<Input, Output, Name extends string>(
         .slice(1)
         .map((one) => modelName(one as Model)),
       ...readPromptFunctions(definition),
+      ...(per === undefined ? [] : [`memory: ${per}`]),
       ...(space
         ? [`workspace: ${JSON.stringify(space)} ${String(space.from)} ${String(space.rights.approval)}`]
         : []),
     ],
     act: async (given, context) => {
       const asked = output === undefined ? undefined : structured(context, output);
+      const facts = per === undefined ? [] : [await describeMemory(definition.name, per, context)];
       const opened = await factory.open(context);
       const turn = await Turn.of(definition, given, context);
       const transcript = new StepTranscript(context, { name: definition.name, input: given });
       const inherited = context.workspace ?? turn?.workspace;
       const workspace =
         space && (await Workspace.open(definition.name, space, given, transcript.context, inherited));
-      const said = workspace?.addTools(opened) ?? opened;
       const tools = new ToolRun(transcript.context, definition.name, workspace);
+      const own = workspace?.addTools(opened) ?? opened;
+      const said = per === undefined ? own : addTools(own, makeMemoryTools(per, tools), 'the memory');
       const delegation = new Delegation(definition.name, delegates, transcript.context, tools);
       const instructions =
         typeof definition.instructions === 'function'
@@ -212,7 +223,7 @@ export function modelAgent<Input, Output, Name extends string>(
             ? said.settings.instructions
             : undefined,
         settings: { ...said.settings, ...omitUndefined({ instructions, output: asked?.output }) },
-        system: asked?.paragraphs ?? [],
+        system: [...(asked?.paragraphs ?? []), ...facts],
         hasMarkedInstructions: holdsUntrusted(instructions ?? ''),
         maxSteps,
         ...omitUndefined({ stream, delegation }),

@@ -1,6 +1,6 @@
 /** The options of `modelAgent`. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import type { AgentDefinition, AnyAgent } from '../activities/define-agent';
+import type { AgentDefinition, AgentMemory, AnyAgent } from '../activities/define-agent';
 import type { Delegate } from './delegation/delegates';
 import type { Model } from './loop/conversation-options';
 import type { McpServers } from './mcp/mcp-server';
@@ -14,7 +14,15 @@ import type { WorkspaceOption } from './workspace/options';
 
 /** Fields that both kinds of model agents have in addition to those of `defineAgent`. */
 interface Common<Input, Output>
-  extends Omit<AgentDefinition<Input, Output>, 'input' | 'output' | 'act' | 'agents'> {
+  extends Omit<AgentDefinition<Input, Output>, 'input' | 'output' | 'act' | 'agents' | 'memory'> {
+  readonly memory?: AgentMemory & {
+    /**
+     * Gives the model a memory per user, with the tools `remember`, `recall` and `forget`. It names the field of the
+     * task's `context` that has the user's id, such as `user` or `user.id`. The step fails if that id is missing.
+     * Default: no memory.
+     */
+    readonly per?: string;
+  };
   /** Agents that the model can call as tools. Each call is a step of the task. They join the team. Default: none. */
   readonly agents?: readonly (AnyAgent | Delegate)[];
   /** Agents to which the model can hand the conversation. The chosen agent's output is the step's output. Default: none. */

@@ -24,6 +24,7 @@ import { MemoryLedger } from '../storage/memory-ledger';
 import { omitUndefined } from '../core/omit-undefined';
 import { type TaskScope, readScope } from '../core/task-scope';
 import type { AgentStores } from '../activities/attempt/run-attempt';
+import { saveKnowledge } from './save-knowledge';
 
 /** Root of the idempotency keys in tests. */
 export const TEST_ROOT = 'test/run';
@@ -122,13 +123,15 @@ export async function callAgent<Input, Output>(
   const request: ActRequest = { ...inputsOf(input, options), inlineMaximum: Infinity };
   const known = Replica.create('agent');
   if (options.knowledge !== undefined) known.merge(options.knowledge.delta());
+  const stores = storesOf(options);
   const outcome: ActOutcome = await attempt(
-    agentActivity(watched, { ...storesOf(options), memory: memoryOf(known), models: openModelAccess }),
+    agentActivity(watched, { ...stores, memory: memoryOf(known), models: openModelAccess }),
     'act',
     request,
     options,
   );
-  for (const operation of inlineOf(outcome.knowledge) ?? []) known.apply(operation);
+  const steps = [{ step: 'step', ...omitUndefined({ knowledge: outcome.knowledge }) }];
+  await saveKnowledge({ agents: [{ agent: agent.name, steps }], isCompleted: true }, known, stores.artifacts);
   return {
     output: (outcome.output as { value: Output }).value,
     decisions: inlineOf(outcome.decisions) ?? [],

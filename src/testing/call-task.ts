@@ -1,4 +1,3 @@
-import { loadLearned } from '../activities/knowledge/remember';
 import { FunctionCache } from '../activities/run/function-cache';
 import { resultOutput } from '../core/engine/ending';
 import { rememberRequest } from '../core/task/memory';
@@ -12,6 +11,7 @@ import { executeRun } from './local-task/execute-run';
 import { LocalTask, type LocalTaskOptions, type ResultOrAny } from './local-task/local-task';
 import { memoryAccounts } from './local-task/memory-accounts';
 import { outcomeError } from './local-task/outcome-error';
+import { saveKnowledge } from './save-knowledge';
 
 /** Options of {@link callTask}. All fields are optional. */
 export interface CallTaskOptions
@@ -67,10 +67,12 @@ export async function callTask<Task extends TypedTask>(
     functions: new FunctionCache(undefined, REPLAYED_CALLS),
   });
   const outcome = await executeRun(run, log.state, full, signal);
-  for (const agent of outcome.kind === 'blocked' ? [] : (rememberRequest(log.state)?.agents ?? [])) {
-    for (const operation of (await loadLearned(agent, task, stores.artifacts)).operations)
-      local.knowledge.apply(operation);
-  }
+  const agents = outcome.kind === 'blocked' ? [] : (rememberRequest(log.state)?.agents ?? []);
+  await saveKnowledge(
+    { agents, isCompleted: outcome.kind === 'completed' },
+    local.knowledge,
+    stores.artifacts,
+  );
   if (outcome.kind !== 'completed') throw outcomeError(log.state, outcome);
   local.checkApprovals(log.state);
   return load(stores.artifacts, resultOutput(log.state));

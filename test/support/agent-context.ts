@@ -1,6 +1,6 @@
 import { tmpdir } from 'node:os';
 import type { AgentContext } from '../../src/activities/agent-context';
-import { startLearning } from '../../src/activities/knowledge/learning';
+import { Learning, NO_KNOWLEDGE } from '../../src/activities/knowledge/learning';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import type { Decision } from '../../src/core/decision';
 import { NO_MODELS } from '../../src/activities/attempt/attempt-models';
@@ -39,7 +39,7 @@ export function fakeAgentContext(overrides: Partial<AgentContext> = {}): FakeAge
     calls: { run: (call) => call.run() },
     ask: () => Promise.reject(new Error('nobody answers here')),
     decide: (decision) => void decisions.push(decision),
-    knowledge: startLearning({}).knowledge,
+    knowledge: new Learning(NO_KNOWLEDGE).knowledge,
     artifacts: new FileArtifactStore(tmpdir()),
     log: { debug: ignore, info: ignore, warn: ignore, error: ignore },
     ...overrides,

@@ -7,10 +7,13 @@ import type { AgentContext } from '../agent-context';
 import type { AttemptScope } from './scope';
 import type { AgentCalls } from '../delegation/agent-calls';
 import type { CallGuard, CallingAttempt } from '../breaker/call-guard';
+import type { Learning } from '../knowledge/learning';
 
 export interface AttemptState {
   /** Absent in a context that a test has made by hand. */
   readonly scope?: AttemptScope;
+  /** The source of the context's `knowledge`. Absent like `scope`. */
+  readonly learning?: Learning;
   /** Returns `model`, `embeddingModel` and `tool` for a changed copy of the context. */
   readonly bindModels?: (context: () => AgentContext) => Partial<AgentContext>;
   /** Present if the attempt runs or undoes a step. Its conversations then have transcripts. */

@@ -27,7 +27,7 @@ import type { StoreRetries } from './store-retries';
 import type { Charge } from '../calls/charge';
 import { AttemptCalls, type CallReport, NO_CALLS } from '../calls/recorded-calls';
 import { Heartbeat } from './heartbeat';
-import { type Learning, startLearning } from '../knowledge/learning';
+import { Learning, NO_KNOWLEDGE } from '../knowledge/learning';
 import { type Once, makeOnce, refuseEffect } from '../once';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import type { EffectLedger } from '../../storage/effect-ledger';
@@ -43,7 +43,7 @@ import { readScope, scopeFields } from '../../core/task-scope';
 import { observedCall } from '../telemetry/observe-calls';
 import { markSource } from '../find-source';
 import { parseRowId } from '../../core/rows';
-import type { AttemptScope } from './scope';
+import { type AttemptScope, teamOf } from './scope';
 import { attachAttemptState } from './attempt-state';
 import { CallTimer } from './call-timer';
 import { CallGuard } from '../breaker/call-guard';
@@ -331,11 +331,10 @@ export class Attempt {
 
   private makeCalls(): AttemptCalls {
     const { artifacts, effects, charge } = this.start;
-    const { namespace, taskQueue, rowCalls } = this.scope;
+    const { rowCalls } = this.scope;
     return new AttemptCalls({
       artifacts: rowCalls ?? artifacts,
-      // Each task queue of a team starts with its name, which has no dot.
-      team: { namespace, cadre: taskQueue.replace(/\..*/s, '') },
+      team: teamOf(this.scope),
       action: idempotencyKey(this.envelope),
       agent: effects?.agent ?? 'leader',
       attempt: this.attempt,
@@ -391,7 +390,7 @@ export class Attempt {
     };
     const { step, term } = envelope;
     const { instruction, resolutions = 0, artifacts } = start;
-    const { knowledge } = start.learning ?? startLearning({ refusal: NOTHING_KEPT });
+    const learning = start.learning ?? new Learning(NO_KNOWLEDGE, NOTHING_KEPT);
     const context: AgentContext = {
       ...goalFields(start),
       instruction,
@@ -420,12 +419,13 @@ export class Attempt {
       call: delegation?.call ?? refuseCall,
       ask: this.makeAsk(),
       decide: (decision) => void this.decisions.push(checkDecision(decision)),
-      knowledge,
+      knowledge: learning.knowledge,
       artifacts,
       log: scope.log,
     };
     return attachAttemptState(context, {
       scope,
+      learning,
       ...(start.models?.open && { bindModels: bind }),
       ...(start.effects && { step: { agent: start.effects.agent, delegation, attempt: this } }),
     });

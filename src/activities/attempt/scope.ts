@@ -42,6 +42,14 @@ export interface AttemptScope {
   readonly rowCalls?: RowCallRecords | undefined;
 }
 
+/** Returns the team of an attempt. Each task queue of a team starts with its name, which has no dot. */
+export function teamOf({ namespace, taskQueue }: Pick<AttemptScope, 'namespace' | 'taskQueue'>): {
+  namespace: string;
+  cadre: string;
+} {
+  return { namespace, cadre: taskQueue.replace(/\..*/s, '') };
+}
+
 /** The store of a row's calls. */
 export interface RowCallRecords extends CallStore {
   /** False if `task.say` cannot have sent a text to the row's steps. */

@@ -1,113 +1,151 @@
 /**
  * Knowledge of an agent during one attempt: what it reads, and the changes that it makes. The changes are
- * returned only if the attempt succeeds. The agent's replica applies them when the task has ended.
+ * returned only if the attempt succeeds, and are saved when the task ends. A tool call has its own branch.
  */
-import { type KnowledgeOf, type Port, dotsAt, knowledgeOf } from '../../core/crdt/handles';
-import type { Place } from '../../core/crdt/knowledge';
-import { decodeKnowledge } from '../../core/crdt/knowledge-json';
-import { elementKey } from '../../core/crdt/collection';
+import { type KnowledgeOf, type Port, knowledgeOf } from '../../core/crdt/handles';
 import { type Operation, ReplicaState, checkOperation } from '../../core/crdt/replica';
-import type { Entries } from '../../core/crdt/sibling';
-import type { KnowledgePart } from '../../core/agent/agent-report';
 import { CadreError, inputInvalid } from '../../core/failures';
 import { jsonBytes } from '../../core/json';
+import type { Change } from '../../core/task/step-changes';
+import { checkUserSize } from '../../storage/knowledge/user-store';
+import { KnowledgeDraft, UNSAVED, type View } from './knowledge-draft';
 
-/** Knowledge of an agent: its replica as of the attempt's first read, with the attempt's own changes. */
-export type AgentKnowledge = KnowledgeOf<'later'>;
-
-export interface Learning {
-  readonly knowledge: AgentKnowledge;
-  /** Changes of the attempt, in order. */
-  readonly operations: readonly Operation[];
+/** The team's knowledge as of the attempt's first read, with the attempt's own changes. */
+export interface AgentKnowledge extends KnowledgeOf<'later'> {
+  /**
+   * Returns the knowledge of the user whose id is in this field of the task's `context`, such as `user` or `user.id`.
+   * Each tenant has its own users. Changes are saved only if the task completes. Throws InputInvalid if the context
+   * has no such id.
+   */
+  per(field: string): KnowledgeOf<'later'>;
 }
 
-export interface LearningOptions {
-  /** Reads the agent's replica. Absent: the knowledge is empty. */
-  readonly read?: (() => Promise<KnowledgePart>) | undefined;
-  /** Reason why the attempt cannot write. Undefined if it can. */
-  readonly refusal?: string | undefined;
+/** The knowledge that an attempt starts with. `user`: the key of a user, or undefined for the team. */
+export interface KnowledgeSource {
+  /** True if the task shares knowledge among its steps. */
+  readonly seesUnsaved: boolean;
+  open(user: string | undefined): Promise<View>;
+  /** Returns the key of the user in a field of the context. Throws InputInvalid. */
+  findUser(field: string): string;
 }
 
-interface Loaded {
-  /** Replica as it was read. */
-  readonly known: ReplicaState;
-  /** Replica with the changes of the attempt. */
-  readonly state: ReplicaState;
-}
-
-/** Limits per attempt. */
+/** Limits per step. */
 const OPERATIONS_MAXIMUM = 1000;
 const OPERATIONS_MAXIMUM_BYTES = 64 * 1024;
 
-/** Replica id for the attempt's own changes. No real replica uses it. */
-const OWN = '';
+/** For agents that run without a team, as in a context made by hand. */
+export const NO_KNOWLEDGE: KnowledgeSource = {
+  seesUnsaved: false,
+  open: () => Promise.resolve({ saved: ReplicaState.create(UNSAVED), current: ReplicaState.create(UNSAVED) }),
+  findUser() {
+    throw new CadreError(
+      'InputInvalid',
+      'Only an agent that runs or undoes a step has the knowledge of a user',
+    );
+  },
+};
 
-export function startLearning({ read, refusal }: LearningOptions): Learning {
-  let operations: Operation[] = [];
-  let bytes = 0;
-  let replica: Promise<Loaded> | undefined;
-  let seen: ReplicaState | undefined;
-  const load = async (): Promise<Loaded> => {
-    const [known, state] = [ReplicaState.create(OWN), ReplicaState.create(OWN)];
-    if (read !== undefined) {
-      const knowledge = decodeKnowledge((await read()).delta, 'the knowledge');
-      // The replica has accepted these entries, so they are not checked against the local clock.
-      for (const one of [known, state]) one.merge(knowledge, Infinity);
+export class Learning {
+  private readonly drafts = new Map<string | undefined, KnowledgeDraft>();
+  /** The users for whom this attempt or call has written. Those of its tools have been checked. */
+  private readonly unchecked = new Set<string>();
+  private readonly rejections = new Set<unknown>();
+  private made: AgentKnowledge | undefined;
+
+  /** `refusal`: the reason why the attempt cannot write. `parent`: present in a branch. */
+  constructor(
+    private readonly source: KnowledgeSource,
+    private readonly refusal?: string,
+    private readonly parent?: Learning,
+  ) {}
+
+  get knowledge(): AgentKnowledge {
+    return (this.made ??= {
+      ...knowledgeOf(this.makePort(undefined)),
+      per: (field) => knowledgeOf(this.makePort(this.source.findUser(field))),
+    });
+  }
+
+  /** Returns the changes, in order for each owner. Throws KnowledgeFull, and the failures of reads. */
+  async settle(): Promise<Change[]> {
+    for (const draft of this.drafts.values()) await draft.settle();
+    for (const user of this.unchecked) {
+      const { saved, current } = await this.draftOf(user).read();
+      this.rejecting(() => checkUserSize(saved, current));
     }
-    for (const operation of operations) state.apply(operation, Date.now());
-    seen = state;
-    return { known, state };
-  };
-  const loaded = (): Promise<Loaded> => {
-    replica ??= load();
-    replica.catch(() => (replica = undefined));
-    return replica;
-  };
-  const write = (candidate: Operation): void => {
-    if (refusal !== undefined) throw new CadreError('InputInvalid', refusal);
-    // Later changes to the agent's object must have no effect, so copy it.
+    return [...this.drafts].flatMap(([user, { operations }]) =>
+      user === undefined ? operations : operations.map((operation) => ({ ...operation, user })),
+    );
+  }
+
+  /** Returns the knowledge for a tool call. Its changes count only after {@link add}. */
+  branch(): Learning {
+    const source: KnowledgeSource = {
+      seesUnsaved: true,
+      open: (user) => this.draftOf(user).read(),
+      findUser: (field) => this.source.findUser(field),
+    };
+    return new Learning(source, this.refusal, this);
+  }
+
+  /** Adds the recorded changes of tool calls. */
+  add(changes: readonly Change[]): void {
+    for (const { user, ...operation } of changes) this.draftOf(user).write(operation);
+  }
+
+  /** Returns true if `error` is the rejection of a change, such as one that is too large. */
+  hasRejected(error: unknown): boolean {
+    return this.rejections.has(error);
+  }
+
+  private draftOf(user: string | undefined): KnowledgeDraft {
+    const { drafts, source } = this;
+    const draft = drafts.get(user) ?? new KnowledgeDraft(() => source.open(user), source.seesUnsaved);
+    drafts.set(user, draft);
+    return draft;
+  }
+
+  private makePort(user: string | undefined): Port<'later'> {
+    const read: Port<'later'>['read'] = async (place, value) =>
+      value((await this.draftOf(user).read()).current.entries(place));
+    return {
+      read,
+      write: (candidate) => {
+        this.draftOf(user).write(this.rejecting(() => this.check(candidate)));
+        if (user !== undefined) this.unchecked.add(user);
+      },
+      remove: (place, key) => {
+        if (this.refusal === undefined) return this.draftOf(user).remove(place, key);
+        return read(place, (entries) => entries.has(key) && this.rejecting(() => this.refuse()));
+      },
+    };
+  }
+
+  /** Returns a copy of the operation, so that later changes to the agent's object have no effect. */
+  private check(candidate: Operation): Operation {
+    if (this.refusal !== undefined) this.refuse();
     const operation = JSON.parse(JSON.stringify(checkOperation(candidate))) as Operation;
-    const after = bytes + jsonBytes(operation);
-    if (operations.length >= OPERATIONS_MAXIMUM || after > OPERATIONS_MAXIMUM_BYTES) {
-      throw inputInvalid(
-        'the changes of an attempt to its knowledge',
-        `at most ${OPERATIONS_MAXIMUM} operations of ${OPERATIONS_MAXIMUM_BYTES / 1024} KiB in total`,
-        { operations: operations.length + 1, bytes: after },
-      );
-    }
-    bytes = after;
-    operations.push(operation);
-    seen?.apply(operation, Date.now());
-  };
-  const port: Port<'later'> = {
-    write,
-    read: async <Value>(place: Place, value: (entries: Entries) => Value): Promise<Value> =>
-      value((await loaded()).state.entries(place)),
-    async remove(place, key) {
-      const { known, state } = await loaded();
-      const dots = dotsAt(state.entries(place), key);
-      if (dots.length === 0) return false;
-      operations = operations.filter((operation) => !isAt(operation, place, key));
-      bytes = operations.reduce((sum, operation) => sum + jsonBytes(operation), 0);
-      // The replica still has entries that this attempt has overwritten, so remove these, too.
-      const others = dotsAt(known.entries(place), key);
-      if (others.length > 0) write({ ...place, remove: key, dots: others });
-      state.apply({ ...place, remove: key, dots }, Date.now());
-      return true;
-    },
-  };
-  return {
-    knowledge: knowledgeOf(port),
-    get operations() {
-      return operations;
-    },
-  };
-}
+    const drafts = [...this.drafts.values(), ...(this.parent?.drafts.values() ?? [])];
+    const operations = drafts.reduce((sum, { length }) => sum + length, 1);
+    const bytes = drafts.reduce((sum, draft) => sum + draft.bytes, jsonBytes(operation));
+    if (operations <= OPERATIONS_MAXIMUM && bytes <= OPERATIONS_MAXIMUM_BYTES) return operation;
+    throw inputInvalid(
+      'the changes of an attempt to its knowledge',
+      `at most ${OPERATIONS_MAXIMUM} operations of ${OPERATIONS_MAXIMUM_BYTES / 1024} KiB in total`,
+      { operations, bytes },
+    );
+  }
 
-/** True if `operation` adds, sets or removes `key` in this set, map or log. */
-function isAt(operation: Operation, { type, name }: Place, key: string): boolean {
-  if (operation.type !== type || operation.name !== name) return false;
-  if ('add' in operation) return elementKey(operation.add) === key;
-  if ('remove' in operation) return operation.remove === key;
-  return 'set' in operation && operation.set === key;
+  private refuse(): never {
+    throw new CadreError('InputInvalid', this.refusal ?? '');
+  }
+
+  private rejecting<Result>(check: () => Result): Result {
+    try {
+      return check();
+    } catch (error) {
+      this.rejections.add(error);
+      throw error;
+    }
+  }
 }

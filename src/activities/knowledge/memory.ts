@@ -4,11 +4,13 @@
 import { OPERATION_OVERHEAD_BYTES, REPLICA_MAXIMUM_BYTES } from '../../core/agent/agent-state';
 import { type Member, memberFor } from '../../core/agent/members';
 import type { Replicas } from '../../core/agent/replicas';
-import type { Operation } from '../../core/crdt/replica';
+import { type Operation, ReplicaState } from '../../core/crdt/replica';
 import { CadreError } from '../../core/failures';
 import { jsonBytes } from '../../core/json';
 import type { AnyAgent } from '../define-agent';
-import { type Learning, startLearning } from './learning';
+import { UNSAVED, type View } from './knowledge-draft';
+import { type AgentKnowledge, Learning, NO_KNOWLEDGE } from './learning';
+import { decodeKnowledge } from '../../core/crdt/knowledge-json';
 
 /**
  * Age in ms after which the known size of a small replica is read again. Sizes of larger replicas are read
@@ -23,12 +25,19 @@ export class Memory {
 
   constructor(private readonly replicas: Replicas) {}
 
-  /**
-   * Returns the knowledge for an attempt of `agent` in the task `root`. `refusal`: the reason why the attempt
-   * cannot write.
-   */
-  learning(agent: AnyAgent, root: string, refusal?: string): Learning {
-    return startLearning({ read: () => this.replicas.read(memberFor(agent, root)), refusal });
+  /** Returns the replica that `agent` reads in the task `root`. */
+  async read(agent: AnyAgent, root: string): Promise<ReplicaState> {
+    const { delta } = await this.replicas.read(memberFor(agent, root));
+    const replica = ReplicaState.create(UNSAVED);
+    // The replica has accepted these entries, so they are not checked against the local clock.
+    replica.merge(decodeKnowledge(delta, 'the knowledge'), Infinity);
+    return replica;
+  }
+
+  /** Returns the team's knowledge for an agent that cannot write it. */
+  openReadOnly(agent: AnyAgent, root: string, refusal: string): AgentKnowledge {
+    const open = (): Promise<View> => this.read(agent, root).then((saved) => ({ saved, current: saved }));
+    return new Learning({ ...NO_KNOWLEDGE, open }, refusal).knowledge;
   }
 
   /**

@@ -4,16 +4,17 @@ import type { Replicas } from '../../core/agent/replicas';
 import type { Operation } from '../../core/crdt/replica';
 import { toApplicationFailure } from '../../core/failure-info';
 import { jsonBytes } from '../../core/json';
-import type { RememberOutcome, RememberRequest, RememberedAgent } from '../../core/task/memory';
+import { type RememberOutcome, type RememberRequest, savesForUsers } from '../../core/task/memory';
 import type { ArtifactStore } from '../../storage/artifact-store';
-import { load } from '../../storage/stored-values';
 import type { AnyAgent } from '../define-agent';
 import { omitUndefined } from '../../core/omit-undefined';
 import { firstCharacters } from '../../core/one-line';
+import { type Learned, loadTaskKnowledge, saveForUsers } from './task-knowledge';
+import { retryOnlyOutages } from '../retry-only-outages';
 
 /**
- * Local activity that sends decisions and knowledge from a task to its agents' replicas. Fails with
- * ArtifactMissing.
+ * Local activity that sends decisions and knowledge from a task to its agents' replicas, and saves the knowledge
+ * of users. Fails with ArtifactMissing.
  */
 export type RememberActivity = (request: RememberRequest) => Promise<RememberOutcome>;
 
@@ -29,9 +30,7 @@ export interface RememberDependencies {
   readonly replicas: Replicas;
 }
 
-/** Decisions and new knowledge of one agent. */
-export type Learned = Pick<Remember, 'decisions' | 'operations'>;
-
+const ATTEMPTS = 10;
 /** Maximum size of a message's content, in bytes of JSON. */
 const MESSAGE_MAXIMUM_BYTES = 256 * 1024;
 /** Maximum length in characters of the texts in a decision that was too large. */
@@ -42,23 +41,18 @@ export function rememberActivity(
   artifacts: ArtifactStore,
   replicas: Replicas,
 ): RememberActivity {
-  return async ({ root, task, agents: told }) => {
-    try {
-      await Promise.all(
-        told.map(async (one) =>
-          sendLearned(
-            { agents, replicas },
-            one.agent,
-            { root, task },
-            await loadLearned(one, task, artifacts),
-          ),
-        ),
-      );
-      return { agents: told.map(({ agent }) => agent) };
-    } catch (error) {
-      throw toApplicationFailure(error);
-    }
+  const remember: RememberActivity = async (request) => {
+    const learned = await loadTaskKnowledge(request, artifacts);
+    await saveForUsers(artifacts, request.root, learned.users);
+    await Promise.all(
+      [...learned.agents].map(([name, one]) => sendLearned({ agents, replicas }, name, request, one)),
+    );
+    return { agents: [...learned.agents.keys()] };
   };
+  return (request) =>
+    savesForUsers(request)
+      ? retryOnlyOutages(ATTEMPTS, () => remember(request))
+      : remember(request).catch((error: unknown) => Promise.reject(toApplicationFailure(error)));
 }
 
 export function ensureAgentActivity(
@@ -88,25 +82,6 @@ function fitting(decision: RememberedDecision): RememberedDecision {
     task,
     step,
   };
-}
-
-/** Reads the decisions and the new knowledge of an agent's steps in `task`. */
-export async function loadLearned(
-  { steps }: RememberedAgent,
-  task: string,
-  artifacts: ArtifactStore,
-): Promise<Learned> {
-  const learned: { decisions: RememberedDecision[]; operations: Operation[] } = {
-    decisions: [],
-    operations: [],
-  };
-  for (const { step, decisions, knowledge } of steps) {
-    for (const decision of decisions === undefined ? [] : await load(artifacts, decisions)) {
-      learned.decisions.push(fitting({ ...decision, task, step }));
-    }
-    if (knowledge !== undefined) learned.operations.push(...(await load(artifacts, knowledge)));
-  }
-  return learned;
 }
 
 /** Sends `learned` to a replica of the agent `name`. The replica ignores a repeated `root`. */
@@ -139,7 +114,7 @@ function messagesFor(
     }
     return parts.at(-1) as (typeof parts)[number];
   };
-  for (const decision of decisions) partFor(decision).decisions.push(decision);
+  for (const decision of decisions.map(fitting)) partFor(decision).decisions.push(decision);
   for (const operation of operations) partFor(operation).operations.push(operation);
   return parts.map((part, index) => ({
     version: MESSAGE_VERSION,

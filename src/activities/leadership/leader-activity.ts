@@ -193,7 +193,7 @@ function makeLeaderAgents(
   { root, waited, last, payer, openCharge, isLeading }: AgentCallOptions,
 ): LeaderAgents {
   const act = (agent: AnyAgent, input: unknown): Promise<unknown> => {
-    const knowledge = memory?.learning(agent, root, READ_ONLY).knowledge;
+    const knowledge = memory?.openReadOnly(agent, root, READ_ONLY);
     const paid = agent === payer ? attempt.calls : attempt.calls.paidBy(agent.name, openCharge(agent));
     const calls = observedCalls(paid, agent.name);
     const context = { ...attempt.context, calls, ...omitUndefined({ knowledge }) };

@@ -5,6 +5,7 @@ import type { ArtifactStore } from '../../storage/artifact-store';
 import { inputFields } from '../delegation/prepare-calls';
 import { type Task, checkedTaskInput } from '../tasks/define-task';
 import { isJson } from '../../core/json';
+import { omitUndefined } from '../../core/omit-undefined';
 
 /**
  * Returns the first plan of a task with `run`: one step, which adds the others. Throws InputInvalid. The step has
@@ -14,5 +15,9 @@ export async function planFunction(task: Task, input: unknown, artifacts: Artifa
   const parsed = await checkedTaskInput(task, input);
   const run = isJson(parsed) ? {} : { parses: true as const };
   const fields = await inputFields(artifacts, run.parses ? input : parsed, inlineBytesAt(0));
-  return { steps: [{ id: RUN_STEP, agent: task.name, instruction: '', run, ...fields }], result: RUN_STEP };
+  return {
+    steps: [{ id: RUN_STEP, agent: task.name, instruction: '', run, ...fields }],
+    result: RUN_STEP,
+    ...omitUndefined({ sharesKnowledge: task.sharesKnowledge }),
+  };
 }

@@ -22,9 +22,18 @@ interface CommonDefinition<Schema extends StandardSchemaV1, Name extends string>
   readonly schedule?: Schedule<NoInfer<StandardSchemaV1.InferInput<Schema>>>;
 }
 
+interface SharingOption {
+  /**
+   * Lets each step see the changes to knowledge of the steps that completed before it started. A step's knowledge is
+   * then the same in all its attempts. Default false: a step sees only the changes of tasks that have ended.
+   */
+  readonly sharesKnowledge?: boolean;
+}
+
 /** Task that is an async function. */
 export interface RunTaskDefinition<Schema extends StandardSchemaV1, Result, Name extends string>
-  extends CommonDefinition<Schema, Name> {
+  extends CommonDefinition<Schema, Name>,
+    SharingOption {
   /**
    * Calls agents and returns the task's result, which must be JSON. It may await only what `context` gives. It runs
    * again from its start after a restart, so it must have no effects, and must not read a clock, a file or the network.
@@ -37,7 +46,8 @@ export interface PlannedTaskDefinition<
   Schema extends StandardSchemaV1,
   Returned extends PlannedStep,
   Name extends string,
-> extends CommonDefinition<Schema, Name> {
+> extends CommonDefinition<Schema, Name>,
+    SharingOption {
   /**
    * Adds the steps with `step`, and returns the step whose output is the task's result. It runs on the
    * leader, and again if the leader is lost. The same input must give the same plan, so do not read a clock,
@@ -59,6 +69,7 @@ export interface Task<Input = unknown, Result = unknown, Name extends string = s
   readonly description: string;
   readonly input: StandardSchemaV1;
   readonly schedule?: DeclaredSchedule;
+  readonly sharesKnowledge?: true;
   /** The task's function. A task has either this, `plan` or `workflow`. */
   readonly run?: (input: unknown, context: RunContext) => unknown;
   /** Makes the plan for a checked input. */
@@ -107,19 +118,21 @@ export function defineTask<Schema extends StandardSchemaV1>(
     | (PlannedTaskDefinition<Schema, PlannedStep, string> & { run?: never }),
 ): Task<StandardSchemaV1.InferInput<Schema>>;
 export function defineTask(
-  definition: CommonDefinition<StandardSchemaV1, string> & {
-    readonly run?: (input: unknown, context: RunContext) => unknown;
-    readonly plan?: (input: unknown) => unknown;
-    readonly workflow?: (input: unknown) => unknown;
-  },
+  definition: CommonDefinition<StandardSchemaV1, string> &
+    SharingOption & {
+      readonly run?: (input: unknown, context: RunContext) => unknown;
+      readonly plan?: (input: unknown) => unknown;
+      readonly workflow?: (input: unknown) => unknown;
+    },
 ): Task {
-  const { name, description, input, schedule, run, plan, workflow } = definition;
+  const { name, description, input, schedule, run, plan, workflow, sharesKnowledge = false } = definition;
   validName('task', name);
   warnOfUnknown(`the task "${name}"`, definition, {
     name: true,
     description: true,
     input: true,
     schedule: true,
+    sharesKnowledge: true,
     run: true,
     plan: true,
     workflow: true,
@@ -127,16 +140,24 @@ export function defineTask(
   const invalid = (expected: string): CadreError =>
     new CadreError('ConfigInvalid', `Expected ${expected} in the task "${name}"`);
   if (typeof input?.['~standard']?.validate !== 'function') throw invalid('`input` to be a Standard Schema');
+  if (typeof sharesKnowledge !== 'boolean') throw invalid('`sharesKnowledge` to be true or false');
+  if (sharesKnowledge && workflow !== undefined)
+    throw invalid('`run` or `plan` with `sharesKnowledge`, not `workflow`,');
+  const sharing = sharesKnowledge ? { sharesKnowledge } : {};
   const common = {
     name,
     description,
     input,
+    ...sharing,
     ...(schedule === undefined ? {} : { schedule: declareSchedule(name, input, schedule) }),
   };
   const isSingle = [run, plan, workflow].filter((one) => one !== undefined).length === 1;
   if (isSingle && typeof run === 'function') return { ...common, run, planCode: run.toString() };
   if (isSingle && typeof plan === 'function') {
-    const planOfInput = (given: unknown): Plan => collectPlan(() => plan(given) as PlannedStep);
+    const planOfInput = (given: unknown): Plan => ({
+      ...collectPlan(() => plan(given) as PlannedStep),
+      ...sharing,
+    });
     return { ...common, plan: planOfInput, planCode: plan.toString() };
   }
   if (isSingle && typeof workflow === 'function') return { ...common, workflow: workflow.name };

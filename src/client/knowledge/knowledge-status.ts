@@ -1,7 +1,7 @@
 import type { KnowledgePart } from '../../core/agent/agent-report';
 import { type Member, knownPlaces, writerOf } from '../../core/agent/members';
 import { type VersionVector, versionVector } from '../../core/crdt/causal-context';
-import { entriesAt } from '../../core/crdt/knowledge';
+import { type Knowledge, entriesAt } from '../../core/crdt/knowledge';
 import { decodeContext, decodeKnowledge } from '../../core/crdt/knowledge-json';
 import { type Sibling, byTime, termOf, valueOf, winner } from '../../core/crdt/sibling';
 import { CRDT_TYPES, type CrdtName } from '../../core/crdt/types';
@@ -41,21 +41,22 @@ export interface Written {
 
 /** Returns the decoded knowledge of a replica, without the list of its members. */
 export function knowledgeStatus(member: Member, part: KnowledgePart): KnowledgeStatus {
-  const knowledge = decodeKnowledge(part.delta, 'the knowledge');
   return {
     member,
     versionVector: versionVector(decodeContext(part.seen, '`seen`')),
-    crdts: knownPlaces(knowledge).map((place) => {
-      const entries = entriesAt(knowledge, place) ?? new Map<string, readonly Sibling[]>();
-      return {
-        ...place,
-        value: CRDT_TYPES[place.type].value(entries),
-        entries: [...entries]
-          .map(([key, siblings]) => entryStatus(key, siblings))
-          .sort((a, b) => a.at - b.at),
-      };
-    }),
+    crdts: listCrdts(decodeKnowledge(part.delta, 'the knowledge')),
   };
+}
+
+export function listCrdts(knowledge: Knowledge): CrdtStatus[] {
+  return knownPlaces(knowledge).map((place) => {
+    const entries = entriesAt(knowledge, place) ?? new Map<string, readonly Sibling[]>();
+    return {
+      ...place,
+      value: CRDT_TYPES[place.type].value(entries),
+      entries: [...entries].map(([key, siblings]) => entryStatus(key, siblings)).sort((a, b) => a.at - b.at),
+    };
+  });
 }
 
 function entryStatus(key: string, siblings: readonly Sibling[]): EntryStatus {

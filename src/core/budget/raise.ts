@@ -3,6 +3,7 @@ import { CadreError } from '../failures';
 import { type StepState, type TaskState, isOpen } from '../task/state';
 import { type Budget, type TaskBudget, taskBudget } from './budget';
 import { callStep, isClosed } from '../delegation/call-tree';
+import { withoutSaved } from '../task/learned';
 
 /**
  * Returns the state from which a task continues after BudgetReached. Unfinished steps run again with the same
@@ -13,7 +14,7 @@ export function raisedState(state: TaskState, budget: TaskBudget, now: number): 
   const { phase, options } = state;
   if (phase.kind !== 'failed' || phase.failure.type !== 'BudgetReached') throw cannotContinue(state);
   // The task released its lock when it ended, and its time limits start again.
-  const { locked: _locked, remembered, deadline: _deadline, planDecisions, ...stopped } = state;
+  const { locked: _locked, remembered, deadline: _deadline, planDecisions, learning, ...stopped } = state;
   const { failures: _failures, cancellation: _cancellation, ...rest } = stopped;
   const told = remembered === true;
   const timeLimit = options?.timeLimit === undefined ? undefined : now + options.timeLimit;
@@ -25,6 +26,7 @@ export function raisedState(state: TaskState, budget: TaskBudget, now: number): 
   return {
     ...rest,
     ...(told || planDecisions === undefined ? {} : { planDecisions }),
+    ...(told || learning === undefined ? {} : { learning }),
     phase: state.plan === undefined ? { kind: 'planning' } : { kind: 'running' },
     budget,
     ...(ends.length === 0 ? {} : { deadline: Math.min(...ends) }),
@@ -45,9 +47,7 @@ export function raisedBudget(state: TaskState, more: Budget, revision: number, n
  */
 function again(step: StepState, told: boolean): StepState {
   if (step.kind !== 'completed') return { kind: 'waiting' };
-  if (!told) return step;
-  const { decisions: _decisions, knowledge: _knowledge, ...rest } = step;
-  return rest;
+  return told ? withoutSaved(step) : step;
 }
 
 /** True for a failure that code has caught, and for a call that was given up. The code must take the same path again. */

@@ -13,7 +13,7 @@ import {
   versionVector,
 } from './causal-context';
 import { findConflict } from './conflict';
-import type { CrdtType } from './crdt-type';
+import type { CrdtType, Effect } from './crdt-type';
 import { CLOCK_START, type HybridTime, later, tick } from './hybrid-clock';
 import {
   type Knowledge,
@@ -78,6 +78,18 @@ export class ReplicaState {
     return new ReplicaState(id, this.time, this.knowledge);
   }
 
+  /** Returns an independent replica with the same knowledge. */
+  copy(id: ReplicaId): ReplicaState {
+    const knowledge = noKnowledge('all');
+    join(knowledge, this.knowledge);
+    return new ReplicaState(id, this.time, knowledge);
+  }
+
+  /** The number of this replica's last write, or 0. */
+  get lastWrite(): number {
+    return nextCounter(this.context, this.id) - 1;
+  }
+
   get context(): CausalContext {
     return this.knowledge.context;
   }
@@ -89,16 +101,27 @@ export class ReplicaState {
   /**
    * Applies an operation at `now` (ms since 1970). Check the operation with {@link checkOperation} first.
    * Returns the operation's delta, or undefined if it changes nothing, such as removing a missing entry.
-   * Throws InputInvalid if a counter would exceed its maximum.
+   * Throws InputInvalid if a counter would exceed its maximum. `isConcurrent` selects the values under the
+   * written key that stay next to the new one.
    */
-  apply(operation: Operation, now: number, maxEntries: number = MAX_ENTRIES): Knowledge | undefined {
+  apply(
+    operation: Operation,
+    now: number,
+    maxEntries: number = MAX_ENTRIES,
+    isConcurrent?: (sibling: Sibling) => boolean,
+  ): Knowledge | undefined {
     const { type, name } = operation;
     const dot = [this.id, nextCounter(this.context, this.id)] as const;
     const entries = entriesAt(this.knowledge, { type, name }) ?? NO_ENTRIES;
     const effect = typeOf(type).effect(entries, operation, { dot, maxEntries });
     if (effect === undefined) return undefined;
     this.time = tick(this.time, now);
-    const delta = deltaOf({ type, name }, effect, dot, this.time);
+    const delta = deltaOf(
+      { type, name },
+      isConcurrent ? keeping(effect, isConcurrent) : effect,
+      dot,
+      this.time,
+    );
     join(this.knowledge, delta);
     return delta;
   }
@@ -140,6 +163,14 @@ export class ReplicaState {
 }
 
 const NO_ENTRIES: Entries = new Map();
+
+function keeping(effect: Effect, stays: (sibling: Sibling) => boolean): Effect {
+  const replaces = [...effect.replaces].map(
+    ([key, siblings]) =>
+      [key, key === effect.write?.key ? siblings.filter((one) => !stays(one)) : siblings] as const,
+  );
+  return { ...effect, replaces };
+}
 
 export function isMaxEntries(value: unknown): value is number {
   return Number.isInteger(value) && (value as number) >= 1 && (value as number) <= MAX_ENTRIES_LIMIT;

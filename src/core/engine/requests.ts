@@ -24,6 +24,7 @@ import { agentCallRecords } from '../delegation/call-results';
 import { inlineBytesAt } from '../delegation/call-limits';
 import { scopeOf } from '../task-scope';
 import { callerState } from '../delegation/call-tree';
+import { listLatestLearned } from '../task/learned';
 
 export function makeEnvelope(state: TaskState, step: string, kind: Envelope['kind']): Envelope {
   const { term, budget } = state;
@@ -52,7 +53,7 @@ export function actRequest(
     ...(isUndoable(state, { step: id, agent }) ? { undoable: true } : {}),
     ...resolutionsField(state, id),
     ...(answers.length === 0 ? {} : { answers }),
-    ...omitUndefined({ handedBack, logged }),
+    ...omitUndefined({ handedBack, logged, learned: listLatestLearned(state, id) }),
   };
 }
 

@@ -13,6 +13,7 @@ import type { Stored } from '../stored';
 import type { ModelUsage } from '../usage';
 import type { CallRecord, Delivery, Logged } from '../delegation/types';
 import type { StoredFolder } from '../stored-folder';
+import type { LearnedStep } from './step-changes';
 
 /** The data that an agent receives to run or undo a step. */
 export interface StepInputs extends TaskGoal {
@@ -66,6 +67,8 @@ export interface ActRequest extends StepInputs {
   readonly called?: readonly CallRecord[];
   /** The calls before those in `called`. Default: none. */
   readonly logged?: Logged;
+  /** Present if the task shares knowledge: the latest steps whose changes this one sees. */
+  readonly learned?: readonly LearnedStep[];
   /** The limits that start again with each call of a model or a tool. Default: none. */
   readonly perCall?: PerCallLimits;
 }
@@ -122,7 +125,7 @@ export interface ActOutcome {
   readonly returned?: unknown;
   /** Absent if the agent made no decisions. */
   readonly decisions?: Stored<readonly Decision[]>;
-  /** Changes to the agent's knowledge, in order. Absent if there are none. */
+  /** Changes to the agent's knowledge, in order, or a `ChangesReference`. Absent if there are none. */
   readonly knowledge?: Stored<readonly Operation[]>;
   /** Model usage of all attempts. Absent if there were no calls. */
   readonly usage?: readonly ModelUsage[];

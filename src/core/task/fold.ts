@@ -21,6 +21,7 @@ import type { FailureType } from '../failures';
 import { assertNever } from '../json';
 import { omitUndefined } from '../omit-undefined';
 import { CALL_CHANGES, settleCalls, withoutSuspended } from './fold/calls';
+import { orderOf, withoutView } from './learned';
 
 /** Returns the state after `event`. */
 export function evolve(state: TaskState, event: TaskEvent): TaskState {
@@ -127,7 +128,7 @@ export function restoreStep(state: TaskState, step: string, before: TaskState): 
   const stack = (state.stack ?? []).filter(
     (entry) => entry.step !== step || was.some((one) => sameEntry(one, entry)),
   );
-  const restored = withStack(state, stack);
+  const restored = withStack(orderOf(before, step) ? state : withoutView(state, step), stack);
   if (planStep(before, step) === undefined) return withoutStep(restored, step);
   return settleCalls(withStep(restored, step, stepState(before, step), copied), step, copied);
 }

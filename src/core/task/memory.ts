@@ -12,6 +12,9 @@ import { AGGREGATE_STEP, PLAN_STEP } from '../names';
 import type { TaskEvent } from './event';
 import { type TaskState, agentOf, stepState } from './state';
 import type { VoteOutcome } from './vote';
+import { orderOf } from './learned';
+import { type StepOrder, isChangesReference } from './step-changes';
+import { isDiscarded } from '../delegation/call-tree';
 
 /** Argument of the local activity `remember`. */
 export interface RememberRequest {
@@ -19,6 +22,13 @@ export interface RememberRequest {
   /** The task's workflow id. */
   readonly task: string;
   readonly agents: readonly RememberedAgent[];
+  /** Present if the task completes. Only then are the changes for users saved. */
+  readonly completion?: Completion;
+}
+
+export interface Completion {
+  /** Start of the task, in ms since 1970. A later deletion of a user's knowledge refuses its changes. */
+  readonly startedAt: number;
 }
 
 /** Decisions and new knowledge of one agent. */
@@ -31,6 +41,10 @@ export interface RememberedStep {
   readonly step: string;
   readonly decisions?: Stored<readonly Decision[]>;
   readonly knowledge?: Stored<readonly Operation[]>;
+  /** Present if the task shares knowledge. */
+  readonly order?: StepOrder;
+  /** Present if the step has changes for users, but its caller has failed or no longer needed it. */
+  readonly isDiscarded?: true;
 }
 
 /** Result of the local activity `remember`. */
@@ -56,6 +70,12 @@ export function rememberRequest(state: TaskState): RememberRequest | undefined {
   add(aggregated?.by, { step: AGGREGATE_STEP, ...ifGiven('decisions', aggregated?.decisions) });
   const agents = [...byAgent].map(([agent, steps]) => ({ agent, steps }));
   return agents.length === 0 ? undefined : { root: rootWithRevision(state), task, agents };
+}
+
+export function savesForUsers({ agents, completion }: RememberRequest): boolean {
+  const hasUsers = ({ knowledge }: RememberedStep): boolean =>
+    isChangesReference(knowledge) && knowledge.hasUsers === true;
+  return completion !== undefined && agents.some(({ steps }) => steps.some(hasUsers));
 }
 
 /**
@@ -94,6 +114,8 @@ function addStep(
     step: step.id,
     ...ifGiven('decisions', done.decisions),
     ...(undone ? {} : ifGiven('knowledge', done.knowledge)),
+    ...ifGiven('order', orderOf(state, step.id)),
+    ...(isChangesReference(done.knowledge) && isDiscarded(state, step.id) ? { isDiscarded: true } : {}),
   });
 }
 

@@ -19,6 +19,8 @@ export interface Plan {
    * needs, by id.
    */
   readonly result?: string;
+  /** True if a step sees the changes to knowledge of the steps that completed before it started. Default false. */
+  readonly sharesKnowledge?: boolean;
 }
 
 /** One part of a task: a step of one agent, or a vote of several. */
@@ -172,7 +174,8 @@ export function planProblems(candidate: unknown, agents: ReadonlySet<string> | u
   if (excess !== undefined) return [{ code: 'TooLarge', message: excess }];
   const malformed = steps.flatMap((step, index) => shapeProblems(step, index));
   if (malformed.length > 0) return malformed;
-  return [...resultProblems(candidate as unknown as Plan), ...graphProblems(steps as Step[], agents)];
+  const plan = candidate as unknown as Plan;
+  return [...resultProblems(plan), ...sharingProblems(plan), ...graphProblems(steps as Step[], agents)];
 }
 
 /** Returns the part of a running task's plan that the rules for plans apply to. Calls are checked when they are made. */
@@ -185,6 +188,12 @@ function resultProblems({ steps, result }: Plan): PlanProblem[] {
   if (result === undefined || steps.some(({ id }) => id === result)) return [];
   const message = `Expected \`result\` to be the id of a step, got ${JSON.stringify(result)}`;
   return [{ code: 'NotAPlan', path: ['result'], message }];
+}
+
+function sharingProblems({ sharesKnowledge = false }: Plan): PlanProblem[] {
+  if (typeof sharesKnowledge === 'boolean') return [];
+  const message = `Expected \`sharesKnowledge\` to be true or false, got ${JSON.stringify(sharesKnowledge)}`;
+  return [{ code: 'NotAPlan', path: ['sharesKnowledge'], message }];
 }
 
 /**

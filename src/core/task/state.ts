@@ -16,6 +16,7 @@ import type { ModelUsage } from '../usage';
 import type { CastBallot, Undecided } from './vote';
 import type { CallsState, Mailbox } from '../delegation/types';
 import type { TaskScope } from '../task-scope';
+import type { LearningState } from './step-changes';
 
 /** The phase of a task. */
 export type TaskPhase =
@@ -153,6 +154,8 @@ export interface TaskState extends TaskScope {
     readonly outputs?: Readonly<Record<string, Stored>>;
     readonly decisions?: Stored<readonly Decision[]>;
   };
+  /** Decides what each step sees in a plan with `sharesKnowledge`. */
+  readonly learning?: LearningState;
   /** Present if the task's agents have stored their decisions and new knowledge. */
   readonly remembered?: true;
   /**

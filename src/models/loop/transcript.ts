@@ -73,6 +73,8 @@ export class StepTranscript {
   private highest = -1;
   private saved: { position?: number; length: number; steps: number; view?: View } = { length: 0, steps: 0 };
   private decisions: Decision[] = [];
+  /** Number of the tools' changes to knowledge that are saved. */
+  private savedLearned = 0;
   private savedFiles = new Map<string, string>();
   private savedWorkspace: StoredFolder | undefined;
   private lastSystem: { readonly texts: readonly string[]; readonly hash: string } | undefined;
@@ -285,6 +287,7 @@ export class StepTranscript {
     };
     this.earlierRelease = undefined;
     this.savedWorkspace = change.workspace ?? this.savedWorkspace;
+    this.savedLearned += change.knowledge?.length ?? 0;
     this.decisions = this.decisions.slice(change.decisions?.length ?? 0);
     for (const [path, version] of Object.entries(change.files ?? {})) this.savedFiles.set(path, version);
   }
@@ -332,6 +335,8 @@ export class StepTranscript {
     conversation.tools.restore(last.trust, finished, this.savedFiles);
     this.savedWorkspace = changes.findLast(({ workspace }) => workspace)?.workspace;
     if (this.savedWorkspace) conversation.tools.workspace?.restore(this.savedWorkspace, finished.length > 0);
+    conversation.tools.learn(changes.flatMap(({ knowledge = [] }) => knowledge));
+    this.savedLearned = conversation.tools.learned.length;
     steering.restore(last.steering);
     for (const { decisions = [] } of changes) for (const one of decisions) this.attemptContext.decide(one);
 
@@ -361,6 +366,7 @@ export class StepTranscript {
       ([path, version]) => this.savedFiles.get(path) !== version,
     );
     const workspace = conversation.tools.workspace?.version;
+    const knowledge = conversation.tools.learned.slice(this.savedLearned);
     return {
       position,
       from: saved.length,
@@ -370,6 +376,7 @@ export class StepTranscript {
         after: saved.position,
         steps: steps.length === 0 ? undefined : steps,
         decisions: decisions.length === 0 ? undefined : [...decisions],
+        knowledge: knowledge.length === 0 ? undefined : knowledge,
         files: files.length === 0 ? undefined : Object.fromEntries(files),
         workspace: workspace?.artifact === this.savedWorkspace?.artifact ? undefined : workspace,
         view: view === saved.view ? undefined : view,
@@ -387,11 +394,14 @@ export class StepTranscript {
     if (stored.journal.begun.findLast(({ system }) => system?.hash === hash)) return { hash };
     const { fixedInstructions, turn } = (this.parts as NonNullable<typeof this.parts>).conversation;
     const fixed = await storeFixedInstructions(this.context, fixedInstructions, turn?.folder);
-    const made = await this.readSources(stored, this.findResultsOf('instructions'));
+    const made = await this.readSources(
+      stored,
+      ['instructions', 'memory'].flatMap((field) => this.findResultsOf(field)),
+    );
     return { hash, texts: pack(texts, new Map([...made, ...fixed])) };
   }
 
-  /** Returns the keys of the recorded results of the agent's function `prompt` or `instructions`. */
+  /** Returns the keys of the recorded results of the agent's `prompt`, `instructions` or `memory`. */
   private findResultsOf(field: string): string[] {
     const name = `${this.speaker?.name}: ${field}`;
     return this.stored?.journal.begun.filter((entry) => entry.name === name).map(({ call }) => call) ?? [];

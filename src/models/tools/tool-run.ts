@@ -6,9 +6,9 @@
  * 2. A tool that may write does not run after the model has read untrusted text, unless the tool's rights
  *    allow it. A person decides if the tool has `approval`, or if that text came only from the caller or from
  *    delegates.
- * 3. The result or error of a tool is recorded with its decisions, so a retry does not run the tool again. A
- *    call is identified by its place in the transcript. Without one, it is identified by the tool, its input, and a
- *    sequence number among equal calls.
+ * 3. The result or error of a tool is recorded with its decisions and its changes to knowledge, so a retry does
+ *    not run the tool again. A call is identified by its place in the transcript. Without one, it is identified by
+ *    the tool, its input, and a sequence number among equal calls.
  * 4. The model never sees an error that must end the attempt. Such an error ends the conversation before the
  *    next model call.
  * 5. A question ends the attempt. So a call asks for approval only when the calls that do not ask have ended.
@@ -54,6 +54,7 @@ import type {
 import { planCall } from './plan-call';
 import { turnOfTask } from '../../core/thread/turn-of-task';
 import type { StoredFolder } from '../../core/stored-folder';
+import type { Change } from '../../core/task/step-changes';
 
 /** A call of an agent. `isTrusted`: true if its result contains no untrusted text. */
 interface StepCall {
@@ -67,6 +68,8 @@ type Approve = (context: ToolContext) => Promise<string | undefined>;
 export class ToolRun {
   trust: Trust = { calls: 0, nextFromAgents: false, fromAgents: false };
   readonly files = new Map<string, string>();
+  /** The changes that the finished calls have made to knowledge. */
+  readonly learned: Change[] = [];
   private readonly namer: ToolNamer;
   /** Unparsed inputs of the calls in the model's latest answer, by the provider's id. */
   private sentInputs = new Map<string, string>();
@@ -97,6 +100,12 @@ export class ToolRun {
     this.trust = { ...trust };
     for (const names of finished) this.namer.restore(names);
     for (const [path, version] of files) this.files.set(path, version);
+  }
+
+  /** Adds recorded changes to the step's knowledge. */
+  learn(changes: readonly Change[]): void {
+    this.learned.push(...changes);
+    readAttemptState(this.context).learning?.add(changes);
   }
 
   /** Must run before each model call. Throws the error with which a tool ended the attempt. */
@@ -289,13 +298,14 @@ export class ToolRun {
     );
     return outcome.then(
       (record) => {
-        const { output, error, refusal, decisions = [], files = {} } = record;
+        const { output, error, refusal, decisions = [], files = {}, knowledge = [] } = record;
         this.workspace?.noteRecord(name, record);
         const { maxResultBytes = RESULT_BYTES } = rights;
         if (slot?.begun !== undefined && !slot.begun.trusted) this.distrusted.add(toolCallId);
         const trusted = this.isTrusted(toolCallId, rights);
         for (const [path, version] of Object.entries(files)) this.files.set(path, version);
         for (const decision of decisions) this.context.decide(decision);
+        this.learn(knowledge);
         parts?.toolResult(toolCallId, omitUndefined({ output, error: refusal ?? error }));
         if (refusal !== undefined) throw new Error(refusal);
         if (!trusted) this.reads(`the result of the tool ${name}`, place);
@@ -386,15 +396,19 @@ export class ToolRun {
       };
     };
     const decide = (decision: Decision): void => void decisions.push(decision);
-    const context = { ...toolContext(this.context, id), ask, decide, files };
+    const learning = readAttemptState(this.context).learning?.branch();
+    const { knowledge } = learning ?? this.context;
+    const context = { ...toolContext(this.context, id), ask, decide, files, knowledge };
     try {
       const refusal = await approve(context);
       if (refusal !== undefined) return { refusal, ...kept() };
       if (run === undefined) return { step: true, ...kept() };
       const output = (await run(context)) ?? null;
-      return { output, ...kept() };
+      const changes = (await learning?.settle()) ?? [];
+      return { output, ...kept(), ...(changes.length > 0 && { knowledge: changes }) };
     } catch (error) {
-      if (this.endsAttempt(error)) throw error;
+      // The model can correct a value that is too large, or remove others.
+      if (this.endsAttempt(error) && !learning?.hasRejected(error)) throw error;
       return {
         error: failureInfo(error).message,
         ...logThrown(this.context.log, 'A tool threw', error, { tool: name }),
@@ -417,14 +431,7 @@ function withVersions(result: Ran, before: StoredFolder): Ran {
 }
 
 function toolContext(context: AgentContext, id: string): ToolContext {
-  const {
-    call: _call,
-    calls: _calls,
-    knowledge: _knowledge,
-    checkpoint: _set,
-    lastCheckpoint: _last,
-    ...rest
-  } = context;
+  const { call: _call, calls: _calls, checkpoint: _set, lastCheckpoint: _last, ...rest } = context;
   return {
     ...rest,
     idempotencyKey: `${context.idempotencyKey}/tool-${id}`,

@@ -7,6 +7,7 @@ import type { SourceField } from '../../core/source/error-source';
 import type { StreamMark } from '../../core/streams/entry';
 import type { ToolApproval } from './tool-approval';
 import type { StoredFolder } from '../../core/stored-folder';
+import type { Change } from '../../core/task/step-changes';
 
 /** Rights of a tool and limits for its results. All fields are optional. */
 export interface ToolRights<Input = unknown> {
@@ -37,12 +38,10 @@ export interface ToolRights<Input = unknown> {
 
 /**
  * Context of a running tool. Each call has its own `idempotencyKey` and its own names for `once` and `ask`.
- * The tool's result is recorded as a whole, so there is no `calls`.
+ * The tool's result is recorded as a whole, so there is no `calls`. Its changes to `knowledge` are recorded with the
+ * result, and are discarded if it throws.
  */
-export type ToolContext = Omit<
-  AgentContext,
-  'call' | 'calls' | 'knowledge' | 'checkpoint' | 'lastCheckpoint'
-> & {
+export type ToolContext = Omit<AgentContext, 'call' | 'calls' | 'checkpoint' | 'lastCheckpoint'> & {
   /**
    * Versions of the files that the conversation has read and written, by path. They are restored in a retry.
    */
@@ -89,6 +88,7 @@ export interface Ran extends SourceField {
   readonly decisions?: readonly Decision[];
   /** Versions of the files that the tool changed in {@link ToolContext}. */
   readonly files?: Readonly<Record<string, string>>;
+  readonly knowledge?: readonly Change[];
   readonly streamed?: StreamMark;
   /** The version after a tool of the workspace. */
   readonly workspace?: StoredFolder;

@@ -19,7 +19,6 @@ import {
 } from '../../core/stored-folder';
 import { type Conflict, mergeVersions } from '../../storage/folder/merge';
 import { FolderVersion } from '../../storage/folder/version';
-import { toAiTool } from '../tools/model-tools';
 import type { Ran, ToolWorkspace, WorkspaceResult } from '../tools/tool-types';
 import { FILE_TOOLS, type VersionTool } from './file-tools';
 import { SHELL_TOOL, type WorkspaceSettings } from './options';
@@ -28,9 +27,8 @@ import { Shell, isRefusal } from './shell';
 import type { Conversation } from '../loop/conversation-options';
 import { IgnoreRules } from '../../storage/folder/ignore-rules';
 import { digest } from '../../util/digest';
-import { omitUndefined } from '../../core/omit-undefined';
 import { oneLine } from '../../core/one-line';
-import { CadreError } from '../../core/failures';
+import { addTools } from '../tools/add-tools';
 
 const COMMAND = z.object({ command: z.string().min(1) });
 const CONFLICTS_SHOWN = 50;
@@ -85,27 +83,11 @@ export class Workspace implements ToolWorkspace {
 
   /** Returns the parts of a conversation with the tools of the workspace. */
   addTools<Parts extends Pick<Conversation<unknown>, 'settings' | 'rights'>>(parts: Parts): Parts {
-    const tools = Object.entries(this.ownTools).map(([name, { description, input, run }]) => {
+    const tools = Object.entries(this.ownTools).map(([name, { description, input, rights, run }]) => {
       const onVersion = (given: unknown): Promise<WorkspaceResult> => this.runTool(run, given);
-      return [name, toAiTool({ description, input, run: onVersion })] as const;
+      return [name, { ...rights, description, input, run: onVersion }] as const;
     });
-    // The tools of MCP servers are not known before.
-    const taken = Object.keys(parts.settings.tools ?? {}).find((tool) => this.has(tool));
-    if (taken !== undefined)
-      throw new CadreError(
-        'ConfigInvalid',
-        `The tool ${taken} has the name of a tool of the workspace: rename it`,
-      );
-    const activeTools = parts.settings.activeTools?.concat(Object.keys(this.ownTools));
-    return {
-      ...parts,
-      settings: {
-        ...parts.settings,
-        ...omitUndefined({ activeTools }),
-        tools: { ...parts.settings.tools, ...Object.fromEntries(tools) },
-      },
-      rights: (tool: string) => (this.has(tool) ? this.ownTools[tool]?.rights : parts.rights(tool)),
-    };
+    return addTools(parts, Object.fromEntries(tools), 'the workspace');
   }
 
   /** Returns the output of the step. `isHanded`: true if another agent has given the answer. */

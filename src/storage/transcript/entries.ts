@@ -11,6 +11,7 @@ import type { Decision } from '../../core/decision';
 import type { History } from '../../core/thread/records';
 import type { Packed } from './packed';
 import type { StoredFolder } from '../../core/stored-folder';
+import type { Change } from '../../core/task/step-changes';
 
 /** The fields that a conversation adds to the entry of a call. */
 export interface TranscriptFields {
@@ -44,6 +45,8 @@ export interface TranscriptChange {
   readonly messages: Packed;
   readonly steps?: readonly FinishedStep[];
   readonly decisions?: readonly Decision[];
+  /** The changes that tools have made to knowledge. */
+  readonly knowledge?: readonly Change[];
   /** Versions of the files that tools have read or written, by path. */
   readonly files?: Readonly<Record<string, string>>;
   /** The version of the workspace. Absent if it has not changed. */

@@ -1,7 +1,12 @@
-import { CancellationScope, proxyLocalActivities } from '@temporalio/workflow';
+import { CancellationScope, proxyLocalActivities, workflowInfo } from '@temporalio/workflow';
 import { failureInfo } from '../../core/failure-info';
 import { REMEMBER_ACTIVITY } from '../../core/names';
-import { type RememberOutcome, type RememberRequest, rememberRequest } from '../../core/task/memory';
+import {
+  type RememberOutcome,
+  type RememberRequest,
+  rememberRequest,
+  savesForUsers,
+} from '../../core/task/memory';
 import type { TaskRecord } from '../task/task-record';
 
 type RememberActivities = { [REMEMBER_ACTIVITY](request: RememberRequest): Promise<RememberOutcome> };
@@ -10,15 +15,18 @@ type RememberActivities = { [REMEMBER_ACTIVITY](request: RememberRequest): Promi
  * Sends the task's agents their decisions and findings. Returns undefined if there are none, so that the
  * workflow awaits nothing. If sending fails for good, the task records that and continues.
  */
-export function remember(task: TaskRecord): Promise<void> | undefined {
+export function remember(task: TaskRecord, completes: boolean): Promise<void> | undefined {
   const request = rememberRequest(task.state);
-  return request === undefined ? undefined : tellAgents(task, request);
+  if (request === undefined) return undefined;
+  const completion = { startedAt: workflowInfo().startTime.getTime() };
+  return tellAgents(task, completes ? { ...request, completion } : request);
 }
 
 async function tellAgents(task: TaskRecord, request: RememberRequest): Promise<void> {
   const { [REMEMBER_ACTIVITY]: tell } = proxyLocalActivities<RememberActivities>({
     startToCloseTimeout: '30 seconds',
-    retry: { maximumAttempts: 10, initialInterval: 100, maximumInterval: '1 second' },
+    // Changes for users outlast an outage of the store. The activity limits the attempts after other failures.
+    retry: { initialInterval: 100, ...(savesForUsers(request) ? UNTIL_SAVED : TEN_ATTEMPTS) },
     summary: `tell ${request.agents.map(({ agent }) => agent).join(', ')}`.slice(0, SUMMARY_MAXIMUM_LENGTH),
   });
   try {
@@ -28,6 +36,9 @@ async function tellAgents(task: TaskRecord, request: RememberRequest): Promise<v
     task.record({ type: 'rememberFailed', failure: failureInfo(error) });
   }
 }
+
+const TEN_ATTEMPTS = { maximumAttempts: 10, maximumInterval: '1 second' } as const;
+const UNTIL_SAVED = { maximumInterval: '30 seconds' } as const;
 
 /** The Web UI truncates summaries at 200 bytes. */
 const SUMMARY_MAXIMUM_LENGTH = 180;

@@ -272,7 +272,7 @@ export class Saga<Team = AnyTeam> {
     );
     this.stopTimer();
     await giveLockBack(this.task);
-    await remember(this.task);
+    await remember(this.task, true);
     this.task.record({ type: 'taskCompleted' });
   }
 
@@ -289,7 +289,7 @@ export class Saga<Team = AnyTeam> {
       this.steps.compensationInput(step.id, undoes),
     );
     await giveLockBack(this.task);
-    await remember(this.task);
+    await remember(this.task, false);
     return endOf(this.task, reason, guard.whole?.consideredCancelled);
   }
 

@@ -105,7 +105,7 @@ export class TaskRun {
       const reason = isOverdue ? timeLimitReached(this.state) : error;
       await unwind(this.task, this.humanInput, failureInfo(reason));
       if (this.state.locked) await giveLockBack(this.task);
-      await this.report();
+      await this.report(false);
       const failure = endOf(this.task, reason);
       await this.endHook(() => outcomeOfError(failure));
       throw failure;
@@ -116,7 +116,7 @@ export class TaskRun {
     // Awaits nothing if there is nothing to do: each promise costs a workflow about 0.1 ms.
     if (this.state.stack !== undefined) await undoGivenUp(this.task, this.humanInput);
     if (this.state.locked) await giveLockBack(this.task);
-    const reporting = this.report();
+    const reporting = this.report(true);
     if (reporting !== undefined) await reporting;
     for (const event of resultEvents(this.state)) this.task.record(event);
     this.task.record({ type: 'taskCompleted' });
@@ -132,8 +132,8 @@ export class TaskRun {
   }
 
   /** Sends the agents what they have learned. A row notifies its batch, which does that for all its rows. */
-  private report(): Promise<void> | undefined {
-    return this.row === undefined ? remember(this.task) : this.row.reportEnd();
+  private report(completes: boolean): Promise<void> | undefined {
+    return this.row === undefined ? remember(this.task, completes) : this.row.reportEnd();
   }
 
   /** Records the start of the task. Returns the fields of its input from which the leader makes the plan. */

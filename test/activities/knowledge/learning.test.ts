@@ -1,7 +1,5 @@
 // Unit tests of an agent's knowledge during one attempt.
-import { startLearning } from '../../../src/activities/knowledge/learning';
-import type { KnowledgePart } from '../../../src/core/agent/agent-report';
-import { encodeContext, encodeKnowledge } from '../../../src/core/crdt/knowledge-json';
+import { Learning, NO_KNOWLEDGE } from '../../../src/activities/knowledge/learning';
 import { type Operation, ReplicaState } from '../../../src/core/crdt/replica';
 
 /** 2023-11-14, in ms. */
@@ -14,13 +12,9 @@ function replicaWith(...operations: Operation[]): ReplicaState {
   return replica;
 }
 
-function partOf(replica: ReplicaState): KnowledgePart {
-  return {
-    replica: replica.id,
-    left: false,
-    seen: encodeContext(replica.context),
-    delta: encodeKnowledge(replica.knowledge),
-  };
+function startLearning({ read, refusal }: { read?: () => Promise<ReplicaState>; refusal?: string }) {
+  const open = read && (() => read().then((saved) => ({ saved, current: saved })));
+  return new Learning({ ...NO_KNOWLEDGE, ...(open && { open }) }, refusal);
 }
 
 /** Returns an attempt that reads `replica`, and the number of reads. */
@@ -29,7 +23,7 @@ function attempt(replica: ReplicaState) {
   const learning = startLearning({
     read: async () => {
       reads += 1;
-      return partOf(replica);
+      return replica;
     },
   });
   return { learning, knowledge: learning.knowledge, reads: () => reads };
@@ -44,7 +38,7 @@ describe('a change to knowledge', () => {
     knowledge.set('facts').add('yes');
     knowledge.register('status').assign('done', { term: 3 });
     knowledge.log('trail').append({ at: 1 });
-    expect(learning.operations).toEqual([
+    expect(await learning.settle()).toEqual([
       { type: 'pnCounter', name: 'sources', by: 2 },
       { type: 'gCounter', name: 'pages', by: 1 },
       { type: 'orSet', name: 'facts', add: 'yes' },
@@ -54,10 +48,10 @@ describe('a change to knowledge', () => {
     expect(replica.context.size).toBe(0);
   });
 
-  test('needs no replica', () => {
+  test('needs no replica', async () => {
     const { knowledge, learning } = attempt(replicaWith());
     knowledge.set('facts').add('yes');
-    expect(learning.operations).toHaveLength(1);
+    expect(await learning.settle()).toHaveLength(1);
     expect(attempt(replicaWith()).reads()).toBe(0);
   });
 
@@ -67,7 +61,7 @@ describe('a change to knowledge', () => {
     knowledge.set('facts').add(finding);
     finding.text = 'changed';
     finding.marks.push(2);
-    expect(learning.operations).toEqual([
+    expect(await learning.settle()).toEqual([
       { type: 'orSet', name: 'facts', add: { text: 'as it was', marks: [1] } },
     ]);
     await expect(knowledge.set('facts').values()).resolves.toEqual([{ text: 'as it was', marks: [1] }]);
@@ -80,34 +74,34 @@ describe('a change to knowledge', () => {
     ['set', (knowledge) => knowledge.map('n').set('k'.repeat(1001), 1), /Expected set to be a text/],
     ['name', (knowledge) => knowledge.map('n'.repeat(201)).set('k', 1), /Expected `name` to be a text/],
     ['term', (knowledge) => knowledge.register('n').assign(1, { term: -1 }), /Expected term to be a whole/],
-  ])('with an invalid `%s` is rejected', (_field, write, message) => {
+  ])('with an invalid `%s` is rejected', async (_field, write, message) => {
     const { learning, knowledge } = attempt(replicaWith());
     expect(() => write(knowledge)).toThrow(message);
-    expect(learning.operations).toEqual([]);
+    expect(await learning.settle()).toEqual([]);
   });
 
-  test('is one of at most 1,000 per attempt', () => {
+  test('is one of at most 1,000 per attempt', async () => {
     const { knowledge, learning } = attempt(replicaWith());
     for (let index = 0; index < 1000; index += 1) knowledge.counter('n').increment();
     expect(() => knowledge.counter('n').increment()).toThrow(
       /Expected the changes of an attempt to its knowledge to be at most 1000 operations of 64 KiB in total, got {"operations":1001/,
     );
-    expect(learning.operations).toHaveLength(1000);
+    expect(await learning.settle()).toHaveLength(1000);
   });
 
-  test('is limited to 64 KiB', () => {
+  test('is limited to 64 KiB', async () => {
     const { knowledge, learning } = attempt(replicaWith());
     for (let index = 0; index < 8; index += 1) knowledge.set('facts').add(`${index}${'x'.repeat(8000)}`);
     expect(() => knowledge.set('facts').add('y'.repeat(8000))).toThrow(/64 KiB in total/);
-    expect(learning.operations).toHaveLength(8);
+    expect(await learning.settle()).toHaveLength(8);
     // A rejected operation takes no room.
     knowledge.set('facts').add('z'.repeat(100));
-    expect(learning.operations).toHaveLength(9);
+    expect(await learning.settle()).toHaveLength(9);
   });
 
   test('is rejected with the reason if the attempt cannot write, while reading works', async () => {
     const { knowledge } = startLearning({
-      read: async () => partOf(replicaWith({ type: 'orSet', name: 'facts', add: 'yes' })),
+      read: async () => replicaWith({ type: 'orSet', name: 'facts', add: 'yes' }),
       refusal: 'A leader only reads',
     });
     expect(() => knowledge.set('facts').add('no')).toThrow('A leader only reads');
@@ -157,19 +151,13 @@ describe('knowledge that is read', () => {
     const { knowledge } = startLearning({
       read: async () => {
         if (fails) throw new Error('nobody answers');
-        return partOf(replicaWith(...known));
+        return replicaWith(...known);
       },
     });
     knowledge.counter('sources').increment();
     await expect(knowledge.counter('sources').value()).rejects.toThrow('nobody answers');
     fails = false;
     await expect(knowledge.counter('sources').value()).resolves.toBe(6);
-  });
-
-  test('includes entries from a replica whose clock is ahead', async () => {
-    const ahead = ReplicaState.create('ahead:1');
-    ahead.apply({ type: 'orSet', name: 'facts', add: 'tomorrow' }, Date.now() + 1e10);
-    await expect(attempt(ahead).knowledge.set('facts').values()).resolves.toEqual(['tomorrow']);
   });
 });
 
@@ -180,10 +168,10 @@ describe('a removed entry', () => {
   test('names the dots that were read, so that entries added in the meantime stay', async () => {
     const { learning, knowledge } = attempt(known);
     await expect(knowledge.set('facts').remove('old')).resolves.toBe(true);
-    expect(learning.operations).toEqual([{ ...place, remove: '"old"', dots: [['research:1', 1]] }]);
+    expect(await learning.settle()).toEqual([{ ...place, remove: '"old"', dots: [['research:1', 1]] }]);
     const replica = ReplicaState.read(JSON.parse(JSON.stringify(known)));
     replica.apply({ ...place, add: 'old' }, T);
-    for (const operation of learning.operations) replica.apply(operation, T);
+    for (const operation of await learning.settle()) replica.apply(operation, T);
     expect(replica.value('orSet', 'facts')).toEqual(['old']);
   });
 
@@ -198,7 +186,7 @@ describe('a removed entry', () => {
     const { learning, knowledge } = attempt(known);
     await expect(knowledge.set('facts').remove('new')).resolves.toBe(false);
     await expect(knowledge.map('n').delete('k')).resolves.toBe(false);
-    expect(learning.operations).toEqual([]);
+    expect(await learning.settle()).toEqual([]);
   });
 
   test('is not sent if the attempt itself had added it', async () => {
@@ -206,7 +194,7 @@ describe('a removed entry', () => {
     knowledge.set('facts').add({ b: 1, a: 2 });
     knowledge.set('others').add({ b: 1, a: 2 });
     await expect(knowledge.set('facts').remove({ a: 2, b: 1 })).resolves.toBe(true);
-    expect(learning.operations).toEqual([{ type: 'orSet', name: 'others', add: { b: 1, a: 2 } }]);
+    expect(await learning.settle()).toEqual([{ type: 'orSet', name: 'others', add: { b: 1, a: 2 } }]);
     await expect(knowledge.set('facts').values()).resolves.toEqual(['old']);
   });
 
@@ -216,7 +204,7 @@ describe('a removed entry', () => {
     await expect(knowledge.set('facts').remove('old')).resolves.toBe(true);
     await expect(knowledge.set('facts').values()).resolves.toEqual([]);
     const replica = ReplicaState.read(JSON.parse(JSON.stringify(known)));
-    for (const operation of learning.operations) replica.apply(operation, T);
+    for (const operation of await learning.settle()) replica.apply(operation, T);
     expect(replica.value('orSet', 'facts')).toEqual([]);
   });
 
@@ -225,7 +213,7 @@ describe('a removed entry', () => {
     await knowledge.set('facts').remove('old');
     knowledge.set('facts').add('old');
     const replica = ReplicaState.read(JSON.parse(JSON.stringify(known)));
-    for (const operation of learning.operations) replica.apply(operation, T);
+    for (const operation of await learning.settle()) replica.apply(operation, T);
     expect(replica.value('orSet', 'facts')).toEqual(['old']);
     await expect(knowledge.set('facts').values()).resolves.toEqual(['old']);
   });
@@ -235,7 +223,7 @@ describe('a removed entry', () => {
     await knowledge.set('facts').remove('old');
     knowledge.set('facts').add('old');
     await expect(knowledge.set('facts').remove('old')).resolves.toBe(true);
-    expect(learning.operations).toEqual([{ ...place, remove: '"old"', dots: [['research:1', 1]] }]);
+    expect(await learning.settle()).toEqual([{ ...place, remove: '"old"', dots: [['research:1', 1]] }]);
     await expect(knowledge.set('facts').values()).resolves.toEqual([]);
   });
 
@@ -246,8 +234,30 @@ describe('a removed entry', () => {
     knowledge.map('by name').set('c', 3);
     await expect(knowledge.map('by name').delete('a')).resolves.toBe(true);
     await expect(knowledge.map('by name').delete('c')).resolves.toBe(true);
-    expect(learning.operations).toEqual([{ ...map, remove: 'a', dots: [['research:1', 1]] }]);
+    expect(await learning.settle()).toEqual([{ ...map, remove: 'a', dots: [['research:1', 1]] }]);
     await expect(knowledge.map('by name').value()).resolves.toEqual({ b: [2] });
+  });
+
+  test('needs no await, and keeps its place among the changes', async () => {
+    const { learning, knowledge } = attempt(replicaWith({ ...place, add: 'old' }, { ...place, add: 'back' }));
+    const facts = knowledge.set('facts');
+    facts.add('brief');
+    const found = [facts.remove('old'), facts.remove('brief'), facts.remove('back'), facts.remove('later')];
+    facts.add('back');
+    facts.add('later');
+    expect(await learning.settle()).toEqual([
+      { ...place, remove: '"old"', dots: [['research:1', 1]] },
+      { ...place, remove: '"back"', dots: [['research:1', 2]] },
+      { ...place, add: 'back' },
+      { ...place, add: 'later' },
+    ]);
+    expect(await Promise.all(found)).toEqual([true, true, true, false]);
+  });
+
+  test('without await fails the attempt if the replica cannot be read', async () => {
+    const learning = startLearning({ read: () => Promise.reject(new Error('no answer')) });
+    void learning.knowledge.map('n').delete('k');
+    await expect(learning.settle()).rejects.toThrow('no answer');
   });
 
   test('makes room for other changes', async () => {

@@ -49,7 +49,7 @@ describe('the replica of a task', () => {
 
   test('is the one that an attempt reads', async () => {
     const { memory, replicas } = memoryOf(0);
-    await memory.learning(research, 'order-42/run').knowledge.set('facts').values();
+    await memory.read(research, 'order-42/run');
     expect(replicas.asked).toEqual(['research']);
   });
 });

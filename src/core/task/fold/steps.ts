@@ -30,6 +30,7 @@ import { withFailure, withoutFailure } from './failures';
 import { uncaughtCall } from '../../delegation/call-results';
 import { callersOf, isDiscarded, openCalls } from '../../delegation/call-tree';
 import { firstCharacters } from '../../one-line';
+import { withLearned, withViewFixed } from '../learned';
 
 export const STEP_CHANGES: Changes<
   | 'stepAdded'
@@ -56,7 +57,12 @@ export const STEP_CHANGES: Changes<
     return assignedTo(known, step, agent, assignmentOf(state, step)?.fellBack ?? 0, put);
   },
   stepScheduled: (state, event, put) =>
-    withStep(onStack(withTerm(state, event.term), event), event.step, { kind: 'scheduled' }, put),
+    withStep(
+      withViewFixed(onStack(withTerm(state, event.term), event), event.step),
+      event.step,
+      { kind: 'scheduled' },
+      put,
+    ),
   decisionsRecorded: (state, { step, decisions }, put) => {
     const before = stepState(state, step);
     return before.kind === 'scheduled' ? withStep(state, step, { ...before, decisions }, put) : state;
@@ -132,7 +138,11 @@ function completed(
   end: StepState & { kind: 'completed' },
   put: Put,
 ): TaskState {
-  const next = withAnswers(withStep(state, step, end, put), step, () => false);
+  const next = withAnswers(
+    withStep(withLearned(state, step, end.knowledge), step, end, put),
+    step,
+    () => false,
+  );
   if (planStep(state, step)?.kind !== 'pivot') return next;
   const phase: TaskPhase = next.phase.kind === 'cancelling' ? { kind: 'running' } : next.phase;
   const givenUp = (next.stack ?? []).filter((entry) => isDiscarded(next, entry.step));

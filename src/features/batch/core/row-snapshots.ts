@@ -16,6 +16,7 @@ import { rewindCalls, withCallers } from '../../../core/delegation/rewind';
 import { CANCELLED } from '../../../core/engine/step-failure';
 import { canonicalJson } from '../../../core/json';
 import { omitUndefined } from '../../../core/omit-undefined';
+import { withoutSaved } from '../../../core/task/learned';
 
 /** Returns the event that replaces the state of a row. */
 export function resumedEvent(snapshot: TaskState): TaskEvent & { type: 'taskResumed' } {
@@ -177,9 +178,7 @@ function renewedSteps(before: TaskState, { plan }: TaskState, outdated: readonly
 /** Leaves out decisions and knowledge that the agents have received. */
 function keptStep(state: TaskState, id: string): StepState {
   const step = stepState(state, id);
-  if (step.kind !== 'completed' || !state.remembered) return step;
-  const { decisions: _decisions, knowledge: _knowledge, ...rest } = step;
-  return rest;
+  return step.kind === 'completed' && state.remembered ? withoutSaved(step) : step;
 }
 
 function pick<Value>(

@@ -4,14 +4,14 @@ import type { Member } from '../../../core/agent/members';
 import type { Replicas } from '../../../core/agent/replicas';
 import { mergeOperations } from '../../../core/crdt/merge-operations';
 import { rememberRequest } from '../../../core/task/memory';
-import {
-  type Learned,
-  type RememberDependencies,
-  loadLearned,
-  sendLearned,
-} from '../../../activities/knowledge/remember';
+import { type RememberDependencies, sendLearned } from '../../../activities/knowledge/remember';
 import type { RowJournal } from './row-journal';
 import { rowTaskId } from '../../../core/rows';
+import {
+  type TaskKnowledge,
+  loadTaskKnowledge,
+  saveForUsers,
+} from '../../../activities/knowledge/task-knowledge';
 
 /** Time in ms for which rows share one read of a replica. */
 const READ_AGE_MAXIMUM = 1000;
@@ -51,7 +51,15 @@ export async function shareKnowledge(
   await Promise.all(unsent.map((row) => row.durable()));
   for (const root of new Set(unsent.map(({ facts }) => facts.sharedAs ?? fresh))) {
     const group = unsent.filter(({ facts }) => facts.sharedAs === root);
-    for (const [agent, learned] of await learnedByAgent(group, batchId, dependencies)) {
+    const all: TaskKnowledge[] = [];
+    for (const row of group) all.push(await loadRowKnowledge(row, batchId, dependencies));
+    await saveForUsers(
+      dependencies.artifacts,
+      root,
+      all.flatMap(({ users }) => users),
+    );
+    for (const agent of new Set(all.flatMap(({ agents }) => [...agents.keys()]))) {
+      const learned = all.flatMap(({ agents }) => agents.get(agent) ?? []);
       const decisions = learned.flatMap((one) => one.decisions);
       const operations = mergeOperations(learned.flatMap((one) => one.operations));
       await sendLearned(dependencies, agent, { root, task: batchId }, { decisions, operations });
@@ -64,18 +72,13 @@ export async function shareKnowledge(
   await Promise.all(unsent.map((row) => row.durable()));
 }
 
-async function learnedByAgent(
-  rows: readonly RowJournal[],
+function loadRowKnowledge(
+  { row, state, facts }: RowJournal,
   batchId: string,
   { artifacts }: RememberDependencies,
-): Promise<Map<string, Learned[]>> {
-  const byAgent = new Map<string, Learned[]>();
-  for (const { row, state } of rows) {
-    for (const one of rememberRequest(state)?.agents ?? []) {
-      const learned = byAgent.get(one.agent) ?? [];
-      learned.push(await loadLearned(one, rowTaskId(batchId, row), artifacts));
-      byAgent.set(one.agent, learned);
-    }
-  }
-  return byAgent;
+): Promise<TaskKnowledge> {
+  const { root = '', agents = [] } = rememberRequest(state) ?? {};
+  // A row has no recorded start. It is running from its first read of the user's knowledge.
+  const completed = facts.end?.kind === 'completed' ? { completion: { startedAt: Infinity } } : {};
+  return loadTaskKnowledge({ root, task: rowTaskId(batchId, row), agents, ...completed }, artifacts);
 }

@@ -1,0 +1,159 @@
+/**
+ * Reads the knowledge that a step sees, and stores the step's changes.
+ *
+ * 1. In a task that shares knowledge, the first read is recorded in the task's folder. All attempts use that record.
+ * 2. In other tasks, each attempt reads again. Only the version of a user's knowledge is recorded, so the task
+ *    keeps no copy of it.
+ */
+import { type ReplicaJson, ReplicaState } from '../../core/crdt/replica';
+import { applySteps } from '../../core/crdt/step-operations';
+import { type Envelope, idempotencyKey } from '../../core/envelope';
+import { valueAt } from '../../core/json';
+import { omitUndefined } from '../../core/omit-undefined';
+import type { ArtifactReference, Stored } from '../../core/stored';
+import type { ActOutcome } from '../../core/task/activity-payloads';
+import type {
+  Change,
+  ChangesReference,
+  LearnedStep,
+  StepChanges,
+  UserVersion,
+} from '../../core/task/step-changes';
+import type { ArtifactStore } from '../../storage/artifact-store';
+import { userKey } from '../../storage/knowledge/user-key';
+import { UserStore } from '../../storage/knowledge/user-store';
+import { ownerFolder, ownerOfRoot } from '../../storage/owner-folder';
+import { fromRecord, toRecord } from '../../storage/record-list';
+import { keepFiles } from '../../storage/store-file';
+import { load, store } from '../../storage/stored-values';
+import { digest } from '../../util/digest';
+import { mapConcurrently } from '../../util/map-concurrently';
+import { type AttemptScope, teamOf } from '../attempt/scope';
+import { UNSAVED, type View } from './knowledge-draft';
+import type { KnowledgeSource } from './learning';
+
+export interface StepKnowledgeOptions {
+  readonly scope: Pick<AttemptScope, 'namespace' | 'taskQueue'>;
+  readonly envelope: Envelope;
+  /** See `ActRequest.learned`. */
+  readonly learned: readonly LearnedStep[] | undefined;
+  readonly artifacts: ArtifactStore;
+  /** Reads the agent's replica. */
+  readonly readTeam: () => Promise<ReplicaState>;
+}
+
+/** The record of a step's first read. */
+interface FirstRead {
+  readonly version?: UserVersion;
+  readonly saved?: Stored<ReplicaJson>;
+  readonly learned?: readonly LearnedStep[];
+}
+
+interface Opened extends View {
+  readonly version: UserVersion | undefined;
+}
+
+const INLINE_BYTES = 4096;
+export const READS_AT_ONCE = 16;
+
+export class StepKnowledge implements KnowledgeSource {
+  readonly seesUnsaved: boolean;
+  private readonly versions = new Map<string, UserVersion | undefined>();
+
+  constructor(private readonly options: StepKnowledgeOptions) {
+    this.seesUnsaved = options.learned !== undefined;
+  }
+
+  findUser(field: string): string {
+    const { scope, envelope } = this.options;
+    const id = typeof field === 'string' ? valueAt(envelope.context, field.split('.')) : undefined;
+    return userKey(
+      { ...teamOf(scope), tenant: envelope.tenant, field, id },
+      `\`${field}\` in the task's \`context\``,
+    );
+  }
+
+  async open(user: string | undefined): Promise<View> {
+    const opened = await (this.seesUnsaved ? this.openFixed(user) : this.openLatest(user));
+    if (user !== undefined) this.versions.set(user, opened.version);
+    return opened;
+  }
+
+  /** Returns the changes as the step's outcome has them. */
+  async store(changes: readonly Change[], inlineMaximum: number): Promise<ActOutcome['knowledge']> {
+    if (changes.length === 0) return undefined;
+    const { artifacts, learned } = this.options;
+    // Knowledge outlives the task.
+    await keepFiles(artifacts, changes);
+    const keys = new Set(changes.flatMap(({ user }) => user ?? []));
+    if (keys.size === 0 && learned === undefined) return store(artifacts, changes, inlineMaximum);
+    const users: Record<string, UserVersion> = {};
+    for (const key of keys) {
+      if (!this.versions.has(key)) await this.open(key);
+      users[key] = this.versions.get(key) ?? { lastWrite: 0 };
+    }
+    const earlier = learned && (await listAllLearned(artifacts, learned));
+    const all: StepChanges = { changes, users, ...omitUndefined({ earlier }) };
+    const stored = (await store(artifacts, all, 0)) as ArtifactReference;
+    const reference: ChangesReference = {
+      ...stored,
+      holds: 'changes',
+      ...(keys.size > 0 && { hasUsers: true }),
+    };
+    return reference;
+  }
+
+  private async readSaved(
+    user: string | undefined,
+  ): Promise<{ replica: ReplicaState; version?: UserVersion }> {
+    const { artifacts, readTeam } = this.options;
+    return user === undefined ? { replica: await readTeam() } : new UserStore(artifacts, user).read();
+  }
+
+  private async openLatest(user: string | undefined): Promise<Opened> {
+    const { replica, version } = await this.readSaved(user);
+    const first = version && (await this.recordOnce(user, () => Promise.resolve({ version })));
+    return { saved: replica, current: replica, version: first?.version };
+  }
+
+  private async openFixed(user: string | undefined): Promise<Opened> {
+    const { artifacts, learned: latest = [] } = this.options;
+    const first = await this.recordOnce(user, async () => {
+      const { replica, version } = await this.readSaved(user);
+      const saved = await store(artifacts, replica.toJSON(), INLINE_BYTES);
+      return { saved, learned: latest, ...omitUndefined({ version }) };
+    });
+    const saved = ReplicaState.read(first.saved && (await load(artifacts, first.saved)));
+    const learned = await listAllLearned(artifacts, first.learned ?? []);
+    const steps = await mapConcurrently(learned, READS_AT_ONCE, async ({ changes: stored, at, saw }) => {
+      const { changes, users } = await load<StepChanges>(artifacts, stored);
+      const isDeleted = user !== undefined && users?.[user]?.deletedAt !== first.version?.deletedAt;
+      return { at, saw, operations: isDeleted ? [] : changes.filter((change) => change.user === user) };
+    });
+    const current = saved.copy(UNSAVED);
+    applySteps(current, steps, Date.now());
+    return { saved, current, version: first.version };
+  }
+
+  /** Tasks of tests have no folder, and their saved knowledge does not change while they run. */
+  private async recordOnce(user: string | undefined, read: () => Promise<FirstRead>): Promise<FirstRead> {
+    const { artifacts, envelope } = this.options;
+    const owner = ownerOfRoot(envelope.root);
+    if (owner === undefined) return read();
+    const name = `${ownerFolder(owner)}/knowledge/${digest(`${idempotencyKey(envelope)}\n${user ?? ''}`, 32)}`;
+    return fromRecord(
+      (await artifacts.recall(name)) ?? (await artifacts.record(name, toRecord(await read()))),
+    );
+  }
+}
+
+/** Returns `latest` with all steps before them, in the order of their completion. */
+async function listAllLearned(
+  artifacts: ArtifactStore,
+  latest: readonly LearnedStep[],
+): Promise<LearnedStep[]> {
+  const [last] = latest.toSorted((a, b) => b.saw - a.saw);
+  if (last === undefined || last.saw === 0) return [...latest];
+  const { earlier = [] } = await load<StepChanges>(artifacts, last.changes);
+  return [...earlier, ...latest];
+}

@@ -1,0 +1,110 @@
+/** Collects what the steps of an ended task have learned, and saves the part that belongs to users. */
+import type { Remember, RememberedDecision } from '../../core/agent/agent-messages';
+import type { Operation } from '../../core/crdt/replica';
+import { type StepOperations, selectRemaining } from '../../core/crdt/step-operations';
+import type { Completion, RememberRequest, RememberedStep } from '../../core/task/memory';
+import { type StepChanges, type UserVersion, isChangesReference } from '../../core/task/step-changes';
+import type { ArtifactStore } from '../../storage/artifact-store';
+import { UserStore } from '../../storage/knowledge/user-store';
+import { load } from '../../storage/stored-values';
+import { mapConcurrently } from '../../util/map-concurrently';
+import { READS_AT_ONCE } from './step-knowledge';
+
+/** Decisions and new knowledge of one agent. */
+export type Learned = Pick<Remember, 'decisions' | 'operations'>;
+
+/** The changes of one step for one user. */
+type UserStep = StepOperations & UserVersion & Completion & { readonly user: string };
+
+export interface TaskKnowledge {
+  /** By the name of the agent. */
+  readonly agents: ReadonlyMap<string, Learned>;
+  /** In the order of completion. Empty unless the task completes. */
+  readonly users: readonly UserStep[];
+}
+
+interface LoadedStep extends StepOperations {
+  readonly agent: string;
+  readonly decisions: readonly RememberedDecision[];
+  readonly users: readonly Omit<UserStep, keyof Completion>[];
+}
+
+/** The position of a step that no other one has seen. */
+const UNSEEN = Number.MAX_SAFE_INTEGER;
+
+/** Throws ArtifactMissing. */
+export async function loadTaskKnowledge(
+  { task, agents, completion }: RememberRequest,
+  artifacts: ArtifactStore,
+): Promise<TaskKnowledge> {
+  const all = agents.flatMap(({ agent, steps }) => steps.map((step) => ({ agent, step })));
+  const loaded = await mapConcurrently(all, READS_AT_ONCE, ({ agent, step }) =>
+    loadStep(agent, step, task, artifacts),
+  );
+  const steps = loaded.sort((a, b) => a.at - b.at);
+  // A step may have replaced or removed the value of one whose agent has another replica.
+  const remaining = selectRemaining(steps.filter(({ at }) => at !== UNSEEN));
+  const learnedBy = (name: string): Learned => {
+    const own = steps.filter(({ agent }) => agent === name);
+    return {
+      decisions: own.flatMap(({ decisions }) => decisions),
+      operations: own.flatMap(({ at, operations }) =>
+        operations.filter((one) => at === UNSEEN || remaining.has(one)),
+      ),
+    };
+  };
+  return {
+    agents: new Map(agents.map(({ agent }) => [agent, learnedBy(agent)])),
+    users: completion ? steps.flatMap(({ users }) => users.map((one) => ({ ...one, ...completion }))) : [],
+  };
+}
+
+async function loadStep(
+  agent: string,
+  { step, decisions: stored, knowledge, order, isDiscarded }: RememberedStep,
+  task: string,
+  artifacts: ArtifactStore,
+): Promise<LoadedStep> {
+  const decisions = (stored ? await load(artifacts, stored) : []).map((one) => ({ ...one, task, step }));
+  if (!isChangesReference(knowledge)) {
+    const operations = knowledge ? await load<readonly Operation[]>(artifacts, knowledge) : [];
+    return { agent, decisions, operations, at: UNSEEN, saw: 0, users: [] };
+  }
+  const { changes, users = {} } = await load<StepChanges>(artifacts, knowledge);
+  const { isTeamSaved } = knowledge;
+  // A step of an earlier execution comes before all others.
+  const place = { at: isTeamSaved ? -1 : (order?.at ?? UNSEEN), saw: order?.saw ?? 0 };
+  const select = (key: string | undefined): Operation[] =>
+    changes.flatMap(({ user, ...operation }) => (user === key ? [operation] : []));
+  return {
+    agent,
+    decisions,
+    ...place,
+    operations: isTeamSaved ? [] : select(undefined),
+    users: Object.entries(isDiscarded ? {} : users).map(([user, version]) => ({
+      user,
+      ...version,
+      ...place,
+      operations: select(user),
+    })),
+  };
+}
+
+/**
+ * Writes the changes of one or more tasks, once per `id`. Leaves out those of a task that was running when the
+ * user's knowledge was deleted.
+ */
+export async function saveForUsers(
+  artifacts: ArtifactStore,
+  id: string,
+  steps: readonly UserStep[],
+): Promise<void> {
+  await mapConcurrently([...new Set(steps.map(({ user }) => user))], READS_AT_ONCE, (key) => {
+    const select = (deletedAt: number | undefined): UserStep[] =>
+      // The version also catches a task whose clock is ahead of the one that deleted.
+      steps.filter(
+        (step) => step.user === key && step.deletedAt === deletedAt && step.startedAt > (deletedAt ?? 0),
+      );
+    return new UserStore(artifacts, key).write({ id, select });
+  });
+}

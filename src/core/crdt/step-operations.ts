@@ -1,0 +1,82 @@
+/**
+ * Merges the operations of a task's steps on one replica. A step replaces and removes only the values that it
+ * could see, so the result is the same as if each step had had its own replica.
+ */
+import { isRemoval } from './collection';
+import { type Knowledge, eachKey, join, noKnowledge } from './knowledge';
+import { MAX_ENTRIES, type Operation, ReplicaState } from './replica';
+import { type Sibling, dotOf } from './sibling';
+
+export interface StepOperations {
+  readonly operations: readonly Operation[];
+  /** Position of the step in the order of completion. */
+  readonly at: number;
+  /** The step could see the steps at lower positions than this. */
+  readonly saw: number;
+  /** The last write of the replica that the step could see. Default 0. */
+  readonly lastWrite?: number | undefined;
+}
+
+export interface AppliedSteps {
+  readonly delta: Knowledge;
+  /** The number of the write, for each operation that had an effect. */
+  readonly writes: ReadonlyMap<Operation, number>;
+}
+
+/** Applies the operations in the order of `steps`, at `now` (ms since 1970). */
+export function applySteps(
+  replica: ReplicaState,
+  steps: readonly StepOperations[],
+  now: number,
+  maxEntries: number = MAX_ENTRIES,
+): AppliedSteps {
+  const delta = noKnowledge('keys');
+  const writes = new Map<Operation, number>();
+  const writers = new Map<number, StepOperations>();
+  for (const step of steps) {
+    const hasSeen = ([id, write]: Sibling): boolean => {
+      if (id !== replica.id) return true;
+      const writer = writers.get(write);
+      return writer === undefined ? write <= (step.lastWrite ?? 0) : writer === step || writer.at < step.saw;
+    };
+    for (const operation of step.operations) {
+      const keepsAll = operation.type === 'orMap' || operation.type === 'mvRegister';
+      const isConcurrent = keepsAll ? (sibling: Sibling) => !hasSeen(sibling) : undefined;
+      const applied = replica.apply(withSeenDots(replica, operation, hasSeen), now, maxEntries, isConcurrent);
+      if (applied === undefined) continue;
+      join(delta, applied);
+      writes.set(operation, replica.lastWrite);
+      writers.set(replica.lastWrite, step);
+    }
+  }
+  return { delta, writes };
+}
+
+/** Adds to a removal the writes that had no dots yet when the step saw them. */
+function withSeenDots(
+  replica: ReplicaState,
+  operation: Operation,
+  hasSeen: (sibling: Sibling) => boolean,
+): Operation {
+  if (!isRemoval(operation)) return operation;
+  const siblings = replica.entries(operation).get(operation.remove) ?? [];
+  const seen = siblings.filter((one) => one[0] === replica.id && hasSeen(one));
+  return { ...operation, dots: [...operation.dots, ...seen.map(dotOf)] };
+}
+
+/**
+ * Returns the operations whose effect remains after all steps. These can go to different replicas in any order,
+ * because none of them replaces or removes another.
+ */
+export function selectRemaining(steps: readonly StepOperations[]): Set<Operation> {
+  const replica = ReplicaState.create('');
+  const { writes } = applySteps(replica, steps, 0, Infinity);
+  const present = new Set(
+    [...eachKey(replica.knowledge)].flatMap(({ siblings }) => siblings.map((one) => one[1])),
+  );
+  const remains = (operation: Operation): boolean =>
+    isRemoval(operation)
+      ? operation.dots.length > 0
+      : 'by' in operation || present.has(writes.get(operation) ?? 0);
+  return new Set(steps.flatMap(({ operations }) => operations.filter(remains)));
+}

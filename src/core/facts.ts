@@ -1,0 +1,5 @@
+/** The sets in a user's knowledge that hold the memory of model agents. Stored data uses these names. */
+export const FACTS = 'facts';
+
+/** The facts that a model wrote after it had read untrusted text. */
+export const UNTRUSTED_FACTS = 'untrusted facts';

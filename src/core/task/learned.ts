@@ -1,0 +1,65 @@
+/**
+ * Decides which changes to knowledge a step sees.
+ *
+ * 1. In a task with `sharesKnowledge`, a step sees the steps that had completed when it was first scheduled.
+ * 2. The stored changes of a step list the steps that it saw. So a request names only the latest steps, and does
+ *    not grow with the task.
+ */
+import type { Stored } from '../stored';
+import { type StepState, type TaskState, stepState } from './state';
+import { type ChangesReference, type LearnedStep, type StepOrder, isChangesReference } from './step-changes';
+
+export function orderOf({ learning }: TaskState, step: string): StepOrder | undefined {
+  return learning !== undefined && Object.hasOwn(learning.steps, step) ? learning.steps[step] : undefined;
+}
+
+/** Fixes what `step` sees, unless an earlier attempt has done that. */
+export function withViewFixed(state: TaskState, step: string): TaskState {
+  if (state.plan?.sharesKnowledge !== true || orderOf(state, step) !== undefined) return state;
+  const { count = 0, steps } = state.learning ?? {};
+  return { ...state, learning: { count, steps: { ...steps, [step]: { saw: count } } } };
+}
+
+/** Reverts {@link withViewFixed}. */
+export function withoutView(state: TaskState, step: string): TaskState {
+  if (state.learning === undefined) return state;
+  const { learning, ...rest } = state;
+  const { [step]: _order, ...steps } = learning.steps;
+  return Object.keys(steps).length === 0 ? rest : { ...rest, learning: { ...learning, steps } };
+}
+
+/** Shows the changes of a completed step to those that start later. */
+export function withLearned(state: TaskState, step: string, knowledge: Stored | undefined): TaskState {
+  const order = orderOf(state, step);
+  if (order === undefined || !isChangesReference(knowledge)) return withoutView(state, step);
+  const { count = 0, steps } = state.learning ?? {};
+  return { ...state, learning: { count: count + 1, steps: { ...steps, [step]: { ...order, at: count } } } };
+}
+
+/**
+ * Returns the latest steps that `step` sees. The one that saw most lists all others. Returns undefined if the task
+ * does not share knowledge.
+ */
+export function listLatestLearned(state: TaskState, step: string): LearnedStep[] | undefined {
+  if (state.plan?.sharesKnowledge !== true) return undefined;
+  const { count = 0, steps = {} } = state.learning ?? {};
+  const end = orderOf(state, step)?.saw ?? count;
+  const seen = Object.entries(steps).flatMap(([id, { at = end, saw }]) => {
+    const done = stepState(state, id);
+    if (at >= end || done.kind !== 'completed' || !isChangesReference(done.knowledge)) return [];
+    return [{ at, saw, changes: { artifact: done.knowledge.artifact, bytes: done.knowledge.bytes } }];
+  });
+  const start = Math.max(0, ...seen.map(({ saw }) => saw));
+  return seen.filter(({ at }) => at >= start).sort((a, b) => a.at - b.at);
+}
+
+/**
+ * Returns a completed step for the next execution of a task that has failed. The agents have its decisions and the
+ * team's changes. The changes for users are saved only when the task completes.
+ */
+export function withoutSaved(step: StepState & { kind: 'completed' }): StepState {
+  const { decisions: _decisions, knowledge, ...rest } = step;
+  if (!isChangesReference(knowledge) || !knowledge.hasUsers) return rest;
+  const unsaved: ChangesReference = { ...knowledge, isTeamSaved: true };
+  return { ...rest, knowledge: unsaved };
+}

@@ -1,0 +1,52 @@
+/** The changes that a step has made to knowledge. Histories and artifacts store these types, so only add fields. */
+import type { Operation } from '../crdt/replica';
+import { type ArtifactReference, type Stored, isArtifactReference } from '../stored';
+
+/** An operation on the team's knowledge, or on that of the user with the key `user`. */
+export type Change = Operation & { readonly user?: string };
+
+/** The point at which a step has read a user's knowledge. */
+export interface UserVersion {
+  readonly lastWrite: number;
+  /** Time of the last deletion, in ms since 1970. */
+  readonly deletedAt?: number;
+}
+
+/** The changes of a step that has written for a user, or whose task shares knowledge. */
+export interface StepChanges {
+  readonly changes: readonly Change[];
+  /** By the key of each user in `changes`. */
+  readonly users?: Readonly<Record<string, UserVersion>>;
+  /** All steps that this one saw. */
+  readonly earlier?: readonly LearnedStep[];
+}
+
+/** Refers to {@link StepChanges}, in place of a list of operations. The values of users never enter a history. */
+export interface ChangesReference extends ArtifactReference {
+  readonly holds: 'changes';
+  readonly hasUsers?: true;
+  /** Present if an earlier execution of the task has saved the changes for the team. */
+  readonly isTeamSaved?: true;
+}
+
+/** The place of a step among those that have completed with changes. */
+export interface StepOrder {
+  /** Number of such steps when this one started. */
+  readonly saw: number;
+  /** The same when it completed. Absent until then. */
+  readonly at?: number;
+}
+
+export interface LearnedStep extends Required<StepOrder> {
+  readonly changes: ArtifactReference;
+}
+
+export interface LearningState {
+  readonly count: number;
+  /** The steps that have started and not completed, and those that have completed with changes. By id. */
+  readonly steps: Readonly<Record<string, StepOrder>>;
+}
+
+export function isChangesReference(stored: Stored | undefined): stored is ChangesReference {
+  return isArtifactReference(stored) && 'holds' in stored;
+}

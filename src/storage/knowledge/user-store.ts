@@ -1,0 +1,234 @@
+/**
+ * The knowledge of one user in the artifact store: numbered deltas, in generations that begin with a snapshot.
+ *
+ * | record in `knowledge/KEY/` | holds |
+ * |---|---|
+ * | `generations/G` | nothing; generation G is complete and current, unless G + 1 exists |
+ * | `data/G/0` | the snapshot with which G begins; generation 0 has none |
+ * | `data/G/N` | delta number N |
+ *
+ * 1. The first write of a number wins. The other writer reads that delta, and tries the next number.
+ * 2. A delta can close its generation. Any writer then begins the next one, and removes the old data. So a removed
+ *    value leaves the store.
+ * 3. A slow writer may write into a generation that was removed. So each write is followed by a read, and counts
+ *    only if the current knowledge has its id.
+ */
+import { type KnowledgeJson, decodeKnowledge, encodeKnowledge } from '../../core/crdt/knowledge-json';
+import { type ReplicaJson, ReplicaState } from '../../core/crdt/replica';
+import { type StepOperations, applySteps } from '../../core/crdt/step-operations';
+import { CadreError } from '../../core/failures';
+import { jsonBytes } from '../../core/json';
+import { omitUndefined } from '../../core/omit-undefined';
+import type { UserVersion } from '../../core/task/step-changes';
+import { digest } from '../../util/digest';
+import type { ArtifactStore } from '../artifact-store';
+import { canDelete } from '../owner-folder';
+import { fromRecord, toRecord } from '../record-list';
+
+export const USER_MAXIMUM_BYTES = 256 * 1024;
+const DELTAS_PER_GENERATION = 8;
+/** Number of the latest writes that are recognised if they are repeated. */
+const IDS_KEPT = 256;
+/** The deltas are in one order, so all writes can use one replica id. */
+const REPLICA = 'user';
+
+interface Snapshot {
+  readonly replica: ReplicaJson;
+  readonly ids: readonly string[];
+  readonly deletedAt?: number;
+}
+
+interface Delta {
+  readonly id: string;
+  readonly knowledge?: KnowledgeJson;
+  /** Present if the delta deletes everything. In ms since 1970. */
+  readonly deletedAt?: number;
+  readonly closes?: true;
+}
+
+interface Head {
+  readonly generation: number;
+  readonly replica: ReplicaState;
+  ids: readonly string[];
+  deletedAt: number | undefined;
+  deltas: number;
+  isClosed: boolean;
+}
+
+export interface UserWrite {
+  /** The same for each try of this write. */
+  readonly id: string;
+  /** Returns the operations that may still be applied after the last deletion. */
+  readonly select: (deletedAt: number | undefined) => readonly StepOperations[];
+  /** True if replaced values must leave the store at once, like removed ones. */
+  readonly erasesReplaced?: boolean;
+}
+
+export class UserStore {
+  private readonly folder: string;
+
+  constructor(
+    private readonly artifacts: ArtifactStore,
+    key: string,
+  ) {
+    this.folder = `knowledge/${key}`;
+  }
+
+  /** Throws ArtifactsUnavailable. */
+  async read(): Promise<{ readonly replica: ReplicaState; readonly version: UserVersion }> {
+    const { replica, deletedAt } = await this.readHead(0);
+    return { replica, version: { lastWrite: replica.lastWrite, ...omitUndefined({ deletedAt }) } };
+  }
+
+  /** Applies the operations once. They are durable when the promise resolves. Throws ArtifactsUnavailable. */
+  write({ id, select, erasesReplaced = false }: UserWrite): Promise<void> {
+    return this.append(id, ({ replica, deletedAt }) => {
+      const { delta, writes } = applySteps(replica.copy(REPLICA), select(deletedAt), Date.now());
+      if (writes.size === 0) return undefined;
+      const erases = erasesReplaced
+        ? delta.replaced.size > 0
+        : [...writes.keys()].some((one) => 'remove' in one);
+      return { knowledge: encodeKnowledge(delta), ...(erases && { closes: true }) };
+    });
+  }
+
+  /** Removes all values. Only the time of the deletion stays. Throws ArtifactsUnavailable, ConfigInvalid. */
+  async delete(id: string): Promise<void> {
+    const { artifacts, folder } = this;
+    if (!canDelete(artifacts))
+      throw new CadreError(
+        'ConfigInvalid',
+        'The artifact store cannot delete: add the methods `listRecords`, `removeRecords` and `removeRecord`',
+      );
+    await this.append(id, ({ deletedAt = 0 }) => ({
+      deletedAt: Math.max(Date.now(), deletedAt + 1),
+      closes: true,
+    }));
+    // A writer may have crashed before it removed an old generation.
+    const current = await this.findGeneration(0);
+    const stored = new Set<number>();
+    for await (const { name } of artifacts.listRecords(`${folder}/data`))
+      stored.add(Number(name.split('/')[3]));
+    for (const generation of stored) if (generation < current) await this.remove(generation);
+  }
+
+  private async append(name: string, make: (head: Head) => Omit<Delta, 'id'> | undefined): Promise<void> {
+    const id = digest(name, 12);
+    let head = await this.readHead(0);
+    // An earlier try may have crashed between the start of this generation and the removal of the last.
+    if (head.ids.includes(id) && head.generation > 0) await this.remove(head.generation - 1);
+    for (;;) {
+      const written = head.generation + (head.isClosed ? 1 : 0);
+      if (head.isClosed) await this.beginNext(head);
+      else {
+        const made = head.ids.includes(id) ? undefined : make(head);
+        if (made === undefined) return;
+        const number = head.deltas + 1;
+        const delta: Delta = { id, ...made, ...(number >= DELTAS_PER_GENERATION && { closes: true }) };
+        addDelta(
+          head,
+          fromRecord(await this.artifacts.record(this.dataName(written, number), toRecord(delta))),
+        );
+        if (!(await this.hasGeneration(written + 1))) continue;
+      }
+      head = await this.readHead(written);
+      if (head.generation > written) await this.remove(written);
+    }
+  }
+
+  private async beginNext({ generation, replica, ids, deletedAt }: Head): Promise<void> {
+    const snapshot: Snapshot = { replica: replica.toJSON(), ids, ...omitUndefined({ deletedAt }) };
+    await this.artifacts.record(this.dataName(generation + 1, 0), toRecord(snapshot));
+    await this.artifacts.record(this.generationName(generation + 1), new Uint8Array());
+    await this.remove(generation);
+  }
+
+  private async remove(generation: number): Promise<void> {
+    await this.artifacts.removeRecords?.(`${this.folder}/data/${generation}`);
+  }
+
+  /** `known`: a generation that has begun. */
+  private async readHead(known: number): Promise<Head> {
+    for (let generation = known; ; generation += 1) {
+      generation = await this.findGeneration(generation);
+      const head = await this.readGeneration(generation);
+      if (await this.hasGeneration(generation + 1)) continue;
+      if (head !== undefined) return head;
+      throw new CadreError(
+        'ArtifactMissing',
+        `The record ${this.dataName(generation, 0)} is not in the artifact store`,
+      );
+    }
+  }
+
+  private async readGeneration(generation: number): Promise<Head | undefined> {
+    const snapshot = generation === 0 ? emptySnapshot() : await this.recall<Snapshot>(generation, 0);
+    if (snapshot === undefined) return undefined;
+    const { ids, deletedAt } = snapshot;
+    const replica = ReplicaState.read(snapshot.replica, "the user's knowledge");
+    const head: Head = { generation, replica, ids, deletedAt, deltas: 0, isClosed: false };
+    while (!head.isClosed) {
+      const delta = await this.recall<Delta>(generation, head.deltas + 1);
+      if (delta === undefined) break;
+      // Late writes into a removed generation may conflict with each other. The caller then reads the next one.
+      addDelta(head, delta);
+    }
+    return head;
+  }
+
+  /** Doubles the distance and then halves it, so a million generations cost 40 reads. */
+  private async findGeneration(known: number): Promise<number> {
+    let [last, distance] = [known, 1];
+    for (; await this.hasGeneration(last + distance); distance *= 2) last += distance;
+    for (distance /= 2; distance >= 1; distance /= 2)
+      if (await this.hasGeneration(last + distance)) last += distance;
+    return last;
+  }
+
+  private async hasGeneration(generation: number): Promise<boolean> {
+    return (await this.artifacts.recall(this.generationName(generation))) !== undefined;
+  }
+
+  private async recall<Value>(generation: number, number: number): Promise<Value | undefined> {
+    const content = await this.artifacts.recall(this.dataName(generation, number));
+    return content && fromRecord<Value>(content);
+  }
+
+  private generationName(generation: number): string {
+    return `${this.folder}/generations/${generation}`;
+  }
+
+  private dataName(generation: number, number: number): string {
+    return `${this.folder}/data/${generation}/${number}`;
+  }
+}
+
+function emptySnapshot(): Snapshot {
+  return { replica: ReplicaState.create(REPLICA).toJSON(), ids: [] };
+}
+
+function addDelta(head: Head, { id, knowledge, deletedAt, closes }: Delta): void {
+  if (knowledge !== undefined)
+    head.replica.merge(decodeKnowledge(knowledge, 'the delta'), Infinity, () => false);
+  // The context stays, so that no number of a write is used twice.
+  if (deletedAt !== undefined) head.replica.knowledge.crdts.clear();
+  head.deletedAt = deletedAt ?? head.deletedAt;
+  head.ids = [...head.ids, id].slice(-IDS_KEPT);
+  head.deltas += 1;
+  head.isClosed = closes === true;
+}
+
+/** Returns the size that counts towards {@link USER_MAXIMUM_BYTES}. */
+export function measureKnowledge({ knowledge }: ReplicaState): number {
+  return jsonBytes(encodeKnowledge(knowledge).crdts);
+}
+
+/** Throws KnowledgeFull if changes have made a user's knowledge larger, and it exceeds the limit. */
+export function checkUserSize(before: ReplicaState, after: ReplicaState): void {
+  const bytes = measureKnowledge(after);
+  if (bytes <= USER_MAXIMUM_BYTES || bytes <= measureKnowledge(before)) return;
+  throw new CadreError(
+    'KnowledgeFull',
+    `The knowledge of this user would have ${bytes} bytes; the limit is ${USER_MAXIMUM_BYTES}. Remove entries first`,
+  );
+}
