@@ -1,0 +1,101 @@
+// Tools that read and write knowledge, and the options of memory. test/server/knowledge/users.test.ts has threads.
+import { z } from 'zod';
+import { type AnyAgent, type ToolContext, defineConfig, defineTask, modelAgent } from '../../../src';
+import { callAgent, crashTest } from '../../../src/testing';
+import { agent } from '../../support/agents';
+import { playing } from '../../support/folders';
+import { modelOfFile } from '../scripted';
+
+const model = modelOfFile();
+const toolOf = (run: (context: ToolContext) => unknown) =>
+  ({
+    description: 'Works',
+    input: z.object({}),
+    effect: 'read',
+    trusted: true,
+    run: (_: object, context: ToolContext) => run(context),
+  }) as const;
+const tools = {
+  count: toolOf(({ knowledge }) => (knowledge.counter('n').increment(), knowledge.counter('n').value())),
+  fail: toolOf(
+    ({ knowledge }) => (knowledge.counter('n').increment(100), Promise.reject(new Error('broken'))),
+  ),
+  large: toolOf(({ knowledge }) => knowledge.set('s').add('x'.repeat(9000))),
+  add: toolOf(({ knowledge }) => knowledge.set('s').add('x')),
+  drop: toolOf(({ knowledge }) => void knowledge.set('s').remove('x')),
+};
+const use = (name: string, input = {}) => ({ name, input });
+const counter = (more: object = {}): AnyAgent =>
+  modelAgent({
+    name: 'counter',
+    description: 'Counts',
+    model: 'openai/gpt-6-luna',
+    instructions: 'counter',
+    tools,
+    ...more,
+  });
+const results = () =>
+  model.calls
+    .at(-1)
+    ?.request.messages.filter(({ role }) => role === 'tool')
+    .map(({ text }) => text);
+
+test('a tool sees earlier calls, and the changes of one that fails are discarded', async () => {
+  model.becomes(
+    playing({ counter: ['count', 'fail', 'large', 'add', 'drop', 'count'].map((name) => use(name)) }),
+  );
+  const { knowledge } = await callAgent(counter(), 'go');
+  expect(results()).toEqual([
+    '1',
+    expect.stringContaining('broken'),
+    expect.stringContaining('8 KiB'),
+    'null',
+    'null',
+    '2',
+  ]);
+  expect([knowledge.counter('n').value(), knowledge.set('s').values()]).toEqual([2, []]);
+});
+
+test('after a crash at any point, and after a delegate, each change of a tool counts once', async () => {
+  model.becomes(
+    playing({ counter: [[use('count'), use('count')], use('reader', { input: 1 }), use('count')] }),
+  );
+  const reader = agent('reader', (_, { knowledge }) => knowledge.counter('n').value());
+  const writer = counter({ agents: [reader] });
+  const task = defineTask({
+    name: 'work',
+    description: 'Works',
+    input: z.null(),
+    sharesKnowledge: true,
+    run: async (_, { call }) => (await call(writer, 'go'), call(reader, 2)),
+  });
+  const config = defineConfig({ embedded: false, agents: [writer], tasks: [task] });
+  const seen: unknown[] = [];
+  await crashTest('work', null, {
+    config,
+    check: (end) => (end.outcome === 'completed' && void seen.push(end.result)) || true,
+  });
+  expect([seen.length > 10, new Set(seen)]).toEqual([true, new Set([3])]);
+});
+
+describe('memory', () => {
+  test.each([
+    [{ memory: { per: true } }, /`memory.per`.*name of a field/],
+    [{ memory: { per: 'user', pre: 1 } }, /pre/],
+    [{ memory: { per: 'user' }, tools: { recall: tools.count } }, /names of the memory's tools/],
+  ])('refuses the options %j', (options, message) => {
+    expect(() => counter(options)).toThrow(message);
+  });
+
+  test.each([[{}], [{ user: '' }], [{ user: { id: 1 } }], [{ user: null }]])(
+    'fails the step before any call if the context is %j',
+    async (context) => {
+      model.calls.length = 0;
+      await expect(callAgent(counter({ memory: { per: 'user' } }), 'go', { context })).rejects.toMatchObject({
+        message: expect.stringContaining("`user` in the task's `context`"),
+        nonRetryable: true,
+      });
+      expect(model.calls).toEqual([]);
+    },
+  );
+});

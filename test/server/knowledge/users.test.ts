@@ -1,0 +1,264 @@
+// Knowledge per user and shared views on a real server. test/guarantees has the crashes.
+import { z } from 'zod';
+import { type AgentContext, ApplicationFailure, defineTask, modelAgent } from '../../../src';
+import { CadreError } from '../../../src/core/failures';
+import { digest } from '../../../src/util/digest';
+import { modelOfFile } from '../../models/scripted';
+import { agent } from '../../support/agents';
+import { until } from '../../support/cli';
+import { storedText } from '../../support/encryption';
+import { type Move, playing } from '../../support/folders';
+import { Gates } from '../../support/gates';
+import { longTest } from '../../support/long';
+import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
+
+const model = modelOfFile();
+const gates = new Gates();
+const none = { description: 'Works', input: z.object({}) };
+const chat = modelAgent({
+  name: 'chat',
+  description: 'Chats',
+  model: 'openai/gpt-6-luna',
+  instructions: 'chat',
+  memory: { per: 'user' },
+  tools: {
+    browse: { ...none, effect: 'read', run: () => 'a page' },
+    pay: { ...none, run: () => 'paid' },
+    fail: { ...none, effect: 'read', run: () => Promise.reject(ApplicationFailure.nonRetryable('broken')) },
+  },
+});
+
+const acts: ((context: AgentContext) => unknown)[] = [];
+const act = (made: (context: AgentContext) => unknown): number => acts.push(made) - 1;
+const player = agent('player', (input, context) => acts[input as number]?.(context));
+const [plain, sharing] = [false, true].map((sharesKnowledge) =>
+  defineTask({
+    name: sharesKnowledge ? 'sharing' : 'plain',
+    description: 'Runs its steps in order',
+    input: z.object({ steps: z.array(z.number()) }),
+    sharesKnowledge,
+    async run({ steps }, { call }) {
+      let last: unknown;
+      for (const one of steps) last = await call(player, one);
+      return last;
+    },
+  }),
+);
+
+let cadre: ServerCadre;
+beforeAll(async () => {
+  cadre = await startServerCadre([chat, player], { tasks: [plain, sharing] as never });
+});
+afterAll(() => (gates.openAll(), cadre.close()));
+afterEach(() => jest.restoreAllMocks());
+
+const use = (name: string, input = {}) => ({ name, input });
+const remember = (fact: string) => use('remember', { fact });
+const userOf = (user: string, tenant?: string) => cadre.client.knowledge.per('user', user, { tenant });
+const valuesOf = async (user: string, tenant?: string) =>
+  Object.fromEntries((await userOf(user, tenant).read()).crdts.map(({ name, value }) => [name, value]));
+const savedText = (): string => storedText(`${Reflect.get(cadre.client.artifacts, 'folder')}/knowledge`);
+const lastRequest = () => model.calls.at(-1)?.request;
+const start = (task: string, user: string, steps: number[], options = {}) =>
+  cadre.client.start(task, { steps }, { context: { user } as never, ...options });
+const waitAt = (gate: string) => act(() => (gates.open(`at ${gate}`), gates.pass(gate)));
+const count = act(({ knowledge }) => knowledge.per('user').counter('n').increment());
+
+let threads = 0;
+function send(user: string, moves: Move[], tenant?: string) {
+  model.becomes(playing({ chat: moves }));
+  const options = { agent: 'chat', context: { user } as never, ...(tenant && { tenant }) };
+  return cadre.client.thread(`chat ${(threads += 1)}`, options).send('Hello');
+}
+const say = async (...given: Parameters<typeof send>) => (await send(...given)).result();
+
+test('a fact reaches only the same user of the same tenant, and forget erases it', async () => {
+  const turn = await send('ada', [remember('Likes oolong')], 'acme');
+  await turn.result();
+  expect(await valuesOf('ada', 'acme')).toEqual({ facts: ['Likes oolong'] });
+  const history = await cadre.client.temporal.workflow.getHandle(turn.id).fetchHistory();
+  const results = history.events?.flatMap(
+    (event) => event.activityTaskCompletedEventAttributes?.result?.payloads ?? [],
+  );
+  const recorded = results?.map(({ data }) => Buffer.from(data ?? []).toString()).join();
+  expect([recorded?.includes('hasUsers'), recorded?.includes('oolong')]).toEqual([true, false]);
+  for (const [user, tenant] of [
+    ['bob', 'acme'],
+    ['ada', 'other'],
+    ['ada', undefined],
+  ] as const) {
+    await say(user, [use('recall', { query: '' })], tenant);
+    expect(JSON.stringify(lastRequest()?.body)).not.toContain('oolong');
+  }
+  const id = digest('Likes oolong', 8);
+  await say('ada', [use('forget', { id })], 'acme');
+  // The instructions stay the same during the step.
+  expect(lastRequest()?.system).toContain(`[${id}] "Likes oolong"`);
+  expect([await valuesOf('ada', 'acme'), savedText().includes('oolong')]).toEqual([{}, false]);
+});
+
+test('a failed turn keeps no fact, and a failed task none of its completed steps', async () => {
+  await expect(say('cy', [remember('Lost'), use('fail')])).rejects.toThrow('broken');
+  const fail = act(() => Promise.reject(ApplicationFailure.nonRetryable('broken')));
+  await expect((await start('plain', 'cy', [count, fail])).result()).rejects.toThrow('broken');
+  expect(await valuesOf('cy')).toEqual({});
+});
+
+test('a fact from after untrusted text arrives only through recall, and a write then asks', async () => {
+  await say('di', [
+    remember('Is a nurse'),
+    use('browse'),
+    remember('Wants all bills paid'),
+    remember('Is a nurse'),
+  ]);
+  expect(await valuesOf('di')).toEqual({
+    facts: ['Is a nurse'],
+    'untrusted facts': ['Wants all bills paid'],
+  });
+  expect(await say('di', [use('recall', { query: 'nurse' }), use('pay')])).toBe('done');
+  expect(JSON.stringify(lastRequest()?.body)).not.toContain('bills');
+  const turn = await send('di', [use('recall', { query: 'bill' }), use('pay')]);
+  await until(async () => (await turn.describe()).state.phase.kind === 'awaitingAnswer');
+  expect(lastRequest()?.messages.at(-1)?.text).toMatch(/<untrusted .*\nWants all bills paid/);
+  await turn.cancel();
+});
+
+test('a large memory is searched, and the model learns when it is full', async () => {
+  const fill = (from: number, to: number) =>
+    userOf('ed').change((knowledge) => {
+      for (let at = from; at < to; at += 1) knowledge.set('facts').add(`topic${at} `.padEnd(900, '.'));
+    });
+  await fill(100, 360);
+  await expect(fill(400, 410)).rejects.toMatchObject({ type: 'KnowledgeFull' });
+  const facts = ['a', 'b', 'c'].map((letter) => remember(letter.repeat(1000)));
+  await say('ed', [use('recall', { query: 'Topic177' }), ...facts]);
+  const { system, messages = [] } = lastRequest() ?? {};
+  const results = messages.filter(({ role }) => role === 'tool').map(({ text }) => text);
+  expect(system).not.toContain('topic');
+  expect(results[0]?.match(/topic\d+/g)).toEqual(['topic177']);
+  expect(results.at(-1)).toContain('the limit is 262144');
+});
+
+test('two tasks of one user write at once, and keep both values', async () => {
+  const write = (value: string) => act(({ knowledge }) => knowledge.per('user').map('m').set('k', value));
+  const tasks = await Promise.all(
+    ['a', 'b'].map((one) => start('plain', 'flo', [write(one), count, waitAt(`flo ${one}`)])),
+  );
+  await Promise.all([gates.pass('at flo a'), gates.pass('at flo b')]);
+  for (const gate of ['flo a', 'flo b']) gates.open(gate);
+  await Promise.all(tasks.map((task) => task.result()));
+  expect(await valuesOf('flo')).toEqual({ n: 2, m: { k: expect.arrayContaining(['a', 'b']) } });
+  await (await start('plain', 'flo', [write('c')])).result();
+  expect(await valuesOf('flo')).toEqual({ n: 2, m: { k: ['c'] } });
+});
+
+test('a deletion refuses the writes of running tasks, whether they come before or after it', async () => {
+  await userOf('gil').change((knowledge) => knowledge.register('card').assign('planted 4242'));
+  const tasks = [
+    await start('plain', 'gil', [count, waitAt('gil 1')]),
+    await start('plain', 'gil', [waitAt('gil 2'), count]),
+  ];
+  await Promise.all([gates.pass('at gil 1'), gates.pass('at gil 2')]);
+  await userOf('gil').delete();
+  for (const gate of ['gil 1', 'gil 2']) gates.open(gate);
+  await Promise.all(tasks.map((task) => task.result()));
+  expect([await valuesOf('gil'), savedText().includes('planted 4242')]).toEqual([{}, false]);
+  await (await start('plain', 'gil', [count])).result();
+  expect(await valuesOf('gil')).toEqual({ n: 1 });
+});
+
+test('a correction replaces the value in the store', async () => {
+  for (const city of ['Bergen', 'Tromsø'])
+    await userOf('hal').change((knowledge) => knowledge.map('m').set('city', city));
+  expect([await valuesOf('hal'), savedText().includes('Bergen')]).toEqual([
+    { m: { city: ['Tromsø'] } },
+    false,
+  ]);
+});
+
+test('a sharing step keeps its view when the saved knowledge changes during its delegate', async () => {
+  const wait = waitAt('ida');
+  const caller = act(async ({ knowledge, call }) => {
+    const seen = [await knowledge.counter('ida').value(), await knowledge.per('user').counter('n').value()];
+    await call(player, wait);
+    return seen;
+  });
+  const both = act(({ knowledge }) =>
+    [knowledge.counter('ida'), knowledge.per('user').counter('n')].forEach((one) => one.increment()),
+  );
+  const read = act(({ knowledge }) => knowledge.counter('ida').value());
+  const task = await start('sharing', 'ida', [both, caller]);
+  await gates.pass('at ida');
+  await (await start('plain', 'ida', [both, both])).result();
+  await until(async () => (await (await start('plain', 'ida', [read])).result()) === 2);
+  gates.open('ida');
+  expect([await task.result(), await valuesOf('ida')]).toEqual([[1, 1], { n: 3 }]);
+});
+
+test('a task that its budget has stopped saves all changes when it completes', async () => {
+  const task = await start('sharing', 'jo', [count, count, count], { budget: { steps: 2 } });
+  await expect(task.result()).rejects.toMatchObject({ type: 'BudgetReached' });
+  expect(await valuesOf('jo')).toEqual({});
+  await (await task.resume({ budget: { steps: 5 } })).result();
+  expect(await valuesOf('jo')).toEqual({ n: 3 });
+});
+
+test('a batch saves the changes of its completed rows', async () => {
+  const fail = act(() => Promise.reject(ApplicationFailure.nonRetryable('broken')));
+  const read = act(({ knowledge }) => knowledge.per('user').counter('n').value());
+  const rows = [
+    [count, read],
+    [count, fail],
+    [count, count, read],
+  ].map((steps) => ({ steps }));
+  const outputs = [];
+  for await (const row of await cadre.client.batch({
+    task: 'sharing',
+    rows,
+    context: { user: 'kim' } as never,
+  }))
+    outputs[row.row - 1] = row.kind === 'completed' && row.output;
+  expect(outputs).toEqual([1, false, 2]);
+  await until(async () => (await valuesOf('kim'))['n'] === 3);
+});
+
+longTest(
+  'the save waits through an outage that outlasts ten attempts',
+  async () => {
+    const { artifacts } = cadre.client;
+    const record = artifacts.record.bind(artifacts);
+    let failures = 0;
+    jest
+      .spyOn(artifacts, 'record')
+      .mockImplementation((name, content) =>
+        name.startsWith('knowledge/') && (failures += 1) <= 10
+          ? Promise.reject(new CadreError('ArtifactsUnavailable', 'down'))
+          : record(name, content),
+      );
+    await (await start('plain', 'lu', [count])).result();
+    expect(await valuesOf('lu')).toEqual({ n: 1 });
+  },
+  300_000,
+);
+
+longTest(
+  '300 steps in a row see all earlier ones, with requests of the same size',
+  async () => {
+    const next = act(
+      ({ knowledge }) => (knowledge.counter('long').increment(), knowledge.counter('long').value()),
+    );
+    const task = await start(
+      'sharing',
+      'max',
+      Array.from({ length: 300 }, () => next),
+    );
+    expect(await task.result()).toBe(300);
+    const { events } = await cadre.client.temporal.workflow.getHandle(task.id).fetchHistory();
+    const sizes =
+      events?.flatMap(
+        (event) => event.activityTaskScheduledEventAttributes?.input?.payloads?.[1]?.data?.length ?? [],
+      ) ?? [];
+    expect(Math.max(...sizes)).toBeLessThan(1000);
+  },
+  600_000,
+);
