@@ -142,6 +142,11 @@ async function main() {
       await Promise.all([call({ name: 'undoable' }, 1), call({ name: 'caller' }, 2)]);
       return call({ name: last }, 3);
     }),
+    agent('learner', async (_input, { knowledge }) => {
+      const counters = [knowledge.counter('steps'), knowledge.per('user').counter('steps')];
+      for (const counter of counters) counter.increment();
+      return Promise.all(counters.map((counter) => counter.value()));
+    }),
     agent('releaser', () => null),
     agent('asker', (_input, { ask }) => ask({ name: 'go', question: 'Shall I?', options: ['yes', 'no'] })),
     agent('hasty', (_input, { ask }) =>
@@ -180,6 +185,17 @@ async function main() {
           stepOf({ name }, before?.output ?? 1, index === approve ? { approval: {} } : {}),
         undefined,
       ),
+  });
+  const learning = defineTask({
+    name: 'learning',
+    description: 'Shares the knowledge of the team and of a user among its steps',
+    input: z.unknown(),
+    sharesKnowledge: true,
+    async run(_input, { call }) {
+      await call({ name: 'learner' }, 1);
+      await Promise.all([call({ name: 'learner' }, 2), call({ name: 'learner' }, 3)]);
+      return call({ name: 'learner' }, 4);
+    },
   });
   const RUNS = {
     'run-calls': async ({ call, now, random }) => {
@@ -238,6 +254,7 @@ async function main() {
       budget: { calls: 5 },
     },
     ...Object.fromEntries(runs.map(({ name }) => [name, { goal: name, task: name, input: {} }])),
+    'shared-knowledge': { goal: 'share knowledge', task: 'learning', input: {}, context: { user: 'ada' } },
     'delegate-failed': { goal: 'delegate', plan: { steps: [step('a', 'delegator', { input: 'broken' })] } },
     retried: { goal: 'retry', plan: { steps: [step('a', 'flaky'), step('b', 'echo', { needs: ['a'] })] } },
     'handed-back': { goal: 'hand back', plan: { steps: [step('a', 'handed')] } },
@@ -384,7 +401,7 @@ async function main() {
     const worker = await CadreWorker.create({
       connection,
       agents,
-      tasks: [chain, count, twice, ...runs],
+      tasks: [chain, count, twice, learning, ...runs],
       artifacts,
     });
     mkdirSync(FOLDER, { recursive: true });

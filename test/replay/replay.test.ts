@@ -111,6 +111,7 @@ test('there is a recording for every kind of workflow', () => {
       'saga-resumed',
       'saga-time-limit',
       'saga-undone',
+      'shared-knowledge',
       'thread',
       'turn',
       'typed-undone',
