@@ -13,8 +13,9 @@ export interface Resume<State> {
 export type ResumeOrigin = {
   readonly workflowId: string;
   readonly runId: string;
-} & (
-  | { readonly kind: 'continuedAsNew' }
+} & /** `startedAt`: the start of a task's first run, in ms since 1970. Absent in histories of earlier releases. */
+(
+  | { readonly kind: 'continuedAsNew'; readonly startedAt?: number }
   /**
    * The execution was ended from outside at `at` (ms since 1970) and could run no more code. The undo of a completed
    * task has this origin too, with `takenBack` in its snapshot, so that workers of all versions undo its steps.

@@ -15,6 +15,7 @@ import { refuseCall } from '../activities/delegation/agent-calls';
 import { scopeFields } from '../core/task-scope';
 import { StepTranscript } from './loop/transcript';
 import type { Model } from './loop/conversation-options';
+import { Learning, NO_KNOWLEDGE } from '../activities/knowledge/learning';
 
 /** Options of {@link generate}. */
 export interface Generation<Value> {
@@ -51,10 +52,13 @@ export interface Generation<Value> {
  * ModelUnavailable, ModelUnknown, ModelKeyMissing, BudgetReached.
  */
 export async function generate<Value>(
-  given: Omit<AgentContext, 'call' | 'context' | keyof typeof NO_MODELS>,
+  given: Omit<AgentContext, 'call' | 'context' | 'knowledge' | keyof typeof NO_MODELS> &
+    Partial<Record<'knowledge', object>>,
   generation: Generation<Value>,
 ): Promise<Value> {
-  const context = { call: refuseCall, ...NO_MODELS, ...scopeFields({}), ...given };
+  // The conversation has no tools, so it needs no knowledge.
+  const { knowledge } = new Learning(NO_KNOWLEDGE);
+  const context = { call: refuseCall, ...NO_MODELS, ...scopeFields({}), ...given, knowledge };
   warnOfUnknown('generate', generation, {
     model: true,
     system: true,

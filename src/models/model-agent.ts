@@ -147,7 +147,6 @@ export function modelAgent<Input, Output, Name extends string>(
     },
 ): AnyAgent {
   const { input, output, maxSteps = STEPS, stream, policy, workspace: option, ...rest } = definition;
-  const { per: field, ...memory } = isRecord(definition.memory) ? definition.memory : {};
   checkNumber(definition.name, 'maxSteps', maxSteps, STEPS_RANGE);
   if (stream !== undefined && typeof stream !== 'boolean')
     throw invalid(definition.name, 'stream', 'true or false', stream);
@@ -158,10 +157,7 @@ export function modelAgent<Input, Output, Name extends string>(
   const factory = 'agent' in definition ? makeAgentLoop(definition) : makeModelLoop(definition);
   const toolNames = Object.keys(('agent' in definition ? definition.rights : definition.tools) ?? {});
   const delegates = readDelegates(definition.name, definition, toolNames);
-  const per =
-    field === undefined
-      ? undefined
-      : readMemoryField(definition.name, field, [...toolNames, ...delegates.keys()]);
+  const per = readMemoryField(definition.name, definition.memory, [...toolNames, ...delegates.keys()]);
   const space =
     option === undefined
       ? undefined
@@ -175,7 +171,7 @@ export function modelAgent<Input, Output, Name extends string>(
   const agent = defineAgent<Input, Output, Name>({
     ...without(rest, OWN_FIELDS),
     name: definition.name,
-    ...(isRecord(definition.memory) && { memory }),
+    ...(definition.memory && { memory: without(definition.memory, ['per']) }),
     input: input ?? (ANYTHING as StandardSchemaV1<unknown, Input>),
     output: returned,
     policy: modelPolicy(factory.model, space ? { startToClose: callLimitOf(space), ...policy } : policy),

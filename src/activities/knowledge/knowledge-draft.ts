@@ -84,7 +84,7 @@ export class KnowledgeDraft {
   private add(entry: Entry): void {
     const { operation, resolve } = entry;
     const { view } = this;
-    if (!isRemoval(operation)) view?.current.apply(operation, Date.now());
+    if (!isRemoval(operation)) view?.current.apply(operation, Date.now(), Infinity);
     else if (view !== undefined) {
       const key = operation.remove;
       const dots = dotsAt(view.current.entries(operation), key);

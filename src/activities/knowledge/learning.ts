@@ -50,6 +50,8 @@ export class Learning {
   /** The users for whom this attempt or call has written. Those of its tools have been checked. */
   private readonly unchecked = new Set<string>();
   private readonly rejections = new Set<unknown>();
+  /** The branches whose changes are about to be added. They count towards the limits of parallel calls. */
+  private readonly settled = new Set<Learning>();
   private made: AgentKnowledge | undefined;
 
   /** `refusal`: the reason why the attempt cannot write. `parent`: present in a branch. */
@@ -73,6 +75,10 @@ export class Learning {
       const { saved, current } = await this.draftOf(user).read();
       this.rejecting(() => checkUserSize(saved, current));
     }
+    if (this.parent !== undefined && [...this.drafts.values()].some(({ length }) => length > 0)) {
+      this.rejecting(() => this.checkLimits(0, 0));
+      this.parent.settled.add(this);
+    }
     return [...this.drafts].flatMap(([user, { operations }]) =>
       user === undefined ? operations : operations.map((operation) => ({ ...operation, user })),
     );
@@ -88,8 +94,9 @@ export class Learning {
     return new Learning(source, this.refusal, this);
   }
 
-  /** Adds the recorded changes of tool calls. */
-  add(changes: readonly Change[]): void {
+  /** Adds the recorded changes of tool calls. `branch`: the one that has made them, if it is from this attempt. */
+  add(changes: readonly Change[], branch?: Learning): void {
+    if (branch !== undefined) this.settled.delete(branch);
     for (const { user, ...operation } of changes) this.draftOf(user).write(operation);
   }
 
@@ -110,6 +117,7 @@ export class Learning {
       value((await this.draftOf(user).read()).current.entries(place));
     return {
       read,
+      onInvalid: (error) => void this.rejections.add(error),
       write: (candidate) => {
         this.draftOf(user).write(this.rejecting(() => this.check(candidate)));
         if (user !== undefined) this.unchecked.add(user);
@@ -125,10 +133,17 @@ export class Learning {
   private check(candidate: Operation): Operation {
     if (this.refusal !== undefined) this.refuse();
     const operation = JSON.parse(JSON.stringify(checkOperation(candidate))) as Operation;
-    const drafts = [...this.drafts.values(), ...(this.parent?.drafts.values() ?? [])];
-    const operations = drafts.reduce((sum, { length }) => sum + length, 1);
-    const bytes = drafts.reduce((sum, draft) => sum + draft.bytes, jsonBytes(operation));
-    if (operations <= OPERATIONS_MAXIMUM && bytes <= OPERATIONS_MAXIMUM_BYTES) return operation;
+    this.checkLimits(1, jsonBytes(operation));
+    return operation;
+  }
+
+  private checkLimits(moreOperations: number, moreBytes: number): void {
+    const { parent } = this;
+    const all = parent === undefined ? [this] : [this, parent, ...parent.settled];
+    const drafts = all.flatMap((one) => [...one.drafts.values()]);
+    const operations = drafts.reduce((sum, { length }) => sum + length, moreOperations);
+    const bytes = drafts.reduce((sum, draft) => sum + draft.bytes, moreBytes);
+    if (operations <= OPERATIONS_MAXIMUM && bytes <= OPERATIONS_MAXIMUM_BYTES) return;
     throw inputInvalid(
       'the changes of an attempt to its knowledge',
       `at most ${OPERATIONS_MAXIMUM} operations of ${OPERATIONS_MAXIMUM_BYTES / 1024} KiB in total`,

@@ -25,6 +25,8 @@ export interface TaskKnowledge {
 
 interface LoadedStep extends StepOperations {
   readonly agent: string;
+  /** Position in the plan, which orders the steps of a task without `sharesKnowledge`. */
+  readonly index: number;
   readonly decisions: readonly RememberedDecision[];
   readonly users: readonly Omit<UserStep, keyof Completion>[];
 }
@@ -41,7 +43,7 @@ export async function loadTaskKnowledge(
   const loaded = await mapConcurrently(all, READS_AT_ONCE, ({ agent, step }) =>
     loadStep(agent, step, task, artifacts),
   );
-  const steps = loaded.sort((a, b) => a.at - b.at);
+  const steps = loaded.sort((a, b) => a.at - b.at || a.index - b.index);
   // A step may have replaced or removed the value of one whose agent has another replica.
   const remaining = selectRemaining(steps.filter(({ at }) => at !== UNSEEN));
   const learnedBy = (name: string): Learned => {
@@ -61,14 +63,14 @@ export async function loadTaskKnowledge(
 
 async function loadStep(
   agent: string,
-  { step, decisions: stored, knowledge, order, isDiscarded }: RememberedStep,
+  { step, index = 0, decisions: stored, knowledge, order, isDiscarded }: RememberedStep,
   task: string,
   artifacts: ArtifactStore,
 ): Promise<LoadedStep> {
   const decisions = (stored ? await load(artifacts, stored) : []).map((one) => ({ ...one, task, step }));
   if (!isChangesReference(knowledge)) {
     const operations = knowledge ? await load<readonly Operation[]>(artifacts, knowledge) : [];
-    return { agent, decisions, operations, at: UNSEEN, saw: 0, users: [] };
+    return { agent, index, decisions, operations, at: UNSEEN, saw: 0, users: [] };
   }
   const { changes, users = {} } = await load<StepChanges>(artifacts, knowledge);
   const { isTeamSaved } = knowledge;
@@ -78,6 +80,7 @@ async function loadStep(
     changes.flatMap(({ user, ...operation }) => (user === key ? [operation] : []));
   return {
     agent,
+    index,
     decisions,
     ...place,
     operations: isTeamSaved ? [] : select(undefined),

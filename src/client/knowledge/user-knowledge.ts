@@ -58,7 +58,7 @@ export class UserKnowledge {
     const operations: Operation[] = [];
     const write = (candidate: Operation): void => {
       const operation = JSON.parse(JSON.stringify(checkOperation(candidate))) as Operation;
-      current.apply(operation, Date.now());
+      current.apply(operation, Date.now(), Infinity);
       // The numbers of these writes change when they are saved. `lastWrite` selects the ones to remove.
       operations.push('remove' in operation ? { ...operation, dots: [] } : operation);
     };

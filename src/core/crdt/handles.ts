@@ -19,6 +19,8 @@ export interface Port<M extends Mode> {
   read<Value>(place: Place, value: (entries: Entries) => Value): Reading<M, Value>;
   /** Removes the entry under `key`. Returns true if there was one. */
   remove(place: Place & { type: 'orSet' | 'lwwMap' | 'orMap' }, key: string): Reading<M, boolean>;
+  /** Receives the error for an invalid argument, before it is thrown. */
+  readonly onInvalid?: (error: unknown) => void;
 }
 
 /**
@@ -121,7 +123,7 @@ export function knowledgeOf<M extends Mode>(port: Port<M>): KnowledgeOf<M> {
     }),
     set: (name) => ({
       ...setOf(port, { type: 'orSet', name }),
-      remove: (value) => port.remove({ type: 'orSet', name }, keyOfElement(value)),
+      remove: (value) => port.remove({ type: 'orSet', name }, keyOfElement(port, value)),
     }),
     growOnlySet: (name) => setOf(port, { type: 'gSet', name }),
     map: (name) => ({
@@ -150,23 +152,31 @@ function counter<M extends Mode>(
   place: Place & { type: 'pnCounter' | 'gCounter' },
 ): CounterOf<M> {
   return {
-    increment: (by = 1) => port.write({ ...place, by: amount(by, place) }),
-    decrement: (by = 1) => port.write({ ...place, by: -amount(by, place) }),
+    increment: (by = 1) => port.write({ ...place, by: amount(port, by, place) }),
+    decrement: (by = 1) => port.write({ ...place, by: -amount(port, by, place) }),
     value: () => port.read(place, CRDT_TYPES[place.type].value),
   };
 }
 
 /** Checks the amount of a counter operation. Throws InputInvalid. */
-function amount(by: unknown, { name }: Place): number {
+function amount(port: Pick<Port<Mode>, 'onInvalid'>, by: unknown, { name }: Place): number {
   if (Number.isSafeInteger(by) && (by as number) >= 1) return by as number;
-  throw inputInvalid('by', `a whole number of 1 or more (counter ${JSON.stringify(name)})`, by);
+  throw reported(
+    port,
+    inputInvalid('by', `a whole number of 1 or more (counter ${JSON.stringify(name)})`, by),
+  );
 }
 
 /** Returns the key of a value in a set. Throws InputInvalid if a set cannot contain the value. */
-function keyOfElement(value: unknown): string {
+function keyOfElement(port: Pick<Port<Mode>, 'onInvalid'>, value: unknown): string {
   const [problem] = valueProblems('value', value);
-  if (problem !== undefined) throw inputInvalid('value', problem[1], value);
+  if (problem !== undefined) throw reported(port, inputInvalid('value', problem[1], value));
   return elementKey(value as Json);
+}
+
+function reported({ onInvalid }: Pick<Port<Mode>, 'onInvalid'>, error: Error): Error {
+  onInvalid?.(error);
+  return error;
 }
 
 function setOf<M extends Mode>(
@@ -176,7 +186,7 @@ function setOf<M extends Mode>(
   return {
     add: (value) => port.write({ ...place, add: value }),
     has: (value) => {
-      const key = keyOfElement(value);
+      const key = keyOfElement(port, value);
       return port.read(place, (entries) => entries.has(key));
     },
     values: () => port.read(place, CRDT_TYPES[place.type].value),

@@ -4,7 +4,7 @@
  */
 import { isRemoval } from './collection';
 import { type Knowledge, eachKey, join, noKnowledge } from './knowledge';
-import { MAX_ENTRIES, type Operation, ReplicaState } from './replica';
+import { type Operation, ReplicaState } from './replica';
 import { type Sibling, dotOf } from './sibling';
 
 export interface StepOperations {
@@ -23,12 +23,11 @@ export interface AppliedSteps {
   readonly writes: ReadonlyMap<Operation, number>;
 }
 
-/** Applies the operations in the order of `steps`, at `now` (ms since 1970). */
+/** Applies the operations in the order of `steps`, at `now` (ms since 1970). It drops no old entries. */
 export function applySteps(
   replica: ReplicaState,
   steps: readonly StepOperations[],
   now: number,
-  maxEntries: number = MAX_ENTRIES,
 ): AppliedSteps {
   const delta = noKnowledge('keys');
   const writes = new Map<Operation, number>();
@@ -42,7 +41,7 @@ export function applySteps(
     for (const operation of step.operations) {
       const keepsAll = operation.type === 'orMap' || operation.type === 'mvRegister';
       const isConcurrent = keepsAll ? (sibling: Sibling) => !hasSeen(sibling) : undefined;
-      const applied = replica.apply(withSeenDots(replica, operation, hasSeen), now, maxEntries, isConcurrent);
+      const applied = replica.apply(withSeenDots(replica, operation, hasSeen), now, Infinity, isConcurrent);
       if (applied === undefined) continue;
       join(delta, applied);
       writes.set(operation, replica.lastWrite);
@@ -70,7 +69,7 @@ function withSeenDots(
  */
 export function selectRemaining(steps: readonly StepOperations[]): Set<Operation> {
   const replica = ReplicaState.create('');
-  const { writes } = applySteps(replica, steps, 0, Infinity);
+  const { writes } = applySteps(replica, steps, 0);
   const present = new Set(
     [...eachKey(replica.knowledge)].flatMap(({ siblings }) => siblings.map((one) => one[1])),
   );

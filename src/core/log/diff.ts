@@ -11,6 +11,7 @@ import type { LoggedTaskEvent } from '../task/projection';
 import { type StepState, type TaskState, isOpen, undoStep } from '../task/state';
 import { type VoteOutcome, ballotStep } from '../task/vote';
 import { omitUndefined } from '../omit-undefined';
+import { isChangesReference } from '../task/step-changes';
 
 /**
  * A difference between two values at one path. If the `kind` of two objects differs, the difference contains
@@ -248,7 +249,14 @@ const VOTE_OUTCOME = ['choice', 'by', 'term', 'tally', 'voters'] satisfies (keyo
  * removed, because one of the logs does not have them.
  */
 function common(state: TaskState, known: ReadonlySet<string>): Record<string, unknown> {
-  const { root: _root, deadline: _deadline, attempted: _attempted, term: _term, ...rest } = keyed(state);
+  const {
+    root: _root,
+    deadline: _deadline,
+    attempted: _attempted,
+    term: _term,
+    learning: _learning,
+    ...rest
+  } = keyed(state);
   const { planDecisions, defined: _defined, approvals: _approvals, timeUsed: _timeUsed, ...others } = rest;
   const steps = Object.entries(state.steps).map(([id, step]) => [id, commonStep(step, known.has(id))]);
   const aggregated = state.aggregated === undefined ? {} : { aggregated: { ...state.aggregated, term: 0 } };
@@ -266,7 +274,9 @@ function common(state: TaskState, known: ReadonlySet<string>): Record<string, un
 function commonStep(step: StepState, isKnown: boolean): unknown {
   if (step.kind === 'awaitingApproval') return { kind: step.kind, hash: step.hash };
   if (step.kind !== 'completed') return step;
-  const { decisions, knowledge, ...rest } = step;
+  const { decisions, knowledge: stored, ...rest } = step;
+  // The hash of such changes depends on the order of other steps and tasks.
+  const knowledge = isChangesReference(stored) ? 'changed' : stored;
   return { ...rest, output: withoutTiming(step.output), ...(isKnown ? {} : { decisions, knowledge }) };
 }
 

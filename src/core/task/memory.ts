@@ -43,6 +43,8 @@ export interface RememberedStep {
   readonly knowledge?: Stored<readonly Operation[]>;
   /** Present if the task shares knowledge. */
   readonly order?: StepOrder;
+  /** Position in the plan. Present if the task has changes for users. */
+  readonly index?: number;
   /** Present if the step has changes for users, but its caller has failed or no longer needed it. */
   readonly isDiscarded?: true;
 }
@@ -66,16 +68,20 @@ export function rememberRequest(state: TaskState): RememberRequest | undefined {
   const task = taskOf(state.root);
   const { planDecisions, plannedBy, aggregated } = state;
   add(plannedBy, { step: PLAN_STEP, ...ifGiven('decisions', planDecisions) });
-  for (const step of state.plan?.steps ?? []) addStep(state, step, add, task);
+  const isOrdered = Object.values(state.steps).some((step) => step.kind === 'completed' && hasUsers(step));
+  for (const [index, step] of (state.plan?.steps ?? []).entries())
+    addStep(state, step, isOrdered ? index : undefined, add, task);
   add(aggregated?.by, { step: AGGREGATE_STEP, ...ifGiven('decisions', aggregated?.decisions) });
   const agents = [...byAgent].map(([agent, steps]) => ({ agent, steps }));
   return agents.length === 0 ? undefined : { root: rootWithRevision(state), task, agents };
 }
 
 export function savesForUsers({ agents, completion }: RememberRequest): boolean {
-  const hasUsers = ({ knowledge }: RememberedStep): boolean =>
-    isChangesReference(knowledge) && knowledge.hasUsers === true;
   return completion !== undefined && agents.some(({ steps }) => steps.some(hasUsers));
+}
+
+function hasUsers({ knowledge }: Pick<RememberedStep, 'knowledge'>): boolean {
+  return isChangesReference(knowledge) && knowledge.hasUsers === true;
 }
 
 /**
@@ -98,6 +104,7 @@ export function rememberedEvent(
 function addStep(
   state: TaskState,
   step: Step,
+  index: number | undefined,
   add: (agent: string | undefined, remembered: RememberedStep) => void,
   task: string,
 ): void {
@@ -115,7 +122,8 @@ function addStep(
     ...ifGiven('decisions', done.decisions),
     ...(undone ? {} : ifGiven('knowledge', done.knowledge)),
     ...ifGiven('order', orderOf(state, step.id)),
-    ...(isChangesReference(done.knowledge) && isDiscarded(state, step.id) ? { isDiscarded: true } : {}),
+    ...ifGiven('index', index),
+    ...(hasUsers(done) && isDiscarded(state, step.id) ? { isDiscarded: true } : {}),
   });
 }
 

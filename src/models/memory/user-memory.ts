@@ -16,7 +16,8 @@ import { untrusted } from '../../util/untrusted';
 import type { AnyTools, ModelTool } from '../tools/model-tools';
 import type { ToolRun } from '../tools/tool-run';
 import { searchFacts } from './search-facts';
-import type { Json } from '../../core/json';
+import { type Json, isRecord, valueAt } from '../../core/json';
+import { refuseUnknown } from '../../activities/policy-fields';
 
 interface Fact {
   readonly id: string;
@@ -35,8 +36,16 @@ const REMEMBER = z.object({ fact: z.string().trim().min(1).max(FACT_MAXIMUM_LENG
 const RECALL = z.object({ query: z.string().max(FACT_MAXIMUM_LENGTH) });
 const FORGET = z.object({ id: z.string().trim() });
 
-/** Checks `memory.per`, and returns it. Throws ConfigInvalid. `tools`: the names of the agent's other tools. */
-export function readMemoryField(agent: string, per: unknown, tools: readonly string[]): string {
+/** Checks the option `memory`, and returns its field `per`. Throws ConfigInvalid. `tools`: the agent's other tools. */
+export function readMemoryField(
+  agent: string,
+  memory: unknown = {},
+  tools: readonly string[],
+): string | undefined {
+  if (!isRecord(memory)) throw invalid(agent, 'memory', "an object, such as { per: 'user' }", memory);
+  refuseUnknown(agent, 'memory', memory, ['per', 'replicas', 'maxEntries']);
+  const { per } = memory;
+  if (per === undefined) return undefined;
   if (!isContextField(per)) throw invalid(agent, 'memory.per', FIELD_EXPECTED, per);
   const taken = tools.find((tool) => MEMORY_TOOLS.includes(tool));
   if (taken !== undefined)
@@ -55,7 +64,7 @@ export function describeMemory(agent: string, per: string, context: AgentContext
   return context.calls.run({
     kind: 'tool',
     name: `${agent}: memory`,
-    request: { per },
+    request: { per, tenant: context.tenant ?? null, user: valueAt(context.context, per.split('.')) },
     run: async () => describeFacts(await readFacts(knowledge)),
     unpaid: () => true,
     trace: false,

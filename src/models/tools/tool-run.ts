@@ -55,6 +55,7 @@ import { planCall } from './plan-call';
 import { turnOfTask } from '../../core/thread/turn-of-task';
 import type { StoredFolder } from '../../core/stored-folder';
 import type { Change } from '../../core/task/step-changes';
+import type { Learning } from '../../activities/knowledge/learning';
 
 /** A call of an agent. `isTrusted`: true if its result contains no untrusted text. */
 interface StepCall {
@@ -103,9 +104,9 @@ export class ToolRun {
   }
 
   /** Adds recorded changes to the step's knowledge. */
-  learn(changes: readonly Change[]): void {
+  learn(changes: readonly Change[], branch?: Learning): void {
     this.learned.push(...changes);
-    readAttemptState(this.context).learning?.add(changes);
+    readAttemptState(this.context).learning?.add(changes, branch);
   }
 
   /** Must run before each model call. Throws the error with which a tool ended the attempt. */
@@ -253,6 +254,7 @@ export class ToolRun {
       rules,
     );
     const stopWorking = this.startWorking();
+    const learning = readAttemptState(this.context).learning?.branch();
     const approve: Approve = async (context) => {
       if (slot?.isOver) return `The tool ${name} was not run`;
       const denial = await call.denial?.();
@@ -283,6 +285,7 @@ export class ToolRun {
               ? (context) => run({ ...context, ...omitUndefined({ workspace: before }) }, input)
               : undefined,
             approve,
+            learning,
           );
           return {
             ...(before && this.workspace?.has(name) ? withVersions(result, before) : result),
@@ -305,7 +308,7 @@ export class ToolRun {
         const trusted = this.isTrusted(toolCallId, rights);
         for (const [path, version] of Object.entries(files)) this.files.set(path, version);
         for (const decision of decisions) this.context.decide(decision);
-        this.learn(knowledge);
+        this.learn(knowledge, learning);
         parts?.toolResult(toolCallId, omitUndefined({ output, error: refusal ?? error }));
         if (refusal !== undefined) throw new Error(refusal);
         if (!trusted) this.reads(`the result of the tool ${name}`, place);
@@ -385,6 +388,7 @@ export class ToolRun {
     ask: Ask,
     run: ((context: ToolContext) => unknown) | undefined,
     approve: Approve,
+    learning: Learning | undefined,
   ): Promise<Ran> {
     const decisions: Decision[] = [];
     const files = new Map(this.files);
@@ -396,7 +400,6 @@ export class ToolRun {
       };
     };
     const decide = (decision: Decision): void => void decisions.push(decision);
-    const learning = readAttemptState(this.context).learning?.branch();
     const { knowledge } = learning ?? this.context;
     const context = { ...toolContext(this.context, id), ask, decide, files, knowledge };
     try {

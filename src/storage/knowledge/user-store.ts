@@ -16,7 +16,7 @@
 import { type KnowledgeJson, decodeKnowledge, encodeKnowledge } from '../../core/crdt/knowledge-json';
 import { type ReplicaJson, ReplicaState } from '../../core/crdt/replica';
 import { type StepOperations, applySteps } from '../../core/crdt/step-operations';
-import { CadreError } from '../../core/failures';
+import { type FailureType, CadreError, isCadreError } from '../../core/failures';
 import { jsonBytes } from '../../core/json';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { UserVersion } from '../../core/task/step-changes';
@@ -31,6 +31,13 @@ const DELTAS_PER_GENERATION = 8;
 const IDS_KEPT = 256;
 /** The deltas are in one order, so all writes can use one replica id. */
 const REPLICA = 'user';
+
+const UNREADABLE: readonly FailureType[] = [
+  'ArtifactMissing',
+  'DecryptionFailed',
+  'EncryptionKeyMissing',
+  'InputInvalid',
+];
 
 interface Snapshot {
   readonly replica: ReplicaJson;
@@ -100,6 +107,7 @@ export class UserStore {
         'ConfigInvalid',
         'The artifact store cannot delete: add the methods `listRecords`, `removeRecords` and `removeRecord`',
       );
+    await this.skipUnreadable();
     await this.append(id, ({ deletedAt = 0 }) => ({
       deletedAt: Math.max(Date.now(), deletedAt + 1),
       closes: true,
@@ -112,32 +120,52 @@ export class UserStore {
     for (const generation of stored) if (generation < current) await this.remove(generation);
   }
 
-  private async append(name: string, make: (head: Head) => Omit<Delta, 'id'> | undefined): Promise<void> {
-    const id = digest(name, 12);
-    let head = await this.readHead(0);
-    // An earlier try may have crashed between the start of this generation and the removal of the last.
-    if (head.ids.includes(id) && head.generation > 0) await this.remove(head.generation - 1);
-    for (;;) {
-      const written = head.generation + (head.isClosed ? 1 : 0);
-      if (head.isClosed) await this.beginNext(head);
-      else {
-        const made = head.ids.includes(id) ? undefined : make(head);
-        if (made === undefined) return;
-        const number = head.deltas + 1;
-        const delta: Delta = { id, ...made, ...(number >= DELTAS_PER_GENERATION && { closes: true }) };
-        addDelta(
-          head,
-          fromRecord(await this.artifacts.record(this.dataName(written, number), toRecord(delta))),
-        );
-        if (!(await this.hasGeneration(written + 1))) continue;
-      }
-      head = await this.readHead(written);
-      if (head.generation > written) await this.remove(written);
+  /** Begins an empty generation if the current one is damaged, or if its key is gone. */
+  private async skipUnreadable(): Promise<void> {
+    const generation = await this.findGeneration(0);
+    try {
+      await this.readHead(generation);
+    } catch (error) {
+      const isDamaged =
+        error instanceof SyntaxError || (isCadreError(error) && UNREADABLE.includes(error.type));
+      if (!isDamaged) throw error;
+      await this.beginNext(generation, { ...emptySnapshot(), deletedAt: Date.now() });
     }
   }
 
-  private async beginNext({ generation, replica, ids, deletedAt }: Head): Promise<void> {
-    const snapshot: Snapshot = { replica: replica.toJSON(), ids, ...omitUndefined({ deletedAt }) };
+  private async append(name: string, make: (head: Head) => Omit<Delta, 'id'> | undefined): Promise<void> {
+    const id = digest(name, 12);
+    let head = await this.readHead(0);
+    // A writer may have crashed between the start of this generation and the removal of the last.
+    if (head.generation > 0 && head.deltas === 0) await this.remove(head.generation - 1);
+    for (;;) {
+      const written = head.generation + (head.isClosed ? 1 : 0);
+      const made = head.isClosed || head.ids.includes(id) ? undefined : make(head);
+      if (made === undefined && !head.isClosed) return;
+      let failure: { readonly error: unknown } | undefined;
+      await (made
+        ? this.writeDelta(head, { id, ...made })
+        : this.beginNext(head.generation, toSnapshot(head))
+      ).catch((error: unknown) => (failure = { error }));
+      // A write into a folder fails if another process removes that generation at the same time.
+      const isOutdated = await this.hasGeneration(written + 1);
+      if (failure !== undefined && !isOutdated) throw failure.error;
+      if (made !== undefined && !isOutdated) continue;
+      head = await this.readHead(written);
+      if (head.generation > written) await this.remove(written);
+      // This write may have been the one that began the outdated generation.
+      if (failure !== undefined && written > 0) await this.remove(written - 1);
+    }
+  }
+
+  /** Adds the delta that wins the next number to `head`. */
+  private async writeDelta(head: Head, delta: Delta): Promise<void> {
+    const number = head.deltas + 1;
+    const content = toRecord({ ...delta, ...(number >= DELTAS_PER_GENERATION && { closes: true }) });
+    addDelta(head, fromRecord(await this.artifacts.record(this.dataName(head.generation, number), content)));
+  }
+
+  private async beginNext(generation: number, snapshot: Snapshot): Promise<void> {
     await this.artifacts.record(this.dataName(generation + 1, 0), toRecord(snapshot));
     await this.artifacts.record(this.generationName(generation + 1), new Uint8Array());
     await this.remove(generation);
@@ -186,7 +214,13 @@ export class UserStore {
   }
 
   private async hasGeneration(generation: number): Promise<boolean> {
-    return (await this.artifacts.recall(this.generationName(generation))) !== undefined;
+    try {
+      return (await this.artifacts.recall(this.generationName(generation))) !== undefined;
+    } catch (error) {
+      // Only the name counts, so an old record needs no key.
+      if (isCadreError(error) && error.type === 'EncryptionKeyMissing') return true;
+      throw error;
+    }
   }
 
   private async recall<Value>(generation: number, number: number): Promise<Value | undefined> {
@@ -201,6 +235,10 @@ export class UserStore {
   private dataName(generation: number, number: number): string {
     return `${this.folder}/data/${generation}/${number}`;
   }
+}
+
+function toSnapshot({ replica, ids, deletedAt }: Head): Snapshot {
+  return { replica: replica.toJSON(), ids, ...omitUndefined({ deletedAt }) };
 }
 
 function emptySnapshot(): Snapshot {

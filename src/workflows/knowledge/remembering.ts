@@ -1,4 +1,4 @@
-import { CancellationScope, proxyLocalActivities, workflowInfo } from '@temporalio/workflow';
+import { CancellationScope, proxyLocalActivities } from '@temporalio/workflow';
 import { failureInfo } from '../../core/failure-info';
 import { REMEMBER_ACTIVITY } from '../../core/names';
 import {
@@ -18,7 +18,7 @@ type RememberActivities = { [REMEMBER_ACTIVITY](request: RememberRequest): Promi
 export function remember(task: TaskRecord, completes: boolean): Promise<void> | undefined {
   const request = rememberRequest(task.state);
   if (request === undefined) return undefined;
-  const completion = { startedAt: workflowInfo().startTime.getTime() };
+  const completion = { startedAt: task.startedAt };
   return tellAgents(task, completes ? { ...request, completion } : request);
 }
 

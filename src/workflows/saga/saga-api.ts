@@ -131,7 +131,7 @@ export class Saga<Team = AnyTeam> {
     const { workflowId, runId } = workflowInfo();
     return {
       snapshot: this.task.snapshot(),
-      origin: { kind: 'continuedAsNew', workflowId, runId },
+      origin: { kind: 'continuedAsNew', workflowId, runId, startedAt: this.task.startedAt },
       overrides: {},
     };
   }

@@ -25,6 +25,8 @@ export class TaskRecord {
   readonly clocks = new StepClocks();
   /** Called after each event while a step has a clock. */
   readonly clockListeners = new Set<() => void>();
+  /** The start of the task's first run, in ms since 1970. */
+  startedAt = workflowInfo().startTime.getTime();
   private fold = new TaskFold();
   private readonly show = showDetails(() => taskDetails(this.state, workflowInfo().workflowId));
 
@@ -43,6 +45,8 @@ export class TaskRecord {
 
   record(event: TaskEvent): void {
     this.fold.next(event);
+    if (event.type === 'taskResumed' && event.origin.kind === 'continuedAsNew')
+      this.startedAt = event.origin.startedAt ?? this.startedAt;
     this.show();
     if (this.clocks.update(this.state, event, Date.now()))
       for (const listener of this.clockListeners) listener();

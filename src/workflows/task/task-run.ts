@@ -269,7 +269,7 @@ export class TaskRun {
     this.task.record({ type: 'continuedAsNew' });
     const resume: Resume<TaskState> = {
       snapshot: { ...this.task.snapshot(), ...this.task.clocks.timeUsed(this.state, Date.now()) },
-      origin: { kind: 'continuedAsNew', workflowId, runId },
+      origin: { kind: 'continuedAsNew', workflowId, runId, startedAt: this.task.startedAt },
       overrides: {},
     };
     const continueAsNew = makeContinueAsNewFunc<(start: Resume<TaskState>) => Promise<TaskResult>>({

@@ -21,6 +21,8 @@ const tools = {
     ({ knowledge }) => (knowledge.counter('n').increment(100), Promise.reject(new Error('broken'))),
   ),
   large: toolOf(({ knowledge }) => knowledge.set('s').add('x'.repeat(9000))),
+  zero: toolOf(({ knowledge }) => knowledge.counter('n').increment(0)),
+  big: toolOf(({ knowledge }) => [1, 2, 3, 4, 5].forEach(() => knowledge.log('l').append('x'.repeat(8000)))),
   add: toolOf(({ knowledge }) => knowledge.set('s').add('x')),
   drop: toolOf(({ knowledge }) => void knowledge.set('s').remove('x')),
 };
@@ -56,6 +58,13 @@ test('a tool sees earlier calls, and the changes of one that fails are discarded
   expect([knowledge.counter('n').value(), knowledge.set('s').values()]).toEqual([2, []]);
 });
 
+test('the model gets the error for an invalid amount, and for parallel calls that exceed the limit', async () => {
+  model.becomes(playing({ counter: [use('zero'), [use('big'), use('big')], use('count')] }));
+  const { knowledge } = await callAgent(counter(), 'go');
+  expect(results()?.join()).toMatch(/whole number of 1 or more.*64 KiB in total.*,1$/s);
+  expect(knowledge.log('l').values()).toHaveLength(5);
+});
+
 test('after a crash at any point, and after a delegate, each change of a tool counts once', async () => {
   model.becomes(
     playing({ counter: [[use('count'), use('count')], use('reader', { input: 1 }), use('count')] }),
@@ -81,7 +90,8 @@ test('after a crash at any point, and after a delegate, each change of a tool co
 describe('memory', () => {
   test.each([
     [{ memory: { per: true } }, /`memory.per`.*name of a field/],
-    [{ memory: { per: 'user', pre: 1 } }, /pre/],
+    [{ memory: { pre: 'user' } }, /per, replicas/],
+    [{ memory: true }, /such as { per: 'user' }/],
     [{ memory: { per: 'user' }, tools: { recall: tools.count } }, /names of the memory's tools/],
   ])('refuses the options %j', (options, message) => {
     expect(() => counter(options)).toThrow(message);
@@ -91,7 +101,7 @@ describe('memory', () => {
     'fails the step before any call if the context is %j',
     async (context) => {
       model.calls.length = 0;
-      await expect(callAgent(counter({ memory: { per: 'user' } }), 'go', { context })).rejects.toMatchObject({
+      await expect(callAgent(counter({ memory: { per: 'user' } }), 'go', { context: context as never })).rejects.toMatchObject({
         message: expect.stringContaining("`user` in the task's `context`"),
         nonRetryable: true,
       });

@@ -30,7 +30,8 @@ const chat = modelAgent({
 
 const acts: ((context: AgentContext) => unknown)[] = [];
 const act = (made: (context: AgentContext) => unknown): number => acts.push(made) - 1;
-const player = agent('player', (input, context) => acts[input as number]?.(context));
+const play = (input: unknown, context: AgentContext) => acts[input as number]?.(context);
+const [player, second] = [agent('player', play), agent('second', play)];
 const [plain, sharing] = [false, true].map((sharesKnowledge) =>
   defineTask({
     name: sharesKnowledge ? 'sharing' : 'plain',
@@ -39,7 +40,7 @@ const [plain, sharing] = [false, true].map((sharesKnowledge) =>
     sharesKnowledge,
     async run({ steps }, { call }) {
       let last: unknown;
-      for (const one of steps) last = await call(player, one);
+      for (const [at, one] of steps.entries()) last = await call(at % 2 === 0 ? player : second, one);
       return last;
     },
   }),
@@ -47,7 +48,10 @@ const [plain, sharing] = [false, true].map((sharesKnowledge) =>
 
 let cadre: ServerCadre;
 beforeAll(async () => {
-  cadre = await startServerCadre([chat, player], { tasks: [plain, sharing] as never });
+  const settings = [
+    { key: 'limit.historyCount.suggestContinueAsNew', value: 150, why: 'short tasks continue as new' },
+  ];
+  cadre = await startServerCadre([chat, player, second], { tasks: [plain, sharing] as never, settings });
 });
 afterAll(() => (gates.openAll(), cadre.close()));
 afterEach(() => jest.restoreAllMocks());
@@ -167,6 +171,12 @@ test('a deletion refuses the writes of running tasks, whether they come before o
   expect(await valuesOf('gil')).toEqual({ n: 1 });
 });
 
+test('the last step wins, whichever agent runs it', async () => {
+  const assign = (value: number) => act(({ knowledge }) => knowledge.per('user').register('r').assign(value));
+  await (await start('plain', 'nan', [1, 2, 3].map(assign))).result();
+  expect(await valuesOf('nan')).toEqual({ r: 3 });
+});
+
 test('a correction replaces the value in the store', async () => {
   for (const city of ['Bergen', 'Tromsø'])
     await userOf('hal').change((knowledge) => knowledge.map('m').set('city', city));
@@ -190,7 +200,7 @@ test('a sharing step keeps its view when the saved knowledge changes during its 
   const task = await start('sharing', 'ida', [both, caller]);
   await gates.pass('at ida');
   await (await start('plain', 'ida', [both, both])).result();
-  await until(async () => (await (await start('plain', 'ida', [read])).result()) === 2);
+  await until(async () => (await (await start('plain', 'ida', [read, read])).result()) === 2);
   gates.open('ida');
   expect([await task.result(), await valuesOf('ida')]).toEqual([[1, 1], { n: 3 }]);
 });
@@ -220,6 +230,17 @@ test('a batch saves the changes of its completed rows', async () => {
     outputs[row.row - 1] = row.kind === 'completed' && row.output;
   expect(outputs).toEqual([1, false, 2]);
   await until(async () => (await valuesOf('kim'))['n'] === 3);
+});
+
+test('a deletion also refuses a task that has continued as new since', async () => {
+  const fill = Array.from({ length: 30 }, () => act(() => null));
+  const task = await start('plain', 'oda', [waitAt('oda'), ...fill, count]);
+  await gates.pass('at oda');
+  await userOf('oda').delete();
+  gates.open('oda');
+  await task.result();
+  const { runId, raw } = await cadre.client.temporal.workflow.getHandle(task.id).describe();
+  expect([runId === raw.workflowExecutionInfo?.firstRunId, await valuesOf('oda')]).toEqual([false, {}]);
 });
 
 longTest(

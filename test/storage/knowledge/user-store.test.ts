@@ -5,6 +5,10 @@ import { UserStore, type UserWrite } from '../../../src/storage/knowledge/user-s
 import { MemoryArtifacts } from '../../../src/testing/memory-artifacts';
 import { rounds } from '../../support/long';
 import { Random } from '../../support/random';
+import { encryptArtifacts } from '../../../src/storage/encryption/encrypt-artifacts';
+import { NEW_KEY, OLD_KEY, keyringOf } from '../../support/encryption';
+import { FileArtifactStore } from '../../../src/storage/artifact-store';
+import { TemporaryFolder } from '../../support/temporary-folder';
 
 class Store extends MemoryArtifacts {
   requests = 0;
@@ -50,6 +54,7 @@ class Store extends MemoryArtifacts {
   }
 }
 
+const disk = TemporaryFolder.ofEachTest();
 const count: Operation = { type: 'pnCounter', name: 'n', by: 1 };
 const add = (value: string): Operation => ({ type: 'orSet', name: 's', add: value });
 const remove = (value: string): Operation => ({ type: 'orSet', name: 's', remove: `"${value}"`, dots: [] });
@@ -113,6 +118,18 @@ test('a deletion among running writers leaves no value', async () => {
   }
 });
 
+test('writers in a real folder do not fail when another one removes a generation', async () => {
+  const artifacts = new FileArtifactStore(disk.path);
+  const work = async (name: string): Promise<void> => {
+    for (let round = 0; round < rounds(12, 80); round += 1)
+      await new UserStore(artifacts, 'key').write(writeOf(`${name}${round}`, count, add(name), remove(name)));
+  };
+  await Promise.all(WRITERS.map(work));
+  expect((await new UserStore(artifacts, 'key').read()).replica.value('pnCounter', 'n')).toBe(
+    4 * rounds(12, 80),
+  );
+});
+
 test('a repeated deletion removes what a crashed writer has left', async () => {
   const artifacts = new Store();
   const user = new UserStore(artifacts, 'key');
@@ -121,6 +138,30 @@ test('a repeated deletion removes what a crashed writer has left', async () => {
   await artifacts.record('knowledge/key/data/0/2', Buffer.from('secret'));
   await user.delete('second');
   expect(artifacts.text).not.toContain('secret');
+});
+
+test('a repeated removal erases what its first try has left, and no entry is dropped for its age', async () => {
+  const artifacts = new Store();
+  const user = new UserStore(artifacts, 'key');
+  await user.write(writeOf('1', add('secret'), ...Array.from({ length: 2100 }, (_, at) => add(`${at}`))));
+  jest.spyOn(artifacts, 'removeRecords').mockRejectedValueOnce(new Error('crash'));
+  await expect(user.write(writeOf('2', remove('secret')))).rejects.toThrow('crash');
+  await user.write(writeOf('3', remove('secret')));
+  expect([artifacts.text.includes('secret'), (await user.read()).replica.value('orSet', 's').length]).toEqual(
+    [false, 2100],
+  );
+});
+
+test('knowledge whose key is gone can be deleted and used again', async () => {
+  const artifacts = new Store();
+  const open = (key: string) => new UserStore(encryptArtifacts(artifacts, keyringOf(key)), 'key');
+  for (let write = 0; write < 10; write += 1) await open(OLD_KEY).write(writeOf(`${write}`, count));
+  const user = open(NEW_KEY);
+  await expect(user.read()).rejects.toMatchObject({ type: 'EncryptionKeyMissing' });
+  await user.delete('deletion');
+  await user.write({ id: 'new', select: () => [{ operations: [count], at: 0, saw: 0 }] });
+  expect((await user.read()).replica.value('pnCounter', 'n')).toBe(1);
+  expect([...artifacts.contents.keys()].filter((name) => /data\/[012]\//.test(name))).toEqual([]);
 });
 
 test('a store that cannot delete refuses a deletion', async () => {
