@@ -473,7 +473,7 @@ longTest('a turn counts once if the worker fails after each write for the thread
   const failed = new Set<string>();
   const spy = jest.spyOn(artifacts, 'record').mockImplementation(async (name, content) => {
     const first = await record(name, content);
-    const kind = /^threads\/.*|^turns\/.*\/(start|summarised|end|reply)/.exec(name)?.[0];
+    const kind = /^threads\/[^/]+\/(?!turns\/).*|^turns\/.*\/(start|summarised|end|reply)/.exec(name)?.[0];
     if (kind === undefined || failed.has(kind)) return first;
     failed.add(kind);
     throw new Error('lost');
