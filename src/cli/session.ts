@@ -1,5 +1,5 @@
 /** Reads the configuration and connects to the server, for all commands. */
-import type { Client } from '@temporalio/client';
+import { Client, Connection } from '@temporalio/client';
 import {
   type ResolvedConnection,
   connect,
@@ -90,6 +90,18 @@ export async function openSession(flags: CommonFlags): Promise<Session> {
   const { at, temporal } = await connectToServer(flags, config);
   const client = new CadreClient(temporal, { cadre: config.cadre, ...extensionsIn(config) });
   return { client, config, at, close: () => client.close() };
+}
+
+/** Returns a client for commands that use only the artifact store. It never connects, so no server needs to run. */
+export async function openStoreClient(flags: CommonFlags): Promise<Pick<Session, 'client' | 'close'>> {
+  const config = await configOf(flags);
+  const { address, namespace } = resolveConnection(connectionFlags(flags));
+  const connection = Connection.lazy({ address });
+  const options = { cadre: config.cadre, ...extensionsIn(config) };
+  return {
+    client: new CadreClient(new Client({ connection, namespace }), options),
+    close: () => connection.close(),
+  };
 }
 
 /** Connects to the server that is configured or running. If there is none, starts one. */

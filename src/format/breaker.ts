@@ -7,6 +7,7 @@ import type { BreakerSettings } from '../core/breaker/settings';
 import { assertNever } from '../core/json';
 import { countOf as count } from '../core/count-of';
 import { duration, limit } from './units';
+import { shellWord } from './shell-word';
 
 export function stateWord({ kind }: Pick<BreakerStatus, 'kind'>): string {
   return BREAKER_WORDS[kind];
@@ -148,11 +149,6 @@ export const NEXT = {
 /** Returns the command line that operates a breaker. */
 export function breakerCommandLine(key: string, how: BreakerCommandKind): string {
   return `npx --no-install cadre breaker ${shellWord(key)} ${how}`;
-}
-
-/** Quotes `text` if a shell would not read it as one word. */
-function shellWord(text: string): string {
-  return /^[\w@%+:,./][\w@%+:,./-]*$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
 }
 
 /** Formats a time in ms since 1970 as a time of day. Adds the date if it is not today. */

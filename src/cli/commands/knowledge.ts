@@ -13,46 +13,40 @@ import {
   isCollection,
   isRegister,
   formatLack,
-  newestOf,
   plain,
 } from '../../format/agent';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { webUiLink } from '../links';
-import { type Output, count, stamp } from '../output';
+import { type Output, count } from '../output';
 import { type Session, openSession } from '../session';
 import { instant, watchUntilInterrupted } from '../watch';
 import { omitUndefined } from '../../core/omit-undefined';
 import { pause } from '../../util/waiting';
+import { crdtRows } from '../crdt-rows';
+import { type UserFlags, checkUserFlags, runForUser, withUserOptions } from './user-knowledge';
 
-/** Number of entries of a collection shown without `--all`. */
-const ENTRIES_SHOWN = 3;
 /** Interval in ms between checks for a first replica. */
 const BEGIN_INTERVAL = 500;
 
-interface KnowledgeFlags extends CommonFlags {
+interface KnowledgeFlags extends UserFlags {
   readonly agent?: string;
-  readonly all?: boolean;
   readonly check?: boolean;
   readonly watch?: boolean;
 }
 
 export function knowledgeCommand(program: Command, execute: Execute): void {
-  const knowledge = withCommonOptions(
-    program
-      .command('knowledge')
-      .description('show the knowledge of the agents: values, their writers and conflicts')
-      .argument('[name]', 'name of an agent (default: the first one; all get the same knowledge in the end)')
-      .option('--agent <name>', 'the same as [name], for an agent that is called `watch`')
-      .option('--all', 'show all entries of sets, maps, logs and counters, not only the newest')
-      .option(
-        '--check',
-        'check whether all replicas agree (exits with 1 if not), and show what each one lacks',
-      )
-      .option('--watch', 'keep running and print a line for each change, until Ctrl-C')
-      .helpCommand(false),
-  ).action((name: string | undefined, flags: KnowledgeFlags) =>
+  const knowledge = program
+    .command('knowledge')
+    .description("show the knowledge of the agents, or show, correct and delete a user's")
+    .argument('[name]', 'name of an agent (default: the first one; all get the same knowledge in the end)')
+    .option('--agent <name>', 'the same as [name], for an agent that is called `watch`')
+    .option('--all', 'show all entries of sets, maps, logs and counters, not only the newest')
+    .option('--check', 'check whether all replicas agree (exits with 1 if not), and show what each one lacks')
+    .option('--watch', 'keep running and print a line for each change, until Ctrl-C')
+    .helpCommand(false);
+  withCommonOptions(withUserOptions(knowledge)).action((name: string | undefined, flags: KnowledgeFlags) =>
     execute(flags, (output) => dispatch(name, flags, output)),
   );
   const watching = knowledge
@@ -67,6 +61,8 @@ export function knowledgeCommand(program: Command, execute: Execute): void {
 }
 
 async function dispatch(name: string | undefined, flags: KnowledgeFlags, output: Output): Promise<number> {
+  checkUserFlags(name, flags);
+  if (flags.per !== undefined) return runForUser(flags.per, flags, output);
   if (name !== undefined && flags.agent !== undefined) {
     throw inputInvalid('--agent', 'left out if the name is given', flags.agent);
   }
@@ -140,29 +136,10 @@ function write(
   );
   if (link !== undefined) output.line(`  Web UI  ${link}`);
   if (crdts.length === 0) return;
-  output.table([['KIND', 'NAME', 'VALUE', 'BY', 'AT (UTC)'], ...crdts.flatMap((crdt) => rows(crdt, all))]);
-}
-
-function rows(crdt: CrdtStatus, all: boolean): string[][] {
-  const { type, entries } = crdt;
-  const newest = newestOf(crdt);
-  const head = [type, plain(crdt.name)];
-  if (newest === undefined) return [[...head, formatCrdt(crdt), '', '']];
-  if (isRegister(type)) {
-    const [won, ...conflicts] = entryRows(type, newest);
-    return [[...head, ...(won ?? [])], ...conflicts.map((row) => ['', '', ...row])];
-  }
-  const shown = all ? entries.length : isCollection(type) ? ENTRIES_SHOWN : 0;
-  const more = isCollection(type) ? entries.length - shown : 0;
-  const listed = entries
-    .toReversed()
-    .slice(0, shown)
-    .flatMap((entry) => entryRows(type, entry));
-  return [
-    [...head, formatCrdt(crdt), formatBy(newest), stamp(newest.at)],
-    ...listed.map(([value, by, at]) => ['', '', `  ${value}`, by, at]),
-    ...(more > 0 ? [['', '', `  … ${more} more: --all`, '', '']] : []),
-  ];
+  output.table([
+    ['KIND', 'NAME', 'VALUE', 'BY', 'AT (UTC)'],
+    ...crdts.flatMap((crdt) => crdtRows(crdt, all)),
+  ]);
 }
 
 async function check(flags: CommonFlags, output: Output): Promise<number> {

@@ -48,6 +48,12 @@ const RULES: readonly Rule[] = [
   { commands: ['deploy lambda'], ignored: ['--external-id'], ...withoutFlag('role') },
   { commands: ['knowledge'], ignored: ['--all'], ...withFlag('check') },
   { commands: ['knowledge'], ignored: ['--all'], ...withFlag('watch') },
+  {
+    commands: ['knowledge'],
+    ignored: ['--address'],
+    ...withFlag('per'),
+    reason: 'with --per, which uses the artifact store in CADRE_ARTIFACTS',
+  },
   { commands: ['knowledge watch'], ignored: ['--all'], ...ALWAYS },
   { commands: ['leader resign'], ignored: ['--watch'], ...ALWAYS },
   { commands: ['log'], ignored: ['--follow', '--agent', '--type', '--step'], ...withFlag('tree') },

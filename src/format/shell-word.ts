@@ -1,0 +1,4 @@
+/** Quotes `text` if a shell would not read it as one word. */
+export function shellWord(text: string): string {
+  return /^[\w@%+:,./][\w@%+:,./-]*$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
+}
