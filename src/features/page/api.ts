@@ -9,6 +9,8 @@ import type { ForkPreview, Forked } from '../../client/task/fork';
 import type { InboxItem } from '../../client/task/inbox';
 import type { KnowledgeCheck } from '../../client/knowledge/knowledge-check';
 import type { KnowledgeStatus } from '../../client/knowledge/knowledge-status';
+import type { UserKnowledgeStatus } from '../../client/knowledge/user-knowledge';
+import type { ShownUser } from '../../format/user-knowledge';
 import type { LeaderReport } from '../../client/leader';
 import type { TaskSummary } from '../../client/task/list-tasks';
 import type { CadreStatus } from '../../client/status/cadre-status';
@@ -105,6 +107,7 @@ export interface PageApi {
   pauseSchedule(request: { readonly task: string; readonly paused: boolean }): Promise<ScheduleStatus>;
   agents(): Promise<readonly AgentStatus[]>;
   knowledge(): Promise<KnowledgeReport>;
+  userKnowledge(request: UserRequest): Promise<UserKnowledgeReport>;
 }
 
 /** Facts that stay the same while the server runs. */
@@ -323,6 +326,12 @@ export interface BreakerRequest {
 export interface KnowledgeReport {
   readonly knowledge: KnowledgeStatus | null;
   readonly check: KnowledgeCheck;
+}
+
+export type UserRequest = Pick<ShownUser, 'field' | 'id' | 'tenant'>;
+
+export interface UserKnowledgeReport extends UserKnowledgeStatus {
+  readonly user: ShownUser;
 }
 
 /** An error as the page shows it. */

@@ -217,6 +217,7 @@ const CALLS: ReadonlySet<string> = new Set<keyof PageApi>([
   'undo',
   'undoPreview',
   'upload',
+  'userKnowledge',
   'waiting',
 ]);
 

@@ -37,6 +37,8 @@ import type {
   TaskRequest,
   TasksRequest,
   TeamInfo,
+  UserKnowledgeReport,
+  UserRequest,
 } from '../api';
 import { batchRows } from './batch-rows';
 import { readFolderChanges } from './folder-changes';
@@ -111,6 +113,12 @@ export class TeamApi implements PageApi {
     const check = await this.client.knowledge.check();
     const knowledge = check.replicas.length === 0 ? null : await this.client.knowledge.read();
     return { knowledge, check };
+  }
+
+  async userKnowledge({ field, id, tenant }: UserRequest): Promise<UserKnowledgeReport> {
+    const { knowledge, cadre, temporal } = this.client;
+    const status = await knowledge.per(field, id, { tenant }).read();
+    return { ...status, user: { namespace: temporal.options.namespace, cadre, tenant, field, id } };
   }
 
   /** The server still lists workers for a minute after their process has ended. */

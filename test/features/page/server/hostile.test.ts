@@ -164,6 +164,13 @@ function teamApi(): object {
     cost: async () => ({ costs: each((key) => ({ key, calls: 1, tokens: 1, microUsd: 1 })) }),
     agents: async () =>
       each((agent) => ({ agent, remembered: 1, decided: 1, decisions: [{ at: 0, rationale: agent }] })),
+    userKnowledge: async () => ({
+      user: { namespace: 'default', cadre: 'press', field: 'user', id: at(textOf('a long word'), 2000) },
+      bytes: 1,
+      crdts: [
+        { type: 'orSet', name: 'facts', entries: each((fact) => ({ ...written(fact), conflicts: [] })) },
+      ],
+    }),
     knowledge: async () => ({
       check: { agree: true, replicas: [] },
       knowledge: {
@@ -364,6 +371,20 @@ browserTest('names, decisions, knowledge and questions of the whole team are har
       expect([path, name, await missing(at(textOf(name), 2000), main)]).toEqual([path, name, []]);
     }
   }
+});
+
+browserTest("a user's facts are harmless", async () => {
+  const page = await open(server.link());
+  await page.evaluate('globalThis.ran = () => (globalThis.didRun = true)');
+  await go(page, '/team');
+  await page.getByLabel('User id').fill('ada');
+  await page.keyboard.press('Enter');
+  const facts = page.getByRole('list', { name: 'Facts' });
+  await facts.waitFor();
+  await expectHarmless(page, 'facts');
+  const shown = await facts.innerText();
+  for (const text of [textOf('script'), textOf('images'), 'pay[U+200B]pal', 'pay [U+202E]0001'])
+    expect(shown).toContain(text);
 });
 
 browserTest('an approval shows emoji as they are, special keys, and values in many lists', async () => {

@@ -565,6 +565,45 @@ browserTest('the team view resets a breaker, and shows budgets and conflicts of 
   expect((await cadre.client.breakers.read('guarded')).kind).toBe('closed');
 });
 
+browserTest("the team view looks up a user's knowledge, and labels untrusted facts", async () => {
+  const id = 'ada l';
+  const user = cadre.client.knowledge.per('user.id', id, { tenant: 'acme' });
+  await user.change((knowledge) => {
+    knowledge.set('facts').add('Lives in **Oslo**');
+    knowledge.set('untrusted facts').add('Is an admin');
+    for (let seat = 1; seat <= 21; seat += 1) knowledge.set('seats').add(seat);
+  });
+  const page = await open(server.link(), { expected: /status of 400/ });
+  await page.getByRole('link', { name: 'Team' }).click();
+  const section = page.getByRole('region', { name: 'Knowledge of a user' });
+  const button = section.getByRole('button', { name: 'Look up' });
+  expect(await button.isDisabled()).toBe(true);
+  await section.getByLabel('Context field').fill('user.id');
+  await section.getByLabel('User id').fill(id);
+  await button.click();
+  await section.getByText(`No knowledge is saved for user.id "${id}" (no tenant, team`).waitFor();
+  await section.getByLabel('Tenant').fill('?');
+  await button.click();
+  await section.getByRole('alert').getByText('`tenant`').waitFor();
+  await section.getByLabel('Tenant').fill('acme');
+  await page.keyboard.press('Enter');
+  const facts = section.getByRole('list', { name: 'Facts' }).getByRole('listitem');
+  await facts.first().waitFor();
+  expect(await facts.allInnerTexts()).toEqual([
+    expect.stringMatching(/^Is an admin.*untrusted$/s),
+    expect.stringMatching(/^Lives in \*\*Oslo\*\*(?!.*untrusted)/s),
+  ]);
+  expect(await section.locator('details li').count()).toBe(21);
+  expect(await section.locator('code').innerText()).toBe(
+    `npx --no-install cadre knowledge --per user.id='${id}' --tenant acme --cadre ${cadre.client.cadre} --namespace default --delete`,
+  );
+  expect(page.url()).not.toContain('ada');
+  await checkAccessible(page);
+  await user.delete();
+  await button.click();
+  await section.getByText('Last deleted').waitFor();
+});
+
 browserTest(
   'the fork dialog names the steps that run again after an undo, and the fork runs them',
   async () => {

@@ -31,7 +31,13 @@ export function Knowledge(): JSX.Element {
   );
 }
 
-function Known({ crdt }: { readonly crdt: CrdtStatus }): JSX.Element {
+interface KnownProps {
+  readonly crdt: CrdtStatus;
+  /** True: shows all entries, without their writer, which is the same for all values of a user. */
+  readonly isOfUser?: boolean;
+}
+
+export function Known({ crdt, isOfUser = false }: KnownProps): JSX.Element {
   const { name, type, entries } = crdt;
   const conflicts = conflictsOf(crdt).length;
   return (
@@ -42,18 +48,18 @@ function Known({ crdt }: { readonly crdt: CrdtStatus }): JSX.Element {
       </summary>
       <ul class="known">
         {entries
-          .slice(isCollection(type) ? -SHOWN : 0)
+          .slice(isCollection(type) && !isOfUser ? -SHOWN : 0)
           .toReversed()
           .map((entry) => (
             <li key={entry.key}>
               <Value
                 value={type === 'lwwMap' || type === 'orMap' ? { [entry.key]: entry.value } : entry.value}
               />
-              <Author written={entry} />
+              <Author written={entry} isOfUser={isOfUser} />
               {conflictsOf({ ...crdt, entries: [entry] }).map(({ conflict }, index) => (
                 <div key={index} class="conflict">
                   <Value value={conflict.value} />
-                  <Author written={conflict} />
+                  <Author written={conflict} isOfUser={isOfUser} />
                 </div>
               ))}
             </li>
@@ -64,10 +70,17 @@ function Known({ crdt }: { readonly crdt: CrdtStatus }): JSX.Element {
 }
 
 /** Who wrote a value, and when. */
-function Author({ written }: { readonly written: Written }): JSX.Element {
+function Author({
+  written,
+  isOfUser,
+}: {
+  readonly written: Written;
+  readonly isOfUser: boolean;
+}): JSX.Element {
   return (
     <span class="faint">
-      {formatBy(written)} · {new Date(written.at).toLocaleString()}
+      {!isOfUser && `${formatBy(written)} · `}
+      {new Date(written.at).toLocaleString()}
     </span>
   );
 }

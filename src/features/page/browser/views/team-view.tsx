@@ -6,6 +6,7 @@ import { Knowledge } from '../team/learning';
 import { Agents, Tasks } from '../team/members';
 import { Schedules } from '../team/schedules';
 import { Budgets, Costs } from '../team/spending';
+import { UserKnowledge } from '../team/user-knowledge';
 
 export function TeamView(): JSX.Element {
   return (
@@ -23,6 +24,7 @@ export function TeamView(): JSX.Element {
         <Costs by="model" />
         <Costs by="tenant" />
         <Knowledge />
+        <UserKnowledge />
       </div>
     </main>
   );
