@@ -11,6 +11,8 @@ type DeleteFlags = CommonFlags & Pick<DeleteOptions, 'kind' | 'expired'>;
 type PruneFlags = CommonFlags & Pick<PruneOptions, 'olderThan' | 'expired'> & { readonly yes?: boolean };
 
 const EXPIRED = 'also delete data whose history Temporal no longer has';
+const KNOWLEDGE_STAYS =
+  "Saved knowledge stays. To delete a user's, run `cadre knowledge --per FIELD=ID --delete`.";
 
 export function deleteCommand(program: Command, execute: Execute): void {
   withCommonOptions(
@@ -50,6 +52,7 @@ async function deleteOne(
     const deletion = await session.client.delete(id, omitUndefined({ kind, expired }));
     output.line(`Deleted the ${deletion.kind} ${id}: ${amounts(deletion)}.`);
     showKept(deletion.kept, output);
+    output.line(KNOWLEDGE_STAYS);
     output.value(deletion);
     return EXIT.done;
   } finally {
@@ -73,6 +76,7 @@ async function prune(
     for (const { id, reason } of refused) output.line(`Kept ${id}: ${reason}.`);
     for (const { id, reason } of failed) output.line(`${output.paint('red', '✗')} ${id}: ${reason}`);
     showKept([...deletions.flatMap(({ kept }) => kept), ...report.kept], output);
+    if (deletions.length > 0) output.line(KNOWLEDGE_STAYS);
     if (!yes && deletions.length + uploads > 0) output.line('Add --yes to delete them.');
     output.value(report);
     return failed.length === 0 ? EXIT.done : EXIT.failed;

@@ -30,9 +30,10 @@ test('a deleted thread and a pruned task leave no file in the artifact store', a
   });
   expect(await stage.run(['delete', 'Ann'])).toMatchObject({
     code: 0,
-    stdout: expect.stringMatching(/^Deleted the thread Ann: /m),
+    stdout: expect.stringMatching(/^Deleted the thread Ann: .*^Saved knowledge stays/ms),
   });
-  const { stdout } = await stage.run(['prune', '--older-than', '0s', '--yes', '--json']);
+  const { stdout, stderr } = await stage.run(['prune', '--older-than', '0s', '--yes', '--json']);
   expect(JSON.parse(stdout)).toMatchObject({ deletions: [{ id: 'order', kept: [] }], failed: [] });
+  expect(stderr).toContain('Saved knowledge stays');
   expect(filesIn(stage.artifacts)).toEqual([]);
 }, 600_000);

@@ -62,6 +62,31 @@ const support = modelAgent({
     look: { description: 'Looks', input, effect: 'read', run: ({ owner }) => large(owner, 'result') },
   },
 });
+const noter = modelAgent({
+  name: 'noter',
+  description: "Reads and writes a user's knowledge",
+  model: 'openai/gpt-6-luna',
+  instructions: 'Help.',
+  memory: { per: 'user.id' },
+  agents: [clerk],
+  tools: {
+    look: {
+      description: 'Notes a fact',
+      input,
+      effect: 'read',
+      run: ({ owner }, { knowledge }) => (
+        knowledge.per('user.id').set('facts').add(mark(owner, 'fact')), 'ok'
+      ),
+    },
+  },
+});
+const note = defineTask({
+  name: 'note',
+  description: 'Shares knowledge',
+  input: z.object({ text: z.string() }),
+  sharesKnowledge: true,
+  run: async ({ text }, { call }) => call(noter, text),
+});
 const help = defineTask({
   name: 'help',
   description: 'Asks the model',
@@ -110,8 +135,8 @@ async function startTeam(hasBucket: boolean) {
   const client = new CadreClient(temporal, { artifacts });
   const connection = await NativeConnection.connect({ address: server.address });
   const team = {
-    agents: [person, support, keeper],
-    tasks: [help, echo, keep],
+    agents: [person, support, keeper, noter],
+    tasks: [help, echo, keep, note],
     artifacts,
     ledger,
     onEnd: () => undefined,
@@ -242,6 +267,36 @@ describe.each([['a folder', false], ...(HAS_REAL_S3 && hasRedis() ? [['a bucket 
     const { artifact } = (await task.result()) as { artifact: string };
     expect((await team.remove(task.id))?.kept).toMatchObject([{ what: 'artifacts', names: [artifact] }]);
     expect(await team.search('known')).toEqual(['upload']);
+  });
+
+  test.each(['task', 'thread'])("a %s leaves a user's saved knowledge, but no copy of it", async (kind) => {
+    const { client } = team;
+    const id = `noted${kind}`;
+    const user = client.knowledge.per('user.id', id);
+    await user.change((knowledge) => knowledge.set('facts').add(mark(id, 'saved')));
+    const [text, context] = [mark(id, 'input'), { user: { id } }];
+    const listReads = async (): Promise<string[]> => {
+      const names: string[] = [];
+      for await (const { name } of client.artifacts.listRecords?.('tasks') ?? []) names.push(name);
+      return names.filter((name) => name.includes('/knowledge/'));
+    };
+    const before = await listReads();
+    if (kind === 'thread') await (await client.thread(id, { agent: 'noter', context }).send(text)).result();
+    else {
+      const task = await client.start('note', { text }, { id, context });
+      await task.result();
+      expect((await task.previewUndo()).stays).toContainEqual({
+        name: 'noter',
+        count: 1,
+        reason: 'knowledge',
+      });
+    }
+    expect(await listReads()).not.toEqual(before);
+    expect((await team.remove(id))?.kept).toMatchObject([{ what: 'tombstones' }]);
+    expect(await listReads()).toEqual(before);
+    expect((await user.read()).crdts).toMatchObject([{ value: [mark(id, 'saved'), mark(id, 'fact')] }]);
+    await user.delete();
+    expect(await team.search(id)).toEqual([]);
   });
 
   test('prune removes an upload whose task never started', async () => {
