@@ -23,6 +23,7 @@ const BENCHMARKS = {
   growth: ['40 minutes', 'four minutes'],
   'long-agents': ['four minutes', 'one minute'],
   thread: ['five minutes', 'half a minute'],
+  'user-memory': ['four minutes', 'one minute'],
   workspaces: ['four minutes', 'one minute'],
 };
 
