@@ -6,6 +6,8 @@ const { ROOT, exitOnFailure, prepare } = require('./prepare');
 const DEMOS = {
   trip: 'trip',
   code: 'code',
+  researchers: 'researchers',
+  assistant: 'assistant',
   crash: 'crash',
   saga: 'publishing',
   offline: 'offline',
