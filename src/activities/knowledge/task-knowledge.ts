@@ -57,7 +57,9 @@ export async function loadTaskKnowledge(
   };
   return {
     agents: new Map(agents.map(({ agent }) => [agent, learnedBy(agent)])),
-    users: completion ? steps.flatMap(({ users }) => users.map((one) => ({ ...one, ...completion }))) : [],
+    users: completion
+      ? steps.flatMap(({ users }) => users.map((one) => ({ ...one, ...completion, task })))
+      : [],
   };
 }
 

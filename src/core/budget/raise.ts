@@ -47,7 +47,7 @@ export function raisedBudget(state: TaskState, more: Budget, revision: number, n
  */
 function again(step: StepState, told: boolean): StepState {
   if (step.kind !== 'completed') return { kind: 'waiting' };
-  return told ? withoutSaved(step) : step;
+  return told ? withoutSaved(step, false) : step;
 }
 
 /** True for a failure that code has caught, and for a call that was given up. The code must take the same path again. */

@@ -13,6 +13,8 @@ export interface StepOperations {
   readonly at: number;
   /** The step could see the steps at lower positions than this. */
   readonly saw: number;
+  /** Present if the steps are from several tasks, which do not see each other. */
+  readonly task?: string;
   /** The last write of the replica that the step could see. Default 0. */
   readonly lastWrite?: number | undefined;
 }
@@ -36,7 +38,9 @@ export function applySteps(
     const hasSeen = ([id, write]: Sibling): boolean => {
       if (id !== replica.id) return true;
       const writer = writers.get(write);
-      return writer === undefined ? write <= (step.lastWrite ?? 0) : writer === step || writer.at < step.saw;
+      return writer === undefined
+        ? write <= (step.lastWrite ?? 0)
+        : writer === step || (writer.task === step.task && writer.at < step.saw);
     };
     for (const operation of step.operations) {
       const keepsAll = operation.type === 'orMap' || operation.type === 'mvRegister';

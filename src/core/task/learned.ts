@@ -2,8 +2,8 @@
  * Decides which changes to knowledge a step sees.
  *
  * 1. In a task with `sharesKnowledge`, a step sees the steps that had completed when it was first scheduled.
- * 2. The stored changes of a step list the steps that it saw. So a request names only the latest steps, and does
- *    not grow with the task.
+ * 2. The stored changes of a step list the steps that it saw. So a request names only the latest steps that ran
+ *    in parallel, and not all before them.
  */
 import type { Stored } from '../stored';
 import { type StepState, type TaskState, stepState } from './state';
@@ -54,12 +54,12 @@ export function listLatestLearned(state: TaskState, step: string): LearnedStep[]
 }
 
 /**
- * Returns a completed step for the next execution of a task that has failed. The agents have its decisions and the
+ * Returns a completed step for the next execution of a task that has ended. The agents have its decisions and the
  * team's changes. The changes for users are saved only when the task completes.
  */
-export function withoutSaved(step: StepState & { kind: 'completed' }): StepState {
+export function withoutSaved(step: StepState & { kind: 'completed' }, hasCompleted: boolean): StepState {
   const { decisions: _decisions, knowledge, ...rest } = step;
-  if (!isChangesReference(knowledge) || !knowledge.hasUsers) return rest;
+  if (hasCompleted || !isChangesReference(knowledge) || !knowledge.hasUsers) return rest;
   const unsaved: ChangesReference = { ...knowledge, isTeamSaved: true };
   return { ...rest, knowledge: unsaved };
 }

@@ -232,6 +232,29 @@ test('a batch saves the changes of its completed rows', async () => {
   await until(async () => (await valuesOf('kim'))['n'] === 3);
 });
 
+test('a completed row that runs again does not repeat its changes, and rows do not see each other', async () => {
+  const write = (value: string) => act(({ knowledge }) => knowledge.per('user').map('m').set('k', value));
+  const [a, b, idle, other] = [write('a'), write('b'), act(() => 1), act(() => 2)];
+  const run = async (last: number, more = {}): Promise<void> => {
+    const rows = [
+      { id: 1, steps: [a, count, last] },
+      { id: 2, steps: [count, b] },
+    ];
+    const batch = await cadre.client.batch({
+      id: 'again',
+      task: 'sharing',
+      rows,
+      context: { user: 'pat' } as never,
+      ...more,
+    });
+    for await (const _row of batch);
+    await cadre.client.temporal.workflow.getHandle('again').result();
+  };
+  await run(idle);
+  await run(other, { update: true, rerunChanged: true });
+  expect(await valuesOf('pat')).toEqual({ n: 2, m: { k: ['a', 'b'] } });
+});
+
 test('a deletion also refuses a task that has continued as new since', async () => {
   const fill = Array.from({ length: 30 }, () => act(() => null));
   const task = await start('plain', 'oda', [waitAt('oda'), ...fill, count]);

@@ -91,7 +91,7 @@ export function restart(
   fresh: TaskState,
   isRevised = false,
 ): Required<Pick<RowChange, 'events' | 'facts'>> {
-  const before = row.snapshot();
+  const before = withoutSavedChanges(row.snapshot(), row.facts.end?.kind === 'completed');
   const planned = isRevised ? fresh : withEarlierInput(fresh, before);
   const changed = isRevised ? changedSteps(before, planned.plan) : new Set<string>();
   const renewed = renewedSteps(
@@ -106,7 +106,7 @@ export function restart(
   const isKept = (id: string): boolean => !renewed.has(id) && stepState(before, id).kind === 'completed';
   const isRenewedWork = (key: string): boolean => renewed.has(readKey(key).step.split('/')[0] ?? '');
   const steps = Object.keys(planned.steps).map(
-    (id) => [id, isKept(id) ? keptStep(before, id) : WAITING] as const,
+    (id) => [id, isKept(id) ? stepState(before, id) : WAITING] as const,
   );
   const reruns = new Map(Object.entries(before.reruns ?? {}));
   for (const id of renewed) reruns.set(id, (reruns.get(id) ?? 0) + 1);
@@ -156,7 +156,7 @@ function keptCalls(
   );
   return {
     plan: { ...plan, steps: [...plan.steps, ...calls] },
-    steps: Object.fromEntries(calls.map(({ id }) => [id, keptStep(rewound, id)])),
+    steps: Object.fromEntries(calls.map(({ id }) => [id, stepState(rewound, id)])),
     ...omitUndefined({ calls: rewound.calls }),
   };
 }
@@ -175,10 +175,13 @@ function renewedSteps(before: TaskState, { plan }: TaskState, outdated: readonly
   return renewed;
 }
 
-/** Leaves out decisions and knowledge that the agents have received. */
-function keptStep(state: TaskState, id: string): StepState {
-  const step = stepState(state, id);
-  return step.kind === 'completed' && state.remembered ? withoutSaved(step) : step;
+/** Leaves out the decisions and the knowledge that were saved when the row ended. */
+function withoutSavedChanges(state: TaskState, hasCompleted: boolean): TaskState {
+  if (!state.remembered) return state;
+  const steps = Object.entries(state.steps).map(
+    ([id, step]) => [id, step.kind === 'completed' ? withoutSaved(step, hasCompleted) : step] as const,
+  );
+  return { ...state, steps: Object.fromEntries(steps) };
 }
 
 function pick<Value>(
