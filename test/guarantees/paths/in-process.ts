@@ -13,6 +13,7 @@ import { usageOf } from '../../../src/core/task/usage';
 import { totalOf } from '../../../src/core/usage';
 import { CONFIG } from '../stage/hosts';
 import team from '../team/cadre.config';
+import { nameTask } from '../team/job';
 import type { PathContext, Start } from './path';
 import { outcomeOfError } from './tasks';
 
@@ -21,7 +22,7 @@ export function inProcess({ cell, service, config: changes = {} }: PathContext):
   const workflows = join(CONFIG, '..', 'workflows');
   const config = { ...team, ...changes, workflows };
   const knowledge = Replica.create('test');
-  return async (steps, { answers: given = {}, ...limits } = {}) => {
+  return async (steps, { answers: given = {}, sharesKnowledge, ...limits } = {}) => {
     const answered = (step: string): void => void service.receive({ name: `${step} answered` });
     const approvals: Record<string, 'yes' | 'no'> = {};
     const answers = {};
@@ -39,7 +40,8 @@ export function inProcess({ cell, service, config: changes = {} }: PathContext):
     };
     const cancelled = new AbortController();
     const options = { ...limits, config, approvals, answers, knowledge, onEvent, signal: cancelled.signal };
-    const call: Promise<unknown> = callTask('planned', { cell, steps }, { ...options, full: true });
+    const name = nameTask('planned', sharesKnowledge);
+    const call: Promise<unknown> = callTask(name, { cell, steps }, { ...options, full: true });
     call.catch(() => undefined);
     return {
       outcome: () => call.then((result) => ({ result }), outcomeOfError),

@@ -36,6 +36,8 @@ export type Start = (steps: readonly JobStep[], options?: RunOptions) => Promise
 
 export interface RunOptions extends TaskScope {
   readonly budget?: Budget;
+  /** Runs the steps in a task with `sharesKnowledge`. Sagas and turns have none. */
+  readonly sharesKnowledge?: true;
   /** A person's answers to approvals and questions, by step. The service logs each as `STEP answered`. */
   readonly answers?: Readonly<Record<string, string>>;
 }

@@ -5,15 +5,15 @@ import type { FailureInfo } from '../../../src';
 import { readSagaFile } from '../../../src/client/saga/saga-file';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
 import type { UndoResult } from '../../../src/core/task/take-back';
-import type { JobStep } from '../team/job';
+import { type JobStep, nameTask } from '../team/job';
 import type { Outcome, PathContext, Run, RunOptions, Start, UndoRun } from './path';
 import { Person } from './person';
 
 /** Starts a task of the configuration by its name. */
 export function namedTask(name: 'planned' | 'coded' | 'called' | 'delegated', context: PathContext): Start {
   const { client, cell } = context;
-  return async (steps, { answers, ...options } = {}) =>
-    follow(await client.start(name, { cell, steps }, options), context, answers);
+  return async (steps, { answers, sharesKnowledge, ...options } = {}) =>
+    follow(await client.start(nameTask(name, sharesKnowledge), { cell, steps }, options), context, answers);
 }
 
 /** Lets the agent `lead` call the steps. It counts as one more step in a budget. */

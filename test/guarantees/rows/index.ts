@@ -5,8 +5,10 @@ import { EDITS } from './edits';
 import { FRAMEWORKS } from './frameworks';
 import type { Guarantee } from './guarantee';
 import { HOOKS } from './hooks';
+import { MEMORY, MEMORY_CRASHES } from './memory';
 import { PEOPLE } from './people';
 import { REQUESTED_UNDO } from './requested-undo';
+import { SHARING, SHARING_CRASHES } from './sharing';
 import { STALLS } from './stalls';
 import { STEPS } from './steps';
 import { STREAMS } from './streams';
@@ -28,7 +30,11 @@ export const GUARANTEES: readonly Guarantee[] = [
   ...STREAMS,
   ...CONTEXT,
   ...WORKSPACES,
+  ...SHARING,
+  ...MEMORY,
   ...CRASHES,
   ...WORKSPACE_CRASHES,
+  ...SHARING_CRASHES,
+  ...MEMORY_CRASHES,
   ...STALLS,
 ];

@@ -1,4 +1,6 @@
 import { type Guarantee, step } from './guarantee';
+import { savesAfterFault } from './memory';
+import { NO_SHARING, sharesAfterFault } from './sharing';
 import { continuesCommand } from './workspaces';
 
 const except = { call: '`callTask` runs in the process of its caller, without a server or a shared store.' };
@@ -54,5 +56,21 @@ export const STALLS: readonly Guarantee[] = [
     except: NO_FREEZE,
     shortPaths: [],
     scenario: continuesCommand,
+  },
+  {
+    name: 'Shared knowledge of a frozen worker',
+    claim: "Another worker sees the same knowledge. The frozen tool's change counts once.",
+    stall: 'frozen worker',
+    except: { ...NO_FREEZE, ...NO_SHARING },
+    shortPaths: [],
+    scenario: sharesAfterFault,
+  },
+  {
+    name: 'Memory of a frozen worker',
+    claim: 'Another worker continues the step. Each change to the memory is saved once.',
+    stall: 'frozen worker',
+    except: NO_FREEZE,
+    shortPaths: [],
+    scenario: savesAfterFault,
   },
 ];

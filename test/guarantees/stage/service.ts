@@ -40,6 +40,11 @@ export class Service {
     return this.requests.map(({ name }) => name);
   }
 
+  /** The requests of the tool `count`, such as `b saw 2`, in order. */
+  get counts(): string[] {
+    return this.log.filter((name) => name.includes(' saw '));
+  }
+
   /** Sets the replies to the next requests with this name. Later ones succeed. */
   reply(name: string, ...replies: Reply[]): void {
     this.replies.set(name, replies);

@@ -97,7 +97,7 @@ export class Services {
   }
 }
 
-/** Returns the tool calls of a step, by turn: the commands, the bookings, or one lookup. */
+/** Returns the tool calls of a step, by turn: the commands, two counts, the bookings, or one lookup. */
 function listToolCalls(
   tools: ScriptedRequest['tools'],
   { commands }: Service,
@@ -106,6 +106,9 @@ function listToolCalls(
 ): ScriptedToolCall[][] {
   const has = (tool: string): boolean => tools.some(({ name }) => name === tool);
   if (has('bash')) return commands.map((command) => [{ name: 'bash', input: { command } }]);
+  const count = { name: 'count', input: { cell, id } };
+  if (has('remember')) return [[{ name: 'remember', input: { fact: `fact of ${id}` } }, count], [count]];
+  if (has('count')) return [[count], [count]];
   if (!has('booker')) return [[{ name: 'lookup', input: { cell, id } }]];
   return BOOKINGS.map((ids) =>
     ids.map((one) => ({ name: 'booker', input: { cell, id: one, previous: null } })),

@@ -5,33 +5,19 @@ import {
   type AgentContext,
   type AgentDefinition,
   type AnyAgent,
-  ApplicationFailure,
   type DailyBudget,
   type ModelTool,
-  type ToolContext,
   defineAgent,
   modelAgent,
 } from 'cadre';
 import { z } from 'zod';
 import type { Job, StepInput } from './job';
+import { knowledgeAgents } from './knowledge-agents';
+import { send } from './send';
 import { workspaceAgents } from './workspace-agents';
 
 const input = z.object({ cell: z.string(), id: z.string(), previous: z.unknown() });
 const retry = { maximumAttempts: 3, initialInterval: 10 };
-
-/** Sends the request `STEP action` to the service. */
-async function send(
-  { cell, id }: Pick<StepInput, 'cell' | 'id'>,
-  action: string,
-  { signal, idempotencyKey, parent, context, tenant }: AgentContext | ToolContext,
-): Promise<null> {
-  const body = JSON.stringify({ cell, name: `${id} ${action}`, idempotencyKey, parent, context, tenant });
-  const response = await fetch(process.env['SERVICE_URL'] ?? '', { method: 'POST', body, signal });
-  const reply = await response.text();
-  if (reply === 'refuse') throw ApplicationFailure.nonRetryable(`${id} was refused`, 'Refused');
-  if (reply === 'fail') throw ApplicationFailure.retryable(`${id} is unavailable`, 'Unavailable');
-  return null;
-}
 
 type Definition = AgentDefinition<StepInput, unknown>;
 
@@ -195,6 +181,7 @@ export const agents: readonly AnyAgent[] = [
     act: (text, context) => callSteps(JSON.parse(text) as Job, context),
   }),
   ...workspaceAgents,
+  ...knowledgeAgents,
   // The variable is not set for `callTask`, which runs in the test's process.
   ...(process.env['TEAM_PATHS'] ?? 'call').split(',').flatMap(agentsOfPath),
 ];

@@ -10,6 +10,11 @@ export interface Job {
   readonly steps: readonly JobStep[];
 }
 
+/** Returns the name of a task, or of its copy with `sharesKnowledge`. */
+export function nameTask(name: string, sharesKnowledge = false): string {
+  return sharesKnowledge ? `${name}-sharing` : name;
+}
+
 /** The input of every agent of the team. */
 export interface StepInput {
   readonly cell: string;
