@@ -94,7 +94,20 @@ const desk = modelAgent({
   // Each worker has another release, so a step meets new instructions whenever it moves.
   instructions: `Handle the request. Release ${randomUUID()}`,
   agents: [booker],
+  memory: { per: 'customer' },
   tools: {
+    count: {
+      description: 'Counts a note',
+      input: place,
+      effect: 'read',
+      trusted: true,
+      async run({ job, id }, { knowledge }) {
+        const counters = [knowledge.counter(job), knowledge.per('customer').counter(job)];
+        const before = await Promise.all(counters.map((counter) => counter.value()));
+        for (const counter of counters) counter.increment();
+        return `count:${id}/${before.join('/')}`;
+      },
+    },
     lookup: { description: 'Looks it up', input: place, effect: 'read', run: ({ id }) => id },
     notify: {
       description: 'Sends a message',
@@ -165,21 +178,23 @@ async function runPart(job: string, part: Part, context: RunContext): Promise<st
   }
 }
 
+const program = {
+  description: 'Runs a random program',
+  input: z.custom<Job>(),
+  async run({ id, parts }: Job, context: RunContext): Promise<string[]> {
+    const used: string[] = [];
+    for (const part of parts) used.push(...(await runPart(id, part, context)));
+    return used;
+  },
+};
+
 export default defineConfig({
   cadre: 'fleet',
   embedded: false,
   agents: [booker, payer, lead, desk, coder, inspector],
   tasks: [
-    defineTask({
-      name: 'program',
-      description: 'Runs a random program',
-      input: z.custom<Job>(),
-      async run({ id, parts }, context) {
-        const used: string[] = [];
-        for (const part of parts) used.push(...(await runPart(id, part, context)));
-        return used;
-      },
-    }),
+    defineTask({ name: 'program', ...program }),
+    defineTask({ name: 'sharing-program', ...program, sharesKnowledge: true }),
   ],
   onQuestion: async (event) => void (await post({ type: 'question', event })),
 });

@@ -14,7 +14,7 @@ import { FAULT_KINDS, Faults } from './faults';
 import { Machine } from './machine';
 import { type Ended, People } from './people';
 import { Programs } from './program';
-import { countTrees, countUndone, formatReport } from './report';
+import { countNotes, countTrees, countUndone, formatReport } from './report';
 import { RULES } from './rules';
 import { World } from './world';
 
@@ -32,6 +32,7 @@ const USER_WAIT = 20_000;
   let temporal: DevServer, s3: RealS3, world: World, client: CadreClient, people: People, faults: Faults;
   const machines: Machine[] = [];
   const ended: Ended[] = [];
+  const completed = new Set<string>();
 
   beforeAll(async () => {
     [temporal, s3, world] = await Promise.all([
@@ -53,6 +54,8 @@ const USER_WAIT = 20_000;
     ]);
     await people.settled();
     await until(() => world.underWay.size === 0);
+    await people.readKnowledge(ended.map(({ job }) => job));
+    for (const { job, used } of ended) if (used !== undefined) completed.add(job.id);
     const decided = `A person decided about ${people.decided} interrupted effects.`;
     process.stderr.write(`\nSeed ${SEED}\n${formatReport(ended, faults.past, world)}\n\n${decided}\n\n`);
   }, 3 * 3_600_000);
@@ -87,7 +90,7 @@ const USER_WAIT = 20_000;
   }
 
   function violations(rule: (typeof RULES)[string], one: Ended) {
-    return rule({ ended: one, dossier: world.dossier(one.job.id), faults: faults.past });
+    return rule({ ended: one, dossier: world.dossier(one.job.id), faults: faults.past, completed });
   }
 
   async function keepEvidence(folder: string) {
@@ -121,6 +124,12 @@ const USER_WAIT = 20_000;
 
   test('agents work in workspaces', () => {
     expect(countTrees(ended, world)).toBeGreaterThan(0);
+  });
+
+  test('steps share knowledge, and prompts have the facts of earlier tasks', () => {
+    const { shared, shown } = countNotes(ended, world);
+    expect(shared).toBeGreaterThan(0);
+    expect(shown).toBeGreaterThan(0);
   });
 
   test('faults hit running steps', () => {

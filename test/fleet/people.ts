@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { FailureInfo, QuestionEvent } from 'cadre';
 import type { CadreClient } from '../../src/assembly/cadre-client';
 import type { TaskHandle } from '../../src/assembly/task-handle';
+import type { CrdtStatus } from '../../src/client/knowledge/knowledge-status';
 import { resumeId } from '../../src/core/names';
 import { type Chat, type Job, flatten } from './program';
 import type { World } from './world';
@@ -58,7 +59,13 @@ export class People {
       const watch =
         job.calls === undefined ? undefined : setInterval(() => this.cancelIfHeld(task), LOOK_INTERVAL);
       const following = this.follow(task).finally(() => clearInterval(watch));
-      ended.push(following.then((outcome) => ({ job, task: task.id, start, end: Date.now(), ...outcome })));
+      ended.push(
+        following.then(async (outcome) => {
+          const end = Date.now();
+          this.noteSaved(job, await this.readCustomer(job.customer));
+          return { job, task: task.id, start, end, ...outcome };
+        }),
+      );
     }
     const all = await Promise.all(ended);
     for (const one of all) {
@@ -72,15 +79,38 @@ export class People {
     await Promise.all(this.asked.values());
   }
 
+  /** Adds the knowledge of the customers and of the team to the dossiers, after all jobs have ended. */
+  async readKnowledge(jobs: readonly Job[]): Promise<void> {
+    const { crdts: team } = await this.repeat(() => this.client.knowledge.read('desk'));
+    for (const customer of new Set(jobs.map((job) => job.customer))) {
+      const crdts = await this.readCustomer(customer);
+      for (const job of jobs.filter((one) => one.customer === customer)) {
+        this.noteSaved(job, crdts);
+        this.world.dossier(job.id).teamCount = findCount(team, job);
+      }
+    }
+  }
+
+  private async readCustomer(customer: string): Promise<readonly CrdtStatus[]> {
+    return (await this.repeat(() => this.client.knowledge.per('customer', customer).read())).crdts;
+  }
+
+  private noteSaved(job: Job, crdts: readonly CrdtStatus[]): void {
+    const all = crdts.flatMap(({ type, value }) => (type === 'orSet' ? (value as string[]) : []));
+    const facts = all.filter((fact) => fact.includes(`/${job.id}/`));
+    this.world.dossier(job.id).saved.push({ facts, count: findCount(crdts, job) });
+  }
+
   private async start(job: Job): Promise<TaskHandle<unknown>> {
-    const { id, turn, parts, calls } = job;
-    const context = { user: { id } };
+    const { id, turn, parts, calls, customer, sharesKnowledge } = job;
+    const context = { user: { id }, customer };
     if (turn !== undefined) {
       const thread = this.client.thread(turn.thread, { agent: 'desk', context });
       return thread.send(`request:${id}/${(parts[0] as Chat).id}`, { id, ...turn.edit });
     }
     const options = { id, context, ...(calls === undefined ? {} : { budget: { calls } }) };
-    await this.client.start('program', job, options).catch(ignore('TaskExists'));
+    const name = sharesKnowledge ? 'sharing-program' : 'program';
+    await this.client.start(name, job, options).catch(ignore('TaskExists'));
     return this.client.task(id);
   }
 
@@ -151,6 +181,10 @@ export class People {
       }
     }
   }
+}
+
+function findCount(crdts: readonly CrdtStatus[], { id }: Job): number {
+  return Number(crdts.find(({ name }) => name === id)?.value ?? 0);
 }
 
 /** Ignores the error that says that an earlier request has arrived, or that the job has moved on. */

@@ -17,6 +17,10 @@ export interface Booking {
 /** An answer of the model. After the last move, it answers with a text. */
 export type Move =
   | { readonly kind: 'lookup' }
+  /** Saves a fact about the customer, and increments the job's counter for the customer and for the team. */
+  | { readonly kind: 'note'; readonly id: string }
+  /** Lists the saved facts about the customer. */
+  | { readonly kind: 'recall' }
   /** Calls a write tool, which needs an approval and cannot be undone. */
   | { readonly kind: 'notify'; readonly id: string; readonly approval: 'yes' | 'no' }
   | { readonly kind: 'delegate'; readonly bookings: readonly Booking[] }
@@ -46,6 +50,9 @@ export type Part =
 export interface Job {
   readonly id: string;
   readonly parts: readonly Part[];
+  /** The user whose memory the job reads and writes. */
+  readonly customer: string;
+  readonly sharesKnowledge?: true;
   /** Budget of model calls. */
   readonly calls?: number;
   /** Present if the job is undone after it has completed: by its user, or by the edit that replaces it. */
@@ -70,6 +77,16 @@ export function flatten(part: Part): (Part | Move)[] {
     'bookings' in move ? move.bookings : 'helpers' in move ? move.helpers : [],
   );
   return [part, ...part.moves, ...delegated.flatMap(flatten)];
+}
+
+/** Returns the ids of the notes in the parts, in order. */
+export function listNotes(parts: readonly Part[]): string[] {
+  return parts.flatMap(flatten).flatMap((one) => (one.kind === 'note' ? [one.id] : []));
+}
+
+/** Returns the fact that a note saves. */
+export function formatFact({ customer, id: job }: Job, note: string): string {
+  return `fact:${customer}/${job}/${note}`;
 }
 
 /** Returns the files that a step with a workspace leaves without faults, by path. */
@@ -105,10 +122,18 @@ export class Programs {
 
   private task(): Job {
     const id = this.jobId();
-    const parts = this.several(1, 3, () => this.part());
+    const middle = this.several(1, 3, () => this.part());
+    const hasNotes = this.chance(0.2);
+    const parts = hasNotes ? [this.notes(), ...middle, this.notes()] : middle;
     if (this.chance(0.25)) parts.push(this.failure());
     const needed = countCalls(parts);
-    const job: Job = { id, parts, ...(this.chance(0.2) && { undoneBy: 'user' }) };
+    const job: Job = {
+      id,
+      parts,
+      customer: this.customer(),
+      ...(this.chance(hasNotes ? 0.8 : 0.3) && { sharesKnowledge: true }),
+      ...(this.chance(0.2) && { undoneBy: 'user' }),
+    };
     if (needed === 0 || this.chance(0.6)) return job;
     return { ...job, calls: needed + this.random.oneOf([-1, 0, 0, 3]) };
   }
@@ -116,11 +141,12 @@ export class Programs {
   /** Threads take turns to have an edit with undo, an edit without undo, and no edit. So a short run has each. */
   private thread(): Job[] {
     const thread = `thread${(this.threads += 1)}`;
+    const customer = this.customer();
     const jobs: Job[] = [];
     let after: string[] = [];
     const add = (chat: Chat, edit?: Turn['edit'], more: Partial<Job> = {}): void => {
       const id = this.jobId();
-      jobs.push({ id, parts: [chat], turn: { thread, after, ...(edit && { edit }) }, ...more });
+      jobs.push({ id, parts: [chat], customer, turn: { thread, after, ...(edit && { edit }) }, ...more });
       after = [...after, id];
     };
     const anyChat = (): Chat => this.chat(this.chance(0.2));
@@ -179,13 +205,24 @@ export class Programs {
   private chat(fails: boolean): Chat {
     const moves = this.several(0, 2, () =>
       this.random.oneOf<() => Move>([
-        () => ({ kind: 'lookup' }),
+        () => ({ kind: this.random.oneOf(['lookup', 'recall'] as const) }),
+        () => ({ kind: 'note', id: this.id() }),
         () => ({ kind: 'notify', id: this.id(), approval: this.random.oneOf(['yes', 'yes', 'no']) }),
         () => ({ kind: 'delegate', bookings: this.several(1, 2, () => this.booking()) }),
       ])(),
     );
     if (fails) moves.push({ kind: 'delegate', bookings: [this.booking({ fails: this.when() })] });
     return { kind: 'chat', id: this.id(), moves };
+  }
+
+  /** Returns one chat that takes notes, or two in parallel. */
+  private notes(): Part {
+    const chat = (): Chat => ({
+      kind: 'chat',
+      id: this.id(),
+      moves: this.several<Move>(1, 2, () => ({ kind: 'note', id: this.id() })),
+    });
+    return this.chance(0.3) ? { kind: 'all', parts: [chat(), chat()] } : chat();
   }
 
   /** The first command makes the line that separates the changes of parallel helpers. */
@@ -216,6 +253,11 @@ export class Programs {
 
   private when(): 'before' | 'after' {
     return this.random.oneOf(['before', 'after']);
+  }
+
+  /** Four customers are active at a time. They change, so that a long run does not fill their memory. */
+  private customer(): string {
+    return `customer${Math.floor(this.jobs / 50 + this.random.between(0, 4))}`;
   }
 
   private jobId(): string {

@@ -1,6 +1,6 @@
 import { FAULT_KINDS, type Fault } from './faults';
 import type { Ended } from './people';
-import type { Job } from './program';
+import { type Job, listNotes } from './program';
 import type { World } from './world';
 
 /** Returns what a run of the fleet has done, as text. */
@@ -13,6 +13,7 @@ export function formatReport(ended: readonly Ended[], faults: readonly Fault[], 
   const seconds = ended.map(({ start, end }) => Math.round((end - start) / 1000)).toSorted((a, b) => a - b);
   const byUser = countUndone(ended, world, 'user');
   const byEdit = countUndone(ended, world, 'edit');
+  const { saved, dropped, shared, shown } = countNotes(ended, world);
   const rows = FAULT_KINDS.map((kind) => {
     const own = faults.filter((fault) => fault.kind === kind);
     const long = own.filter(({ start, end }) => end - start > 10_000);
@@ -26,6 +27,7 @@ export function formatReport(ended: readonly Ended[], faults: readonly Fault[], 
     `${byUser.jobs} completed tasks undone by their users, with ${byUser.effects} effects`,
     `${ended.filter(({ job }) => job.turn?.edit).length} edits, which undid ${byEdit.jobs} turns with ${byEdit.effects} effects`,
     `${countTrees(ended, world)} workspaces compared with their commands`,
+    `${saved} notes saved, ${dropped} dropped with their tasks; ${shared} tasks shared notes, ${shown} saw earlier facts`,
     `${calls.length} model calls, ${calls.length - new Set(calls).size} of them repeats`,
     '',
     ...[['fault', 'count', 'over 10 s', 'hit a step', 'open requests'], ...rows].map((row) =>
@@ -38,6 +40,26 @@ export function formatReport(ended: readonly Ended[], faults: readonly Fault[], 
 export function countTrees(ended: readonly Ended[], world: World): number {
   return new Set(ended.flatMap(({ job }) => world.dossier(job.id).trees.map(({ id }) => `${job.id} ${id}`)))
     .size;
+}
+
+/**
+ * Counts the notes that completed and failed jobs have taken. Also counts the jobs in which a step read the notes of
+ * another step, and those with a fact of another job in a prompt.
+ */
+export function countNotes(
+  ended: readonly Ended[],
+  world: World,
+): Readonly<Record<'saved' | 'dropped' | 'shared' | 'shown', number>> {
+  const total = { saved: 0, dropped: 0, shared: 0, shown: 0 };
+  for (const { job, used } of ended) {
+    const { calls } = world.dossier(job.id);
+    const taken = new Set(calls.flatMap(({ counts }) => counts.map(({ note }) => note)));
+    total[used === undefined ? 'dropped' : 'saved'] += taken.size;
+    const parts = job.parts.filter((part) => listNotes([part]).some((note) => taken.has(note)));
+    if (job.sharesKnowledge && parts.length > 1) total.shared += 1;
+    if (calls.some(({ facts }) => facts.some((fact) => fact.job !== job.id))) total.shown += 1;
+  }
+  return total;
 }
 
 /** Counts the effects that were undone after their jobs had completed, and those jobs. */

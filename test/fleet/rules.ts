@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Fault } from './faults';
 import type { Ended } from './people';
-import { type Part, countCalls, flatten, predictTree } from './program';
+import { type Part, countCalls, flatten, formatFact, listNotes, predictTree } from './program';
 import type { Dossier, ModelCall } from './world';
 
 /** Longest stall in ms that must not repeat a model call. */
@@ -15,6 +15,8 @@ export interface Evidence {
   readonly ended: Ended;
   readonly dossier: Dossier;
   readonly faults: readonly Fault[];
+  /** The ids of all jobs that have completed. */
+  readonly completed: ReadonlySet<string>;
 }
 
 export const RULES: Readonly<Record<string, (evidence: Evidence) => string[]>> = {
@@ -76,6 +78,42 @@ export const RULES: Readonly<Record<string, (evidence: Evidence) => string[]>> =
     });
   },
 
+  "a customer's memory has each note of a completed task once, from its result on, and none of a failed task"({
+    ended: { job, used },
+    dossier,
+  }) {
+    const notes = used === undefined ? [] : listNotes(job.parts);
+    const expected = { facts: notes.map((note) => formatFact(job, note)).toSorted(), count: notes.length };
+    return dossier.saved
+      .filter(
+        ({ facts, count: saved }) =>
+          !isDeepStrictEqual({ facts: [...facts].toSorted(), count: saved }, expected),
+      )
+      .map((saved) => `has ${JSON.stringify(saved)}, expected ${JSON.stringify(expected)}`);
+  },
+
+  "the team's knowledge counts each note of a completed task once"({ ended: { job, used }, dossier }) {
+    const { length } = listNotes(job.parts);
+    // The team keeps the changes of a failed task's completed steps.
+    const isRight = used === undefined ? dossier.teamCount <= length : dossier.teamCount === length;
+    return isRight ? [] : [`has ${dossier.teamCount} of ${length} notes`];
+  },
+
+  'a step sees its own notes, and those of earlier steps only if its task shares knowledge': ({
+    ended: { job },
+    dossier: { calls },
+  }) =>
+    calls
+      .flatMap(({ counts }) => counts)
+      .filter(({ note, values }) => values.some((value) => value !== predictCount(job, note)))
+      .map((seen) => `${JSON.stringify(seen)}, expected ${predictCount(job, seen.note)}`),
+
+  'a prompt has no fact of another customer or of a failed task': ({ ended: { job }, dossier, completed }) =>
+    dossier.calls
+      .flatMap(({ facts }) => facts)
+      .filter((fact) => fact.customer !== job.customer || (fact.job !== job.id && !completed.has(fact.job)))
+      .map((fact) => JSON.stringify(fact)),
+
   'no effect happens twice': ({ dossier }) =>
     dossier.effects
       .filter(({ id, what }) => count(dossier, id, what) > 1)
@@ -128,6 +166,14 @@ export function plannedFailure(parts: readonly Part[]): string | undefined {
   const bookings = parts.flatMap(flatten).filter((one) => one.kind === 'book');
   if (bookings.some(({ approval }) => approval === 'no')) return 'ApprovalRefused';
   return bookings.some(({ fails, isCaught }) => fails !== undefined && !isCaught) ? 'Refused' : undefined;
+}
+
+/** Returns the value that a note reads from its job's counters. Parallel steps do not see each other. */
+function predictCount({ parts, sharesKnowledge }: Job, note: string): number {
+  const has = (part: Part): boolean => listNotes([part]).includes(note);
+  const steps = parts.flatMap((part) => ('parts' in part ? part.parts : [part]));
+  const earlier = sharesKnowledge ? listNotes(parts.slice(0, parts.findIndex(has))) : [];
+  return earlier.length + listNotes(steps.filter(has)).indexOf(note);
 }
 
 function count({ effects }: Dossier, id: string, what: string): number {

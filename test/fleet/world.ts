@@ -11,7 +11,7 @@ import type { QuestionEvent } from 'cadre';
 import { addressOf, listen } from '../../src/testing/loopback';
 import { ScriptedModel, type ScriptedReply, type ScriptedRequest } from '../../src/testing/scripted-model';
 import type { Random } from '../support/random';
-import { type Chat, type Job, type Move, flatten } from './program';
+import { type Chat, type Job, type Move, flatten, formatFact } from './program';
 
 export interface Effect {
   readonly job: string;
@@ -48,6 +48,16 @@ export interface ModelCall extends Seen {
   readonly name: string;
   /** The jobs that the prompt names, in order. */
   readonly jobs: readonly string[];
+  /** The facts in the instructions and in the step's tool results. */
+  readonly facts: readonly { readonly customer: string; readonly job: string }[];
+  /** The values that the step's notes have read from the counters of the team and of the customer. */
+  readonly counts: readonly { readonly note: string; readonly values: readonly number[] }[];
+}
+
+/** The part of a customer's saved knowledge that belongs to one job. */
+export interface Saved {
+  readonly facts: readonly string[];
+  readonly count: number;
 }
 
 /** The requests and approvals of one job. */
@@ -55,6 +65,10 @@ export class Dossier {
   readonly effects: (Effect & Seen)[] = [];
   readonly calls: ModelCall[] = [];
   readonly trees: Tree[] = [];
+  /** The reads of the customer's knowledge: one right after the result, and one at the end of the run. */
+  readonly saved: Saved[] = [];
+  /** The job's counter in the team's knowledge at the end of the run. */
+  teamCount = 0;
   /** Times at which a person sent `yes`, by id. */
   readonly approved = new Map<string, number>();
   /** Lowest rank of an attempt that is still accepted, by id and `what`. */
@@ -78,6 +92,8 @@ function rank({ attempt, resolutions }: Pick<Effect, 'attempt' | 'resolutions'>)
 }
 
 const REQUEST = /request:(job\d+)\/(s\d+)/g;
+const FACT = /fact:(customer\d+)\/(job\d+)/g;
+const COUNT = /count:(s\d+)\/(\d+)\/(\d+)/g;
 
 export class World {
   /** Effects and model calls that are in progress. */
@@ -166,12 +182,14 @@ export class World {
     const answers = messages.slice(last).filter(({ role }) => role === 'assistant').length;
     const dossier = this.dossier(job);
     const jobs = [...new Set(named.flat().map(([, one]) => one ?? ''))];
-    dossier.calls.push({ name: `${id} call ${answers + 1}`, jobs, machine, at: Date.now() });
+    const results = messages.slice(last).flatMap(({ role, text }) => (role === 'tool' ? [text] : []));
+    const knowledge = findKnowledge([system, ...results].join('\n'));
+    dossier.calls.push({ name: `${id} call ${answers + 1}`, jobs, ...knowledge, machine, at: Date.now() });
     const chat = dossier.job.parts.flatMap(flatten).find((one) => 'moves' in one && one.id === id) as Chat;
     const move = chat.moves[answers];
     return this.during(machine, async () => {
       await delay(this.random.between(200, 2000));
-      return move === undefined ? id : { kind: 'answer', toolCalls: toolCallsOf(move, job, answers) };
+      return move === undefined ? id : { kind: 'answer', toolCalls: toolCallsOf(move, dossier.job, answers) };
     });
   }
 
@@ -182,7 +200,25 @@ export class World {
   }
 }
 
-function toolCallsOf(move: Move, job: string, index: number): { name: string; input: unknown }[] {
+function findKnowledge(text: string): Pick<ModelCall, 'facts' | 'counts'> {
+  return {
+    facts: [...text.matchAll(FACT)].map(([, customer = '', job = '']) => ({ customer, job })),
+    counts: [...text.matchAll(COUNT)].map(([, note = '', ...values]) => ({
+      note,
+      values: values.map(Number),
+    })),
+  };
+}
+
+function toolCallsOf(move: Move, whole: Job, index: number): { name: string; input: unknown }[] {
+  const job = whole.id;
+  if (move.kind === 'recall') return [{ name: 'recall', input: { query: '' } }];
+  if (move.kind === 'note') {
+    return [
+      { name: 'remember', input: { fact: formatFact(whole, move.id) } },
+      { name: 'count', input: { job, id: move.id } },
+    ];
+  }
   if (move.kind === 'lookup') return [{ name: 'lookup', input: { job, id: `page${index}` } }];
   if (move.kind === 'notify') return [{ name: 'notify', input: { job, id: move.id } }];
   if (move.kind === 'share') return move.helpers.map(({ id }) => ({ name: 'helper', input: { job, id } }));
