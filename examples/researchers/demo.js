@@ -47,10 +47,16 @@ async function startLibrary(sent, kill) {
   const held = [];
   const serve = async (request, response) => {
     const [, worker, page] = request.url.split('/');
-    if (held.length === 2 * RESEARCHERS) return send({ page, response });
+    if (held.length === 2 * RESEARCHERS) {
+      send({ page, response });
+      return;
+    }
     if (held.push({ worker, page, response }) % RESEARCHERS !== 0) return;
     const waiting = held.slice(-RESEARCHERS);
-    if (held.length === RESEARCHERS) return waiting.forEach(send);
+    if (held.length === RESEARCHERS) {
+      waiting.forEach(send);
+      return;
+    }
     const [a, b] = ['A', 'B'].map((name) => waiting.filter((one) => one.worker === name));
     const [lost, others] = a.length > b.length ? [a, b] : [b, a];
     await kill(lost[0].worker, lost.length);
@@ -104,7 +110,7 @@ async function main(model) {
       const note = retried.has(event.step) ? ', after a retry' : '';
       console.log(`  ${event.step.padEnd(8)}  completed on worker ${started.get(event.step)}${note}`);
     }
-    console.log(`\n${await task.result()}\n`);
+    console.log(`\n${String(await task.result())}\n`);
     checkRun(model, sent);
   } finally {
     await client.close();
