@@ -8,6 +8,8 @@ export const NO_SHARING = {
   thread: 'A turn has no `sharesKnowledge`. Its steps see only saved knowledge.',
 };
 
+const HALF_DONE = 'A cancelled batch saves no knowledge of its half-done rows.';
+
 const SHARES = { sharesKnowledge: true } as const;
 const STEPS = [step('a', 'collector'), step('b', 'collector')];
 const COUNTS = ['a saw 0', 'a saw 1', 'b saw 2', 'b saw 3'];
@@ -66,7 +68,7 @@ export const SHARING: readonly Guarantee[] = [
   {
     name: 'Shared knowledge after a cancellation',
     claim: "The team keeps the changes of the completed steps, but not those of the aborted step's tools.",
-    except: NO_SHARING,
+    except: { ...NO_SHARING, row: HALF_DONE, 'row-task': HALF_DONE },
     shortPaths: [],
     async scenario(context) {
       const { start, service } = context;
