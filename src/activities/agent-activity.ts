@@ -51,7 +51,7 @@ export function runStep(
   request: ActRequest,
   dependencies: AgentDependencies,
 ): Promise<ActOutcome> {
-  const { agents, artifacts, memory } = dependencies;
+  const { agents, tasks, artifacts, memory } = dependencies;
   const { ballot, undoes } = request;
   const known = openKnowledge(scope, agent, envelope, request.learned, dependencies);
   const learning = new Learning(known, isStep(envelope, request) ? undefined : READ_ONLY);
@@ -63,7 +63,7 @@ export function runStep(
       envelope.step,
       request.called ?? [],
       () => inputSteps(request)[0],
-      { agents, artifacts },
+      { agents, tasks, artifacts },
       request.logged ?? { agent: agent.name, count: 0 },
     );
   const work: AttemptWork<unknown, ActOutcome> = {

@@ -41,8 +41,10 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
   const { agents, artifacts, cadre, breakers, budgets, replicas, streams, ledger } = options;
   const locks = serve.includes(MAIN) ? new TemporalLocks(options.client, cadre) : undefined;
   const cache = new RecordCache();
+  const tasks = tasksByName(options.tasks ?? []);
   const activities = createActivities({
     agents,
+    tasks,
     artifacts,
     ledger,
     locks,
@@ -56,7 +58,7 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
     cache,
   });
   const own = ownActivities(options.activities, activities);
-  const team = { agents: agentsByName(agents), tasks: tasksByName(options.tasks ?? []) };
+  const team = { agents: agentsByName(agents), tasks };
   const batchTasks = withJudgeTask(team.tasks);
   // A plugin can set a payload converter too.
   const mayConvert = Boolean(options.dataConverter?.payloadConverterPath ?? options.plugins?.length);

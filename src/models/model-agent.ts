@@ -23,7 +23,7 @@ import { ToolRun } from './tools/tool-run';
 import { omitUndefined } from '../core/omit-undefined';
 import { withModel } from './agent-model';
 import { Delegation } from './delegation/delegation';
-import { readDelegates } from './delegation/delegates';
+import { isAgent, readDelegates } from './delegation/delegates';
 import { markParsed } from '../activities/attempt/parsed-values';
 import type { OutputOf } from '../activities/tasks/step';
 import { markDefaultSandbox, markModelAgent } from '../activities/model-agent-mark';
@@ -167,7 +167,7 @@ export function modelAgent<Input, Output, Name extends string>(
     Output
   >;
   const { toolSteps } = factory;
-  const agents = [...[...delegates.values()].map((one) => one.agent), ...toolSteps.values()];
+  const agents = [...[...delegates.values()].map((one) => one.agent).filter(isAgent), ...toolSteps.values()];
   const agent = defineAgent<Input, Output, Name>({
     ...without(rest, OWN_FIELDS),
     name: definition.name,

@@ -11,6 +11,7 @@ import type { ModelTools } from './tools/model-tools';
 import type { ToolCompensation } from './tools/tool-step';
 import type { ToolRights } from './tools/tool-types';
 import type { WorkspaceOption } from './workspace/options';
+import type { Task } from '../activities/tasks/define-task';
 
 /** Fields that both kinds of model agents have in addition to those of `defineAgent`. */
 interface Common<Input, Output>
@@ -23,8 +24,11 @@ interface Common<Input, Output>
      */
     readonly per?: string;
   };
-  /** Agents that the model can call as tools. Each call is a step of the task. They join the team. Default: none. */
-  readonly agents?: readonly (AnyAgent | Delegate)[];
+  /**
+   * Agents, and tasks with `run`, that the model can call as tools. Each call is a step of the task. Agents join the
+   * team, and tasks must be in `tasks` of the configuration. Default: none.
+   */
+  readonly agents?: readonly (AnyAgent | Task | Delegate)[];
   /** Agents to which the model can hand the conversation. The chosen agent's output is the step's output. Default: none. */
   readonly handoffs?: readonly AnyAgent[];
   /** Any Standard Schema. Default: accepts any input from the plan. */

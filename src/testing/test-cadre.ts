@@ -10,11 +10,10 @@ import type { StepQuestion } from '../client/task/step-question';
 import type { TaskHandle } from '../assembly/task-handle';
 import type { DailyBudget } from '../core/budget/budget';
 import type { TaskInput } from '../core/task/input';
-import { awaitedMessages } from '../core/delegation/call-results';
-import { openCalls } from '../core/delegation/call-tree';
-import { RUN_STEP } from '../core/delegation/types';
+import { awaitedMessages, canContinue } from '../core/delegation/call-results';
+import { isClosed } from '../core/delegation/call-tree';
 import { isWaiting } from '../core/delegation/waits';
-import { type TaskState, isOpen, stepState } from '../core/task/state';
+import { type TaskState, isOpen, planStep, stepState } from '../core/task/state';
 import { FileArtifactStore } from '../storage/artifact-store';
 import { cacheFolder } from '../storage/folders';
 import { MemoryLedger } from '../storage/memory-ledger';
@@ -147,10 +146,17 @@ export class TestCadre {
 
   private async skipSleep(state: TaskState): Promise<void> {
     const { environment } = this;
-    const open = openCalls(state, RUN_STEP);
+    const open = (state.plan?.steps ?? []).filter(
+      ({ id, call }) => call && !isClosed(state, id) && !waitsForCalls(state, id),
+    );
     const isIdle = open.every(({ id, wait }) => wait !== undefined && isWaiting(state, id));
     const sleeps = open.some(({ wait }) => wait?.message === undefined);
-    if (!environment.supportsTimeSkipping || !isIdle || !sleeps || awaitedMessages(state, open).length > 0)
+    if (
+      !environment.supportsTimeSkipping ||
+      !isIdle ||
+      !sleeps ||
+      open.some((one) => awaitedMessages(state, [one]).length > 0)
+    )
       return;
     const left =
       Math.min(...open.map(({ wait }) => wait?.until ?? Infinity)) - (await environment.currentTimeMs());
@@ -183,4 +189,14 @@ function quieten(): void {
   } catch {
     // The runtime can be installed only once per process. Keep the existing log level.
   }
+}
+
+function waitsForCalls(state: TaskState, step: string): boolean {
+  const caller = planStep(state, step);
+  return (
+    caller !== undefined &&
+    !caller.wait &&
+    stepState(state, step).kind === 'suspended' &&
+    !canContinue(state, caller, false)
+  );
 }

@@ -23,7 +23,7 @@ test('a function whose stored input cannot be decrypted is parked, and its task 
     const pass = passActivity({ tasks: new Map([['echo', echo]]), agents: new Map(), artifacts });
     const from = { task: 'echo', input, seed: 'seed', since: 0, delivered: [], calls: [] };
     const outcome = await pass({ now: 0, from, ended: [], messages: [] });
-    expect(passEvents(new TaskFold().state, outcome)).toMatchObject([
+    expect(passEvents(new TaskFold().state, 'run', outcome)).toMatchObject([
       { type: 'stepParked', step: 'run', failure: { type: 'DecryptionFailed' } },
     ]);
   } finally {

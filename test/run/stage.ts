@@ -6,7 +6,7 @@ import { z } from 'zod';
 import type { AgentContext } from '../../src/activities/agent-context';
 import type { AnyAgent } from '../../src/activities/define-agent';
 import type { RunContext } from '../../src/activities/run/run-context';
-import { defineTask } from '../../src/activities/tasks/define-task';
+import { type Task, defineTask } from '../../src/activities/tasks/define-task';
 import type { TaskHandle } from '../../src/assembly/task-handle';
 import type { Budget } from '../../src/core/budget/budget';
 import type { TaskState } from '../../src/core/task/state';
@@ -54,12 +54,17 @@ const job = defineTask({
 });
 
 /** Starts the team for the tests of the current `describe`. A run continues as new after `runEvents` events. */
-export function useStage({ cache = '', runEvents = 4000, agents = [] as AnyAgent[] } = {}) {
+export function useStage({
+  cache = '',
+  runEvents = 4000,
+  agents = [] as AnyAgent[],
+  tasks = [] as Task[],
+} = {}) {
   let cadre: ServerCadre;
   beforeAll(async () => {
     process.env['CADRE_RUN_CACHE'] = cache;
     cadre = await startServerCadre([echo, safe, origin, mail, book, hang, lead, broken, ...agents], {
-      tasks: [job],
+      tasks: [job, ...tasks],
       settings: [{ key: 'limit.historyCount.suggestContinueAsNew', value: runEvents }],
     });
   });

@@ -155,3 +155,26 @@ export async function starts(client: CadreClient): Promise<void> {
   // @ts-expect-error -- The topic is missing.
   await client.start<typeof article>('article', { words: 1 });
 }
+
+const measure = defineTask({
+  ...common,
+  input: z.object({ text: z.string(), unit: z.enum(['word', 'line']).default('word') }),
+  run: async (input, { call }) => ({ ...(await call(counter, input)), at: new Date(0) }),
+});
+
+export const callsTask = defineTask({
+  ...common,
+  input: z.object({}),
+  async run(_input, { call }) {
+    typeOf(await call(measure, { text: 'a' })).is<{ count: number; at: string }>(true);
+    // @ts-expect-error -- the input lacks `text`.
+    await call(measure, {});
+    // @ts-expect-error -- a task takes no approval.
+    await call(measure, { text: 'a' }, { approval: true });
+  },
+});
+
+export const withTask = modelAgent({
+  ...prompted,
+  agents: [measure, { agent: measure, onFailure: 'return' }],
+});

@@ -20,6 +20,7 @@ import type { AttemptScope } from './scope';
 import { reuseBlockedResult } from './blocked-event-loop';
 import type { RecordCache } from '../../storage/record-cache';
 import { isModelAgent } from '../model-agent-mark';
+import type { Task } from '../tasks/define-task';
 
 /** Time in ms after which a voter reports an outage, well before the default time limit of its vote. */
 const VOTER_WAIT = 10_000;
@@ -36,6 +37,8 @@ export interface AgentStores {
 export interface AgentDependencies extends AgentStores {
   /** The team, by name. Absent: agents cannot call other agents. */
   readonly agents?: ReadonlyMap<string, AnyAgent>;
+  /** The tasks that agents can call, by name. Default: none. */
+  readonly tasks?: ReadonlyMap<string, Task> | undefined;
   /** Absent: agents run without circuit breakers. */
   readonly breakers?: Breakers | undefined;
   /** Absent: `context.model`, `context.embeddingModel` and `context.tool` throw. */

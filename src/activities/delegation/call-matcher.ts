@@ -10,6 +10,8 @@ import type { Step } from '../../core/task/plan';
 import { type AgentLike, checkAgents, makeStep } from '../tasks/step';
 import type { HandoffOptions, VoteCallOptions } from './call';
 import { digest } from '../../util/digest';
+import type { Task } from '../tasks/define-task';
+import { isTask } from '../tasks/tasks-by-name';
 
 /** A call that the caller has made. `record`: absent for a new call. */
 export interface MatchedCall {
@@ -67,7 +69,7 @@ export class CallMatcher {
 
   /** Throws CallInvalid. */
   call(
-    who: AgentLike | readonly AgentLike[],
+    who: AgentLike | readonly AgentLike[] | Task,
     given: unknown,
     all: HandoffOptions & VoteCallOptions = {},
   ): MatchedCall {
@@ -82,15 +84,18 @@ export class CallMatcher {
       throw invalidCall(name, '`trusted`', 'true or false', trusted);
     if (own !== undefined && !OWN_ID.test(own))
       throw invalidCall(name, '`id`', 'up to 63 letters, digits, "_" or "-"', own);
+    if (isTask(who)) checkTaskCall(who, options);
     const input = copyAsJson(name, given);
     const agents = 'name' in who ? name : who.map((one) => one.name);
     const untrusted = trusted ? undefined : (this.untrusted ?? (trusted === false ? this.caller : undefined));
     return this.match(
-      { agents, input, own, instruction: options.instruction },
+      { [isTask(who) ? 'task' : 'agents']: agents, input, own, instruction: options.instruction },
       own ?? name,
       untrusted,
       (id) => ({
-        ...makeStep(id, who, undefined, options),
+        ...(isTask(who)
+          ? { id, agent: name, instruction: options.instruction ?? '', run: {} }
+          : makeStep(id, who, undefined, options)),
         ...omitUndefined({ input, conversation, workspace }),
       }),
       omitUndefined({ place, toolCallId }),
@@ -165,6 +170,26 @@ export class CallMatcher {
 
 export function invalidCall(name: string, field: string, expected: string, got: unknown): CadreError {
   return fieldError('CallInvalid', `${field} of the call of ${name}`, expected, got);
+}
+
+/** Throws CallInvalid. */
+function checkTaskCall(
+  { name, run }: Task,
+  { instruction = '', ...others }: { readonly instruction?: string },
+): void {
+  if (run === undefined)
+    throw new CadreError(
+      'CallInvalid',
+      `The task "${name}" cannot be called, because it has no function \`run\``,
+    );
+  if (typeof instruction !== 'string') throw invalidCall(name, '`instruction`', 'a text', instruction);
+  for (const [field, value] of Object.entries(omitUndefined(others)))
+    throw invalidCall(
+      name,
+      `\`${field}\``,
+      'left out for a task: set it on the calls inside that task',
+      value,
+    );
 }
 
 /** Copies an input, so that later changes by the caller do not reach the agent. */

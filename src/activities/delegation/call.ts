@@ -57,12 +57,30 @@ type AsJson<Value> = unknown extends Value
 
 type FieldsAsJson<Value> = { [Key in keyof Value]: AsJson<Value[Key]> };
 
-/**
- * Runs an agent as a step of the current task, and resolves to its output. A list of agents votes on the input.
- * Rejects with StepFailed if the step fails; `details.failed.failure` is the agent's failure.
- */
-export type CallAgent = <const Who extends AgentLike | readonly AgentLike[]>(
-  who: Who,
-  input: InputOfAll<AgentOf<Who>>,
-  options?: Who extends AgentLike ? AgentCallOptions<OutputOf<Who>> : VoteCallOptions,
-) => Promise<AsJson<StepOutputOf<Who>>>;
+/** A task from `defineTask`. Its type has no `run`, because that would refer to this file. */
+interface TaskLike<Input, Result> {
+  readonly name: string;
+  readonly types?: { readonly input: Input; readonly result: Result };
+  readonly act?: never;
+}
+
+export interface CallAgent {
+  /**
+   * Runs a task with `run` as a step of the current one, and resolves to its result. Its calls are steps too, so they
+   * share the budget and the limits, and are undone with the others. Rejects with StepFailed if the task fails.
+   */
+  <Input, Result>(
+    task: TaskLike<Input, Result>,
+    input: NoInfer<Input>,
+    options?: Pick<AgentCallOptions, 'id' | 'instruction' | 'trusted'>,
+  ): Promise<AsJson<Result>>;
+  /**
+   * Runs an agent as a step of the current task, and resolves to its output. A list of agents votes on the input.
+   * Rejects with StepFailed if the step fails; `details.failed.failure` is the agent's failure.
+   */
+  <const Who extends AgentLike | readonly AgentLike[]>(
+    who: Who,
+    input: InputOfAll<AgentOf<Who>>,
+    options?: Who extends AgentLike ? AgentCallOptions<OutputOf<Who>> : VoteCallOptions,
+  ): Promise<AsJson<StepOutputOf<Who>>>;
+}

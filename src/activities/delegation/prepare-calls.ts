@@ -8,9 +8,14 @@ import type { ArtifactStore } from '../../storage/artifact-store';
 import { store } from '../../storage/stored-values';
 import type { AnyAgent } from '../define-agent';
 import { policiesOf } from '../pin';
+import type { Task } from '../tasks/define-task';
+import { functionInput } from '../tasks/function-input';
+import { omitUndefined } from '../../core/omit-undefined';
 
 export interface CallDependencies {
   readonly agents: ReadonlyMap<string, AnyAgent>;
+  /** Absent: no task can be called. */
+  readonly tasks?: ReadonlyMap<string, Task> | undefined;
   readonly artifacts: ArtifactStore;
 }
 
@@ -20,10 +25,10 @@ const INLINE_DEPTH = 50;
 /** Throws CallInvalid or AgentUnknown. `inlineBytes`: the largest inline input for each index of `added`. */
 export async function prepareCalls(
   added: readonly Step[],
-  { agents, artifacts }: CallDependencies,
+  { agents, tasks, artifacts }: CallDependencies,
   inlineBytes: (index: number) => number,
 ): Promise<Pick<Suspension, 'calls' | 'policies'>> {
-  const ofAgents = added.filter(({ wait }) => wait === undefined);
+  const ofAgents = added.filter(({ wait, run }) => wait === undefined && run === undefined);
   const policies = policiesOf(ofAgents.flatMap(agentsOf), agents);
   const names = new Set(agents.keys());
   for (const {
@@ -41,15 +46,30 @@ export async function prepareCalls(
   }
   const calls: Step[] = [];
   for (let start = 0; start < added.length; start += WRITES_AT_ONCE) {
-    const some = added.slice(start, start + WRITES_AT_ONCE).map(async ({ input, ...step }, index) => ({
-      ...step,
-      ...(await inputFields(artifacts, input, inlineBytes(start + index))),
-    }));
+    const some = added.slice(start, start + WRITES_AT_ONCE).map(async (given, index) => {
+      const { input, ...step } = given.run ? await prepareTaskCall(given, tasks) : given;
+      return { ...step, ...(await inputFields(artifacts, input, inlineBytes(start + index))) };
+    });
     calls.push(...(await Promise.all(some)));
   }
   const bytes = jsonBytes(calls);
   if (bytes > STEPS_MAXIMUM_BYTES) throw callsTooLarge(bytes);
   return { calls, policies };
+}
+
+/** Returns the step of a called task with its parsed input. An invalid input fails the step later, so that the caller can catch that. */
+async function prepareTaskCall(step: Step, tasks: CallDependencies['tasks']): Promise<Step> {
+  const task = tasks?.get(step.agent ?? '');
+  if (task?.run === undefined)
+    throw new CadreError(
+      'CallInvalid',
+      `The call "${step.id}" names the task "${step.agent}", which this worker does not have: list it in \`tasks\` of the configuration`,
+    );
+  const { input, parses } = await functionInput(task, step.input).catch(() => ({
+    input: step.input,
+    parses: true as const,
+  }));
+  return { ...step, input, run: omitUndefined({ parses, sharesKnowledge: task.sharesKnowledge }) };
 }
 
 /** Returns the field of a step that has `input`. The key `$output` in it is ordinary data. */

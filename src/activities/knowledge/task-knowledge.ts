@@ -43,9 +43,13 @@ export async function loadTaskKnowledge(
   const loaded = await mapConcurrently(all, READS_AT_ONCE, ({ agent, step }) =>
     loadStep(agent, step, task, artifacts),
   );
-  const steps = loaded.sort((a, b) => a.at - b.at || a.index - b.index);
+  const byPlan = loaded.sort((a, b) => a.index - b.index);
+  const sharing = byPlan.filter(({ at }) => at !== UNSEEN).sort((a, b) => a.at - b.at);
+  // The steps that share knowledge change places, so that they are in the order of their completion.
+  const next = sharing.values();
+  const steps = byPlan.map((step) => (step.at === UNSEEN ? step : (next.next().value as LoadedStep)));
   // A step may have replaced or removed the value of one whose agent has another replica.
-  const remaining = selectRemaining(steps.filter(({ at }) => at !== UNSEEN));
+  const remaining = selectRemaining(sharing);
   const learnedBy = (name: string): Learned => {
     const own = steps.filter(({ agent }) => agent === name);
     return {

@@ -36,7 +36,7 @@ import type { LocalAgent, LocalTeam } from './local-team';
 import { type ActivityCall, type ActivityEnd, Retries } from './retries';
 import type { RunRecord } from './run-record';
 import type { HostActivity, Work } from './work';
-import { type PassOutcome, passEvents, passRequest } from '../../core/delegation/pass';
+import { type PassOutcome, isAbandoned, passEvents, passRequest } from '../../core/delegation/pass';
 import { sourceOfFailure, withSource } from '../../core/source/error-source';
 import type { RowCallRecords } from '../attempt/scope';
 import { outageOf } from '../../core/store-outage';
@@ -74,7 +74,10 @@ const ALWAYS_POSSIBLE: readonly Action['kind'][] = ['reassign', 'pass', 'wait', 
 export class LocalActions {
   readonly clocks = new StepClocks();
   /** Token of the last pass. */
-  private token: string | undefined;
+  /** By the id of the step. */
+  private readonly tokens = new Map<string, string | undefined>();
+  /** Settles when the last pass has ended. As in the workflow, only one runs at a time. */
+  private lastPass: Promise<unknown> = Promise.resolve();
   private readonly errors = new Map<string, unknown>();
   /** Refusals of this run. After a refusal of an earlier run, the breaker knows how much of the wait is left. */
   private readonly refused = new Set<string>();
@@ -153,8 +156,16 @@ export class LocalActions {
   }
 
   /** Runs a pass of the task's function. If the store is down, it pauses and records nothing, so the pass is due again. */
-  async pass(step: Step, work: Work): Promise<void> {
-    const { token, reassigns } = this;
+  pass(step: Step, work: Work): Promise<void> {
+    const passing = this.lastPass.then(() => this.passNow(step, work));
+    this.lastPass = passing.catch(() => undefined);
+    return passing;
+  }
+
+  private async passNow(step: Step, work: Work): Promise<void> {
+    if (step.call && isAbandoned(this.state, step.id)) return;
+    const { tokens, reassigns } = this;
+    const token = tokens.get(step.id);
     const { team, host, calls } = this.options;
     const request = passRequest(this.state, step as AgentStep, { now: Date.now(), token, reassigns });
     let outcome: PassOutcome;
@@ -164,11 +175,11 @@ export class LocalActions {
       const outage = outageOf(error);
       if (outage === undefined || calls?.storeWaits === undefined) throw error;
       telemetry.metrics?.storeFailed(outage.store);
-      this.token = undefined;
+      tokens.delete(step.id);
       return work.pause(PASS_PAUSE);
     }
-    this.token = outcome.token;
-    if (!outcome.missed) this.record(...passEvents(this.state, outcome));
+    tokens.set(step.id, outcome.token);
+    if (!outcome.missed) this.record(...passEvents(this.state, step.id, outcome));
   }
 
   /** Returns the error that the agent of a failed step threw. Only kept if `retries` is `never`. */

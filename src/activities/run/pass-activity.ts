@@ -5,7 +5,7 @@ import { failureInfo, toApplicationFailure } from '../../core/failure-info';
 import { CadreError, type FailureInfo, isCadreError } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';
 import { DAMAGED } from '../../core/store-outage';
-import { INLINE_MAXIMUM_BYTES, type Stored } from '../../core/stored';
+import { INLINE_MAXIMUM_BYTES } from '../../core/stored';
 import { store } from '../../storage/stored-values';
 import { type CallDependencies, prepareCalls } from '../delegation/prepare-calls';
 import type { Task } from '../tasks/define-task';
@@ -26,11 +26,10 @@ export interface PassDependencies extends CallDependencies {
 }
 
 export function passActivity({
-  tasks,
   functions = new FunctionCache(),
   ...dependencies
 }: PassDependencies): PassActivity {
-  const { artifacts } = dependencies;
+  const { artifacts, tasks } = dependencies;
   return async (request, log) => {
     const { from } = request;
     try {
@@ -42,7 +41,7 @@ export function passActivity({
       const deliveries = new Deliveries(running, request, artifacts);
       const problem = await deliveries.execute();
       if (problem !== undefined) throw new CadreError('CodeChanged', problem);
-      const outcome = await reportPass(running, deliveries, dependencies, log);
+      const outcome = await reportPass(running, deliveries, request.position, dependencies, log);
       const token = outcome.output || outcome.failure ? undefined : functions.keep(running);
       const { receipts } = deliveries;
       return { ...outcome, ...omitUndefined({ token }), ...(receipts.length === 0 ? {} : { receipts }) };
@@ -57,6 +56,7 @@ export function passActivity({
 async function reportPass(
   running: TaskFunction,
   deliveries: Deliveries,
+  position: number | undefined,
   dependencies: CallDependencies,
   log: AgentLog | undefined,
 ): Promise<PassOutcome> {
@@ -66,7 +66,7 @@ async function reportPass(
     return { ...toFailedPass(end.error), ...logThrown(log, 'The function of a task threw', end.error) };
   const unfinished = end && orUndefined(deliveries.unfinished());
   const added = matcher.added.splice(0);
-  const first = matcher.count - added.length + 1;
+  const first = position ?? matcher.count - added.length + 1;
   const prepared = await prepareCalls(added, dependencies, (index) => inlineBytesAt(first + index));
   if (end === undefined) {
     const { delivered } = deliveries;
@@ -77,15 +77,13 @@ async function reportPass(
   // The log shows the calls that the function did not await as cancelled.
   const suspension = { ...prepared, since, delivered: [], ...omitUndefined({ unfinished }) };
   const unawaited = added.length === 0 && unfinished === undefined ? {} : { suspension };
-  return { ...unawaited, output: await storeResult(running.task, end.value, dependencies) };
+  const inlineBytes = position === undefined ? INLINE_MAXIMUM_BYTES : inlineBytesAt(position);
+  const what = `The result of the task "${running.task}"`;
+  return { ...unawaited, output: await store(dependencies.artifacts, end.value ?? null, inlineBytes, what) };
 }
 
 function orUndefined(list: string[]): string[] | undefined {
   return list.length === 0 ? undefined : list;
-}
-
-function storeResult(task: string, value: unknown, { artifacts }: CallDependencies): Promise<Stored> {
-  return store(artifacts, value ?? null, INLINE_MAXIMUM_BYTES, `The result of the task "${task}"`);
 }
 
 function toFailedPass(error: unknown, parks: Pick<FailureInfo, 'needsPerson'> = {}): PassOutcome {

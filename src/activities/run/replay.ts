@@ -21,7 +21,7 @@ export async function replay(
   const run = task?.run;
   if (task === undefined || run === undefined)
     throw new CadreError('CodeChanged', `${who} has no function \`run\` on this worker`);
-  const running = new TaskFunction(past.task, past.seed, past.since, past.calls, now);
+  const running = new TaskFunction(past.task, past.seed, past.since, past.calls, now, past.called);
   const changed = async (missing: CallRecord): Promise<CadreError> => {
     const end = running.end();
     const instead =
@@ -33,7 +33,9 @@ export async function replay(
     return new CadreError('CodeChanged', `${error.message}. ${hint}`);
   };
   const given = past.input && (await loadFor(running, past.input, artifacts));
-  const input = past.parses ? await parseAgain(task, given) : given;
+  // The invalid input of a called task fails its step.
+  const parse = past.called && past.calls.length === 0 ? checkedTaskInput : parseAgain;
+  const input = past.parses ? await parse(task, given) : given;
   await running.start((context) => run(input, { ...context, ...scopeFields(past) }));
   const open = new Map(past.calls.filter(({ spare }) => !spare).map((record) => [record.id, record]));
   for (const { step, at } of past.delivered) {

@@ -15,6 +15,7 @@ import type { ReceiveOptions, RunContext } from './run-context';
 import { Bursts } from './bursts';
 import { type UnrecordedRead, warnOfRead } from './unrecorded-reads';
 import type { ScopeFields } from '../../core/task-scope';
+import type { Replay } from '../../core/delegation/pass';
 
 export type Settled = { readonly value: unknown } | { readonly error: unknown };
 
@@ -57,8 +58,11 @@ export class TaskFunction {
     recorded: readonly CallRecord[],
     /** The time of this execution's start, in ms since 1970. */
     private readonly replayedAt: number,
+    called?: Replay['called'],
   ) {
-    this.matcher = new CallMatcher(RUN_STEP, '', recorded);
+    this.matcher = called
+      ? new CallMatcher(called.step, `${called.step}.`, recorded, called.untrusted)
+      : new CallMatcher(RUN_STEP, '', recorded);
     this.clock = since;
   }
 

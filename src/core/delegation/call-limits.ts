@@ -3,10 +3,10 @@ import { CadreError } from '../failures';
 import { jsonBytes } from '../json';
 import { INLINE_MINIMUM_BYTES, PLAN_MAXIMUM_STEPS, type Step } from '../task/plan';
 import { type TaskState, pivotPassed, stepState } from '../task/state';
-import { callStep, callersOf, isClosed } from './call-tree';
+import { callStep, callersOf, isClosed, isMainFunction } from './call-tree';
 
 export const CALLS_MAXIMUM = PLAN_MAXIMUM_STEPS;
-/** Maximum number of agents above a delegate. */
+/** Maximum number of agents and called tasks above a delegate. */
 const DEPTH_MAXIMUM = 5;
 export const STEPS_MAXIMUM_BYTES = 640 * 1024;
 const FIRST_INLINE_BYTES = 16 * 1024;
@@ -45,10 +45,15 @@ export function callsProblem(
   const taken = fresh.find(({ id }) => Object.hasOwn(state.steps, id));
   if (taken !== undefined)
     return invalid(`Two steps have the id "${taken.id}": give the call another \`id\``);
-  const depth = callersOf(state, caller).filter(({ run }) => run === undefined).length + 1;
+  const depth = callersOf(state, caller).filter((step) => !isMainFunction(step)).length + 1;
   if (depth > DEPTH_MAXIMUM)
     return invalid(
       `Expected at most ${DEPTH_MAXIMUM} levels of delegation, got ${depth} at step "${caller}"`,
+    );
+  const pivot = added.find(({ kind }) => kind === 'pivot');
+  if (pivot !== undefined && callStep(state, caller) !== undefined)
+    return invalid(
+      `Step "${pivot.id}" is a pivot in a called task, so the steps of its caller could not be undone: call the pivot from the outermost task`,
     );
   return pivotProblem(state, added);
 }

@@ -8,7 +8,7 @@ import type { Stored } from '../stored';
 import type { Step } from '../task/plan';
 import { type TaskState, actorOf, policyOf, stepState } from '../task/state';
 import { callStep, callerState, callsOf, openCalls } from './call-tree';
-import { type CallRecord, RUN_STEP, type TaskMessage } from './types';
+import type { CallRecord, TaskMessage } from './types';
 
 /** Returns the result of a call, or undefined while it is open. A reached budget is no result: it stops the task. */
 export function callResult(state: TaskState, step: Step, reassigns: boolean): CallRecord['result'] {
@@ -42,6 +42,11 @@ export function callRecord(state: TaskState, step: Step, reassigns: boolean): Ca
 
 function isTrusted(state: TaskState, step: Step, hasFailed: boolean): boolean {
   if (step.wait) return hasFailed || step.wait.message === undefined;
+  // A function gets text only from its caller and from its calls.
+  if (step.run)
+    return callsOf(state, step.id).every((one) =>
+      isTrusted(state, one, stepState(state, one.id).kind === 'failed'),
+    );
   // The failure of a caller may quote any of its delegates.
   if (hasFailed && callsOf(state, step.id).length > 0) return false;
   const agent = actorOf(state, step);
@@ -84,11 +89,11 @@ export function canContinue(state: TaskState, caller: Step, reassigns: boolean):
   return results.some(Boolean) || awaitedMessages(state, open).length > 0;
 }
 
-/** Returns the unread messages that one of the `open` calls waits for. */
+/** Returns the unread messages that one of a caller's `open` calls waits for. */
 export function awaitedMessages(state: TaskState, open: readonly Step[]): TaskMessage[] {
   const { mailbox } = state;
   if (mailbox === undefined) return [];
-  const lost = new Set(callerState(state, RUN_STEP)?.lost);
+  const lost = new Set(callerState(state, open[0]?.call?.by ?? '')?.lost);
   const names = new Set(open.map(({ wait }) => wait?.message));
   return mailbox.unread.filter(({ name }) => names.has(name) && !lost.has(name));
 }

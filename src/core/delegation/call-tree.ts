@@ -1,7 +1,7 @@
 /** Reads from a task's state which step called which, and which calls still matter. */
 import type { Plan, Step } from '../task/plan';
 import { type TaskState, stepState } from '../task/state';
-import { type CallerState, type Delivery, RUN_STEP } from './types';
+import type { CallerState, Delivery } from './types';
 
 interface Tree {
   readonly steps: Map<string, Step>;
@@ -80,9 +80,10 @@ export function hasEnded(state: TaskState, id: string): boolean {
   return now.kind === 'completed' || (now.kind === 'failed' && now.failure.short === undefined);
 }
 
-/** Returns true for a call that had no result when the function of the task returned. */
+/** Returns true for a call that had no result when the function that made it returned. */
 export function wasUnfinished(state: TaskState, id: string): boolean {
-  return callerState(state, RUN_STEP)?.unfinished?.includes(id) === true;
+  const by = callStep(state, id)?.call?.by;
+  return by !== undefined && callerState(state, by)?.unfinished?.includes(id) === true;
 }
 
 /** Returns true if a task that completes must undo the step: it, or a caller above it, did not complete in time. */
@@ -91,6 +92,11 @@ export function isDiscarded(state: TaskState, id: string): boolean {
   if (stepState(state, id).kind !== 'completed' || call?.spare || wasUnfinished(state, id)) return true;
   // The function of the task is still running when a pivot completes.
   return (
-    call !== undefined && treeOf(state).steps.get(call.by)?.run === undefined && isDiscarded(state, call.by)
+    call !== undefined && !isMainFunction(treeOf(state).steps.get(call.by)) && isDiscarded(state, call.by)
   );
+}
+
+/** Returns true for the function of the task itself, and false for that of a called task. */
+export function isMainFunction(step: Step | undefined): boolean {
+  return step?.run !== undefined && step.call === undefined;
 }

@@ -11,7 +11,7 @@ import { type TaskState, stepState } from '../task/state';
 import { failureEvent, suspensionEvent } from '../task/step-events';
 import { omitUndefined } from '../omit-undefined';
 import { awaitedMessages, callRecord, inputOfCall } from './call-results';
-import { callerState, callsOf, openCalls } from './call-tree';
+import { callerState, callsOf, isClosed, openCalls } from './call-tree';
 import { type CallRecord, type CallerState, RUN_STEP, type TaskMessage } from './types';
 import { type TaskScope, scopeOf } from '../task-scope';
 import { type SourceField, withSource } from '../source/error-source';
@@ -24,11 +24,15 @@ export interface PassRequest {
   /** Calls with a new result, in the order in which they ended. */
   readonly ended: readonly CallRecord[];
   readonly messages: readonly TaskMessage[];
+  /** Present for a called task: the number of the task's steps, which limits the size of inline values. */
+  readonly position?: number;
 }
 
 /** The data with which a function runs from its start to the point at which it was suspended. */
 export interface Replay extends CallerState, TaskScope {
   readonly task: string;
+  /** Present for a called task: its step, and the first step whose untrusted output may be in its input. */
+  readonly called?: { readonly step: string; readonly untrusted?: string };
   readonly input?: Stored;
   readonly parses?: true;
   readonly seed: string;
@@ -66,38 +70,48 @@ export function passRequest(
     .filter(({ result }) => result !== undefined)
     .sort((a, b) => (order.get(a.id) ?? 0) - (order.get(b.id) ?? 0));
   const isSuspended = token !== undefined && stepState(state, step.id).kind === 'suspended';
+  const seed = state.calls?.seed ?? state.root;
   const from = isSuspended
     ? token
     : {
         task: step.agent,
         ...omitUndefined({ input: inputOfCall(step), parses: step.run?.parses }),
         ...scopeOf(state),
-        seed: state.calls?.seed ?? state.root,
+        seed: step.call ? `${seed}/${step.id}` : seed,
+        ...(step.call && { called: { step: step.id, ...omitUndefined({ untrusted: step.call.untrusted }) } }),
         ...(callerState(state, step.id) ?? { since: now, delivered: [] }),
         calls: callsOf(state, step.id).map((call) => callRecord(state, call, reassigns)),
       };
-  return { now, from, ended, messages: awaitedMessages(state, open) };
+  const position = step.call && state.plan?.steps.length;
+  return { now, from, ended, messages: awaitedMessages(state, open), ...omitUndefined({ position }) };
 }
 
-/** Returns the events of a pass, in order. */
+/** Returns true for a called task that its caller no longer waits for. A pass that was under way has no effect. */
+export function isAbandoned(state: TaskState, step: string): boolean {
+  return isClosed(state, step) || stepState(state, step).kind === 'cancelled';
+}
+
+/** Returns the events of a pass of `step`, in order. */
 export function passEvents(
   state: TaskState,
+  step: string,
   { receipts = [], suspension, output, failure, ...thrown }: PassOutcome,
 ): TaskEvent[] {
+  if (step !== RUN_STEP && isAbandoned(state, step)) return [];
   const events = receipts.flatMap((receipt) => receiptEvents(state, receipt));
   if (suspension !== undefined) {
-    const event = suspensionEvent(state, RUN_STEP, suspension);
+    const event = suspensionEvent(state, step, suspension);
     events.push(event);
     if (event.type !== 'stepSuspended') return events;
   }
-  if (output !== undefined) events.push({ type: 'stepCompleted', step: RUN_STEP, output });
-  if (failure !== undefined) events.push(withSource(failureEvent(state, RUN_STEP, failure), thrown));
+  if (output !== undefined) events.push({ type: 'stepCompleted', step, output });
+  if (failure !== undefined) events.push(withSource(failureEvent(state, step, failure), thrown));
   return events;
 }
 
-/** Returns the event of a pass that could not run. The function is not at fault, so the task is not undone. */
-export function lostPassEvent(failure: FailureInfo): TaskEvent {
-  return { type: 'stepParked', step: RUN_STEP, failure };
+/** Returns the events of a pass that could not run. The function is not at fault, so the task is not undone. */
+export function lostPassEvents(state: TaskState, step: string, failure: FailureInfo): TaskEvent[] {
+  return step !== RUN_STEP && isAbandoned(state, step) ? [] : [{ type: 'stepParked', step, failure }];
 }
 
 function receiptEvents({ mailbox }: TaskState, { id, step, problem }: Receipt): TaskEvent[] {

@@ -6,15 +6,18 @@ import type { FailureInfo } from '../failures';
 import type { Stored } from '../stored';
 import type { StoredFolder } from '../stored-folder';
 
-/** Id of the step that stands for the function `run` of a task. */
+/** Id of the step for the function `run` of a task. A task that it calls has the id of that call. */
 export const RUN_STEP = 'run';
 
 /** The fields of a step that only Cadre sets. Plans of users and planners cannot contain them. */
 export interface InternalStepFields {
   /** Present if another step added this one. */
   readonly call?: CallOrigin;
-  /** Present if the step is the function of the task that `agent` names. `parses`: the input is not parsed yet. */
-  readonly run?: { readonly parses?: true };
+  /**
+   * Present if the step is the function of the task that `agent` names: the first step, or a called task. `parses`: the
+   * input is not parsed yet. `sharesKnowledge`: the option of a called task.
+   */
+  readonly run?: { readonly parses?: true; readonly sharesKnowledge?: true };
   /** Present if the step waits, without an agent. */
   readonly wait?: Wait;
   /** Replaces `input` if that is large, or looks like a reference to an output. */

@@ -8,14 +8,22 @@
 import type { Stored } from '../stored';
 import { type StepState, type TaskState, stepState } from './state';
 import { type ChangesReference, type LearnedStep, type StepOrder, isChangesReference } from './step-changes';
+import { callersOf } from '../delegation/call-tree';
 
 export function orderOf({ learning }: TaskState, step: string): StepOrder | undefined {
   return learning !== undefined && Object.hasOwn(learning.steps, step) ? learning.steps[step] : undefined;
 }
 
+/** The option of a called task applies to the steps inside it. */
+function sharesKnowledge(state: TaskState, step: string): boolean {
+  return (
+    state.plan?.sharesKnowledge === true || callersOf(state, step).some(({ run }) => run?.sharesKnowledge)
+  );
+}
+
 /** Fixes what `step` sees, unless an earlier attempt has done that. */
 export function withViewFixed(state: TaskState, step: string): TaskState {
-  if (state.plan?.sharesKnowledge !== true || orderOf(state, step) !== undefined) return state;
+  if (!sharesKnowledge(state, step) || orderOf(state, step) !== undefined) return state;
   const { count = 0, steps } = state.learning ?? {};
   return { ...state, learning: { count, steps: { ...steps, [step]: { saw: count } } } };
 }
@@ -41,7 +49,7 @@ export function withLearned(state: TaskState, step: string, knowledge: Stored | 
  * does not share knowledge.
  */
 export function listLatestLearned(state: TaskState, step: string): LearnedStep[] | undefined {
-  if (state.plan?.sharesKnowledge !== true) return undefined;
+  if (!sharesKnowledge(state, step)) return undefined;
   const { count = 0, steps = {} } = state.learning ?? {};
   const end = orderOf(state, step)?.saw ?? count;
   const seen = Object.entries(steps).flatMap(([id, { at = end, saw }]) => {

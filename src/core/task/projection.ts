@@ -73,11 +73,12 @@ import { usageField } from '../usage';
 import { readBallotStep } from './vote';
 import { omitUndefined } from '../omit-undefined';
 import { messageEvent } from '../delegation/waits';
-import { lostPassEvent, passEvents } from '../delegation/pass';
+import { lostPassEvents, passEvents } from '../delegation/pass';
 import { isClosed, callsOf } from '../delegation/call-tree';
 import { withSource } from '../source/error-source';
 import { hasProgressed } from '../handed-back';
 import { completedEvent } from './take-back';
+import { RUN_STEP } from '../delegation/types';
 
 /** An event with its log entry. */
 export type LoggedTaskEvent = LogEntry & TaskEvent;
@@ -483,10 +484,11 @@ export class TaskProjection {
   private *readPass(
     fact: HistoryFact & { kind: 'localActivityCompleted' | 'localActivityFailed' },
   ): Generator<Reading> {
+    const step = stepOfSummary(fact.summary) ?? RUN_STEP;
     const events =
       fact.kind === 'localActivityFailed'
-        ? [lostPassEvent(fact.failure)]
-        : passEvents(this.current, fact.result ?? {});
+        ? lostPassEvents(this.current, step, fact.failure)
+        : passEvents(this.current, step, fact.result ?? {});
     for (const event of events) yield { event, actor: 'task', cause: this.lastOutcome ?? this.begun };
   }
 

@@ -4,10 +4,12 @@ import type { AnyAgent } from '../../activities/define-agent';
 import type { AgentCallOptions } from '../../activities/delegation/call';
 import { refuseUnknown } from '../../activities/policy-fields';
 import { isRecord } from '../../core/json';
+import type { Task } from '../../activities/tasks/define-task';
+import { isTask } from '../../activities/tasks/tasks-by-name';
 
-/** An agent that a model can call, with options for these calls. */
+/** An agent or a task that a model can call, with options for these calls. A task takes no `approval` or `policy`. */
 export interface Delegate extends Pick<AgentCallOptions, 'approval' | 'policy' | 'trusted'> {
-  readonly agent: AnyAgent;
+  readonly agent: AnyAgent | Task;
   /** `fail` (default): a failure of the agent fails the caller. `return`: the model gets the error and continues. */
   readonly onFailure?: 'fail' | 'return';
 }
@@ -16,12 +18,16 @@ export interface Delegate extends Pick<AgentCallOptions, 'approval' | 'policy' |
 export type Delegates = ReadonlyMap<string, Delegate & { readonly isHandoff: boolean }>;
 
 const FIELDS = ['agent', 'onFailure', 'approval', 'policy', 'trusted'] satisfies (keyof Delegate)[];
+const TASK_FIELDS = ['agent', 'onFailure', 'trusted'] satisfies (keyof Delegate)[];
 const TOOL_NAME_LENGTH = 64;
 
 /** Throws ConfigInvalid or PolicyInvalid. `tools`: the names of the agent's other tools. */
 export function readDelegates(
   name: string,
-  lists: { readonly agents?: readonly (AnyAgent | Delegate)[]; readonly handoffs?: readonly AnyAgent[] },
+  lists: {
+    readonly agents?: readonly (AnyAgent | Task | Delegate)[];
+    readonly handoffs?: readonly AnyAgent[];
+  },
   tools: readonly string[],
 ): Delegates {
   const delegates = new Map<string, Delegate & { readonly isHandoff: boolean }>();
@@ -33,8 +39,10 @@ export function readDelegates(
       const delegate = readDelegate(
         name,
         `${field}[${index}]`,
-        isHandoff || isAgent(given) ? { agent: given } : given,
+        isHandoff || isAgent(given) || isTask(given) ? { agent: given } : given,
       );
+      if (isHandoff && isTask(given))
+        throw invalid(name, `${field}[${index}]`, 'an agent: put a task into `agents`', given.name);
       const tool = `${isHandoff ? 'transfer_to_' : ''}${delegate.agent.name}`.slice(0, TOOL_NAME_LENGTH);
       if (delegates.has(tool) || tools.includes(tool))
         throw invalid(name, `${field}[${index}]`, 'an agent whose name no other tool has', tool);
@@ -45,20 +53,23 @@ export function readDelegates(
 }
 
 function readDelegate(name: string, field: string, given: unknown): Delegate {
-  if (!isRecord(given) || !isAgent(given['agent']))
+  if (!isRecord(given) || !(isAgent(given['agent']) || isTask(given['agent'])))
     throw invalid(
       name,
       field,
-      'an agent, such as a result of `modelAgent`',
+      'an agent, such as a result of `modelAgent`, or a task',
       isRecord(given) ? given['agent'] : given,
     );
-  refuseUnknown(name, field, given, FIELDS);
+  const { agent } = given;
+  if (isTask(agent) && agent.run === undefined)
+    throw invalid(name, field, 'a task with a function `run`', agent.name);
+  refuseUnknown(name, field, given, isTask(agent) ? TASK_FIELDS : FIELDS);
   const { onFailure = 'fail' } = given;
   if (onFailure !== 'fail' && onFailure !== 'return')
     throw invalid(name, `${field}.onFailure`, "'fail' or 'return'", onFailure);
   return given as unknown as Delegate;
 }
 
-function isAgent(value: unknown): value is AnyAgent {
+export function isAgent(value: unknown): value is AnyAgent {
   return isRecord(value) && 'resolvedPolicy' in value;
 }

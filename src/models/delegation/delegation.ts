@@ -24,7 +24,7 @@ import { isWithWorkspace } from '../../core/stored-folder';
 const DROPPED = '\n[It has changed nothing in the workspace.]';
 
 interface Handoff {
-  readonly agent: AnyAgent;
+  readonly agent: Delegate['agent'];
   /** The input may have the workspace, which delegates of the same answer can still change. */
   readonly readInput: () => unknown;
   readonly place: string | undefined;
@@ -99,7 +99,7 @@ export class Delegation {
     return this.run.callStep(agent, readInput(), options, undefined).output;
   }
 
-  private choose(agent: AnyAgent, readInput: () => unknown, slot: ToolSlot | undefined): string {
+  private choose(agent: Delegate['agent'], readInput: () => unknown, slot: ToolSlot | undefined): string {
     this.handoff ??= { agent, readInput, place: slot && handoffPlace(slot.place) };
     return `${this.handoff.agent.name} continues the conversation.`;
   }
@@ -140,7 +140,7 @@ export class Delegation {
   }
 
   /** An agent without a workspace passes that of its caller on, but cannot return the changes. */
-  private describeLostFiles({ name }: AnyAgent, output: unknown): string | undefined {
+  private describeLostFiles({ name }: Delegate['agent'], output: unknown): string | undefined {
     const given = this.run.workspace ? undefined : this.context.workspace;
     if (given === undefined || !isWithWorkspace(output) || output.workspace.artifact === given.artifact)
       return undefined;
@@ -149,7 +149,7 @@ export class Delegation {
     return `[${rationale}.]`;
   }
 
-  private shown({ name }: AnyAgent, isTrusted: boolean, text: string): string {
+  private shown({ name }: Delegate['agent'], isTrusted: boolean, text: string): string {
     const short = truncateBytes(text, RESULT_BYTES);
     if (isTrusted) return short;
     this.run.readsAgent();

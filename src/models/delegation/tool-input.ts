@@ -15,7 +15,7 @@ const REQUEST = { type: 'string', description: 'The request, with all facts that
  * exactly one folder, that is the caller's `workspace`, and the model does not see the field.
  */
 export function toolInput(
-  agent: AnyAgent,
+  agent: Pick<AnyAgent, 'input'>,
   isHandoff: boolean,
   workspace?: { readonly version: StoredFolder },
 ): { readonly inputSchema: Schema; readonly inputOf: (given: unknown) => unknown } {

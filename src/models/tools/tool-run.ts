@@ -182,7 +182,12 @@ export class ToolRun {
   }
 
   /** Runs an agent as a step of the task. The result never comes if the attempt is suspended. */
-  callStep(agent: AgentLike, input: unknown, options: HandoffOptions, slot: ToolSlot | undefined): StepCall {
+  callStep(
+    agent: Pick<AgentLike, 'name'>,
+    input: unknown,
+    options: HandoffOptions,
+    slot: ToolSlot | undefined,
+  ): StepCall {
     this.throwIfEnded();
     const trust = this.hasReadUntrusted ? { trusted: false } : {};
     const toolCallId = turnOfTask(this.context.task) && slot?.call.toolCallId;

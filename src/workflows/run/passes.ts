@@ -1,9 +1,13 @@
-/** Runs the passes of a task's function as local activities. History does not store their inputs. */
+/**
+ * Runs the passes of a task's functions as local activities. History does not store their inputs. Only one pass runs
+ * at a time, so that two functions cannot take the same message.
+ */
 import { CancellationScope, proxyLocalActivities } from '@temporalio/workflow';
 import {
   type PassOutcome,
   type PassRequest,
-  lostPassEvent,
+  isAbandoned,
+  lostPassEvents,
   passEvents,
   passRequest,
 } from '../../core/delegation/pass';
@@ -16,7 +20,10 @@ import type { TaskRecord } from '../task/task-record';
 type Activities = { [PASS_ACTIVITY](request: PassRequest): Promise<PassOutcome> };
 
 export class Passes {
-  private token: string | undefined;
+  /** By the id of the step. */
+  private readonly tokens = new Map<string, string | undefined>();
+  /** Settles when the last pass has ended. Undefined while none runs. */
+  private last: Promise<void> | undefined;
 
   constructor(
     private readonly task: TaskRecord,
@@ -25,21 +32,38 @@ export class Passes {
 
   /** Runs one pass and records its events. After a cache miss the state is the same, and the next pass replays. */
   async run(step: AgentStep): Promise<void> {
-    const { task, token, reassigns } = this;
-    const { [PASS_ACTIVITY]: pass } = proxyLocalActivities<Activities>({
-      startToCloseTimeout: '5 minutes',
-      scheduleToCloseTimeout: '30 minutes',
-      // About two minutes, for an outage of the store. The activity ends other failures sooner.
-      retry: { initialInterval: 100, maximumInterval: 2000, maximumAttempts: 60 },
-      summary: `${step.id}: ${step.agent}`,
-    });
-    const request = passRequest(task.state, step, { now: Date.now(), token, reassigns });
+    const { task, reassigns, last } = this;
+    let end = (): void => undefined;
+    const turn = (this.last = new Promise((resolve) => (end = resolve)));
     try {
-      const outcome = await CancellationScope.nonCancellable(() => inOrder(pass(request)));
-      this.token = outcome.token;
-      for (const event of passEvents(task.state, outcome)) task.record(event);
+      if (last !== undefined) {
+        await last;
+        if (CancellationScope.current().consideredCancelled || isAbandoned(task.state, step.id)) return;
+      }
+      const request = passRequest(task.state, step, {
+        now: Date.now(),
+        token: this.tokens.get(step.id),
+        reassigns,
+      });
+      const outcome = await CancellationScope.nonCancellable(() => inOrder(startPass(step, request)));
+      this.tokens.set(step.id, outcome.token);
+      for (const event of passEvents(task.state, step.id, outcome)) task.record(event);
     } catch (error) {
-      task.record(lostPassEvent(failureInfo(error)));
+      for (const event of lostPassEvents(task.state, step.id, failureInfo(error))) task.record(event);
+    } finally {
+      if (this.last === turn) this.last = undefined;
+      end();
     }
   }
+}
+
+function startPass(step: AgentStep, request: PassRequest): Promise<PassOutcome> {
+  const { [PASS_ACTIVITY]: pass } = proxyLocalActivities<Activities>({
+    startToCloseTimeout: '5 minutes',
+    scheduleToCloseTimeout: '30 minutes',
+    // About two minutes, for an outage of the store. The activity ends other failures sooner.
+    retry: { initialInterval: 100, maximumInterval: 2000, maximumAttempts: 60 },
+    summary: `${step.id}: ${step.agent}`,
+  });
+  return pass(request);
 }
