@@ -1,4 +1,5 @@
 // Tasks that `run` and agents call.
+import { join } from 'node:path';
 import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import { type CadreError, defineConfig, defineTask, modelAgent, step } from '../../src';
@@ -9,6 +10,7 @@ import { agent } from '../support/agents';
 import { playing } from '../support/folders';
 import { longTest } from '../support/long';
 import { book, broken, echo, hang, lead, mail, origin, safe, stepIs, useStage, world } from './stage';
+import { startServerCadre } from '../support/server-cadre';
 
 const model = modelOfFile();
 const bodies: ((context: RunContext) => unknown)[] = [];
@@ -32,6 +34,13 @@ const trip = defineTask({
     return call(book, `${city} 2`);
   },
 });
+const keyed = defineTask({
+  name: 'keyed',
+  description: 'Has a generated default',
+  input: z.object({ key: z.string().default(randomUUID) }),
+  run: async ({ key }, { call }) => (await call(safe, key), call(broken, key, { compensate: false })),
+});
+const namesake = defineTask({ ...common, name: 'echo', run: () => 1 });
 const planned = defineTask({ ...common, name: 'planned', plan: () => step(echo, 1) });
 const unlisted = defineTask({ ...common, name: 'unlisted', run: () => 1 });
 const counter = agent(
@@ -45,7 +54,7 @@ const planner = modelAgent({
   model: 'openai/gpt-6-luna',
   agents: [trip],
 });
-const team = { agents: [counter, planner], tasks: [inner, sharing, trip, planned] };
+const team = { agents: [counter, planner], tasks: [inner, sharing, trip, keyed, namesake, planned] };
 const messageOf = (error: unknown): string => (error as Error).message;
 
 describe.each([
@@ -139,6 +148,7 @@ describe('with default settings', () => {
       /input of the task "trip".*city/s,
     );
     expect(await refusal(({ call }) => call(planned, 1))).toContain('has no function `run`');
+    expect(await refusal(({ call }) => call(namesake, 1))).toContain('an agent has the same name');
     expect(await refusal(({ call }) => call(unlisted, 1))).toContain('list it in `tasks`');
     expect(await refusal(({ call }) => call(inner, 0, { approval: true } as never))).toContain(
       'left out for a task',
@@ -163,6 +173,13 @@ describe('with default settings', () => {
       return [before, await call(inner, checks)];
     });
     expect(result).toEqual([[], ['reader']]);
+  });
+
+  test('a fork keeps the generated default of a called task', async () => {
+    const failed = await start(({ call }) => call(keyed, {}));
+    await end(failed);
+    world.isBroken = false;
+    expect(await end(client().task((await client().fork(failed.id)).id))).toBe('fixed');
   });
 
   test('agents and models call tasks', async () => {
@@ -228,6 +245,34 @@ test('after any crash, failure or cancellation, all or none of the bookings rema
     check: ({ outcome }) => booked.size === (outcome === 'completed' ? 4 : 0),
   });
   expect(passed).toBeGreaterThan(20);
+});
+
+test('crashTest lets a timer in a called task win its race', async () => {
+  const race = body(({ call, sleep }) =>
+    Promise.race([call(safe, 'agent'), sleep('1 hour').then(() => 'timer')]),
+  );
+  const outer = defineTask({ ...common, name: 'outer', run: (_, { call }) => call(inner, race) });
+  const results = new Set<unknown>();
+  const config = defineConfig({ embedded: false, agents: [safe], tasks: [outer, inner] });
+  await crashTest('outer', 1, { config, check: ({ result }) => void results.add(result) });
+  expect([...results]).toEqual(expect.arrayContaining(['agent', 'timer']));
+});
+
+longTest('a task that sleeps inside a Saga completes although its history is long', async () => {
+  const cadre = await startServerCadre([lead, echo], {
+    tasks: [inner],
+    workflowsPath: join(__dirname, 'saga-workflows.ts'),
+    settings: [{ key: 'limit.historyCount.suggestContinueAsNew', value: 20 }],
+  });
+  const naps = body(
+    async ({ call, sleep }) => (await call(echo, 1), await sleep(100), await sleep(100), 'rested'),
+  );
+  world.lead = (_input, { call }) => call(inner, naps);
+  try {
+    expect(await (await cadre.client.startWorkflow('trips', {})).result()).toEqual(['rested', 'rested']);
+  } finally {
+    await cadre.close();
+  }
 });
 
 test.each([

@@ -25,9 +25,10 @@ const INLINE_DEPTH = 50;
 /** Throws CallInvalid or AgentUnknown. `inlineBytes`: the largest inline input for each index of `added`. */
 export async function prepareCalls(
   added: readonly Step[],
-  { agents, tasks, artifacts }: CallDependencies,
+  dependencies: CallDependencies,
   inlineBytes: (index: number) => number,
 ): Promise<Pick<Suspension, 'calls' | 'policies'>> {
+  const { agents, artifacts } = dependencies;
   const ofAgents = added.filter(({ wait, run }) => wait === undefined && run === undefined);
   const policies = policiesOf(ofAgents.flatMap(agentsOf), agents);
   const names = new Set(agents.keys());
@@ -47,7 +48,7 @@ export async function prepareCalls(
   const calls: Step[] = [];
   for (let start = 0; start < added.length; start += WRITES_AT_ONCE) {
     const some = added.slice(start, start + WRITES_AT_ONCE).map(async (given, index) => {
-      const { input, ...step } = given.run ? await prepareTaskCall(given, tasks) : given;
+      const { input, ...step } = given.run ? await prepareTaskCall(given, dependencies) : given;
       return { ...step, ...(await inputFields(artifacts, input, inlineBytes(start + index))) };
     });
     calls.push(...(await Promise.all(some)));
@@ -58,12 +59,18 @@ export async function prepareCalls(
 }
 
 /** Returns the step of a called task with its parsed input. An invalid input fails the step later, so that the caller can catch that. */
-async function prepareTaskCall(step: Step, tasks: CallDependencies['tasks']): Promise<Step> {
+async function prepareTaskCall(step: Step, { agents, tasks }: CallDependencies): Promise<Step> {
   const task = tasks?.get(step.agent ?? '');
   if (task?.run === undefined)
     throw new CadreError(
       'CallInvalid',
       `The call "${step.id}" names the task "${step.agent}", which this worker does not have: list it in \`tasks\` of the configuration`,
+    );
+  // A step names only its actor, so the agent's policy and trust would apply to the task.
+  if (agents.has(task.name))
+    throw new CadreError(
+      'CallInvalid',
+      `The task "${task.name}" cannot be called, because an agent has the same name: rename one`,
     );
   const { input, parses } = await functionInput(task, step.input).catch(() => ({
     input: step.input,

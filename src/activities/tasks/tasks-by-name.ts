@@ -25,6 +25,7 @@ export function taskNamed(tasks: ReadonlyMap<string, Task>, name: string): Task 
 export function isTask(value: unknown): value is Task {
   return (
     isRecord(value) &&
+    !('act' in value) &&
     (typeof (value['run'] ?? value['plan']) === 'function' || typeof value['workflow'] === 'string')
   );
 }

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Client } from '@temporalio/client';
 import { hasEnded } from '../../core/delegation/call-tree';
-import type { TaskMessage } from '../../core/delegation/types';
+import { type TaskMessage, RUN_STEP } from '../../core/delegation/types';
 import {
   MESSAGES_MAXIMUM,
   MESSAGE_ID,
@@ -15,7 +15,7 @@ import { MESSAGE_SIGNAL } from '../../core/names';
 import type { Stored } from '../../core/stored';
 import { formatPhase } from '../../core/task/details';
 import { TaskProjection } from '../../core/task/projection';
-import { type TaskState, isOpen } from '../../core/task/state';
+import { type TaskState, isOpen, planStep } from '../../core/task/state';
 import { type FileStore, storeFiles } from '../../storage/store-file';
 import { store } from '../../storage/stored-values';
 import { isNotFound } from '../connection/grpc-status';
@@ -114,7 +114,7 @@ export function refusalReason({ state, isNamed }: Recipient): string | undefined
   const mayHaveRun =
     plan === undefined ? isNamed && !own : !own && plan.steps.some(({ run }) => run !== undefined);
   if (!mayHaveRun) return 'only a task with a function `run` can receive messages';
-  if (plan?.steps.every(({ id, run }) => run === undefined || hasEnded(state, id)))
+  if (planStep(state, RUN_STEP)?.run !== undefined && hasEnded(state, RUN_STEP))
     return 'its function `run` has ended';
   if ((mailbox?.ids.length ?? 0) < MESSAGES_MAXIMUM) return undefined;
   return `the task has reached its limit of ${MESSAGES_MAXIMUM} messages. Start a new task, and put several items into one message`;

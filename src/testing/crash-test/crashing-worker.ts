@@ -130,8 +130,8 @@ export class CrashingWorker {
         this.dependencies.onPoint('recorded', { step: event.step });
       if (event.type === 'approvalRequested' && this.stepOf(event.step)?.approval?.answerWithin !== undefined)
         this.dependencies.onPoint(APPROVAL, { step: event.step });
-      if (event.type === 'stepSuspended' && event.step === RUN_STEP)
-        for (const step of racingTimers(this.dependencies.log.state))
+      if (event.type === 'stepSuspended' && this.stepOf(event.step)?.run !== undefined)
+        for (const step of racingTimers(this.dependencies.log.state, event.step))
           this.dependencies.onPoint(TIMER, { step });
     }
   }

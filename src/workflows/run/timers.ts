@@ -10,9 +10,10 @@ import { isDraining } from '../task/draining';
 const RECHECK_INTERVALS = [5000, 60 * 60 * 1000] as const;
 const rechecks = new WeakMap<Step, number>();
 
-/** Resolves when the wait has ended, or the task must continue as new. */
-export function runWait(task: TaskRecord, { id, wait }: Step): Promise<void> {
-  const ended = (): Promise<void> => condition(() => !isWaiting(task.state, id) || isDraining(task));
+/** Resolves when the wait has ended, or the task must continue as new. `drains`: false in workflow code, which decides that itself. */
+export function runWait(task: TaskRecord, { id, wait }: Step, drains: boolean): Promise<void> {
+  const ended = (): Promise<void> =>
+    condition(() => !isWaiting(task.state, id) || (drains && isDraining(task)));
   return wait?.until === undefined ? ended() : withTimer(task, wait.until - Date.now(), waitTimer(id), ended);
 }
 

@@ -253,7 +253,7 @@ export class StepScheduler {
     if (step.vote !== undefined)
       return this.runVote(step, chooseInlineMaximum(this.state, step, inlineMaximum));
     if (step.wait !== undefined) {
-      const waiting = runWait(this.task, step);
+      const waiting = runWait(this.task, step, within === undefined);
       return row?.withoutSlot(waiting) ?? waiting;
     }
     const passes =

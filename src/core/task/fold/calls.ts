@@ -4,6 +4,7 @@ import { omitUndefined } from '../../omit-undefined';
 import type { TaskEvent } from '../event';
 import { type StepState, type TaskState, stepState } from '../state';
 import { type Changes, type Put, withAttempt, withPhaseOfQuestions, withStep } from './changes';
+import type { Step } from '../plan';
 
 export const CALL_CHANGES: Changes<
   'stepSuspended' | 'stepRechecked' | 'messageArrived' | 'messageIgnored' | 'messageRead' | 'messageRejected'
@@ -40,7 +41,7 @@ function suspended(state: TaskState, event: TaskEvent & { type: 'stepSuspended' 
   );
   for (const step of added) {
     const spare = callStep(state, step.id);
-    steps[spare === undefined ? steps.length : steps.indexOf(spare)] = step;
+    steps[spare === undefined ? steps.length : steps.indexOf(spare)] = withEarlierInput(step, spare);
     if (stepState(next, step.id).kind !== 'completed')
       next = withStep(next, step.id, { kind: step.wait ? 'suspended' : 'waiting' }, put);
   }
@@ -60,6 +61,12 @@ function suspended(state: TaskState, event: TaskEvent & { type: 'stepSuspended' 
     },
   };
   return delivered.reduce((settled, { step }) => settleCalls(settled, step, put), next);
+}
+
+/** A called task that is called again keeps its parsed input, because its calls may depend on a generated default. */
+function withEarlierInput(step: Step, spare: Step | undefined): Step {
+  if (spare?.run === undefined || step.call === undefined || spare.call?.key !== step.call.key) return step;
+  return { ...spare, call: step.call };
 }
 
 /**
