@@ -1,13 +1,15 @@
 /**
  * Opens, shares and closes connections to MCP servers.
  *
- * 1. All agents of a process share one connection per server. The first call opens it.
+ * 1. All agents of a process share one connection per server. The first call opens it. If the credentials may
+ *    depend on the user, there is one connection per server and scope (context and tenant). A connection never
+ *    changes its scope.
  * 2. After a connection failed, new calls open another one. Calls that are in progress continue on the old
  *    connection.
  * 3. A connection without calls is closed after a minute. Server programs end with the process at the latest.
  * 4. Errors never contain secrets.
+ * 5. At most 256 connections of users stay open without calls. The least recently used one is closed first.
  */
-import type { AuthProvider } from '@modelcontextprotocol/client';
 import { optionalPackage } from '../../activities/optional-package';
 import { orAborted } from '../../core/or-aborted';
 import { CadreError, isCadreError } from '../../core/failures';
@@ -15,12 +17,17 @@ import { canonicalJson, valueAt } from '../../core/json';
 import { failureInfo } from '../../core/failure-info';
 import { lastCharacters, oneLine } from '../../core/one-line';
 import { Secrets } from '../../core/secrets';
+import { type TaskScope, scopeFields } from '../../core/task-scope';
 import { HIDDEN, OAuthWatch } from './mcp-oauth';
+import { dependsOnScope, loadAuthProvider } from './mcp-scope';
 import type { McpAddress, McpProgram, McpServer } from './mcp-server';
 import { omitUndefined } from '../../core/omit-undefined';
 import { digest } from '../../util/digest';
 
 const IDLE_MILLISECONDS = 60_000;
+/** More than a worker's 100 concurrent steps, whose connections are idle during model calls. */
+const IDLE_SCOPED_MAXIMUM = 256;
+const SESSION_END_MILLISECONDS = 10_000;
 /** Starting a program may include its download. */
 const OPENING_MILLISECONDS = 60_000;
 /** Maximum size of one HTTP response. For programs, the MCP client has its own limit of 10 MB. */
@@ -34,6 +41,8 @@ type Client = InstanceType<Awaited<ReturnType<typeof load>>['Client']>;
 
 interface Connection {
   readonly key: string;
+  /** Undefined if all users share the connection. */
+  readonly scope: TaskScope | undefined;
   readonly opening: Promise<Client>;
   readonly secrets: Secrets;
   /** Present if the server has an `authProvider`. */
@@ -51,6 +60,8 @@ export interface McpUse {
 
 export class McpConnections {
   private readonly open = new Map<string, Connection>();
+  /** Idle connections that have a scope, the least recently used first. */
+  private readonly idleScoped = new Set<Connection>();
   private readonly programs = new Set<number>();
   private readonly closing = new Set<Promise<void>>();
   private readonly endPrograms = (): void => {
@@ -58,22 +69,31 @@ export class McpConnections {
   };
 
   /** `idle`: time in ms after which an unused connection is closed. */
-  constructor(private readonly idle = IDLE_MILLISECONDS) {}
+  constructor(
+    private readonly idle = IDLE_MILLISECONDS,
+    private readonly idleScopedMaximum = IDLE_SCOPED_MAXIMUM,
+  ) {}
 
   /**
-   * Runs `work` with a connection to `server` and returns its result. Throws ToolsUnavailable if the server
-   * cannot be reached, ConfigInvalid if the MCP client is not installed or the server needs a login, the
-   * reason of `signal` if it aborts, and otherwise an Error with the message of the failure.
+   * Runs `work` with a connection to `server` for `scope`, and returns its result. Throws ToolsUnavailable if
+   * the server cannot be reached, ConfigInvalid if the MCP client is not installed or the server needs a login,
+   * the reason of `signal` if it aborts, and otherwise an Error with the message of the failure.
    */
   async use<Result>(
     name: string,
     server: McpServer,
+    scope: TaskScope,
     signal: AbortSignal,
     work: (use: McpUse) => Promise<Result>,
   ): Promise<Result> {
     signal.throwIfAborted();
-    const connection = this.connectionTo(name, server);
+    const connection = this.connectionTo(
+      name,
+      server,
+      dependsOnScope(server) ? scopeFields(scope) : undefined,
+    );
     connection.users += 1;
+    this.idleScoped.delete(connection);
     clearTimeout(connection.timer);
     try {
       const client = await orAborted(connection.opening, signal);
@@ -94,16 +114,19 @@ export class McpConnections {
     await Promise.all(this.closing);
   }
 
-  private connectionTo(name: string, server: McpServer): Connection {
-    const key = keyOf(server);
+  private connectionTo(name: string, server: McpServer, scope: TaskScope | undefined): Connection {
+    const key = keyOf(server, scope);
     const standing = this.open.get(key);
     if (standing !== undefined) return standing;
     const secrets = secretsOf(server);
     const said = { text: '' };
     const oauth = 'url' in server && server.authProvider !== undefined ? new OAuthWatch(secrets) : undefined;
-    const opening = this.connect(server, { secrets, oauth }, said, () => this.retire(connection));
+    const opening = this.connect(name, server, { scope, secrets, oauth }, said, () =>
+      this.retire(connection),
+    );
     const connection: Connection = {
       key,
+      scope,
       opening: opening.catch((error: unknown) => {
         this.retire(connection);
         throw oauth?.failure(error, name) ?? unavailable(error, name, secrets, said.text);
@@ -119,8 +142,9 @@ export class McpConnections {
   }
 
   private async connect(
+    name: string,
     server: McpServer,
-    { secrets, oauth }: Pick<Connection, 'secrets' | 'oauth'>,
+    { scope = {}, secrets, oauth }: Pick<Connection, 'scope' | 'secrets' | 'oauth'>,
     said: { text: string },
     onClose: () => void,
   ): Promise<Client> {
@@ -138,8 +162,10 @@ export class McpConnections {
     const transport =
       'url' in server
         ? new StreamableHTTPClientTransport(new URL(server.url), {
-            fetch: fetchWith(server, secrets, oauth),
-            ...omitUndefined({ authProvider: server.authProvider as AuthProvider | undefined }),
+            fetch: fetchWith(server, scope, secrets, oauth),
+            ...omitUndefined({
+              authProvider: await loadAuthProvider(name, server, scope, OPENING_MILLISECONDS),
+            }),
           })
         : await this.program(server, secrets, said);
     // oxlint-disable-next-line unicorn/prefer-add-event-listener -- the client has no such method.
@@ -205,13 +231,20 @@ export class McpConnections {
     if (connection.failed) return this.shut(connection);
     connection.timer = setTimeout(() => this.shut(connection), this.idle);
     connection.timer.unref();
+    if (connection.scope !== undefined) this.idleScoped.add(connection);
+    const [oldest] = this.idleScoped;
+    if (oldest !== undefined && this.idleScoped.size > this.idleScopedMaximum) this.shut(oldest);
   }
 
   private shut(connection: Connection): void {
     clearTimeout(connection.timer);
+    this.idleScoped.delete(connection);
     this.retire(connection);
     const closed = connection.opening
-      .then((client) => client.close())
+      .then(async (client) => {
+        if (connection.scope !== undefined) await endSession(client);
+        await client.close();
+      })
       .catch(() => undefined)
       .finally(() => this.closing.delete(closed));
     this.closing.add(closed);
@@ -236,8 +269,15 @@ export function closeMcpServers(): Promise<void> {
 const NUMBERS = new WeakMap<object, number>();
 let lastNumber = 0;
 
-function keyOf(server: McpServer): string {
-  if ('url' in server) return `${server.url} ${numberOf(server.headers)} ${numberOf(server.authProvider)}`;
+function keyOf(server: McpServer, scope: TaskScope | undefined): string {
+  if ('url' in server) {
+    return canonicalJson([
+      server.url,
+      numberOf(server.headers),
+      numberOf(server.authProvider),
+      scope ?? null,
+    ]);
+  }
   const { command, args = [], env = {}, cwd = '' } = server;
   return digest(canonicalJson([command, args, env, cwd]));
 }
@@ -248,6 +288,15 @@ function numberOf(option: object | undefined): number {
   if (known !== undefined) return known;
   NUMBERS.set(option, (lastNumber += 1));
   return lastNumber;
+}
+
+/** Asks the server to end the session, if there is one. Otherwise it would keep one for each past user. */
+async function endSession({ transport }: Client): Promise<void> {
+  const { StreamableHTTPClientTransport } = await load();
+  if (!(transport instanceof StreamableHTTPClientTransport)) return;
+  await orAborted(transport.terminateSession(), AbortSignal.timeout(SESSION_END_MILLISECONDS)).catch(
+    () => undefined,
+  );
 }
 
 function secretsOf(server: McpServer): Secrets {
@@ -275,6 +324,7 @@ function withoutInherited(inherited: readonly string[]): Record<string, string> 
 
 function fetchWith(
   { url: address, headers: own }: McpAddress,
+  scope: TaskScope,
   secrets: Secrets,
   oauth: OAuthWatch | undefined,
 ): typeof fetch {
@@ -288,7 +338,7 @@ function fetchWith(
       if (init?.body instanceof URLSearchParams) return oauth.requestToken(target.href, init.body, send);
       if (target.origin !== new URL(address).origin) return send();
     }
-    for (const [name, value] of Object.entries((await own?.()) ?? {})) {
+    for (const [name, value] of Object.entries((await own?.(scopeFields(scope))) ?? {})) {
       if (oauth !== undefined && name.toLowerCase() === 'authorization') {
         throw new CadreError(
           'ConfigInvalid',

@@ -31,11 +31,19 @@ const REFUSALS: readonly unknown[] = [
 ];
 const REASON_MAXIMUM_LENGTH = 200;
 
+interface TokenResponse {
+  readonly response: Response;
+  readonly text: string;
+}
+
+/** Refreshes in progress on all connections, since one user can have several. The refresh token is in the key. */
+const REFRESHES = new Map<string, Promise<TokenResponse>>();
+
 export class OAuthWatch {
   /** True if the last token request failed for a temporary reason. */
   private outage = false;
-  /** Token requests in progress, by their URL and form. */
-  private readonly pending = new Map<string, Promise<Response>>();
+  /** Other token requests in progress, by their URL and form. Their forms can be equal for different users. */
+  private readonly pending = new Map<string, Promise<TokenResponse>>();
 
   constructor(private readonly secrets: Secrets) {}
 
@@ -59,9 +67,14 @@ export class OAuthWatch {
   async requestToken(url: string, form: URLSearchParams, send: () => Promise<Response>): Promise<Response> {
     this.readFields(Object.fromEntries(form));
     const key = `${url} ${form.toString()}`;
-    const response = this.pending.get(key) ?? this.exchange(send).finally(() => this.pending.delete(key));
-    this.pending.set(key, response);
-    return (await response).clone();
+    const pending = form.get('refresh_token') ? REFRESHES : this.pending;
+    const request =
+      pending.get(key) ??
+      send()
+        .then(async (response) => ({ response, text: await response.text() }))
+        .finally(() => pending.delete(key));
+    pending.set(key, request);
+    return this.readResponse(request);
   }
 
   /** Returns the failure of the step if `error` means that the server refuses the credentials. */
@@ -81,13 +94,11 @@ export class OAuthWatch {
     );
   }
 
-  private async exchange(send: () => Promise<Response>): Promise<Response> {
-    const { response, text } = await send()
-      .then(async (sent) => ({ response: sent, text: await sent.text() }))
-      .catch((error: unknown) => {
-        this.outage = true;
-        throw error;
-      });
+  private async readResponse(request: Promise<TokenResponse>): Promise<Response> {
+    const { response, text } = await request.catch((error: unknown) => {
+      this.outage = true;
+      throw error;
+    });
     this.outage = response.status >= 500 || response.status === 429;
     try {
       this.readFields(JSON.parse(text));

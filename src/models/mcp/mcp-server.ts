@@ -4,6 +4,7 @@ import type { Duration } from '@temporalio/common';
 import { invalid } from '../../activities/agent-fields';
 import { durationMs, refuseUnknown } from '../../activities/policy-fields';
 import { isRecord } from '../../core/json';
+import type { ScopeFields } from '../../core/task-scope';
 import { RESULT_BYTES } from '../cut-bytes';
 import { checkRights } from '../tools/model-tools';
 import type { ToolRights } from '../tools/tool-types';
@@ -48,19 +49,31 @@ export interface McpProgram extends CommonFields {
 /** The class of `dpop` has private fields, so its types for ES modules and for CommonJS are incompatible. */
 type PortableOAuthProvider = Omit<OAuthClientProvider, 'dpop'> & { dpop?(): unknown };
 
-/** A server that speaks MCP over HTTP (Streamable HTTP). */
+type TokenProvider = AuthProvider | PortableOAuthProvider;
+
+/**
+ * A server that speaks MCP over HTTP (Streamable HTTP). If `headers` or `authProvider` is a function with a
+ * parameter, only steps with the same `context` and `tenant` share a connection.
+ */
 export interface McpAddress extends CommonFields {
   /** An http or https URL. */
   readonly url: string;
   /**
-   * Returns headers for a request. Called for each request. The values are treated as secrets. Default: none.
+   * Returns headers for a request. Called for each request, with the step's `context` and `tenant`. The values
+   * are treated as secrets. Default: none.
+   *
+   * @example
+   * headers: async ({ context }) => ({ Authorization: `Bearer ${await loadToken(context.user.id)}` })
    */
-  readonly headers?: () => Readonly<Record<string, string>> | Promise<Readonly<Record<string, string>>>;
+  readonly headers?: (
+    scope: ScopeFields,
+  ) => Readonly<Record<string, string>> | Promise<Readonly<Record<string, string>>>;
   /**
    * Supplies and renews the tokens of a server that needs OAuth. Tokens are treated as secrets. If the server
-   * needs an interactive login, the step fails with ConfigInvalid. Default: none.
+   * needs an interactive login, the step fails with ConfigInvalid. A function returns the provider for the
+   * step's `context` and `tenant`, and is called once per connection. Default: none.
    */
-  readonly authProvider?: AuthProvider | PortableOAuthProvider;
+  readonly authProvider?: TokenProvider | ((scope: ScopeFields) => TokenProvider | Promise<TokenProvider>);
 }
 
 export type McpServer = McpProgram | McpAddress;
@@ -72,6 +85,9 @@ const COMMON = ['tools', 'pinned', 'timeout', 'maxResultBytes'] satisfies (keyof
 const PROGRAM = [...COMMON, 'command', 'args', 'env', 'cwd'] satisfies (keyof McpProgram)[];
 const ADDRESS = [...COMMON, 'url', 'headers', 'authProvider'] satisfies (keyof McpAddress)[];
 const RIGHTS = ['effect', 'allowWritesAfterUntrusted', 'approval'] satisfies (keyof McpToolRights)[];
+
+export const AUTH_PROVIDERS =
+  'an object with the method `token`, or an OAuthClientProvider of the MCP client';
 
 const NAME = /^[A-Za-z0-9_-]{1,32}$/;
 const TIMEOUT_MILLISECONDS = 60_000;
@@ -130,13 +146,13 @@ function checkAddress(agent: string, of: string, server: McpAddress): void {
   if (headers !== undefined && typeof headers !== 'function') {
     throw invalid(agent, `${of}.headers`, 'a function that returns headers', typeof headers);
   }
-  if (authProvider !== undefined && !isAuthProvider(authProvider)) {
-    const expected = 'an object with the method `token`, or an OAuthClientProvider of the MCP client';
+  if (authProvider !== undefined && typeof authProvider !== 'function' && !isAuthProvider(authProvider)) {
+    const expected = `${AUTH_PROVIDERS}, or a function that returns one`;
     throw invalid(agent, `${of}.authProvider`, expected, typeof authProvider);
   }
 }
 
-function isAuthProvider(value: unknown): boolean {
+export function isAuthProvider(value: unknown): boolean {
   const has = (method: string): boolean => isRecord(value) && typeof value[method] === 'function';
   return has('token') || (has('tokens') && has('clientInformation'));
 }

@@ -11,6 +11,7 @@ import type { AgentContext } from '../../activities/agent-context';
 import { CadreError } from '../../core/failures';
 import { assertNever, canonicalJson, isRecord, jsonBytes } from '../../core/json';
 import { oneLine } from '../../core/one-line';
+import type { TaskScope } from '../../core/task-scope';
 import { aiSdk } from '../ai-sdk';
 import { truncateBytes } from '../cut-bytes';
 import { CONNECTIONS } from './mcp-connections';
@@ -72,7 +73,7 @@ export async function openMcpTools(
         description: tool.description,
         inputSchema: jsonSchema(tool.inputSchema as JSONSchema7),
         execute: (input: unknown, { cadre }: ToolOptions) =>
-          call(name, server, tool.name, input, cadre.signal),
+          call(name, server, context, tool.name, input, cadre.signal),
       } as unknown as AiTool;
       const said = server.tools === 'all' ? {} : (server.tools[tool.name] ?? {});
       // `call` has already truncated the result by the server's `maxResultBytes`.
@@ -86,8 +87,9 @@ function recordedList(
   agent: string,
   name: string,
   server: McpServer,
-  { calls, signal }: AgentContext,
+  context: AgentContext,
 ): Promise<readonly ToolDescription[]> {
+  const { calls, signal } = context;
   const { tools, pinned = null } = server;
   return calls.run({
     kind: 'tool',
@@ -95,7 +97,7 @@ function recordedList(
     trace: false,
     request: { server: name, tools: tools === 'all' ? tools : Object.keys(tools), pinned },
     run: async () => {
-      const list = await CONNECTIONS.use(name, server, signal, async ({ client, secrets }) => {
+      const list = await CONNECTIONS.use(name, server, context, signal, async ({ client, secrets }) => {
         const given = await client.listTools(undefined, {
           signal,
           timeout: timeoutOf(server),
@@ -220,13 +222,14 @@ function offeredDecision(server: string, list: readonly ToolDescription[]) {
 async function call(
   name: string,
   server: McpServer,
+  scope: TaskScope,
   tool: string,
   input: unknown,
   signal: AbortSignal,
 ): Promise<string> {
   if (!isRecord(input)) throw new Error('Expected the input to be an object');
   const timeout = timeoutOf(server);
-  const { failed, text } = await CONNECTIONS.use(name, server, signal, async ({ client, secrets }) => {
+  const { failed, text } = await CONNECTIONS.use(name, server, scope, signal, async ({ client, secrets }) => {
     const result = await client.callTool(
       { name: tool, arguments: input },
       { signal, timeout, maxTotalTimeout: timeout },

@@ -6,7 +6,7 @@ jest.mock('@modelcontextprotocol/client', () => {
 
 test('a missing client package is a failure with the install command', async () => {
   const { signal } = new AbortController();
-  const use = new McpConnections().use('files', { command: 'any', tools: 'all' }, signal, () =>
+  const use = new McpConnections().use('files', { command: 'any', tools: 'all' }, {}, signal, () =>
     Promise.resolve(),
   );
   await expect(use).rejects.toMatchObject({

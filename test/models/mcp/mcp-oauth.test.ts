@@ -110,16 +110,33 @@ test('a token that expires during a step is refreshed for parallel calls', async
   expect(server.grants.slice(0, 2)).toEqual(['refresh_token', 'refresh_token']);
 });
 
-test('concurrent refreshes use the refresh token once', async () => {
-  const watch = new OAuthWatch(new Secrets());
-  const send = jest.fn(async () => Response.json({ access_token: 'new' }));
-  const refresh = async (): Promise<unknown> =>
-    (await watch.requestToken(server.url, new URLSearchParams({ refresh_token: 'old' }), send)).json();
-  expect(await Promise.all([refresh(), refresh()])).toEqual([
-    { access_token: 'new' },
-    { access_token: 'new' },
+/** Requests a token as a new connection does. Returns the response, and what that connection hides of it. */
+async function requestToken(form: Record<string, string>, send: () => Promise<Response>): Promise<string[]> {
+  const secrets = new Secrets();
+  const response = await new OAuthWatch(secrets).requestToken(server.url, new URLSearchParams(form), send);
+  const { access_token: token } = (await response.json()) as OAuthTokens;
+  return [token, secrets.hide(token)];
+}
+
+test('concurrent refreshes use the refresh token once, also on different connections', async () => {
+  const send = jest.fn(async () => Response.json({ access_token: 'new-token' }));
+  expect(await Promise.all([1, 2].map(() => requestToken({ refresh_token: 'old' }, send)))).toEqual([
+    ['new-token', '[hidden]'],
+    ['new-token', '[hidden]'],
   ]);
   expect(send).toHaveBeenCalledTimes(1);
+});
+
+test('connections with equal forms for client credentials get their own tokens', async () => {
+  const requests = ['token-of-ada', 'token-of-bob'].map((token) =>
+    requestToken({ grant_type: 'client_credentials' }, async () => Response.json({ access_token: token })),
+  );
+  expect((await Promise.all(requests)).map(([token]) => token)).toEqual(['token-of-ada', 'token-of-bob']);
+});
+
+test('a function can return an OAuth provider, whose tokens are refreshed and hidden', async () => {
+  expect(await run({ authProvider: async (_scope) => loggedIn() })).toMatchObject(FOUND);
+  expect(server.grants).toEqual(['refresh_token']);
 });
 
 test('a revoked login fails without a retry, before the model is called', async () => {

@@ -186,7 +186,7 @@ describe('an MCP program', () => {
   test('is closed after a while without use', async () => {
     const connections = new McpConnections(50);
     const { signal } = new AbortController();
-    const list = () => connections.use('files', program(), signal, ({ client }) => client.listTools());
+    const list = () => connections.use('files', program(), {}, signal, ({ client }) => client.listTools());
     await list();
     await list();
     expect(seen()).toEqual(['started']);

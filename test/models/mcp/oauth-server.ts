@@ -97,7 +97,7 @@ export class OAuthServer {
   }
 }
 
-function serve(answer: (request: Request) => Promise<Response>): Server {
+export function serve(answer: (request: Request) => Promise<Response>): Server {
   const server = createServer((request, response) => {
     void (async () => {
       const body = await buffer(request);
