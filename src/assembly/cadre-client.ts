@@ -155,7 +155,7 @@ export class CadreClient extends DeprecatedMethods {
       return new UserKnowledge(this.artifacts, {
         namespace,
         cadre,
-        tenant: given.tenant as string | undefined,
+        tenant: given.tenant,
         field,
         id,
       });

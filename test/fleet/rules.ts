@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Fault } from './faults';
 import type { Ended } from './people';
-import { type Part, countCalls, flatten, formatFact, listNotes, predictTree } from './program';
+import { type Job, type Part, countCalls, flatten, formatFact, listNotes, predictTree } from './program';
 import type { Dossier, ModelCall } from './world';
 
 /** Longest stall in ms that must not repeat a model call. */

@@ -82,7 +82,7 @@ test('after a crash at any point, and after a delegate, each change of a tool co
   const seen: unknown[] = [];
   await crashTest('work', null, {
     config,
-    check: (end) => (end.outcome === 'completed' && void seen.push(end.result)) || true,
+    check: (end) => void (end.outcome === 'completed' && seen.push(end.result)),
   });
   expect([seen.length > 10, new Set(seen)]).toEqual([true, new Set([3])]);
 });
@@ -101,7 +101,9 @@ describe('memory', () => {
     'fails the step before any call if the context is %j',
     async (context) => {
       model.calls.length = 0;
-      await expect(callAgent(counter({ memory: { per: 'user' } }), 'go', { context: context as never })).rejects.toMatchObject({
+      await expect(
+        callAgent(counter({ memory: { per: 'user' } }), 'go', { context: context as never }),
+      ).rejects.toMatchObject({
         message: expect.stringContaining("`user` in the task's `context`"),
         nonRetryable: true,
       });

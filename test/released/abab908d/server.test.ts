@@ -207,7 +207,7 @@ describe.each(Object.keys(STORES) as StoreName[])('%s', (store) => {
         { task: 'report', state: 'paused' },
       ]);
       // The server starts the tasks that were due since the data was stored. Their ids end with the time.
-      expect([listed[0]?.lastTask, seen.scheduled].sort()[0]).toBe(seen.scheduled);
+      expect((listed[0]?.lastTask ?? '') >= seen.scheduled).toBe(true);
     });
 
     test('the open task of a schedule continues', async () => {
