@@ -1,5 +1,6 @@
 /** Each call of the tool `count` reports the counter and increments it, so a lost or repeated change shows. */
 import { type Guarantee, NO_CRASH, NO_RESUME, type ScenarioContext, step } from './guarantee';
+import { until } from '../../support/cli';
 
 const NO_SAGA = 'A saga has no `sharesKnowledge`. Use a task with `run` or `plan`.';
 export const NO_SHARING = {
@@ -27,13 +28,15 @@ async function expectSaved(
 
 /** Lets the fault happen in a tool call, after its change. */
 export const sharesAfterFault: Guarantee['scenario'] = async (context) => {
-  const { start, service, fault } = context;
+  const { start, service, fault, client, cell } = context;
   service.reply('b saw 3', 'hang');
   const run = await start(STEPS, SHARES);
   await service.received('b saw 3');
   await fault();
   expect(await run.outcome()).toEqual({ result: 'written' });
   expect(service.counts).toEqual([...COUNTS, 'b saw 3']);
+  // A frozen worker may hold the replica's workflow. Until that times out, a read lacks the changes.
+  await until(async () => (await client.knowledge.read('collector')).crdts.some(({ name }) => name === cell));
   await expectSaved(context, 4);
 };
 
