@@ -19,7 +19,7 @@ import { lastCharacters, oneLine } from '../../core/one-line';
 import { Secrets } from '../../core/secrets';
 import { type TaskScope, scopeFields } from '../../core/task-scope';
 import { HIDDEN, OAuthWatch } from './mcp-oauth';
-import { dependsOnScope, loadAuthProvider } from './mcp-scope';
+import { dependsOnScope, loadAuthProvider, loadHeaders } from './mcp-scope';
 import type { McpAddress, McpProgram, McpServer } from './mcp-server';
 import { omitUndefined } from '../../core/omit-undefined';
 import { digest } from '../../util/digest';
@@ -323,7 +323,7 @@ function withoutInherited(inherited: readonly string[]): Record<string, string> 
 }
 
 function fetchWith(
-  { url: address, headers: own }: McpAddress,
+  server: McpAddress,
   scope: TaskScope,
   secrets: Secrets,
   oauth: OAuthWatch | undefined,
@@ -336,9 +336,9 @@ function fetchWith(
       // The authorization server does not get the headers of the MCP server.
       const target = new URL(url instanceof Request ? url.url : url);
       if (init?.body instanceof URLSearchParams) return oauth.requestToken(target.href, init.body, send);
-      if (target.origin !== new URL(address).origin) return send();
+      if (target.origin !== new URL(server.url).origin) return send();
     }
-    for (const [name, value] of Object.entries((await own?.(scopeFields(scope))) ?? {})) {
+    for (const [name, value] of Object.entries((await loadHeaders(server, scope)) ?? {})) {
       if (oauth !== undefined && name.toLowerCase() === 'authorization') {
         throw new CadreError(
           'ConfigInvalid',

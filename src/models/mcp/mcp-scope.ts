@@ -13,13 +13,23 @@ export function dependsOnScope(server: McpServer): boolean {
   return 'url' in server && [server.headers, server.authProvider].some(mayReadArguments);
 }
 
+/** Calls `headers`. A function of earlier releases, such as `(token = KEY) => ...`, must keep its default. */
+export function loadHeaders(
+  { headers }: McpAddress,
+  scope: TaskScope,
+): ReturnType<NonNullable<McpAddress['headers']>> {
+  if (headers === undefined) return {};
+  return mayReadArguments(headers)
+    ? headers(scopeFields(scope))
+    : (headers as () => ReturnType<typeof headers>)();
+}
+
 /** Reads the source code, because `length` is also 0 for `(...all) => f(...all)` and `({ tenant } = {}) => ...`. */
 function mayReadArguments(option: unknown): boolean {
   if (typeof option !== 'function') return false;
   const source = Function.prototype.toString.call(option);
-  return (
-    option.length > 0 || !/^[\w$\s]*\(\s*\)/.test(source) || /\barguments\b|\[native code\]/.test(source)
-  );
+  const needsNone = /^[\w$\s]*\(\s*(\)|[\w$]+\s*=)/.test(source);
+  return option.length > 0 || !needsNone || /\barguments\b|\[native code\]/.test(source);
 }
 
 /** Returns the auth provider for `scope`. Throws ConfigInvalid if the server's function returns none. */

@@ -9,7 +9,7 @@ import { McpServer, WebStandardStreamableHTTPServerTransport } from '@modelconte
 import { CadreError } from '../../../src/core/failures';
 import type { ScopeFields } from '../../../src/core/task-scope';
 import { McpConnections, closeMcpServers } from '../../../src/models/mcp/mcp-connections';
-import { dependsOnScope } from '../../../src/models/mcp/mcp-scope';
+import { dependsOnScope, loadHeaders } from '../../../src/models/mcp/mcp-scope';
 import type { McpAddress } from '../../../src/models/mcp/mcp-server';
 import { modelAgent } from '../../../src/models/model-agent';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
@@ -145,6 +145,15 @@ test.each([
 ])('the function %s may depend on the user: %s', (source, expected) => {
   const options = { headers: runInThisContext(`(${source})`) as typeof headers };
   expect(dependsOnScope(address(options))).toBe(expected);
+});
+
+test('a parameter with a default value keeps it', async () => {
+  const earlier = (token = 'key') => ({ Authorization: token });
+  const server = address({ headers: earlier as never });
+  expect([dependsOnScope(server), await loadHeaders(server, scopeOf('ada'))]).toEqual([
+    false,
+    { Authorization: 'key' },
+  ]);
 });
 
 test('a function that changes its argument does not change the user of the connection', async () => {
