@@ -36,11 +36,11 @@ export const MEMORY: readonly Guarantee[] = [
   {
     name: 'Memory',
     claim:
-      "A user's facts are saved before the task or batch ends. Later prompts have them, except for other users and tenants.",
+      "A user's facts are saved before the task or batch ends. Later steps have them, except for other users and tenants.",
     except,
-    shortPaths: ['row', 'thread'],
+    shortPaths: ['row'],
     async scenario(context) {
-      const { start, service, cell } = context;
+      const { start, service, cell, path } = context;
       service.reply('b call 2', 'fail');
       expect(await (await start(STEPS, asUser(cell))).outcome()).toEqual({ result: 'written' });
       await expectSaved(context, ['a', 'b']);
@@ -50,7 +50,9 @@ export const MEMORY: readonly Guarantee[] = [
         expect(await run.outcome()).toHaveProperty('result');
         return (await service.received(`${id} call 1`)).system;
       };
-      expect(await readInstructions('c', asUser(cell))).toContain('fact of a');
+      // An input from workflow code is untrusted, so its facts arrive only through `recall`.
+      const shown = path === 'code' ? 'Search them with `recall`' : 'fact of a';
+      expect(await readInstructions('c', asUser(cell))).toContain(shown);
       expect(await readInstructions('d', asUser(`other-${cell}`))).not.toContain('fact of');
       expect(await readInstructions('e', { ...asUser(cell), tenant: 'other' })).not.toContain('fact of');
       await expectSaved(context, ['a', 'b', 'c']);

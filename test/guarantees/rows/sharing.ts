@@ -17,10 +17,14 @@ const COUNTS = ['a saw 0', 'a saw 1', 'b saw 2', 'b saw 3'];
 
 /** Checks the value of the counter that a later task reads. */
 async function expectSaved(
-  { start, service }: ScenarioContext,
+  { start, service, client, cell, path }: ScenarioContext,
   count: number,
   agent = 'collector',
 ): Promise<void> {
+  // A read lacks the changes until a worker has run the replica's workflow, which a killed or frozen one may hold.
+  const hasChanges = async (): Promise<boolean> =>
+    (await client.knowledge.read(agent)).crdts.some(({ name }) => name === cell);
+  if (path !== 'call') await until(() => hasChanges().catch(() => false));
   const run = await start([step('y'), step('z', agent)]);
   expect(await run.outcome()).toEqual({ result: 'written' });
   expect(service.counts.slice(-2)).toEqual([`z saw ${count}`, `z saw ${count + 1}`]);
@@ -28,15 +32,13 @@ async function expectSaved(
 
 /** Lets the fault happen in a tool call, after its change. */
 export const sharesAfterFault: Guarantee['scenario'] = async (context) => {
-  const { start, service, fault, client, cell } = context;
+  const { start, service, fault } = context;
   service.reply('b saw 3', 'hang');
   const run = await start(STEPS, SHARES);
   await service.received('b saw 3');
   await fault();
   expect(await run.outcome()).toEqual({ result: 'written' });
   expect(service.counts).toEqual([...COUNTS, 'b saw 3']);
-  // A frozen worker may hold the replica's workflow. Until that times out, a read lacks the changes.
-  await until(async () => (await client.knowledge.read('collector')).crdts.some(({ name }) => name === cell));
   await expectSaved(context, 4);
 };
 
