@@ -129,6 +129,7 @@ async function main() {
       onOpen: { fallback: 'echo' },
       retry: { initialInterval: 10 },
     }),
+    { ...agent('limited', (input) => input), throttle: { perSecond: 0.2 } },
     agent('local', (input) => input, { local: true }),
     {
       ...agent('caller', (_input, context) => called(context)),
@@ -270,6 +271,10 @@ async function main() {
       },
     },
     refused: { goal: 'wait for a breaker', plan: { steps: [step('a', 'guarded')] } },
+    throttled: {
+      goal: 'wait for a throttle',
+      plan: { steps: [step('a', 'limited'), step('b', 'limited', { needs: ['a'] })] },
+    },
     'fell-back': { goal: 'fall back', plan: { steps: [step('a', 'relied')] } },
     'plan-refused': { goal: 'refuse', plan: { steps: [step('a', 'nobody')] } },
     cancelled: { goal: 'cancel', plan: { steps: [step('a', 'slow'), step('b', 'echo', { needs: ['a'] })] } },
@@ -412,6 +417,7 @@ async function main() {
       await recordForked(client, temporal);
       await recordElection(client, temporal);
       await recordBreaker(client, temporal);
+      await recordThrottle(client, temporal);
       await recordBudget(client, temporal);
       await recordAgents(client, temporal);
       await recordConflict(client, temporal);
@@ -824,6 +830,13 @@ async function recordBreaker(client, temporal) {
   });
   await client.operateBreaker('resumed', 'trip', 'a note');
   write('breaker-resumed', await resumed.fetchHistory());
+}
+
+/** Records the throttle of the shape `throttled`. */
+async function recordThrottle(client, temporal) {
+  if (isRecorded('throttle')) return;
+  const { throttleId } = require('../dist/core/names');
+  write('throttle', await temporal.workflow.getHandle(throttleId(client.cadre, 'limited')).fetchHistory());
 }
 
 /**

@@ -9,6 +9,7 @@ export {
   type Undo,
   defineAgent,
 } from './activities/define-agent';
+export type { AgentThrottle } from './activities/throttle';
 export type { AgentPolicy, CompensationPolicy } from './activities/agent-policy';
 export {
   type CommandAgentDefinition,

@@ -17,6 +17,7 @@ import {
 } from './agent-policy';
 import { resolveBreaker } from './breaker/policy';
 import { refuseUnknown } from './policy-fields';
+import { type AgentThrottle, checkThrottle } from './throttle';
 import { omitUndefined } from '../core/omit-undefined';
 import { warnOfIgnored, warnOfUnknown } from '../util/warn-of-options';
 
@@ -47,6 +48,11 @@ export interface AgentDefinition<Input, Output> {
   trusted?: boolean;
   /** Daily budget (UTC) of the agent over all tasks. Default: no limit. */
   budget?: DailyBudget;
+  /**
+   * Limits the agent's attempts on all workers together, such as `{ key: 'crm', atOnce: 3, perSecond: 5 }`. A step
+   * that waits for its turn uses no attempt. Default: no limit.
+   */
+  throttle?: AgentThrottle;
   /** Settings for the knowledge that the agent keeps. */
   memory?: AgentMemory;
   /**
@@ -203,6 +209,7 @@ function checkDefinition<Input, Output>(definition: AgentDefinition<Input, Outpu
     throw new CadreError('ConfigInvalid', `Expected \`act\` of agent "${name}" to be a function`);
   }
   checkBudget(`agent "${name}"`, budget);
+  checkThrottle(name, definition.throttle, definition.policy?.local === true);
   if (definition.compensate !== undefined && typeof definition.compensate !== 'function') {
     throw new CadreError('ConfigInvalid', `Expected \`compensate\` of agent "${name}" to be a function`);
   }
@@ -273,6 +280,7 @@ function warnOfFields(given: AgentDefinition<unknown, unknown> & Partial<Agent>)
     agents: true,
     trusted: true,
     budget: true,
+    throttle: true,
     memory: true,
     act: true,
     compensate: true,

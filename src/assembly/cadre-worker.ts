@@ -11,6 +11,8 @@ import { PartWriters } from '../activities/part-writers';
 import { isLease } from '../core/election/election';
 import { CadreError } from '../core/failures';
 import { DEFAULT_CADRE, breakersQueue, validName } from '../core/names';
+import { reportToThrottle } from '../features/throttle/client/report-to-throttle';
+import { WorkerThrottles } from '../features/throttle/worker/worker-throttles';
 import { retiredModels } from '../models/retired-models';
 import { warnOfBuckets } from '../storage/s3-check';
 import { ROLES, type Role } from '../core/roles';
@@ -48,6 +50,7 @@ export class CadreWorker {
     readonly identity: string,
     readonly leadership: Leadership,
     private readonly breakers: Breakers,
+    private readonly throttles: WorkerThrottles,
     private readonly budgets: Budgets,
     private readonly streams: PartWriters,
     private readonly telemetry: WorkerTelemetry,
@@ -86,6 +89,11 @@ export class CadreWorker {
       Runtime.instance().logger.warn(message, { cadre }),
     );
     const accounts = new TemporalBudgets(client, cadre);
+    const throttles = new WorkerThrottles(
+      options.agents,
+      (key, report) => reportToThrottle(client, cadre, key, report),
+      (message, error) => Runtime.instance().logger.warn(message, { cadre, error }),
+    );
     const budgets = new Budgets(
       (account, message) => accounts.exchange(account, message),
       options.budget,
@@ -109,6 +117,7 @@ export class CadreWorker {
       artifacts: withOwners(artifacts, () => findRunningOwner(artifacts, cadre)),
       client,
       breakers,
+      throttles,
       budgets,
       replicas,
       streams,
@@ -162,6 +171,7 @@ export class CadreWorker {
       identity,
       settled.leadership,
       breakers,
+      throttles,
       budgets,
       streams,
       telemetry,
@@ -180,7 +190,12 @@ export class CadreWorker {
       // If one part fails, the others must not continue without it.
       this.shutdown();
       await Promise.allSettled(running);
-      await Promise.all([this.breakers.settled(), this.budgets.settled(), this.streams.close()]);
+      await Promise.all([
+        this.breakers.settled(),
+        this.throttles.close(),
+        this.budgets.settled(),
+        this.streams.close(),
+      ]);
       await this.telemetry.close();
     }
   }

@@ -38,7 +38,7 @@ const PASS_OUTAGE_LIMIT = 120_000;
 
 /** `serve`: the pools that the worker serves. Throws ConfigInvalid if two activities have the same name. */
 export function assembleActivities(options: Settled, serve: readonly string[]): WorkerActivities {
-  const { agents, artifacts, cadre, breakers, budgets, replicas, streams, ledger } = options;
+  const { agents, artifacts, cadre, breakers, throttles, budgets, replicas, streams, ledger } = options;
   const locks = serve.includes(MAIN) ? new TemporalLocks(options.client, cadre) : undefined;
   const cache = new RecordCache();
   const activities = createActivities({
@@ -47,6 +47,7 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
     ledger,
     locks,
     breakers,
+    throttles,
     budgets,
     replicas,
     streams,
@@ -81,6 +82,7 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
       artifacts,
       ledger,
       breakers,
+      throttles,
       budgets,
       replicas,
       models: openModelAccess,

@@ -136,7 +136,7 @@ export const FAILURES = {
   },
   Paced: {
     retryable: false,
-    fix: 'Nothing to do: the step waits, because the provider asked for a pause or the rest of a budget is reserved.',
+    fix: 'Nothing to do: the step waits for a throttle, for a pause that the provider asked for, or for a budget whose rest is reserved.',
   },
   BudgetReached: {
     retryable: false,

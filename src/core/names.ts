@@ -37,6 +37,9 @@ export const LOCK_ACTIVITY = 'lock';
 /** Workflow type of a circuit breaker, which the whole cadre shares. */
 export const BREAKER_WORKFLOW = 'breaker';
 
+/** Workflow type of a throttle. There is one workflow per key. */
+export const THROTTLE_WORKFLOW = 'cadreThrottle';
+
 /** Workflow type of a budget account. */
 export const BUDGET_WORKFLOW = 'budget';
 
@@ -86,6 +89,7 @@ export const SERVICE_WORKFLOWS: readonly string[] = [
   LOCK_WORKFLOW,
   SWEEP_WORKFLOW,
   THREAD_WORKFLOW,
+  THROTTLE_WORKFLOW,
   UNDO_BATCH_WORKFLOW,
 ];
 
@@ -262,7 +266,7 @@ export function candidatesQueue(cadre: string): string {
 }
 
 /**
- * Returns the task queue for the cadre's breakers. It is separate, because on the tasks' queue, reports would
+ * Returns the task queue for the cadre's breakers and throttles. It is separate, because on the tasks' queue, reports would
  * wait behind the work that an outage has delayed.
  */
 export function breakersQueue(cadre: string): string {
@@ -308,6 +312,11 @@ export function longLockId(cadre: string, key: string): string {
 /** Returns the workflow id of the breaker for `key`. Different keys have different ids. */
 export function breakerId(cadre: string, key: string): string {
   return shortened(`${cadre}.breaker.${encodedKey(key)}`);
+}
+
+/** Returns the workflow id of the throttle for `key`. Different keys have different ids. */
+export function throttleId(cadre: string, key: string): string {
+  return shortened(`${cadre}.throttle.${encodedKey(key)}`);
 }
 
 /** PostgreSQL and MySQL store ids of up to 255 characters. */

@@ -5,6 +5,7 @@ import type { AnyAgent } from '../activities/define-agent';
 import type { Leadership } from '../activities/define-config';
 import type { Task } from '../activities/tasks/define-task';
 import type { Breakers } from '../activities/breaker/breakers';
+import type { Throttles } from '../activities/throttle';
 import type { Budgets } from '../activities/budget/budgets';
 import type { TemporalReplicas } from '../client/knowledge/temporal-replicas';
 import type { PartWriters } from '../activities/part-writers';
@@ -129,6 +130,7 @@ export type Settled = CadreWorkerOptions & {
   readonly identity: string;
   readonly client: Client;
   readonly breakers: Breakers;
+  readonly throttles: Throttles;
   readonly budgets: Budgets;
   readonly replicas: TemporalReplicas;
   readonly streams: PartWriters;

@@ -113,6 +113,8 @@ test('there is a recording for every kind of workflow', () => {
       'saga-undone',
       'shared-knowledge',
       'thread',
+      'throttle',
+      'throttled',
       'turn',
       'typed-undone',
       'vote-default-limit',

@@ -19,6 +19,7 @@ import { observeAttempt } from '../telemetry/observe-attempt';
 import type { AttemptScope } from './scope';
 import { reuseBlockedResult } from './blocked-event-loop';
 import type { RecordCache } from '../../storage/record-cache';
+import type { ThrottlePermit, Throttles } from '../throttle';
 import { isModelAgent } from '../model-agent-mark';
 
 /** Time in ms after which a voter reports an outage, well before the default time limit of its vote. */
@@ -38,6 +39,8 @@ export interface AgentDependencies extends AgentStores {
   readonly agents?: ReadonlyMap<string, AnyAgent>;
   /** Absent: agents run without circuit breakers. */
   readonly breakers?: Breakers | undefined;
+  /** Absent: agents run without throttles. */
+  readonly throttles?: Throttles | undefined;
   /** Absent: `context.model`, `context.embeddingModel` and `context.tool` throw. */
   readonly models?: OpenModelAccess | undefined;
   /** Absent: no budget applies. */
@@ -72,30 +75,39 @@ async function runAttempt<Output, Result>(
   dependencies: AgentDependencies,
 ): Promise<Result> {
   const { agent, envelope, start } = work;
-  const { breakers, budgets, lifetime } = dependencies;
+  const { breakers, budgets, throttles, lifetime } = dependencies;
+  const { name, throttle } = agent;
   const charge = budgets?.openCharge(agent, envelope, scope.signal, scope.rowCalls?.draws);
   // A compensation does not ask the breaker.
   const guard = envelope.kind === 'act' ? breakers?.findGuard(agent) : undefined;
   const callGuard = isModelAgent(agent) ? guard : undefined;
   const { attempt, ledger } = openAttempt(scope, work, dependencies, { charge, callGuard });
-  const actAndStore = async (): Promise<Result> =>
-    work.store(attempt, await attempt.withinCallLimit(work.act(attempt)));
+  let permit: ThrottlePermit | undefined;
+  const actAndStore = async (): Promise<Result> => {
+    permit?.begin();
+    return work.store(attempt, await attempt.withinCallLimit(work.act(attempt)));
+  };
   // A function is killed at its time limit. An agent that ignores its signal must not keep it running until then.
   const run = (): Promise<Result> =>
     lifetime === undefined ? actAndStore() : orAborted(actAndStore(), scope.signal);
   try {
     // 1. The budget counts the step. Each model call later reserves its own cost.
     await charge?.begin();
-    // 2. The tombstone comes second, because the step may have been undone while the budget answered.
+    // 2. The throttle comes before the breaker, which would count the wait as part of the call.
+    if (throttle !== undefined) permit = await throttles?.acquire({ name, throttle }, envelope, attempt);
+    // 3. The tombstone comes after both, because the step may have been undone while they answered.
     await checkTombstone(envelope, agent.compensate !== undefined || start.undoable === true, ledger);
-    // 3. The breaker admits the step, or later each call of a model agent.
-    // 4. The agent acts, and its output is stored.
+    // 4. The breaker admits the step, or later each call of a model agent.
+    // 5. The agent acts, and its output is stored.
     if (guard === undefined || callGuard !== undefined) return await run();
-    return await runGuarded(guard, scope, attempt, start.handedBack?.waited === true, run);
+    const rest = permit === undefined ? scope : { ...scope, timeLimit: attempt.timeLeft };
+    return await runGuarded(guard, rest, attempt, start.handedBack?.waited === true, run);
   } catch (error) {
     attempt.keepInCache();
+    if (permit?.lost !== undefined) throw await attempt.toFailure(permit.lost);
     throw await attempt.toFailure(callGuard === undefined ? error : await attempt.guard.classify(error));
   } finally {
+    permit?.release();
     await attempt.flushStream();
     attempt.stop();
   }

@@ -8,7 +8,7 @@ import { omitUndefined } from '../../core/omit-undefined';
 import { isToolAgent } from '../model-agent-mark';
 
 /** Agents that make decisions for the leader. They run on the leader's worker, and plans cannot name them. */
-const LEADER_AGENTS = ['planner', 'assigner', 'arbiter', 'aggregator'] as const;
+export const LEADER_AGENTS = ['planner', 'assigner', 'arbiter', 'aggregator'] as const;
 export type LeaderAgent = (typeof LEADER_AGENTS)[number];
 
 /**

@@ -1,5 +1,5 @@
 /**
- * Refused calls. A breaker refused the call, or the remaining budget is reserved for other calls. The
+ * Refused calls. A breaker or a throttle refused the call, or the remaining budget is reserved for other calls. The
  * workflow receives a refusal as a failure of type `BreakerOpen` or `Paced`, with a {@link Refusal} as its
  * details.
  */
@@ -12,13 +12,21 @@ import { STORES } from '../store-outage';
 /**
  * Why a call was refused. `paced`: the provider asked for a pause. `failing`: recent calls failed, and the
  * running ones decide whether the breaker opens. `setAside`: no breaker is involved, but the remaining budget
- * is reserved for other calls.
+ * is reserved for other calls. `throttled`: a throttle has no free permit. `unanswered`: a throttle does not answer.
  */
-export type RefusalCause = 'open' | 'halfOpen' | 'isolated' | 'paced' | 'failing' | 'setAside';
+export type RefusalCause =
+  | 'open'
+  | 'halfOpen'
+  | 'isolated'
+  | 'paced'
+  | 'failing'
+  | 'setAside'
+  | 'throttled'
+  | 'unanswered';
 
-/** A call that a breaker, a budget or the provider refused. It does not count as an attempt. */
+/** A call that a breaker, a throttle, a budget or the provider refused. It does not count as an attempt. */
 export interface Refusal extends HandedBack {
-  /** The breaker's key. If `why` is `setAside`, the budget's account. */
+  /** The key of the breaker or throttle. If `why` is `setAside`, the budget's account. */
   readonly breaker: string;
   readonly why: RefusalCause;
   /** Time in ms after which to ask again, including jitter. */
@@ -37,7 +45,12 @@ export function isRefusal({ type }: Pick<FailureInfo, 'type'>): boolean {
 
 /** Returns true for a short refusal. The call then waits, whatever its agent's `onOpen` says. */
 export function isShortRefusal(why: RefusalCause): boolean {
-  return why === 'paced' || why === 'failing' || why === 'setAside';
+  return why === 'paced' || why === 'failing' || refuserOf(why) !== 'breaker';
+}
+
+function refuserOf(why: RefusalCause): 'breaker' | 'budget' | 'throttle' {
+  if (why === 'throttled' || why === 'unanswered') return 'throttle';
+  return why === 'setAside' ? 'budget' : 'breaker';
 }
 
 const REFUSALS: readonly FailureType[] = ['BreakerOpen', 'Paced'];
@@ -48,6 +61,8 @@ const CAUSES: readonly string[] = [
   'paced',
   'failing',
   'setAside',
+  'throttled',
+  'unanswered',
 ] satisfies RefusalCause[];
 
 /** Default wait in ms, used if the details of a refusal are invalid. */
@@ -86,6 +101,8 @@ export const REFUSAL_WORDS = {
   paced: 'its provider asked to slow down',
   failing: 'recent calls failed, and the running ones decide whether it opens',
   setAside: 'the rest of it is reserved for other calls',
+  throttled: 'its limit is reached',
+  unanswered: 'it does not answer',
 } as const satisfies Record<RefusalCause, string>;
 
 function isStore({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): boolean {
@@ -98,15 +115,15 @@ export function whyWaiting({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): 
   return breaker === MISSING_KEY ? 'the worker does not have it, or cannot get it' : REFUSAL_WORDS[why];
 }
 
-/** Returns the name of the breaker or budget that a refused call waits for. */
+/** Returns the name of the breaker, throttle or budget that a refused call waits for. */
 export function waitsFor({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): string {
   if (breaker === MISSING_KEY) return `an ${MISSING_KEY}`;
   if (isStore({ breaker, why })) return `the ${breaker}`;
-  return `the ${why === 'setAside' ? 'budget' : 'breaker'} ${breaker}`;
+  return `the ${refuserOf(why)} ${breaker}`;
 }
 
 /** Returns the summary of the timer for a refused step. */
 export function refusalTimer(step: string, { breaker, why }: Pick<Refusal, 'breaker' | 'why'>): string {
   if (breaker === MISSING_KEY || isStore({ breaker, why })) return `${step}: ${breaker}`;
-  return `${step}: ${why === 'setAside' ? 'budget' : 'breaker'} ${breaker}`;
+  return `${step}: ${refuserOf(why)} ${breaker}`;
 }

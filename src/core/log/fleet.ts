@@ -25,6 +25,7 @@ import {
   ELECTION_WORKFLOW,
   LOCK_WORKFLOW,
   SWEEP_WORKFLOW,
+  THROTTLE_WORKFLOW,
 } from '../names';
 import { type LoggedTaskEvent, TaskProjection } from '../task/projection';
 import type { TaskState } from '../task/state';
@@ -155,6 +156,7 @@ function foldingOf(type: string): StateReader {
     case LOCK_WORKFLOW:
     case BUDGET_WORKFLOW:
     case SWEEP_WORKFLOW:
+    case THROTTLE_WORKFLOW:
       return { next: () => undefined, state: () => ({ kind: 'other' }) };
     default:
       return taskFolding();

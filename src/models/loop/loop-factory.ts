@@ -162,7 +162,7 @@ export function checkNumber(
 
 /** Returns the agents that run the tools with `compensate`, by the name of the tool. Throws ConfigInvalid. */
 function makeToolSteps(
-  owner: Pick<AnyAgent, 'name' | 'pool' | 'policy'>,
+  owner: Pick<AnyAgent, 'name' | 'pool' | 'policy' | 'throttle'>,
   rights: Readonly<Record<string, ToolRights & ToolCompensation>>,
   open: (tool: string) => AiTool,
   toolContext?: unknown,

@@ -32,7 +32,7 @@ const NAME_LENGTH = 63;
  * `experimental_context`. Throws ConfigInvalid.
  */
 export function makeToolAgent(
-  owner: Pick<AnyAgent, 'name' | 'pool' | 'policy'>,
+  owner: Pick<AnyAgent, 'name' | 'pool' | 'policy' | 'throttle'>,
   name: string,
   rights: ToolRights & ToolCompensation,
   open: () => AiTool,
@@ -51,6 +51,7 @@ export function makeToolAgent(
     input: ANYTHING as StandardSchemaV1<unknown, ToolStepInput>,
     output: ANYTHING as StandardSchemaV1<unknown, ToolStepOutput>,
     ...omitUndefined({ pool: owner.pool, trusted: rights.trusted }),
+    ...(owner.throttle && { throttle: { ...owner.throttle, key: owner.throttle.key ?? owner.name } }),
     policy: { startToClose, ...omitUndefined({ heartbeatTimeout }), retry: { maximumAttempts: 5, ...retry } },
     act: async (given, context) => {
       // The agent checks the rule on untrusted text and asks for approval.

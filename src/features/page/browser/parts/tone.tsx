@@ -1,4 +1,5 @@
 /** The look of a state: a colour and a sign, so that nobody needs to tell colours apart. */
+import { waitsFor } from '../../../../core/breaker/refusal';
 import type { JSX } from 'preact';
 import type { TaskSummary } from '../../../../client/task/list-tasks';
 import { type StepState, type TaskPhase, type TaskState, planStep } from '../../../../core/task/state';
@@ -94,7 +95,7 @@ const STEPS = {
   waiting: ['idle', 'waiting'],
   awaitingApproval: ['asks', 'needs approval'],
   asking: ['asks', 'asks you'],
-  refused: ['busy', 'breaker is open'],
+  refused: ['busy', 'waiting'],
   suspended: ['idle', 'waiting'],
   scheduled: ['busy', 'running'],
   voting: ['busy', 'voting'],
@@ -115,6 +116,7 @@ export function stepLook(state: TaskState, step: string): { tone: Tone; text: st
   const now = state.steps[step] ?? { kind: 'waiting' };
   if (now.kind === 'completed' && now.skipped !== undefined) return { tone: 'stopped', text: 'skipped' };
   const [tone, text] = STEPS[now.kind];
+  if (now.kind === 'refused') return { tone, text: `waits for ${waitsFor(now)}` };
   const planned = callStep(state, step) ?? (now.kind === 'suspended' ? planStep(state, step) : undefined);
   return { tone, text: (planned && formatCallState(state, planned, localTime)) ?? text };
 }

@@ -1,0 +1,161 @@
+// Three worker processes call an outside server through one throttle. The server's log decides.
+import { join } from 'node:path';
+import type { CadreClient } from '../../../../src/assembly/cadre-client';
+import { type CliProcess, ROOT, until } from '../../../support/cli';
+import { CliStage } from '../../../support/cli-stage';
+import { type AgentCall, HttpAgent, mostAtOnce } from '../../../support/http-agent';
+
+const PATIENCE = 600_000;
+
+let stage: CliStage;
+let crm: HttpAgent;
+let client: CadreClient;
+let workers: CliProcess[];
+beforeEach(async () => {
+  [stage, crm] = await Promise.all([CliStage.start(), HttpAgent.start()]);
+  client = await stage.client();
+  workers = await Promise.all([startWorker(), startWorker(), startWorker()]);
+}, PATIENCE);
+afterEach(async () => {
+  for (const worker of workers) worker.kill('SIGKILL');
+  await crm.close();
+  await stage.close();
+});
+
+async function startWorker(): Promise<CliProcess> {
+  const path = (...parts: string[]): string => JSON.stringify(join(ROOT, ...parts));
+  const source = `
+const { NativeConnection } = require(${path('node_modules', '@temporalio', 'worker')});
+const { z } = require(${path('node_modules', 'zod')});
+const { defineAgent, defineTask } = require(${path('dist', 'index.js')});
+const { CadreWorker } = require(${path('dist', 'workers', 'index.js')});
+const { FileArtifactStore } = require(${path('dist', 'storage', 'artifact-store.js')});
+require(${path('dist', 'workers', 'runtime.js')}).installRuntime('ERROR');
+const crm = defineAgent({
+  name: 'crm',
+  description: 'Calls the CRM',
+  input: z.unknown(),
+  output: z.string(),
+  throttle: { key: 'crm', atOnce: 3, perSecond: 5 },
+  policy: { startToClose: '5 minutes' },
+  async act(_input, { signal, task }) {
+    const headers = { 'x-task': task, 'x-worker': String(process.pid) };
+    return (await fetch(${JSON.stringify(crm.url)}, { signal, headers })).text();
+  },
+});
+const sync = defineTask({ name: 'sync', description: 'Syncs', input: z.unknown(), run: (input, { call }) => call(crm, input) });
+void (async () => {
+  // The first use of fetch loads its code.
+  await fetch('data:,');
+  const connection = await NativeConnection.connect({ address: process.env.TEMPORAL_ADDRESS });
+  const artifacts = new FileArtifactStore(${JSON.stringify(stage.artifacts)});
+  const worker = await CadreWorker.create({ connection, artifacts, agents: [crm], tasks: [sync] });
+  console.log('worker ready');
+  await worker.run();
+})();`;
+  const worker = stage.spawn(process.execPath, ['-e', source]);
+  await until(() => worker.stdout.includes('worker ready'), PATIENCE);
+  return worker;
+}
+
+async function runTasks(count: number): Promise<void> {
+  await Promise.all(
+    Array.from({ length: count }, async (_, n) => (await client.start('sync', { n })).result()),
+  );
+}
+
+async function runRows(count: number): Promise<void> {
+  const batch = await client.batch({ task: 'sync', rows: Array.from({ length: count }, (_, n) => ({ n })) });
+  for await (const result of batch) expect(result.kind).toBe('completed');
+}
+
+/** Sends `signal` to a worker that is in a call. */
+async function interrupt(signal: NodeJS.Signals, among: CliProcess[]): Promise<CliProcess> {
+  const find = (): CliProcess | undefined =>
+    among.find(({ pid }) => crm.calls.some(({ worker, endedAt }) => worker === pid && endedAt === undefined));
+  let found: CliProcess | undefined;
+  await until(() => (found = find()) !== undefined, PATIENCE);
+  found?.kill(signal);
+  return found as CliProcess;
+}
+
+/** Prints the figures of `calls`, and returns true if they keep both limits. */
+function keepLimits(what: string, calls: readonly AgentCall[]): boolean {
+  const times = calls.map(({ at }) => at);
+  const perSecond = Math.max(
+    ...times.map((from) => times.filter((at) => at >= from && at < from + 1000).length),
+  );
+  // Whole groups of five, so that the first burst does not raise the rate.
+  const counted = 5 * Math.floor((times.length - 1) / 5);
+  const rate = (1000 * counted) / ((times[counted] ?? 0) - (times[0] ?? 0));
+  process.stderr.write(
+    `${what}: ${calls.length} calls, at most ${mostAtOnce(calls)} at once and ${perSecond} in a second, ${Math.round(20 * rate)} % of the rate\n`,
+  );
+  return mostAtOnce(calls) <= 3 && perSecond <= 5;
+}
+
+test(
+  'short calls keep the limits',
+  async () => {
+    crm.becomes({ kind: 'ok', latency: 20 });
+    await runTasks(100);
+    expect(keepLimits('tasks', crm.calls)).toBe(true);
+    await runRows(100);
+    expect(keepLimits('rows', crm.calls.slice(100))).toBe(true);
+    expect(crm.calls).toHaveLength(200);
+    expect(keepLimits('both', crm.calls)).toBe(true);
+  },
+  PATIENCE,
+);
+
+test(
+  'tasks and rows keep the limits through a kill and a freeze',
+  async () => {
+    crm.becomes({ kind: 'ok', latency: 200 });
+    const done = Promise.all([runTasks(60), runRows(60)]);
+    await until(() => crm.calls.length >= 15, PATIENCE);
+    const killed = await interrupt('SIGKILL', workers);
+    await until(() => crm.calls.length >= 35, PATIENCE);
+    const frozen = await interrupt(
+      'SIGSTOP',
+      workers.filter((one) => one !== killed),
+    );
+    const frozenAt = Date.now();
+    await until(() => crm.calls.length >= 90, PATIENCE);
+    frozen.kill('SIGCONT');
+    await done;
+    expect(
+      keepLimits(
+        'faults',
+        crm.calls.filter(({ worker, at }) => worker !== frozen.pid || at < frozenAt),
+      ),
+    ).toBe(true);
+  },
+  PATIENCE,
+);
+
+test(
+  'calls of 90 s keep their permits, and those of a killed and a frozen worker return',
+  async () => {
+    crm.becomes({ kind: 'ok', latency: 90_000 });
+    const done = runTasks(6);
+    await until(() => crm.inFlight === 3, PATIENCE);
+    const killed = await interrupt('SIGKILL', workers);
+    await until(() => crm.calls.length > 3 && crm.inFlight === 3, PATIENCE);
+    const frozen = await interrupt(
+      'SIGSTOP',
+      workers.filter((one) => one !== killed),
+    );
+    const others = (): AgentCall[] => crm.calls.filter(({ worker }) => worker !== frozen.pid);
+    await until(() => others().filter(({ endedAt }) => endedAt === undefined).length === 3, PATIENCE);
+    crm.becomes({ kind: 'ok' });
+    await until(
+      () => others().some(({ met, at, endedAt = at }) => met === 'ok' && endedAt - at > 89_000),
+      PATIENCE,
+    );
+    frozen.kill('SIGCONT');
+    await done;
+    expect(keepLimits('long calls', others())).toBe(true);
+  },
+  PATIENCE,
+);

@@ -1,0 +1,173 @@
+// Throttles on a real server. Each test has its own tenant, and so its own throttle.
+import { ApplicationFailure } from '@temporalio/common';
+import { tool } from 'ai';
+import { z } from 'zod';
+import { defineAgent } from '../../../../src/activities/define-agent';
+import { defineTask } from '../../../../src/activities/tasks/define-task';
+import type { AgentThrottle } from '../../../../src/activities/throttle';
+import type { TaskHandle } from '../../../../src/assembly/task-handle';
+import { throttleId } from '../../../../src/core/names';
+import { modelAgent } from '../../../../src/models/model-agent';
+import { modelOfFile } from '../../../models/scripted';
+import { until } from '../../../support/cli';
+import { Gates } from '../../../support/gates';
+import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
+
+const PATIENCE = 60_000;
+const provider = modelOfFile();
+const gates = new Gates();
+const seen: string[] = [];
+const throttle: AgentThrottle = { key: ({ tenant }) => `crm/${tenant}`, atOnce: 1 };
+const fields = {
+  description: 'Calls the CRM',
+  input: z.string(),
+  output: z.string(),
+  throttle,
+  policy: { retry: { maximumAttempts: 1 } },
+};
+
+const crm = defineAgent({
+  ...fields,
+  name: 'crm',
+  policy: { ...fields.policy, breaker: { minimumCalls: 1 }, onOpen: 'fail' },
+  async act(name, { attempt }) {
+    seen.push(name);
+    if (name.startsWith('hold')) await gates.pass(name);
+    return `${name} in attempt ${attempt}`;
+  },
+  compensate: ({ input }) => void seen.push(`undo ${input}`),
+});
+const caller = defineAgent({
+  ...fields,
+  name: 'caller',
+  async act(name, { ask, call }) {
+    await ask({ name: 'go', question: 'Go?' });
+    return call(crm, name);
+  },
+});
+const note = { ...tool({ inputSchema: z.object({}), execute: () => 'noted' }), compensate: () => undefined };
+const writer = modelAgent({
+  name: 'writer',
+  description: 'Writes',
+  instructions: 'Write',
+  model: 'openai/gpt-6-luna',
+  throttle,
+  tools: { note },
+});
+const task = defineTask({
+  name: 'use',
+  description: 'Calls an agent',
+  input: z.object({ name: z.string(), agent: z.string().default('crm'), fails: z.boolean().default(false) }),
+  async run({ name, agent, fails }, { call, receive }) {
+    const output = await call({ name: agent }, name);
+    if (!fails) return output;
+    await receive('fail');
+    throw ApplicationFailure.nonRetryable('broken');
+  },
+});
+
+let cadre: ServerCadre;
+beforeAll(async () => {
+  cadre = await startServerCadre([crm, caller, writer], { tasks: [task] });
+});
+afterAll(async () => {
+  gates.openAll();
+  await cadre.close();
+});
+
+const start = (tenant: string, name: string, more = {}): Promise<TaskHandle> =>
+  cadre.client.start('use', { name, ...more }, { tenant });
+
+/** Takes the tenant's only permit. Returns a function that returns it. */
+async function hold(tenant: string): Promise<() => Promise<unknown>> {
+  const holder = await start(tenant, `hold ${tenant}`);
+  await until(() => seen.includes(`hold ${tenant}`), PATIENCE);
+  return () => {
+    gates.open(`hold ${tenant}`);
+    return holder.result();
+  };
+}
+
+async function untilEvent(
+  handle: TaskHandle,
+  wanted: Record<string, unknown>,
+): Promise<Record<string, unknown>> {
+  for await (const event of handle.events({ follow: true })) {
+    if (Object.entries(wanted).every(([name, value]) => Reflect.get(event, name) === value))
+      return { ...event };
+  }
+  throw new Error(`The task has no event ${JSON.stringify(wanted)}`);
+}
+
+const THROTTLED = { type: 'stepRefused', why: 'throttled' };
+
+test('a step waits without an attempt, whatever `onOpen` is, and other tenants do not wait', async () => {
+  const release = await hold('a');
+  const [waiting, cancelled] = [await start('a', 'waits'), await start('a', 'cancelled')];
+  expect(await untilEvent(waiting, THROTTLED)).toMatchObject({ breaker: 'crm/a', attemptsUsed: 0 });
+  expect(await (await start('other', 'free')).result()).toBe('free in attempt 1');
+  await untilEvent(cancelled, THROTTLED);
+  await cancelled.cancel();
+  await expect(cancelled.result()).rejects.toThrow(/cancel/i);
+  expect(seen).not.toContain('waits');
+  await release();
+  expect(await waiting.result()).toBe('waits in attempt 1');
+  expect(seen).not.toContain('cancelled');
+});
+
+test('a step returns its permit while it waits for a person or a delegate', async () => {
+  const asking = await start('b', 'delegate', { agent: 'caller' });
+  const { step } = await untilEvent(asking, { type: 'questionAsked' });
+  await (await start('b', 'between')).result();
+  const question = await asking.question(step as string);
+  await asking.answer(step as string, 'yes', { hash: question?.hash ?? '' });
+  expect(await asking.result()).toBe('delegate in attempt 1');
+});
+
+/** Resolves when the throttle has received a report that contains `text`. */
+function untilReported(key: string, text: string): Promise<void> {
+  const handle = cadre.client.temporal.workflow.getHandle(throttleId(cadre.client.cadre, key));
+  return until(async () => {
+    const { events } = await handle.fetchHistory();
+    const reports = (events ?? []).flatMap(
+      (event) =>
+        event.workflowExecutionUpdateAcceptedEventAttributes?.acceptedRequest?.input?.args?.payloads ?? [],
+    );
+    return reports.some(({ data }) => Buffer.from(data ?? []).includes(text));
+  }, PATIENCE);
+}
+
+test('a compensation waits for a permit', async () => {
+  const failing = await start('c', 'booked', { fails: true });
+  await untilEvent(failing, { type: 'stepCompleted' });
+  const release = await hold('c');
+  await failing.send('fail', null);
+  await untilReported('crm/c', '"undoes":true');
+  expect(seen).not.toContain('undo booked');
+  await release();
+  await expect(failing.result()).rejects.toThrow('broken');
+  expect(seen).toContain('undo booked');
+});
+
+test('rows share the throttle with tasks', async () => {
+  const release = await hold('d');
+  const batch = await cadre.client.batch({ task: 'use', tenant: 'd', rows: [{ name: 'row' }] });
+  // Only a claim in line has less than its whole patience.
+  await untilReported('crm/d', '"patience":0');
+  expect(seen).not.toContain('row');
+  await release();
+  const results = [];
+  for await (const result of batch) results.push(result);
+  expect(results).toMatchObject([{ kind: 'completed', output: 'row in attempt 1' }]);
+});
+
+test('a model agent waits, and the steps of its tools have its throttle', async () => {
+  provider.becomes(() => 'Hi');
+  const release = await hold('e');
+  const writing = await start('e', 'hello', { agent: 'writer' });
+  await untilEvent(writing, THROTTLED);
+  expect(provider.calls).toEqual([]);
+  await release();
+  expect(await writing.result()).toBe('Hi');
+  expect(writer.agents).toMatchObject([{ throttle }]);
+});
