@@ -12,21 +12,13 @@ import { STORES } from '../store-outage';
 /**
  * Why a call was refused. `paced`: the provider asked for a pause. `failing`: recent calls failed, and the
  * running ones decide whether the breaker opens. `setAside`: no breaker is involved, but the remaining budget
- * is reserved for other calls. `throttled`: a throttle has no free permit. `unanswered`: a throttle does not answer.
+ * is reserved for other calls.
  */
-export type RefusalCause =
-  | 'open'
-  | 'halfOpen'
-  | 'isolated'
-  | 'paced'
-  | 'failing'
-  | 'setAside'
-  | 'throttled'
-  | 'unanswered';
+export type RefusalCause = 'open' | 'halfOpen' | 'isolated' | 'paced' | 'failing' | 'setAside';
 
-/** A call that a breaker, a throttle, a budget or the provider refused. It does not count as an attempt. */
+/** A call that a breaker, a budget or the provider refused. It does not count as an attempt. */
 export interface Refusal extends HandedBack {
-  /** The key of the breaker or throttle. If `why` is `setAside`, the budget's account. */
+  /** The breaker's key. If `why` is `setAside`, the budget's account. For a throttle, `throttle KEY`. */
   readonly breaker: string;
   readonly why: RefusalCause;
   /** Time in ms after which to ask again, including jitter. */
@@ -38,6 +30,17 @@ export interface Refusal extends HandedBack {
 /** The `breaker` of a `paced` refusal by a worker that lacks the encryption key of the step's data. */
 export const MISSING_KEY = 'encryption key';
 
+const THROTTLE = 'throttle ';
+
+/** Returns the cause of a throttle's refusal. It reuses causes of breakers, because a new one would change released types. */
+export function throttleRefusal(key: string, hasAnswered: boolean): Pick<Refusal, 'breaker' | 'why'> {
+  return { breaker: `${THROTTLE}${key}`, why: hasAnswered ? 'paced' : 'failing' };
+}
+
+function isThrottle({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): boolean {
+  return (why === 'paced' || why === 'failing') && breaker.startsWith(THROTTLE);
+}
+
 /** Returns true if the failure only means that the call must wait. */
 export function isRefusal({ type }: Pick<FailureInfo, 'type'>): boolean {
   return REFUSALS.some((one) => one === type);
@@ -45,12 +48,7 @@ export function isRefusal({ type }: Pick<FailureInfo, 'type'>): boolean {
 
 /** Returns true for a short refusal. The call then waits, whatever its agent's `onOpen` says. */
 export function isShortRefusal(why: RefusalCause): boolean {
-  return why === 'paced' || why === 'failing' || refuserOf(why) !== 'breaker';
-}
-
-function refuserOf(why: RefusalCause): 'breaker' | 'budget' | 'throttle' {
-  if (why === 'throttled' || why === 'unanswered') return 'throttle';
-  return why === 'setAside' ? 'budget' : 'breaker';
+  return why === 'paced' || why === 'failing' || why === 'setAside';
 }
 
 const REFUSALS: readonly FailureType[] = ['BreakerOpen', 'Paced'];
@@ -61,8 +59,6 @@ const CAUSES: readonly string[] = [
   'paced',
   'failing',
   'setAside',
-  'throttled',
-  'unanswered',
 ] satisfies RefusalCause[];
 
 /** Default wait in ms, used if the details of a refusal are invalid. */
@@ -101,8 +97,6 @@ export const REFUSAL_WORDS = {
   paced: 'its provider asked to slow down',
   failing: 'recent calls failed, and the running ones decide whether it opens',
   setAside: 'the rest of it is reserved for other calls',
-  throttled: 'its limit is reached',
-  unanswered: 'it does not answer',
 } as const satisfies Record<RefusalCause, string>;
 
 function isStore({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): boolean {
@@ -112,18 +106,20 @@ function isStore({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): boolean {
 /** Returns the text that explains why a call waits. */
 export function whyWaiting({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): string {
   if (isStore({ breaker, why })) return 'it is down or full';
+  if (isThrottle({ breaker, why })) return why === 'paced' ? 'its limit is reached' : 'it does not answer';
   return breaker === MISSING_KEY ? 'the worker does not have it, or cannot get it' : REFUSAL_WORDS[why];
 }
 
 /** Returns the name of the breaker, throttle or budget that a refused call waits for. */
 export function waitsFor({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): string {
   if (breaker === MISSING_KEY) return `an ${MISSING_KEY}`;
-  if (isStore({ breaker, why })) return `the ${breaker}`;
-  return `the ${refuserOf(why)} ${breaker}`;
+  if (isStore({ breaker, why }) || isThrottle({ breaker, why })) return `the ${breaker}`;
+  return `the ${why === 'setAside' ? 'budget' : 'breaker'} ${breaker}`;
 }
 
 /** Returns the summary of the timer for a refused step. */
 export function refusalTimer(step: string, { breaker, why }: Pick<Refusal, 'breaker' | 'why'>): string {
-  if (breaker === MISSING_KEY || isStore({ breaker, why })) return `${step}: ${breaker}`;
-  return `${step}: ${refuserOf(why)} ${breaker}`;
+  if (breaker === MISSING_KEY || isStore({ breaker, why }) || isThrottle({ breaker, why }))
+    return `${step}: ${breaker}`;
+  return `${step}: ${why === 'setAside' ? 'budget' : 'breaker'} ${breaker}`;
 }

@@ -5,7 +5,7 @@
  * 2. The lease counts from the sending of a report, so the attempt is aborted before the throttle reuses its permit.
  */
 import type { ThrottlePermit, ThrottledAttempt } from '../../../activities/throttle';
-import { type Refusal, waitsFor, whyWaiting } from '../../../core/breaker/refusal';
+import { type Refusal, throttleRefusal, waitsFor, whyWaiting } from '../../../core/breaker/refusal';
 import { CadreError } from '../../../core/failures';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { type Claim, LEASE, type ThrottleReply } from '../core/throttle';
@@ -18,8 +18,8 @@ const SHARE = 0.25;
 const ANSWER_TIME = 5000;
 /** Time before the end of the lease in which an aborted agent can end its call. */
 const ABORT_TIME = 2000;
-/** An agent is assumed to have made its call after this time, or at its end. */
-const CALL_TIME = 250;
+/** An agent is assumed to have made its call after this time, or at its end. On a busy machine, 250 ms were too short. */
+const CALL_TIME = 1000;
 
 export class AttemptClaim implements ThrottlePermit {
   lost: Error | undefined;
@@ -119,7 +119,12 @@ export class AttemptClaim implements ThrottlePermit {
   private refusal(why: 'throttled' | 'unanswered', retryAfter: number): CadreError {
     const kept = this.attempt.kept();
     const began = this.beganAt !== undefined || kept.attemptsUsed > 0 ? { began: true as const } : {};
-    const details: Refusal = { breaker: this.key, why, retryAfter, ...kept, ...began };
+    const details: Refusal = {
+      ...throttleRefusal(this.key, why === 'throttled'),
+      retryAfter,
+      ...kept,
+      ...began,
+    };
     const reason = `waits for ${waitsFor(details)}: ${whyWaiting(details)}`;
     // A compensation has no timer, so it starts again at once.
     if (this.fields.undoes)

@@ -2,7 +2,7 @@
 import { ApplicationFailure } from '@temporalio/common';
 import { tool } from 'ai';
 import { z } from 'zod';
-import { defineAgent } from '../../../../src/activities/define-agent';
+import { type AnyAgent, defineAgent } from '../../../../src/activities/define-agent';
 import { defineTask } from '../../../../src/activities/tasks/define-task';
 import type { AgentThrottle } from '../../../../src/activities/throttle';
 import type { TaskHandle } from '../../../../src/assembly/task-handle';
@@ -59,7 +59,8 @@ const task = defineTask({
   description: 'Calls an agent',
   input: z.object({ name: z.string(), agent: z.string().default('crm'), fails: z.boolean().default(false) }),
   async run({ name, agent, fails }, { call, receive }) {
-    const output = await call({ name: agent }, name);
+    const team: AnyAgent[] = [crm, caller, writer];
+    const output: unknown = await call(team.find((one) => one.name === agent) as AnyAgent, name);
     if (!fails) return output;
     await receive('fail');
     throw ApplicationFailure.nonRetryable('broken');
@@ -75,7 +76,7 @@ afterAll(async () => {
   await cadre.close();
 });
 
-const start = (tenant: string, name: string, more = {}): Promise<TaskHandle> =>
+const start = (tenant: string, name: string, more = {}): Promise<TaskHandle<unknown>> =>
   cadre.client.start('use', { name, ...more }, { tenant });
 
 /** Takes the tenant's only permit. Returns a function that returns it. */
@@ -89,7 +90,7 @@ async function hold(tenant: string): Promise<() => Promise<unknown>> {
 }
 
 async function untilEvent(
-  handle: TaskHandle,
+  handle: TaskHandle<unknown>,
   wanted: Record<string, unknown>,
 ): Promise<Record<string, unknown>> {
   for await (const event of handle.events({ follow: true })) {
@@ -99,12 +100,12 @@ async function untilEvent(
   throw new Error(`The task has no event ${JSON.stringify(wanted)}`);
 }
 
-const THROTTLED = { type: 'stepRefused', why: 'throttled' };
+const THROTTLED = { type: 'stepRefused', why: 'paced' };
 
 test('a step waits without an attempt, whatever `onOpen` is, and other tenants do not wait', async () => {
   const release = await hold('a');
   const [waiting, cancelled] = [await start('a', 'waits'), await start('a', 'cancelled')];
-  expect(await untilEvent(waiting, THROTTLED)).toMatchObject({ breaker: 'crm/a', attemptsUsed: 0 });
+  expect(await untilEvent(waiting, THROTTLED)).toMatchObject({ breaker: 'throttle crm/a', attemptsUsed: 0 });
   expect(await (await start('other', 'free')).result()).toBe('free in attempt 1');
   await untilEvent(cancelled, THROTTLED);
   await cancelled.cancel();

@@ -95,7 +95,10 @@ describe('an attempt', () => {
     await jest.advanceTimersByTimeAsync(90_000);
     const { failure } = ask();
     await jest.advanceTimersByTimeAsync(10);
-    expect(await failure).toMatchObject({ type: 'Paced', details: { why: 'throttled', checkpoint: 7 } });
+    expect(await failure).toMatchObject({
+      type: 'Paced',
+      details: { breaker: 'throttle crm', why: 'paced', checkpoint: 7 },
+    });
     expect(controller.signal.aborted).toBe(false);
     permit.release();
     await jest.advanceTimersByTimeAsync(10);
@@ -124,7 +127,7 @@ describe('an attempt', () => {
     server.isDown = true;
     await jest.advanceTimersByTimeAsync(LEASE - 1000);
     expect(controller.signal.reason).toMatchObject({
-      details: { why: 'unanswered', began: true, attemptsUsed: 0 },
+      details: { why: 'failing', began: true, attemptsUsed: 0 },
     });
   });
 
