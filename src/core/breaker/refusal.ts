@@ -1,5 +1,5 @@
 /**
- * Refused calls. A breaker refused the call, or the remaining budget is reserved for other calls. The
+ * Refused calls. A breaker or a throttle refused the call, or the remaining budget is reserved for other calls. The
  * workflow receives a refusal as a failure of type `BreakerOpen` or `Paced`, with a {@link Refusal} as its
  * details.
  */
@@ -18,7 +18,7 @@ export type RefusalCause = 'open' | 'halfOpen' | 'isolated' | 'paced' | 'failing
 
 /** A call that a breaker, a budget or the provider refused. It does not count as an attempt. */
 export interface Refusal extends HandedBack {
-  /** The breaker's key. If `why` is `setAside`, the budget's account. */
+  /** The breaker's key. If `why` is `setAside`, the budget's account. For a throttle, `throttle KEY`. */
   readonly breaker: string;
   readonly why: RefusalCause;
   /** Time in ms after which to ask again, including jitter. */
@@ -29,6 +29,17 @@ export interface Refusal extends HandedBack {
 
 /** The `breaker` of a `paced` refusal by a worker that lacks the encryption key of the step's data. */
 export const MISSING_KEY = 'encryption key';
+
+const THROTTLE = 'throttle ';
+
+/** Returns the cause of a throttle's refusal. It reuses causes of breakers, because a new one would change released types. */
+export function throttleRefusal(key: string, hasAnswered: boolean): Pick<Refusal, 'breaker' | 'why'> {
+  return { breaker: `${THROTTLE}${key}`, why: hasAnswered ? 'paced' : 'failing' };
+}
+
+function isThrottle({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): boolean {
+  return (why === 'paced' || why === 'failing') && breaker.startsWith(THROTTLE);
+}
 
 /** Returns true if the failure only means that the call must wait. */
 export function isRefusal({ type }: Pick<FailureInfo, 'type'>): boolean {
@@ -95,18 +106,20 @@ function isStore({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): boolean {
 /** Returns the text that explains why a call waits. */
 export function whyWaiting({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): string {
   if (isStore({ breaker, why })) return 'it is down or full';
+  if (isThrottle({ breaker, why })) return why === 'paced' ? 'its limit is reached' : 'it does not answer';
   return breaker === MISSING_KEY ? 'the worker does not have it, or cannot get it' : REFUSAL_WORDS[why];
 }
 
-/** Returns the name of the breaker or budget that a refused call waits for. */
+/** Returns the name of the breaker, throttle or budget that a refused call waits for. */
 export function waitsFor({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): string {
   if (breaker === MISSING_KEY) return `an ${MISSING_KEY}`;
-  if (isStore({ breaker, why })) return `the ${breaker}`;
+  if (isStore({ breaker, why }) || isThrottle({ breaker, why })) return `the ${breaker}`;
   return `the ${why === 'setAside' ? 'budget' : 'breaker'} ${breaker}`;
 }
 
 /** Returns the summary of the timer for a refused step. */
 export function refusalTimer(step: string, { breaker, why }: Pick<Refusal, 'breaker' | 'why'>): string {
-  if (breaker === MISSING_KEY || isStore({ breaker, why })) return `${step}: ${breaker}`;
+  if (breaker === MISSING_KEY || isStore({ breaker, why }) || isThrottle({ breaker, why }))
+    return `${step}: ${breaker}`;
   return `${step}: ${why === 'setAside' ? 'budget' : 'breaker'} ${breaker}`;
 }
