@@ -13,8 +13,7 @@ export interface Resume<State> {
 export type ResumeOrigin = {
   readonly workflowId: string;
   readonly runId: string;
-} & /** `startedAt`: the start of a task's first run, in ms since 1970. Absent in histories of earlier releases. */
-(
+} /** `startedAt`: the start of a task's first run, in ms since 1970. Absent in histories of earlier releases. */ & (
   | { readonly kind: 'continuedAsNew'; readonly startedAt?: number }
   /**
    * The execution was ended from outside at `at` (ms since 1970) and could run no more code. The undo of a completed

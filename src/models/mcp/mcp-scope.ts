@@ -13,15 +13,12 @@ export function dependsOnScope(server: McpServer): boolean {
   return 'url' in server && [server.headers, server.authProvider].some(mayReadArguments);
 }
 
+type Headers = ReturnType<NonNullable<McpAddress['headers']>>;
+
 /** Calls `headers`. A function of earlier releases, such as `(token = KEY) => ...`, must keep its default. */
-export function loadHeaders(
-  { headers }: McpAddress,
-  scope: TaskScope,
-): ReturnType<NonNullable<McpAddress['headers']>> {
+export function loadHeaders({ headers }: McpAddress, scope: TaskScope): Headers {
   if (headers === undefined) return {};
-  return mayReadArguments(headers)
-    ? headers(scopeFields(scope))
-    : (headers as () => ReturnType<typeof headers>)();
+  return mayReadArguments(headers) ? headers(scopeFields(scope)) : (headers as () => Headers)();
 }
 
 /** Reads the source code, because `length` is also 0 for `(...all) => f(...all)` and `({ tenant } = {}) => ...`. */
