@@ -149,8 +149,8 @@ test.each([
 
 test('a parameter with a default value keeps it', async () => {
   const earlier = (token = 'key') => ({ Authorization: token });
-  const server = address({ headers: earlier as never });
-  expect([dependsOnScope(server), await loadHeaders(server, scopeOf('ada'))]).toEqual([
+  const options = address({ headers: earlier as never });
+  expect([dependsOnScope(options), await loadHeaders(options, scopeOf('ada'))]).toEqual([
     false,
     { Authorization: 'key' },
   ]);

@@ -51,7 +51,7 @@ export function UserKnowledge(): JSX.Element {
 }
 
 function Result({ request }: { readonly request: UserRequest }): JSX.Element {
-  const { value: report, error } = usePolled((signal) => call('userKnowledge', request, signal), 'user');
+  const { value: report, error } = usePolled(() => call('userKnowledge', request), 'user');
   if (error !== undefined) return <Failure failure={error} />;
   return (
     <div class="user-knowledge">
