@@ -20,7 +20,7 @@ let cli: CliStage;
 let worker: CliProcess;
 let client: Client;
 let transport: StdioClientTransport;
-/** Stands in for the user, and gets the text of the question. */
+/** Replaces the user, and gets the text of the question. */
 const user = jest.fn<ElicitResult, [string]>();
 
 const environment = (): Record<string, string> => ({

@@ -17,7 +17,7 @@ export type Learned = Pick<Remember, 'decisions' | 'operations'>;
 type UserStep = StepOperations & UserVersion & Completion & { readonly user: string };
 
 export interface TaskKnowledge {
-  /** By the name of the agent. */
+  /** The team's part, by the name of the agent. */
   readonly agents: ReadonlyMap<string, Learned>;
   /** In the order of completion. Empty unless the task completes. */
   readonly users: readonly UserStep[];

@@ -74,7 +74,7 @@ const ALWAYS_POSSIBLE: readonly Action['kind'][] = ['reassign', 'pass', 'wait', 
 export class LocalActions {
   readonly clocks = new StepClocks();
   /** Token of the last pass. */
-  /** By the id of the step. */
+  /** Tokens of the suspended functions, by step id. */
   private readonly tokens = new Map<string, string | undefined>();
   /** Settles when the last pass has ended. As in the workflow, only one runs at a time. */
   private lastPass: Promise<unknown> = Promise.resolve();

@@ -46,7 +46,7 @@ export class UserKnowledge {
 
   /**
    * Runs `change` once, saves all its changes together, and returns its result. Removed and replaced values leave
-   * the store. Throws InputInvalid, also if the knowledge is deleted in the meantime, and KnowledgeFull.
+   * the store. Throws InputInvalid, also if the knowledge is deleted meanwhile, and KnowledgeFull.
    *
    * @example
    * await client.knowledge.per('user', 'ada').change((knowledge) => knowledge.set('facts').add('Lives in Oslo'));

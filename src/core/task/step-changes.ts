@@ -15,7 +15,7 @@ export interface UserVersion {
 /** The changes of a step that has written for a user, or whose task shares knowledge. */
 export interface StepChanges {
   readonly changes: readonly Change[];
-  /** By the key of each user in `changes`. */
+  /** The version that the step has read, by the key of each user in `changes`. */
   readonly users?: Readonly<Record<string, UserVersion>>;
   /** All steps that this one saw. */
   readonly earlier?: readonly LearnedStep[];

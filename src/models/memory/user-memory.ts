@@ -74,7 +74,7 @@ export function describeMemory(agent: string, per: string, context: AgentContext
 export function makeMemoryTools(per: string, run: ToolRun): AnyTools {
   const remember: ModelTool<z.infer<typeof REMEMBER>> = {
     description:
-      'Saves one fact about the user for later conversations. Write a short sentence that is clear by itself.',
+      'Saves one fact about the user for later conversations. Write a short sentence that needs no context.',
     input: REMEMBER,
     trusted: true,
     allowWritesAfterUntrusted: true,

@@ -20,7 +20,7 @@ import type { TaskRecord } from '../task/task-record';
 type Activities = { [PASS_ACTIVITY](request: PassRequest): Promise<PassOutcome> };
 
 export class Passes {
-  /** By the id of the step. */
+  /** Tokens of the suspended functions, by step id. */
   private readonly tokens = new Map<string, string | undefined>();
   /** Settles when the last pass has ended. Undefined while none runs. */
   private last: Promise<void> | undefined;

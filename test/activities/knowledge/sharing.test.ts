@@ -1,4 +1,4 @@
-// What the steps of one task see of each other, without a server.
+// Tests which changes the steps of one task see, without a server.
 import { z } from 'zod';
 import { type AgentContext, ApplicationFailure, defineConfig, defineTask, step } from '../../../src';
 import type { RunContext } from '../../../src/activities/run/run-context';

@@ -1,7 +1,7 @@
 /**
  * Reports the claims of a worker's attempts to their throttles.
  *
- * 1. One report per key is under way. Changes in the meantime go into the next one.
+ * 1. One report per key is under way. Later changes go into the next one.
  * 2. A key without claims has no timer and sends nothing.
  */
 import { randomUUID } from 'node:crypto';

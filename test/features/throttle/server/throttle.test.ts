@@ -125,14 +125,16 @@ test('a step returns its permit while it waits for a person or a delegate', asyn
   expect(await asking.result()).toBe('delegate in attempt 1');
 });
 
-/** Resolves when the throttle has received a report that contains `text`. */
+/** Resolves when the throttle has received a report, or has sent a reply, that contains `text`. */
 function untilReported(key: string, text: string): Promise<void> {
   const handle = cadre.client.temporal.workflow.getHandle(throttleId(cadre.client.cadre, key));
   return until(async () => {
     const { events } = await handle.fetchHistory();
     const reports = (events ?? []).flatMap(
       (event) =>
-        event.workflowExecutionUpdateAcceptedEventAttributes?.acceptedRequest?.input?.args?.payloads ?? [],
+        event.workflowExecutionUpdateAcceptedEventAttributes?.acceptedRequest?.input?.args?.payloads ??
+        event.workflowExecutionUpdateCompletedEventAttributes?.outcome?.success?.payloads ??
+        [],
     );
     return reports.some(({ data }) => Buffer.from(data ?? []).includes(text));
   }, PATIENCE);
@@ -153,8 +155,7 @@ test('a compensation waits for a permit', async () => {
 test('rows share the throttle with tasks', async () => {
   const release = await hold('d');
   const batch = await cadre.client.batch({ task: 'use', tenant: 'd', rows: [{ name: 'row' }] });
-  // Only a claim in line has less than its whole patience.
-  await untilReported('crm/d', '"patience":0');
+  await untilReported('crm/d', '"refused":{"');
   expect(seen).not.toContain('row');
   await release();
   const results = [];
