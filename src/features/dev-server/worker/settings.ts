@@ -161,9 +161,13 @@ export interface ServerArguments {
   readonly controller?: ControllerOptions;
 }
 
+/** After two days without a server, its scanner would delete a task queue with the tasks that wait in it. */
+const KEEP_TASK_QUEUES = { key: 'worker.taskQueueScannerEnabled', value: false };
+
 /** Returns the arguments of the command `temporal` for the embedded server. */
 export function serverArguments(options: ServerArguments): string[] {
   const { port, uiPort, databaseFile, settings = [], controller, fairness } = options;
+  const forFile = databaseFile === undefined ? [] : [KEEP_TASK_QUEUES];
   const forFairness = fairness ? [FAIRNESS_SETTING] : [];
   const forController = controller === undefined ? [] : CONTROLLER_SETTINGS;
   return [
@@ -175,7 +179,7 @@ export function serverArguments(options: ServerArguments): string[] {
     uiPort === undefined ? '--headless' : `--ui-port=${uiPort}`,
     ...(databaseFile === undefined ? [] : [`--db-filename=${databaseFile}`]),
     ...(databaseFile === undefined ? [] : FILE_PRAGMAS.flatMap((pragma) => ['--sqlite-pragma', pragma])),
-    ...[...EMBEDDED_SERVER_SETTINGS, ...forFairness, ...forController, ...settings].flatMap(
+    ...[...EMBEDDED_SERVER_SETTINGS, ...forFile, ...forFairness, ...forController, ...settings].flatMap(
       dynamicConfigValue,
     ),
   ];
