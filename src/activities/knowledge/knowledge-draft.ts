@@ -17,10 +17,10 @@ export interface View {
 export const UNSAVED = '';
 
 interface Entry {
-  operation: Operation;
+  readonly operation: Operation;
   readonly bytes: number;
   /** Present for a removal that does not know yet which writes it removes. */
-  resolve?: ((wasThere: boolean) => void) | undefined;
+  readonly resolve?: (wasThere: boolean) => void;
 }
 
 export class KnowledgeDraft {
@@ -84,19 +84,20 @@ export class KnowledgeDraft {
   private add(entry: Entry): void {
     const { operation, resolve } = entry;
     const { view } = this;
-    if (!isRemoval(operation)) view?.current.apply(operation, Date.now(), Infinity);
-    else if (view !== undefined) {
-      const key = operation.remove;
-      const dots = dotsAt(view.current.entries(operation), key);
-      view.current.apply({ ...operation, dots }, Date.now());
-      resolve?.(dots.length > 0);
-      if (resolve === undefined) return this.addRemoval(operation);
-      // The replica still has the entries that unsaved changes have overwritten, so remove these, too.
-      if (dots.length > 0)
-        this.addRemoval({ ...operation, dots: dotsAt(view.saved.entries(operation), key) });
-      return;
-    } else if (resolve === undefined) return this.addRemoval(operation);
-    this.push(entry);
+    if (!isRemoval(operation)) {
+      view?.current.apply(operation, Date.now(), Infinity);
+      return this.push(entry);
+    }
+    const key = operation.remove;
+    const dots = view ? dotsAt(view.current.entries(operation), key) : [];
+    view?.current.apply({ ...operation, dots }, Date.now());
+    // The recorded removal of a tool already names its writes.
+    if (resolve === undefined) return this.addRemoval(operation);
+    // `read` adds the entry again.
+    if (view === undefined) return this.push(entry);
+    resolve(dots.length > 0);
+    // The replica still has the entries that unsaved changes have overwritten, so remove these, too.
+    if (dots.length > 0) this.addRemoval({ ...operation, dots: dotsAt(view.saved.entries(operation), key) });
   }
 
   /** Replaces the earlier changes of the same entry. */
