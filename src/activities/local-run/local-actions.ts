@@ -73,7 +73,6 @@ const ALWAYS_POSSIBLE: readonly Action['kind'][] = ['reassign', 'pass', 'wait', 
 
 export class LocalActions {
   readonly clocks = new StepClocks();
-  /** Token of the last pass. */
   /** Tokens of the suspended functions, by step id. */
   private readonly tokens = new Map<string, string | undefined>();
   /** Settles when the last pass has ended. As in the workflow, only one runs at a time. */
