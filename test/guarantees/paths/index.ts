@@ -1,7 +1,7 @@
 import { batchRow } from './batches';
 import { inProcess } from './in-process';
 import type { Path } from './path';
-import { delegation, namedTask, sagaFile, turn } from './tasks';
+import { calledTask, delegation, namedTask, sagaFile, turn } from './tasks';
 
 /** The rows that CI runs on the paths whose whole column is left to `npm run test:long`. */
 const shortRows = [
@@ -21,6 +21,12 @@ const shortRows = [
 export const PATHS = {
   run: { title: 'run', host: 'worker', open: (context) => namedTask('called', context) },
   delegation: { title: 'delegation', host: 'worker', open: delegation },
+  nested: {
+    title: 'called task',
+    host: 'worker',
+    shortRows: ['Result', 'Undo', 'Cancel', 'Question', 'Budget of calls', 'Undo after a crash'],
+    open: calledTask,
+  },
   planned: {
     title: 'planned task',
     host: 'worker',

@@ -9,8 +9,10 @@ import { type JobStep, nameTask } from '../team/job';
 import type { Outcome, PathContext, Run, RunOptions, Start, UndoRun } from './path';
 import { Person } from './person';
 
+type TaskName = 'planned' | 'coded' | 'called' | 'delegated' | 'nesting';
+
 /** Starts a task of the configuration by its name. */
-export function namedTask(name: 'planned' | 'coded' | 'called' | 'delegated', context: PathContext): Start {
+export function namedTask(name: TaskName, context: PathContext): Start {
   const { client, cell } = context;
   return async (steps, { answers, sharesKnowledge, ...options } = {}) =>
     follow(await client.start(nameTask(name, sharesKnowledge), { cell, steps }, options), context, answers);
@@ -19,6 +21,11 @@ export function namedTask(name: 'planned' | 'coded' | 'called' | 'delegated', co
 /** Lets the agent `lead` call the steps. It counts as one more step in a budget. */
 export function delegation(context: PathContext): Start {
   return withCaller(namedTask('delegated', { ...context, prefix: 'lead.' }));
+}
+
+/** Starts a task whose `run` calls another task with the steps. */
+export function calledTask(context: PathContext): Start {
+  return namedTask('nesting', { ...context, prefix: 'inner.' });
 }
 
 /** Sends the steps to a thread as JSON. Its agent calls them. */

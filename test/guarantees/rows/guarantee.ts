@@ -35,8 +35,9 @@ export interface ScenarioContext extends Pick<PathContext, 'cell' | 'client' | '
 }
 
 const DELEGATE = 'A delegate cannot be a pivot. Call the pivot from `run`.';
+const NESTED = 'A called task cannot have a pivot. Call the pivot from the outermost task.';
 /** The exception of the rows that need a pivot. */
-export const NO_PIVOT = { delegation: DELEGATE, thread: DELEGATE };
+export const NO_PIVOT = { delegation: DELEGATE, thread: DELEGATE, nested: NESTED };
 
 /** The exception of the rows that undo a completed task. */
 export const NO_UNDO = { call: '`callTask` keeps no task that could be undone.' };
@@ -51,9 +52,12 @@ export const NO_RESUME = {
 };
 
 /** The exception of the rows that edit a message. */
-export const NO_EDIT = Object.fromEntries(
-  PATH_IDS.filter((id) => id !== 'thread').map((id) => [id, 'Only a thread has messages to edit.']),
-);
+export const NO_EDIT = exceptAllBut(['thread'], 'Only a thread has messages to edit.');
+
+/** Returns the exception of a row that applies only to `paths`. */
+export function exceptAllBut(paths: readonly PathId[], reason: string): Partial<Record<PathId, string>> {
+  return Object.fromEntries(PATH_IDS.filter((id) => !paths.includes(id)).map((id) => [id, reason]));
+}
 
 /** Returns a step for an agent of `team/agents.ts`. */
 export function step(id: string, agent = 'plain', more: Partial<JobStep> = {}): JobStep {

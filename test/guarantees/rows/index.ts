@@ -12,6 +12,7 @@ import { SHARING, SHARING_CRASHES } from './sharing';
 import { STALLS } from './stalls';
 import { STEPS } from './steps';
 import { STREAMS } from './streams';
+import { THROTTLES, THROTTLE_CRASHES } from './throttles';
 import { TOOL_APPROVAL } from './tool-approval';
 import { UNDO } from './undo';
 import { WORKSPACES, WORKSPACE_CRASHES } from './workspaces';
@@ -32,9 +33,11 @@ export const GUARANTEES: readonly Guarantee[] = [
   ...WORKSPACES,
   ...SHARING,
   ...MEMORY,
+  ...THROTTLES,
   ...CRASHES,
   ...WORKSPACE_CRASHES,
   ...SHARING_CRASHES,
   ...MEMORY_CRASHES,
+  ...THROTTLE_CRASHES,
   ...STALLS,
 ];

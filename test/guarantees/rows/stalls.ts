@@ -1,6 +1,7 @@
 import { type Guarantee, step } from './guarantee';
 import { savesAfterFault } from './memory';
 import { NO_SHARING, sharesAfterFault } from './sharing';
+import { returnsPermit } from './throttles';
 import { continuesCommand } from './workspaces';
 
 const except = { call: '`callTask` runs in the process of its caller, without a server or a shared store.' };
@@ -72,5 +73,13 @@ export const STALLS: readonly Guarantee[] = [
     except: NO_FREEZE,
     shortPaths: [],
     scenario: savesAfterFault,
+  },
+  {
+    name: 'Throttle of a frozen worker',
+    claim: "The frozen worker's permit returns. Its step and the waiting step complete.",
+    stall: 'frozen worker',
+    except: NO_FREEZE,
+    shortPaths: [],
+    scenario: returnsPermit,
   },
 ];

@@ -1,4 +1,5 @@
-import { type Guarantee, NO_PIVOT, step } from './guarantee';
+import type { PathId } from '../paths';
+import { type Guarantee, NO_PIVOT, exceptAllBut, step } from './guarantee';
 
 export const UNDO: readonly Guarantee[] = [
   {
@@ -84,6 +85,17 @@ export const UNDO: readonly Guarantee[] = [
       const run = await start([step('a', 'booker'), step('b', 'payer', { kind: 'pivot' })]);
       await run.parked('b');
       expect(service.log).toEqual(['a act', 'b charge']);
+    },
+  },
+  {
+    name: 'Refused pivot',
+    claim: 'A pivot never starts on a path that cannot have one. The steps before it are undone.',
+    except: exceptAllBut(Object.keys(NO_PIVOT) as PathId[], 'This path can have a pivot.'),
+    shortPaths: ['nested'],
+    async scenario({ start, service }) {
+      const run = await start([step('a', 'booker'), step('b', 'plain', { kind: 'pivot' })]);
+      expect(await run.outcome()).toEqual({ failed: 'CallInvalid' });
+      expect(service.log).toEqual(['a act', 'a undo']);
     },
   },
   {

@@ -6,8 +6,8 @@ import type { TaskScope } from '../../../src/core/task-scope';
 export const PATIENCE = 90_000;
 
 /**
- * `fail`: an error that is retried. `refuse`: an error that is not. `hang`: no reply. `hold`: the model answers
- * when the stall releases it.
+ * `fail`: an error that is retried. `refuse`: an error that is not. `hang`: no reply. `hold`: success after
+ * {@link Service.release}.
  */
 export type Reply = 'ok' | 'fail' | 'refuse' | 'hang' | 'hold';
 
@@ -27,6 +27,8 @@ export interface ServiceRequest extends TaskScope {
 /** The outside world of one cell. It logs what agents and people do, independently of Cadre's records. */
 export class Service {
   readonly requests: ServiceRequest[] = [];
+  /** Arrival times of the requests, in ms by a monotonic clock. */
+  readonly times: number[] = [];
   /** Usage that the model provider has billed. */
   readonly billed = { calls: 0, tokens: 0, microUsd: 0 };
   /** Number of hanging requests whose agent still waits. */
@@ -34,6 +36,7 @@ export class Service {
   /** The commands that a model with a workspace runs, one per call. */
   commands: readonly string[] = [];
   private readonly replies = new Map<string, Reply[]>();
+  private readonly held: (() => void)[] = [];
 
   /** Names of all requests, in order. */
   get log(): string[] {
@@ -52,7 +55,18 @@ export class Service {
 
   receive(request: ServiceRequest): Reply {
     this.requests.push(request);
+    this.times.push(performance.now());
     return this.replies.get(request.name)?.shift() ?? 'ok';
+  }
+
+  /** Resolves at the next call of {@link release}. */
+  hold(): Promise<void> {
+    return new Promise((resolve) => this.held.push(resolve));
+  }
+
+  /** Sends the replies that are held. */
+  release(): void {
+    for (const send of this.held.splice(0)) send();
   }
 
   /** Waits until `count` requests with this name have arrived, and returns the last of them. */

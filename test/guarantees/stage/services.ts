@@ -18,7 +18,6 @@ const BOOKINGS = [['flight', 'hotel'], ['car']];
 /** The HTTP server and the model provider. Both pass each request to the {@link Service} of its cell. */
 export class Services {
   private readonly cells = new Map<string, Service>();
-  private readonly held: (() => void)[] = [];
 
   private constructor(
     private readonly server: Server,
@@ -50,9 +49,9 @@ export class Services {
     return service;
   }
 
-  /** Sends the answers that are held. */
+  /** Sends the held replies of all cells. */
   release(): void {
-    for (const send of this.held.splice(0)) send();
+    for (const service of this.cells.values()) service.release();
   }
 
   async close(): Promise<void> {
@@ -64,6 +63,7 @@ export class Services {
     const { cell, ...request } = (await json(incoming)) as ServiceRequest & { cell: string };
     const service = this.of(cell);
     const reply = service.receive(request);
+    if (reply === 'hold') await service.hold();
     if (reply !== 'hang') {
       response.end(reply);
     } else if (!response.closed) {
@@ -86,7 +86,7 @@ export class Services {
     const toolResult = messages.findLast(({ role }) => role === 'tool')?.text;
     const reply = service.receive({ name: `${id} call ${turn}`, prompt, system, toolResult });
     if (reply === 'hang') return { kind: 'hang' };
-    if (reply === 'hold') await new Promise<void>((resolve) => this.held.push(resolve));
+    if (reply === 'hold') await service.hold();
     else if (reply !== 'ok') return { kind: 'error', status: reply === 'fail' ? 500 : 400 };
     service.billed.calls += 1;
     service.billed.tokens += INPUT_TOKENS + outputTokens;

@@ -104,6 +104,8 @@ const booker = agent('booker', undoable);
 export const agents: readonly AnyAgent[] = [
   agent('plain'),
   booker,
+  agent('exclusive', { ...undoable, throttle: { key: ({ tenant }) => `exclusive-${tenant}`, atOnce: 1 } }),
+  agent('paced', { throttle: { key: ({ tenant }) => `paced-${tenant}`, perSecond: 2 } }),
   agent('specialist', { skills: ['repair'] }),
   agent('substitute', {
     skills: ['repair'],
