@@ -143,6 +143,7 @@ async function main() {
       await Promise.all([call({ name: 'undoable' }, 1), call({ name: 'caller' }, 2)]);
       return call({ name: last }, 3);
     }),
+    agent('task-caller', (name, { call }) => call(section, name)),
     agent('learner', async (_input, { knowledge }) => {
       const counters = [knowledge.counter('steps'), knowledge.per('user').counter('steps')];
       for (const counter of counters) counter.increment();
@@ -198,6 +199,16 @@ async function main() {
       return call({ name: 'learner' }, 4);
     },
   });
+  const section = defineTask({
+    name: 'section',
+    description: 'Books, sleeps, and calls the agent that its input names',
+    input: z.string(),
+    async run(name, { call, sleep }) {
+      await call({ name: 'undoable' }, 1);
+      await sleep(100);
+      return call({ name }, 2);
+    },
+  });
   const RUNS = {
     'run-calls': async ({ call, now, random }) => {
       const first = await call(echo, [now(), random()]);
@@ -232,6 +243,16 @@ async function main() {
       const approved = call(echo, 'late', { id: 'a', approval: {} });
       for (let round = 0; round < 14; round += 1) await call(echo, round);
       return approved;
+    },
+    // One called task completes, one fails and is caught, and one is called by an agent.
+    'run-called': async ({ call }) => [
+      await call(section, 'echo'),
+      await call(section, 'broken').catch(({ type }) => type),
+      await call({ name: 'task-caller' }, 'echo'),
+    ],
+    'run-called-undone': async ({ call }) => {
+      await call(section, 'echo');
+      await call(section, 'broken');
     },
     'run-delegates-limited': ({ call }) =>
       call({ name: 'delegator' }, 'slow', { policy: { scheduleToClose: 3000 } }).catch(({ type }) => type),
@@ -406,7 +427,7 @@ async function main() {
     const worker = await CadreWorker.create({
       connection,
       agents,
-      tasks: [chain, count, twice, learning, ...runs],
+      tasks: [chain, count, twice, learning, section, ...runs],
       artifacts,
     });
     mkdirSync(FOLDER, { recursive: true });
@@ -480,7 +501,7 @@ async function main() {
       artifacts,
       encryptionKeys: () => `key:${Buffer.alloc(32).toString('base64')}`,
     };
-    const encrypting = await CadreWorker.create({ connection, agents, tasks: runs, ...secret });
+    const encrypting = await CadreWorker.create({ connection, agents, tasks: [section, ...runs], ...secret });
     const secretClient = await CadreClient.connect({ address: server.address, ...secret });
     await encrypting.runUntil(() => recordOpaqueIds(secretClient));
     await secretClient.close();

@@ -101,6 +101,8 @@ test('there is a recording for every kind of workflow', () => {
       'row-waited',
       'run-approval-carried',
       'run-asked',
+      'run-called',
+      'run-called-undone',
       'run-calls',
       'run-caught',
       'run-continued',
