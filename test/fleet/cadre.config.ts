@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import {
   type AgentContext,
+  type AgentDefinition,
   ApplicationFailure,
   type RunContext,
   type StoredFolder,
@@ -14,11 +15,11 @@ import {
   openFolder,
 } from 'cadre';
 import { z } from 'zod';
-import type { Booking, Job, Part } from './program';
+import { AT_ONCE, type Booking, type Job, type Part } from './program';
 import type { Effect, WorldReply, WorldRequest } from './world';
 
 const place = z.object({ job: z.string(), id: z.string() });
-const booking = place.extend({ fails: z.enum(['before', 'after']).optional(), notes: z.string().optional() });
+const order = place.extend({ fails: z.enum(['before', 'after']).optional(), notes: z.string().optional() });
 type Place = z.infer<typeof place>;
 type EffectContext = Pick<AgentContext, 'once' | 'idempotencyKey' | 'attempt' | 'resolutions'>;
 
@@ -50,10 +51,9 @@ async function compensate({ input, action }: Undo<Place, string>, context: Agent
   if (happened) await cause(input, 'undone', context);
 }
 
-const booker = defineAgent<z.infer<typeof booking>, string>({
-  name: 'booker',
+const booking: Omit<AgentDefinition<z.infer<typeof order>, string>, 'name'> = {
   description: 'Books something',
-  input: booking,
+  input: order,
   output: z.string(),
   async act(input, context) {
     if (input.fails !== 'before') await cause(input, 'done', context);
@@ -61,7 +61,9 @@ const booker = defineAgent<z.infer<typeof booking>, string>({
     return input.id;
   },
   compensate,
-});
+};
+const booker = defineAgent({ ...booking, name: 'booker' });
+const throttled = defineAgent({ ...booking, name: 'throttled', throttle: { atOnce: AT_ONCE } });
 
 const payer = defineAgent({
   name: 'payer',
@@ -171,28 +173,47 @@ async function runPart(job: string, part: Part, context: RunContext): Promise<st
   try {
     const options = { id, ...(part.approval && { approval: true as const }) };
     const notes = part.isLarge && 'x'.repeat(40_000);
-    return [await call(booker, { job, id, fails: part.fails, notes }, options)];
+    return [
+      await call(part.isThrottled ? throttled : booker, { job, id, fails: part.fails, notes }, options),
+    ];
   } catch (error) {
     if (part.isCaught) return [];
     throw error;
   }
 }
 
+async function runParts({ id, parts }: Pick<Job, 'id' | 'parts'>, context: RunContext): Promise<string[]> {
+  const used: string[] = [];
+  for (const part of parts) used.push(...(await runPart(id, part, context)));
+  return used;
+}
+
+const section = defineTask({
+  name: 'section',
+  description: 'Runs some parts of a program',
+  input: z.custom<Pick<Job, 'id' | 'parts'>>(),
+  run: runParts,
+});
+
 const program = {
   description: 'Runs a random program',
   input: z.custom<Job>(),
-  async run({ id, parts }: Job, context: RunContext): Promise<string[]> {
-    const used: string[] = [];
-    for (const part of parts) used.push(...(await runPart(id, part, context)));
-    return used;
+  async run({ id, parts, called }: Job, context: RunContext): Promise<string[]> {
+    if (called === undefined) return runParts({ id, parts }, context);
+    return [
+      ...(await runParts({ id, parts: parts.slice(0, called.from) }, context)),
+      ...(await context.call(section, { id, parts: parts.slice(called.from, called.to) })),
+      ...(await runParts({ id, parts: parts.slice(called.to) }, context)),
+    ];
   },
 };
 
 export default defineConfig({
   cadre: 'fleet',
   embedded: false,
-  agents: [booker, payer, lead, desk, coder, inspector],
+  agents: [booker, throttled, payer, lead, desk, coder, inspector],
   tasks: [
+    section,
     defineTask({ name: 'program', ...program }),
     defineTask({ name: 'sharing-program', ...program, sharesKnowledge: true }),
   ],

@@ -5,6 +5,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { CadreClient } from '../../src/assembly/cadre-client';
+import { readFacts } from '../../src/client/history/history-reader';
+import { throttleId } from '../../src/core/names';
 import { S3ArtifactStore } from '../../src/storage/s3-artifact-store';
 import { until } from '../support/cli';
 import { type DevServer, startDevServer } from '../support/dev-server';
@@ -14,7 +16,7 @@ import { FAULT_KINDS, Faults } from './faults';
 import { Machine } from './machine';
 import { type Ended, People } from './people';
 import { Programs } from './program';
-import { countNotes, countTrees, countUndone, formatReport } from './report';
+import { countAtLimit, countNotes, countTrees, countUndone, formatReport } from './report';
 import { RULES } from './rules';
 import { World } from './world';
 
@@ -90,7 +92,14 @@ const USER_WAIT = 20_000;
   }
 
   function violations(rule: (typeof RULES)[string], one: Ended) {
-    return rule({ ended: one, dossier: world.dossier(one.job.id), faults: faults.past, completed });
+    const { throttled } = world;
+    return rule({
+      ended: one,
+      dossier: world.dossier(one.job.id),
+      faults: faults.past,
+      completed,
+      throttled,
+    });
   }
 
   async function keepEvidence(folder: string) {
@@ -98,6 +107,10 @@ const USER_WAIT = 20_000;
     for (const { name, output } of machines) writeFileSync(join(folder, `${name}.log`), output);
     writeFileSync(join(folder, 'faults.json'), JSON.stringify(faults.past));
     writeFileSync(join(folder, 'problems.txt'), people.problems.join('\n\n'));
+    const throttle = [];
+    for await (const fact of readFacts(client.temporal, throttleId('fleet', 'throttled')))
+      throttle.push(fact);
+    writeFileSync(join(folder, 'throttle.json'), JSON.stringify(throttle));
     for (const one of ended) {
       if (Object.values(RULES).every((rule) => violations(rule, one).length === 0)) continue;
       const events = [];
@@ -130,6 +143,11 @@ const USER_WAIT = 20_000;
     const { shared, shown } = countNotes(ended, world);
     expect(shared).toBeGreaterThan(0);
     expect(shown).toBeGreaterThan(0);
+  });
+
+  test('tasks call tasks, and the throttle reaches its limit', () => {
+    expect(ended.filter(({ job, used }) => job.called && used)).not.toEqual([]);
+    expect(countAtLimit(world)).toBeGreaterThan(0);
   });
 
   test('faults hit running steps', () => {

@@ -154,16 +154,18 @@ export class People {
   private async answer({ task: taskId, step, question, context }: QuestionEvent): Promise<void> {
     const task = this.client.task(taskId);
     const dossier = this.world.dossier(context.user.id);
+    // The id of a step in a called task has a prefix.
+    const own = step.replace(/^section\./, '');
     if (question.kind === 'parked') {
       if (!question.text.includes('It is unknown whether the effect') || question.undoing)
         throw new Error(`${step} is parked: ${JSON.stringify(question)}`);
       const resolutions = (this.resolutions.get(`${taskId} ${step}`) ?? 0) + 1;
       this.resolutions.set(`${taskId} ${step}`, resolutions);
       this.decided += 1;
-      const how = dossier.fence({ id: step, what: 'done', attempt: 0, resolutions }) ? 'skip' : 'retry';
+      const how = dossier.fence({ id: own, what: 'done', attempt: 0, resolutions }) ? 'skip' : 'retry';
       return this.repeat(() => task.resolve(step, how, 'asked the service').catch(ignore('NotParked')));
     }
-    const id = question.kind === 'approval' ? step : (question.about as { input: Job }).input.id;
+    const id = question.kind === 'approval' ? own : (question.about as { input: Job }).input.id;
     const part = dossier.job.parts.flatMap(flatten).find((one) => 'approval' in one && one.id === id);
     const { approval } = part as { approval: 'yes' | 'no' };
     if (approval === 'yes' && !dossier.approved.has(id)) dossier.approved.set(id, Date.now());

@@ -1,6 +1,9 @@
 /** The programs that the fleet runs, and the generator that draws them from a seed. */
 import type { Random } from '../support/random';
 
+/** The limit of the agent with a throttle. */
+export const AT_ONCE = 2;
+
 /** An effect that can be undone. `fails`: the agent fails on purpose, before or after its effect. */
 export interface Booking {
   readonly kind: 'book';
@@ -10,6 +13,8 @@ export interface Booking {
   readonly approval?: 'yes' | 'no';
   /** Present if the input is so large that `run` must put it into the bucket. */
   readonly isLarge?: true;
+  /** Present if an agent with a throttle makes the booking. */
+  readonly isThrottled?: true;
   /** True if `run` catches the failure. */
   readonly isCaught?: true;
 }
@@ -50,6 +55,8 @@ export type Part =
 export interface Job {
   readonly id: string;
   readonly parts: readonly Part[];
+  /** Present if the parts from the index `from` to just before `to` run in a called task. */
+  readonly called?: { readonly from: number; readonly to: number };
   /** The user whose memory the job reads and writes. */
   readonly customer: string;
   readonly sharesKnowledge?: true;
@@ -130,6 +137,7 @@ export class Programs {
     const job: Job = {
       id,
       parts,
+      ...(this.chance(0.3) && { called: this.range(parts.length) }),
       customer: this.customer(),
       ...(this.chance(hasNotes ? 0.8 : 0.3) && { sharesKnowledge: true }),
       ...(this.chance(0.2) && { undoneBy: 'user' }),
@@ -172,7 +180,8 @@ export class Programs {
       () => this.single(),
       () => this.single(),
       () => ({ kind: 'all', parts: this.several(2, 3, () => this.single()) }),
-      () => ({ kind: 'race', parts: [this.booking(), this.chance(0.5) ? this.booking() : this.sleep()] }),
+      () => ({ kind: 'all', parts: this.several(2, 4, () => this.booking({ isThrottled: true })) }),
+      () => ({ kind: 'race', parts: [this.direct(), this.chance(0.5) ? this.direct() : this.sleep()] }),
     ])();
   }
 
@@ -180,8 +189,8 @@ export class Programs {
     return this.random.oneOf<() => Part>([
       () => this.booking(),
       () => this.booking({ isLarge: true }),
-      () => this.booking({ approval: 'yes' }),
-      () => this.booking({ fails: this.when(), isCaught: true }),
+      () => this.direct({ approval: 'yes' }),
+      () => this.direct({ fails: this.when(), isCaught: true }),
       () => ({ kind: 'pay', id: this.id() }),
       () => ({ kind: 'lead', id: this.id(), bookings: this.several(1, 2, () => this.booking()) }),
       () => this.chat(false),
@@ -196,7 +205,7 @@ export class Programs {
     return this.random.oneOf<() => Part>([
       failing,
       () => this.booking({ approval: 'no' }),
-      () => ({ kind: 'all', parts: [failing(), this.booking()] }),
+      () => ({ kind: 'all', parts: [failing(), this.direct()] }),
       () => ({ kind: 'lead', id: this.id(), bookings: [this.booking(), failing()] }),
       () => this.chat(true),
     ])();
@@ -245,6 +254,17 @@ export class Programs {
 
   private booking(more: Partial<Booking> = {}): Booking {
     return { kind: 'book', id: this.id(), ...more };
+  }
+
+  /** Returns a booking that `run` makes itself. */
+  private direct(more: Partial<Booking> = {}): Booking {
+    return this.booking({ ...(this.chance(0.2) && { isThrottled: true }), ...more });
+  }
+
+  /** Returns a range of one or more indices below `length`. */
+  private range(length: number): NonNullable<Job['called']> {
+    const from = Math.floor(this.random.between(0, length));
+    return { from, to: Math.floor(this.random.between(from, length)) + 1 };
   }
 
   private sleep(): Part {

@@ -1,6 +1,7 @@
 import { FAULT_KINDS, type Fault } from './faults';
 import type { Ended } from './people';
-import { type Job, listNotes } from './program';
+import { AT_ONCE, type Job, listNotes } from './program';
+import { listOpen } from './rules';
 import type { World } from './world';
 
 /** Returns what a run of the fleet has done, as text. */
@@ -28,12 +29,19 @@ export function formatReport(ended: readonly Ended[], faults: readonly Fault[], 
     `${ended.filter(({ job }) => job.turn?.edit).length} edits, which undid ${byEdit.jobs} turns with ${byEdit.effects} effects`,
     `${countTrees(ended, world)} workspaces compared with their commands`,
     `${saved} notes saved, ${dropped} dropped with their tasks; ${shared} tasks shared notes, ${shown} saw earlier facts`,
+    `${ended.filter(({ job }) => job.called).length} tasks with a called task`,
+    `${world.throttled.length} throttled calls, ${countAtLimit(world)} of which reached the limit`,
     `${calls.length} model calls, ${calls.length - new Set(calls).size} of them repeats`,
     '',
     ...[['fault', 'count', 'over 10 s', 'hit a step', 'open requests'], ...rows].map((row) =>
       row.map((cell) => String(cell).padEnd(15)).join(''),
     ),
   ].join('\n');
+}
+
+/** Counts the throttled calls that took the last permit. */
+export function countAtLimit({ throttled }: World): number {
+  return throttled.filter(({ at }) => listOpen(throttled, at).length >= AT_ONCE).length;
 }
 
 /** Counts the steps with a workspace whose files the world has seen. */

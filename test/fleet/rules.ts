@@ -2,8 +2,17 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Fault } from './faults';
 import type { Ended } from './people';
-import { type Job, type Part, countCalls, flatten, formatFact, listNotes, predictTree } from './program';
-import type { Dossier, ModelCall } from './world';
+import {
+  AT_ONCE,
+  type Job,
+  type Part,
+  countCalls,
+  flatten,
+  formatFact,
+  listNotes,
+  predictTree,
+} from './program';
+import type { Dossier, Seen, ThrottledCall } from './world';
 
 /** Longest stall in ms that must not repeat a model call. */
 const STALL = 10_000;
@@ -17,6 +26,8 @@ export interface Evidence {
   readonly faults: readonly Fault[];
   /** The ids of all jobs that have completed. */
   readonly completed: ReadonlySet<string>;
+  /** The throttled calls of all jobs. */
+  readonly throttled: readonly ThrottledCall[];
 }
 
 export const RULES: Readonly<Record<string, (evidence: Evidence) => string[]>> = {
@@ -141,6 +152,18 @@ export const RULES: Readonly<Record<string, (evidence: Evidence) => string[]>> =
       return dossier.effects.some(({ id, at }) => id === one.id && at < approved) ? [one.id] : [];
     }),
 
+  'a throttle has at most `atOnce` open calls, apart from those of a worker with a stall of over 10 s'({
+    ended: { job },
+    faults,
+    throttled,
+  }) {
+    return throttled
+      .filter((call) => call.job === job.id)
+      .map(({ at }) => listOpen(throttled, at).filter((call) => !wasStalled(call, faults)))
+      .filter((open) => open.length > AT_ONCE)
+      .map((open) => JSON.stringify(open));
+  },
+
   'no budget is exceeded': ({ ended: { job }, dossier: { calls } }) =>
     calls.length > (job.calls ?? Infinity) ? [`${calls.length} calls, with a budget of ${job.calls}`] : [],
 
@@ -168,6 +191,11 @@ export function plannedFailure(parts: readonly Part[]): string | undefined {
   return bookings.some(({ fails, isCaught }) => fails !== undefined && !isCaught) ? 'Refused' : undefined;
 }
 
+/** Returns the calls that are open at a time. */
+export function listOpen(calls: readonly ThrottledCall[], time: number): ThrottledCall[] {
+  return calls.filter(({ at, end }) => at <= time && time < end);
+}
+
 /** Returns the value that a note reads from its job's counters. Parallel steps do not see each other. */
 function predictCount({ parts, sharesKnowledge }: Job, note: string): number {
   const has = (part: Part): boolean => listNotes([part]).includes(note);
@@ -181,9 +209,15 @@ function count({ effects }: Dossier, id: string, what: string): number {
 }
 
 /** True if the machine of `call` was killed or stalled before the next try. A worker may send it as it wakes up. */
-function wasInterrupted(call: ModelCall, next: ModelCall, faults: readonly Fault[]): boolean {
+function wasInterrupted(call: Seen, next: Seen, faults: readonly Fault[]): boolean {
   const own = faults.filter(({ machine = call.machine }) => machine === call.machine);
   return interruptions(own).some(({ start, end }) => start <= next.at && end + HEARTBEAT_INTERVAL >= call.at);
+}
+
+/** True if the machine of `call` may have lost its permit in a long stall. A kill excuses nothing. */
+function wasStalled(call: ThrottledCall, faults: readonly Fault[]): boolean {
+  const stalls = faults.filter(({ kind }) => kind !== 'kill');
+  return wasInterrupted(call, { ...call, at: call.end }, stalls);
 }
 
 /** Returns the times of kills and of long stalls. An outage of the bucket excuses nothing. */

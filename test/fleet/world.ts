@@ -43,6 +43,12 @@ export interface Seen {
   readonly at: number;
 }
 
+/** A request for an effect of the agent with a throttle, or of its compensation. */
+export interface ThrottledCall extends Seen, Pick<Effect, 'job' | 'id'> {
+  /** Infinity while the request is open. */
+  end: number;
+}
+
 export interface ModelCall extends Seen {
   /** The step's id and the number of the answer. */
   readonly name: string;
@@ -98,6 +104,7 @@ const COUNT = /count:(s\d+)\/(\d+)\/(\d+)/g;
 export class World {
   /** Effects and model calls that are in progress. */
   readonly underWay = new Set<Seen>();
+  readonly throttled: ThrottledCall[] = [];
   onQuestion: (event: QuestionEvent) => void = () => undefined;
   private readonly dossiers = new Map<string, Dossier>();
   private readonly models: ScriptedModel[] = [];
@@ -164,13 +171,16 @@ export class World {
     const { type, effect } = request;
     const dossier = this.dossier(effect.job);
     if (type === 'reconcile') return dossier.fence(effect) !== undefined;
+    const call = { job: effect.job, id: effect.id, machine, at: Date.now(), end: Infinity };
+    if (dossier.job.parts.flatMap(flatten).some((one) => 'isThrottled' in one && one.id === effect.id))
+      this.throttled.push(call);
     return this.during(machine, async () => {
       await delay(this.random.between(20, 400));
       if (!dossier.accepts(effect)) throw new Error('This attempt is closed');
       dossier.effects.push({ ...effect, machine, at: Date.now() });
       await delay(this.random.between(20, 400));
       return true;
-    });
+    }).finally(() => (call.end = Date.now()));
   }
 
   /** Makes the next move of the chat that the last request in the prompt names. A helper has it in its instructions. */
