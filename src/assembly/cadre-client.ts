@@ -40,6 +40,7 @@ import type * as evaluations from '../features/evaluation/client/read-evaluation
 import { reportLostServer } from '../client/connection/lost-server';
 import { TemporalLocks } from '../client/saga/locks';
 import { type SweepReport, resumeExecution, sweepExecutions } from '../client/task/resume';
+import { listBlockingTasks } from '../features/queue/client/holders';
 import { type InboxItem, readInbox } from '../client/task/inbox';
 import { type ListOptions, type TaskSummary, listTasks } from '../client/task/list-tasks';
 import { type TaskLineage, readLineage } from '../client/task/task-lineage';
@@ -472,11 +473,16 @@ export class CadreClient extends DeprecatedMethods {
   }
 
   /**
-   * Lists everything that waits for a person: questions of agents, approvals, and steps or compensations that
-   * have run out of attempts. The longest wait comes first. About a second behind. Needs no worker.
+   * Lists everything that waits for a person: questions of agents, approvals, steps or compensations that
+   * have run out of attempts, and terminated tasks that block a queue. The longest wait comes first. About a second
+   * behind. Needs no worker.
    */
-  inbox(): Promise<InboxItem[]> {
-    return readInbox(this.temporal, this.list({ limit: Infinity, needsAttention: true }));
+  async inbox(): Promise<InboxItem[]> {
+    const items = await Promise.all([
+      readInbox(this.temporal, this.list({ limit: Infinity, needsAttention: true })),
+      listBlockingTasks(this.temporal, this.cadre),
+    ]);
+    return items.flat().sort((a, b) => a.since - b.since);
   }
 
   /**

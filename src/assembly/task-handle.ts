@@ -38,6 +38,7 @@ import { omitUndefined } from '../core/omit-undefined';
 import { type CallsOptions, type ReadOptions, type StepCall, readStepCalls } from '../client/task/step-calls';
 import { type StepQuestion, questionOf } from '../client/task/step-question';
 import { type PendingStep, type TaskDescription, describeTask } from '../client/task/task-description';
+import { withQueueHolder } from '../features/queue/client/holders';
 import { taskFailed } from '../client/task/task-failed-error';
 import { warnOfUnknown } from '../util/warn-of-options';
 import { type SendOptions, type SentMessage, makeMessage, sendMessage } from '../client/task/send-message';
@@ -146,7 +147,7 @@ export class TaskHandle<Result = Record<string, unknown>> {
   /** Returns the current state of the task. Needs no worker. Throws TaskNotFound. */
   async describe(): Promise<TaskDescription> {
     try {
-      return await describeTask(this.client, this.id);
+      return await withQueueHolder(this.client, await describeTask(this.client, this.id));
     } catch (error) {
       throw this.translate(error);
     }

@@ -11,6 +11,7 @@ import { openModelAccess } from '../models/frameworks/open-model-access';
 import { TemporalLocks } from '../client/saga/locks';
 import {
   DECIDE_ACTIVITY,
+  JOIN_QUEUE_ACTIVITY,
   MAIN,
   PASS_ACTIVITY,
   RANGE_ACTIVITY,
@@ -20,6 +21,7 @@ import {
 } from '../core/names';
 import { ownActivities } from '../workers/own-activities';
 import { decideLocallyActivity } from '../activities/leadership/decide-locally';
+import { joinQueueActivity } from '../features/queue/worker/join-queue';
 import { turnActivities } from '../features/thread/worker/turn-activities';
 import { sweep } from '../workers/sweep';
 import { resolveTaskActivity } from '../activities/tasks/resolve-task';
@@ -70,6 +72,7 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
     ...hookActivities(options, artifacts),
     ...turnActivities({ temporal: options.client, cadre, artifacts, agents: team.agents }),
     [UNDO_RANGE_ACTIVITY]: undoRangeActivity({ temporal: options.client, artifacts }),
+    [JOIN_QUEUE_ACTIVITY]: joinQueueActivity(options.client, cadre),
     [SWEEP_WORKFLOW]: () => sweep(options.client, cadre),
     [RESOLVE_TASK_ACTIVITY]: resolveTaskActivity(options.tasks ?? [], mayConvert),
     [DECIDE_ACTIVITY]: decideLocallyActivity({ ...options, ...team, term: () => options.present.term }),

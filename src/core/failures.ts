@@ -250,6 +250,10 @@ export const FAILURES = {
     retryable: false,
     fix: 'Wait until the holder of the lock has ended. If it was terminated, resume it to release the lock.',
   },
+  QueueFull: {
+    retryable: false,
+    fix: 'No step has run. Start the task again when fewer tasks wait for its key. `cadre inbox` lists tasks that block a queue.',
+  },
   AgentNotFound: {
     retryable: false,
     fix: 'Run `cadre agents` to list the existing agents. An agent is created when its first task ends.',

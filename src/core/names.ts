@@ -40,6 +40,13 @@ export const BREAKER_WORKFLOW = 'breaker';
 /** Workflow type of a throttle. There is one workflow per key. */
 export const THROTTLE_WORKFLOW = 'cadreThrottle';
 
+/** Workflow type of the queue of one key, and the activity and the signal with which a task joins it. */
+export const QUEUE_WORKFLOW = 'cadreQueue';
+export const JOIN_QUEUE_ACTIVITY = 'cadreJoinQueue';
+export const JOIN_SIGNAL = 'join';
+/** Signal with which a queue tells a task its place. */
+export const QUEUE_SIGNAL = 'cadreQueueNotice';
+
 /** Workflow type of a budget account. */
 export const BUDGET_WORKFLOW = 'budget';
 
@@ -87,6 +94,7 @@ export const SERVICE_WORKFLOWS: readonly string[] = [
   ELECTION_WORKFLOW,
   HOOK_WORKFLOW,
   LOCK_WORKFLOW,
+  QUEUE_WORKFLOW,
   SWEEP_WORKFLOW,
   THREAD_WORKFLOW,
   THROTTLE_WORKFLOW,
@@ -123,7 +131,7 @@ export const BUILT_IN_WORKFLOWS: readonly string[] = [
 
 /**
  * Signals to an agent's workflow: a task sends decisions and knowledge, replicas exchange updates, and a
- * person asks an agent to leave.
+ * person asks an agent to leave. A task also leaves its queue with `leave`.
  */
 export const REMEMBER_SIGNAL = 'remember';
 export const GOSSIP_SIGNAL = 'gossip';

@@ -88,6 +88,10 @@ function statementOf(event: LoggedTaskEvent): string {
       return `The step read the message "${event.name}" with the id ${event.id}`;
     case 'messageRejected':
       return `The step rejected a message and still waits: ${event.problem}`;
+    case 'queued':
+      return `The task waits in its queue for the task ${event.behind}`;
+    case 'dequeued':
+      return 'The task got its turn in its queue';
     case 'lockRequested':
       return `The task asked for the lock ${event.key}`;
     case 'lockAcquired':

@@ -172,6 +172,10 @@ export class EventFormatter {
         return this.every ? `read the message "${event.name}" (id ${event.id})` : undefined;
       case 'messageRejected':
         return this.paint('yellow', `still waits: ${oneLine(event.problem, LINE_MAXIMUM_LENGTH)}`);
+      case 'queued':
+        return this.paint('yellow', `waits in its queue for ${event.behind}`);
+      case 'dequeued':
+        return 'has its turn in its queue';
       case 'lockAcquired':
         return `holds the lock ${event.key}`;
       case 'lockRefused':

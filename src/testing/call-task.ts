@@ -11,6 +11,7 @@ import { executeRun } from './local-task/execute-run';
 import { LocalTask, type LocalTaskOptions, type ResultOrAny } from './local-task/local-task';
 import { memoryAccounts } from './local-task/memory-accounts';
 import { outcomeError } from './local-task/outcome-error';
+import { runInTurn } from './local-task/run-in-turn';
 import { saveKnowledge } from './save-knowledge';
 
 /** Options of {@link callTask}. All fields are optional. */
@@ -66,7 +67,7 @@ export async function callTask<Task extends TypedTask>(
     accounts: full || options.budget ? memoryAccounts() : undefined,
     functions: new FunctionCache(undefined, REPLAYED_CALLS),
   });
-  const outcome = await executeRun(run, log.state, full, signal);
+  const outcome = await runInTurn(log.state, signal, () => executeRun(run, log.state, full, signal));
   const agents = outcome.kind === 'blocked' ? [] : (rememberRequest(log.state)?.agents ?? []);
   await saveKnowledge(
     { agents, isCompleted: outcome.kind === 'completed' },

@@ -12,9 +12,9 @@ import { digest } from '../util/digest';
 export function teamHash(agents: readonly AnyAgent[], tasks: readonly Task[] = []): string {
   const team = [
     ...agents.map((agent) => [agent.name, describe(agent)]),
-    ...tasks.map(({ name, input, planCode, workflow }) => [
+    ...tasks.map(({ name, input, planCode, workflow, queue }) => [
       `task ${name}`,
-      { input: jsonSchemaOf(input), planCode, workflow },
+      { input: jsonSchemaOf(input), planCode, workflow, queue: queue?.toString() },
     ]),
   ];
   const text = canonicalJson(Object.fromEntries(team));

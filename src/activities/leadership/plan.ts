@@ -9,6 +9,7 @@ import {
   leaderActivity,
 } from './leader-activity';
 import { planOf } from '../tasks/define-task';
+import { queueField } from '../tasks/queue-key';
 import { taskNamed } from '../tasks/tasks-by-name';
 import { makeRoster, rosterAgents } from './roster';
 import { candidatesOf, planWithoutPlanner } from './without-planner';
@@ -40,7 +41,8 @@ export async function planDefinedTask(
     task.run === undefined
       ? checkPlan(await planOf(task, input), dependencies)
       : { plan: await planFunction(task, input, dependencies.artifacts), policies: {} };
-  return { ...planned, by: name, defined: true };
+  const queue = await queueField(task, input, planned.plan, dependencies.artifacts);
+  return { ...planned, ...queue, by: name, defined: true };
 }
 
 function checkPlan(output: unknown, { agents }: LeaderDependencies): Pick<PlanOutcome, 'plan' | 'policies'> {

@@ -5,6 +5,7 @@ import { CadreError } from '../../core/failures';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { codeChanged } from '../delegation/code-changed';
 import { type Task, checkedTaskInput } from '../tasks/define-task';
+import { checkCalledKey } from '../tasks/queue-key';
 import { loadFor, settledOf } from './deliveries';
 import { TaskFunction } from './task-function';
 import { formatRead } from './unrecorded-reads';
@@ -36,6 +37,7 @@ export async function replay(
   // The invalid input of a called task fails its step.
   const parse = past.called && past.calls.length === 0 ? checkedTaskInput : parseAgain;
   const input = past.parses ? await parse(task, given) : given;
+  if (past.called && past.calls.length === 0) checkCalledKey(task, input, past.queue);
   await running.start((context) => run(input, { ...context, ...scopeFields(past) }));
   const open = new Map(past.calls.filter(({ spare }) => !spare).map((record) => [record.id, record]));
   for (const { step, at } of past.delivered) {

@@ -30,9 +30,21 @@ interface SharingOption {
   readonly sharesKnowledge?: boolean;
 }
 
+interface QueueOption<Schema extends StandardSchemaV1> {
+  /**
+   * Returns a key for the input. Tasks with the same key and tenant run one at a time, in the order in which they
+   * joined the queue, even if they have different names. Default: tasks do not wait for each other.
+   *
+   * @example
+   * queue: ({ customer }) => customer
+   */
+  readonly queue?: (input: StandardSchemaV1.InferOutput<Schema>) => string;
+}
+
 /** Task that is an async function. */
 export interface RunTaskDefinition<Schema extends StandardSchemaV1, Result, Name extends string>
   extends CommonDefinition<Schema, Name>,
+    QueueOption<Schema>,
     SharingOption {
   /**
    * Calls agents and returns the task's result, which must be JSON. It may await only what `context` gives. It runs
@@ -47,6 +59,7 @@ export interface PlannedTaskDefinition<
   Returned extends PlannedStep,
   Name extends string,
 > extends CommonDefinition<Schema, Name>,
+    QueueOption<Schema>,
     SharingOption {
   /**
    * Adds the steps with `step`, and returns the step whose output is the task's result. It runs on the
@@ -70,6 +83,8 @@ export interface Task<Input = unknown, Result = unknown, Name extends string = s
   readonly input: StandardSchemaV1;
   readonly schedule?: DeclaredSchedule;
   readonly sharesKnowledge?: true;
+  /** Returns the key of the task's queue for a checked input. */
+  readonly queue?: (input: unknown) => string;
   /** The task's function. A task has either this, `plan` or `workflow`. */
   readonly run?: (input: unknown, context: RunContext) => unknown;
   /** Makes the plan for a checked input. */
@@ -119,19 +134,31 @@ export function defineTask<Schema extends StandardSchemaV1>(
 ): Task<StandardSchemaV1.InferInput<Schema>>;
 export function defineTask(
   definition: CommonDefinition<StandardSchemaV1, string> &
+    QueueOption<StandardSchemaV1> &
     SharingOption & {
       readonly run?: (input: unknown, context: RunContext) => unknown;
       readonly plan?: (input: unknown) => unknown;
       readonly workflow?: (input: unknown) => unknown;
     },
 ): Task {
-  const { name, description, input, schedule, run, plan, workflow, sharesKnowledge = false } = definition;
+  const {
+    name,
+    description,
+    input,
+    schedule,
+    queue,
+    run,
+    plan,
+    workflow,
+    sharesKnowledge = false,
+  } = definition;
   validName('task', name);
   warnOfUnknown(`the task "${name}"`, definition, {
     name: true,
     description: true,
     input: true,
     schedule: true,
+    queue: true,
     sharesKnowledge: true,
     run: true,
     plan: true,
@@ -143,11 +170,16 @@ export function defineTask(
   if (typeof sharesKnowledge !== 'boolean') throw invalid('`sharesKnowledge` to be true or false');
   if (sharesKnowledge && workflow !== undefined)
     throw invalid('`run` or `plan` with `sharesKnowledge`, not `workflow`,');
+  if (queue !== undefined && typeof queue !== 'function')
+    throw invalid('`queue` to be a function that returns a key');
+  if (queue !== undefined && workflow !== undefined)
+    throw invalid('`run` or `plan` with `queue`, not `workflow`,');
   const sharing = sharesKnowledge ? { sharesKnowledge } : {};
   const common = {
     name,
     description,
     input,
+    ...(queue && { queue }),
     ...sharing,
     ...(schedule === undefined ? {} : { schedule: declareSchedule(name, input, schedule) }),
   };

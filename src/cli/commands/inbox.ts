@@ -32,7 +32,13 @@ async function inbox(flags: CommonFlags, output: Output): Promise<number> {
 
 function writeItem(item: InboxItem, output: Output): void {
   const { task, since } = item;
-  const { text, command } = formatQuestion(task, item);
+  const { text, command } =
+    item.kind === 'blocksQueue'
+      ? {
+          text: 'was terminated, and blocks its queue',
+          command: `npx --no-install cadre saga resume ${task}`,
+        }
+      : formatQuestion(task, item);
   const details = [
     `for ${duration(Math.max(0, Date.now() - since))}`,
     ...(item.calledBy === undefined ? [] : [`called by ${item.calledBy}`]),

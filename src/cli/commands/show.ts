@@ -9,6 +9,7 @@ import { waitsFor, whyWaiting } from '../../core/breaker/refusal';
 import { oneLine, truncate } from '../../core/one-line';
 import { shortHash, formatStatus } from '../../core/task/details';
 import { type StepState, type TaskState, isOpen, isUnwinding, stepState } from '../../core/task/state';
+import type { QueueHolder } from '../../core/task/queue';
 import { usageOf } from '../../core/task/usage';
 import { showRow, showRowResult } from '../../features/batch/cli/batch-row';
 import { showBatch } from '../../features/batch/cli/batch-format';
@@ -175,6 +176,7 @@ async function showTask(session: Session, task: TaskHandle, output: Output): Pro
     ['goal', state.goal],
     ...(state.docs === undefined ? [] : [['docs', state.docs]]),
     ...(state.tenant === undefined ? [] : [['tenant', state.tenant]]),
+    ...(description.queueHolder === undefined ? [] : [['queue', formatHolder(description.queueHolder)]]),
     ['started', `${stamp(startedAt)} UTC`],
     [isOpen(state.phase) ? 'running' : 'took', duration((endedAt ?? Date.now()) - startedAt)],
     [
@@ -216,6 +218,10 @@ async function showTask(session: Session, task: TaskHandle, output: Output): Pro
     if (source !== undefined) output.line(`  thrown at ${source}`);
     if (fix !== undefined) output.line(`  → ${fix}`);
   }
+}
+
+function formatHolder({ id, needsResume }: QueueHolder): string {
+  return `held by ${id}${needsResume ? `, which was terminated: run \`cadre saga resume ${id}\`` : ''}`;
 }
 
 /** Returns advice on how to continue a failed task. Steps of your own workflows cannot be forked. */

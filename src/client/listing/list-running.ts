@@ -3,7 +3,13 @@
  * answers 10 such calls per second for all clients of a namespace, so answers are cached for a short time.
  */
 import type { Client, WorkflowExecutionInfo } from '@temporalio/client';
-import { BUDGET_WORKFLOW, THROTTLE_WORKFLOW, breakersQueue, taskQueue } from '../../core/names';
+import {
+  BUDGET_WORKFLOW,
+  QUEUE_WORKFLOW,
+  THROTTLE_WORKFLOW,
+  breakersQueue,
+  taskQueue,
+} from '../../core/names';
 import { listExecutions } from './list-executions';
 import { GRPC_STATUS, hasStatus } from '../connection/grpc-status';
 
@@ -22,8 +28,8 @@ export interface Running {
 export function listRunning(client: Client, cadre: string): Promise<Running> {
   return cached(client, `running in ${cadre}`, 1, async () => {
     const queues = [taskQueue(cadre), breakersQueue(cadre)].map((queue) => JSON.stringify(queue));
-    // Skip budget accounts and throttles: there may be many, and no caller needs them.
-    const query = `TaskQueue IN (${queues.join(', ')}) AND ExecutionStatus = "Running" AND WorkflowType != "${BUDGET_WORKFLOW}" AND WorkflowType != "${THROTTLE_WORKFLOW}"`;
+    // Skip budget accounts, throttles and queues: there may be many, and no caller needs them.
+    const query = `TaskQueue IN (${queues.join(', ')}) AND ExecutionStatus = "Running" AND WorkflowType != "${BUDGET_WORKFLOW}" AND WorkflowType != "${THROTTLE_WORKFLOW}" AND WorkflowType != "${QUEUE_WORKFLOW}"`;
     const executions: WorkflowExecutionInfo[] = [];
     try {
       for await (const execution of listExecutions(client, { query, pageSize: LISTED_MAXIMUM })) {

@@ -12,9 +12,10 @@ import { warnOnce } from '../../util/warn-of-options';
 
 /**
  * A step that waits for a person: for an approval, for the answer to its agent's question, or for a decision
- * after a failure.
+ * after a failure. `blocksQueue` is a terminated task that holds the key of a queue and must be resumed. Its `step`,
+ * `agent` and `instruction` are empty.
  */
-export type InboxItem = Question & {
+export type InboxItem = (Question | { readonly kind: 'blocksQueue'; readonly step: string }) & {
   readonly task: string;
   readonly goal: string;
   /** Name of the step's agent. */

@@ -2,6 +2,7 @@ import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
 import { resumeId } from '../../core/names';
 import { type TaskState, stepState } from '../../core/task/state';
 import { TaskProjection } from '../../core/task/projection';
+import type { QueueHolder } from '../../core/task/queue';
 import { isNotFound } from '../connection/grpc-status';
 import { readFacts } from '../history/history-reader';
 import { type PendingStep, pendingSteps } from './pending-steps';
@@ -40,6 +41,8 @@ export interface TaskDescription {
   readonly resumedAs?: string;
   /** Present if the task has completed, and its undo was requested. `resumedAs` is then the task that undoes it. */
   readonly undo?: UndoStatus;
+  /** The task that holds the key. Present if this task waits in its queue. */
+  readonly queueHolder?: QueueHolder;
 }
 
 /** Reads the state of the task `id` from its history, and its pending activities from the server. Needs no worker. */

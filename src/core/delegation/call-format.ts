@@ -49,6 +49,8 @@ export function openWaits(state: TaskState): Wait[] {
 
 /** Describes the waits of a task in which no agent has work. Returns undefined for any other task. */
 export function formatIdle(state: TaskState, format?: FormatTime): string | undefined {
+  const behind = state.queue?.behind;
+  if (behind !== undefined && isOpen(state.phase)) return `waits in its queue for ${behind}`;
   if (state.phase.kind !== 'running') return undefined;
   const waits = openWaits(state);
   const isIdle = Object.values(state.steps).every(({ kind }) => IDLE.includes(kind));

@@ -33,6 +33,8 @@ export interface Replay extends CallerState, TaskScope {
   readonly task: string;
   /** Present for a called task: its step, and the first step whose untrusted output may be in its input. */
   readonly called?: { readonly step: string; readonly untrusted?: string };
+  /** Present for a called task if the workflow holds the key of a queue: its hash. */
+  readonly queue?: string;
   readonly input?: Stored;
   readonly parses?: true;
   readonly seed: string;
@@ -79,6 +81,7 @@ export function passRequest(
         ...scopeOf(state),
         seed: step.call ? `${seed}/${step.id}` : seed,
         ...(step.call && { called: { step: step.id, ...omitUndefined({ untrusted: step.call.untrusted }) } }),
+        ...(step.call && omitUndefined({ queue: state.queue?.key })),
         ...(callerState(state, step.id) ?? { since: now, delivered: [] }),
         calls: callsOf(state, step.id).map((call) => callRecord(state, call, reassigns)),
       };

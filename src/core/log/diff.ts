@@ -370,6 +370,8 @@ const COUNTED = {
   messageIgnored: undefined,
   messageRead: undefined,
   messageRejected: ['problem'],
+  queued: undefined,
+  dequeued: undefined,
   lockRequested: undefined,
   lockAcquired: undefined,
   lockRefused: ['failure'],

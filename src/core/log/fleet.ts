@@ -24,6 +24,7 @@ import {
   BUDGET_WORKFLOW,
   ELECTION_WORKFLOW,
   LOCK_WORKFLOW,
+  QUEUE_WORKFLOW,
   SWEEP_WORKFLOW,
   THROTTLE_WORKFLOW,
 } from '../names';
@@ -154,6 +155,7 @@ function foldingOf(type: string): StateReader {
     case BREAKER_WORKFLOW:
       return breakerFolding();
     case LOCK_WORKFLOW:
+    case QUEUE_WORKFLOW:
     case BUDGET_WORKFLOW:
     case SWEEP_WORKFLOW:
     case THROTTLE_WORKFLOW:

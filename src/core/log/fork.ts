@@ -95,6 +95,7 @@ export function forkOf(
     ...(options?.timeLimit === undefined ? {} : { deadline: now + options.timeLimit }),
     ...omitUndefined({ budget: state.budget }),
     ...scopeOf(state),
+    ...(state.queue && { queue: { key: state.queue.key } }),
     phase: { kind: 'running' },
     term: 0,
     ...omitUndefined({ plan, plannedBy, defined }),

@@ -180,6 +180,8 @@ class Causes {
       case 'messageArrived':
       case 'messageIgnored':
       case 'stepAdded':
+      case 'queued':
+      case 'dequeued':
       case 'lockRequested':
       case 'lockAcquired':
       case 'lockRefused':

@@ -21,6 +21,7 @@ import type { Resolution, SagaOptions, StackEntry, StepOutcome } from './compens
 import type { Stored } from '../stored';
 import type { PinOutcome, Suspension } from './activity-payloads';
 import type { HandedBack } from '../handed-back';
+import type { QueueEvent } from './queue';
 import type { TaskState } from './state';
 import type { ModelUsage } from '../usage';
 import type { CastBallot, Undecided, VoteOutcome } from './vote';
@@ -59,6 +60,8 @@ export type TaskEvent =
       readonly by: string;
       /** Present if the plan is from `defineTask`. */
       readonly defined?: true;
+      /** Hash of the task's key, if its definition has `queue`. */
+      readonly queue?: string;
       readonly term: number;
       readonly decisions?: Decisions;
       readonly usage?: Usage;
@@ -88,6 +91,7 @@ export type TaskEvent =
       readonly name: string;
       readonly problem: string;
     }
+  | QueueEvent
   | { readonly type: 'lockRequested'; readonly key: string }
   | { readonly type: 'lockAcquired'; readonly key: string }
   | { readonly type: 'lockRefused'; readonly key: string; readonly failure: FailureInfo }

@@ -71,13 +71,16 @@ const CHANGES: Changes<TaskEventType> = {
     ...omitUndefined({ options, deadline }),
   }),
   lockAcquired: (state) => ({ ...state, locked: true }),
-  planned: (state, { plan, policies, by, defined, term, decisions }) => ({
+  queued: (state, { behind }) => ({ ...state, queue: { key: state.queue?.key ?? '', behind } }),
+  dequeued: (state) => ({ ...state, queue: { key: state.queue?.key ?? '', held: true } }),
+  planned: (state, { plan, policies, by, defined, queue, term, decisions }) => ({
     ...withTerm(state, term),
     phase: state.phase.kind === 'planning' ? { kind: 'running' } : state.phase,
     plan,
     policies,
     plannedBy: by,
     ...omitUndefined({ defined, planDecisions: decisions }),
+    ...(queue === undefined ? {} : { queue: { key: queue } }),
     steps: Object.fromEntries(plan.steps.map((step) => [step.id, { kind: 'waiting' }])),
   }),
   aggregateRequested: (state) =>

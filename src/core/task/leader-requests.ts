@@ -58,6 +58,8 @@ export interface PlanOutcome extends LeaderOutcome {
   readonly by: string;
   /** Present if the plan is from `defineTask`, or is the plan of a turn. */
   readonly defined?: true;
+  /** Hash of the task's key, if its definition has `queue`. */
+  readonly queue?: string;
 }
 
 /** Second argument of the activity `assign`. */
@@ -143,7 +145,7 @@ function unlessStale(
 
 /** Returns the events of a new plan, in order. */
 export function planEvents(outcome: PlanOutcome, state: TaskState): TaskEvent[] {
-  const { plan, policies, by, defined, term, decisions } = outcome;
+  const { plan, policies, by, defined, queue, term, decisions } = outcome;
   const planned: TaskEvent = {
     type: 'planned',
     plan,
@@ -151,6 +153,7 @@ export function planEvents(outcome: PlanOutcome, state: TaskState): TaskEvent[] 
     by,
     term,
     ...ifAny({ defined }),
+    ...ifAny({ queue }),
     ...ifAny({ decisions }),
     ...usageField(outcome),
   };

@@ -25,6 +25,7 @@ import {
   compensatingAgent,
   MESSAGE_SIGNAL,
   PASS_ACTIVITY,
+  QUEUE_SIGNAL,
 } from '../names';
 import { afterLastTimeout } from '../missed-retries';
 import { type AgentStep, stepNeeds } from './plan';
@@ -78,6 +79,7 @@ import { isClosed, callsOf } from '../delegation/call-tree';
 import { withSource } from '../source/error-source';
 import { hasProgressed } from '../handed-back';
 import { completedEvent } from './take-back';
+import { noticeEvents } from './queue';
 import { RUN_STEP } from '../delegation/types';
 
 /** An event with its log entry. */
@@ -208,6 +210,9 @@ export class TaskProjection {
       case 'signalled':
         if (fact.name === MESSAGE_SIGNAL && !this.isOwn)
           yield { event: messageEvent(this.current, fact.input[0]), actor: 'caller', cause: this.begun };
+        if (fact.name === QUEUE_SIGNAL)
+          for (const event of noticeEvents(this.current.queue, fact.input[0]))
+            yield { event, actor: 'task', cause: this.begun };
         return;
       case 'unread':
       case 'updateCompleted':
@@ -593,6 +598,8 @@ export class TaskProjection {
       case 'messageIgnored':
       case 'messageRejected':
       case 'stepAdded':
+      case 'queued':
+      case 'dequeued':
       case 'lockRequested':
       case 'lockRefused':
       case 'approvalRequested':

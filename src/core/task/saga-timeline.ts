@@ -191,6 +191,8 @@ class TimelineBuilder {
       case 'messageRead':
       case 'messageRejected':
       case 'stepAdded':
+      case 'queued':
+      case 'dequeued':
       case 'lockRequested':
       case 'lockAcquired':
       case 'lockRefused':

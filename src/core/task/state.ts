@@ -16,6 +16,7 @@ import type { ModelUsage } from '../usage';
 import type { CastBallot, Undecided } from './vote';
 import type { CallsState, Mailbox } from '../delegation/types';
 import type { TaskScope } from '../task-scope';
+import type { QueueState } from './queue';
 import type { LearningState } from './step-changes';
 
 /** The phase of a task. */
@@ -104,6 +105,8 @@ export interface TaskState extends TaskScope {
   readonly budget?: TaskBudget;
   /** Present if the task holds the lock in its options. */
   readonly locked?: true;
+  /** Present if the task's definition has `queue`. */
+  readonly queue?: QueueState;
   readonly phase: TaskPhase;
   /** The highest leader term seen. */
   readonly term: number;

@@ -174,6 +174,9 @@ export class EventSpans {
 
   private readWaits(event: LoggedTaskEvent): void {
     const { type, time } = event;
+    if (type === 'queued' || type === 'dequeued') this.finish('queue', { time }, 'completed');
+    if (type === 'queued')
+      this.begin('queue', this.task, time, { kind: 'wait', name: `wait for the task ${event.behind}` });
     if (type === 'lockRequested')
       this.begin('lock', this.task, time, { kind: 'wait', name: `wait for the lock ${event.key}` });
     if (type === 'lockAcquired') this.finish('lock', event, 'completed');

@@ -12,6 +12,7 @@ import type { RunRecord } from '../../activities/local-run/run-record';
 import { rebindModels } from '../../activities/attempt/attempt-models';
 import { checkedPolicies } from '../../activities/pin';
 import type { FunctionCache } from '../../activities/run/function-cache';
+import { queueField } from '../../activities/tasks/queue-key';
 import { planFunction } from '../../activities/run/function-plan';
 import { planOf } from '../../activities/tasks/define-task';
 import { taskNamed, tasksByName } from '../../activities/tasks/tasks-by-name';
@@ -104,7 +105,8 @@ export class LocalTask {
     const policies = defined.run ? {} : checkedPolicies(plan, agents);
     checkSteps(plan, options.approvals ?? {}, false);
     const start = { goal: makeGoal(task, input), generatedGoal: true, budget, ...readScope(options) };
-    const events: TaskEvent[] = [{ type: 'planned', plan, policies, by: task, term: 1 }];
+    const queue = await queueField(defined, input, plan, artifacts);
+    const events: TaskEvent[] = [{ type: 'planned', plan, policies, by: task, term: 1, ...queue }];
     for (const [index, { name, data }] of (options.messages ?? []).entries()) {
       const message = await makeMessage(artifacts, name, data, { id: `${index + 1}` });
       events.push({ type: 'messageArrived', ...message, sentAt: 0 });

@@ -9,6 +9,7 @@ import { UNDO_REQUESTED, completedEvent, countUndone } from '../../core/task/tak
 import type { TurnUndone } from '../../core/thread/turn';
 import { isTurn } from '../../core/thread/turn-of-task';
 import type { HumanInput } from '../task/human-input';
+import type { QueuePlace } from '../task/queue-place';
 import type { TaskRecord } from '../task/task-record';
 import { claimLock, giveLockBack } from './claim';
 import { unwind } from './unwinding';
@@ -16,13 +17,16 @@ import { unwind } from './unwinding';
 export function takeBack(
   task: TaskRecord,
   humanInput: HumanInput,
+  queue: QueuePlace,
   resume: Resume<TaskState>,
 ): Promise<TaskResult> {
   return CancellationScope.nonCancellable(async () => {
     await waitForTerminated(resume);
     await claimLock(task);
+    if (queue.mustWait) await queue.waitForTurn();
     await unwind(task, humanInput, UNDO_REQUESTED);
     await giveLockBack(task);
+    if (task.state.queue) await queue.leave();
     await notifyThread(task.state);
     for (const event of [...resultEvents(task.state), completedEvent(task.state)]) task.record(event);
     return { outputs: { undo: { value: countUndone(task.state) } }, term: task.state.term, result: 'undo' };

@@ -43,6 +43,7 @@ import {
 import { type TaskInput, parseTaskInput } from '../../core/task/input';
 import { startEvents, taskRoot } from '../../core/task/start-events';
 import { readResume } from '../../core/task/resume';
+import { QueuePlace } from './queue-place';
 import { RowTask } from './row-task';
 import { HumanInput } from './human-input';
 import { claimLock, giveLockBack } from '../saga/claim';
@@ -72,6 +73,7 @@ const ENDS_FAILED = 'ends-with-failed-step';
 export class TaskRun {
   private readonly task = new TaskRecord();
   readonly humanInput = new HumanInput(this.task);
+  private readonly queue = new QueuePlace(this.task);
   /** Scope of all work except the compensations. */
   private readonly forward = new CancellationScope();
   /** Present if the task continues a row of a batch. */
@@ -96,7 +98,8 @@ export class TaskRun {
     try {
       const given = this.begin(start);
       // The undo has no failure that ends it.
-      if (this.state.takenBack) return takeBack(this.task, this.humanInput, start as Resume<TaskState>);
+      if (this.state.takenBack)
+        return takeBack(this.task, this.humanInput, this.queue, start as Resume<TaskState>);
       stopTimer = startTimeLimit(this.task, () => this.timeIsOver());
       await this.forward.run(() => this.goForward(start, given));
     } catch (error) {
@@ -105,6 +108,7 @@ export class TaskRun {
       const reason = isOverdue ? timeLimitReached(this.state) : error;
       await unwind(this.task, this.humanInput, failureInfo(reason));
       if (this.state.locked) await giveLockBack(this.task);
+      if (this.state.queue) await this.queue.leave();
       await this.report(false);
       const failure = endOf(this.task, reason);
       await this.endHook(() => outcomeOfError(failure));
@@ -116,6 +120,7 @@ export class TaskRun {
     // Awaits nothing if there is nothing to do: each promise costs a workflow about 0.1 ms.
     if (this.state.stack !== undefined) await undoGivenUp(this.task, this.humanInput);
     if (this.state.locked) await giveLockBack(this.task);
+    if (this.state.queue) await this.queue.leave();
     const reporting = this.report(true);
     if (reporting !== undefined) await reporting;
     for (const event of resultEvents(this.state)) this.task.record(event);
@@ -146,9 +151,11 @@ export class TaskRun {
     setHandler(messageSignal, (message) => this.receive(message), {
       description: 'Gives the task a message for `receive`',
     });
+    const resume = readResume(start);
+    this.queue.listen(resume?.origin.kind === 'continuedAsNew');
     const { row } = this.state;
     if (row !== undefined) this.row = new RowTask(row, this.task, this.humanInput, this.forward);
-    if (readResume(start) !== undefined) return {};
+    if (resume !== undefined) return {};
     if (this.led) return parseTaskInput(start);
     parseSagaInput(start);
     return {};
@@ -165,6 +172,7 @@ export class TaskRun {
     if (this.state.options?.lock !== undefined) await claimLock(this.task);
     if (!this.led || resume?.origin.kind === 'forked') await this.pin();
     else if (this.state.plan === undefined) await this.makePlan(given);
+    if (this.queue.mustWait) await this.queue.waitForTurn();
     this.scheduler = new StepScheduler(this.task, this.humanInput, { reassigns: this.led, row: this.row });
     if (this.state.plan !== undefined) await this.scheduler.runSteps(this.state.plan);
     // The next run takes the open questions as reported.
@@ -183,6 +191,7 @@ export class TaskRun {
     const waiting = waitForTerminated(resume);
     if (waiting !== undefined) await waiting;
     if (mustComplete(resume.snapshot)) return;
+    if (this.queue.mustWait && this.queue.hasEffects) await this.queue.waitForTurn();
     const { workflowId } = resume.origin;
     throw new CadreError(
       'TerminatedBefore',

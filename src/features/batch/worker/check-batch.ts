@@ -2,6 +2,7 @@
 import { affectedSteps } from './affected-steps';
 import { typedRow, usedCells } from './typed-row';
 import { type Task, checkedTaskInput, planOf } from '../../../activities/tasks/define-task';
+import { queueRefused } from '../../../activities/tasks/queue-key';
 import type { BatchOptions } from '../client/batch-options';
 import { type RowSource, type TableFormat, formatOf, sourceOf } from '../client/given-rows';
 import type { TaskView } from '../client/row-meanings';
@@ -92,7 +93,8 @@ function inputOf(task: Task, row: unknown, { fromTable, decimals, dateOrders }: 
   return fromTable ? typedRow(task, row, decimals, dateOrders) : row;
 }
 
-export function refuseWorkflow({ name, workflow }: Task): void {
+export function refuseWorkflow({ name, workflow, queue }: Task): void {
+  if (queue !== undefined) throw queueRefused(name);
   if (workflow === undefined) return;
   throw new CadreError(
     'InputInvalid',

@@ -9,6 +9,7 @@ import type { AnyAgent } from '../../../activities/define-agent';
 import { checkedPolicies } from '../../../activities/pin';
 import { type Task, planOf } from '../../../activities/tasks/define-task';
 import { taskNamed } from '../../../activities/tasks/tasks-by-name';
+import { queueRefused } from '../../../activities/tasks/queue-key';
 import { typedRow } from './typed-row';
 import { planFunction } from '../../../activities/run/function-plan';
 import type { ArtifactStore } from '../../../storage/artifact-store';
@@ -52,6 +53,7 @@ export class RowPlanner {
   /** Returns the error if no row can have a plan on this worker. */
   fault(): CadreError | undefined {
     const { task: name } = this.batch;
+    if (this.tasks.get(name)?.queue) return queueRefused(name);
     const planned = [...this.tasks.values()].flatMap((task) =>
       task.workflow === undefined ? [task.name] : [],
     );

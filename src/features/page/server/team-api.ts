@@ -7,6 +7,7 @@ import { inputOfRun } from '../../batch/client/batch-workflow';
 import { readRow } from '../../batch/client/read-row';
 import { readTaskInput } from '../../batch/client/read-task-input';
 import { retryBatch } from '../../batch/client/retry-batch';
+import { listBlockingTasks } from '../../queue/client/holders';
 import { TemporalBreakers } from '../../../client/breakers';
 import { TemporalBudgets } from '../../../client/budget/budgets';
 import type { CadreClient } from '../../../assembly/cadre-client';
@@ -133,7 +134,8 @@ export class TeamApi implements PageApi {
   async waiting(): Promise<number> {
     let count = 0;
     for await (const _task of this.client.list({ needsAttention: true, limit: WAITING_MAXIMUM })) count += 1;
-    return count;
+    const blocking = await listBlockingTasks(this.client.temporal, this.client.cadre);
+    return Math.min(count + blocking.length, WAITING_MAXIMUM);
   }
 
   tasks({ search = '', limit }: TasksRequest): Promise<TaskPage> {

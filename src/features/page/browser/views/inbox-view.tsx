@@ -4,6 +4,7 @@ import { duration } from '../../../../format/units';
 import { call } from '../data/call';
 import { taskPath } from '../data/route';
 import { usePolled } from '../data/use-polled';
+import { Action } from '../parts/action';
 import { Failure } from '../parts/failure';
 import { Link } from '../parts/link';
 import { QuestionCard } from '../parts/question-card';
@@ -28,7 +29,18 @@ export function InboxView(): JSX.Element {
             </Link>{' '}
             <span>waits for {duration(Math.max(0, Date.now() - item.since))}</span>
           </p>
-          <QuestionCard task={item.task} question={item} onAnswer={reload} />
+          {item.kind === 'blocksQueue' ? (
+            <article class="question">
+              <h2>The task was terminated, and blocks its queue</h2>
+              <div class="actions">
+                <Action kind="primary" run={() => call('resume', { id: item.task }).then(reload)}>
+                  Complete or undo its steps
+                </Action>
+              </div>
+            </article>
+          ) : (
+            <QuestionCard task={item.task} question={item} onAnswer={reload} />
+          )}
         </section>
       ))}
     </main>

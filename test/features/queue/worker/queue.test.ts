@@ -1,0 +1,109 @@
+// The option `queue` without a real server.
+import { z } from 'zod';
+import { defineConfig, defineTask } from '../../../../src';
+import { opaqueName } from '../../../../src/core/opaque-names';
+import { queueId } from '../../../../src/core/task/queue';
+import { checkBatch } from '../../../../src/features/batch/worker/check-batch';
+import { TestCadre, callTask, crashTest } from '../../../../src/testing';
+import { agent } from '../../../support/agents';
+import { until } from '../../../support/cli';
+import { Gates } from '../../../support/gates';
+
+let log: unknown[];
+let gates: Gates;
+beforeEach(() => void ([log, gates] = [[], new Gates()]));
+
+const write = agent('write', async (name) => {
+  log.push(name);
+  if (name === 'slow') await gates.pass('slow');
+  return name;
+});
+const common = {
+  description: 'Works',
+  input: z.object({ key: z.string().default(() => String(Math.random())), name: z.string() }),
+  queue: ({ key }: { key: string }) => key,
+};
+const sync = defineTask({ ...common, name: 'sync', run: ({ name }, { call }) => call(write, name) });
+const outer = defineTask({ ...common, name: 'outer', run: (input, { call }) => call(sync, input) });
+const nap = defineTask({
+  ...common,
+  name: 'nap',
+  async run({ name }, { call, sleep }) {
+    await sleep('2 days');
+    return call(write, name);
+  },
+});
+const config = defineConfig({ agents: [write], tasks: [sync, outer] });
+
+test('`queue` must be a function, and needs `run` or `plan`', () => {
+  expect(() => defineTask({ ...common, name: 'a', queue: 'key' as never, run: () => 1 })).toThrow(
+    'Expected `queue` to be a function that returns a key in the task "a"',
+  );
+  expect(() => defineTask({ ...common, name: 'a', workflow: async () => 1 })).toThrow(
+    'Expected `run` or `plan` with `queue`, not `workflow`, in the task "a"',
+  );
+});
+
+test.each([
+  [() => 7, 'to be a string that is not empty, got 7'],
+  [() => '', 'to be a string that is not empty, got ""'],
+  [() => Promise.reject(new Error('late')), 'got "a promise"'],
+  [() => JSON.parse('{') as never, 'to return a key, got SyntaxError'],
+])('a function that returns no key fails the task: %s', async (queue, message) => {
+  const tasks = [defineTask({ ...common, name: 'a', queue: queue as never, run: () => 1 })];
+  await expect(callTask('a', { name: 'a' }, { config: { agents: [], tasks } })).rejects.toMatchObject({
+    type: 'InputInvalid',
+    message: expect.stringContaining(message),
+  });
+});
+
+test('the key is made from the input that `run` gets, with its generated defaults', async () => {
+  expect(await callTask('outer', { name: 'a' }, { config })).toBe('a');
+});
+
+test('calls of callTask with one key wait for each other, unless they are aborted', async () => {
+  const run = (key: string, name: string, more = {}) => callTask('sync', { key, name }, { config, ...more });
+  const first = run('k', 'slow');
+  await until(() => log.length === 1);
+  const second = run('k', 'second');
+  await expect(run('k', 'aborted', { signal: AbortSignal.abort() })).rejects.toThrow(/cancel/i);
+  await run('other', 'other');
+  gates.open('slow');
+  await Promise.all([first, second]);
+  expect(log).toEqual(['slow', 'other', 'second']);
+});
+
+test('crashTest runs a task that calls another one with its key', async () => {
+  await expect(
+    crashTest('outer', { key: 'k', name: 'a' }, { config, check: () => true }),
+  ).resolves.toBeDefined();
+});
+
+test('the check of a batch refuses the task', async () => {
+  await expect(checkBatch(sync, [{ name: 'a' }])).rejects.toThrow(
+    '"sync" has `queue`, so it cannot run as rows',
+  );
+});
+
+test('in TestCadre, a task waits for days, and joins again if its queue is terminated', async () => {
+  const team = await TestCadre.create({ agents: [write], tasks: [sync, nap] });
+  try {
+    const first = await team.client.start('nap', { key: 'k', name: 'first' });
+    await until(async () => (await first.describe()).state.queue?.held === true);
+    const second = await team.client.start('sync', { key: 'k', name: 'second' });
+    await until(async () => (await second.describe()).state.queue?.behind === first.id);
+    await second.result();
+    expect(log).toEqual(['first', 'second']);
+
+    const third = await team.client.start('nap', { key: 'k', name: 'third' });
+    await until(async () => (await third.describe()).state.queue?.held === true);
+    const fourth = await team.client.start('sync', { key: 'k', name: 'fourth' });
+    await until(async () => (await fourth.describe()).state.queue?.behind === third.id);
+    await team.client.temporal.workflow
+      .getHandle(queueId(team.client.cadre, opaqueName('k'), undefined))
+      .terminate();
+    expect(await fourth.result()).toBe('fourth');
+  } finally {
+    await team.close();
+  }
+});
