@@ -10,23 +10,45 @@ import { AUTH_PROVIDERS, type McpAddress, type McpServer, isAuthProvider } from 
  * credentials, because a connection that all users share has an empty scope.
  */
 export function dependsOnScope(server: McpServer): boolean {
-  return 'url' in server && [server.headers, server.authProvider].some(mayReadArguments);
+  return 'url' in server && (takesScope(server.headers) || mayReadArguments(server.authProvider));
 }
 
-type Headers = ReturnType<NonNullable<McpAddress['headers']>>;
+type Headers = Readonly<Record<string, string>>;
 
-/** Calls `headers`. A function of earlier releases, such as `(token = KEY) => ...`, must keep its default. */
-export function loadHeaders({ headers }: McpAddress, scope: TaskScope): Headers {
+/**
+ * Calls `headers`. Earlier releases passed no argument, so a function such as `(token?: string) => ...` is valid. If a
+ * function uses the scope as text or as the value of a header, it is called again without an argument.
+ */
+export async function loadHeaders({ headers }: McpAddress, scope: TaskScope): Promise<Headers> {
   if (headers === undefined) return {};
-  return mayReadArguments(headers) ? headers(scopeFields(scope)) : (headers as () => Headers)();
+  if (takesScope(headers)) {
+    let expectsText = false;
+    const fields = Object.defineProperty(scopeFields(scope), Symbol.toPrimitive, {
+      value: () => {
+        expectsText = true;
+        throw new TypeError('The argument of `headers` is not text');
+      },
+    });
+    try {
+      const loaded = await headers(fields);
+      if (!expectsText && !Object.values<unknown>(loaded ?? {}).includes(fields)) return loaded;
+    } catch (error) {
+      if (!expectsText) throw error;
+    }
+  }
+  return (headers as () => Headers | Promise<Headers>)();
+}
+
+/** A function of earlier releases, such as `(token = KEY) => ...`, must keep its default. */
+function takesScope(headers: McpAddress['headers']): boolean {
+  return mayReadArguments(headers, /^[\w$\s]*\(\s*(\)|[\w$]+\s*=)/);
 }
 
 /** Reads the source code, because `length` is also 0 for `(...all) => f(...all)` and `({ tenant } = {}) => ...`. */
-function mayReadArguments(option: unknown): boolean {
+function mayReadArguments(option: unknown, needsNone = /^[\w$\s]*\(\s*\)/): boolean {
   if (typeof option !== 'function') return false;
   const source = Function.prototype.toString.call(option);
-  const needsNone = /^[\w$\s]*\(\s*(\)|[\w$]+\s*=)/.test(source);
-  return option.length > 0 || !needsNone || /\barguments\b|\[native code\]/.test(source);
+  return option.length > 0 || !needsNone.test(source) || /\barguments\b|\[native code\]/.test(source);
 }
 
 /** Returns the auth provider for `scope`. Throws ConfigInvalid if the server's function returns none. */

@@ -9,7 +9,7 @@ import { McpServer, WebStandardStreamableHTTPServerTransport } from '@modelconte
 import { CadreError } from '../../../src/core/failures';
 import type { ScopeFields } from '../../../src/core/task-scope';
 import { McpConnections, closeMcpServers } from '../../../src/models/mcp/mcp-connections';
-import { dependsOnScope, loadHeaders } from '../../../src/models/mcp/mcp-scope';
+import { dependsOnScope } from '../../../src/models/mcp/mcp-scope';
 import type { McpAddress } from '../../../src/models/mcp/mcp-server';
 import { modelAgent } from '../../../src/models/model-agent';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
@@ -110,7 +110,16 @@ async function readMail(options: Partial<McpAddress>, scope: ScopeFields): Promi
 
 test.each<[string, Partial<McpAddress>]>([
   ['headers', { headers }],
-  ['wrapped headers', { headers: async (...all) => headers(...all) }],
+  ['inline headers', { headers: ({ context, tenant = '' }) => headers({ context, tenant }) }],
+  ['wrapped headers', { headers: async (...all: [ScopeFields]) => headers(...all) }],
+  [
+    'a default value in authProvider',
+    {
+      authProvider: (scope: ScopeFields | undefined = scopeOf('guest')) => ({
+        token: async () => tokenOf(scope),
+      }),
+    },
+  ],
   ['authProvider', { authProvider: async (scope) => ({ token: async () => tokenOf(scope) }) }],
 ])('with %s, each user has their own connection, tools and results', async (_name, options) => {
   const scopes = [scopeOf('ada'), scopeOf('bob'), scopeOf('ada', 'globex'), scopeOf('ada')];
@@ -147,13 +156,22 @@ test.each([
   expect(dependsOnScope(address(options))).toBe(expected);
 });
 
-test('a parameter with a default value keeps it', async () => {
-  const earlier = (token = 'key') => ({ Authorization: token });
-  const options = address({ headers: earlier as never });
-  expect([dependsOnScope(options), await loadHeaders(options, scopeOf('ada'))]).toEqual([
-    false,
-    { Authorization: 'key' },
-  ]);
+const withDefault = (token = 'canary-team') => ({ Authorization: `Bearer ${token}` });
+
+// These functions also test the type of `headers`, which had no parameter in earlier releases.
+test.each<[string, Partial<McpAddress>]>([
+  ['a default value', { headers: withDefault }],
+  [
+    'an optional text',
+    { headers: (token?: string) => ({ Authorization: `Bearer ${token ?? 'canary-team'}` }) },
+  ],
+  [
+    'an optional value',
+    { headers: async (value?: string) => ({ Authorization: value ?? 'Bearer canary-team' }) },
+  ],
+  ['a default value in a bound function', { headers: withDefault.bind(null) }],
+])('`headers` of an earlier release keeps working with %s', async (_name, options) => {
+  expect(await readMail(options, scopeOf('ada'))).toBe('only_team: mail of team');
 });
 
 test('a function that changes its argument does not change the user of the connection', async () => {
