@@ -21,9 +21,10 @@ function createServer(client, tasks) {
   const server = new McpServer({ name: client.cadre, version: '1.0.0' });
 
   for (const { name, description, input } of tasks) {
+    const { inputSchema, readInput } = toToolInput(input);
     // The SDK checks the input before it calls the function, so invalid input starts nothing.
-    server.registerTool(name, { description, inputSchema: withoutTransforms(input) }, async (checked) =>
-      report(await client.start(name, checked, { id: `mcp-${randomUUID()}` })),
+    server.registerTool(name, { description, inputSchema }, async (checked) =>
+      report(await client.start(name, readInput(checked), { id: `mcp-${randomUUID()}` })),
     );
   }
 
@@ -55,13 +56,20 @@ function createServer(client, tasks) {
   return server;
 }
 
-/** Returns a schema that checks a value but leaves it unchanged, because the task parses its input again. */
-function withoutTransforms({ '~standard': schema }) {
+/** Adapts the schema of a task. MCP tools take only objects, so any other input becomes the field `input`. */
+function toToolInput({ '~standard': schema }) {
+  const json = schema.jsonSchema.input({ target: 'draft-2020-12' });
+  const isObject = json.type === undefined || json.type === 'object';
+  const readInput = (value) => (isObject ? value : value.input);
+  const { $schema, $defs, ...field } = json;
+  const wrapped = { $schema, $defs, type: 'object', properties: { input: field }, required: ['input'] };
+  // The value stays unchanged, because the task parses its input again.
   const validate = async (value) => {
-    const { issues } = await schema.validate(value);
+    const { issues } = await schema.validate(readInput(value));
     return issues === undefined ? { value } : { issues };
   };
-  return { '~standard': { ...schema, validate } };
+  const jsonSchema = { input: () => (isObject ? json : wrapped) };
+  return { inputSchema: { '~standard': { ...schema, validate, jsonSchema } }, readInput };
 }
 
 /** Waits briefly for the task, and returns its status as the result of a tool. */
@@ -84,8 +92,10 @@ async function readStatus(task) {
   if (kind === 'cancelled') return { status: 'cancelled' };
   if (ENDED.includes(kind)) return { status: 'failed', error: failure?.message ?? kind };
   const question = await findQuestion(task, state);
-  if (question === undefined) return { status: 'working', next: 'Call get_task later' };
-  return { status: 'input_required', question: question.text, next: 'Call answer_task' };
+  if (question !== undefined)
+    return { status: 'input_required', question: question.text, next: 'Call answer_task' };
+  if (kind === 'needsAttention') return { status: 'needs_attention', error: failure.message };
+  return { status: 'working', next: 'Call get_task later' };
 }
 
 /** Returns the first open question or approval of a task, or undefined if there is none. */
@@ -94,7 +104,9 @@ async function findQuestion(task, { phase, steps }) {
   if (step === undefined || phase.kind === 'cancelling') return undefined;
   try {
     const asked = await task.question(step);
-    if (asked.kind === 'question') return { ...asked, text: asked.question };
+    // The approval of a tool has the tool's input in `about`.
+    const about = asked.about === undefined ? '' : `\n${JSON.stringify(asked.about)}`;
+    if (asked.kind === 'question') return { ...asked, text: `${asked.question}${about}` };
     return {
       ...asked,
       text: `Run ${asked.agent} with ${JSON.stringify(asked.input)}?`,
@@ -126,7 +138,7 @@ async function askUser(task, responses) {
 }
 
 async function main() {
-  const { cadre, tasks } = await importConfig(join(__dirname, 'cadre.config.ts'));
+  const { cadre, tasks } = await importConfig(process.argv[2] ?? join(__dirname, 'cadre.config.ts'));
   const client = await CadreClient.connect({ cadre });
   serveStdio(() => createServer(client, tasks));
   process.stdin.once('end', () => void client.close());

@@ -34,11 +34,11 @@ async function startWorker(): Promise<void> {
 }
 
 /** Starts the MCP server. `mode` selects the protocol: `legacy` is that of 2025, and `auto` the newest. */
-async function connect(mode: 'legacy' | 'auto'): Promise<void> {
+async function connect(mode: 'legacy' | 'auto', ...config: string[]): Promise<void> {
   const options = { capabilities: { elicitation: { form: {} } }, versionNegotiation: { mode } };
   client = new Client({ name: 'test', version: '1' }, options);
   client.setRequestHandler('elicitation/create', ({ params }) => user(params.message));
-  const args = [join(EXAMPLE, 'server.js')];
+  const args = [join(EXAMPLE, 'server.js'), ...config];
   transport = new StdioClientTransport({ command: process.execPath, args, env: environment() });
   await client.connect(transport);
 }
@@ -153,3 +153,36 @@ longTest(
   },
   240_000,
 );
+
+describe('with another team', () => {
+  beforeAll(async () => {
+    const config = join(__dirname, 'mcp-server-team.js');
+    await client.close();
+    await Promise.all([cli.worker('--config', config), connect('auto', config)]);
+  });
+
+  test('an input that is not an object is the field `input`', async () => {
+    const { tools } = await client.listTools();
+    expect(tools[0]?.inputSchema).toMatchObject({ properties: { input: { type: 'string' } } });
+    expect(await callTool('count', { input: 3 })).toMatchObject(refusal('expected string'));
+    expect(await poll(await call('count', { input: 'two words' }))).toMatchObject({ result: 2 });
+  });
+
+  test.each(['confirm', 'approve'])('the user sees the data that they %s', async (name) => {
+    const { id } = await poll(await call(name, { amount: 900 }));
+    user.mockReturnValueOnce(accept('yes'));
+    expect(await poll(await call('answer_task', { id }))).toMatchObject({ status: 'completed' });
+    expect(user.mock.calls).toEqual([[expect.stringContaining('{"amount":900}')]]);
+  });
+
+  test('a task that needs an operator is not reported as working', async () => {
+    const { id } = await call('stick', { amount: 1 });
+    const task = (await cli.client('refunds')).task(id);
+    await until(async () => (await task.describe()).state.phase.kind === 'needsAttention');
+    expect(await call('get_task', { id })).toEqual({
+      id,
+      status: 'needs_attention',
+      error: expect.stringContaining('The bank is closed'),
+    });
+  });
+});
