@@ -5,6 +5,7 @@ import type { HandedBack } from '../core/handed-back';
 import { isRecord } from '../core/json';
 import { isKey } from '../core/key';
 import type { ScopeFields } from '../core/task-scope';
+import type { AgentLog } from './agent-log';
 import { refuseUnknown } from './policy-fields';
 
 /** Limits for the attempts of an agent on all workers together. Set `atOnce`, `perSecond` or both. */
@@ -34,7 +35,7 @@ export interface Throttles {
 }
 
 export interface ThrottledAttempt {
-  readonly context: { readonly signal: AbortSignal };
+  readonly context: { readonly signal: AbortSignal; readonly log: Pick<AgentLog, 'warn'> };
   /** In ms. */
   readonly timeLeft: number;
   kept(): HandedBack;

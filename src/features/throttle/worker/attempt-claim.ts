@@ -126,9 +126,12 @@ export class AttemptClaim implements ThrottlePermit {
       ...began,
     };
     const reason = `waits for ${waitsFor(details)}: ${whyWaiting(details)}`;
-    // A compensation has no timer, so it starts again at once.
-    if (this.fields.undoes)
-      return new CadreError('HandedBack', `The compensation ${reason}`, { details: kept });
+    if (this.fields.undoes) {
+      // A compensation has no timer, so it starts again at once. The task's log has no event for that.
+      const message = `The compensation ${reason}`;
+      this.attempt.context.log.warn(message);
+      return new CadreError('HandedBack', message, { details: kept });
+    }
     return new CadreError('Paced', `The step ${reason}; next try in ${Math.ceil(retryAfter / 1000)} s`, {
       details,
     });

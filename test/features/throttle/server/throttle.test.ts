@@ -7,11 +7,15 @@ import { defineTask } from '../../../../src/activities/tasks/define-task';
 import type { AgentThrottle } from '../../../../src/activities/throttle';
 import type { TaskHandle } from '../../../../src/assembly/task-handle';
 import { throttleId } from '../../../../src/core/names';
+import { servePage } from '../../../../src/features/page/server/serve-page';
+import { TeamApi } from '../../../../src/features/page/server/team-api';
 import { modelAgent } from '../../../../src/models/model-agent';
 import { modelOfFile } from '../../../models/scripted';
-import { until } from '../../../support/cli';
+import { browserTest, useBrowser } from '../../../support/browser';
+import { Cli, until } from '../../../support/cli';
 import { Gates } from '../../../support/gates';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
+import { TemporaryFolder } from '../../../support/temporary-folder';
 
 const PATIENCE = 60_000;
 const provider = modelOfFile();
@@ -172,4 +176,32 @@ test('a model agent waits, and the steps of its tools have its throttle', async 
   await release();
   expect(await writing.result()).toBe('Hi');
   expect(writer.agents).toMatchObject([{ throttle }]);
+});
+
+describe('a waiting step', () => {
+  const folder = TemporaryFolder.ofEachTest();
+  const open = useBrowser();
+
+  browserTest('names its throttle in `show` and in the page', async () => {
+    const release = await hold('f');
+    const waiting = await start('f', 'shown');
+    const api = new TeamApi(cadre.client, {
+      info: { version: '1', user: 'ada' },
+      tasks: [task],
+      agents: () => [crm],
+      checkGoal: () => Promise.resolve(),
+      webUi: (id) => `https://temporal.example/${id}`,
+    });
+    const server = await servePage(api, { port: 0 });
+    try {
+      const page = await open(server.link(waiting.id));
+      await page.getByText('waits for the throttle crm/f').first().waitFor();
+      const show = () => Cli.at(cadre.server, folder).run(['show', waiting.id]);
+      await until(async () => (await show()).stdout.includes('the throttle crm/f: its limit is reached'));
+    } finally {
+      await server.close();
+      await release();
+    }
+    await waiting.result();
+  });
 });

@@ -54,7 +54,7 @@ describe('an attempt', () => {
 
   function open(throttle: AgentThrottle = { atOnce: 1 }) {
     let state = IDLE_THROTTLE;
-    const server = { isDown: false, keys: [] as string[], warn: jest.fn() };
+    const server = { isDown: false, keys: [] as string[], warn: jest.fn(), log: { warn: jest.fn() } };
     const throttles = new WorkerThrottles(
       [],
       async (key, report) => {
@@ -72,7 +72,7 @@ describe('an attempt', () => {
         { name: 'crm', throttle },
         { root: 'root', step: 'step', kind: 'act', term: 0, version: 1, ...fields },
         {
-          context: controller,
+          context: { signal: controller.signal, log: server.log },
           timeLeft: 60_000,
           kept: () => ({ attemptsUsed: 0, checkpoint: 7 }),
           abort: (reason) => controller.abort(reason),
@@ -119,6 +119,17 @@ describe('an attempt', () => {
     expect(await undo.failure).toMatchObject({ type: 'HandedBack', details: { attemptsUsed: 0 } });
     expect(server.warn).toHaveBeenCalledTimes(1);
     expect(jest.getTimerCount()).toBe(0);
+  });
+
+  test("of a compensation reports a long wait in the worker's log", async () => {
+    const { server, ask, run } = open();
+    await run();
+    const { failure } = ask({ kind: 'undo' });
+    await jest.advanceTimersByTimeAsync(20_000);
+    expect(await failure).toMatchObject({ type: 'HandedBack', details: { attemptsUsed: 0 } });
+    expect(server.log.warn.mock.calls).toEqual([
+      ['The compensation waits for the throttle crm: its limit is reached'],
+    ]);
   });
 
   test('is aborted before its permit expires', async () => {
