@@ -7,7 +7,7 @@ import { defineTask } from '../../../../src/activities/tasks/define-task';
 import type { AgentThrottle } from '../../../../src/activities/throttle';
 import type { TaskHandle } from '../../../../src/assembly/task-handle';
 import { throttleId } from '../../../../src/core/names';
-import { servePage } from '../../../../src/features/page/server/serve-page';
+import { type PageServer, servePage } from '../../../../src/features/page/server/serve-page';
 import { TeamApi } from '../../../../src/features/page/server/team-api';
 import { modelAgent } from '../../../../src/models/model-agent';
 import { modelOfFile } from '../../../models/scripted';
@@ -45,6 +45,7 @@ const caller = defineAgent({
   ...fields,
   name: 'caller',
   async act(name, { ask, call }) {
+    seen.push(name);
     await ask({ name: 'go', question: 'Go?' });
     return call(crm, name);
   },
@@ -108,7 +109,9 @@ const THROTTLED = { type: 'stepRefused', why: 'paced' };
 
 test('a step waits without an attempt, whatever `onOpen` is, and other tenants do not wait', async () => {
   const release = await hold('a');
-  const [waiting, cancelled] = [await start('a', 'waits'), await start('a', 'cancelled')];
+  const waiting = await start('a', 'waits');
+  // This agent has no compensation, which would wait for the permit.
+  const cancelled = await start('a', 'cancelled', { agent: 'caller' });
   expect(await untilEvent(waiting, THROTTLED)).toMatchObject({ breaker: 'throttle crm/a', attemptsUsed: 0 });
   expect(await (await start('other', 'free')).result()).toBe('free in attempt 1');
   await untilEvent(cancelled, THROTTLED);
@@ -181,10 +184,8 @@ test('a model agent waits, and the steps of its tools have its throttle', async 
 describe('a waiting step', () => {
   const folder = TemporaryFolder.ofEachTest();
   const open = useBrowser();
-
-  browserTest('names its throttle in `show` and in the page', async () => {
-    const release = await hold('f');
-    const waiting = await start('f', 'shown');
+  let server: PageServer;
+  beforeAll(async () => {
     const api = new TeamApi(cadre.client, {
       info: { version: '1', user: 'ada' },
       tasks: [task],
@@ -192,16 +193,17 @@ describe('a waiting step', () => {
       checkGoal: () => Promise.resolve(),
       webUi: (id) => `https://temporal.example/${id}`,
     });
-    const server = await servePage(api, { port: 0 });
-    try {
-      const page = await open(server.link(waiting.id));
-      await page.getByText('waits for the throttle crm/f').first().waitFor();
-      const show = () => Cli.at(cadre.server, folder).run(['show', waiting.id]);
-      await until(async () => (await show()).stdout.includes('the throttle crm/f: its limit is reached'));
-    } finally {
-      await server.close();
-      await release();
-    }
-    await waiting.result();
+    server = await servePage(api, { port: 0 });
+  });
+  afterAll(() => server.close());
+
+  browserTest('names its throttle in `show` and in the page', async () => {
+    const release = await hold('f');
+    const waiting = await start('f', 'shown');
+    const page = await open(server.link(waiting.id));
+    await page.getByText('waits for the throttle crm/f').first().waitFor();
+    const show = () => Cli.at(cadre.server, folder).run(['show', waiting.id]);
+    await until(async () => (await show()).stdout.includes('the throttle crm/f: its limit is reached'));
+    await release();
   });
 });
