@@ -82,6 +82,8 @@ export { ApplicationFailure } from '@temporalio/common';
 export { type FileOptions, file } from './activities/file';
 export type { StoredFile } from './core/stored-file';
 export { storeFile } from './storage/store-file';
+export { mappedRows, readRows } from './features/map/storage/mapped-rows';
+export type { MappedRows } from './core/mapped-rows';
 export { folder } from './activities/folder';
 export type { StoredFolder } from './core/stored-folder';
 export { localFolder, storeFolder } from './storage/folder/store-folder';

@@ -33,6 +33,7 @@ import type { PassRequest } from '../core/delegation/pass';
 import { retryOnlyOutages } from '../activities/retry-only-outages';
 import { RecordCache } from '../storage/record-cache';
 import { undoRangeActivity } from '../features/undo/worker/undo-range';
+import { mapActivities } from '../features/map/worker/map-activities';
 
 const PASS_ATTEMPTS = 6;
 /** In ms. A cancellation waits for a pass. */
@@ -73,6 +74,7 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
     ...turnActivities({ temporal: options.client, cadre, artifacts, agents: team.agents }),
     [UNDO_RANGE_ACTIVITY]: undoRangeActivity({ temporal: options.client, artifacts }),
     [JOIN_QUEUE_ACTIVITY]: joinQueueActivity(options.client, cadre),
+    ...mapActivities({ temporal: options.client, cadre, artifacts }),
     [SWEEP_WORKFLOW]: () => sweep(options.client, cadre),
     [RESOLVE_TASK_ACTIVITY]: resolveTaskActivity(options.tasks ?? [], mayConvert),
     [DECIDE_ACTIVITY]: decideLocallyActivity({ ...options, ...team, term: () => options.present.term }),

@@ -79,6 +79,8 @@ export const DEQUEUE_SIGNAL = 'dequeue';
 /** The workflow type that undoes a batch, and its activity for one range of rows. */
 export const UNDO_BATCH_WORKFLOW = 'cadreUndoBatch';
 export const UNDO_RANGE_ACTIVITY = 'cadreUndoRange';
+/** The workflow type that runs or undoes a step of `map`. It is also the agent of that step. */
+export const MAP_WORKFLOW = 'cadreMap';
 /** Local activity that notifies a thread that one of its turns was undone. */
 export const TURN_UNDONE_ACTIVITY = 'cadreTurnUndone';
 /** Memo that is true if the workflow undoes a completed task, row or batch. */
@@ -95,6 +97,7 @@ export const SERVICE_WORKFLOWS: readonly string[] = [
   HOOK_WORKFLOW,
   LOCK_WORKFLOW,
   QUEUE_WORKFLOW,
+  MAP_WORKFLOW,
   SWEEP_WORKFLOW,
   THREAD_WORKFLOW,
   THROTTLE_WORKFLOW,

@@ -23,3 +23,12 @@ export function parseRowId(id: string): { readonly batch: string; readonly row: 
 export function rowTaskId(batch: string, row: number): string {
   return `${batch}.row-${row}`;
 }
+
+/** Returns true for the root of a row: the root of its batch, and its number. */
+export function isRowRoot(root: string): boolean {
+  return /\/[0-9a-f]{16}\/\d+$/.test(root);
+}
+
+/** Default and maximum number of rows that run at the same time. */
+export const AT_ONCE = 50;
+export const AT_ONCE_MAXIMUM = 1000;

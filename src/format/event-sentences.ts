@@ -92,6 +92,8 @@ function statementOf(event: LoggedTaskEvent): string {
       return `The task waits in its queue for the task ${event.behind}`;
     case 'dequeued':
       return 'The task got its turn in its queue';
+    case 'rowsCounted':
+      return `The batch ${event.batch} has ${countOf(event.completed, 'completed row')} and ${countOf(event.failed, 'failed row')}`;
     case 'lockRequested':
       return `The task asked for the lock ${event.key}`;
     case 'lockAcquired':

@@ -176,6 +176,8 @@ export class EventFormatter {
         return this.paint('yellow', `waits in its queue for ${event.behind}`);
       case 'dequeued':
         return 'has its turn in its queue';
+      case 'rowsCounted':
+        return `${countOf(event.completed, 'row')} completed and ${event.failed} failed in the batch ${event.batch}`;
       case 'lockAcquired':
         return `holds the lock ${event.key}`;
       case 'lockRefused':

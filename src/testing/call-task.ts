@@ -66,9 +66,11 @@ export async function callTask<Task extends TypedTask>(
     full,
     accounts: full || options.budget ? memoryAccounts() : undefined,
     functions: new FunctionCache(undefined, REPLAYED_CALLS),
+    recordOfRow: (name) => log.rowOf(name),
   });
   const outcome = await runInTurn(log.state, signal, () => executeRun(run, log.state, full, signal));
-  const agents = outcome.kind === 'blocked' ? [] : (rememberRequest(log.state)?.agents ?? []);
+  const records = outcome.kind === 'blocked' ? [] : [...log.rows.values(), log];
+  const agents = records.flatMap(({ state }) => rememberRequest(state)?.agents ?? []);
   await saveKnowledge(
     { agents, isCompleted: outcome.kind === 'completed' },
     local.knowledge,

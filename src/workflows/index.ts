@@ -10,6 +10,7 @@ export {
 export { thread as cadreThread } from '../features/thread/workflow/thread';
 export { cadreBatch } from '../features/batch/workflow/batch';
 export { cadreQueue } from '../features/queue/workflow/queue';
+export { cadreMap } from '../features/map/workflow/map';
 export { cadreThrottle } from '../features/throttle/workflow/throttle';
 export { cadreUndoBatch } from '../features/undo/workflow/undo-batch';
 export { cadreHook } from './hooks/hook';

@@ -8,10 +8,14 @@ import { omitUndefined } from '../../core/omit-undefined';
 import { strictJson } from '../../core/strict-json';
 import type { Step } from '../../core/task/plan';
 import { type AgentLike, checkAgents, makeStep } from '../tasks/step';
-import type { HandoffOptions, VoteCallOptions } from './call';
+import type { HandoffOptions, VoteCallOptions, MapOptions } from './call';
 import { digest } from '../../util/digest';
 import type { Task } from '../tasks/define-task';
 import { isTask } from '../tasks/tasks-by-name';
+import { AT_ONCE, AT_ONCE_MAXIMUM } from '../../core/rows';
+import { MAP_WORKFLOW } from '../../core/names';
+import { countOf } from '../../core/count-of';
+import { MAP_ITEMS_MAXIMUM } from '../../core/delegation/map';
 
 /** A call that the caller has made. `record`: absent for a new call. */
 export interface MatchedCall {
@@ -80,18 +84,14 @@ export class CallMatcher {
     const name = 'name' in who ? who.name : 'vote';
     if ('needs' in options)
       throw invalidCall(name, '`needs`', 'left out: await the other call first', options.needs);
-    if (trusted !== undefined && typeof trusted !== 'boolean')
-      throw invalidCall(name, '`trusted`', 'true or false', trusted);
-    if (own !== undefined && !OWN_ID.test(own))
-      throw invalidCall(name, '`id`', 'up to 63 letters, digits, "_" or "-"', own);
+    checkCommonOptions(name, all);
     if (isTask(who)) checkTaskCall(who, options);
     const input = copyAsJson(name, given);
     const agents = 'name' in who ? name : who.map((one) => one.name);
-    const untrusted = trusted ? undefined : (this.untrusted ?? (trusted === false ? this.caller : undefined));
     return this.match(
       { [isTask(who) ? 'task' : 'agents']: agents, input, own, instruction: options.instruction },
       own ?? name,
-      untrusted,
+      this.findUntrusted(trusted),
       (id) => ({
         ...(isTask(who)
           ? { id, agent: name, instruction: options.instruction ?? '', run: {} }
@@ -100,6 +100,21 @@ export class CallMatcher {
       }),
       omitUndefined({ place, toolCallId }),
     );
+  }
+
+  /** Adds a map. Throws CallInvalid. */
+  map(task: Task, items: readonly unknown[], options: MapOptions = {}): MatchedCall {
+    checkMap(task, items, options);
+    checkCommonOptions('map', options);
+    const { atOnce = AT_ONCE, id: own, trusted } = options;
+    const input = copyAsJson('map', items);
+    return this.match({ map: task.name, input, own }, own ?? 'map', this.findUntrusted(trusted), (id) => ({
+      id,
+      agent: MAP_WORKFLOW,
+      instruction: `${task.name} for ${countOf(items.length, 'item')}`,
+      input,
+      map: { task: task.name, atOnce },
+    }));
   }
 
   /** Adds a wait. `input`: its arguments. */
@@ -118,6 +133,10 @@ export class CallMatcher {
     return this.recorded.filter(
       (record) => !record.spare && this.unmatched.get(record.key)?.includes(record),
     );
+  }
+
+  private findUntrusted(trusted: boolean | undefined): string | undefined {
+    return trusted ? undefined : (this.untrusted ?? (trusted === false ? this.caller : undefined));
   }
 
   private take(record: CallRecord): MatchedCall {
@@ -170,6 +189,36 @@ export class CallMatcher {
 
 export function invalidCall(name: string, field: string, expected: string, got: unknown): CadreError {
   return fieldError('CallInvalid', `${field} of the call of ${name}`, expected, got);
+}
+
+function checkCommonOptions(name: string, { trusted, id }: Pick<MapOptions, 'trusted' | 'id'>): void {
+  if (trusted !== undefined && typeof trusted !== 'boolean')
+    throw invalidCall(name, '`trusted`', 'true or false', trusted);
+  if (id !== undefined && !OWN_ID.test(id))
+    throw invalidCall(name, '`id`', 'up to 63 letters, digits, "_" or "-"', id);
+}
+
+function checkMap(task: Task, items: unknown, options: MapOptions): void {
+  const { atOnce = AT_ONCE, id: _id, trusted: _trusted, ...unknown } = options;
+  if (typeof (task?.run ?? task?.plan) !== 'function')
+    throw invalidCall(
+      'map',
+      'the first argument',
+      'a task with `run` or `plan` (a task can call an agent)',
+      task?.name ?? task,
+    );
+  if (!Array.isArray(items)) throw invalidCall('map', 'the items', 'an array', items);
+  if (items.length > MAP_ITEMS_MAXIMUM)
+    throw invalidCall(
+      'map',
+      'the number of items',
+      `at most ${MAP_ITEMS_MAXIMUM} (use several maps for more)`,
+      items.length,
+    );
+  if (!Number.isInteger(atOnce) || atOnce < 1 || atOnce > AT_ONCE_MAXIMUM)
+    throw invalidCall('map', '`atOnce`', `a whole number from 1 to ${AT_ONCE_MAXIMUM}`, atOnce);
+  if (Object.keys(unknown).length > 0)
+    throw invalidCall('map', 'the options', '`atOnce`, `id` and `trusted`', Object.keys(unknown));
 }
 
 /** Throws CallInvalid. */

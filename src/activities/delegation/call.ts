@@ -1,4 +1,4 @@
-/** The types of `call`, for the function of a task and for agents. */
+/** The types of `call`, for the function of a task and for agents, and of `map`. */
 import type {
   AgentLike,
   AgentOf,
@@ -10,6 +10,7 @@ import type {
 } from '../tasks/step';
 import type { Stored } from '../../core/stored';
 import type { StoredFolder } from '../../core/stored-folder';
+import type { MapResult } from '../../core/mapped-rows';
 
 interface Trust {
   /**
@@ -84,3 +85,15 @@ export interface CallAgent {
     options?: Who extends AgentLike ? AgentCallOptions<OutputOf<Who>> : VoteCallOptions,
   ): Promise<AsJson<StepOutputOf<Who>>>;
 }
+
+export interface MapOptions extends Pick<AgentCallOptions, 'id' | 'trusted'> {
+  /** Largest number of rows that run at the same time. Default 50; 1 to 1,000. */
+  readonly atOnce?: number;
+}
+
+/** Runs a task for each item. See `map` of `RunContext`. */
+export type MapTask = <Input, Result>(
+  task: TaskLike<Input, Result>,
+  items: readonly NoInfer<Input>[],
+  options?: MapOptions,
+) => Promise<MapResult<AsJson<Result>>>;

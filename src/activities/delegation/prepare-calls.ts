@@ -3,7 +3,7 @@ import { STEPS_MAXIMUM_BYTES, callsTooLarge } from '../../core/delegation/call-l
 import { CadreError } from '../../core/failures';
 import { isDeeperThan, jsonBytes } from '../../core/json';
 import type { Suspension } from '../../core/task/activity-payloads';
-import { type Step, agentsOf, kindProblem, planProblems } from '../../core/task/plan';
+import { type Step, agentsOf, kindProblem, planProblems, hasAgent } from '../../core/task/plan';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { store } from '../../storage/stored-values';
 import type { AnyAgent } from '../define-agent';
@@ -11,6 +11,8 @@ import { policiesOf } from '../pin';
 import type { Task } from '../tasks/define-task';
 import { functionInput } from '../tasks/function-input';
 import { omitUndefined } from '../../core/omit-undefined';
+import { MAP_WORKFLOW } from '../../core/names';
+import { MAP_POLICY } from '../../core/delegation/map';
 
 export interface CallDependencies {
   readonly agents: ReadonlyMap<string, AnyAgent>;
@@ -29,8 +31,14 @@ export async function prepareCalls(
   inlineBytes: (index: number) => number,
 ): Promise<Pick<Suspension, 'calls' | 'policies'>> {
   const { agents, artifacts } = dependencies;
-  const ofAgents = added.filter(({ wait, run }) => wait === undefined && run === undefined);
+  const ofAgents = added.filter(hasAgent);
   const policies = policiesOf(ofAgents.flatMap(agentsOf), agents);
+  for (const { id, map } of added) {
+    if (map === undefined) continue;
+    const task = dependencies.tasks?.get(map.task);
+    if ((task?.run ?? task?.plan) === undefined) throw unlistedTask(id, map.task);
+    policies[MAP_WORKFLOW] = MAP_POLICY;
+  }
   const names = new Set(agents.keys());
   for (const {
     call: _call,
@@ -61,11 +69,7 @@ export async function prepareCalls(
 /** Returns the step of a called task with its parsed input. An invalid input fails the step later, so that the caller can catch that. */
 async function prepareTaskCall(step: Step, { agents, tasks }: CallDependencies): Promise<Step> {
   const task = tasks?.get(step.agent ?? '');
-  if (task?.run === undefined)
-    throw new CadreError(
-      'CallInvalid',
-      `The call "${step.id}" names the task "${step.agent}", which this worker does not have: list it in \`tasks\` of the configuration`,
-    );
+  if (task?.run === undefined) throw unlistedTask(step.id, step.agent ?? '');
   // A step names only its actor, so the agent's policy and trust would apply to the task.
   if (agents.has(task.name))
     throw new CadreError(
@@ -77,6 +81,13 @@ async function prepareTaskCall(step: Step, { agents, tasks }: CallDependencies):
     parses: true as const,
   }));
   return { ...step, input, run: omitUndefined({ parses, sharesKnowledge: task.sharesKnowledge }) };
+}
+
+function unlistedTask(call: string, task: string): CadreError {
+  return new CadreError(
+    'CallInvalid',
+    `The call "${call}" names the task "${task}", which this worker does not have: list it in \`tasks\` of the configuration`,
+  );
 }
 
 /** Returns the field of a step that has `input`. The key `$output` in it is ordinary data. */

@@ -28,7 +28,7 @@ import { assignEvents } from '../../core/task/leader-requests';
 import type { AgentStep, Step } from '../../core/task/plan';
 import { isQuestionFailure, readQuestionFailure } from '../../core/task/questions';
 import { type TaskState, agentOf, planStep, policyOf, stepState, undoStep } from '../../core/task/state';
-import { outcomeEvents, compensatedEvent, failureEvent, refusalEvents } from '../../core/task/step-events';
+import { outcomeEvents, undoEvents, failureEvent, refusalEvents } from '../../core/task/step-events';
 import { approvalSubject } from '../../core/task/step-inputs';
 import { recordsOf, undoKey, usageKey } from '../../core/task/usage';
 import { usageField } from '../../core/usage';
@@ -248,7 +248,7 @@ export class LocalActions {
           ? act(scope, envelope, { ...undoRequest(this.state, one, other.input), handedBack })
           : compensate(scope, envelope, { ...compensateRequest(this.state, one), handedBack }),
       ended: (end) => {
-        if (end.kind === 'completed') this.record(compensatedEvent(entry, end.result));
+        if (end.kind === 'completed') this.record(...undoEvents(entry, end.result));
         if (end.kind === 'failed')
           this.record({ type: 'compensationFailed', ...entry, failure: failureInfo(end.error) });
       },

@@ -22,7 +22,7 @@ export async function replay(
   const run = task?.run;
   if (task === undefined || run === undefined)
     throw new CadreError('CodeChanged', `${who} has no function \`run\` on this worker`);
-  const running = new TaskFunction(past.task, past.seed, past.since, past.calls, now, past.called);
+  const running = new TaskFunction(past.task, past.seed, past.since, past.calls, now, past);
   const changed = async (missing: CallRecord): Promise<CadreError> => {
     const end = running.end();
     const instead =

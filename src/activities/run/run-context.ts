@@ -1,7 +1,7 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { Duration } from '@temporalio/common';
 import type { Answer, Question } from '../ask';
-import type { CallAgent } from '../delegation/call';
+import type { CallAgent, MapTask } from '../delegation/call';
 import type { ScopeFields } from '../../core/task-scope';
 
 /**
@@ -10,6 +10,12 @@ import type { ScopeFields } from '../../core/task-scope';
  */
 export interface RunContext extends ScopeFields {
   readonly call: CallAgent;
+  /**
+   * Runs a task for each of up to 100,000 items, as a batch that is one step. Resolves when all rows have ended, also if
+   * some have failed. The rows share this task's budget, context and tenant, and are undone with it. Rejects with
+   * StepFailed if the batch stops before its end.
+   */
+  readonly map: MapTask;
   /** Waits for milliseconds or a duration such as `'2 days'`. No worker is busy meanwhile. */
   readonly sleep: (duration: Duration) => Promise<void>;
   /** Asks a person. `name` becomes the id of the step; default `ask`. Rejects with QuestionExpired. */

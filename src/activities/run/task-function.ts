@@ -58,11 +58,11 @@ export class TaskFunction {
     recorded: readonly CallRecord[],
     /** The time of this execution's start, in ms since 1970. */
     private readonly replayedAt: number,
-    called?: Replay['called'],
+    { called, untrusted }: Pick<Replay, 'called' | 'untrusted'> = {},
   ) {
     this.matcher = called
       ? new CallMatcher(called.step, `${called.step}.`, recorded, called.untrusted)
-      : new CallMatcher(RUN_STEP, '', recorded);
+      : new CallMatcher(RUN_STEP, '', recorded, untrusted);
     this.clock = since;
   }
 
@@ -120,6 +120,8 @@ export class TaskFunction {
   private readonly context = {
     call: (...call: Parameters<CallMatcher['call']>) =>
       this.pending(() => this.matcher.call(...call), { isAgent: true }),
+    map: (...call: Parameters<CallMatcher['map']>) =>
+      this.pending(() => this.matcher.map(...call), { isAgent: true }),
     sleep: (duration: Duration) => this.pending(() => this.sleep(duration)).then(() => undefined),
     ask: (question: string | object) => this.pending(() => this.ask(question)),
     receive: (message: string, options: ReceiveOptions = {}) =>

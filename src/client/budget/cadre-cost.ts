@@ -39,6 +39,8 @@ import { type UnreadableTask, readEachTask } from '../listing/unreadable-task';
 import { omitUndefined } from '../../core/omit-undefined';
 import { isTenant } from '../../core/task-scope';
 import { parseRowId } from '../../core/rows';
+import { withoutMappedUsage } from '../../core/task/usage';
+import type { Mapped } from '../../core/delegation/types';
 
 /** Programs that were written for version 0.1.0 know only these values of `by`. */
 type ReleasedKey = Exclude<CostKey, 'task' | 'tenant'>;
@@ -150,6 +152,7 @@ async function find(client: Client, cadre: string, since: number | undefined): P
 interface BatchMemo {
   readonly retries?: number;
   readonly tenant?: string;
+  readonly mapped?: Mapped;
 }
 
 /** A batch that continues after a stop counts its earlier calls again, so keep only its run with the most calls. */
@@ -191,8 +194,10 @@ function isCutOff(execution: ListedExecution): boolean {
 async function ofMemo(client: Client, execution: ListedExecution): Promise<TaskUsage> {
   const { memo = {}, unreadable } = execution;
   if (unreadable !== undefined) throw unreadable;
-  const tenant = (memo[BATCH_MEMO] as BatchMemo | undefined)?.tenant ?? memo[TENANT_MEMO];
-  const usage = await newUsage(client, execution, memoOf(execution) ?? new Map());
+  const batch = memo[BATCH_MEMO] as BatchMemo | undefined;
+  const tenant = batch?.tenant ?? memo[TENANT_MEMO];
+  const own = await newUsage(client, execution, memoOf(execution) ?? new Map());
+  const usage = { ...own, task: batch?.mapped?.by ?? own.task };
   return isTenant(tenant) ? { ...usage, tenant } : usage;
 }
 
@@ -208,7 +213,10 @@ async function ofHistory(client: Client, execution: ListedExecution): Promise<Ta
     if (!isNotFound(error)) throw error;
   }
   const { state } = projection;
-  return { ...(await newUsage(client, execution, usageByAgent(state))), tenant: state.tenant };
+  return {
+    ...(await newUsage(client, execution, usageByAgent(withoutMappedUsage(state)))),
+    tenant: state.tenant,
+  };
 }
 
 async function newUsage(

@@ -23,6 +23,8 @@ import { unreadablePayload } from '../extensions/unreadable-payload';
 import type { SerializationContexts } from './serialization-contexts';
 import { type SourceField, sourceOfFailure } from '../../core/source/error-source';
 import { omitUndefined } from '../../core/omit-undefined';
+import { MAP_WORKFLOW } from '../../core/names';
+import { MAP_LOST } from '../../core/delegation/map';
 
 export type HistoryEvent = temporal.api.history.v1.IHistoryEvent;
 type ProtoFailure = temporal.api.failure.v1.IFailure;
@@ -158,6 +160,7 @@ async function toBody(
   if (event.workflowExecutionCancelRequestedEventAttributes) return { kind: 'cancelRequested' };
   return (
     (await activityBody(decoder, event)) ??
+    (await mapBody(decoder, event)) ??
     (await localActivityBody(decoder, event)) ??
     (await timerBody(decoder, event)) ??
     (await messageBody(decoder, event)) ??
@@ -208,6 +211,39 @@ async function activityBody(decoder: Decoder, event: HistoryEvent): Promise<Fact
   return cancelled
     ? { kind: 'activityCancelled', scheduledEventId: Number(cancelled.scheduledEventId ?? 0) }
     : undefined;
+}
+
+/** Reads the child workflow of a `map` as the activity of its step. */
+async function mapBody(decoder: Decoder, event: HistoryEvent): Promise<FactBody | undefined> {
+  const isMap = (child: { workflowType?: { name?: string | null } | null } | null | undefined): boolean =>
+    child?.workflowType?.name === MAP_WORKFLOW;
+  const initiated = event.startChildWorkflowExecutionInitiatedEventAttributes;
+  if (isMap(initiated))
+    return {
+      kind: 'activityScheduled',
+      activityType: MAP_WORKFLOW,
+      input: await decoder.all(initiated?.input?.payloads),
+    };
+  const completed = event.childWorkflowExecutionCompletedEventAttributes;
+  const cancelled = event.childWorkflowExecutionCanceledEventAttributes;
+  const ended =
+    completed ??
+    cancelled ??
+    event.startChildWorkflowExecutionFailedEventAttributes ??
+    event.childWorkflowExecutionFailedEventAttributes ??
+    event.childWorkflowExecutionTerminatedEventAttributes ??
+    event.childWorkflowExecutionTimedOutEventAttributes;
+  if (!isMap(ended)) return undefined;
+  const scheduledEventId = Number(ended?.initiatedEventId ?? 0);
+  if (completed)
+    return {
+      kind: 'activityCompleted',
+      scheduledEventId,
+      result: await decoder.first(completed.result?.payloads),
+    };
+  return cancelled
+    ? { kind: 'activityCancelled', scheduledEventId }
+    : { kind: 'activityFailed', scheduledEventId, failure: MAP_LOST };
 }
 
 async function localActivityBody(decoder: Decoder, event: HistoryEvent): Promise<FactBody | undefined> {

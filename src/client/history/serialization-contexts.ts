@@ -13,6 +13,10 @@ export class SerializationContexts {
 
   of(event: temporal.api.history.v1.IHistoryEvent): SerializationContext {
     if (event.workflowExecutionStartedEventAttributes) this.activities.clear();
+    const child =
+      event.startChildWorkflowExecutionInitiatedEventAttributes?.workflowId ??
+      event.childWorkflowExecutionCompletedEventAttributes?.workflowExecution?.workflowId;
+    if (child) return { ...this.workflow, workflowId: child };
     const scheduled = event.activityTaskScheduledEventAttributes;
     if (scheduled) this.activities.set(Number(event.eventId), scheduled.activityId ?? '');
     const ended =

@@ -3,7 +3,13 @@ import { type Cost, addCosts, addRows, totalCost, subtractUsage, usageByAgent } 
 import { isCadreError } from '../../core/failures';
 import { resumeId } from '../../core/names';
 import { type TaskState, isOpen } from '../../core/task/state';
-import { type UsageRecords, recordsOf, unreportedUsage, usageRows } from '../../core/task/usage';
+import {
+  type UsageRecords,
+  recordsOf,
+  unreportedUsage,
+  usageRows,
+  withoutMappedUsage,
+} from '../../core/task/usage';
 import { type ModelUsage, totalOf } from '../../core/usage';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { CallJournal } from '../../storage/call-journal';
@@ -92,7 +98,7 @@ export async function knownUsage(
     calls(one.usage) > 0 && calls(one.usage) >= calls(told[one.key]);
   const found = all.filter(has);
   // If the store also lacks calls that the events contain, it is not the workers' store.
-  const [known] = Object.keys(told);
+  const [known] = Object.keys(withoutMappedUsage(state).usage ?? {});
   const other = found.length === 0 && known !== undefined && all.length > 0 && !has(await read(known));
   const unread = all.filter(
     (one) => one.of === 'step' && !has(one) && (other || one.usage === undefined || calls(told[one.key]) > 0),

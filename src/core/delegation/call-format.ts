@@ -1,10 +1,11 @@
 /** Describes calls and waits for the command line, the page and Temporal's Web UI. */
 import { utc } from '../details-text';
 import type { Step } from '../task/plan';
-import { type TaskState, isOpen, stepState } from '../task/state';
+import { type TaskState, isOpen, stepState, rootOfStep } from '../task/state';
 import { hasEnded, isClosed, openCalls, subtreeOf } from './call-tree';
 import type { Wait } from './types';
 import { isWaiting } from './waits';
+import { mapBatchId } from './map';
 
 const NAMES_SHOWN = 4;
 
@@ -23,10 +24,12 @@ export function formatWait({ message, until }: Wait, format: FormatTime = utc): 
   return until === undefined ? what : `${what} until ${format(until)}`;
 }
 
-/** Describes a suspended step, or a call that a fork has not repeated. Returns undefined for any other step. */
+/** Describes a suspended step, a running map, or a call that a fork has not repeated. Returns undefined for any other step. */
 export function formatCallState(state: TaskState, step: Step, format?: FormatTime): string | undefined {
   const { kind } = stepState(state, step.id);
   if (step.call?.spare) return `${kind === 'completed' ? 'completed, ' : ''}not called again`;
+  if (step.map !== undefined && kind === 'scheduled' && isOpen(state.phase))
+    return `runs the batch ${mapBatchId(step.map, { root: rootOfStep(state, step.id), step: step.id })}`;
   if (kind !== 'suspended') return undefined;
   if (!isOpen(state.phase)) return 'was waiting';
   if (step.wait !== undefined) return formatWait(step.wait, format);

@@ -4,6 +4,7 @@ import { jsonBytes } from '../json';
 import { INLINE_MINIMUM_BYTES, PLAN_MAXIMUM_STEPS, type Step } from '../task/plan';
 import { type TaskState, pivotPassed, stepState } from '../task/state';
 import { callStep, callersOf, isClosed, isMainFunction } from './call-tree';
+import { isRowRoot } from '../rows';
 
 export const CALLS_MAXIMUM = PLAN_MAXIMUM_STEPS;
 /** Maximum number of agents and called tasks above a delegate. */
@@ -19,7 +20,7 @@ export function inlineBytesAt(position: number): number {
 export function tooManyCalls(): CadreError {
   return new CadreError(
     'CallInvalid',
-    `Expected at most ${CALLS_MAXIMUM} calls and waits in a task, got more: run the items as rows of a batch, with \`cadre batch\` or \`client.batch()\``,
+    `Expected at most ${CALLS_MAXIMUM} calls and waits in a task, got more: run the items as rows of a batch, with \`map\`, \`cadre batch\` or \`client.batch()\``,
   );
 }
 
@@ -51,11 +52,21 @@ export function callsProblem(
       `Expected at most ${DEPTH_MAXIMUM} levels of delegation, got ${depth} at step "${caller}"`,
     );
   const pivot = added.find(({ kind }) => kind === 'pivot');
+  if (pivot !== undefined && state.mapped !== undefined) return pivotInRow(pivot);
+  const map = added.find((step) => step.map !== undefined);
+  if (map !== undefined && isRowRoot(state.root))
+    return invalid(`Step "${map.id}" is a map in a row of a batch: use \`call\` for each item`);
   if (pivot !== undefined && callStep(state, caller) !== undefined)
     return invalid(
       `Step "${pivot.id}" is a pivot in a called task, so the steps of its caller could not be undone: call the pivot from the outermost task`,
     );
   return pivotProblem(state, added);
+}
+
+export function pivotInRow({ id }: Step): CadreError {
+  return invalid(
+    `Step "${id}" is a pivot in a row of \`map\`, so the row could not be undone with its task: call the pivot after the map`,
+  );
 }
 
 function pivotProblem(state: TaskState, added: readonly Step[]): CadreError | undefined {

@@ -35,6 +35,8 @@ export interface Replay extends CallerState, TaskScope {
   readonly called?: { readonly step: string; readonly untrusted?: string };
   /** Present for a called task if the workflow holds the key of a queue: its hash. */
   readonly queue?: string;
+  /** Present for a row of `map` whose item may contain untrusted text. */
+  readonly untrusted?: string;
   readonly input?: Stored;
   readonly parses?: true;
   readonly seed: string;
@@ -77,7 +79,11 @@ export function passRequest(
     ? token
     : {
         task: step.agent,
-        ...omitUndefined({ input: inputOfCall(step), parses: step.run?.parses }),
+        ...omitUndefined({
+          input: inputOfCall(step),
+          parses: step.run?.parses,
+          untrusted: state.mapped?.untrusted,
+        }),
         ...scopeOf(state),
         seed: step.call ? `${seed}/${step.id}` : seed,
         ...(step.call && { called: { step: step.id, ...omitUndefined({ untrusted: step.call.untrusted }) } }),

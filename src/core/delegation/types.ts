@@ -20,12 +20,28 @@ export interface InternalStepFields {
   readonly run?: { readonly parses?: true; readonly sharesKnowledge?: true };
   /** Present if the step waits, without an agent. */
   readonly wait?: Wait;
+  /** Present if the step runs a task for each item of its input. */
+  readonly map?: MapCall;
   /** Replaces `input` if that is large, or looks like a reference to an output. */
   readonly storedInput?: Stored;
   /** Text of the conversation that the caller has handed over. */
   readonly conversation?: Stored<string>;
   /** The version of the caller's workspace when it made the call. */
   readonly workspace?: StoredFolder;
+}
+
+export interface MapCall {
+  /** Name of the task that runs for each item. */
+  readonly task: string;
+  readonly atOnce: number;
+}
+
+/** The origin of a row that `map` has started. */
+export interface Mapped {
+  /** Id of the task that called `map`. */
+  readonly by: string;
+  /** Present if the items may contain untrusted text: the step of that task from which it came. */
+  readonly untrusted?: string;
 }
 
 export interface CallOrigin {

@@ -6,7 +6,7 @@ import type { HandedBack } from '../handed-back';
 import { omitUndefined } from '../omit-undefined';
 import { INLINE_MAXIMUM_BYTES } from '../stored';
 import type { ActRequest, CompensateRequest, UndoneStep } from '../task/activity-payloads';
-import type { StackEntry } from '../task/compensation-stack';
+import type { StackEntry, StepOutcome } from '../task/compensation-stack';
 import type { AgentStep, Step } from '../task/plan';
 import {
   type TaskState,
@@ -25,6 +25,8 @@ import { inlineBytesAt } from '../delegation/call-limits';
 import { scopeOf } from '../task-scope';
 import { callerState } from '../delegation/call-tree';
 import { listLatestLearned } from '../task/learned';
+import type { MapCall } from '../delegation/types';
+import type { MapRequest } from '../delegation/map';
 
 export function makeEnvelope(state: TaskState, step: string, kind: Envelope['kind']): Envelope {
   const { term, budget } = state;
@@ -54,6 +56,15 @@ export function actRequest(
     ...resolutionsField(state, id),
     ...(answers.length === 0 ? {} : { answers }),
     ...omitUndefined({ handedBack, logged, learned: listLatestLearned(state, id) }),
+  };
+}
+
+/** Returns the request that runs the rows of `step`. With an `outcome`, it undoes them. */
+export function mapRequest(state: TaskState, step: Step, map: MapCall, outcome?: StepOutcome): MapRequest {
+  const { input, storedInput, untrusted } = stepInputs(state, step);
+  return {
+    ...map,
+    ...omitUndefined({ input, storedInput, untrusted, budget: state.budget?.given, outcome }),
   };
 }
 

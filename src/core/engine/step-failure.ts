@@ -2,7 +2,7 @@
 import { callsOf, isClosed } from '../delegation/call-tree';
 import type { FailureInfo, FailureType } from '../failures';
 import { neverBegan } from '../task/compensation-stack';
-import type { AgentStep, Step } from '../task/plan';
+import { type AgentStep, type Step, hasAgent } from '../task/plan';
 import { type TaskState, assignmentOf, isUnwinding, stepState } from '../task/state';
 
 export const CANCELLED: FailureInfo = { type: 'Cancelled', message: 'Cancelled' };
@@ -36,7 +36,7 @@ export function finalFailure(state: TaskState, step: Step, reassigns: boolean): 
  */
 function mayBeAssigned(state: TaskState, step: AgentStep, failure: FailureInfo): boolean {
   // Another agent could not continue the calls of a caller.
-  if (step.run !== undefined || step.wait !== undefined || callsOf(state, step.id).length > 0) return false;
+  if (!hasAgent(step) || callsOf(state, step.id).length > 0) return false;
   const assignments = triedAgents(state, step).length - (assignmentOf(state, step.id)?.fellBack ?? 0);
   return (
     !isUnwinding(state) &&

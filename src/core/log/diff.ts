@@ -372,6 +372,7 @@ const COUNTED = {
   messageRejected: ['problem'],
   queued: undefined,
   dequeued: undefined,
+  rowsCounted: ['completed', 'failed'],
   lockRequested: undefined,
   lockAcquired: undefined,
   lockRefused: ['failure'],

@@ -156,6 +156,8 @@ class Causes {
           ...event.delivered.map(({ step }) => this.last(step, RESULTS, number)),
           this.last(event.step, ['stepScheduled', 'stepSuspended'], number) ?? this.beginning(number),
         ];
+      case 'rowsCounted':
+        return [this.last(event.step, ['stepScheduled', 'compensationScheduled'], number)];
       case 'stepRechecked':
         return [this.last(event.step, ['stepParked'], number)];
       case 'messageRead':

@@ -25,9 +25,10 @@ import type { QueueEvent } from './queue';
 import type { TaskState } from './state';
 import type { ModelUsage } from '../usage';
 import type { CastBallot, Undecided, VoteOutcome } from './vote';
-import type { TaskMessage } from '../delegation/types';
+import type { TaskMessage, Mapped } from '../delegation/types';
 import type { TaskContext } from '../task-scope';
 import type { SourceField } from '../source/source-field';
+import type { RowCounts } from '../delegation/map';
 
 /** Model usage of all attempts. For failed work, the failure contains it. Absent if there were no calls. */
 type Usage = readonly ModelUsage[];
@@ -47,7 +48,10 @@ export type TaskEvent =
       readonly budget?: TaskBudget;
       readonly context?: TaskContext;
       readonly tenant?: string;
+      readonly mapped?: Mapped;
     }
+  /** The batch of a `map` has ended or was undone. The end of the step or of its compensation follows. */
+  | ({ readonly type: 'rowsCounted'; readonly step: string } & RowCounts)
   /** First event of a run that continues an earlier one. */
   | { readonly type: 'taskResumed'; readonly origin: ResumeOrigin; readonly snapshot: TaskState }
   | { readonly type: 'planRequested'; readonly term: number }

@@ -50,12 +50,12 @@ const CHANGES: Changes<TaskEventType> = {
   ...COMPENSATION_CHANGES,
   taskStarted: (
     _before,
-    { root, goal, generatedGoal, docs, options, deadline, budget, context, tenant },
+    { root, goal, generatedGoal, docs, options, deadline, budget, context, tenant, mapped },
   ) => ({
     ...INITIAL_TASK_STATE,
     root,
     goal,
-    ...omitUndefined({ generatedGoal, docs, options, deadline, budget, context, tenant }),
+    ...omitUndefined({ generatedGoal, docs, options, deadline, budget, context, tenant, mapped }),
   }),
   taskResumed: (_before, { origin, snapshot }) => {
     if (origin.kind === 'terminated') return afterTerminate(snapshot);

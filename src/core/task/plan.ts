@@ -435,10 +435,15 @@ export function stepAgents(step: Step): readonly string[] {
   return step.vote === undefined ? [step.agent] : step.vote.agents;
 }
 
+/** Returns false for a function, a wait and a map, which no agent of the team runs. */
+export function hasAgent({ run, wait, map }: Step): boolean {
+  return run === undefined && wait === undefined && map === undefined;
+}
+
 /** Returns the agents that the plan names to run or undo `step`. */
 export function agentsOf(step: Step): readonly string[] {
-  const { compensate, run, wait } = step;
-  if (run !== undefined || wait !== undefined) return [];
+  const { compensate } = step;
+  if (!hasAgent(step)) return [];
   return compensate ? [...stepAgents(step), compensate.agent] : stepAgents(step);
 }
 

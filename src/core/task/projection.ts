@@ -52,7 +52,7 @@ import {
   type PinOutcome,
   stepOfSummary,
 } from './activity-payloads';
-import { outcomeEvents, compensatedEvent, ballotRefusal, failureEvent, refusalEvents } from './step-events';
+import { outcomeEvents, undoEvents, ballotRefusal, failureEvent, refusalEvents } from './step-events';
 import type { TaskEvent } from './event';
 import { makeRoot, startEvents } from './start-events';
 import { TaskFold } from './fold';
@@ -287,8 +287,8 @@ export class TaskProjection {
       return;
     }
     if (envelope.kind === 'undo') {
-      const event = compensatedEvent({ step: envelope.step, agent }, fact.result);
-      yield { event, actor: agent, cause: number };
+      for (const event of undoEvents({ step: envelope.step, agent }, fact.result))
+        yield { event, actor: agent, cause: number };
     }
     if (envelope.kind === 'lock') {
       const key = this.current.options?.lock ?? '';
@@ -595,6 +595,7 @@ export class TaskProjection {
         return;
       case 'planRequested':
       case 'pinned':
+      case 'rowsCounted':
       case 'messageIgnored':
       case 'messageRejected':
       case 'stepAdded':

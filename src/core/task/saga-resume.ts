@@ -28,7 +28,8 @@ export function safeToResumeAt({ snapshot, origin }: Resume<TaskState>): number 
   const { compensations = [] } = snapshot;
   const acting = Object.entries(snapshot.steps).flatMap(([id, step]) => {
     const planned = planStep(snapshot, id);
-    if (step.kind !== 'scheduled' || planned?.agent === undefined) return [];
+    // A map waits for its batch itself.
+    if (step.kind !== 'scheduled' || planned?.agent === undefined || planned.map) return [];
     const policy = policyOf(snapshot, agentOf(snapshot, planned) ?? planned.agent);
     return policy === undefined ? [] : [policyOfStep(policy, planned.policy).startToClose];
   });
@@ -38,7 +39,8 @@ export function safeToResumeAt({ snapshot, origin }: Resume<TaskState>): number 
 }
 
 function undoLimit(state: TaskState, { step, agent }: StackEntry): number {
-  const compensate = planStep(state, step)?.compensate;
+  const { compensate, map } = planStep(state, step) ?? {};
+  if (map !== undefined) return 0;
   const policy = compensate ? policyOf(state, compensate.agent) : policyOf(state, agent)?.compensation;
   return policy?.startToClose ?? 0;
 }

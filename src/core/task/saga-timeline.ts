@@ -190,6 +190,7 @@ class TimelineBuilder {
       case 'messageIgnored':
       case 'messageRead':
       case 'messageRejected':
+      case 'rowsCounted':
       case 'stepAdded':
       case 'queued':
       case 'dequeued':

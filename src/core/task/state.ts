@@ -14,7 +14,7 @@ import type { Stored } from '../stored';
 import type { HandedBack } from '../handed-back';
 import type { ModelUsage } from '../usage';
 import type { CastBallot, Undecided } from './vote';
-import type { CallsState, Mailbox } from '../delegation/types';
+import type { CallsState, Mailbox, Mapped } from '../delegation/types';
 import type { TaskScope } from '../task-scope';
 import type { QueueState } from './queue';
 import type { LearningState } from './step-changes';
@@ -136,6 +136,8 @@ export interface TaskState extends TaskScope {
   readonly reruns?: Readonly<Record<string, number>>;
   /** Present if the task continues a row of a batch. */
   readonly row?: RowAddress;
+  /** Present if the task is a row of `map`. */
+  readonly mapped?: Mapped;
   /** Steps that may have had an effect: an attempt started and ended without an output. By step id. */
   readonly attempted?: Readonly<Record<string, true>>;
   /** Number of times that a person chose to retry, by step id or {@link undoStep}. */

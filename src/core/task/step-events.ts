@@ -13,9 +13,11 @@ import { omitUndefined } from '../omit-undefined';
 import { PERSON } from '../names';
 import { callStep, callersOf, callsOf } from '../delegation/call-tree';
 import { callsProblem } from '../delegation/call-limits';
+import type { MapOutcome } from '../delegation/map';
 
 /** Returns the events of an attempt that returned: its step completes, or waits for its calls. */
 export function outcomeEvents(state: TaskState, step: string, outcome: ActOutcome): TaskEvent[] {
+  if (isMapOutcome(outcome)) return [rowsEvent(step, outcome), endOfMap(state, step, outcome)];
   const { suspension } = outcome;
   return suspension === undefined
     ? actEvents(step, outcome)
@@ -42,7 +44,33 @@ export function actEvents(step: string, outcome: ActOutcome): TaskEvent[] {
   return decisions === undefined ? [completed] : [{ type: 'decisionsRecorded', step, decisions }, completed];
 }
 
-/** Returns the event of a completed compensation. `outcome`: the result of its activity. */
+function isMapOutcome(outcome: unknown): outcome is MapOutcome {
+  return isRecord(outcome) && isRecord(outcome['rows']);
+}
+
+function rowsEvent(step: string, { rows }: MapOutcome): TaskEvent {
+  return { type: 'rowsCounted', step, ...rows };
+}
+
+function endOfMap(state: TaskState, step: string, { output, failure, cancelled }: MapOutcome): TaskEvent {
+  if (cancelled) return { type: 'stepCancelled', step };
+  return failure === undefined ? { type: 'stepCompleted', step, output } : failureEvent(state, step, failure);
+}
+
+/** Returns the events of a compensation that returned. `outcome`: the result of its activity. */
+export function undoEvents(entry: StackEntry, outcome: unknown): TaskEvent[] {
+  if (!isMapOutcome(outcome)) return [compensatedEvent(entry, outcome)];
+  const { step, agent } = entry;
+  const { failure } = outcome;
+  return [
+    rowsEvent(step, outcome),
+    failure === undefined
+      ? { type: 'compensated', step, agent }
+      : { type: 'compensationFailed', step, agent, failure },
+  ];
+}
+
+/** Returns the event of a completed compensation of an agent. */
 export function compensatedEvent({ step, agent }: StackEntry, outcome: unknown): TaskEvent {
   const decisions = isRecord(outcome) ? (outcome as Partial<ActOutcome>).decisions : undefined;
   return {

@@ -2,7 +2,7 @@
 import { type EnvelopeKind, idempotencyKey } from '../envelope';
 import { assertNever } from '../json';
 import { AGGREGATE_STEP, LEADER_WORK, PLAN_STEP } from '../names';
-import type { Step, VoteStep } from './plan';
+import { type Step, type VoteStep, hasAgent } from './plan';
 import type { StackEntry } from './compensation-stack';
 import type { TaskEvent } from './event';
 import {
@@ -51,6 +51,14 @@ export function usageRows({ usage = {} }: Pick<TaskState, 'usage'>): UsageRow[] 
     const [agent = ''] = actor.split('/');
     return { step, kind, agent, usage: rows };
   });
+}
+
+/** Leaves out the usage of mapped rows. Their batch has the records of these calls, and counts them for the team. */
+export function withoutMappedUsage(state: TaskState): Pick<TaskState, 'usage'> {
+  const { usage, plan } = state;
+  const maps = new Set(plan?.steps.flatMap(({ id, map }) => (map ? [id] : [])));
+  if (usage === undefined || maps.size === 0) return state;
+  return { usage: Object.fromEntries(Object.entries(usage).filter(([key]) => !maps.has(readKey(key).step))) };
 }
 
 /** Returns the usage that `event` reports, given the state before the event. */
@@ -171,7 +179,7 @@ export function recordsOf(state: Pick<TaskState, 'root' | 'reruns'>, key: string
 const PLAN_KEY = usageKey('plan', 'planner', PLAN_STEP);
 
 function stepKeys(state: TaskState, step: Step, open: boolean): string[] {
-  if (step.run !== undefined || step.wait !== undefined) return [];
+  if (!hasAgent(step)) return [];
   const { before = [] } = assignmentOf(state, step.id) ?? {};
   const agent = agentOf(state, step) ?? '';
   const now = stepState(state, step.id);

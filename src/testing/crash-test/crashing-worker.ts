@@ -16,7 +16,6 @@ import type { Work } from '../../activities/local-run/work';
 import { rebindModels } from '../../activities/attempt/attempt-models';
 import { FunctionCache } from '../../activities/run/function-cache';
 import { RUN_STEP } from '../../core/delegation/types';
-import type { RunChange } from '../../core/engine/run-state';
 import { orAborted } from '../../core/or-aborted';
 import { FaultPoints } from '../fault-points';
 import { executeRun } from '../local-task/execute-run';
@@ -30,11 +29,14 @@ import type { AttemptScope } from '../../activities/attempt/scope';
 import type { AgentStores } from '../../activities/attempt/run-attempt';
 import type { AgentStep } from '../../core/task/plan';
 import { planStep, policyOf } from '../../core/task/state';
+import type { Envelope } from '../../core/envelope';
+import type { TaskEvent } from '../../core/task/event';
+import type { MemoryRecord } from '../local-task/memory-record';
 
 /** The data that outlives a worker, and the schedule that decides its faults. */
 export interface Surroundings extends AgentStores {
   readonly task: LocalTask;
-  readonly log: RunRecord;
+  readonly log: MemoryRecord;
   readonly accounts: SendToAccount;
   readonly answers: ModelAnswers;
   /** The timers that a fault has ended. */
@@ -76,24 +78,32 @@ export class CrashingWorker {
     private readonly isRestart: boolean,
   ) {
     const { log, task, accounts } = dependencies;
-    const record: RunRecord = {
+    const untilCrash = (record: RunRecord, onEvent: (event: TaskEvent) => void): RunRecord => ({
       get state() {
-        return log.state;
+        return record.state;
       },
-      attemptsOf: (key) => log.attemptsOf(key),
-      record: (change) => this.record(change),
-      durable: () => log.durable(),
-    };
-    this.run = task.newRun(record, {
-      full: true,
-      artifacts: this.points.artifacts(dependencies.artifacts),
-      ledger: this.points.ledger(dependencies.ledger),
-      accounts,
-      // Only a crash causes a replay, so a clock in `run` fails the same schedule each time.
-      functions: new FunctionCache(FUNCTIONS),
-      wrapAgent: (agent) => this.agent(agent),
-      wrapTeam: (team) => this.team(team),
+      attemptsOf: (key) => record.attemptsOf(key),
+      record: (change) => {
+        if (this.points.isDead) return;
+        record.record(change);
+        for (const event of change.events ?? []) onEvent(event);
+      },
+      durable: () => record.durable(),
     });
+    this.run = task.newRun(
+      untilCrash(log, (event) => this.onEvent(event)),
+      {
+        recordOfRow: (name) => untilCrash(log.rowOf(name), (event) => this.onCompleted(event, `${name}.`)),
+        full: true,
+        artifacts: this.points.artifacts(dependencies.artifacts),
+        ledger: this.points.ledger(dependencies.ledger),
+        accounts,
+        // Only a crash causes a replay, so a clock in `run` fails the same schedule each time.
+        functions: new FunctionCache(FUNCTIONS),
+        wrapAgent: (agent) => this.agent(agent),
+        wrapTeam: (team) => this.team(team),
+      },
+    );
   }
 
   /** Continues the task. Resolves to undefined if the worker has crashed. */
@@ -122,18 +132,24 @@ export class CrashingWorker {
     this.death.abort(reason);
   }
 
-  private record(change: RunChange): void {
-    if (this.points.isDead) return;
-    this.dependencies.log.record(change);
-    for (const event of change.events ?? []) {
-      if (event.type === 'stepCompleted' && event.step !== RUN_STEP)
-        this.dependencies.onPoint('recorded', { step: event.step });
-      if (event.type === 'approvalRequested' && this.stepOf(event.step)?.approval?.answerWithin !== undefined)
-        this.dependencies.onPoint(APPROVAL, { step: event.step });
-      if (event.type === 'stepSuspended' && this.stepOf(event.step)?.run !== undefined)
-        for (const step of racingTimers(this.dependencies.log.state, event.step))
-          this.dependencies.onPoint(TIMER, { step });
-    }
+  private onEvent(event: TaskEvent): void {
+    this.onCompleted(event, '');
+    if (event.type === 'approvalRequested' && this.stepOf(event.step)?.approval?.answerWithin !== undefined)
+      this.dependencies.onPoint(APPROVAL, { step: event.step });
+    if (event.type === 'stepSuspended' && this.stepOf(event.step)?.run !== undefined)
+      for (const step of racingTimers(this.dependencies.log.state, event.step))
+        this.dependencies.onPoint(TIMER, { step });
+  }
+
+  private onCompleted(event: TaskEvent, prefix: string): void {
+    if (event.type === 'stepCompleted' && event.step !== RUN_STEP)
+      this.dependencies.onPoint('recorded', { step: prefix + event.step });
+  }
+
+  /** Returns the id of a step, or a name such as `map.3.book` for a step of a mapped row. */
+  private nameOf({ root, step }: Envelope): string {
+    const [row] = [...this.dependencies.log.rows].find(([, { state }]) => state.root === root) ?? [];
+    return row === undefined ? step : `${row}.${step}`;
   }
 
   private stepOf(id: string): AgentStep | undefined {
@@ -158,13 +174,13 @@ export class CrashingWorker {
     const hurried = (scope: AttemptScope): AttemptScope => ({ ...scope, timeLimit: 1 });
     const wrapped = ({ act, compensate }: LocalAgent): LocalAgent => ({
       act: (scope, envelope, request) =>
-        attempt({ step: envelope.step, undoes: request.undoes?.outcome }, async () => {
-          const { step, kind } = envelope;
-          if (kind === 'act' && this.hasTimeLimit(step)) this.dependencies.onPoint(LIMIT, { step });
+        attempt({ step: this.nameOf(envelope), undoes: request.undoes?.outcome }, async () => {
+          const step = this.nameOf(envelope);
+          if (envelope.kind === 'act' && this.hasTimeLimit(step)) this.dependencies.onPoint(LIMIT, { step });
           return act(hurried(scope), envelope, request);
         }),
       compensate: (scope, envelope, request) =>
-        attempt({ step: envelope.step, undoes: request.outcome }, () =>
+        attempt({ step: this.nameOf(envelope), undoes: request.outcome }, () =>
           compensate(hurried(scope), envelope, request),
         ),
     });

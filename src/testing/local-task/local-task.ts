@@ -17,10 +17,10 @@ import { planFunction } from '../../activities/run/function-plan';
 import { planOf } from '../../activities/tasks/define-task';
 import { taskNamed, tasksByName } from '../../activities/tasks/tasks-by-name';
 import { makeMessage } from '../../client/task/send-message';
-import { type Budget, readBudget } from '../../core/budget/budget';
+import { type Budget, readBudget, spendingOf } from '../../core/budget/budget';
 import { readScope } from '../../core/task-scope';
 import { CadreError, inputInvalid, isCadreError } from '../../core/failures';
-import { PERSON } from '../../core/names';
+import { PERSON, MAP_WORKFLOW } from '../../core/names';
 import type { TaskEvent } from '../../core/task/event';
 import { makeGoal } from '../../core/task/input';
 import type { Plan } from '../../core/task/plan';
@@ -36,13 +36,16 @@ import { type LoadedConfig, importConfig, resolveConfig } from '../../assembly/c
 import { type CallOptions, TEST_ROOT, answering, memoryOf } from '../call-agent';
 import { MemoryRecord } from './memory-record';
 import type { AgentStores } from '../../activities/attempt/run-attempt';
+import { Isolation } from '../../activities/local-run/isolation';
+import { localMap } from './local-map';
+import { RowPlanner } from '../../features/batch/worker/row-planner';
 
 /** Options that `callTask` and `crashTest` have in common. */
 export interface LocalTaskOptions extends Pick<CallOptions, 'answers' | 'context' | 'tenant'> {
   /** The configuration, or the path of its file. Default: the file in the working directory. */
   readonly config?: string | CadreConfig;
   readonly budget?: Budget;
-  /** Answers to approvals, by step id. Default: `yes`. */
+  /** Answers to approvals, by step id. `map.refund` is the step `refund` in all rows of `map`. Default: `yes`. */
   readonly approvals?: Readonly<Record<string, 'yes' | 'no'>>;
   /** Messages for `receive`. They arrive before the start. Sleeps and time limits of `receive` take no time. */
   readonly messages?: readonly { readonly name: string; readonly data?: unknown }[];
@@ -62,6 +65,8 @@ export interface LocalWorker extends AgentStores {
   /** Undefined: no budget applies. */
   readonly accounts: SendToAccount | undefined;
   readonly functions: FunctionCache;
+  /** Returns the record of a row of `map`. */
+  readonly recordOfRow: (name: string) => RunRecord;
   readonly wrapAgent?: (agent: AnyAgent) => AnyAgent;
   readonly wrapTeam?: (team: LocalTeam) => LocalTeam;
 }
@@ -126,27 +131,50 @@ export class LocalTask {
     const { config, options } = this;
     const { artifacts, ledger, accounts, functions, wrapAgent = same, wrapTeam = same } = worker;
     const stop = (error: unknown): void => run.interrupt(error, true);
-    const team = localTeam({
-      artifacts,
-      ledger,
-      models: openModelAccess,
-      tasks: tasksByName(config.tasks ?? []),
-      functions,
-      agents: agentsByName(config.agents.map((agent) => testedAgent(wrapAgent(agent), options, stop))),
-      cadre: 'test',
-      queueStatus: () => Promise.resolve({}),
-      memory: memoryOf(this.knowledge),
-      budgets: accounts && new Budgets(accounts, config.budget, undefined, config.tenantBudget),
-    });
+    const tasks = tasksByName(config.tasks ?? []);
+    const agents = agentsByName(config.agents.map((agent) => testedAgent(wrapAgent(agent), options, stop)));
+    const team = wrapTeam(
+      localTeam({
+        artifacts,
+        ledger,
+        models: openModelAccess,
+        tasks,
+        functions,
+        agents,
+        cadre: 'test',
+        queueStatus: () => Promise.resolve({}),
+        memory: memoryOf(this.knowledge),
+        budgets: accounts && new Budgets(accounts, config.budget, undefined, config.tenantBudget),
+      }),
+    );
     // Failures are expected in tests, so only errors are logged.
     const { context: host } = new MockActivityEnvironment({}, { logger: new DefaultLogger('ERROR') });
-    const run = new LocalRun(log, {
+    const common = {
       host,
-      team: wrapTeam(team),
       task: 'test',
       inlineMaximum: Number.MAX_SAFE_INTEGER,
-      approves: (step) => options.approvals?.[step] !== 'no',
       retries: worker.full ? 'atOnce' : 'never',
+    } as const;
+    const approves = (step: string): boolean => options.approvals?.[step] !== 'no';
+    // A row that must run alone would otherwise wait for its own map.
+    const teamOfRows = { ...team, isolation: new Isolation() };
+    const map = localMap({
+      log,
+      artifacts,
+      recordOf: worker.recordOfRow,
+      makePlanner: (batch, root) => new RowPlanner(batch, root, agents, tasks, artifacts),
+      makeRun: (record, step, { budget }) =>
+        new LocalRun(record, {
+          ...common,
+          team: teamOfRows,
+          batch: { budget: budget && spendingOf(budget) },
+          approves: (id) => approves(`${step}.${id}`),
+        }),
+    });
+    const run = new LocalRun(log, {
+      ...common,
+      team: { ...team, agents: new Map([...team.agents, [MAP_WORKFLOW, map]]) },
+      approves,
     });
     return run;
   }
@@ -201,7 +229,9 @@ function checkSteps({ steps }: Plan, approvals: Readonly<Record<string, unknown>
     .map(({ id }) => id);
   for (const [step, answer] of Object.entries(approvals)) {
     const expected = `a step with an approval (${asking.join(', ') || 'there is none'})`;
-    const mayFollow = !isFinal && steps.some(({ id, run }) => run !== undefined || step.startsWith(`${id}.`));
+    const mayFollow = steps.some(({ id, run, map }) =>
+      step.startsWith(`${id}.`) ? map !== undefined || !isFinal : run !== undefined && !isFinal,
+    );
     if (!asking.includes(step) && !mayFollow) throw inputInvalid('each key of `approvals`', expected, step);
     if (answer !== 'yes' && answer !== 'no') throw inputInvalid(`\`approvals.${step}\``, 'yes or no', answer);
   }

@@ -4,6 +4,9 @@ import type { TaskEvent } from '../../core/task/event';
 
 /** The record of a task that no other process continues. */
 export class MemoryRecord extends RunState implements RunRecord {
+  /** The records of the rows of its maps, by names such as `map.3`. */
+  readonly rows = new Map<string, MemoryRecord>();
+
   constructor(private readonly onEvent?: (event: TaskEvent) => void) {
     super();
   }
@@ -11,6 +14,12 @@ export class MemoryRecord extends RunState implements RunRecord {
   record(change: RunChange): void {
     this.apply(change);
     for (const event of change.events ?? []) this.onEvent?.(event);
+  }
+
+  rowOf(name: string): MemoryRecord {
+    const row = this.rows.get(name) ?? new MemoryRecord();
+    this.rows.set(name, row);
+    return row;
   }
 
   durable(): Promise<void> {

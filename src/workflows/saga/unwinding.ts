@@ -16,6 +16,7 @@ import {
   stepToUndo,
   undoInstruction,
   undoRequest,
+  mapRequest,
 } from '../../core/engine/requests';
 import type { Envelope } from '../../core/envelope';
 import { failureDetails, failureInfo } from '../../core/failure-info';
@@ -34,7 +35,7 @@ import {
   type UndoneStep,
   stepSummary,
 } from '../../core/task/activity-payloads';
-import { compensatedEvent } from '../../core/task/step-events';
+import { undoEvents } from '../../core/task/step-events';
 import { policyOf, undoStep } from '../../core/task/state';
 import { callAgent } from '../task/agent-call';
 import type { HumanInput } from '../task/human-input';
@@ -43,6 +44,7 @@ import { retryPolicy } from '../task/retry-policy';
 import type { TaskRecord } from '../task/task-record';
 import { isDiscarded } from '../../core/delegation/call-tree';
 import { storedActivityId } from '../opaque-ids';
+import { runMap } from '../run/map-step';
 
 type CompensateActivities = Record<
   string,
@@ -171,7 +173,7 @@ async function undo(task: TaskRecord, one: Prepared, { handedBack }: Unwinding):
     const done = await (compensate
       ? undoByOtherAgent(task, compensate.agent, one)
       : undoByOwnAgent(task, one));
-    task.record(compensatedEvent({ step, agent }, done));
+    for (const event of undoEvents({ step, agent }, done)) task.record(event);
   } catch (error) {
     const failure = failureInfo(error);
     if (isHandedBack(failure)) handedBack.set(step, readHandedBack(failureDetails(error)));
@@ -180,8 +182,10 @@ async function undo(task: TaskRecord, one: Prepared, { handedBack }: Unwinding):
 }
 
 /** Runs the `compensate` function of the agent that did the step. */
-function undoByOwnAgent(task: TaskRecord, one: Prepared): Promise<UndoOutcome> | undefined {
+function undoByOwnAgent(task: TaskRecord, one: Prepared): Promise<unknown> | undefined {
   const { planned: step } = one;
+  if (step.map !== undefined)
+    return runMap(task.envelope(step.id, 'undo'), mapRequest(task.state, step, step.map, one.undoes.outcome));
   const { agent } = one.undoes;
   const policy = policyOf(task.state, agent);
   if (policy?.compensation === undefined) return undefined;

@@ -20,6 +20,8 @@ import { handingBackMissed } from './missed-retries';
 import { retryPolicy } from './retry-policy';
 import { omitUndefined } from '../../core/omit-undefined';
 import { storedActivityId } from '../opaque-ids';
+import { runMap } from '../run/map-step';
+import { mapRequest } from '../../core/engine/requests';
 
 type AgentActivities = Record<string, (envelope: Envelope, request: ActRequest) => Promise<ActOutcome>>;
 
@@ -38,6 +40,7 @@ export interface AgentCall {
  */
 export function callAgent(state: TaskState, step: Step, call: AgentCall): Promise<ActOutcome> {
   const { agent, envelope, activityId, instruction, request } = call;
+  if (step.map !== undefined) return runMap(envelope, mapRequest(state, step, step.map));
   const pinned = policyOf(state, agent);
   if (pinned === undefined)
     throw new CadreError('AgentUnknown', `The task has no policy for the agent "${agent}"`);

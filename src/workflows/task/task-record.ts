@@ -11,6 +11,7 @@ import { type TaskState, isOpen, stepState } from '../../core/task/state';
 import { showDetails } from '../show-details';
 import { omitUndefined } from '../../core/omit-undefined';
 import { telemetrySink } from '../trace-sinks';
+import { withoutMappedUsage } from '../../core/task/usage';
 
 /**
  * Patch for histories of abab908d. In those, a step that waits for a person keeps its slot, an approval or a parked
@@ -83,7 +84,7 @@ export class TaskRecord {
    */
   private publishUsage(): void {
     upsertMemo({
-      [USAGE_MEMO]: usageMemo(this.state),
+      [USAGE_MEMO]: usageMemo(withoutMappedUsage(this.state)),
       ...omitUndefined({ [TENANT_MEMO]: this.state.tenant }),
     });
   }

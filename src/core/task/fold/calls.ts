@@ -3,11 +3,20 @@ import { callStep, callerState, hasEnded, isClosed, subtreeOf } from '../../dele
 import { omitUndefined } from '../../omit-undefined';
 import type { TaskEvent } from '../event';
 import { type StepState, type TaskState, stepState } from '../state';
-import { type Changes, type Put, withAttempt, withPhaseOfQuestions, withStep } from './changes';
+import { type Changes, type Put, withAttempt, withPhaseOfQuestions, withStep, withStack } from './changes';
 import type { Step } from '../plan';
+import { usageKey } from '../usage';
+import { dropEntry } from '../compensation-stack';
+import { MAP_WORKFLOW } from '../../names';
 
 export const CALL_CHANGES: Changes<
-  'stepSuspended' | 'stepRechecked' | 'messageArrived' | 'messageIgnored' | 'messageRead' | 'messageRejected'
+  | 'stepSuspended'
+  | 'stepRechecked'
+  | 'messageArrived'
+  | 'messageIgnored'
+  | 'messageRead'
+  | 'messageRejected'
+  | 'rowsCounted'
 > = {
   stepSuspended: suspended,
   stepRechecked: (state, { step }, put) =>
@@ -19,7 +28,18 @@ export const CALL_CHANGES: Changes<
   messageIgnored: (state) => state,
   messageRead: withoutMessage,
   messageRejected: withoutMessage,
+  rowsCounted: withRows,
 };
+
+function withRows(state: TaskState, event: TaskEvent & { type: 'rowsCounted' }, put: Put): TaskState {
+  const { step, spent, spentOnUndo = {}, isSettled } = event;
+  const reports = [
+    ...Object.entries(spent).map(([agent, rows]) => [usageKey('act', agent, step), rows] as const),
+    ...Object.entries(spentOnUndo).map(([agent, rows]) => [usageKey('undo', agent, step), rows] as const),
+  ];
+  const next = reports.reduce((now, [key, rows]) => ({ ...now, usage: put(now.usage, key, rows) }), state);
+  return isSettled ? withStack(next, dropEntry(state.stack ?? [], { step, agent: MAP_WORKFLOW })) : next;
+}
 
 function withoutMessage(state: TaskState, { id }: { readonly id: string }): TaskState {
   const { ids = [], unread = [] } = state.mailbox ?? {};

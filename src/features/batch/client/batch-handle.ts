@@ -248,16 +248,8 @@ export class BatchHandle implements AsyncIterable<RowResult> {
   /** Starts a run that only undoes, and cancels it, so that it ends as cancelled. */
   private async undo(taskQueue: string, input: BatchInput): Promise<void> {
     const { temporal, id: workflowId } = this;
-    const ranges = await this.readerOf(input).overview();
-    const open = ranges
-      .filter(({ states }) => states.size > 0)
-      .map(({ range, totals }) => ({ range, totals }));
-    const totals = ranges.reduce(
-      (sum, one) => (one.states.size > 0 ? sum : addTotals(sum, one.totals)),
-      NO_ROWS,
-    );
-    if (open.length === 0) return;
-    const progress = { next: input.rangeCount, totals, open };
+    const progress = await this.readerOf(input).undoProgress();
+    if (progress === undefined) return;
     if (!(await startRun(temporal, { workflowId, taskQueue }, { ...input, undo: true }, progress))) {
       throw new CadreError(
         'TaskExists',

@@ -4,6 +4,7 @@ import { inputInvalid } from '../../../core/failures';
 import { validName, validTaskId } from '../../../core/names';
 import { warnOfUnknown } from '../../../util/warn-of-options';
 import { type TaskScope, readScope } from '../../../core/task-scope';
+import { AT_ONCE_MAXIMUM } from '../../../core/rows';
 
 export interface BatchOptions extends TaskScope {
   /** Name of a task of the configuration. Its plan runs for each row. */
@@ -42,7 +43,6 @@ const OPTIONS = {
   rerunChanged: true,
   limit: true,
 } as const;
-const AT_ONCE_MAXIMUM = 1000;
 
 /** Returns the options with a parsed budget. Throws InputInvalid and NameInvalid. */
 export function checkedOptions(options: BatchOptions): BatchOptions {

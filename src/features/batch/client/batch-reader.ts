@@ -8,6 +8,7 @@ import {
   addTotals,
   countRow,
   idOfRow,
+  type BatchProgress,
 } from '../core/batch';
 import { isRemoved, keepsResult } from '../core/row-revisions';
 import { lostTask, outcomeOfTask, resumedEvent } from '../core/row-snapshots';
@@ -155,6 +156,25 @@ export class BatchReader {
 
   async totals(): Promise<BatchTotals> {
     return (await this.overview()).reduce((sum, { totals }) => addTotals(sum, totals), NO_ROWS);
+  }
+
+  /** Returns the progress with which a run undoes the half-done rows. Undefined if no range is half-done. */
+  async undoProgress(): Promise<BatchProgress | undefined> {
+    const ranges = await this.overview();
+    const open = ranges
+      .filter(({ states }) => states.size > 0)
+      .map(({ range, totals }) => ({ range, totals }));
+    const totals = ranges.reduce(
+      (sum, one) => (one.states.size > 0 ? sum : addTotals(sum, one.totals)),
+      NO_ROWS,
+    );
+    return open.length === 0 ? undefined : { next: this.input.rangeCount, totals, open };
+  }
+
+  /** Counts the rows that have effects to undo or complete. If there are none, counts the rows in tasks. */
+  async countOpen(): Promise<number> {
+    const halfDone = (await this.halfDone()).filter((row) => row.undoable.length > 0 || row.pastPivot);
+    return halfDone.length || (await this.totals()).tasks;
   }
 
   async halfDone(): Promise<HalfDoneRow[]> {

@@ -6,7 +6,7 @@ import {
   type WorkflowOptions,
 } from '@temporalio/client';
 import { ActivityFailure } from '@temporalio/common';
-import type { BatchInput, BatchProgress } from '../core/batch';
+import { type BatchInput, type BatchProgress, batchGoal } from '../core/batch';
 import { failureInfo } from '../../../core/failure-info';
 import { BATCH_MEMO, BATCH_WORKFLOW } from '../../../core/names';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
@@ -23,7 +23,7 @@ export async function startRun(
   ...args: [input: BatchInput, progress?: BatchProgress]
 ): Promise<boolean> {
   const [input] = args;
-  const goal = `${input.task}: ${input.rowCount} rows`;
+  const goal = batchGoal(input);
   try {
     await temporal.workflow.start(BATCH_WORKFLOW, {
       ...options,

@@ -25,6 +25,7 @@ import { RowOrder } from './row-order';
 import { updateRows } from './update-rows';
 import { scopeOf } from '../../../core/task-scope';
 import { Upload } from '../../../storage/copies/upload';
+import { AT_ONCE } from '../../../core/rows';
 
 /** The caller's part in the start of a batch. */
 export interface StartContext {
@@ -50,8 +51,6 @@ interface NextRun extends Pick<BatchStart, 'kind' | 'changes'> {
   readonly isNeeded: boolean;
 }
 
-const AT_ONCE = 50;
-
 /** Stores the rows and starts the batch, unless it runs already. Throws InputInvalid and InputTooLarge before it starts. */
 export async function startBatch(client: BatchClient, given: BatchOptions): Promise<BatchHandle> {
   const options = checkedOptions(given);
@@ -75,6 +74,11 @@ export async function startFound(
     throw new CadreError(
       'TaskExists',
       `The batch "${id}" was undone. To run its rows again, choose another id`,
+    );
+  if (known?.input.mapped !== undefined)
+    throw new CadreError(
+      'TaskExists',
+      `The batch "${id}" is a step of the task ${known.input.mapped.by}: choose another id`,
     );
   const team = context.team ?? (await teamOfWorkers(client));
   const next: NextRun =

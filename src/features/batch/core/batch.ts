@@ -12,6 +12,7 @@ import type { DecimalSeparator } from '../../../core/typed-number';
 import { type ModelUsage, addUsage } from '../../../core/usage';
 import { type TaskScope, scopeOf } from '../../../core/task-scope';
 import type { BatchTotals } from '../../../core/rows';
+import type { Mapped } from '../../../core/delegation/types';
 
 /** The input of the workflow. */
 export interface BatchInput extends TaskScope {
@@ -37,6 +38,8 @@ export interface BatchInput extends TaskScope {
   readonly pause?: BatchPause;
   /** Hashes of the agents and tasks with which the batch has run, if they are known. */
   readonly teams?: readonly string[];
+  /** Present if the batch is a step of a task. Only that task starts, undoes and deletes it. */
+  readonly mapped?: Mapped;
   /** Present if this run only undoes the half-done rows. */
   readonly undo?: true;
   /**
@@ -236,6 +239,11 @@ export function batchRoot(id: string, batch: BatchWork & Pick<BatchInput, 'range
 /** Returns the default id of a batch. It is the same for the same task, context, tenant and rows. */
 export function batchId(batch: BatchWork & Pick<BatchInput, 'ranges'>): string {
   return `${batch.task}-${digest(`${workKey(batch)}\n${batch.ranges.artifact}`).slice(0, 12)}`;
+}
+
+/** Returns the title of a batch in lists. */
+export function batchGoal({ task, rowCount }: BatchInput): string {
+  return `${task}: ${rowCount} rows`;
 }
 
 /** The fields that determine the result of a row, apart from its input. */

@@ -14,6 +14,8 @@ import { typedRow } from './typed-row';
 import { planFunction } from '../../../activities/run/function-plan';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { scopeOf } from '../../../core/task-scope';
+import { pivotInRow } from '../../../core/delegation/call-limits';
+import { omitUndefined } from '../../../core/omit-undefined';
 
 /** Makes the plans of a batch's rows. */
 export class RowPlanner {
@@ -30,14 +32,22 @@ export class RowPlanner {
 
   /** Returns the first events of a row, as an ordinary task has them. Throws InputInvalid, PlanInvalid. */
   async start(row: number, input: unknown): Promise<TaskEvent[]> {
-    const { task: name, fromTable, decimals, dateOrders, version } = this.batch;
+    const { task: name, fromTable, decimals, dateOrders, version, mapped } = this.batch;
     const task = taskNamed(this.tasks, name);
     const typed = fromTable ? typedRow(task, input, decimals, dateOrders) : input;
     const plan = await (task.run ? planFunction(task, typed, this.artifacts) : planOf(task, typed));
+    const pivot = mapped && plan.steps.find(({ kind }) => kind === 'pivot');
+    if (pivot !== undefined) throw pivotInRow(pivot);
     const policies = task.run ? {} : this.policiesOf(plan);
     const goal = { goal: makeGoal(name, typed), ...(version === 1 ? {} : { generatedGoal: true as const }) };
     return [
-      { type: 'taskStarted', root: rowRoot(this.root, row), ...goal, ...scopeOf(this.batch) },
+      {
+        type: 'taskStarted',
+        root: rowRoot(this.root, row),
+        ...goal,
+        ...scopeOf(this.batch),
+        ...omitUndefined({ mapped }),
+      },
       { type: 'planned', plan, policies, by: 'caller', term: 0 },
     ];
   }

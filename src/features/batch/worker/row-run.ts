@@ -136,10 +136,10 @@ export class RowRun {
   /** Makes a row that has ended start again when the batch continues. */
   requeue(): void {
     const { log } = this;
-    const { root, goal, generatedGoal, plan, policies } = log.state;
+    const { root, goal, generatedGoal, mapped, plan, policies } = log.state;
     if (plan === undefined) return;
     const planned = foldTask([
-      { type: 'taskStarted', root, goal, ...omitUndefined({ generatedGoal }), ...scopeOf(log.state) },
+      { type: 'taskStarted', root, goal, ...omitUndefined({ generatedGoal, mapped }), ...scopeOf(log.state) },
       {
         type: 'planned',
         plan: { ...plan, steps: plan.steps.filter(({ call }) => call === undefined) },

@@ -115,7 +115,7 @@ export class BatchRun {
       ),
     );
     if (this.stop !== undefined) throw this.stop.reason;
-    await sleep(CANCEL_WAIT);
+    if (this.batch.mapped === undefined) await sleep(CANCEL_WAIT);
     throw toApplicationFailure(new CadreError('BatchStopped', 'The half-done rows were undone'));
   }
 

@@ -14,5 +14,6 @@ export function cadreBatch(batch: BatchInput, progress?: BatchProgress): Promise
   setHandler(retryFollowsSignal, () => run.expectRetry(), {
     description: 'Lets the batch complete while rows wait for people, before its failed rows start again',
   });
-  return batch.undo ? run.undo() : withBatchEndHook(batch, run.execute());
+  if (batch.undo) return run.undo();
+  return batch.mapped ? run.execute() : withBatchEndHook(batch, run.execute());
 }

@@ -6,6 +6,7 @@ import { type TaskState, agentOf, stepState } from '../../../core/task/state';
 import { ballotStep } from '../../../core/task/vote';
 import { recordsOf, undoKey, unreportedUsage, usageKey } from '../../../core/task/usage';
 import { ownerOfRoot } from '../../../storage/owner-folder';
+import { callStep } from '../../../core/delegation/call-tree';
 
 /** The data of one execution of a task, or of a batch with all its rows. */
 export interface RootData {
@@ -52,7 +53,9 @@ export class Footprint {
       fold.next(event);
       const state = fold.passing;
       for (const key of keysOf(event, state)) {
-        const { action, agent } = recordsOf(state, key);
+        const { action, agent, step } = recordsOf(state, key);
+        // The rows of a map have their own roots.
+        if (callStep(state, step)?.map !== undefined) continue;
         const data = this.addRoot(state.root);
         data.actions.set(action, (data.actions.get(action) ?? new Set<string>()).add(agent));
         if (action.endsWith('/act')) data.stepRoots.set(action, state.root);

@@ -115,9 +115,9 @@ class Pruning {
     if (canDelete(artifacts)) await this.addStored(artifacts);
     else this.keep('the artifact store lacks `listRecords`, `removeRecords` or `removeRecord`', []);
     const old = new Set([...this.activity].filter(([, time]) => time < this.before).map(([id]) => id));
-    // A child task is deleted with its parent.
+    // A child task, and the batch of a map, are deleted with their parent.
     await mapConcurrently(
-      runs.filter((run) => old.has(run.id) && isStartedTask(run)),
+      runs.filter((run) => old.has(run.id) && (isStartedTask(run) || run.type === BATCH_WORKFLOW)),
       AT_ONCE,
       async (run) => {
         const parent = await this.surveyor.parentOf(run).catch(() => undefined);

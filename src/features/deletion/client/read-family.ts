@@ -3,7 +3,14 @@ import type { Client } from '@temporalio/client';
 import type { BatchInput } from '../../batch/core/batch';
 import type { HistoryFact } from '../../../core/history-facts';
 import { isRecord } from '../../../core/json';
-import { BATCH_WORKFLOW, SERVICE_WORKFLOWS, THREAD_WORKFLOW, resumeId, taskQueue } from '../../../core/names';
+import {
+  BATCH_WORKFLOW,
+  SERVICE_WORKFLOWS,
+  THREAD_WORKFLOW,
+  resumeId,
+  taskQueue,
+  MAP_WORKFLOW,
+} from '../../../core/names';
 import type { TaskEvent } from '../../../core/task/event';
 import { TaskProjection } from '../../../core/task/projection';
 import { needsResume } from '../../../core/task/saga-resume';
@@ -21,6 +28,7 @@ import { Footprint } from './footprint';
 import { isHold } from './hold';
 import { refusal } from './refusal';
 import { owningId } from '../../../storage/copies/copies';
+import { batchOfMapWorkflow } from '../../../core/delegation/map';
 
 export interface Family {
   readonly id: string;
@@ -101,8 +109,7 @@ async function addRun(
   const events: TaskEvent[] = [];
   let before: string | undefined;
   for await (const event of readRun(client, execution)) {
-    const child = event.childWorkflowExecutionStartedEventAttributes?.workflowExecution?.workflowId;
-    if (child) family.children.add(child);
+    for (const child of childrenOf(event, type)) family.children.add(child);
     for (const fact of await factsOf(client.options.loadedDataConverter, event, { ...execution, contexts })) {
       family.footprint.addArtifacts(fact);
       if (hasSteps) events.push(...projection.next(fact));
@@ -124,6 +131,14 @@ async function addRun(
   if (lock?.holder.root === state.root && !isTerminated)
     throw refusal(`${id} still holds the lock "${key}". Run \`cadre saga sweep\` first`);
   return { before, needsResume: isTerminated && needsResume(state) };
+}
+
+/** The batch of a map counts as a child of the task, because the workflow between them may have expired. */
+function childrenOf(event: HistoryEvent, parentType: string): string[] {
+  const { workflowExecution, workflowType } = event.childWorkflowExecutionStartedEventAttributes ?? {};
+  const id = workflowExecution?.workflowId;
+  if (!id || parentType === MAP_WORKFLOW) return [];
+  return workflowType?.name === MAP_WORKFLOW ? [id, batchOfMapWorkflow(id)] : [id];
 }
 
 /** Returns the id of the task that started a run. Returns the batch for a row. */
@@ -156,6 +171,7 @@ async function firstEvent(
 }
 
 function parentOf(event: HistoryEvent, fact: HistoryFact & { kind: 'workflowStarted' }): string | undefined {
+  if (fact.workflowType === BATCH_WORKFLOW) return (fact.input as BatchInput).mapped?.by;
   const given = fact.settings?.parent ?? (isRecord(fact.input) ? fact.input['parent'] : undefined);
   const named = isRecord(given) && Array.isArray(given['lines']) ? given['task'] : undefined;
   const id = event.workflowExecutionStartedEventAttributes?.parentWorkflowExecution?.workflowId ?? named;

@@ -36,6 +36,7 @@ import { parseRowId } from '../../../core/rows';
 import { UNOWNED, findCopies, findLeftCopies, findUnowned, leftCopiesRecord } from './survey-copies';
 import type { StoredCopies } from './stored-copies';
 import { ownedThreadRecord } from '../../../storage/thread/owner-index';
+import { mapWorkflowId } from '../../../core/delegation/map';
 
 /** Time in ms after which the server's list has the tasks that an ended task started. */
 const LIST_DELAY = 2000;
@@ -169,6 +170,7 @@ class Survey {
     const top = await this.read(this.workflowId);
     await this.refuseOpenParents(top);
     const parts = threadKey === undefined ? await this.addBatch(top) : await this.addThread(top, threadKey);
+    const kind = threadKey !== undefined ? 'thread' : this.batchRoots.size > 0 ? 'batch' : 'task';
     await this.add(top, parts);
     const copies = await this.addCopies();
     const hasExpiredData =
@@ -188,7 +190,6 @@ class Survey {
     await this.addAccounts();
     const unowned = await findUnowned(this.client, this.footprint.artifacts, copies);
     if (unowned.length > 0) this.keep('artifacts', UNOWNED, unowned);
-    const kind = threadKey !== undefined ? 'thread' : this.batchRoots.size > 0 ? 'batch' : 'task';
     return { id, kind, ...this.found };
   }
 
@@ -251,7 +252,9 @@ class Survey {
         return this.keep('history', `the child belongs to the task queue "${latest.queue}"`, [id]);
       const child = await this.read(id);
       const owner = parseRowId(family.id)?.batch ?? family.id;
-      if ([...child.parents].every((parent) => parent === owner)) return this.add(child);
+      const isMapped = family.children.has(mapWorkflowId(id));
+      if ([...child.parents].every((parent) => parent === owner))
+        return this.add(child, isMapped ? await this.addBatch(child) : []);
       this.keep('history', 'another task has the same id as the child', [id]);
     });
   }
@@ -289,6 +292,9 @@ class Survey {
     const indexed = await new BatchIndex(this.client).recordsOf(id);
     const inputs = [...top.batches, ...indexed.map(({ input }) => input)];
     if (inputs.length === 0) return [];
+    const by = id === this.workflowId ? inputs[0]?.mapped?.by : undefined;
+    if (by !== undefined && (await describeRun(this.client.temporal, by)) !== undefined)
+      throw refusal(`${id} is a step of the task ${by}. Delete that task`);
     const names = indexed.map(({ name }) => name);
     const tasks = new Set(
       top.listed.flatMap((run) => id + (/^\.row-\d+/.exec(run.id.slice(id.length))?.[0] ?? '')),

@@ -68,8 +68,8 @@ export async function previewBatch(
 export async function undoBatch(source: TaskSource, found: WorkflowExecutionDescription): Promise<string> {
   const { temporal } = source;
   const { workflowId: id, taskQueue, memo } = found;
-  if ((await findUndo(temporal, id)) === undefined) await previewBatch(source, found);
   const input: UndoBatchInput = { id, batch: memo?.[BATCH_MEMO] as BatchInput };
+  if (input.batch.mapped || (await findUndo(temporal, id)) === undefined) await previewBatch(source, found);
   await source.artifacts.record(undoneRecord(batchRoot(id, input.batch)), new Uint8Array());
   try {
     await temporal.workflow.start(UNDO_BATCH_WORKFLOW, {
@@ -121,11 +121,11 @@ async function readStopped(
   { workflowId: id, status, memo }: WorkflowExecutionDescription,
 ): Promise<UndoBatchInput> {
   const batch = memo?.[BATCH_MEMO] as BatchInput;
+  if (batch.mapped !== undefined)
+    throw undoRefused(id, `it is a step of the task ${batch.mapped.by}. Undo or cancel that task`);
   const first = `Run \`cadre cancel ${id} --undo\` first`;
   if (status.name === 'RUNNING') throw undoRefused(id, `it has not ended. ${first}`);
-  const reader = new BatchReader(temporal, artifacts, batchRoot(id, batch), batch);
-  const halfDone = (await reader.halfDone()).filter((row) => row.undoable.length > 0 || row.pastPivot).length;
-  const open = halfDone || (await reader.totals()).tasks;
+  const open = await new BatchReader(temporal, artifacts, batchRoot(id, batch), batch).countOpen();
   if (open > 0) throw undoRefused(id, `it has ${countOf(open, 'half-done row')}. ${first}`);
   return { id, batch };
 }

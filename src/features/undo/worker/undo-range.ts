@@ -12,11 +12,12 @@ import { backoff } from '../../../core/backoff';
 import { NEEDS_ATTENTION, TASK_WORKFLOW } from '../../../core/names';
 import { rowTaskId } from '../../../core/rows';
 import type { TaskState } from '../../../core/task/state';
-import { type UndoResult, countUndone } from '../../../core/task/take-back';
+import { countUndone } from '../../../core/task/take-back';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { readCompletedRows } from '../client/batch-undo';
 import { continueUndo, hasStepsToUndo, startUndo } from '../client/task-undo';
-import type { UndoRange } from '../core/undo-range';
+import { type UndoRange, NOTHING_UNDONE, addUndone, type UndoTotals } from '../core/undo-range';
+import { usageMemo } from '../../../core/cost';
 
 const HEARTBEAT_INTERVAL = 1000;
 /** First and longest time in ms between two checks of a row's undo. */
@@ -28,17 +29,18 @@ export function undoRangeActivity(source: TaskSource): UndoRange {
   return async (request) => {
     const activity = Context.current();
     const timer = setInterval(() => activity.heartbeat(), HEARTBEAT_INTERVAL);
-    const outcome = { undone: 0, skipped: 0, waiting: [] as number[] };
+    const waiting: number[] = [];
+    let totals = NOTHING_UNDONE;
     try {
       const rows = await readCompletedRows(source, request);
       await mapConcurrently(rows, Math.min(request.batch.atOnce, ROWS_AT_ONCE), async (one) => {
+        if (one.stays !== undefined) totals = addUndone(totals, { ...NOTHING_UNDONE, stuck: 1 });
         if (one.stays !== undefined || !hasStepsToUndo(one.state)) return;
         const result = await undoRow(source.temporal, rowTaskId(request.id, one.row), one.state, activity);
-        if (result === undefined) outcome.waiting.push(one.row);
-        outcome.undone += result?.undone ?? 0;
-        outcome.skipped += result?.skipped ?? 0;
+        if (result === undefined) waiting.push(one.row);
+        else totals = addUndone(totals, result);
       });
-      return outcome;
+      return { ...totals, waiting };
     } finally {
       clearInterval(timer);
     }
@@ -51,7 +53,7 @@ async function undoRow(
   id: string,
   { usage: _ofBatch, ...state }: TaskState,
   { info, cancellationSignal: signal }: Context,
-): Promise<UndoResult | undefined> {
+): Promise<UndoTotals | undefined> {
   for (let checks = 1; ; checks += 1) {
     signal.throwIfAborted();
     // An earlier task of the row may have been terminated and resumed.
@@ -60,9 +62,13 @@ async function undoRow(
     if (last === undefined || status === undefined) {
       const before = { workflowId: id, runId: '', type: TASK_WORKFLOW, taskQueue: info.taskQueue };
       await startUndo(temporal, last ?? before, state);
-    } else if (status === 'done') return countUndone(await lastState(temporal, last.workflowId));
+    } else if (status === 'done') return totalsOf(await lastState(temporal, last.workflowId));
     else if (last.status.name !== 'RUNNING') await continueUndo(temporal, last);
     else if (last.memo?.[NEEDS_ATTENTION]) return undefined;
     await delay(backoff(checks, ...CHECK_INTERVALS), undefined, { signal });
   }
+}
+
+function totalsOf(state: TaskState): UndoTotals {
+  return { ...countUndone(state), usage: usageMemo(state) ?? {} };
 }

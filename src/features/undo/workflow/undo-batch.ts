@@ -3,12 +3,18 @@ import { continueAsNew, proxyActivities, sleep, workflowInfo } from '@temporalio
 import { backoff } from '../../../core/backoff';
 import { UNDO_RANGE_ACTIVITY } from '../../../core/names';
 import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../../core/policy';
-import type { UndoResult } from '../../../core/task/take-back';
-import type { UndoBatchInput, UndoRange, UndoRangeRequest } from '../core/undo-range';
+import {
+  type UndoBatchInput,
+  type UndoRange,
+  type UndoRangeRequest,
+  NOTHING_UNDONE,
+  addUndone,
+  type UndoTotals,
+} from '../core/undo-range';
 
 type Part = Pick<UndoRangeRequest, 'range' | 'rows'>;
 
-interface Progress extends UndoResult {
+interface Progress extends UndoTotals {
   readonly queue: readonly Part[];
   /** Rows that are checked again after the queue. */
   readonly waiting: readonly Part[];
@@ -24,18 +30,17 @@ const { [UNDO_RANGE_ACTIVITY]: undoRange } = proxyActivities<{ [UNDO_RANGE_ACTIV
   retry: { initialInterval: '1 second', maximumInterval: '1 minute' },
 });
 
-export async function cadreUndoBatch(input: UndoBatchInput, progress?: Progress): Promise<UndoResult> {
+export async function cadreUndoBatch(input: UndoBatchInput, progress?: Progress): Promise<UndoTotals> {
   const ranges = Array.from({ length: input.batch.rangeCount }, (_, range) => ({ range })).toReversed();
-  let { queue, waiting, rounds, undone, skipped }: Progress = progress ?? {
+  let { queue, waiting, rounds, ...totals }: Progress = progress ?? {
     queue: ranges,
     waiting: [],
     rounds: 0,
-    undone: 0,
-    skipped: 0,
+    ...NOTHING_UNDONE,
   };
   while (queue.length + waiting.length > 0) {
     if (workflowInfo().continueAsNewSuggested)
-      await continueAsNew<typeof cadreUndoBatch>(input, { queue, waiting, rounds, undone, skipped });
+      await continueAsNew<typeof cadreUndoBatch>(input, { queue, waiting, rounds, ...totals });
     const [part, ...rest] = queue;
     if (part === undefined) {
       await sleep(backoff((rounds += 1), ...CHECK_INTERVALS), { summary: 'check the waiting rows' });
@@ -45,8 +50,7 @@ export async function cadreUndoBatch(input: UndoBatchInput, progress?: Progress)
     const outcome = await undoRange({ ...input, ...part });
     queue = rest;
     if (outcome.waiting.length > 0) waiting = [...waiting, { range: part.range, rows: outcome.waiting }];
-    undone += outcome.undone;
-    skipped += outcome.skipped;
+    totals = addUndone(totals, outcome);
   }
-  return { undone, skipped };
+  return input.batch.mapped ? totals : { undone: totals.undone, skipped: totals.skipped };
 }

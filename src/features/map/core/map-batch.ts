@@ -1,0 +1,45 @@
+/** The batch of a `map`, and the data that its workflow exchanges with its activities. */
+import { type MapRequest, type RowCounts, mapBatchId } from '../../../core/delegation/map';
+import type { Envelope } from '../../../core/envelope';
+import { omitUndefined } from '../../../core/omit-undefined';
+import type { Stored } from '../../../core/stored';
+import { scopeOf } from '../../../core/task-scope';
+import type { BatchInput, BatchProgress } from '../../batch/core/batch';
+
+export interface MapBatch {
+  readonly id: string;
+  readonly batch: BatchInput;
+}
+
+/** The state of a batch whose rows must be undone. */
+export type UndoState =
+  /** The batch or its undo has not ended. */
+  | { readonly kind: 'running' }
+  | { readonly kind: 'halfDone'; readonly progress: BatchProgress }
+  | { readonly kind: 'stopped' };
+
+export interface MapActivities {
+  /** Stores the items as rows. Gives the same batch each time, so an undo needs no history of the batch. */
+  readonly cadrePrepareMap: (envelope: Envelope, request: MapRequest, by: string) => Promise<MapBatch>;
+  /** `isStopped`: no row can still be running, so the counts may say that nothing is left to undo. */
+  readonly cadreCountRows: (map: MapBatch, isStopped: boolean) => Promise<RowCounts>;
+  /** Stores the outcomes of a completed batch, and returns the output of its step. */
+  readonly cadreCollectRows: (map: MapBatch) => Promise<Stored>;
+  readonly cadreReadUndoState: (map: MapBatch) => Promise<UndoState>;
+}
+
+/** Returns the batch of a step. `by`: the id of its task. */
+export function makeMapBatch(
+  envelope: Envelope,
+  request: MapRequest,
+  by: string,
+  rows: Pick<BatchInput, 'ranges' | 'rangeCount' | 'rowCount'>,
+): MapBatch {
+  const { task, atOnce, untrusted, budget: given = {} } = request;
+  const budget = envelope.budget && { ...envelope.budget, given };
+  const mapped = { by, ...omitUndefined({ untrusted }) };
+  return {
+    id: mapBatchId(request, envelope),
+    batch: { version: 2, task, atOnce, ...rows, ...scopeOf(envelope), mapped, ...omitUndefined({ budget }) },
+  };
+}

@@ -1,0 +1,77 @@
+/** The activities of the workflow of a `map`. They keep no state, and the batch owns what they store. */
+import { Context } from '@temporalio/activity';
+import { unlessNotFound } from '../../../client/connection/grpc-status';
+import { mapBatchId } from '../../../core/delegation/map';
+import { toApplicationFailure } from '../../../core/failure-info';
+import { resumeId } from '../../../core/names';
+import { Copies } from '../../../storage/copies/copies';
+import { type BatchClient, BatchIndex, ownerOfBatch } from '../../batch/client/batch-index';
+import { BatchReader, type EndedRow } from '../../batch/client/batch-reader';
+import { batchRoot } from '../../batch/core/batch';
+import { readCompletedRows } from '../../undo/client/batch-undo';
+import { hasStepsToUndo } from '../../undo/client/task-undo';
+import { type MapActivities, type MapBatch, makeMapBatch } from '../core/map-batch';
+import { storeOutcomes } from '../storage/mapped-rows';
+import { loadItems, storeItems } from './store-items';
+
+const HEARTBEAT_INTERVAL = 1000;
+
+export function mapActivities(client: BatchClient): MapActivities {
+  const { temporal, artifacts } = client;
+  const copiesOf = (id: string): Copies => new Copies(artifacts, 'made', ownerOfBatch(client, id));
+  const readerOf = ({ id, batch }: MapBatch): BatchReader =>
+    new BatchReader(temporal, artifacts, batchRoot(id, batch), batch);
+  const isRunning = async (id: string): Promise<boolean> =>
+    (await temporal.workflow.getHandle(id).describe().catch(unlessNotFound))?.status.name === 'RUNNING';
+  const hasEffects = async (map: MapBatch): Promise<boolean> => {
+    for (let range = 0; range < map.batch.rangeCount; range += 1) {
+      const rows = await readCompletedRows(client, { ...map, range });
+      if (rows.some((row) => row.stays !== undefined || hasStepsToUndo(row.state))) return true;
+    }
+    return (await readerOf(map).countOpen()) > 0;
+  };
+  async function* readEnded(map: MapBatch): AsyncGenerator<readonly EndedRow[]> {
+    const reader = readerOf(map);
+    for (let range = 0; range < map.batch.rangeCount; range += 1)
+      yield (await reader.rows(range)).records as readonly EndedRow[];
+  }
+  return {
+    cadrePrepareMap: withHeartbeats(async (envelope, request, by) => {
+      const items = await loadItems(artifacts, request);
+      const rows = await storeItems(copiesOf(mapBatchId(request, envelope)), items);
+      const map = makeMapBatch(envelope, request, by, rows);
+      await new BatchIndex(client).add(map.id, map.batch, []);
+      return map;
+    }),
+    cadreCountRows: withHeartbeats(async (map, isStopped) => {
+      const { completed, failed, usage: spent } = await readerOf(map).totals();
+      const isSettled = isStopped && !(await hasEffects(map));
+      return { batch: map.id, completed, failed, spent, ...(isSettled ? { isSettled } : {}) };
+    }),
+    cadreCollectRows: withHeartbeats(async (map) => ({
+      value: await storeOutcomes(copiesOf(map.id), readEnded(map)),
+    })),
+    cadreReadUndoState: withHeartbeats(async (map) => {
+      if ((await isRunning(map.id)) || (await isRunning(resumeId(map.id)))) return { kind: 'running' };
+      const reader = readerOf(map);
+      const progress = (await reader.countOpen()) > 0 ? await reader.undoProgress() : undefined;
+      return progress === undefined ? { kind: 'stopped' } : { kind: 'halfDone', progress };
+    }),
+  };
+}
+
+function withHeartbeats<Given extends unknown[], Result>(
+  activity: (...given: Given) => Promise<Result>,
+): (...given: Given) => Promise<Result> {
+  return async (...given) => {
+    const context = Context.current();
+    const timer = setInterval(() => context.heartbeat(), HEARTBEAT_INTERVAL);
+    try {
+      return await activity(...given);
+    } catch (error) {
+      throw toApplicationFailure(error);
+    } finally {
+      clearInterval(timer);
+    }
+  };
+}

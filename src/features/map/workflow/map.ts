@@ -1,0 +1,155 @@
+/**
+ * Runs or undoes the rows of a `map`, as a child of its task. It waits for its own children, so it occupies no worker.
+ *
+ * 1. A run continues the batch of an earlier run of the same step. No row runs twice.
+ * 2. An undo first waits until no row runs. It undoes the half-done rows, and then the completed ones.
+ * 3. Failures and cancellations are results, which have the cost of the rows.
+ */
+import { ChildWorkflowFailure, WorkflowExecutionAlreadyStartedError } from '@temporalio/common';
+import {
+  CancellationScope,
+  continueAsNew,
+  executeChild,
+  isCancellation,
+  proxyActivities,
+  sleep,
+  workflowInfo,
+} from '@temporalio/workflow';
+import { backoff } from '../../../core/backoff';
+import { countOf } from '../../../core/count-of';
+import { type MapOutcome, type MapRequest, mapBatchId } from '../../../core/delegation/map';
+import type { Envelope } from '../../../core/envelope';
+import { failureInfo } from '../../../core/failure-info';
+import type { FailureInfo, FailureType } from '../../../core/failures';
+import {
+  BATCH_MEMO,
+  BATCH_WORKFLOW,
+  UNDO_BATCH_WORKFLOW,
+  UNDO_MEMO,
+  originalId,
+  resumeId,
+} from '../../../core/names';
+import { omitUndefined } from '../../../core/omit-undefined';
+import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../../core/policy';
+import { fairnessOf } from '../../../core/task-scope';
+import { type BatchProgress, batchGoal } from '../../batch/core/batch';
+import type { cadreUndoBatch } from '../../undo/workflow/undo-batch';
+import type { MapActivities, MapBatch } from '../core/map-batch';
+
+/** First and longest time in ms between two checks of rows that have not stopped. */
+const CHECK_INTERVALS = [500, 10 * 60_000] as const;
+const NO_OUTPUT = { value: null };
+
+const { cadrePrepareMap, cadreCountRows, cadreCollectRows, cadreReadUndoState } =
+  proxyActivities<MapActivities>({
+    startToCloseTimeout: '1 day',
+    heartbeatTimeout: DEFAULT_HEARTBEAT_TIMEOUT,
+    retry: { initialInterval: '1 second', maximumInterval: '1 minute' },
+  });
+
+export function cadreMap(envelope: Envelope, request: MapRequest): Promise<MapOutcome> {
+  const whole = CancellationScope.current();
+  return CancellationScope.nonCancellable(async () => {
+    const by = originalId(workflowInfo().parent?.workflowId ?? '');
+    let map: MapBatch;
+    try {
+      map = await cadrePrepareMap(envelope, request, by);
+    } catch (error) {
+      // No row has started, unless this is the undo of an earlier run.
+      const settled = envelope.kind === 'act' ? ({ isSettled: true } as const) : {};
+      const rows = { batch: mapBatchId(request, envelope), completed: 0, failed: 0, spent: {}, ...settled };
+      return { output: NO_OUTPUT, rows, failure: failureOf(error) };
+    }
+    return envelope.kind === 'act'
+      ? runRows(map, whole)
+      : undoRows(map, () => continueAsNew(envelope, request));
+  });
+}
+
+async function runRows(map: MapBatch, whole: CancellationScope): Promise<MapOutcome> {
+  try {
+    await new CancellationScope({ cancellable: true, parent: whole }).run(() => runWhenFree(map));
+    const [output, rows] = await Promise.all([cadreCollectRows(map), cadreCountRows(map, true)]);
+    return { output, rows };
+  } catch (error) {
+    const failure = failureOf(error);
+    const rows = await cadreCountRows(map, failure.short !== undefined);
+    return { output: NO_OUTPUT, rows, ...(whole.consideredCancelled ? { cancelled: true } : { failure }) };
+  }
+}
+
+/** The batch of a terminated task may still be stopping. */
+async function runWhenFree(map: MapBatch): Promise<void> {
+  for (let checks = 1; ; checks += 1) {
+    try {
+      return await runBatch(map);
+    } catch (error) {
+      if (!(error instanceof WorkflowExecutionAlreadyStartedError)) throw error;
+    }
+    await sleep(backoff(checks, ...CHECK_INTERVALS), { summary: 'wait for the batch to stop' });
+  }
+}
+
+async function undoRows(map: MapBatch, startAgain: () => Promise<never>): Promise<MapOutcome> {
+  for (let checks = 0; ; checks += 1) {
+    if (workflowInfo().continueAsNewSuggested) await startAgain();
+    try {
+      const state = await cadreReadUndoState(map);
+      if (state.kind === 'stopped') return await undoCompleted(map);
+      if (checks > 0) await sleep(backoff(checks, ...CHECK_INTERVALS), { summary: 'wait for the rows' });
+      if (state.kind === 'halfDone') await undoHalfDone(map, state.progress);
+    } catch (error) {
+      return { output: NO_OUTPUT, rows: await cadreCountRows(map, false), failure: failureOf(error) };
+    }
+  }
+}
+
+async function undoHalfDone({ id, batch }: MapBatch, progress: BatchProgress): Promise<void> {
+  try {
+    await runBatch({ id, batch: { ...batch, undo: true } }, progress);
+  } catch (error) {
+    // Such a run never completes.
+    if (failureOf(error).type !== ('BatchStopped' satisfies FailureType)) throw error;
+  }
+}
+
+async function undoCompleted(map: MapBatch): Promise<MapOutcome> {
+  const { stuck = 0, usage } = await executeChild<typeof cadreUndoBatch>(UNDO_BATCH_WORKFLOW, {
+    workflowId: resumeId(map.id),
+    args: [map],
+    workflowIdReusePolicy: 'ALLOW_DUPLICATE',
+    parentClosePolicy: 'ABANDON',
+    memo: { [UNDO_MEMO]: true },
+    ...fairnessOf(map.batch),
+  });
+  const rows = { ...(await cadreCountRows(map, false)), ...omitUndefined({ spentOnUndo: usage }) };
+  if (stuck === 0) return { output: NO_OUTPUT, rows };
+  const message = `${countOf(stuck, 'row')} of the batch ${map.id} could not be undone, because the input is too large for a task. Undo the effects by hand, and skip this compensation`;
+  return {
+    output: NO_OUTPUT,
+    rows,
+    failure: { type: 'UndoRefused' satisfies FailureType, message, final: true },
+  };
+}
+
+async function runBatch({ id, batch }: MapBatch, ...progress: BatchProgress[]): Promise<void> {
+  const goal = batchGoal(batch);
+  await executeChild(BATCH_WORKFLOW, {
+    workflowId: id,
+    args: [batch, ...progress],
+    workflowIdReusePolicy: 'ALLOW_DUPLICATE',
+    parentClosePolicy: 'REQUEST_CANCEL',
+    cancellationType: 'WAIT_CANCELLATION_COMPLETED',
+    memo: { goal, [BATCH_MEMO]: batch },
+    staticSummary: goal,
+    ...fairnessOf(batch),
+  });
+}
+
+function failureOf(error: unknown): FailureInfo {
+  const cause = error instanceof ChildWorkflowFailure ? error.cause : error;
+  const { usage: _ofOneCall, ...failure } = isCancellation(cause)
+    ? { type: 'Cancelled', message: 'The batch was cancelled', usage: undefined }
+    : failureInfo(cause);
+  return { ...failure, final: true };
+}

@@ -1,0 +1,240 @@
+// `map` on a real server.
+import { setTimeout as delay } from 'node:timers/promises';
+import { z } from 'zod';
+import { type CadreError, defineTask } from '../../../../src';
+import type { TaskHandle } from '../../../../src/assembly/task-handle';
+import { modelOfFile } from '../../../models/scripted';
+import { book, broken, echo, hang, mail, origin, stepIs, useStage, world } from '../../../run/stage';
+import { longTest } from '../../../support/long';
+import {
+  booking,
+  each,
+  final,
+  numbered,
+  picky,
+  planned,
+  reader,
+  rows,
+  team,
+  whose,
+  writer,
+  writing,
+} from '../team';
+
+const model = modelOfFile();
+const { start, end, run, client, batchId } = useStage(team);
+const messageOf = (error: unknown): string => (error as Error).message;
+const undone = (items: string[]): string[] => items.flatMap((item) => [item, `undo ${item}`]).sort();
+
+async function batchOf(task: TaskHandle<unknown>): Promise<string> {
+  for await (const event of task.events()) if (event.type === 'rowsCounted') return event.batch;
+  throw new Error('The task has no map that has ended');
+}
+
+async function until(holds: () => unknown): Promise<void> {
+  while (!(await holds())) await delay(50);
+}
+
+test('a map counts its rows, and an agent reads their outcomes in pages', async () => {
+  rows.run = (item, { call }) => call(picky, item);
+  const long = 'x'.repeat(200_000);
+  const result = await run(async ({ map, call }) => {
+    const { rows, ...counts } = await map(each, ['a', 'bad', long, 'd'], { atOnce: 2 });
+    return [counts, await call(reader, { rows, from: 2, pageSize: 2 })];
+  });
+  expect(result).toEqual([
+    { completed: 3, failed: 1 },
+    [
+      [
+        { row: 2, kind: 'failed', failure: { type: 'Refused', message: 'not this one' } },
+        { row: 3, kind: 'completed', output: long },
+      ],
+      [{ row: 4, kind: 'completed', output: 'd' }],
+    ],
+  ]);
+});
+
+test('pages continue across the ranges of a batch, and no items give no pages', async () => {
+  rows.run = (item) => item;
+  const result = await run(async ({ map, call }) => {
+    const [many, none] = await Promise.all([map(each, numbered(1100)), map(each, [])]);
+    const pages = (await call(reader, { rows: many.rows, pageSize: 400 })) as { output: string }[][];
+    return [pages.map((page) => [page[0]?.output, page.length]), await call(reader, { rows: none.rows })];
+  });
+  expect(result).toEqual([
+    [
+      ['1', 400],
+      ['401', 400],
+      ['801', 300],
+    ],
+    [],
+  ]);
+});
+
+test('equal items in another step or task have their own effects', async () => {
+  await run(async ({ map }) => [await map(booking, ['a']), await map(booking, ['a'])]);
+  await run(({ map }) => map(booking, ['a']));
+  expect(world.log).toEqual(['a', 'a', 'a']);
+});
+
+test('a task that fails later undoes its rows, between its other steps', async () => {
+  const task = await start(async ({ map, call }) => {
+    await call(book, 'first');
+    await map(planned, ['a', 'b']);
+    return call(broken, 'last');
+  });
+  expect(messageOf(await end(task))).toContain('sold out');
+  expect([world.log[0], world.log[3], world.log[6]]).toEqual(['first', 'undo last', 'undo first']);
+  expect([world.log.slice(1, 3).sort(), world.log.slice(4, 6).sort()]).toEqual([
+    ['a', 'b'],
+    ['undo a', 'undo b'],
+  ]);
+});
+
+test('a cancellation stops the rows, and undoes the completed, the running and the waiting ones', async () => {
+  rows.run = async (item, { call, ask }) => {
+    await call(book, item);
+    if (item === 'asks') await ask('Ready?');
+    if (item === 'hangs') await call(hang, 'hang');
+  };
+  const task = await start(({ map }) => map(each, ['done', 'asks', 'hangs', 'never'], { atOnce: 1 }));
+  await until(() => world.log.includes('hangs'));
+  await task.cancel();
+  expect(await end(task)).toMatchObject({ type: 'Cancelled' });
+  expect(world.log.filter((one) => one !== 'undo hang').sort()).toEqual(undone(['done', 'asks', 'hangs']));
+});
+
+test('a row waits for a person, and the task continues after the answer', async () => {
+  rows.run = async (_item, { ask }) => (await ask('Ready?')).answer;
+  const task = await start(async ({ map, call }) => call(reader, { rows: (await map(each, ['a'])).rows }));
+  const find = async () => (await client().inbox()).find((item) => item.task.endsWith('.row-1'));
+  await until(find);
+  const row = client().task((await find())?.task ?? '');
+  await row.answer('ask', 'yes', await row.question('ask'));
+  expect(await end(task)).toEqual([[{ row: 1, kind: 'completed', output: 'yes' }]]);
+});
+
+test('the undo of a completed task undoes its rows, and only the task may ask for it', async () => {
+  const task = await start(({ map }) => map(booking, ['a', 'b']));
+  await end(task);
+  const id = await batchOf(task);
+  await expect(client().task(id).undo()).rejects.toThrow(`it is a step of the task ${task.id}`);
+  await expect(client().batch({ id, task: 'book', rows: ['a', 'b'] })).rejects.toThrow(
+    'is a step of the task',
+  );
+  await (await task.undo()).result();
+  expect(world.log.sort()).toEqual(undone(['a', 'b']));
+});
+
+test('the resume of a terminated task undoes its rows', async () => {
+  rows.run = async (item, { call }) => (await call(book, item), item === 'b' && call(hang, 'hang'));
+  const task = await start(({ map }) => map(each, ['a', 'b'], { atOnce: 1 }));
+  await until(() => world.log.includes('b'));
+  await client().temporal.workflow.getHandle(task.id).terminate();
+  await end(await client().resumeSaga(task.id));
+  expect(world.log.filter((one) => one !== 'undo hang').sort()).toEqual(undone(['a', 'b']));
+});
+
+test('rows share the budget, and a larger budget pays only for the rest', async () => {
+  const before = model.calls.length;
+  const task = await start(async ({ map }) => (await map(writing, numbered(30), { atOnce: 1 })).completed, {
+    budget: { calls: 2 },
+  });
+  expect(await end(task)).toMatchObject({ type: 'BudgetReached' });
+  expect([model.calls.length - before, (await task.cost()).total.calls]).toEqual([2, 2]);
+  const resumed = await task.resume({ budget: { calls: 30 } });
+  expect(await end(resumed)).toBe(30);
+  expect([model.calls.length - before, (await resumed.cost()).total.calls]).toEqual([30, 30]);
+});
+
+test('the cost of the task has its rows, and the team counts each call once', async () => {
+  const task = await start(async ({ map, call }) => [
+    await map(writing, numbered(3)),
+    await call(writer, 'sum'),
+  ]);
+  await end(task);
+  expect((await task.cost()).steps).toMatchObject([
+    { step: 'map', agent: 'agent', calls: 3 },
+    { step: 'agent', calls: 1 },
+  ]);
+  expect((await task.timeline()).usage).toMatchObject([{ calls: 4 }]);
+  await until(async () => (await client().cost()).total.calls >= model.calls.length);
+  const { costs, total } = await client().cost({ by: 'task' });
+  expect([total.calls, costs.find(({ key }) => key === task.id)?.calls]).toEqual([model.calls.length, 4]);
+});
+
+test('rows get the context, the tenant and the mark of untrusted text', async () => {
+  rows.run = async (_item, { call }) => [await call(origin, 1), await call(whose, 1)];
+  world.run = async ({ map, call }) => {
+    await call(echo, 1);
+    const maps = [await map(each, ['a']), await map(each, ['a'], { trusted: true })];
+    return Promise.all(maps.map(({ rows }) => call(reader, { rows })));
+  };
+  const scope = { context: { user: 'ann' }, tenant: 'acme' };
+  expect(await end(await client().start('job', {}, scope))).toMatchObject([
+    [[{ output: [['echo'], scope] }]],
+    [[{ output: [[], scope] }]],
+  ]);
+});
+
+test('the deletion of the task removes its batch, which cannot be deleted alone', async () => {
+  rows.run = (item, { call }) => call(book, `${item} ${'x'.repeat(50_000)}`);
+  const task = await start(async ({ map }) => (await map(each, ['secret'])).rows);
+  const reference = (await end(task)) as Parameters<ReturnType<typeof client>['artifacts']['get']>[0];
+  await (await task.undo()).result();
+  const id = await batchOf(task);
+  await expect(client().delete(id)).rejects.toThrow(`is a step of the task ${task.id}`);
+  expect(await client().delete(task.id)).toMatchObject({
+    kind: 'task',
+    kept: [{ what: 'tombstones', names: [expect.stringMatching(/1.book.act$/)] }],
+  });
+  for (const gone of [id, `${id}.map`, `${id}.resume`, `${id}.row-1.resume`])
+    await expect(client().temporal.workflow.getHandle(gone).describe()).rejects.toThrow('not found');
+  await expect(client().artifacts.get(reference)).rejects.toMatchObject({ type: 'ArtifactMissing' });
+  expect(await client().openBatch(id)).toBeUndefined();
+});
+
+test('a pivot or a map in a row is refused', async () => {
+  rows.run = (item, { call, map }) =>
+    item === 'pivot' ? call(mail, 'pay', { kind: 'pivot' }) : map(booking, ['a']);
+  const result = await run(async ({ map, call }) => {
+    const maps = await Promise.all([map(each, ['pivot', 'map']), map(final, ['pay'])]);
+    return Promise.all(maps.map(({ rows }) => call(reader, { rows })));
+  });
+  expect((result as { failure: CadreError }[][][]).flat(2).map(({ failure }) => failure.message)).toEqual([
+    expect.stringContaining('is a pivot in a row of `map`'),
+    expect.stringContaining('is a map in a row of a batch'),
+    expect.stringContaining('is a pivot in a row of `map`'),
+  ]);
+  world.run = ({ map }) => map(booking, ['a']);
+  for await (const row of await client().batch({ id: batchId(), task: 'job', rows: [{}] }))
+    expect(row).toMatchObject({ failure: { type: 'CallInvalid' } });
+  expect(world.log).toEqual([]);
+});
+
+test('an item that is too large fails the step before any row runs', async () => {
+  const items = ['a', 'x'.repeat(1_100_000)];
+  expect(await run(({ map }) => map(booking, items).catch(messageOf))).toContain('Row 2 has 1100002 bytes');
+  expect(world.log).toEqual([]);
+});
+
+test('a task that is not in the configuration is refused', async () => {
+  const unlisted = defineTask({ name: 'unlisted', description: 'Works', input: z.string(), run: () => 1 });
+  expect(messageOf(await run(({ map }) => map(unlisted, ['a'])))).toContain('list it in `tasks`');
+});
+
+longTest('a map whose batch or workflow is ended from outside fails, and its rows are undone', async () => {
+  for (const stop of ['cancel', 'terminate'] as const) {
+    world.log = [];
+    rows.run = async (item, { call, receive }) => (await call(book, item), receive('never'));
+    const task = await start(({ map }) => map(each, ['a']).catch(({ type }: CadreError) => type));
+    await stepIs(task, 'map', 'scheduled');
+    await until(() => world.log.includes('a'));
+    const { raw } = await client().temporal.workflow.getHandle(task.id).describe();
+    const id = raw.pendingChildren?.[0]?.workflowId ?? '';
+    await client()
+      .temporal.workflow.getHandle(stop === 'cancel' ? id.replace(/\.map$/, '') : id)
+      [stop]();
+    expect([await end(task), world.log]).toEqual(['StepFailed', ['a', 'undo a']]);
+  }
+});
