@@ -266,7 +266,10 @@ export function notesOf(event: LoggedTaskEvent): string {
 export function callsOf(calls: Suspension['calls']): string[] {
   return calls
     .filter(({ wait }) => wait === undefined)
-    .map((step) => (step.id.includes(stepActor(step)) ? step.id : `${step.id} (${stepActor(step)})`));
+    .map((step) => {
+      const actor = step.map?.task ?? stepActor(step);
+      return step.id.includes(actor) ? step.id : `${step.id} (${actor})`;
+    });
 }
 
 /** Describes the new calls and waits of a caller. `withResults`: also name the results that it has received. */

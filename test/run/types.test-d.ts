@@ -1,6 +1,13 @@
 // Type tests. `npm run typecheck` checks this file; it never runs.
 import { z } from 'zod';
-import { type VoteOutcome, defineAgent, defineTask, modelAgent } from '../../src';
+import {
+  type VoteOutcome,
+  defineAgent,
+  defineTask,
+  modelAgent,
+  type MappedRows,
+  mappedRows,
+} from '../../src';
 import type { CadreClient } from '../../src/client';
 import { callTask } from '../../src/testing';
 
@@ -177,4 +184,25 @@ export const callsTask = defineTask({
 export const withTask = modelAgent({
   ...prompted,
   agents: [measure, { agent: measure, onFailure: 'return' }],
+});
+
+defineTask({
+  ...common,
+  input: z.object({}),
+  async run(_input, { call, map }) {
+    const counts = defineTask({
+      ...common,
+      input: z.string(),
+      run: (text, row) => row.call(counter, { text }),
+    });
+    const { rows, failed } = await map(counts, ['one two'], { atOnce: 2 });
+    typeOf(rows).is<MappedRows<{ count: number }>>(true);
+    typeOf(failed).is<number>(true);
+    const input = z.object({ rows: mappedRows<{ count: number }>() });
+    await call(defineAgent({ ...common, input, output: z.null(), act: () => null }), { rows });
+    // @ts-expect-error -- the task takes texts.
+    await map(counts, [1]);
+    // @ts-expect-error -- an agent is no task.
+    await map(counter, [{ text: 'one' }]);
+  },
 });

@@ -76,6 +76,9 @@ export interface WorkflowTaskDefinition<Schema extends StandardSchemaV1, Result,
   workflow(input: StandardSchemaV1.InferOutput<Schema>): Promise<Result>;
 }
 
+/** The context that a caller of `Task.run` must pass. Tests that were written before `map` pass one without it. */
+type GivenRunContext = Omit<RunContext, 'map'> & Partial<Pick<RunContext, 'map'>>;
+
 /** Task of the configuration. */
 export interface Task<Input = unknown, Result = unknown, Name extends string = string> {
   readonly name: Name;
@@ -86,7 +89,7 @@ export interface Task<Input = unknown, Result = unknown, Name extends string = s
   /** Returns the key of the task's queue for a checked input. */
   readonly queue?: (input: unknown) => string;
   /** The task's function. A task has either this, `plan` or `workflow`. */
-  readonly run?: (input: unknown, context: RunContext) => unknown;
+  readonly run?: (input: unknown, context: GivenRunContext) => unknown;
   /** Makes the plan for a checked input. */
   readonly plan?: (input: unknown) => Plan;
   /** Source code of `run` or `plan`, to detect workers with an older version of it. */
@@ -184,7 +187,8 @@ export function defineTask(
     ...(schedule === undefined ? {} : { schedule: declareSchedule(name, input, schedule) }),
   };
   const isSingle = [run, plan, workflow].filter((one) => one !== undefined).length === 1;
-  if (isSingle && typeof run === 'function') return { ...common, run, planCode: run.toString() };
+  if (isSingle && typeof run === 'function')
+    return { ...common, run: run as NonNullable<Task['run']>, planCode: run.toString() };
   if (isSingle && typeof plan === 'function') {
     const planOfInput = (given: unknown): Plan => ({
       ...collectPlan(() => plan(given) as PlannedStep),

@@ -6,7 +6,7 @@ import { type CallTaskOptions, callTask, crashTest } from '../../../src/testing'
 import { modelOfFile } from '../../models/scripted';
 import { book, broken, mail, world } from '../../run/stage';
 import { agent } from '../../support/agents';
-import { booking, each, numbered, picky, reader, rows, team, writing } from './team';
+import { booking, each, numbered, picky, reader, eachRow, team, writing } from './team';
 
 const model = modelOfFile();
 const job = defineTask({
@@ -31,7 +31,7 @@ beforeEach(() => void (world.log = []));
 test.each([false, true])(
   'callTask runs the rows, and a failed one does not fail the map (full: %s)',
   async (full) => {
-    rows.run = (item, { call }) => call(picky, item);
+    eachRow.run = (item, { call }) => call(picky, item);
     const pages = await run(
       async ({ map, call }) => call(reader, { rows: (await map(each, ['a', 'bad'])).rows }),
       { full },
@@ -64,8 +64,8 @@ test('the rows share the budget', async () => {
 });
 
 test('rows get the answers and approvals of the test, and a missing answer is named', async () => {
-  rows.run = async (item, { call, ask }) =>
-    call(mail, `${item} ${(await ask('Which?')).answer}`, { approval: true });
+  eachRow.run = async (item, { call, ask }) =>
+    call(mail, `${String(item)} ${(await ask('Which?')).answer}`, { approval: true });
   const body = async ({ map }: RunContext) => (await map(each, ['a'])).failed;
   const answers = { ask: 'this' };
   expect([

@@ -6,11 +6,15 @@ import type { RunContext } from '../../../src/activities/run/run-context';
 import { book, mail } from '../../run/stage';
 import { agent } from '../../support/agents';
 
-export const rows = { run: (_item: unknown, _context: RunContext): unknown => undefined };
+export const eachRow = { run: (_item: unknown, _context: RunContext): unknown => undefined };
 
 const common = { description: 'Works on an item', input: z.string() };
 /** Runs the function of the current test. */
-export const each = defineTask({ ...common, name: 'each', run: (item, context) => rows.run(item, context) });
+export const each = defineTask({
+  ...common,
+  name: 'each',
+  run: (item, context) => eachRow.run(item, context),
+});
 export const booking = defineTask({ ...common, name: 'book', run: (item, { call }) => call(book, item) });
 export const planned = defineTask({ ...common, name: 'planned', plan: (item) => step(book, item) });
 export const final = defineTask({

@@ -14,7 +14,7 @@ import {
   picky,
   planned,
   reader,
-  rows,
+  eachRow,
   team,
   whose,
   writer,
@@ -36,7 +36,7 @@ async function until(holds: () => unknown): Promise<void> {
 }
 
 test('a map counts its rows, and an agent reads their outcomes in pages', async () => {
-  rows.run = (item, { call }) => call(picky, item);
+  eachRow.run = (item, { call }) => call(picky, item);
   const long = 'x'.repeat(200_000);
   const result = await run(async ({ map, call }) => {
     const { rows, ...counts } = await map(each, ['a', 'bad', long, 'd'], { atOnce: 2 });
@@ -55,7 +55,7 @@ test('a map counts its rows, and an agent reads their outcomes in pages', async 
 });
 
 test('pages continue across the ranges of a batch, and no items give no pages', async () => {
-  rows.run = (item) => item;
+  eachRow.run = (item) => item;
   const result = await run(async ({ map, call }) => {
     const [many, none] = await Promise.all([map(each, numbered(1100)), map(each, [])]);
     const pages = (await call(reader, { rows: many.rows, pageSize: 400 })) as { output: string }[][];
@@ -92,7 +92,7 @@ test('a task that fails later undoes its rows, between its other steps', async (
 });
 
 test('a cancellation stops the rows, and undoes the completed, the running and the waiting ones', async () => {
-  rows.run = async (item, { call, ask }) => {
+  eachRow.run = async (item, { call, ask }) => {
     await call(book, item);
     if (item === 'asks') await ask('Ready?');
     if (item === 'hangs') await call(hang, 'hang');
@@ -105,7 +105,7 @@ test('a cancellation stops the rows, and undoes the completed, the running and t
 });
 
 test('a row waits for a person, and the task continues after the answer', async () => {
-  rows.run = async (_item, { ask }) => (await ask('Ready?')).answer;
+  eachRow.run = async (_item, { ask }) => (await ask('Ready?')).answer;
   const task = await start(async ({ map, call }) => call(reader, { rows: (await map(each, ['a'])).rows }));
   const find = async () => (await client().inbox()).find((item) => item.task.endsWith('.row-1'));
   await until(find);
@@ -127,7 +127,7 @@ test('the undo of a completed task undoes its rows, and only the task may ask fo
 });
 
 test('the resume of a terminated task undoes its rows', async () => {
-  rows.run = async (item, { call }) => (await call(book, item), item === 'b' && call(hang, 'hang'));
+  eachRow.run = async (item, { call }) => (await call(book, item), item === 'b' && call(hang, 'hang'));
   const task = await start(({ map }) => map(each, ['a', 'b'], { atOnce: 1 }));
   await until(() => world.log.includes('b'));
   await client().temporal.workflow.getHandle(task.id).terminate();
@@ -164,13 +164,13 @@ test('the cost of the task has its rows, and the team counts each call once', as
 });
 
 test('rows get the context, the tenant and the mark of untrusted text', async () => {
-  rows.run = async (_item, { call }) => [await call(origin, 1), await call(whose, 1)];
+  eachRow.run = async (_item, { call }) => [await call(origin, 1), await call(whose, 1)];
   world.run = async ({ map, call }) => {
     await call(echo, 1);
     const maps = [await map(each, ['a']), await map(each, ['a'], { trusted: true })];
     return Promise.all(maps.map(({ rows }) => call(reader, { rows })));
   };
-  const scope = { context: { user: 'ann' }, tenant: 'acme' };
+  const scope = { context: { user: { id: 'ann' } }, tenant: 'acme' };
   expect(await end(await client().start('job', {}, scope))).toMatchObject([
     [[{ output: [['echo'], scope] }]],
     [[{ output: [[], scope] }]],
@@ -178,7 +178,7 @@ test('rows get the context, the tenant and the mark of untrusted text', async ()
 });
 
 test('the deletion of the task removes its batch, which cannot be deleted alone', async () => {
-  rows.run = (item, { call }) => call(book, `${item} ${'x'.repeat(50_000)}`);
+  eachRow.run = (item, { call }) => call(book, `${String(item)} ${'x'.repeat(50_000)}`);
   const task = await start(async ({ map }) => (await map(each, ['secret'])).rows);
   const reference = (await end(task)) as Parameters<ReturnType<typeof client>['artifacts']['get']>[0];
   await (await task.undo()).result();
@@ -195,7 +195,7 @@ test('the deletion of the task removes its batch, which cannot be deleted alone'
 });
 
 test('a pivot or a map in a row is refused', async () => {
-  rows.run = (item, { call, map }) =>
+  eachRow.run = (item, { call, map }) =>
     item === 'pivot' ? call(mail, 'pay', { kind: 'pivot' }) : map(booking, ['a']);
   const result = await run(async ({ map, call }) => {
     const maps = await Promise.all([map(each, ['pivot', 'map']), map(final, ['pay'])]);
@@ -226,15 +226,14 @@ test('a task that is not in the configuration is refused', async () => {
 longTest('a map whose batch or workflow is ended from outside fails, and its rows are undone', async () => {
   for (const stop of ['cancel', 'terminate'] as const) {
     world.log = [];
-    rows.run = async (item, { call, receive }) => (await call(book, item), receive('never'));
+    eachRow.run = async (item, { call, receive }) => (await call(book, item), receive('never'));
     const task = await start(({ map }) => map(each, ['a']).catch(({ type }: CadreError) => type));
     await stepIs(task, 'map', 'scheduled');
     await until(() => world.log.includes('a'));
     const { raw } = await client().temporal.workflow.getHandle(task.id).describe();
     const id = raw.pendingChildren?.[0]?.workflowId ?? '';
-    await client()
-      .temporal.workflow.getHandle(stop === 'cancel' ? id.replace(/\.map$/, '') : id)
-      [stop]();
+    const handle = client().temporal.workflow.getHandle(stop === 'cancel' ? id.replace(/\.map$/, '') : id);
+    await handle[stop]();
     expect([await end(task), world.log]).toEqual(['StepFailed', ['a', 'undo a']]);
   }
 });
