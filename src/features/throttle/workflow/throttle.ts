@@ -12,8 +12,8 @@ import {
   checkReport,
 } from '../core/throttle';
 
-/** Another worker replays the history after a crash, while attempts wait for its answer. */
-const HISTORY_MAXIMUM_EVENTS = 1000;
+/** After a crash, a busy worker must replay the history within the 2 s of one workflow task. */
+const HISTORY_MAXIMUM_EVENTS = 250;
 /** Time in ms without a report after which the throttle ends. It exceeds the lease and the longest window of a rate. */
 const QUIET = 120_000;
 
