@@ -16,6 +16,7 @@ import { AT_ONCE, AT_ONCE_MAXIMUM } from '../../core/rows';
 import { MAP_WORKFLOW } from '../../core/names';
 import { countOf } from '../../core/count-of';
 import { MAP_ITEMS_MAXIMUM } from '../../core/delegation/map';
+import { queueRefused } from '../tasks/queue-key';
 
 /** A call that the caller has made. `record`: absent for a new call. */
 export interface MatchedCall {
@@ -207,6 +208,7 @@ function checkMap(task: Task, items: unknown, options: MapOptions): void {
       'a task with `run` or `plan` (a task can call an agent)',
       task?.name ?? task,
     );
+  if (task.queue !== undefined) throw queueRefused(task.name);
   if (!Array.isArray(items)) throw invalidCall('map', 'the items', 'an array', items);
   if (items.length > MAP_ITEMS_MAXIMUM)
     throw invalidCall(

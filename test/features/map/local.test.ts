@@ -78,6 +78,7 @@ test('rows get the answers and approvals of the test, and a missing answer is na
 
 test.each([
   [[book, ['a']], 'a task with `run` or `plan`'],
+  [[{ ...booking, queue: String }, ['a']], 'has `queue`'],
   [[booking, 'abc'], 'an array'],
   [[booking, numbered(100_001)], 'at most 100000'],
   [[booking, ['a'], { atOnce: 0 }], '`atOnce`'],
