@@ -18,7 +18,6 @@ import type { Undecided } from '../core/task/vote';
 import { duration } from './units';
 import { formatUsage } from './usage';
 import { someOf, formatWait } from '../core/delegation/call-format';
-import { RUN_STEP } from '../core/delegation/types';
 import { MESSAGES_MAXIMUM } from '../core/delegation/waits';
 
 const LINE_MAXIMUM_LENGTH = 160;
@@ -153,10 +152,10 @@ export class EventFormatter {
       case 'questionWithdrawn':
         return 'withdrawn';
       case 'stepParked': {
-        const { step, actor, failure } = event;
+        const { actor, failure } = event;
         if (isCodeChanged(failure)) return this.paint('red', `${failure.message}; needs attention`);
-        // The choices for a task's function depend on the state of the task.
-        const choices = step === RUN_STEP && actor === 'task' ? '' : formatChoice(ONWARD);
+        // Apart from timers, only functions fail as `task`. Their choices depend on the state of the task.
+        const choices = actor === 'task' && !failure.type.endsWith('TimedOut') ? '' : formatChoice(ONWARD);
         return this.paint('red', `failed: ${failure.message}; needs attention${choices}`);
       }
       case 'stepSuspended':

@@ -59,6 +59,8 @@ export interface MapOutcome {
   readonly rows: RowCounts;
   readonly failure?: FailureInfo;
   readonly cancelled?: true;
+  /** Present after an undo if people have skipped compensations of rows: their number. */
+  readonly skipped?: number;
 }
 
 /** Returns the id of the batch of a step. Equal items in another task or step get another batch. */

@@ -14,6 +14,7 @@ import { PERSON } from '../names';
 import { callStep, callersOf, callsOf } from '../delegation/call-tree';
 import { callsProblem } from '../delegation/call-limits';
 import type { MapOutcome } from '../delegation/map';
+import { countOf } from '../count-of';
 
 /** Returns the events of an attempt that returned: its step completes, or waits for its calls. */
 export function outcomeEvents(state: TaskState, step: string, outcome: ActOutcome): TaskEvent[] {
@@ -59,14 +60,19 @@ function endOfMap(state: TaskState, step: string, { output, failure, cancelled }
 
 /** Returns the events of a compensation that returned. `outcome`: the result of its activity. */
 export function undoEvents(entry: StackEntry, outcome: unknown): TaskEvent[] {
-  if (!isMapOutcome(outcome)) return [compensatedEvent(entry, outcome)];
-  const { step, agent } = entry;
-  const { failure } = outcome;
+  return isMapOutcome(outcome)
+    ? [rowsEvent(entry.step, outcome), ...endOfUndoneMap(entry, outcome)]
+    : [compensatedEvent(entry, outcome)];
+}
+
+/** A map with effects that stay counts as skipped. No person is asked a second time. */
+function endOfUndoneMap({ step, agent }: StackEntry, { failure, skipped }: MapOutcome): TaskEvent[] {
+  if (failure !== undefined) return [{ type: 'compensationFailed', step, agent, failure }];
+  if (skipped === undefined) return [{ type: 'compensated', step, agent }];
+  const message = `${countOf(skipped, 'compensation')} of its rows failed`;
   return [
-    rowsEvent(step, outcome),
-    failure === undefined
-      ? { type: 'compensated', step, agent }
-      : { type: 'compensationFailed', step, agent, failure },
+    { type: 'compensationFailed', step, agent, failure: { type: 'StepFailed', message } },
+    { type: 'compensationResolved', step, how: 'skip', note: 'A person skipped them in the rows' },
   ];
 }
 

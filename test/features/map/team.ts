@@ -39,6 +39,9 @@ export const picky = agent('picky', (item) => {
   if (item === 'bad') throw ApplicationFailure.nonRetryable('not this one', 'Refused');
   return item;
 });
+export const stubborn = agent('stubborn', (item) => item, {
+  compensate: () => Promise.reject(ApplicationFailure.nonRetryable('cannot be undone', 'Refused')),
+});
 export const whose = agent('whose', (_item, { context, tenant }) => ({ context, tenant }));
 /** Returns the pages of a map. */
 export const reader = agent('reader', async (input, { artifacts }) => {
@@ -49,7 +52,7 @@ export const reader = agent('reader', async (input, { artifacts }) => {
 });
 
 export const team = {
-  agents: [writer, picky, whose, reader],
+  agents: [writer, picky, stubborn, whose, reader],
   tasks: [each, booking, planned, final, writing],
 };
 

@@ -43,6 +43,7 @@ import { scopeOf } from '../../../core/task-scope';
 import { observeRow } from './observe-row';
 import { rowTaskId } from '../../../core/rows';
 import type { StoreRetries } from '../../../activities/attempt/store-retries';
+import { CANCELLED } from '../../../core/engine/step-failure';
 
 /** The data and services that the rows of a range share. */
 export interface RowDependencies {
@@ -227,7 +228,7 @@ export class RowRun {
 
   private async settle(outcome: LocalOutcome): Promise<void> {
     const { log } = this;
-    if (outcome.kind === 'cancelled') return this.requeue();
+    if (outcome.kind === 'cancelled') return this.settleUndone();
     if (outcome.kind !== 'blocked') return this.end(outcomeOfRow(log.state, outcome));
     const [problem] = planProblems(declaredPlan(log.state.plan as Plan), undefined);
     if (problem === undefined) {
@@ -239,6 +240,12 @@ export class RowRun {
     const undone = (await this.runHere()).kind === 'blocked' ? 'were not undone' : 'were undone';
     const message = `The row cannot continue as a task, and its steps ${undone}: ${problem.message}`;
     this.end({ kind: 'failed', failure: { type: 'PlanInvalid' satisfies FailureType, message } });
+  }
+
+  /** An undone map never continues. A row that started again would repeat a compensation that a person has skipped. */
+  private settleUndone(): void {
+    if (this.log.state.mapped === undefined) this.requeue();
+    else this.end({ kind: 'failed', failure: CANCELLED });
   }
 
   /** A replaced worker may still be starting the task. That must not happen after the row has moved on. */
@@ -311,7 +318,7 @@ export class RowRun {
     if (!isReturned) {
       const outcome = outcomeOfTask(state);
       const isUndone = wasCancelled && outcome.kind === 'failed' && outcome.failure.type === 'Cancelled';
-      return isUndone ? this.requeue() : this.end({ ...outcome, task: this.id });
+      return isUndone ? this.settleUndone() : this.end({ ...outcome, task: this.id });
     }
     for (const step of recalls ? [] : Object.values(state.steps)) {
       if ('failure' in step && step.kind !== 'parked' && step.failure?.short !== undefined)

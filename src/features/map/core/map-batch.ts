@@ -16,7 +16,8 @@ export type UndoState =
   /** The batch or its undo has not ended. */
   | { readonly kind: 'running' }
   | { readonly kind: 'halfDone'; readonly progress: BatchProgress }
-  | { readonly kind: 'stopped' };
+  /** `skipped`: number of compensations that people have skipped before the completed rows are undone. */
+  | { readonly kind: 'stopped'; readonly skipped: number };
 
 export interface MapActivities {
   /** Stores the items as rows. Gives the same batch each time, so an undo needs no history of the batch. */

@@ -13,6 +13,7 @@ import { hasStepsToUndo } from '../../undo/client/task-undo';
 import { type MapActivities, type MapBatch, makeMapBatch } from '../core/map-batch';
 import { storeOutcomes } from '../storage/mapped-rows';
 import { loadItems, storeItems } from './store-items';
+import { RowState } from '../../batch/core/row-state';
 
 const HEARTBEAT_INTERVAL = 1000;
 
@@ -29,6 +30,15 @@ export function mapActivities(client: BatchClient): MapActivities {
       if (rows.some((row) => row.stays !== undefined || hasStepsToUndo(row.state))) return true;
     }
     return (await readerOf(map).countOpen()) > 0;
+  };
+  const countSkipped = async (map: MapBatch): Promise<number> => {
+    let skipped = 0;
+    for (let range = 0; range < map.batch.rangeCount; range += 1) {
+      for (const entries of (await readerOf(map).history(range)).entries.values())
+        skipped +=
+          new RowState(entries).state.compensations?.filter(({ kind }) => kind === 'skipped').length ?? 0;
+    }
+    return skipped;
   };
   async function* readEnded(map: MapBatch): AsyncGenerator<readonly EndedRow[]> {
     const reader = readerOf(map);
@@ -55,7 +65,9 @@ export function mapActivities(client: BatchClient): MapActivities {
       if ((await isRunning(map.id)) || (await isRunning(resumeId(map.id)))) return { kind: 'running' };
       const reader = readerOf(map);
       const progress = (await reader.countOpen()) > 0 ? await reader.undoProgress() : undefined;
-      return progress === undefined ? { kind: 'stopped' } : { kind: 'halfDone', progress };
+      return progress
+        ? { kind: 'halfDone', progress }
+        : { kind: 'stopped', skipped: await countSkipped(map) };
     }),
   };
 }

@@ -95,7 +95,7 @@ async function undoRows(map: MapBatch, startAgain: () => Promise<never>): Promis
     if (workflowInfo().continueAsNewSuggested) await startAgain();
     try {
       const state = await cadreReadUndoState(map);
-      if (state.kind === 'stopped') return await undoCompleted(map);
+      if (state.kind === 'stopped') return await undoCompleted(map, state.skipped);
       if (checks > 0) await sleep(backoff(checks, ...CHECK_INTERVALS), { summary: 'wait for the rows' });
       if (state.kind === 'halfDone') await undoHalfDone(map, state.progress);
     } catch (error) {
@@ -113,8 +113,12 @@ async function undoHalfDone({ id, batch }: MapBatch, progress: BatchProgress): P
   }
 }
 
-async function undoCompleted(map: MapBatch): Promise<MapOutcome> {
-  const { stuck = 0, usage } = await executeChild<typeof cadreUndoBatch>(UNDO_BATCH_WORKFLOW, {
+async function undoCompleted(map: MapBatch, skippedBefore: number): Promise<MapOutcome> {
+  const {
+    stuck = 0,
+    usage,
+    ...result
+  } = await executeChild<typeof cadreUndoBatch>(UNDO_BATCH_WORKFLOW, {
     workflowId: resumeId(map.id),
     args: [map],
     workflowIdReusePolicy: 'ALLOW_DUPLICATE',
@@ -123,7 +127,8 @@ async function undoCompleted(map: MapBatch): Promise<MapOutcome> {
     ...fairnessOf(map.batch),
   });
   const rows = { ...(await cadreCountRows(map, false)), ...omitUndefined({ spentOnUndo: usage }) };
-  if (stuck === 0) return { output: NO_OUTPUT, rows };
+  const skipped = skippedBefore + result.skipped;
+  if (stuck === 0) return { output: NO_OUTPUT, rows, ...(skipped === 0 ? {} : { skipped }) };
   const message = `${countOf(stuck, 'row')} of the batch ${map.id} could not be undone, because the input is too large for a task. Undo the effects by hand, and skip this compensation`;
   return {
     output: NO_OUTPUT,

@@ -15,6 +15,7 @@ import {
   planned,
   reader,
   eachRow,
+  stubborn,
   team,
   whose,
   writer,
@@ -113,6 +114,31 @@ test('a row waits for a person, and the task continues after the answer', async 
   await row.answer('ask', 'yes', await row.question('ask'));
   expect(await end(task)).toEqual([[{ row: 1, kind: 'completed', output: 'yes' }]]);
 });
+
+longTest(
+  'the task waits for failed compensations of its rows, and a person skips each once',
+  async () => {
+    eachRow.run = async (item, { call }) => {
+      await call(stubborn, item);
+      if (item === 'half') await Promise.all([call(mail, item), call(hang, item)]);
+    };
+    const task = await start(({ map }) => map(each, ['done', 'half'], { atOnce: 1 }));
+    await until(() => world.log.includes('half'));
+    await task.cancel();
+    for (const ending of ['.row-2', '.row-1.resume']) {
+      const find = async () => (await client().inbox()).find((item) => item.task.endsWith(ending));
+      await until(find);
+      await client()
+        .task((await find())?.task ?? '')
+        .resolve('stubborn', 'skip');
+    }
+    expect(await end(task)).toMatchObject({ type: 'Cancelled' });
+    expect((await task.describe()).state.compensations).toMatchObject([
+      { step: 'map', kind: 'skipped', failure: { message: '2 compensations of its rows failed' } },
+    ]);
+  },
+  240_000,
+);
 
 test('the undo of a completed task undoes its rows, and only the task may ask for it', async () => {
   const task = await start(({ map }) => map(booking, ['a', 'b']));
