@@ -4,6 +4,7 @@ import { ApplicationFailure } from '@temporalio/common';
 import { z } from 'zod';
 import { defineTask, step } from '../../../../src';
 import type { TaskHandle } from '../../../../src/assembly/task-handle';
+import { QUEUE_SIGNAL } from '../../../../src/core/names';
 import { opaqueName } from '../../../../src/core/opaque-names';
 import { queueId } from '../../../../src/core/task/queue';
 import type { TaskState } from '../../../../src/core/task/state';
@@ -185,6 +186,15 @@ test('a terminated holder blocks and is in the inbox until it is resumed', async
   expect(await end(resumed)).toMatchObject({ type: 'TerminatedBefore' });
   expect(log).toEqual(['a', 'undoing a', 'undone a', 'b']);
   expect(await blockingTasks()).toEqual([]);
+});
+
+test('a task that a full queue refuses fails with QueueFull', async () => {
+  const a = await hold('a');
+  const b = await join('b');
+  await workflowOf(b).signal(QUEUE_SIGNAL, { type: 'full' });
+  expect(await end(b)).toMatchObject({ type: 'QueueFull' });
+  await a.cancel();
+  await queueOf().result();
 });
 
 test('a terminated waiter is skipped', async () => {
