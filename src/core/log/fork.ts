@@ -93,7 +93,7 @@ export function forkOf(
     goal,
     ...omitUndefined({ generatedGoal, docs, options }),
     ...(options?.timeLimit === undefined ? {} : { deadline: now + options.timeLimit }),
-    ...omitUndefined({ budget: state.budget }),
+    ...omitUndefined({ budget: state.budget, mapped: state.mapped }),
     ...scopeOf(state),
     ...(state.queue && { queue: { key: state.queue.key } }),
     phase: { kind: 'running' },

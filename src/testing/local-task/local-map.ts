@@ -93,8 +93,9 @@ class LocalRows {
         else if (!signal.aborted) this.ended.push({ ...base, kind: 'failed', failure });
       }
     });
-    if (signal.aborted) return { ...this.report(false), cancelled: true };
-    if (this.failure !== undefined) return { ...this.report(true), failure: this.failure };
+    if (signal.aborted) return { ...this.report(true), cancelled: true };
+    if (this.failure !== undefined)
+      return { ...this.report(true), failure: { ...this.failure, began: true } };
     const parts = this.ended.length === 0 ? [] : [this.ended.sort((a, b) => a.row - b.row)];
     const value = await orAborted(storeOutcomes(dependencies.artifacts, parts), signal);
     return { ...this.report(true), output: { value } };

@@ -54,6 +54,15 @@ test('the rows are undone with the task', async () => {
   expect(world.log).toEqual(['a', 'b', 'undo c', 'undo b', 'undo a']);
 });
 
+test('rows that use up a budget of steps are undone', async () => {
+  const limited = run(({ map }) => map(booking, ['a', 'b'], { atOnce: 1 }), {
+    full: true,
+    budget: { steps: 1 },
+  });
+  await expect(limited).rejects.toMatchObject({ type: 'BudgetReached' });
+  expect(world.log).toEqual(['a', 'undo a']);
+});
+
 test('the rows share the budget', async () => {
   const limited = run(({ map }) => map(writing, numbered(30), { atOnce: 1 }), {
     full: true,

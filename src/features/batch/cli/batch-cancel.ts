@@ -11,6 +11,7 @@ import type { Session } from '../../../cli/session';
 import { hasWorker, withWorker } from '../../../cli/with-worker';
 import { warnWithoutWorker } from '../../../cli/no-worker-warning';
 import { pollFor } from '../../../util/waiting';
+import { refuseMapped } from '../client/refuse-mapped';
 
 /** Longest wait for the stop, and the time between two checks, in ms. */
 const STOP_WAIT = 15_000;
@@ -24,6 +25,7 @@ export async function cancelBatch(
 ): Promise<number> {
   const { id } = batch;
   let status = await batch.status();
+  if (undo) refuseMapped(id, status.mappedBy);
   // A batch of f890a82 could complete before the tasks of its rows.
   const cancelRequested = status.status === 'running' || (status.status === 'completed' && status.tasks > 0);
   if (cancelRequested) {

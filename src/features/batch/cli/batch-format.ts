@@ -37,6 +37,7 @@ export async function showBatch(
       `${endedRows(status).toLocaleString('en-US')} of ${status.rows.toLocaleString('en-US')} have ended`,
     ],
     ...(batch.tenant === undefined ? [] : [['tenant', batch.tenant]]),
+    ...(status.mappedBy === undefined ? [] : [['map of', status.mappedBy]]),
     ['failed', String(status.failed)],
     ...(evaluation === undefined ? [] : [['score', formatScore(evaluation)]]),
     ...(status.lastFailure === undefined

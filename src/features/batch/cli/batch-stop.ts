@@ -24,6 +24,12 @@ export function writeStop(
       : `${output.paint('red', '✗')} The batch has stopped. ${failure.type}: ${failure.message}`,
   );
   output.line(`  ${count(rows, 'row')}: ${formatRows(batch)}`);
+  if (batch.mappedBy !== undefined) {
+    output.line(
+      `  → npx --no-install cadre show ${batch.mappedBy}  shows the task that continues or undoes it`,
+    );
+    return;
+  }
   writeHalfDone(id, halfDone, output);
   output.line(`  → ${continueAdvice(failure)}`);
 }

@@ -33,6 +33,7 @@ import { type BatchTotals, NO_ROWS } from '../../../core/rows';
 import { readThroughOutage } from './read-through-outage';
 import { findUndo } from '../../../client/task/undo-status';
 import type { UndoStatus } from '../../../core/task/take-back';
+import { refuseMapped } from './refuse-mapped';
 
 /** The result of one row. */
 export type RowResult = {
@@ -65,6 +66,8 @@ export interface BatchStatus extends BatchTotals {
   readonly failure?: FailureInfo;
   /** Present if the batch has stopped at its `limit`. */
   readonly paused?: PausedBatch;
+  /** Present if the batch is a step of `map`: the id of its task. */
+  readonly mappedBy?: string;
   /** The changes of the last update, if there was one. */
   readonly changes?: RowChanges;
 }
@@ -203,7 +206,7 @@ export class BatchHandle implements AsyncIterable<RowResult> {
       usage,
       rows,
       status,
-      ...omitUndefined({ lastFailure: problem, failure, paused, changes, undo }),
+      ...omitUndefined({ lastFailure: problem, failure, paused, changes, undo, mappedBy: input.mapped?.by }),
     };
   }
 
@@ -215,6 +218,7 @@ export class BatchHandle implements AsyncIterable<RowResult> {
   cancel(options: { readonly undo: true }): Promise<UndoReport>;
   cancel(options?: { readonly undo?: boolean }): Promise<void>;
   async cancel({ undo = false }: { readonly undo?: boolean } = {}): Promise<UndoReport | void> {
+    if (undo) refuseMapped(this.id, this.input.mapped?.by);
     await this.workflow.cancel();
     if (this.input.version === 1) await this.cancelOldTasks();
     if (!undo) return undefined;

@@ -20,7 +20,7 @@ import { countOf } from '../../../core/count-of';
 import { type MapOutcome, type MapRequest, mapBatchId } from '../../../core/delegation/map';
 import type { Envelope } from '../../../core/envelope';
 import { failureInfo } from '../../../core/failure-info';
-import type { FailureInfo, FailureType } from '../../../core/failures';
+import { type FailureInfo, type FailureType, CadreError } from '../../../core/failures';
 import {
   BATCH_MEMO,
   BATCH_WORKFLOW,
@@ -62,7 +62,7 @@ export function cadreMap(envelope: Envelope, request: MapRequest): Promise<MapOu
     }
     return envelope.kind === 'act'
       ? runRows(map, whole)
-      : undoRows(map, () => continueAsNew(envelope, request));
+      : undoRows(map, request, () => continueAsNew(envelope, request));
   });
 }
 
@@ -72,8 +72,10 @@ async function runRows(map: MapBatch, whole: CancellationScope): Promise<MapOutc
     const [output, rows] = await Promise.all([cadreCollectRows(map), cadreCountRows(map, true)]);
     return { output, rows };
   } catch (error) {
-    const failure = failureOf(error);
-    const rows = await cadreCountRows(map, failure.short !== undefined);
+    // The failure of one row may say that its step never began. Other rows have.
+    const failure = { ...failureOf(error), began: true } as const;
+    // After a budget or a cancellation, the batch has waited for its ranges.
+    const rows = await cadreCountRows(map, failure.short !== undefined || isCancellation(error));
     return { output: NO_OUTPUT, rows, ...(whole.consideredCancelled ? { cancelled: true } : { failure }) };
   }
 }
@@ -90,11 +92,16 @@ async function runWhenFree(map: MapBatch): Promise<void> {
   }
 }
 
-async function undoRows(map: MapBatch, startAgain: () => Promise<never>): Promise<MapOutcome> {
+async function undoRows(
+  map: MapBatch,
+  { outcome }: MapRequest,
+  startAgain: () => Promise<never>,
+): Promise<MapOutcome> {
   for (let checks = 0; ; checks += 1) {
     if (workflowInfo().continueAsNewSuggested) await startAgain();
     try {
       const state = await cadreReadUndoState(map);
+      if (state.kind === 'stopped' && outcome === 'completed') await checkStored(map);
       if (state.kind === 'stopped') return await undoCompleted(map, state.skipped);
       if (checks > 0) await sleep(backoff(checks, ...CHECK_INTERVALS), { summary: 'wait for the rows' });
       if (state.kind === 'halfDone') await undoHalfDone(map, state.progress);
@@ -104,11 +111,23 @@ async function undoRows(map: MapBatch, startAgain: () => Promise<never>): Promis
   }
 }
 
+/** Throws ArtifactMissing if rows of a completed map are gone. The undo would otherwise succeed without them. */
+async function checkStored(map: MapBatch): Promise<void> {
+  const { completed, failed } = await cadreCountRows(map, false);
+  const missing = map.batch.rowCount - completed - failed;
+  if (missing > 0)
+    throw new CadreError(
+      'ArtifactMissing',
+      `The artifact store lacks ${countOf(missing, 'row')} of the batch ${map.id}. Restore its records, or undo the effects by hand and skip this compensation`,
+    );
+}
+
 async function undoHalfDone({ id, batch }: MapBatch, progress: BatchProgress): Promise<void> {
   try {
     await runBatch({ id, batch: { ...batch, undo: true } }, progress);
   } catch (error) {
-    // Such a run never completes.
+    // Such a run never completes. If another one runs, the next check waits for it.
+    if (error instanceof WorkflowExecutionAlreadyStartedError) return;
     if (failureOf(error).type !== ('BatchStopped' satisfies FailureType)) throw error;
   }
 }

@@ -13,10 +13,11 @@ import { mapConcurrently } from '../../../util/map-concurrently';
 import { BatchReader } from '../../batch/client/batch-reader';
 import { type BatchInput, batchRoot, undoneRecord } from '../../batch/core/batch';
 import { RowState } from '../../batch/core/row-state';
-import { type StayReason, Tally, type UndoItem, type UndoPreview } from '../core/preview';
+import { type StayReason, Tally, type UndoItem, type UndoPreview, type UndoEffects } from '../core/preview';
 import type { UndoBatchInput, UndoRangeRequest } from '../core/undo-range';
 import { undoRefused } from './refusal';
 import { fitsTask, hasStepsToUndo, previewState } from './task-undo';
+import { refuseMapped } from '../../batch/client/refuse-mapped';
 
 /** A row that has completed. `stays`: the reason why none of its steps can be undone. */
 export type CompletedRow = { readonly row: number } & (
@@ -32,7 +33,24 @@ export async function previewBatch(
   found: WorkflowExecutionDescription,
 ): Promise<UndoPreview> {
   const input = await readStopped(source, found);
-  const { id, batch } = input;
+  const { id } = input;
+  const { undoes, stays } = await previewRows(source, input);
+  if (undoes.length === 0) {
+    const isPastPivot = stays.some(({ reason }) => reason === 'pivot');
+    throw undoRefused(
+      id,
+      isPastPivot
+        ? 'its rows have passed their pivot, the point of no return'
+        : 'no completed row has a step with `compensate`',
+    );
+  }
+  const isDone = (await findUndo(source.temporal, id))?.status === 'done';
+  return { id, undoes: isDone ? [] : undoes, stays: stays, forks: [] };
+}
+
+/** Counts the effects of the completed rows. */
+export async function previewRows(source: TaskSource, input: UndoBatchInput): Promise<UndoEffects> {
+  const { batch } = input;
   const undoes = new Tally<UndoItem>();
   const stays = new Tally<UndoPreview['stays'][number]>();
   const ofAllRows = <Item extends UndoItem>({ step: _step, ...item }: Item): Omit<Item, 'step'> => item;
@@ -51,17 +69,7 @@ export async function previewBatch(
       },
     );
   }
-  if (undoes.list().length === 0) {
-    const isPastPivot = stays.list().some(({ reason }) => reason === 'pivot');
-    throw undoRefused(
-      id,
-      isPastPivot
-        ? 'its rows have passed their pivot, the point of no return'
-        : 'no completed row has a step with `compensate`',
-    );
-  }
-  const isDone = (await findUndo(source.temporal, id))?.status === 'done';
-  return { id, undoes: isDone ? [] : undoes.list(), stays: stays.list(), forks: [] };
+  return { undoes: undoes.list(), stays: stays.list() };
 }
 
 /** Starts the undo, unless it runs or has completed. Returns its id. Throws UndoRefused. */
@@ -121,8 +129,7 @@ async function readStopped(
   { workflowId: id, status, memo }: WorkflowExecutionDescription,
 ): Promise<UndoBatchInput> {
   const batch = memo?.[BATCH_MEMO] as BatchInput;
-  if (batch.mapped !== undefined)
-    throw undoRefused(id, `it is a step of the task ${batch.mapped.by}. Undo or cancel that task`);
+  refuseMapped(id, batch.mapped?.by);
   const first = `Run \`cadre cancel ${id} --undo\` first`;
   if (status.name === 'RUNNING') throw undoRefused(id, `it has not ended. ${first}`);
   const open = await new BatchReader(temporal, artifacts, batchRoot(id, batch), batch).countOpen();

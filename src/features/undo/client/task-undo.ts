@@ -13,22 +13,27 @@ import { describeResumes, resumesEarlierRun, undoStatusOf } from '../../../clien
 import { sharedSteps } from '../../../client/saga/undone';
 import { executionStatus } from '../../../client/listing/execution-status';
 import type { TaskSource } from '../../../client/task/task-source';
-import { isDiscarded } from '../../../core/delegation/call-tree';
+import { isDiscarded, callStep } from '../../../core/delegation/call-tree';
 import { originalId, resumeId } from '../../../core/names';
 import type { Resume } from '../../../core/resume';
 import { readResume } from '../../../core/task/resume';
-import { type TaskState, actorOf, pivotPassed, stepState } from '../../../core/task/state';
+import { type TaskState, actorOf, pivotPassed, stepState, rootOfStep } from '../../../core/task/state';
 import { takenBackState } from '../../../core/task/take-back';
 import type { CallStore } from '../../../storage/call-places';
-import { Tally, type UndoItem, type UndoPreview } from '../core/preview';
+import { Tally, type UndoItem, type UndoPreview, type UndoEffects } from '../core/preview';
 import { undoRefused } from './refusal';
+import { mapBatchId } from '../../../core/delegation/map';
 
 type Execution = Parameters<typeof startResume>[1];
 
-/** Throws UndoRefused. For a task whose undo has begun, it lists the remaining steps. */
+/**
+ * Throws UndoRefused. For a task whose undo has begun, it lists the remaining steps. `previewMap` returns the effects in
+ * the batch of a map, or undefined if there is no such batch.
+ */
 export async function previewTask(
   { temporal, artifacts }: TaskSource,
   first: WorkflowExecutionDescription,
+  previewMap: (batch: string) => Promise<UndoEffects | undefined>,
 ): Promise<UndoPreview> {
   const id = first.workflowId;
   const last = await findLast(temporal, first);
@@ -44,7 +49,30 @@ export async function previewTask(
   const explained = stays.map((item) =>
     shared.has(item.step ?? '') ? { ...item, reason: 'shared' as const } : item,
   );
-  return { id, undoes, stays: explained, forks };
+  return { id, ...(await withRows(state, { undoes, stays: explained }, previewMap)), forks };
+}
+
+/** Replaces each map with the effects of its rows, under the id of its step. */
+async function withRows(
+  state: TaskState,
+  { undoes, stays }: UndoEffects,
+  previewMap: (batch: string) => Promise<UndoEffects | undefined>,
+): Promise<UndoEffects> {
+  const maps = new Map<string | undefined, UndoEffects>();
+  for (const { step = '' } of [...undoes, ...stays]) {
+    const map = callStep(state, step)?.map;
+    const rows = map && (await previewMap(mapBatchId(map, { root: rootOfStep(state, step), step })));
+    const inStep = <Item extends UndoItem>(item: Item): Item => ({ ...item, step });
+    if (rows !== undefined)
+      maps.set(step, { undoes: rows.undoes.map(inStep), stays: rows.stays.map(inStep) });
+  }
+  return {
+    undoes: undoes.flatMap((item) => maps.get(item.step)?.undoes ?? item),
+    stays: [
+      ...stays.filter(({ step }) => !maps.has(step)),
+      ...[...maps.values()].flatMap((rows) => rows.stays),
+    ],
+  };
 }
 
 /** Starts the undo, unless it has begun. Returns its id. Throws UndoRefused. */
@@ -74,10 +102,7 @@ export function hasStepsToUndo({ stack = [], compensations = [] }: TaskState): b
   return compensations.length < stack.length;
 }
 
-export async function previewState(
-  state: TaskState,
-  calls: CallStore,
-): Promise<Pick<UndoPreview, 'undoes' | 'stays'>> {
+export async function previewState(state: TaskState, calls: CallStore): Promise<UndoEffects> {
   const effects = await listEffects(state, calls);
   const itemOf = ({ name, step }: Omit<UndoItem, 'count'>): UndoItem => ({
     name,

@@ -8,14 +8,19 @@ import { parseRowId } from '../../../core/rows';
 import { idFolder } from '../../../storage/owner-folder';
 import { inputOfRun } from '../../batch/client/batch-workflow';
 import type { UndoPreview } from '../core/preview';
-import { previewBatch, undoBatch } from './batch-undo';
+import { previewBatch, undoBatch, previewRows } from './batch-undo';
 import { undoRefused } from './refusal';
 import { previewTask, undoTask } from './task-undo';
+import { BatchIndex } from '../../batch/client/batch-index';
 
 /** Throws TaskNotFound, UndoRefused. */
 export async function previewUndo(source: TaskSource, id: string): Promise<UndoPreview> {
   const found = await describeTarget(source, id);
-  return found.type === BATCH_WORKFLOW ? previewBatch(source, found) : previewTask(source, found);
+  if (found.type === BATCH_WORKFLOW) return previewBatch(source, found);
+  return previewTask(source, found, async (batch) => {
+    const known = await new BatchIndex({ ...source, cadre: found.taskQueue }).byId(batch);
+    return known && previewRows(source, { id: batch, batch: known.input });
+  });
 }
 
 /** Returns the id of the workflow that undoes `id`. Throws TaskNotFound, UndoRefused. */

@@ -8,6 +8,8 @@ export interface UndoPreview {
   readonly forks: readonly string[];
 }
 
+export type UndoEffects = Pick<UndoPreview, 'undoes' | 'stays'>;
+
 export interface UndoItem {
   /** Name of the agent or the tool. For rows that stay whole, the name of their task. */
   readonly name: string;

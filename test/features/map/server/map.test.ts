@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { type CadreError, defineTask } from '../../../../src';
 import type { TaskHandle } from '../../../../src/assembly/task-handle';
 import { modelOfFile } from '../../../models/scripted';
-import { book, broken, echo, hang, mail, origin, stepIs, useStage, world } from '../../../run/stage';
+import { book, broken, echo, hang, lead, mail, origin, stepIs, useStage, world } from '../../../run/stage';
 import { longTest } from '../../../support/long';
 import {
   booking,
@@ -21,6 +21,8 @@ import {
   writer,
   writing,
 } from '../team';
+import { batchFolder } from '../../../../src/features/batch/core/batch';
+import type { RunContext } from '../../../../src/activities/run/run-context';
 
 const model = modelOfFile();
 const { start, end, run, client, batchId } = useStage(team);
@@ -141,15 +143,41 @@ longTest(
 );
 
 test('the undo of a completed task undoes its rows, and only the task may ask for it', async () => {
-  const task = await start(({ map }) => map(booking, ['a', 'b']));
+  eachRow.run = (item, { call }) => call(echo, item);
+  const task = await start(async ({ map }) => [await map(booking, ['a', 'b']), await map(each, ['c'])]);
   await end(task);
+  expect(await task.previewUndo()).toMatchObject({
+    undoes: [{ name: 'book', step: 'map', count: 2 }],
+    stays: [{ name: 'echo', step: 'map-2', count: 1 }],
+  });
   const id = await batchOf(task);
+  await expect((await client().openBatch(id))?.cancel({ undo: true })).rejects.toThrow(
+    'is a step of the task',
+  );
   await expect(client().task(id).undo()).rejects.toThrow(`it is a step of the task ${task.id}`);
   await expect(client().batch({ id, task: 'book', rows: ['a', 'b'] })).rejects.toThrow(
     'is a step of the task',
   );
   await (await task.undo()).result();
   expect(world.log.sort()).toEqual(undone(['a', 'b']));
+});
+
+test('an undo fails if the records of the rows are gone', async () => {
+  const task = await start(({ map }) => map(booking, ['a']));
+  await end(task);
+  await client().artifacts.removeRecords?.(
+    batchFolder((await client().openBatch(await batchOf(task)))?.root ?? ''),
+  );
+  const undoing = client().task((await task.undo()).id);
+  const phase = async () => (await undoing.describe()).state.phase;
+  await until(async () => (await phase()).kind === 'needsAttention');
+  expect(await phase()).toMatchObject({ failure: { type: 'ArtifactMissing' } });
+  await undoing.resolve('map', 'skip');
+});
+
+test('rows that use up a budget of steps are undone', async () => {
+  const task = await start(({ map }) => map(booking, ['a', 'b'], { atOnce: 1 }), { budget: { steps: 1 } });
+  expect([await end(task), world.log]).toMatchObject([{ type: 'BudgetReached' }, ['a', 'undo a']]);
 });
 
 test('the resume of a terminated task undoes its rows', async () => {
@@ -171,6 +199,27 @@ test('rows share the budget, and a larger budget pays only for the rest', async 
   const resumed = await task.resume({ budget: { calls: 30 } });
   expect(await end(resumed)).toBe(30);
   expect([model.calls.length - before, (await resumed.cost()).total.calls]).toEqual([30, 30]);
+});
+
+test('a map that the budget of another step has stopped continues with a larger budget', async () => {
+  const before = model.calls.length;
+  const gate = { isOpen: false };
+  eachRow.run = async (item, { call }) => (await call(writer, item), call(lead, item, { compensate: false }));
+  world.lead = async (_item, { signal }) => {
+    world.log.push('paid');
+    while (!gate.isOpen) await delay(50, undefined, { signal });
+    return null;
+  };
+  const body = async ({ map, call, receive }: RunContext) =>
+    (await Promise.all([map(each, ['a']), receive('go').then(() => call(writer, 'more'))]))[0].completed;
+  const task = await start(body, { budget: { calls: 1 } });
+  await until(() => world.log.includes('paid'));
+  await task.send('go');
+  expect(await end(task)).toMatchObject({ type: 'BudgetReached' });
+  gate.isOpen = true;
+  expect([await end(await task.resume({ budget: { calls: 2 } })), model.calls.length - before]).toEqual([
+    1, 2,
+  ]);
 });
 
 test('the cost of the task has its rows, and the team counts each call once', async () => {
