@@ -7,17 +7,20 @@ import { type TaskState, mustComplete, isUnwinding, stepState } from '../task/st
 import { isDiscarded } from '../delegation/call-tree';
 import { withCallers, rewindCalls } from '../delegation/rewind';
 import { endingOf } from '../engine/ending';
+import { MAP_WORKFLOW } from '../names';
 
 /**
  * Returns the steps that a task in `state` has undone or will undo. If a person skipped a compensation, the
- * effect stays in place, so its step is not included.
+ * effect stays in place, so its step is not included. A skipped map is included, because its other rows were undone.
  */
 export function undoneSteps(state: TaskState): ReadonlySet<string> {
   const { stack = [], compensations = [], phase } = state;
   // The task that resumes a terminated task undoes its steps.
   const unwinds = isUnwinding(state) || (phase.kind === 'terminated' && !mustComplete(state));
   if (!unwinds) return new Set();
-  const skipped = compensations.filter(({ kind }) => kind === 'skipped').map(({ step }) => step);
+  const skipped = compensations
+    .filter(({ kind, agent }) => kind === 'skipped' && agent !== MAP_WORKFLOW)
+    .map(({ step }) => step);
   // A task that has its result undoes only the steps that it gave up.
   const completes =
     !state.takenBack &&

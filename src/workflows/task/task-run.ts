@@ -108,8 +108,8 @@ export class TaskRun {
       const reason = isOverdue ? timeLimitReached(this.state) : error;
       await unwind(this.task, this.humanInput, failureInfo(reason));
       if (this.state.locked) await giveLockBack(this.task);
-      if (this.state.queue) await this.queue.leave();
       await this.report(false);
+      if (this.state.queue) await this.queue.leave();
       const failure = endOf(this.task, reason);
       await this.endHook(() => outcomeOfError(failure));
       throw failure;
@@ -120,9 +120,10 @@ export class TaskRun {
     // Awaits nothing if there is nothing to do: each promise costs a workflow about 0.1 ms.
     if (this.state.stack !== undefined) await undoGivenUp(this.task, this.humanInput);
     if (this.state.locked) await giveLockBack(this.task);
-    if (this.state.queue) await this.queue.leave();
     const reporting = this.report(true);
     if (reporting !== undefined) await reporting;
+    // The next task may read what this one has saved.
+    if (this.state.queue) await this.queue.leave();
     for (const event of resultEvents(this.state)) this.task.record(event);
     this.task.record({ type: 'taskCompleted' });
     const result = resultOf(this.state);

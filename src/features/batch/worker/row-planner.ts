@@ -3,7 +3,7 @@ import { JUDGE_TASK } from '../../evaluation/core/judge-task';
 import { CadreError } from '../../../core/failures';
 import type { TaskEvent } from '../../../core/task/event';
 import { makeGoal } from '../../../core/task/input';
-import { stepNeeds, type Plan } from '../../../core/task/plan';
+import { stepNeeds, type Plan, validatePlan } from '../../../core/task/plan';
 import type { TaskState } from '../../../core/task/state';
 import type { AnyAgent } from '../../../activities/define-agent';
 import { checkedPolicies } from '../../../activities/pin';
@@ -36,8 +36,7 @@ export class RowPlanner {
     const task = taskNamed(this.tasks, name);
     const typed = fromTable ? typedRow(task, input, decimals, dateOrders) : input;
     const plan = await (task.run ? planFunction(task, typed, this.artifacts) : planOf(task, typed));
-    const pivot = mapped && plan.steps.find(({ kind }) => kind === 'pivot');
-    if (pivot !== undefined) throw pivotInRow(pivot);
+    if (mapped !== undefined && task.run === undefined) checkUndoable(plan);
     const policies = task.run ? {} : this.policiesOf(plan);
     const goal = { goal: makeGoal(name, typed), ...(version === 1 ? {} : { generatedGoal: true as const }) };
     return [
@@ -75,4 +74,11 @@ export class RowPlanner {
       `Expected \`task\` to be a task with \`run\` or \`plan\` (${own.join(', ') || 'there is none'}), got "${name}", which ${got}`,
     );
   }
+}
+
+/** Throws unless the row of a map can be undone later. Its undo is a task, so the limits of a task's plan apply. */
+function checkUndoable(plan: Plan): void {
+  const pivot = plan.steps.find(({ kind }) => kind === 'pivot');
+  if (pivot !== undefined) throw pivotInRow(pivot);
+  validatePlan(plan, undefined);
 }

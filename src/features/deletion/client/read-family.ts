@@ -91,7 +91,7 @@ export async function readFamily(
   }
   if (isCutOff !== undefined)
     throw refusal(
-      `${isCutOff} was terminated and has steps to undo. Run \`cadre saga resume ${isCutOff}\` first`,
+      `${isCutOff} was terminated and has steps to undo or a key to release. Run \`cadre saga resume ${isCutOff}\` first`,
     );
   return family;
 }

@@ -14,6 +14,8 @@ import { type MapActivities, type MapBatch, makeMapBatch } from '../core/map-bat
 import { storeOutcomes } from '../storage/mapped-rows';
 import { loadItems, storeItems } from './store-items';
 import { RowState } from '../../batch/core/row-state';
+import type { WorkflowExecutionDescription } from '@temporalio/client';
+import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../../core/policy';
 
 const HEARTBEAT_INTERVAL = 1000;
 
@@ -22,8 +24,8 @@ export function mapActivities(client: BatchClient): MapActivities {
   const copiesOf = (id: string): Copies => new Copies(artifacts, 'made', ownerOfBatch(client, id));
   const readerOf = ({ id, batch }: MapBatch): BatchReader =>
     new BatchReader(temporal, artifacts, batchRoot(id, batch), batch);
-  const isRunning = async (id: string): Promise<boolean> =>
-    (await temporal.workflow.getHandle(id).describe().catch(unlessNotFound))?.status.name === 'RUNNING';
+  const describe = (id: string): Promise<WorkflowExecutionDescription | undefined> =>
+    temporal.workflow.getHandle(id).describe().catch(unlessNotFound);
   const hasEffects = async (map: MapBatch): Promise<boolean> => {
     for (let range = 0; range < map.batch.rangeCount; range += 1) {
       const rows = await readCompletedRows(client, { ...map, range });
@@ -62,14 +64,26 @@ export function mapActivities(client: BatchClient): MapActivities {
       value: await storeOutcomes(copiesOf(map.id), readEnded(map)),
     })),
     cadreReadUndoState: withHeartbeats(async (map) => {
-      if ((await isRunning(map.id)) || (await isRunning(resumeId(map.id)))) return { kind: 'running' };
+      const [batch, undo] = await Promise.all([describe(map.id), describe(resumeId(map.id))]);
+      if (mayRun(batch) || undo?.status.name === 'RUNNING') return { kind: 'running' };
       const reader = readerOf(map);
-      const progress = (await reader.countOpen()) > 0 ? await reader.undoProgress() : undefined;
+      // A run that undoes also takes the journals from a worker that has missed the termination.
+      const isOpen = batch?.status.name === 'TERMINATED' || (await reader.countOpen()) > 0;
+      const progress = isOpen ? await reader.undoProgress() : undefined;
       return progress
         ? { kind: 'halfDone', progress }
         : { kind: 'stopped', skipped: await countSkipped(map) };
     }),
   };
+}
+
+/** The ranges of a terminated batch continue until their next heartbeat. */
+function mayRun(batch: WorkflowExecutionDescription | undefined): boolean {
+  const since = Date.now() - (batch?.closeTime?.getTime() ?? 0);
+  return (
+    batch?.status.name === 'RUNNING' ||
+    (batch?.status.name === 'TERMINATED' && since < DEFAULT_HEARTBEAT_TIMEOUT)
+  );
 }
 
 function withHeartbeats<Given extends unknown[], Result>(

@@ -293,6 +293,44 @@ test('an item that is too large fails the step before any row runs', async () =>
   expect(world.log).toEqual([]);
 });
 
+test('a row whose plan is too large for an undo fails before its effect', async () => {
+  const items = ['a', 'x'.repeat(400_000)];
+  expect(await run(async ({ map }) => (await map(planned, items, { atOnce: 1 })).failed)).toBe(1);
+  expect(world.log).toEqual(['a']);
+});
+
+longTest('rows that continue after their batch was terminated are undone', async () => {
+  let release = (): void => undefined;
+  const released = new Promise<void>((resolve) => (release = resolve));
+  world.lead = async (item) => (world.log.push('started'), await released, item);
+  eachRow.run = async (item, { call }) => (await call(lead, item, { compensate: false }), call(book, item));
+  const task = await start(({ map }) => map(each, numbered(5)));
+  await until(() => world.log.length === 5);
+  const { raw } = await client().temporal.workflow.getHandle(task.id).describe();
+  const id = raw.pendingChildren?.[0]?.workflowId?.replace(/\.map$/, '') ?? '';
+  await client().temporal.workflow.getHandle(id).terminate();
+  await stepIs(task, 'map', 'failed');
+  release();
+  expect(await end(task)).toMatchObject({ type: 'StepFailed' });
+  expect(
+    numbered(5).filter((item) => world.log.includes(item) && !world.log.includes(`undo ${item}`)),
+  ).toEqual([]);
+});
+
+longTest('a fork runs a map again, although the compensation of one row was skipped', async () => {
+  eachRow.run = (item, { call }) => call(item === 'a' ? stubborn : book, item);
+  const task = await start(async ({ map, call }) => (await map(each, ['a', 'b']), call(broken, 'c')));
+  const find = async () => (await client().inbox()).find((item) => item.task.endsWith('.row-1.resume'));
+  await until(find);
+  await client()
+    .task((await find())?.task ?? '')
+    .resolve('stubborn', 'skip');
+  await end(task);
+  world.isBroken = false;
+  await end(client().task((await client().fork(task.id)).id));
+  expect(world.log).toEqual(['b', 'undo c', 'undo b', 'b']);
+});
+
 test('a task that is not in the configuration is refused', async () => {
   const unlisted = defineTask({ name: 'unlisted', description: 'Works', input: z.string(), run: () => 1 });
   expect(messageOf(await run(({ map }) => map(unlisted, ['a'])))).toContain('list it in `tasks`');
