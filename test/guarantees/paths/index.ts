@@ -1,7 +1,8 @@
 import { batchRow } from './batches';
 import { inProcess } from './in-process';
+import { mappedRow } from './mapped';
 import type { Path } from './path';
-import { calledTask, delegation, namedTask, sagaFile, turn } from './tasks';
+import { calledTask, delegation, namedTask, queuedTask, sagaFile, turn } from './tasks';
 
 /** The rows that CI runs on the paths whose whole column is left to `npm run test:long`. */
 const shortRows = [
@@ -41,6 +42,13 @@ export const PATHS = {
     host: 'worker',
     open: (context) => batchRow(context, { asTask: true }),
   },
+  mapped: {
+    title: 'mapped row',
+    host: 'worker',
+    shortRows: ['Result', 'Cancel', 'Question', 'Budget of calls'],
+    open: mappedRow,
+  },
+  queued: { title: 'queued task', host: 'worker', shortRows: ['Result'], open: queuedTask },
   thread: { title: 'turn of a thread', host: 'worker', open: turn },
   lambda: {
     title: 'Lambda function',

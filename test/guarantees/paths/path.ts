@@ -38,6 +38,8 @@ export interface RunOptions extends TaskScope {
   readonly budget?: Budget;
   /** Runs the steps in a task with `sharesKnowledge`. Sagas and turns have none. */
   readonly sharesKnowledge?: true;
+  /** The key in the queue. Only the path `queued` has it. Default: a new key. */
+  readonly key?: string;
   /** A person's answers to approvals and questions, by step. The service logs each as `STEP answered`. */
   readonly answers?: Readonly<Record<string, string>>;
 }
@@ -64,11 +66,13 @@ export interface Run {
   resume(budget: Budget): Promise<Run>;
   /** Requests the undo of the completed steps. */
   undo(): Promise<UndoRun>;
+  /** Resolves when the task waits in its queue. Batches and `callTask` lack it. */
+  queued?(): Promise<void>;
   /** Replaces the turn's message with other steps. Only the path `thread` has it. */
   edit?(steps: readonly JobStep[], options: { readonly undo: boolean }): Promise<Run>;
 }
 
 /** The undo of completed steps. */
-export interface UndoRun extends Pick<Run, 'parked' | 'resolve'> {
+export interface UndoRun extends Pick<Run, 'parked' | 'resolve' | 'queued'> {
   result(): Promise<UndoResult>;
 }

@@ -5,6 +5,8 @@ import type { FailureInfo } from '../../../src';
 import { readSagaFile } from '../../../src/client/saga/saga-file';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
 import type { UndoResult } from '../../../src/core/task/take-back';
+import { until } from '../../support/cli';
+import { PATIENCE } from '../stage/service';
 import { type JobStep, nameTask } from '../team/job';
 import type { Outcome, PathContext, Run, RunOptions, Start, UndoRun } from './path';
 import { Person } from './person';
@@ -26,6 +28,16 @@ export function delegation(context: PathContext): Start {
 /** Starts a task whose `run` calls another task with the steps. */
 export function calledTask(context: PathContext): Start {
   return namedTask('nesting', { ...context, prefix: 'inner.' });
+}
+
+/** Starts a task with `queue`, and resolves when it has its place. */
+export function queuedTask(context: PathContext): Start {
+  const { client, cell } = context;
+  return async (steps, { answers, sharesKnowledge, key = randomUUID(), ...options } = {}) => {
+    const task = await client.start(nameTask('queued', sharesKnowledge), { cell, steps, key }, options);
+    for await (const { type } of task.events({ follow: true })) if (type.endsWith('queued')) break;
+    return follow(task, context, answers);
+  };
 }
 
 /** Sends the steps to a thread as JSON. Its agent calls them. */
@@ -84,6 +96,7 @@ async function follow<Result>(
     outcome: () => task.result().then((result) => ({ result: outputOf(result) }), outcomeOfError),
     cost: async () => (await task.cost()).total,
     cancel: () => task.cancel(),
+    queued: () => untilQueued(task),
     parked: (step) => person.asked(step, 'parked'),
     resolve: (step, how) => task.resolve(person.idOf(step), how, 'checked'),
     resume: async (budget) => follow(await task.resume({ budget }), context, {}, outputOf),
@@ -103,9 +116,14 @@ export function followUndo(
   const person = new Person(asking, context);
   return {
     result: () => undo.result(),
+    queued: () => untilQueued(undo),
     parked: (step) => person.asked(step, 'parked'),
     resolve: (step, how) => asking.resolve(person.idOf(step), how, 'checked'),
   };
+}
+
+function untilQueued(task: TaskHandle<unknown>): Promise<void> {
+  return until(async () => (await task.describe()).state.queue?.behind !== undefined, PATIENCE);
 }
 
 /** Returns the outcome of a task that has rejected with `error`. Throws unexpected errors. */

@@ -1,4 +1,4 @@
-import { type Guarantee, NO_CRASH, NO_EDIT, NO_PIVOT, step } from './guarantee';
+import { type Guarantee, NO_CRASH, NO_EDIT, NO_PIVOT, step, undone } from './guarantee';
 
 const except = NO_CRASH;
 
@@ -34,14 +34,14 @@ export const CRASHES: readonly Guarantee[] = [
     name: 'Requested undo after a crash',
     claim: 'The next worker continues the undo of a completed task, and repeats no finished compensation.',
     except,
-    async scenario({ start, service, fault }) {
+    async scenario({ start, service, fault, path }) {
       service.reply('b undo', 'hang');
       const run = await start(['a', 'b', 'c'].map((id) => step(id, 'booker')));
       expect(await run.outcome()).toEqual({ result: ['a', 'b', 'c'] });
       const undo = await run.undo();
       const { idempotencyKey } = await service.received('b undo');
       await fault();
-      expect(await undo.result()).toEqual({ undone: 3, skipped: 0 });
+      expect(await undo.result()).toEqual(undone(path, 3));
       expect(service.log).toEqual(['a act', 'b act', 'c act', 'c undo', 'b undo', 'b undo', 'a undo']);
       expect(await service.received('b undo', 2)).toMatchObject({ idempotencyKey });
     },

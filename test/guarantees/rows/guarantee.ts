@@ -1,4 +1,5 @@
 import type { CadreConfig } from '../../../src';
+import type { UndoResult } from '../../../src/core/task/take-back';
 import { PATH_IDS, type PathId } from '../paths';
 import type { PathContext, Start } from '../paths/path';
 import type { Sandboxes } from '../stage/sandboxes';
@@ -35,9 +36,9 @@ export interface ScenarioContext extends Pick<PathContext, 'cell' | 'client' | '
 }
 
 const DELEGATE = 'A delegate cannot be a pivot. Call the pivot from `run`.';
-const NESTED = 'A called task cannot have a pivot. Call the pivot from the outermost task.';
+const NESTED = 'A called task or a mapped row cannot have a pivot. Call the pivot from the outermost task.';
 /** The exception of the rows that need a pivot. */
-export const NO_PIVOT = { delegation: DELEGATE, thread: DELEGATE, nested: NESTED };
+export const NO_PIVOT = { delegation: DELEGATE, thread: DELEGATE, nested: NESTED, mapped: NESTED };
 
 /** The exception of the rows that undo a completed task. */
 export const NO_UNDO = { call: '`callTask` keeps no task that could be undone.' };
@@ -57,6 +58,11 @@ export const NO_EDIT = exceptAllBut(['thread'], 'Only a thread has messages to e
 /** Returns the exception of a row that applies only to `paths`. */
 export function exceptAllBut(paths: readonly PathId[], reason: string): Partial<Record<PathId, string>> {
   return Object.fromEntries(PATH_IDS.filter((id) => !paths.includes(id)).map((id) => [id, reason]));
+}
+
+/** Returns the result of an undo with this number of compensations. A map counts as one step of its task. */
+export function undone(path: PathId, count: number): UndoResult {
+  return { undone: path === 'mapped' ? 1 : count, skipped: 0 };
 }
 
 /** Returns a step for an agent of `team/agents.ts`. */

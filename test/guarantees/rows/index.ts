@@ -5,8 +5,10 @@ import { EDITS } from './edits';
 import { FRAMEWORKS } from './frameworks';
 import type { Guarantee } from './guarantee';
 import { HOOKS } from './hooks';
+import { MAPS, MAP_CRASHES } from './maps';
 import { MEMORY, MEMORY_CRASHES } from './memory';
 import { PEOPLE } from './people';
+import { QUEUES, QUEUE_CRASHES } from './queues';
 import { REQUESTED_UNDO } from './requested-undo';
 import { SHARING, SHARING_CRASHES } from './sharing';
 import { STALLS } from './stalls';
@@ -34,10 +36,14 @@ export const GUARANTEES: readonly Guarantee[] = [
   ...SHARING,
   ...MEMORY,
   ...THROTTLES,
+  ...MAPS,
+  ...QUEUES,
   ...CRASHES,
   ...WORKSPACE_CRASHES,
   ...SHARING_CRASHES,
   ...MEMORY_CRASHES,
   ...THROTTLE_CRASHES,
+  ...MAP_CRASHES,
+  ...QUEUE_CRASHES,
   ...STALLS,
 ];

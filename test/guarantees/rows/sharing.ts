@@ -73,7 +73,7 @@ export const SHARING: readonly Guarantee[] = [
   {
     name: 'Shared knowledge after a cancellation',
     claim: "The team keeps the changes of the completed steps, but not those of the aborted step's tools.",
-    except: { ...NO_SHARING, row: HALF_DONE, 'row-task': HALF_DONE },
+    except: { ...NO_SHARING, row: HALF_DONE, 'row-task': HALF_DONE, mapped: HALF_DONE },
     shortPaths: [],
     async scenario(context) {
       const { start, service } = context;

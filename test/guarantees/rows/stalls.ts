@@ -1,5 +1,7 @@
 import { type Guarantee, step } from './guarantee';
+import { NO_MAP, continuesMap } from './maps';
 import { savesAfterFault } from './memory';
+import { NO_QUEUE, keepsOrder } from './queues';
 import { NO_SHARING, sharesAfterFault } from './sharing';
 import { returnsPermit } from './throttles';
 import { continuesCommand } from './workspaces';
@@ -81,5 +83,21 @@ export const STALLS: readonly Guarantee[] = [
     except: NO_FREEZE,
     shortPaths: [],
     scenario: returnsPermit,
+  },
+  {
+    name: 'Map of a frozen worker',
+    claim: 'Another worker continues the map. It repeats no ended row and no effect of `once`.',
+    stall: 'frozen worker',
+    except: NO_MAP,
+    shortPaths: [],
+    scenario: continuesMap,
+  },
+  {
+    name: 'Queue of a frozen worker',
+    claim: 'Another worker continues the first task of a key. The others follow in order.',
+    stall: 'frozen worker',
+    except: NO_QUEUE,
+    shortPaths: [],
+    scenario: keepsOrder,
   },
 ];

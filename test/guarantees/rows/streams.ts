@@ -8,7 +8,12 @@ export const STREAMS: readonly Guarantee[] = [
   {
     name: 'Complete stream',
     claim: 'After a retry, `task.parts()` has each tool call, its result and the answer exactly once.',
-    except: { row: NO_ROWS, 'row-task': NO_ROWS, call: '`callTask` returns no task handle.' },
+    except: {
+      row: NO_ROWS,
+      'row-task': NO_ROWS,
+      mapped: NO_ROWS,
+      call: '`callTask` returns no task handle.',
+    },
     async scenario({ start, service, client }) {
       service.reply('a call 2', 'fail');
       const run = await start([step('a', 'writer'), step('b')]);

@@ -8,10 +8,12 @@ import {
   type DailyBudget,
   type ModelTool,
   defineAgent,
+  mappedRows,
   modelAgent,
+  readRows,
 } from 'cadre';
 import { z } from 'zod';
-import type { Job, StepInput } from './job';
+import type { Job, RowOutcome, StepInput } from './job';
 import { knowledgeAgents } from './knowledge-agents';
 import { send } from './send';
 import { workspaceAgents } from './workspace-agents';
@@ -181,6 +183,19 @@ export const agents: readonly AnyAgent[] = [
     input: z.string(),
     output: z.unknown(),
     act: (text, context) => callSteps(JSON.parse(text) as Job, context),
+  }),
+  defineAgent({
+    name: 'reader',
+    description: 'Returns the outcomes of a map',
+    input: mappedRows(),
+    output: z.unknown(),
+    async act(rows, { artifacts }) {
+      const outcomes: RowOutcome[] = [];
+      for await (const page of readRows(artifacts, rows))
+        for (const row of page)
+          outcomes.push(row.kind === 'completed' ? { result: row.output } : { failed: row.failure.type });
+      return outcomes;
+    },
   }),
   ...workspaceAgents,
   ...knowledgeAgents,
