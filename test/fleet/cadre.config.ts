@@ -11,8 +11,10 @@ import {
   defineConfig,
   defineTask,
   folder,
+  mappedRows,
   modelAgent,
   openFolder,
+  readRows,
 } from 'cadre';
 import { z } from 'zod';
 import { AT_ONCE, type Booking, type Job, type Part } from './program';
@@ -152,6 +154,24 @@ const inspector = defineAgent<Place & { workspace: StoredFolder }, null>({
   },
 });
 
+const reader = defineAgent({
+  name: 'reader',
+  description: 'Joins the outputs of a map. Fails like a row, unless that has failed on purpose',
+  input: mappedRows<string[]>(),
+  output: z.array(z.string()),
+  async act(rows, { artifacts }) {
+    const used: string[] = [];
+    for await (const page of readRows(artifacts, rows)) {
+      for (const one of page) {
+        if (one.kind === 'completed') used.push(...one.output);
+        else if (one.failure.type !== 'Refused')
+          throw ApplicationFailure.nonRetryable(one.failure.message, one.failure.type);
+      }
+    }
+    return used;
+  },
+});
+
 /** Runs a part, and returns the ids of the steps whose results it has used. */
 async function runPart(job: string, part: Part, context: RunContext): Promise<string[]> {
   const { call, sleep } = context;
@@ -166,6 +186,10 @@ async function runPart(job: string, part: Part, context: RunContext): Promise<st
     const { result, workspace } = await call(coder, `request:${job}/${id}`, { id });
     await call(inspector, { job, id, workspace }, { id: `${id}-tree` });
     return [result];
+  }
+  if (part.kind === 'map') {
+    const items = part.rows.map((parts) => ({ job, parts: parts.map(withoutCatch) }));
+    return call(reader, (await context.map(section, items, { id, atOnce: 3 })).rows);
   }
   if (part.kind === 'lead') return [await call(lead, { job, id, bookings: part.bookings }, { id })];
   // If a person skips the step, there is no output.
@@ -182,28 +206,38 @@ async function runPart(job: string, part: Part, context: RunContext): Promise<st
   }
 }
 
-async function runParts({ id, parts }: Pick<Job, 'id' | 'parts'>, context: RunContext): Promise<string[]> {
+function withoutCatch(part: Part): Part {
+  if (part.kind !== 'book') return part;
+  const { isCaught: _byMap, ...uncaught } = part;
+  return uncaught;
+}
+
+interface Section extends Pick<Job, 'parts'> {
+  readonly job: string;
+}
+
+async function runParts({ job, parts }: Section, context: RunContext): Promise<string[]> {
   const used: string[] = [];
-  for (const part of parts) used.push(...(await runPart(id, part, context)));
+  for (const part of parts) used.push(...(await runPart(job, part, context)));
   return used;
 }
 
 const section = defineTask({
   name: 'section',
-  description: 'Runs some parts of a program',
-  input: z.custom<Pick<Job, 'id' | 'parts'>>(),
+  description: 'Runs some parts of a program, or a row',
+  input: z.custom<Section>(),
   run: runParts,
 });
 
 const program = {
   description: 'Runs a random program',
   input: z.custom<Job>(),
-  async run({ id, parts, called }: Job, context: RunContext): Promise<string[]> {
-    if (called === undefined) return runParts({ id, parts }, context);
+  async run({ id: job, parts, called }: Job, context: RunContext): Promise<string[]> {
+    if (called === undefined) return runParts({ job, parts }, context);
     return [
-      ...(await runParts({ id, parts: parts.slice(0, called.from) }, context)),
-      ...(await context.call(section, { id, parts: parts.slice(called.from, called.to) })),
-      ...(await runParts({ id, parts: parts.slice(called.to) }, context)),
+      ...(await runParts({ job, parts: parts.slice(0, called.from) }, context)),
+      ...(await context.call(section, { job, parts: parts.slice(called.from, called.to) })),
+      ...(await runParts({ job, parts: parts.slice(called.to) }, context)),
     ];
   },
 };
@@ -211,11 +245,12 @@ const program = {
 export default defineConfig({
   cadre: 'fleet',
   embedded: false,
-  agents: [booker, throttled, payer, lead, desk, coder, inspector],
+  agents: [booker, throttled, payer, lead, desk, coder, inspector, reader],
   tasks: [
     section,
     defineTask({ name: 'program', ...program }),
     defineTask({ name: 'sharing-program', ...program, sharesKnowledge: true }),
+    defineTask({ name: 'queued-program', ...program, queue: ({ queue }) => queue?.key ?? '' }),
   ],
   onQuestion: async (event) => void (await post({ type: 'question', event })),
 });

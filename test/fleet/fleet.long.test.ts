@@ -16,7 +16,7 @@ import { FAULT_KINDS, Faults } from './faults';
 import { Machine } from './machine';
 import { type Ended, People } from './people';
 import { Programs } from './program';
-import { countAtLimit, countNotes, countTrees, countUndone, formatReport } from './report';
+import { countAtLimit, countNotes, countRows, countTrees, countUndone, formatReport } from './report';
 import { RULES } from './rules';
 import { World } from './world';
 
@@ -63,9 +63,11 @@ const USER_WAIT = 20_000;
   }, 3 * 3_600_000);
 
   afterAll(async () => {
-    if (KEEP !== undefined) await keepEvidence(KEEP);
+    // The servers must stop, also if the set-up has failed.
+    if (KEEP !== undefined)
+      await keepEvidence(KEEP).catch((error: Error) => process.stderr.write(`${error.stack}\n`));
     await Promise.all(machines.map((machine) => machine.close()));
-    await client.close();
+    await client?.close();
     await Promise.all([temporal.stop(), s3.close(), world.close()]);
   });
 
@@ -93,11 +95,13 @@ const USER_WAIT = 20_000;
 
   function violations(rule: (typeof RULES)[string], one: Ended) {
     const { throttled } = world;
+    const ahead = (one.job.queue?.after ?? []).map((id) => world.dossier(id));
     return rule({
       ended: one,
       dossier: world.dossier(one.job.id),
       faults: faults.past,
       completed,
+      ahead,
       throttled,
     });
   }
@@ -148,6 +152,11 @@ const USER_WAIT = 20_000;
   test('tasks call tasks, and the throttle reaches its limit', () => {
     expect(ended.filter(({ job, used }) => job.called && used)).not.toEqual([]);
     expect(countAtLimit(world)).toBeGreaterThan(0);
+  });
+
+  test('mapped rows are undone with their tasks, and tasks share a key', () => {
+    expect(countRows(ended, world).undone).toBeGreaterThan(0);
+    expect(ended.filter(({ job }) => job.queue?.after.length)).not.toEqual([]);
   });
 
   test('faults hit running steps', () => {

@@ -46,7 +46,7 @@ export class People {
     };
   }
 
-  /** Runs a task, or sends all messages of a thread without waiting for the answers. */
+  /** Starts the tasks or sends the messages in order, without waiting for their results in between. */
   async run(jobs: readonly Job[]): Promise<Ended[]> {
     const ended: Promise<Ended>[] = [];
     for (const job of jobs) {
@@ -102,16 +102,19 @@ export class People {
   }
 
   private async start(job: Job): Promise<TaskHandle<unknown>> {
-    const { id, turn, parts, calls, customer, sharesKnowledge } = job;
+    const { id, turn, parts, calls, customer, sharesKnowledge, queue } = job;
     const context = { user: { id }, customer };
     if (turn !== undefined) {
       const thread = this.client.thread(turn.thread, { agent: 'desk', context });
       return thread.send(`request:${id}/${(parts[0] as Chat).id}`, { id, ...turn.edit });
     }
     const options = { id, context, ...(calls === undefined ? {} : { budget: { calls } }) };
-    const name = sharesKnowledge ? 'sharing-program' : 'program';
+    const name = queue ? 'queued-program' : sharesKnowledge ? 'sharing-program' : 'program';
     await this.client.start(name, job, options).catch(ignore('TaskExists'));
-    return this.client.task(id);
+    const task = this.client.task(id);
+    // The next job starts when this one has its place, so that their order is known.
+    if (queue) for await (const { type } of task.events({ follow: true })) if (type.endsWith('queued')) break;
+    return task;
   }
 
   /** Undoes a completed job, or waits for the undo that its edit has started. */

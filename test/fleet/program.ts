@@ -15,7 +15,7 @@ export interface Booking {
   readonly isLarge?: true;
   /** Present if an agent with a throttle makes the booking. */
   readonly isThrottled?: true;
-  /** True if `run` catches the failure. */
+  /** True if `run` catches the failure, or if the booking is in a row that fails. Its task continues without it. */
   readonly isCaught?: true;
 }
 
@@ -48,6 +48,8 @@ export type Part =
   | { readonly kind: 'pay'; readonly id: string }
   /** An agent that delegates from code. */
   | { readonly kind: 'lead'; readonly id: string; readonly bookings: readonly Booking[] }
+  /** A `map`. The parts of each row run one after another. */
+  | { readonly kind: 'map'; readonly id: string; readonly rows: readonly (readonly (Booking | Chat)[])[] }
   | { readonly kind: 'sleep'; readonly id: string; readonly ms: number }
   | { readonly kind: 'all' | 'race'; readonly parts: readonly Part[] };
 
@@ -65,6 +67,8 @@ export interface Job {
   /** Present if the job is undone after it has completed: by its user, or by the edit that replaces it. */
   readonly undoneBy?: 'user' | 'edit';
   readonly turn?: Turn;
+  /** Present if the task has `queue`. `after`: the ids of the jobs that join the queue before it. */
+  readonly queue?: { readonly key: string; readonly after: readonly string[] };
 }
 
 export interface Turn {
@@ -79,6 +83,7 @@ export interface Turn {
 export function flatten(part: Part): (Part | Move)[] {
   if ('parts' in part) return [part, ...part.parts.flatMap(flatten)];
   if (part.kind === 'lead') return [part, ...part.bookings];
+  if (part.kind === 'map') return [part, ...part.rows.flat().flatMap(flatten)];
   if (!('moves' in part)) return [part];
   const delegated = part.moves.flatMap((move): readonly Part[] =>
     'bookings' in move ? move.bookings : 'helpers' in move ? move.helpers : [],
@@ -89,6 +94,11 @@ export function flatten(part: Part): (Part | Move)[] {
 /** Returns the ids of the notes in the parts, in order. */
 export function listNotes(parts: readonly Part[]): string[] {
   return parts.flatMap(flatten).flatMap((one) => (one.kind === 'note' ? [one.id] : []));
+}
+
+/** Returns the rows of all maps in the parts. */
+export function listRows(parts: readonly Part[]): (readonly (Booking | Chat)[])[] {
+  return parts.flatMap((part) => (part.kind === 'map' ? part.rows : []));
 }
 
 /** Returns the fact that a note saves. */
@@ -119,18 +129,30 @@ export class Programs {
   private jobs = 0;
   private ids = 0;
   private threads = 0;
+  private draws = 0;
 
   constructor(private readonly random: Random) {}
 
-  /** Returns one task, or the turns of one thread. */
+  /** Returns one task, the tasks of one queue, or the turns of one thread. */
   next(): Job[] {
+    if ((this.draws += 1) % 10 === 1) return this.queue();
     return this.chance(0.1) ? this.thread() : [this.task()];
   }
 
-  private task(): Job {
+  /** The tasks are short, because the last one waits for all others. */
+  private queue(): Job[] {
+    const jobs = this.several(2, 3, () => this.task({ isQueued: true }));
+    const ids = jobs.map(({ id }) => id);
+    return jobs.map((job, index) => ({
+      ...job,
+      queue: { key: `key${this.draws}`, after: ids.slice(0, index) },
+    }));
+  }
+
+  private task({ isQueued = false } = {}): Job {
     const id = this.jobId();
-    const middle = this.several(1, 3, () => this.part());
-    const hasNotes = this.chance(0.2);
+    const middle = this.several(1, isQueued ? 1 : 3, () => this.part());
+    const hasNotes = !isQueued && this.chance(0.2);
     const parts = hasNotes ? [this.notes(), ...middle, this.notes()] : middle;
     if (this.chance(0.25)) parts.push(this.failure());
     const needed = countCalls(parts);
@@ -139,7 +161,7 @@ export class Programs {
       parts,
       ...(this.chance(0.3) && { called: this.range(parts.length) }),
       customer: this.customer(),
-      ...(this.chance(hasNotes ? 0.8 : 0.3) && { sharesKnowledge: true }),
+      ...(!isQueued && this.chance(hasNotes ? 0.8 : 0.3) && { sharesKnowledge: true }),
       ...(this.chance(0.2) && { undoneBy: 'user' }),
     };
     if (needed === 0 || this.chance(0.6)) return job;
@@ -181,6 +203,7 @@ export class Programs {
       () => this.single(),
       () => ({ kind: 'all', parts: this.several(2, 3, () => this.single()) }),
       () => ({ kind: 'all', parts: this.several(2, 4, () => this.booking({ isThrottled: true })) }),
+      () => ({ kind: 'map', id: this.id(), rows: this.several(2, 4, () => this.row()) }),
       () => ({ kind: 'race', parts: [this.direct(), this.chance(0.5) ? this.direct() : this.sleep()] }),
     ])();
   }
@@ -196,6 +219,16 @@ export class Programs {
       () => this.chat(false),
       () => this.chat(false),
       () => this.code(),
+    ])();
+  }
+
+  private row(): (Booking | Chat)[] {
+    return this.random.oneOf<() => (Booking | Chat)[]>([
+      () => [this.direct()],
+      () => [this.direct(), this.direct()],
+      () => [this.direct(), this.direct({ approval: 'yes' })],
+      () => [this.direct(), { kind: 'chat', id: this.id(), moves: [{ kind: 'lookup' }] }],
+      () => [this.direct({ isCaught: true }), this.direct({ fails: this.when(), isCaught: true })],
     ])();
   }
 

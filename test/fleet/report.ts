@@ -1,8 +1,8 @@
 import { FAULT_KINDS, type Fault } from './faults';
 import type { Ended } from './people';
-import { AT_ONCE, type Job, listNotes } from './program';
+import { AT_ONCE, type Job, listNotes, listRows } from './program';
 import { listOpen } from './rules';
-import type { World } from './world';
+import type { Effect, World } from './world';
 
 /** Returns what a run of the fleet has done, as text. */
 export function formatReport(ended: readonly Ended[], faults: readonly Fault[], world: World): string {
@@ -15,6 +15,7 @@ export function formatReport(ended: readonly Ended[], faults: readonly Fault[], 
   const byUser = countUndone(ended, world, 'user');
   const byEdit = countUndone(ended, world, 'edit');
   const { saved, dropped, shared, shown } = countNotes(ended, world);
+  const mapped = countRows(ended, world);
   const rows = FAULT_KINDS.map((kind) => {
     const own = faults.filter((fault) => fault.kind === kind);
     const long = own.filter(({ start, end }) => end - start > 10_000);
@@ -29,7 +30,8 @@ export function formatReport(ended: readonly Ended[], faults: readonly Fault[], 
     `${ended.filter(({ job }) => job.turn?.edit).length} edits, which undid ${byEdit.jobs} turns with ${byEdit.effects} effects`,
     `${countTrees(ended, world)} workspaces compared with their commands`,
     `${saved} notes saved, ${dropped} dropped with their tasks; ${shared} tasks shared notes, ${shown} saw earlier facts`,
-    `${ended.filter(({ job }) => job.called).length} tasks with a called task`,
+    `${ended.filter(({ job }) => job.called).length} tasks with a called task, ${ended.filter(({ job }) => job.queue).length} in queues`,
+    `${mapped.done} mapped rows with effects, ${mapped.undone} of them undone with their tasks`,
     `${world.throttled.length} throttled calls, ${countAtLimit(world)} of which reached the limit`,
     `${calls.length} model calls, ${calls.length - new Set(calls).size} of them repeats`,
     '',
@@ -37,6 +39,18 @@ export function formatReport(ended: readonly Ended[], faults: readonly Fault[], 
       row.map((cell) => String(cell).padEnd(15)).join(''),
     ),
   ].join('\n');
+}
+
+/** Counts the mapped rows that had an effect and do not fail on purpose, and those of them that were undone. */
+export function countRows(ended: readonly Ended[], world: World): Readonly<Record<Effect['what'], number>> {
+  const total = { done: 0, undone: 0 };
+  for (const { job } of ended) {
+    const firsts = listRows(job.parts).flatMap(([first]) =>
+      first && !('isCaught' in first) ? [first.id] : [],
+    );
+    for (const { id, what } of world.dossier(job.id).effects) if (firsts.includes(id)) total[what] += 1;
+  }
+  return total;
 }
 
 /** Counts the throttled calls that took the last permit. */

@@ -10,6 +10,7 @@ import {
   flatten,
   formatFact,
   listNotes,
+  listRows,
   predictTree,
 } from './program';
 import type { Dossier, Seen, ThrottledCall } from './world';
@@ -26,6 +27,8 @@ export interface Evidence {
   readonly faults: readonly Fault[];
   /** The ids of all jobs that have completed. */
   readonly completed: ReadonlySet<string>;
+  /** The dossiers of the jobs that joined the queue before this one. */
+  readonly ahead: readonly Dossier[];
   /** The throttled calls of all jobs. */
   readonly throttled: readonly ThrottledCall[];
 }
@@ -60,7 +63,10 @@ export const RULES: Readonly<Record<string, (evidence: Evidence) => string[]>> =
       if (one.kind === 'notify' && used === undefined) return [];
       if (!isUndone && racers.includes(one as Part) && used?.includes(one.id) === false) return [];
       const succeeds =
-        used !== undefined && !('fails' in one) && !('approval' in one && one.approval === 'no');
+        used !== undefined &&
+        !('isCaught' in one) &&
+        !('fails' in one) &&
+        !('approval' in one && one.approval === 'no');
       const stays = succeeds && (!isUndone || one.kind === 'notify');
       const isInPlace = count(dossier, one.id, 'done') > count(dossier, one.id, 'undone');
       return isInPlace === stays ? [] : [`${one.id} is ${stays ? 'missing' : 'still in place'}`];
@@ -69,6 +75,7 @@ export const RULES: Readonly<Record<string, (evidence: Evidence) => string[]>> =
 
   'a result has the output of each step'({ ended: { job, used } }) {
     const pattern = (part: Part): string => {
+      if (part.kind === 'map') return part.rows.flat().map(pattern).join('');
       if (!('parts' in part)) return 'isCaught' in part ? '' : `${part.id},`;
       return `(${part.parts.map(pattern).join(part.kind === 'race' ? '|' : '')})`;
     };
@@ -134,15 +141,37 @@ export const RULES: Readonly<Record<string, (evidence: Evidence) => string[]>> =
     const position = (id: string): number =>
       job.parts.findIndex((part) => flatten(part).some((one) => 'id' in one && one.id === id));
     // The loser of a race runs at the same time as later parts, and is undone in parallel with them.
-    const undone = dossier.effects
-      .filter(({ id, what }) => what === 'undone' && job.parts[position(id)]?.kind !== 'race')
-      .map(({ id }) => id);
+    const all = listUndone(dossier).filter((id) => job.parts[position(id)]?.kind !== 'race');
+    // A row that fails is undone at once, before later parts run.
+    const failed = listRows(job.parts).flatMap((row) => row.filter((one) => 'isCaught' in one));
+    const undone = all.filter((id) => !failed.some((one) => one.id === id));
     // A task that completes undoes its caught failures itself. A requested undo then starts again at the last step.
     const caught = job.parts.flatMap(flatten).flatMap((one) => ('isCaught' in one ? [one.id] : []));
     const isOwn = (id: string): boolean => used === undefined || caught.includes(id);
     return [undone.filter(isOwn), undone.filter((id) => !isOwn(id))]
       .filter((ids) => ids.some((id, index) => position(id) > position(ids[index - 1] ?? id)))
       .map((ids) => ids.join());
+  },
+
+  'the effects of a row are undone in reverse order': ({ ended: { job }, dossier }) =>
+    listRows(job.parts).flatMap((row) => {
+      const undone = listUndone(dossier).filter((id) => row.some((one) => one.id === id));
+      const expected = row.map(({ id }) => id).filter((id) => undone.includes(id));
+      return isDeepStrictEqual(undone, expected.toReversed()) ? [] : [undone.join()];
+    }),
+
+  'a queued task has no effect before the tasks ahead of it have ended, with their undoing'({
+    dossier,
+    ahead,
+    completed,
+  }) {
+    const first = Math.min(...[...dossier.effects, ...dossier.calls].map(({ at }) => at));
+    return ahead.flatMap(({ job, effects }) => {
+      // Users request the undo of a completed task after all tasks of its key have ended.
+      const isRequested = completed.has(job.id) && job.undoneBy !== undefined;
+      const own = effects.filter(({ what }) => !isRequested || what === 'done');
+      return own.filter(({ at }) => at > first).map((effect) => JSON.stringify(effect));
+    });
   },
 
   'no effect happens before its approval': ({ ended: { job }, dossier }) =>
@@ -202,6 +231,11 @@ function predictCount({ parts, sharesKnowledge }: Job, note: string): number {
   const steps = parts.flatMap((part) => ('parts' in part ? part.parts : [part]));
   const earlier = sharesKnowledge ? listNotes(parts.slice(0, parts.findIndex(has))) : [];
   return earlier.length + listNotes(steps.filter(has)).indexOf(note);
+}
+
+/** Returns the ids of the undone effects, in order. */
+function listUndone({ effects }: Dossier): string[] {
+  return effects.filter(({ what }) => what === 'undone').map(({ id }) => id);
 }
 
 function count({ effects }: Dossier, id: string, what: string): number {
