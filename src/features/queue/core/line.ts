@@ -3,7 +3,7 @@
  *
  * 1. A ticket has one place. A task that resumes another one takes over its place.
  * 2. A holder is removed only by `leave`, so a terminated one blocks. A waiting task that has ended is dropped.
- * 3. Each task is told whom it waits for, and again if that changes.
+ * 3. Each task receives the id of the task ahead, and again if that changes.
  */
 import { isRecord } from '../../../core/json';
 import {
