@@ -204,7 +204,9 @@ test('rows share the budget, and a larger budget pays only for the rest', async 
 test('a map that the budget of another step has stopped continues with a larger budget', async () => {
   const before = model.calls.length;
   const gate = { isOpen: false };
-  eachRow.run = async (item, { call }) => (await call(writer, item), call(lead, item, { compensate: false }));
+  eachRow.run = async (item, { call }) => (
+    await call(writer, String(item)), call(lead, item, { compensate: false })
+  );
   world.lead = async (_item, { signal }) => {
     world.log.push('paid');
     while (!gate.isOpen) await delay(50, undefined, { signal });
