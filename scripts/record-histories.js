@@ -199,6 +199,24 @@ async function main() {
       return call({ name: 'learner' }, 4);
     },
   });
+  const mapping = defineTask({
+    name: 'mapping',
+    description: 'Maps rows of `chain`, and then calls the agent `last`',
+    input: z.object({ rows: z.array(z.unknown()), last: z.string() }),
+    async run({ rows, last }, { call, map }) {
+      return call({ name: last }, await map(chain, rows, { atOnce: 1 }));
+    },
+  });
+  const queued = defineTask({
+    name: 'queued',
+    description: 'Books in its turn, and then calls the agent that its input names',
+    input: z.string(),
+    queue: () => 'customer',
+    async run(name, { call }) {
+      await call({ name: 'undoable' }, 1);
+      return call({ name }, 2);
+    },
+  });
   const section = defineTask({
     name: 'section',
     description: 'Books, sleeps, and calls the agent that its input names',
@@ -427,7 +445,7 @@ async function main() {
     const worker = await CadreWorker.create({
       connection,
       agents,
-      tasks: [chain, count, twice, learning, section, ...runs],
+      tasks: [chain, count, twice, learning, mapping, queued, section, ...runs],
       artifacts,
     });
     mkdirSync(FOLDER, { recursive: true });
@@ -449,6 +467,8 @@ async function main() {
       for (const [shape, row] of Object.entries(ROWS)) await recordRow(client, temporal, shape, row);
       await recordBatchWithTasks(client, temporal);
       await recordBatchStops(client, temporal);
+      await recordMaps(client, temporal);
+      await recordQueue(client, temporal);
     });
     // The worker adds the built workflows, and refuses a second copy of them from `src`.
     const source = readFileSync(join(ROOT, 'test', 'replay', 'own-saga.ts'), 'utf8');
@@ -775,6 +795,72 @@ async function recordBatchStops(client, temporal) {
   await writeEnded('batch-stopped');
   await batch.cancel({ undo: true });
   await writeEnded('batch-undone');
+}
+
+/**
+ * Records tasks with a `map`, and their children: one completes, one fails afterwards, and one is cancelled while a
+ * row runs.
+ */
+async function recordMaps(client, temporal) {
+  const rows = [{ names: ['caller', 'undoable'] }, { names: ['undoable', 'broken'] }];
+  const shapes = {
+    map: { rows, last: 'echo' },
+    'map-undone': { rows, last: 'broken' },
+    'map-cancelled': { rows: [{ names: ['undoable'] }, { names: ['undoable', 'slow'] }], last: 'echo' },
+  };
+  const { mapBatchId } = require('../dist/core/delegation/map');
+  for (const [shape, input] of Object.entries(shapes)) {
+    if (isRecorded(shape)) continue;
+    const task = await client.start('mapping', input, { id: shape, budget: { calls: 10 } });
+    const batch = mapBatchId({ task: 'chain' }, { root: (await task.describe()).state.root, step: 'map' });
+    if (shape === 'map-cancelled') {
+      while (!(await (await client.openBatch(batch))?.halfDone())?.some(({ row }) => row === 2))
+        await new Promise((resolve) => setTimeout(resolve, 50));
+      await task.cancel();
+    }
+    await writeRuns(task, temporal, shape);
+    const children = await readChildren(temporal, await temporal.workflow.getHandle(task.id).fetchHistory());
+    for (const [index, history] of children.entries()) write(`${shape}-child-${index + 1}`, history);
+    if (shape !== 'map-undone') continue;
+    write('map-row-undone', await temporal.workflow.getHandle(`${batch}.row-1.resume`).fetchHistory());
+  }
+}
+
+/** Returns the histories of all descendants of a workflow, each before its own children. */
+async function readChildren(temporal, { events }) {
+  const histories = [];
+  for (const event of events) {
+    const { workflowId, runId } = event.childWorkflowExecutionStartedEventAttributes?.workflowExecution ?? {};
+    if (workflowId === undefined) continue;
+    const history = await temporal.workflow.getHandle(workflowId, runId).fetchHistory();
+    histories.push(history, ...(await readChildren(temporal, history)));
+  }
+  return histories;
+}
+
+/** Records a queue and its tasks: a holder that is undone, a waiter that is cancelled, and one that gets its turn. */
+async function recordQueue(client, temporal) {
+  if (isRecorded('queue')) return;
+  const { queueId } = require('../dist/core/task/queue');
+  const enqueue = async (id, name) => {
+    const task = await client.start('queued', name, { id });
+    for await (const { type } of task.events({ follow: true })) if (type.endsWith('queued')) break;
+    return task;
+  };
+  const holder = await enqueue('queue-held', 'slow');
+  const left = await enqueue('queue-left', 'echo');
+  const waiter = await enqueue('queue-waited', 'echo');
+  const { key } = (await holder.describe()).state.queue;
+  while ((await holder.describe()).state.steps.slow === undefined)
+    await new Promise((resolve) => setTimeout(resolve, 50));
+  for (const task of [left, holder]) {
+    await task.cancel();
+    await writeRuns(task, temporal, task.id);
+  }
+  await writeRuns(waiter, temporal, waiter.id);
+  const queue = temporal.workflow.getHandle(queueId(client.cadre, key));
+  await queue.result();
+  write('queue', await queue.fetchHistory());
 }
 
 /** Records a task whose worker encrypts, so that its ids are hashed. The payloads are stored decrypted. */

@@ -1,7 +1,7 @@
 // Replays every recorded history with the built workflows. A change that would break a running task fails
 // here.
 import { readFileSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { Worker } from '@temporalio/worker';
 import { DeterminismViolationError } from '@temporalio/workflow';
 import { PREBUILT_BUNDLE } from '../../src/workers/build-id';
@@ -28,9 +28,10 @@ beforeAll(async () => {
     [options, files.filter((file) => !isOwn(file))],
     [own, files.filter(isOwn)],
   ] as const) {
-    const histories = group.map((file) => ({ workflowId: file, history: read(file) }));
+    // The id of a map's child workflow depends on the id of its task, which is the name of the file.
+    const histories = group.map((file) => ({ workflowId: basename(file, '.json'), history: read(file) }));
     for await (const { workflowId, error } of Worker.runReplayHistories(as, histories)) {
-      errors.set(workflowId, error);
+      errors.set(`${workflowId}.json`, error);
     }
   }
 });
@@ -81,6 +82,13 @@ test('there is a recording for every kind of workflow', () => {
       'local',
       'lock',
       'main-job',
+      'map',
+      'map-cancelled',
+      'map-cancelled-child',
+      'map-child',
+      'map-row-undone',
+      'map-undone',
+      'map-undone-child',
       'named-task',
       'opaque-ids',
       'own-saga',
@@ -89,6 +97,10 @@ test('there is a recording for every kind of workflow', () => {
       'own-saga-task',
       'plan-refused',
       'planner-retried',
+      'queue',
+      'queue-held',
+      'queue-left',
+      'queue-waited',
       'reassigned',
       'refused',
       'retried',
