@@ -80,7 +80,7 @@ export const THROTTLES: readonly Guarantee[] = [
   },
   {
     name: 'Throttle after a cancellation',
-    claim: 'A waiting step never starts, and is not undone. A running step returns its permit.',
+    claim: 'A step that waits on a timer never starts, and is not undone. A running step returns its permit.',
     except,
     shortPaths: [],
     async scenario(context) {
