@@ -24,10 +24,13 @@ describe('withFileLock', () => {
   test('lets the second caller in when the first is done, and reports the wait', async () => {
     const order: string[] = [];
     const { opened, open } = gate();
+    const locked = gate();
     const first = withFileLock(path, {}, async () => {
+      locked.open();
       await opened;
       order.push('first');
     });
+    await locked.opened;
     const waiting = gate();
     const second = withFileLock(path, { onWait: waiting.open }, async () => {
       order.push('second');
