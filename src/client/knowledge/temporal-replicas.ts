@@ -53,6 +53,8 @@ const JOINING_INTERVAL = 20;
  * busy machine.
  */
 const WORKFLOW_TASK_TIMEOUT = 5000;
+/** A step must see what earlier tasks have saved, so its wait outlasts a busy or dead worker. */
+const STEP_SETTLING = { interval: 100, timeLimit: 2 * WORKFLOW_TASK_TIMEOUT };
 
 /** Reads the replicas of one cadre, and sends them messages. */
 export class TemporalReplicas implements Replicas {
@@ -96,7 +98,7 @@ export class TemporalReplicas implements Replicas {
   }
 
   async read(member: Member): Promise<KnowledgePart> {
-    const found = await this.look(member);
+    const found = toFound(await this.projectAfterEarlierMessages(member));
     // A replica that was started again by another one has no knowledge at first.
     if (found !== undefined && !found.state.left && !found.run.searching) return knowledgePart(found.state);
     await this.ensure(member);
@@ -200,12 +202,21 @@ export class TemporalReplicas implements Replicas {
   private async look(member: Member): Promise<Found | undefined> {
     const projection = await pollFor(
       () => this.project(member),
-      (one) => one?.state === undefined || one.hasEnded || !one.isBusy,
+      (one) => !hasMessages(one),
       { interval: SETTLING_INTERVAL, timeLimit: SETTLING_TIME_LIMIT },
     );
-    if (projection?.state === undefined || projection.hasEnded) return undefined;
-    const { isBusy: busy, isSearching: searching, historyLength, takenAt: at } = projection;
-    return { state: projection.state, busy, at, run: { searching, historyLength } };
+    return toFound(projection);
+  }
+
+  /** Waits until `member` has processed the messages that were sent before this call, but not later ones. */
+  private projectAfterEarlierMessages(member: Member): Promise<AgentProjection | undefined> {
+    let lastTaskStart: number | undefined;
+    const hasProcessed = (one: AgentProjection | undefined): boolean => {
+      if (one === undefined || !hasMessages(one)) return true;
+      lastTaskStart ??= one.lastTaskStart;
+      return one.takenAt > lastTaskStart;
+    };
+    return pollFor(() => this.project(member), hasProcessed, STEP_SETTLING);
   }
 
   /** Reads the current run, which starts with the state of the earlier runs. */
@@ -238,6 +249,17 @@ interface Found {
  * of the last workflow task that is included.
  */
 export type FoundPart = KnowledgePart & { readonly busy: boolean; readonly at: number };
+
+function hasMessages(projection: AgentProjection | undefined): boolean {
+  return projection?.state !== undefined && !projection.hasEnded && projection.isBusy;
+}
+
+/** Returns undefined if the replica does not run. */
+function toFound(projection: AgentProjection | undefined): Found | undefined {
+  if (projection?.state === undefined || projection.hasEnded) return undefined;
+  const { isBusy: busy, isSearching: searching, historyLength, takenAt: at } = projection;
+  return { state: projection.state, busy, at, run: { searching, historyLength } };
+}
 
 /** Returns the names of the replicas among `executions`, sorted. */
 function membersOf(executions: readonly WorkflowExecutionInfo[]): Member[] {

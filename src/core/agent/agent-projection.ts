@@ -68,6 +68,11 @@ export class AgentProjection {
     return this.lastTaken;
   }
 
+  /** The start of the last workflow task, completed or not. Any later task sees all messages sent so far. */
+  get lastTaskStart(): number {
+    return this.taskBegan;
+  }
+
   /** Number of events in the current run, up to the last fact. */
   get historyLength(): number {
     return this.length;
