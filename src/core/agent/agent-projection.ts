@@ -68,7 +68,10 @@ export class AgentProjection {
     return this.lastTaken;
   }
 
-  /** The start of the last workflow task, completed or not. Any later task sees all messages sent so far. */
+  /**
+   * The start of the last workflow task, completed or not. Any later task sees all messages sent so far.
+   * @internal
+   */
   get lastTaskStart(): number {
     return this.taskBegan;
   }
