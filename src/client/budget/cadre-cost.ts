@@ -91,23 +91,51 @@ export async function readCost(
   cadre: string,
   { by = 'agent', since }: CostOptions = {},
 ): Promise<CadreCost<CostKey>> {
-  const { withMemo, withoutMemo, withoutUsage } = await find(client, cadre, since);
+  const runs = listExecutions(client, { query: costQuery(cadre, since) });
+  return sumUsage(await readCadreUsage(client, runs), { by, ...omitUndefined({ since }) });
+}
+
+/** The fields of a listed workflow that decide its cost. */
+export type CostRun = Pick<ListedExecution, 'workflowId' | 'runId' | 'closeTime' | 'memo' | 'unreadable'> & {
+  readonly status: { readonly name: string };
+};
+
+/** Returns `run` without the fields that costs do not need. */
+export function toCostRun({ workflowId, runId, status, closeTime, memo = {}, unreadable }: CostRun): CostRun {
+  const fields = [USAGE_MEMO, BATCH_MEMO, HAND_OVER_MEMO, TENANT_MEMO, UNDO_MEMO].filter(
+    (name) => name in memo,
+  );
+  return {
+    workflowId,
+    runId,
+    status,
+    memo: Object.fromEntries(fields.map((name) => [name, memo[name]])),
+    ...omitUndefined({ closeTime, unreadable }),
+  };
+}
+
+/** The usage of all tasks that called models, before it is grouped. */
+export interface CadreUsage extends Pick<CadreCost, 'unread' | 'unreadable'> {
+  readonly tasks: readonly TaskUsage[];
+}
+
+/** Reads the usage of `runs`, which are in the server's order. `recall` may return an earlier result of `read`. */
+export async function readCadreUsage(
+  client: Client,
+  runs: AsyncIterable<CostRun> | Iterable<CostRun>,
+  recall = (_run: CostRun, read: () => Promise<TaskUsage>): Promise<TaskUsage> => read(),
+): Promise<CadreUsage> {
+  const { withMemo, withoutMemo, withoutUsage } = await find(runs);
   const reads = [
-    ...withMemo.map((one) => ({ id: one.workflowId, read: () => ofMemo(client, one) })),
+    ...withMemo.map((one) => ({ id: one.workflowId, read: () => recall(one, () => ofMemo(client, one)) })),
     ...withoutMemo
       .slice(0, HISTORIES_MAXIMUM)
-      .map((one) => ({ id: one.workflowId, read: () => ofHistory(client, one) })),
+      .map((one) => ({ id: one.workflowId, read: () => recall(one, () => ofHistory(client, one)) })),
   ];
   const { values, unreadable, error } = await readEachTask(reads, READ_AT_ONCE, ({ read }) => read());
   if (error !== undefined && values.length + withoutUsage === 0) throw error;
-  const tasks = values.filter(({ usage }) => usage.size > 0);
-  const costs = addCosts(tasks, by);
   return {
-    by,
-    ...omitUndefined({ since }),
-    costs,
-    total: totalCost(costs),
-    tasks: tasks.length,
+    tasks: values.filter(({ usage }) => usage.size > 0),
     unread: [
       ...withoutMemo.slice(HISTORIES_MAXIMUM).map(({ workflowId }) => workflowId),
       ...unreadable.map(({ id }) => id),
@@ -116,21 +144,29 @@ export async function readCost(
   };
 }
 
+export function sumUsage(
+  { tasks, ...missing }: CadreUsage,
+  options: Pick<CadreCost<CostKey>, 'by' | 'since'>,
+): CadreCost<CostKey> {
+  const costs = addCosts(tasks, options.by);
+  return { ...options, costs, total: totalCost(costs), tasks: tasks.length, ...missing };
+}
+
 interface Found {
   /** Executions with their usage in the memo, or with a memo that cannot be decoded. */
-  readonly withMemo: readonly ListedExecution[];
+  readonly withMemo: readonly CostRun[];
   /** Executions whose usage must be read from the history. */
-  readonly withoutMemo: readonly ListedExecution[];
+  readonly withoutMemo: readonly CostRun[];
   /** Number of executions that have ended without calling a model. */
   readonly withoutUsage: number;
 }
 
-async function find(client: Client, cadre: string, since: number | undefined): Promise<Found> {
-  const withMemo: ListedExecution[] = [];
-  const withoutMemo: ListedExecution[] = [];
+async function find(runs: AsyncIterable<CostRun> | Iterable<CostRun>): Promise<Found> {
+  const withMemo: CostRun[] = [];
+  const withoutMemo: CostRun[] = [];
   const resumes = new Set<string>();
   let withoutUsage = 0;
-  for await (const execution of listExecutions(client, { query: queryOf(cadre, since) })) {
+  for await (const execution of runs) {
     const { workflowId } = execution;
     // A batch counts the calls of its rows.
     if (execution.memo?.[HAND_OVER_MEMO] !== undefined) continue;
@@ -140,7 +176,7 @@ async function find(client: Client, cadre: string, since: number | undefined): P
     else if (executionStatus(execution) === 'running' || isCutOff(execution)) withoutMemo.push(execution);
     else withoutUsage += 1;
   }
-  const isResumed = (one: ListedExecution) => isCutOff(one) && resumes.has(resumeId(one.workflowId));
+  const isResumed = (one: CostRun) => isCutOff(one) && resumes.has(resumeId(one.workflowId));
   return {
     withMemo: withoutRepeatedBatches(withMemo),
     withoutMemo: withoutMemo.filter((one) => !isResumed(one)),
@@ -156,9 +192,9 @@ interface BatchMemo {
 }
 
 /** A batch that continues after a stop counts its earlier calls again, so keep only its run with the most calls. */
-function withoutRepeatedBatches(executions: readonly ListedExecution[]): ListedExecution[] {
-  const calls = (one: ListedExecution): number => totalOf([...(memoOf(one)?.values() ?? [])].flat()).calls;
-  const kept = new Map<string, ListedExecution>();
+function withoutRepeatedBatches(executions: readonly CostRun[]): CostRun[] {
+  const calls = (one: CostRun): number => totalOf([...(memoOf(one)?.values() ?? [])].flat()).calls;
+  const kept = new Map<string, CostRun>();
   for (const one of executions) {
     const batch = one.memo?.[BATCH_MEMO] as BatchMemo | undefined;
     const key = `${one.workflowId} ${batch === undefined ? one.runId : (batch.retries ?? 0)}`;
@@ -172,7 +208,7 @@ function withoutRepeatedBatches(executions: readonly ListedExecution[]): ListedE
  * Returns the visibility query for all workflows of the cadre that may have steps: tasks, sagas and your own
  * workflows.
  */
-function queryOf(cadre: string, since: number | undefined): string {
+export function costQuery(cadre: string, since?: number): string {
   const ended = since === undefined ? [] : [`CloseTime >= "${new Date(since).toISOString()}"`];
   return [
     `TaskQueue = "${taskQueue(cadre)}"`,
@@ -186,12 +222,12 @@ function memoOf({ memo }: { readonly memo?: Record<string, unknown> }): UsageByA
   return readUsageMemo(memo?.[USAGE_MEMO]);
 }
 
-function isCutOff(execution: ListedExecution): boolean {
+function isCutOff(execution: CostRun): boolean {
   const status = executionStatus(execution);
   return status === 'terminated' || status === 'timedOut';
 }
 
-async function ofMemo(client: Client, execution: ListedExecution): Promise<TaskUsage> {
+async function ofMemo(client: Client, execution: CostRun): Promise<TaskUsage> {
   const { memo = {}, unreadable } = execution;
   if (unreadable !== undefined) throw unreadable;
   const batch = memo[BATCH_MEMO] as BatchMemo | undefined;
@@ -202,7 +238,7 @@ async function ofMemo(client: Client, execution: ListedExecution): Promise<TaskU
 }
 
 /** Reads the last run, which starts with the usage of all earlier runs. */
-async function ofHistory(client: Client, execution: ListedExecution): Promise<TaskUsage> {
+async function ofHistory(client: Client, execution: CostRun): Promise<TaskUsage> {
   const { workflowId, runId } = execution;
   const runs = isCutOff(execution) ? { firstRunId: runId, lastRunId: runId } : { firstRunId: PRESENT_RUN };
   const projection = new TaskProjection();
@@ -221,7 +257,7 @@ async function ofHistory(client: Client, execution: ListedExecution): Promise<Ta
 
 async function newUsage(
   client: Client,
-  { workflowId, closeTime, memo }: ListedExecution,
+  { workflowId, closeTime, memo }: CostRun,
   usage: UsageByAgent,
 ): Promise<TaskUsage> {
   const day = (closeTime ?? new Date()).toISOString().slice(0, DAY_LENGTH);

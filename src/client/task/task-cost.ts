@@ -5,6 +5,7 @@ import { resumeId } from '../../core/names';
 import { type TaskState, isOpen } from '../../core/task/state';
 import {
   type UsageRecords,
+  readKey,
   recordsOf,
   unreportedUsage,
   usageRows,
@@ -93,13 +94,17 @@ export async function knownUsage(
       .catch((error: unknown) => (isUnreadable(error) ? Promise.reject(error) : undefined));
     return { key, ...records, ...omitUndefined({ usage }) };
   };
-  const all = await mapConcurrently(unreportedUsage(state), READ_AT_ONCE, read);
+  // No aggregator runs if the plan names the step of its result.
+  const mayHaveCalls = (key: string): boolean =>
+    state.plan?.result === undefined || readKey(key).kind !== 'aggregate';
+  const all = await mapConcurrently(unreportedUsage(state).filter(mayHaveCalls), READ_AT_ONCE, read);
   const has = (one: RecordedUsage): boolean =>
     calls(one.usage) > 0 && calls(one.usage) >= calls(told[one.key]);
   const found = all.filter(has);
   // If the store also lacks calls that the events contain, it is not the workers' store.
   const [known] = Object.keys(withoutMappedUsage(state).usage ?? {});
-  const other = found.length === 0 && known !== undefined && all.length > 0 && !has(await read(known));
+  const hasSteps = all.some((one) => one.of === 'step');
+  const other = found.length === 0 && known !== undefined && hasSteps && !has(await read(known));
   const unread = all.filter(
     (one) => one.of === 'step' && !has(one) && (other || one.usage === undefined || calls(told[one.key]) > 0),
   );

@@ -48,6 +48,7 @@ import { readScores } from './row-scores';
 import { storedValue } from './stored-value';
 import { taskFeed } from './task-feed';
 import { TaskSearch } from './task-search';
+import { TeamCost } from './team-cost';
 import { TeamThreads } from './team-threads';
 import { findUndo } from '../../../client/task/undo-status';
 import { withoutOwnerYet } from '../../../storage/copies/upload';
@@ -68,12 +69,14 @@ export interface TeamOptions {
 
 export class TeamApi implements PageApi {
   private readonly search: TaskSearch;
+  private readonly costs: TeamCost;
 
   constructor(
     private readonly client: CadreClient,
     private readonly options: TeamOptions,
   ) {
     this.search = new TaskSearch(client);
+    this.costs = new TeamCost(client.temporal, client.cadre);
   }
 
   async team(): Promise<TeamInfo> {
@@ -100,7 +103,7 @@ export class TeamApi implements PageApi {
   budgets: PageApi['budgets'] = ({ tasks }) =>
     new TemporalBudgets(this.client.temporal, this.client.cadre).latest(tasks);
   agents: PageApi['agents'] = () => this.client.agents.list();
-  cost: PageApi['cost'] = ({ by }) => this.client.cost({ by });
+  cost: PageApi['cost'] = ({ by }) => this.costs.read(by);
   pauseSchedule: PageApi['pauseSchedule'] = ({ task, paused }) =>
     this.client.schedules[paused ? 'pause' : 'resume'](task);
 
