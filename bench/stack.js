@@ -23,7 +23,7 @@ function withStack({ agents }, work) {
 }
 
 /**
- * Starts a server, runs `work({ address, version, temporal, folder })` and stops the server. `temporal` is a
+ * Starts a server, runs `work({ address, version, temporal, folder, pid })` and stops the server. `temporal` is a
  * Temporal client. `folder` is deleted with the server. `metricsPort` sets the port for the server's metrics.
  */
 async function withServer({ metricsPort }, work) {
@@ -33,7 +33,7 @@ async function withServer({ metricsPort }, work) {
   const { address, version } = server;
   const temporal = await connect({ address, namespace: 'default', configured: true }, 20_000);
   try {
-    return await work({ address, version, temporal, folder });
+    return await work({ address, version, temporal, folder, pid: server.pid });
   } finally {
     await temporal.connection.close();
     await server.stop();

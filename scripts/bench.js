@@ -22,6 +22,7 @@ const BENCHMARKS = {
   overhead: ['ten minutes', 'one minute'],
   growth: ['40 minutes', 'four minutes'],
   'long-agents': ['four minutes', 'one minute'],
+  'open-chats': ['four minutes', 'one minute'],
   thread: ['five minutes', 'half a minute'],
   'user-memory': ['four minutes', 'one minute'],
   workspaces: ['four minutes', 'one minute'],

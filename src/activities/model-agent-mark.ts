@@ -31,3 +31,14 @@ export function markDefaultSandbox<Agent extends object>(agent: Agent): Agent {
 export function usesDefaultSandbox(agent: object): boolean {
   return DEFAULT_SANDBOX in agent;
 }
+
+const WORKSPACE = Symbol.for('cadre.workspace');
+
+export function markWorkspace<Agent extends object>(agent: Agent): Agent {
+  return { ...agent, [WORKSPACE]: true };
+}
+
+/** Returns true if `agent` is a model agent with the option `workspace`. */
+export function hasWorkspace(agent: object): boolean {
+  return WORKSPACE in agent;
+}

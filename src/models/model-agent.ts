@@ -26,7 +26,7 @@ import { Delegation } from './delegation/delegation';
 import { isAgent, readDelegates } from './delegation/delegates';
 import { markParsed } from '../activities/attempt/parsed-values';
 import type { OutputOf } from '../activities/tasks/step';
-import { markDefaultSandbox, markModelAgent } from '../activities/model-agent-mark';
+import { markDefaultSandbox, markModelAgent, markWorkspace } from '../activities/model-agent-mark';
 import { Turn } from './thread/turn';
 import { holdsUntrusted } from '../util/untrusted';
 import { StepTranscript } from './loop/transcript';
@@ -250,7 +250,8 @@ export function modelAgent<Input, Output, Name extends string>(
   });
   const resolvedPolicy = { ...agent.resolvedPolicy, perCall: perCallLimits(policy) };
   const marked = withModel(markModelAgent({ ...agent, resolvedPolicy }), factory.option);
-  return space && !space.sandbox ? markDefaultSandbox(marked) : marked;
+  if (space === undefined) return marked;
+  return markWorkspace(space.sandbox ? marked : markDefaultSandbox(marked));
 }
 
 function warnOfUnused(name: string, definition: Record<string, unknown>): void {

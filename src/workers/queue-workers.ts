@@ -11,7 +11,8 @@ import { changesBundle } from './extensions/bundle-extensions';
 import { ownWorkflowBundle } from './own-bundle';
 import { workflowBundle } from './workflow-bundle';
 import { versioned } from './deployment';
-import { type CadreWorkerOptions, type Settled, CONCURRENCY } from './worker-options';
+import { slotOptions } from './slots/slot-options';
+import type { CadreWorkerOptions, Settled } from './worker-options';
 
 /** The activities of a worker, by name. */
 export interface WorkerActivities {
@@ -94,7 +95,7 @@ function commonOptions(options: Settled, queue: string): Server {
     taskQueue: queue,
     identity,
     ...versioned(options.deployment),
-    maxConcurrentActivityTaskExecutions: options.concurrency ?? CONCURRENCY,
+    ...slotOptions(options),
     // Parallel steps up to this number start on the worker of their workflow, without passing through the
     // server's queue. The SDK's default is 3.
     maxEagerActivityReservationsPerWorkflowTask: EAGER_MAXIMUM,

@@ -99,7 +99,11 @@ export interface CadreWorkerOptions extends Hooks, TemporalExtensions {
    * activities.
    */
   readonly activities?: object;
-  /** Maximum number of agents that run at once, per task queue. Default: 100. From 1 to 1,000. */
+  /**
+   * Maximum number of agents that run at once, per task queue. From 1 to 1,000. Default: up to 1,000 model
+   * agents, but only 100 other agents or agents with a workspace, and fewer while the event loop is late.
+   * With a `lifetime`, the default is 100.
+   */
   readonly concurrency?: number;
   /**
    * False: do not look for terminated tasks and stale locks when the worker starts, because something else

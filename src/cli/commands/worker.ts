@@ -29,7 +29,7 @@ import { metricsAddress } from '../../workers/telemetry/metrics-address';
 interface WorkerFlags extends CommonFlags {
   readonly role?: readonly Role[];
   readonly pool?: readonly string[];
-  readonly concurrency: number;
+  readonly concurrency?: number;
   readonly grace: number;
   readonly localLedger?: boolean;
   readonly deployment?: string;
@@ -54,9 +54,8 @@ export function workerCommand(program: Command, execute: Execute): void {
       )
       .option(
         '--concurrency <n>',
-        'maximum number of agents that run at once per queue, from 1 to 1,000',
+        'maximum number of agents that run at once per queue, from 1 to 1,000 (default: adapts to the load)',
         wholeNumber(1, 1000),
-        100,
       )
       .option(
         '--grace <seconds>',
@@ -106,9 +105,8 @@ async function serve(flags: WorkerFlags, output: Output): Promise<number> {
       ...workerOptions(config),
       artifacts: openArtifacts(),
       ledger: openLedger(),
-      ...omitUndefined({ deployment, metrics }),
+      ...omitUndefined({ deployment, metrics, concurrency: flags.concurrency }),
       localLedger: flags.localLedger === true,
-      concurrency: flags.concurrency,
       shutdownGrace: flags.grace * 1000,
       roles,
       ...(roles.includes('agents') ? { serve: serving } : {}),

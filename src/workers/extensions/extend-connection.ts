@@ -13,6 +13,7 @@ import { omitUndefined } from '../../core/omit-undefined';
 import { OPAQUE_IDS } from '../../core/opaque-names';
 import type { Keyring } from '../../storage/encryption/keyring';
 import type { TemporalExtensions, TemporalPlugin } from '../../storage/temporal-extensions';
+import { allowFixedSlots } from '../slots/slot-options';
 import { guardWorkflows } from './guard-workflows';
 import type { UnreadableActivities } from './unreadable-activities';
 
@@ -74,7 +75,7 @@ function converterPlugin({ cadre, keyring, unreadable, plugins = [] }: WorkerExt
       if (keyring !== undefined || options.dataConverter?.payloadCodecs?.length) telemetry.hasCodec = true;
       const hidesIds = keyring !== undefined && options.workflowBundle !== undefined;
       return {
-        ...options,
+        ...allowFixedSlots(options),
         dataConverter: loadConverter(options.dataConverter, keyring, electionId(cadre)),
         interceptors: {
           ...others,

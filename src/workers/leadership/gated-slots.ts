@@ -4,6 +4,7 @@ import type {
   SlotPermit,
   SlotReserveContext,
 } from '@temporalio/worker';
+import { SlotWaiters } from '../slots/slot-waiters';
 
 /**
  * Activity slots that can be closed, so that the worker stops polling. Closing does not abort a running poll,
@@ -13,14 +14,14 @@ export class GatedSlots implements CustomSlotSupplier<ActivitySlotInfo> {
   readonly type = 'custom';
   private isOpen = false;
   private reserved = 0;
-  private readonly waiting = new Set<() => void>();
+  private readonly waiters = new SlotWaiters();
 
   /** `maximum`: number of slots. */
   constructor(private readonly maximum: number) {}
 
   open(): void {
     this.isOpen = true;
-    this.wake();
+    this.waiters.wake();
   }
 
   close(): void {
@@ -28,13 +29,8 @@ export class GatedSlots implements CustomSlotSupplier<ActivitySlotInfo> {
   }
 
   /** Resolves when the worker may poll. Rejects if `signal` aborts before that. */
-  async reserveSlot(_context: SlotReserveContext, signal: AbortSignal): Promise<SlotPermit> {
-    for (;;) {
-      signal.throwIfAborted();
-      const permit = this.tryReserveSlot();
-      if (permit !== null) return permit;
-      await this.change(signal);
-    }
+  reserveSlot(_context: SlotReserveContext, signal: AbortSignal): Promise<SlotPermit> {
+    return this.waiters.waitFor(signal, () => this.tryReserveSlot());
   }
 
   tryReserveSlot(): SlotPermit | null {
@@ -49,22 +45,6 @@ export class GatedSlots implements CustomSlotSupplier<ActivitySlotInfo> {
 
   releaseSlot(): void {
     this.reserved -= 1;
-    this.wake();
-  }
-
-  private change(signal: AbortSignal): Promise<void> {
-    return new Promise((resolve) => {
-      const wake = (): void => {
-        this.waiting.delete(wake);
-        signal.removeEventListener('abort', wake);
-        resolve();
-      };
-      this.waiting.add(wake);
-      signal.addEventListener('abort', wake, { once: true });
-    });
-  }
-
-  private wake(): void {
-    for (const wake of this.waiting) wake();
+    this.waiters.wake();
   }
 }

@@ -59,6 +59,11 @@ const OPTIONS: ActivityOptions = {
   priority: { priorityKey: 5 },
 };
 const { [RANGE_ACTIVITY]: runRange } = proxyActivities<RangeActivities>(OPTIONS);
+/** Eager starts would put all ranges on the worker of this workflow. */
+const { [RANGE_ACTIVITY]: shareRange } = proxyActivities<RangeActivities>({
+  ...OPTIONS,
+  allowEagerDispatch: false,
+});
 /** A batch must be able to stop while its artifact store is down. */
 const { [RANGE_ACTIVITY]: stopRange } = proxyActivities<RangeActivities>({
   ...OPTIONS,
@@ -170,7 +175,8 @@ export class BatchRun {
           counted: totals,
           retryFollows: this.retryFollows,
         };
-        this.count(range, await runRange(changed === 'all' ? request : { ...request, changed }));
+        const run = this.lanes().length > 1 ? shareRange : runRange;
+        this.count(range, await run(changed === 'all' ? request : { ...request, changed }));
       } catch (reason) {
         if (!patched(STOPS_ALL_RANGES)) throw reason;
         this.stop ??= { reason };

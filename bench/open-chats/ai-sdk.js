@@ -1,0 +1,14 @@
+// The AI SDK alone. A message `{ prompts }` starts one chat per prompt, and gets the number of answers in reply.
+const { createOpenAICompatible } = require('@ai-sdk/openai-compatible');
+const { streamText } = require('ai');
+const { INSTRUCTIONS } = require('./instructions');
+
+const model = createOpenAICompatible({ name: 'local', baseURL: process.env.CADRE_MODEL_URL })('chat');
+
+process.on('message', async ({ prompts }) => {
+  const answers = await Promise.all(
+    prompts.map((prompt) => streamText({ model, system: INSTRUCTIONS, prompt }).text),
+  );
+  process.send(answers.filter((answer) => answer.startsWith('word')).length);
+});
+process.once('disconnect', () => process.exit());

@@ -1,0 +1,2 @@
+/** 50 KB of instructions. */
+module.exports = { INSTRUCTIONS: 'Answer politely, and name the order that you mean. '.repeat(1000) };
