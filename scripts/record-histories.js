@@ -458,6 +458,7 @@ async function main() {
       await recordBreaker(client, temporal);
       await recordThrottle(client, temporal);
       await recordBudget(client, temporal);
+      await recordReopenedBudget(client, temporal);
       await recordAgents(client, temporal);
       await recordConflict(client, temporal);
       await recordThread(client, temporal);
@@ -982,6 +983,26 @@ async function recordBudget(client, temporal) {
   const message = { worker: 'a worker', turn: 1, limits: { calls: 3 }, revision: 2, operations };
   await resumed.executeUpdate('exchange', { args: [message] });
   write('budget-resumed', await resumed.fetchHistory());
+}
+
+/** Records an account that loads its stored usage, and closes again when it is idle. Takes two minutes. */
+async function recordReopenedBudget(client, temporal) {
+  if (isRecorded('budget-reopened')) return;
+  const plan = {
+    steps: [
+      { id: 'a', agent: 'echo', instruction: 'say it', input: 1 },
+      { id: 'b', agent: 'echo', instruction: 'say it', input: 2, needs: ['a'] },
+    ],
+  };
+  const task = await client.start({ goal: 'to reopen its budget', plan, budget: { steps: 1 } });
+  await task.result().catch(() => undefined);
+  const [{ account }] = (await task.describe()).state.budget.lines;
+  const handle = temporal.workflow.getHandle((await client.budgets.read(account)).workflow);
+  await handle.cancel();
+  await handle.result();
+  await (await task.resume({ budget: { steps: 2 } })).result();
+  await handle.result();
+  write('budget-reopened', await handle.fetchHistory());
 }
 
 /**

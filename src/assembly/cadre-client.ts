@@ -146,7 +146,7 @@ export class CadreClient extends DeprecatedMethods {
     this.artifacts = encryptArtifacts(options.artifacts ?? openArtifacts(), keyring);
     this.leader = methodGroup(new Leader(temporal, cadre), 'read', 'watch', 'resign');
     this.breakers = methodGroup(new TemporalBreakers(temporal, cadre), 'list', 'read', 'watch', 'operate');
-    this.budgets = methodGroup(new TemporalBudgets(temporal, cadre), 'list', 'read');
+    this.budgets = methodGroup(new TemporalBudgets(temporal, cadre, this.artifacts), 'list', 'read');
     this.agents = methodGroup(new Agents(temporal, cadre), 'list', 'read', 'decisions', 'leave');
     const shared = methodGroup(new SharedKnowledge(temporal, cadre), 'read', 'watch', 'check', 'exchange');
     const per: CadreClient['knowledge']['per'] = (field, id, given = {}) => {

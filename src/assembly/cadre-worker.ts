@@ -88,7 +88,7 @@ export class CadreWorker {
     const breakers = new Breakers(options.agents, new TemporalBreakers(client, cadre), (message) =>
       Runtime.instance().logger.warn(message, { cadre }),
     );
-    const accounts = new TemporalBudgets(client, cadre);
+    const accounts = new TemporalBudgets(client, cadre, artifacts);
     const throttles = new WorkerThrottles(
       options.agents,
       (key, report) => reportToThrottle(client, cadre, key, report),

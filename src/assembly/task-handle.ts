@@ -367,7 +367,7 @@ export class TaskHandle<Result = Record<string, unknown>> {
     return new TaskHandle(
       this.client,
       this.artifacts,
-      await raiseBudget(this.client, this.id, options.budget),
+      await raiseBudget({ client: this.client, artifacts: this.artifacts }, this.id, options.budget),
     );
   }
 

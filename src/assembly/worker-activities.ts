@@ -34,6 +34,8 @@ import { retryOnlyOutages } from '../activities/retry-only-outages';
 import { RecordCache } from '../storage/record-cache';
 import { undoRangeActivity } from '../features/undo/worker/undo-range';
 import { mapActivities } from '../features/map/worker/map-activities';
+import { accountActivities } from '../activities/budget/account-activities';
+import { ClosedAccounts } from '../storage/closed-accounts';
 
 const PASS_ATTEMPTS = 6;
 /** In ms. A cancellation waits for a pass. */
@@ -70,6 +72,7 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
   const all = {
     ...own,
     ...activities,
+    ...accountActivities(new ClosedAccounts(artifacts, options.namespace, cadre)),
     ...hookActivities(options, artifacts),
     ...turnActivities({ temporal: options.client, cadre, artifacts, agents: team.agents }),
     [UNDO_RANGE_ACTIVITY]: undoRangeActivity({ temporal: options.client, artifacts }),

@@ -1,7 +1,10 @@
 import {
+  CancellationScope,
   allHandlersFinished,
   condition,
   makeContinueAsNewFunc,
+  patched,
+  proxyLocalActivities,
   setCurrentDetails,
   setHandler,
   workflowInfo,
@@ -16,6 +19,11 @@ import {
   exchange,
   isDaily,
 } from '../core/budget/account';
+import {
+  type AccountActivities,
+  LOAD_ACCOUNT_ACTIVITY,
+  STORE_ACCOUNT_ACTIVITY,
+} from '../core/budget/closed-account';
 import { accountDetails } from '../core/budget/format';
 import { withApplicationFailure } from '../core/failure-info';
 import type { Resume } from '../core/resume';
@@ -23,8 +31,8 @@ import { sleepOrUntil } from './sleep-or-until';
 
 /**
  * A budget account that all workers of a cadre share. Workers reserve an amount before a call and report the
- * actual usage after it. The workflow ends when its data is no longer needed. The next worker that needs it
- * starts it again. Fails as InputInvalid if the input is not valid for an account.
+ * actual usage after it. The workflow ends when it is idle. The next worker that needs it starts it again.
+ * Fails as InputInvalid if the input is not valid for an account.
  */
 export async function budget(start: AccountStart): Promise<void> {
   const run = new BudgetRun(start);
@@ -45,27 +53,43 @@ export async function budget(start: AccountStart): Promise<void> {
 const HISTORY_MAXIMUM_EVENTS = 1000;
 const HOUR = 60 * 60 * 1000;
 const DAY = 24 * HOUR;
-/**
- * A task's account ends after this time without a message, in ms. It is longer than any time limit of a task,
- * an approval or a question.
- */
+/** Time in ms without a message after which a task's account may close. */
+const IDLE = 60_000;
+/** Time in ms between two checks. It is longer than {@link IDLE}, so that a short task needs only one timer. */
+const CHECK_INTERVAL = 2 * IDLE;
+/** Time in ms without a message after which a task's account ends if an earlier version has started its run. */
 const TASK_QUIET = 400 * DAY;
+
+const LOCAL = { startToCloseTimeout: '1 minute', localRetryThreshold: '1 second' } as const;
+const { [LOAD_ACCOUNT_ACTIVITY]: loadAccount } = proxyLocalActivities<AccountActivities>({
+  ...LOCAL,
+  retry: { initialInterval: 100, maximumInterval: '10 seconds' },
+});
+const { [STORE_ACCOUNT_ACTIVITY]: storeAccount } = proxyLocalActivities<AccountActivities>({
+  ...LOCAL,
+  retry: { initialInterval: 100, maximumAttempts: 3 },
+});
 
 /**
  * One run of a budget account. Decides when to end and when to continue as new. `core/budget/account.ts`
  * interprets the messages.
  *
  * 1. No timer changes the state: each request checks which reservations have expired.
- * 2. An account does not end while its data may be needed. A daily account lasts until the day is over. A
- *    task's account lasts for {@link TASK_QUIET}, because the task may wait for a person or be resumed.
+ * 2. A daily account lasts until the day is over.
+ * 3. A task's account ends only if the store has its whole state, and answers only after it has loaded the
+ *    stored state. So closing changes no answer, and the account need not know whether its task has ended.
  */
 class BudgetRun {
   private account: AccountState;
   private heard = Date.now();
+  /** Absent if the run is never stored: it is daily, or an earlier version has started it. */
+  private readonly loading: Promise<void> | undefined;
 
   constructor(start: unknown) {
     this.account = withApplicationFailure(() => accountStart(start));
     this.show();
+    if (!isDaily(this.account.account) && patched('close-idle-accounts'))
+      this.loading = CancellationScope.nonCancellable(() => this.load());
   }
 
   /** The account at the current time. */
@@ -77,16 +101,52 @@ class BudgetRun {
     withApplicationFailure(() => readExchange(candidate));
   }
 
-  exchange(message: AccountExchange): AccountReply {
-    this.heard = Date.now();
-    const [after, reply] = exchange(this.account, readExchange(message), this.heard);
+  exchange(message: AccountExchange): AccountReply | Promise<AccountReply> {
+    const now = (this.heard = Date.now());
+    return this.loading?.then(() => this.answer(message, now)) ?? this.answer(message, now);
+  }
+
+  private answer(message: AccountExchange, now: number): AccountReply {
+    const [after, reply] = exchange(this.account, readExchange(message), now);
     this.account = after;
     this.show();
     return reply;
   }
 
-  /** Runs until the account is no longer needed. Continues as new before the history grows long. */
+  /** Runs until the account can end. Continues as new before the history grows long. */
   async execute(): Promise<void> {
+    if (this.loading === undefined) return this.runUntilExpired();
+    await this.loading;
+    const whole = CancellationScope.current();
+    return CancellationScope.nonCancellable(() => this.runUntilStored(whole));
+  }
+
+  private async load(): Promise<void> {
+    // A run that was continued as new has a later state than the store.
+    if (this.account.revision >= 0) return;
+    this.account = (await loadAccount(this.account.account)) ?? this.account;
+    this.show();
+  }
+
+  /** A cancellation of `whole` makes the account close without waiting until it is idle. */
+  private async runUntilStored(whole: CancellationScope): Promise<void> {
+    let isCancelled = false;
+    whole.cancelRequested.catch(() => (isCancelled = true));
+    for (let wait = CHECK_INTERVAL; ; ) {
+      await sleepOrUntil(wait, 'closes if idle', () => isCancelled || this.isLong());
+      await condition(allHandlersFinished);
+      if (this.isLong()) await this.continueAsNew();
+      if (!isCancelled && Date.now() - this.heard < IDLE) continue;
+      isCancelled = false;
+      const state = this.account;
+      const isStored = await storeAccount({ at: Date.now(), state }).catch(() => false);
+      // A message may have arrived during the write.
+      if (isStored && state === this.account && allHandlersFinished()) return;
+      wait = isStored ? CHECK_INTERVAL : Math.min(2 * wait, DAY);
+    }
+  }
+
+  private async runUntilExpired(): Promise<void> {
     for (;;) {
       await sleepOrUntil(this.end() - Date.now(), 'ends if nobody asks', () => this.isLong());
       await condition(allHandlersFinished);

@@ -30,7 +30,7 @@ function linesOf(file: string, facts: readonly HistoryFact[]): string[] {
   if (file.startsWith('agent')) return agentLines(facts);
   if (file.startsWith('election')) return electionLines(facts);
   if (file.startsWith('breaker')) return breakerLines(facts);
-  if (file === 'budget.json' || file === 'budget-resumed.json') return accountLines(facts);
+  if (/^budget(-resumed|-reopened)?\.json$/.test(file)) return accountLines(facts);
   const projection = new TaskProjection();
   return facts.flatMap((fact) =>
     projection.next(fact).map((event) => {

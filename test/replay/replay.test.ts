@@ -63,6 +63,7 @@ test('there is a recording for every kind of workflow', () => {
       'budget',
       'budget-raised',
       'budget-reached',
+      'budget-reopened',
       'budget-resumed',
       'calls',
       'cancelled',

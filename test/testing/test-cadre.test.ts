@@ -157,6 +157,26 @@ describe('TestCadre', () => {
     expect(state).toMatchObject({ limits: { steps: 5 }, reserved: { steps: 1 } });
   });
 
+  test('closes an idle budget, and reopens it with its usage', async () => {
+    const input = { text: 'hi' };
+    const steps = [
+      step('a', 'shout', { input }),
+      step('b', 'shout', { input, needs: ['a'] }),
+      step('c', 'shout', { input, needs: ['b'] }),
+    ];
+    const task = await cadre.client.start({ goal: 'shout', plan: { steps }, budget: { steps: 1 } });
+    await expect(task.result()).rejects.toMatchObject({ type: 'BudgetReached' });
+    const account = taskAccount((await task.describe()).state.root);
+    await cadre.client.temporal.workflow.result((await cadre.client.budgets.read(account)).workflow);
+    expect(await cadre.client.budgets.read(account)).toMatchObject({
+      running: false,
+      state: { reserved: { steps: 1 } },
+    });
+    const resumed = await task.resume({ budget: { steps: 2 } });
+    await expect(resumed.result()).rejects.toMatchObject({ type: 'BudgetReached' });
+    expect((await cadre.client.budgets.read(account)).state.reserved.steps).toBe(2);
+  });
+
   test('does not skip to the next day after a task, so a daily budget holds across tasks', async () => {
     model.becomes(() => 'done');
     const { environment } = cadre;

@@ -1,4 +1,5 @@
 /** Time limits for the answers of budget accounts. */
+import { isDaily } from '../../core/budget/account';
 import { CadreError } from '../../core/failures';
 import { orAborted } from '../../core/or-aborted';
 import { LATE, within } from '../../util/waiting';
@@ -18,7 +19,7 @@ export async function answerInTime<Answer>(
   if (first !== LATE) return first;
   throw new CadreError(
     'NoWorker',
-    `The budget "${account}" does not answer, because no worker runs workflows`,
+    `The budget "${account}" does not answer, because no worker runs workflows${isDaily(account) ? '' : ', or none can read the artifact store'}`,
   );
 }
 

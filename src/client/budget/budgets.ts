@@ -5,6 +5,7 @@ import {
   type AccountReply,
   type AccountState,
   NOTHING_SPENT,
+  current,
   isDaily,
   newAccount,
   plus,
@@ -16,10 +17,12 @@ import { BUDGET_WORKFLOW, EXCHANGE_UPDATE, originalId, taskQueue } from '../../c
 import { taskRoot } from '../../core/task/start-events';
 import { isNotFound, readError } from '../connection/grpc-status';
 import { readAccountHistory } from '../history/account-history';
-import { NOT_A_SERVICE, listed, memosOf } from '../listing/listed';
+import { NOT_A_SERVICE, listed } from '../listing/listed';
 import { mapConcurrently } from '../../util/map-concurrently';
 import { refusedUpdate } from '../task/refused-update';
 import { omitUndefined } from '../../core/omit-undefined';
+import type { ArtifactStore } from '../../storage/artifact-store';
+import { ClosedAccounts } from '../../storage/closed-accounts';
 import { AccountIds } from './account-ids';
 
 /** Time limit in ms for the answer of an account. */
@@ -61,8 +64,8 @@ export interface AccountStatus {
   /** Id of the account's workflow. */
   readonly workflow: string;
   /**
-   * True if that workflow runs. It starts when the budget is first used, and ends when the budget is no
-   * longer needed.
+   * True if that workflow runs. It starts when the budget is used. A task's account stores its usage and
+   * ends after a few idle minutes.
    */
   readonly running: boolean;
   readonly state: AccountState;
@@ -81,17 +84,22 @@ export interface AccountTask {
  * ended last.
  */
 const TASKS_MAXIMUM = 2000;
+/** Number of closed accounts among which a limited list looks for those of running tasks. */
+const CLOSED_MAXIMUM = 500;
 /** Maximum number of histories that a list reads at once. */
 const READS_AT_ONCE = 8;
 
 /** Reads and updates the budget accounts of one cadre. */
 export class TemporalBudgets {
   private readonly ids: AccountIds;
+  private readonly closed: ClosedAccounts;
 
   constructor(
     private readonly client: Client,
     private readonly cadre: string,
+    artifacts: ArtifactStore,
   ) {
+    this.closed = new ClosedAccounts(artifacts, client.options.namespace, cadre);
     this.ids = new AccountIds(client, cadre);
   }
 
@@ -131,7 +139,8 @@ export class TemporalBudgets {
 
   /**
    * Reads the budget account `cadre`, `agent.NAME` or `task.HASH`. The failure BudgetReached and {@link list}
-   * contain the names of accounts. Needs no worker. Throws InputInvalid, ServerUnreachable.
+   * contain the names of accounts. Needs no worker. Throws InputInvalid, ServerUnreachable,
+   * ArtifactsUnavailable.
    */
   async read(account: string): Promise<AccountStatus> {
     const asked = await this.ask(account);
@@ -146,21 +155,24 @@ export class TemporalBudgets {
   private async ask(account: string): Promise<AccountAnswer> {
     const ids = this.ids.all(validAccount(account));
     const asOf = Date.now();
+    let running = false;
     for (const workflow of ids) {
-      const state = await this.client
+      const run = await this.client
         .withDeadline(asOf + ACCOUNT_TIME_LIMIT, () => readAccountHistory(this.client, workflow))
         .catch(async (error: unknown) => {
           if (isNotFound(error)) return undefined;
           throw await readError(error, this.client);
         });
-      if (state !== undefined) return { state, asOf, running: true, workflow };
+      running = run?.running ?? false;
+      if (run?.state !== undefined) return { state: run.state, asOf, running, workflow };
     }
-    return { state: newAccount(account), asOf, running: false, workflow: ids[0] };
+    const stored = isDaily(account) ? undefined : await this.closed.read(account);
+    return { state: stored ? current(stored, asOf) : newAccount(account), asOf, running, workflow: ids[0] };
   }
 
   /**
-   * Lists the limits and the usage of all budgets in use. About a second behind. Needs no worker. Throws
-   * ServerUnreachable.
+   * Lists the limits and the usage of all budgets in use, and of the tasks' closed accounts whose history
+   * Temporal still has. About a second behind. Needs no worker. Throws ServerUnreachable.
    */
   list(): Promise<AccountStatus[]> {
     return this.latest(Number.POSITIVE_INFINITY);
@@ -169,8 +181,7 @@ export class TemporalBudgets {
   /** Lists the daily budgets and those of up to `limit` tasks. Prefers running tasks, then the newest. */
   async latest(limit: number): Promise<AccountStatus[]> {
     // Without a deadline, the SDK would retry for half a minute if the server does not answer.
-    const named = await this.client.withDeadline(Date.now() + ACCOUNT_TIME_LIMIT, () => this.running());
-    const all = [...new Set(named)];
+    const all = await this.client.withDeadline(Date.now() + ACCOUNT_TIME_LIMIT, () => this.names(limit));
     const tasks = await this.tasksOf(all);
     const rank = (account: string): number => (tasks.get(account)?.running ? 0 : 1);
     const ofTasks = all.filter((account) => !isDaily(account)).sort((a, b) => rank(a) - rank(b));
@@ -178,7 +189,9 @@ export class TemporalBudgets {
     const statuses = await mapConcurrently(accounts, READS_AT_ONCE, async (account) =>
       this.statusOf(await this.ask(account), tasks),
     );
-    return statuses.filter(({ running }) => running).sort((a, b) => (a.account < b.account ? -1 : 1));
+    return statuses
+      .filter(({ running, state }) => running || state.revision >= 0)
+      .sort((a, b) => (a.account < b.account ? -1 : 1));
   }
 
   /**
@@ -202,8 +215,20 @@ export class TemporalBudgets {
     return new Map([...ids].map(([account, id]) => [account, { id, running: open.has(originalId(id)) }]));
   }
 
-  private running(): Promise<string[]> {
-    return memosOf(this.client, BUDGET_WORKFLOW, taskQueue(this.cadre), readAccountMemo);
+  /** Returns the running accounts, then the closed accounts of tasks, newest first. */
+  private async names(limit: number): Promise<string[]> {
+    const ofTeam = `WorkflowType = "${BUDGET_WORKFLOW}" AND TaskQueue = "${taskQueue(this.cadre)}"`;
+    const query = `${ofTeam} AND (ExecutionStatus = "Running" OR ExecutionStatus = "Completed")`;
+    const names = new Set<string>();
+    let closedLeft = Math.max(limit, CLOSED_MAXIMUM);
+    // The server lists running workflows first.
+    for await (const { memo, status } of listed(this.client, { query })) {
+      const account = readAccountMemo(memo);
+      const isRunning = status.name === 'RUNNING';
+      if (!isRunning && closedLeft-- <= 0) break;
+      if (account !== undefined && (isRunning || !isDaily(account))) names.add(account);
+    }
+    return [...names];
   }
 
   private statusOf(

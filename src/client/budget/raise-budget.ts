@@ -28,6 +28,7 @@ import { omitUndefined } from '../../core/omit-undefined';
 import { resumeArguments } from '../task/resume-arguments';
 import { fairnessOf } from '../../core/task-scope';
 import { startTaskWorkflow } from '../task/start-workflow';
+import type { ArtifactStore } from '../../storage/artifact-store';
 import { pollFor } from '../../util/waiting';
 
 const GOAL_MAXIMUM_LENGTH = 200;
@@ -36,6 +37,11 @@ const REFUSAL_TIME_LIMIT = 5000;
 /** Time in ms for a failing task to stop its other steps. */
 const ENDING_TIME_LIMIT = 60_000;
 const POLL_INTERVAL = 250;
+
+interface Access {
+  readonly client: Client;
+  readonly artifacts: ArtifactStore;
+}
 
 /** A task with its current state and budget. */
 interface BudgetedTask {
@@ -55,16 +61,17 @@ interface BudgetedTask {
  * apply. Returns the id of the task that runs then. Throws NothingToResume, InputInvalid, NoWorker,
  * TaskNotFound.
  */
-export async function raiseBudget(client: Client, id: string, more: Budget = {}): Promise<string> {
+export async function raiseBudget(access: Access, id: string, more: Budget = {}): Promise<string> {
   if (isTurn(id)) {
     throw new CadreError(
       'NothingToResume',
       `${id} is a turn of a thread, and cannot be resumed: send a new message with a larger \`budget\``,
     );
   }
+  const { client } = access;
   const raise = readBudget(more);
-  const task = await readTask(client, id);
-  if (isOpen(task.state.phase)) return raiseRunning(client, task, raise);
+  const task = await readTask(access, id);
+  if (isOpen(task.state.phase)) return raiseRunning(access, task, raise);
   refuseUnlessMore(task, raise);
   const now = Date.now();
   const budget = raised(task, raise, now);
@@ -73,35 +80,38 @@ export async function raiseBudget(client: Client, id: string, more: Budget = {})
   const { workflowId, runId } = task.execution;
   const origin = { kind: 'raised', workflowId, runId, at: now } as const;
   const args = await resumeArguments(client, task.execution, { snapshot, origin, overrides: {} });
-  await sendLimits(client, task, budget);
+  await sendLimits(access, task, budget);
   const resumed = resumeId(workflowId);
   return (await start(client, task.execution, snapshot, args))
     ? resumed
-    : raiseStarted(client, resumed, raise);
+    : raiseStarted(access, resumed, raise);
 }
 
 /**
  * Raises the limits of a running task. Throws InputInvalid if they are not higher, or if the task's account
  * does not check them. New limits do not revoke a refusal, so a task that fails because of one is resumed.
  */
-async function raiseRunning(client: Client, task: BudgetedTask, raise: Budget): Promise<string> {
+async function raiseRunning(access: Access, task: BudgetedTask, raise: Budget): Promise<string> {
   refuseUnlessWatched(task, raise);
-  await sendLimits(client, task, raised(task, raise, Date.now()));
+  await sendLimits(access, task, raised(task, raise, Date.now()));
   const id = task.execution.workflowId;
-  const { phase } = await stateAfterRefusal(client, task);
+  const { phase } = await stateAfterRefusal(access, task);
   const short = phase.kind === 'failed' || phase.kind === 'compensated' ? phase.failure.short : undefined;
   const isRaised =
     short?.account === taskAccount(task.state.root) && Number(raise[short.limit]) > short.allowed;
-  return isRaised ? raiseBudget(client, id, raise) : id;
+  return isRaised ? raiseBudget(access, id, raise) : id;
 }
 
 /**
  * Returns the state of a task whose limits were just raised, after an earlier refusal has taken effect. Throws
  * NothingToResume if the task is failing, but does not end in time.
  */
-async function stateAfterRefusal(client: Client, before: BudgetedTask): Promise<TaskState> {
+async function stateAfterRefusal(access: Access, before: BudgetedTask): Promise<TaskState> {
+  const { client } = access;
   const { workflowId: id, taskQueue } = before.execution;
-  const { refused } = await new TemporalBudgets(client, taskQueue).state(taskAccount(before.state.root));
+  const { refused } = await new TemporalBudgets(client, taskQueue, access.artifacts).state(
+    taskAccount(before.state.root),
+  );
   const wasRefused = before.account.short !== undefined || refused > before.account.refused;
   const began = Date.now();
   let isSettled = false;
@@ -127,21 +137,24 @@ function isFailingOnBudget({ own, phase, steps }: TaskState): boolean {
 }
 
 /** Raises the limits of `id`, which another caller has started at the same time. */
-async function raiseStarted(client: Client, id: string, raise: Budget): Promise<string> {
-  const task = await readTask(client, id);
+async function raiseStarted(access: Access, id: string, raise: Budget): Promise<string> {
+  const task = await readTask(access, id);
   const { phase } = task.state;
-  if (phase.kind === 'failed' && phase.failure.short !== undefined) return raiseBudget(client, id, raise);
+  if (phase.kind === 'failed' && phase.failure.short !== undefined) return raiseBudget(access, id, raise);
   const present = new Map(Object.entries(task.present));
   const other = Object.entries(raise).filter(([field, value]) => value !== present.get(field));
   if (!isOpen(phase) || other.length === 0) return task.execution.workflowId;
-  return raiseRunning(client, task, Object.fromEntries(other));
+  return raiseRunning(access, task, Object.fromEntries(other));
 }
 
 /** Returns the state of the task, or of the last task that resumed it. */
-async function readTask(client: Client, id: string): Promise<BudgetedTask> {
+async function readTask(access: Access, id: string): Promise<BudgetedTask> {
+  const { client } = access;
   const execution = await lastOf(client, id);
   const state = await stateOf(client, execution.workflowId);
-  const account = await new TemporalBudgets(client, execution.taskQueue).state(taskAccount(state.root));
+  const account = await new TemporalBudgets(client, execution.taskQueue, access.artifacts).state(
+    taskAccount(state.root),
+  );
   const { given = {}, revision = 0 } = state.budget ?? {};
   const told = account.revision >= revision ? amountsOf(account.limits) : {};
   return {
@@ -229,17 +242,18 @@ function refuseUnlessMore({ state: { phase, root }, present }: BudgetedTask, rai
 
 /** Sends the new limits to the task's own account. Throws NoWorker, ServerUnreachable. */
 async function sendLimits(
-  client: Client,
+  access: Access,
   { execution, state }: BudgetedTask,
   { lines }: TaskBudget,
 ): Promise<void> {
+  const { client } = access;
   const own = lines.find(({ account }) => account === taskAccount(state.root));
   if (own === undefined) return;
   const { account, limits, revision } = own;
   const message = { worker: randomUUID(), turn: 1, limits, revision, operations: [] };
   try {
     const by = await answerBy(client, execution.taskQueue, ACCOUNT_TIME_LIMIT);
-    await new TemporalBudgets(client, execution.taskQueue).exchange(account, message, by);
+    await new TemporalBudgets(client, execution.taskQueue, access.artifacts).exchange(account, message, by);
   } catch (error) {
     throw await noAnswerError(
       error,

@@ -245,17 +245,6 @@ longTest(
   60_000,
 );
 
-test("a task's account stays longer than a task can wait", async () => {
-  const task = await start({ calls: 1 }, step('one', { calls: 1, tokens: 1 }));
-  await task.result();
-  const { state } = await accountOf(task);
-  const account = cadre.client.temporal.workflow.getHandle(budgetId(cadre.client.cadre, state.account));
-  const { events = [] } = await account.fetchHistory();
-  const timer = events?.find(({ timerStartedEventAttributes }) => timerStartedEventAttributes);
-  const days = Number(timer?.timerStartedEventAttributes?.startToFireTimeout?.seconds) / 86_400;
-  expect(days).toBeGreaterThan(365);
-});
-
 test('a task continues with a higher budget from where it was, and repeats no paid call', async () => {
   const task = await start({ tokens: 250, calls: 10 }, step('first', { calls: 1, tokens: 100 }), {
     ...step('second', { calls: 4, tokens: 50 }),
@@ -372,13 +361,16 @@ longTest(
     const task = await start({ tokens: 100 }, step('one', { calls: 1, tokens: 10 }));
     await task.result();
     const { account } = await accountOf(task);
-    await new TemporalBudgets(cadre.client.temporal, cadre.client.cadre).exchange(account, {
-      worker: randomUUID(),
-      turn: 1,
-      limits: { tokens: 100 },
-      revision: 0,
-      operations: [{ do: 'reserve', id: 'lost', amount: { tokens: 60, microUsd: 0, calls: 1, steps: 0 } }],
-    });
+    await new TemporalBudgets(cadre.client.temporal, cadre.client.cadre, cadre.client.artifacts).exchange(
+      account,
+      {
+        worker: randomUUID(),
+        turn: 1,
+        limits: { tokens: 100 },
+        revision: 0,
+        operations: [{ do: 'reserve', id: 'lost', amount: { tokens: 60, microUsd: 0, calls: 1, steps: 0 } }],
+      },
+    );
     await until(async () => (await accountOf(task)).task?.running === false, 10_000);
     const { task: whose, rows } = await accountOf(task);
     expect(whose).toEqual({ id: task.id, running: false });
@@ -455,7 +447,7 @@ longTest(
   'an account keeps its state in a new run',
   async () => {
     const account = 'task.00000000000000aa';
-    const budgets = new TemporalBudgets(cadre.client.temporal, cadre.client.cadre);
+    const budgets = new TemporalBudgets(cadre.client.temporal, cadre.client.cadre, cadre.client.artifacts);
     const worker = randomUUID();
     const amount: Spent = { tokens: 1, microUsd: 0, calls: 1, steps: 0 };
     const tell = (turn: number) =>

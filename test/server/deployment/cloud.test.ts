@@ -110,7 +110,7 @@ test.each(['agent.echo', 'task.0123456789abcdef'])(
   async (account) => {
     const turns = LONG ? 130 : 5;
     const { temporal } = cadre.client;
-    const budgets = new TemporalBudgets(temporal, 'cadre');
+    const budgets = new TemporalBudgets(temporal, 'cadre', cadre.client.artifacts);
     const amount = { ...NOTHING_SPENT, tokens: 10 };
     for (let turn = 1; turn <= turns; turn += 1) {
       const sent = ['a', 'b', 'c'].map((worker) => {

@@ -48,7 +48,7 @@ export function describeDeletion(
   inventory: Inventory,
   { ledger, streams }: Stores,
 ): Deletion {
-  const { id, kind, owners, anchors, turnFolders, families } = inventory;
+  const { id, kind, owners, anchors, turnFolders, accountFolders, families } = inventory;
   const kept: KeptData[] = [...inventory.kept];
   const keep = (what: KeptData['what'], reason: string, names: readonly string[]): void => {
     if (names.length > 0) kept.push({ what, reason, names });
@@ -64,6 +64,7 @@ export function describeDeletion(
       ...anchors.folders,
       ...anchors.records,
       ...turnFolders,
+      ...accountFolders,
       ...flat,
       ...(streams instanceof RecordStreamStore ? streamsOf(client, inventory) : []).map(
         (name) => `${STREAMS_FOLDER}/${name}`,
@@ -119,13 +120,16 @@ export class Removal {
   /** Throws DeletionRefused before anything is removed, or the error of a store or the server. */
   async run(): Promise<Deletion> {
     const { artifacts } = this.client;
-    const { families, accounts, anchors } = this.inventory;
+    const { families, accounts, accountFolders, anchors } = this.inventory;
     const [top, ...members] = families as [Family, ...Family[]];
     const hold = await this.begin(top);
     await this.each(accounts, (run) => this.requestRemoval(run));
     await this.eraseEffects();
     await this.removeStreams();
-    if (canDelete(artifacts)) await this.removeData(artifacts);
+    if (canDelete(artifacts)) {
+      await this.removeFolders(artifacts, accountFolders);
+      await this.removeData(artifacts);
+    }
     for (const family of members.toReversed()) await this.removeHistories(family);
     if (canDelete(artifacts)) {
       await this.removeFolders(artifacts, anchors.folders);
@@ -134,6 +138,8 @@ export class Removal {
     }
     await this.removeHistories(top);
     await this.awaitRemovals();
+    // An account may have closed while the server was removing it.
+    if (canDelete(artifacts)) await this.removeFolders(artifacts, accountFolders);
     await this.release(hold);
     const report = describeDeletion(this.client, this.inventory, this.stores);
     const names = [...this.tombstones];

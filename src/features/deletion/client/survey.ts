@@ -18,6 +18,7 @@ import {
 } from '../../../core/names';
 import { threadWorkflowId } from '../../../core/thread/turn';
 import { isTurn } from '../../../core/thread/turn-of-task';
+import { ClosedAccounts } from '../../../storage/closed-accounts';
 import { type OwnerNote, canDelete, idFolder, ownerOfRoot, teamNote } from '../../../storage/owner-folder';
 import { Transcript, transcriptFolder, turnFolder } from '../../../storage/thread/thread-store';
 import { type BatchClient, BatchIndex } from '../../batch/client/batch-index';
@@ -61,6 +62,8 @@ export interface Inventory extends Pick<Deletion, 'id' | 'kind'> {
   /** The family of the target first. Each other family comes after the one that started it. */
   readonly families: Family[];
   readonly accounts: { readonly id: string; readonly runId: string }[];
+  /** Folders with the stored usage of the accounts. */
+  readonly accountFolders: string[];
   readonly owners: OwnedData[];
   /** Ids of resumes and forks that did not exist. They must not exist when the deletion begins. */
   readonly absent: string[];
@@ -141,6 +144,7 @@ class Survey {
   private readonly found: Omit<Inventory, 'id' | 'kind'> = {
     families: [],
     accounts: [],
+    accountFolders: [],
     owners: [],
     absent: [],
     anchors: { folders: [], records: [] },
@@ -409,16 +413,22 @@ class Survey {
   }
 
   private async addAccounts(): Promise<void> {
-    const { temporal, cadre } = this.client;
+    const { temporal, cadre, artifacts } = this.client;
+    const closed = new ClosedAccounts(artifacts, temporal.options.namespace, cadre);
     const roots = new Set([
       ...this.found.owners.flatMap((owner) => [...owner.roots]),
       ...this.batchRoots.keys(),
     ]);
     if (this.target.threadKey !== undefined) roots.add(this.workflowId);
     await mapConcurrently([...roots], READS_AT_ONCE, async (root) => {
-      const id = budgetId(cadre, taskAccount(root));
-      const runIds = await findRuns(temporal, id).catch(unlessNotFound);
-      for (const runId of runIds ?? []) this.found.accounts.push({ id, runId });
+      const account = taskAccount(root);
+      const id = budgetId(cadre, account);
+      const runIds = (await findRuns(temporal, id).catch(unlessNotFound)) ?? [];
+      if (runIds.length === 0 && (await closed.read(account)) === undefined) return;
+      this.found.accountFolders.push(closed.folderOf(account));
+      // The history of a reopened account does not name its earlier runs.
+      const listed = (await this.surveyor.catalog.relatives(id)).map(({ runId }) => runId);
+      for (const runId of new Set([...listed, ...runIds])) this.found.accounts.push({ id, runId });
     });
   }
 

@@ -9,12 +9,12 @@ const WALL_TIME_MINIMUM = 1000;
 
 /** Returns the part of `budget` that the batch with this root has left. `elapsed` is in ms. */
 export async function remainingBudget(
-  { temporal, cadre }: BatchClient,
+  { temporal, cadre, artifacts }: BatchClient,
   budget: Budget,
   { root, usage, elapsed }: { root: string; usage: readonly ModelUsage[]; elapsed: number },
 ): Promise<Budget> {
   // Only the account has steps and child tasks. Only `usage` has the runs without a budget.
-  const account = accountRows(await new TemporalBudgets(temporal, cadre).state(taskAccount(root)));
+  const account = accountRows(await new TemporalBudgets(temporal, cadre, artifacts).state(taskAccount(root)));
   const { tokens, calls, microUsd } = totalOf(usage);
   const used = { tokens, calls, money: microUsd / MICRO, steps: 0 };
   const left: { -readonly [Unit in keyof Budget]: Budget[Unit] } = { ...budget };

@@ -101,7 +101,7 @@ export class TeamApi implements PageApi {
   breakers: PageApi['breakers'] = () =>
     new TemporalBreakers(this.client.temporal, this.client.cadre).listRecorded();
   budgets: PageApi['budgets'] = ({ tasks }) =>
-    new TemporalBudgets(this.client.temporal, this.client.cadre).latest(tasks);
+    new TemporalBudgets(this.client.temporal, this.client.cadre, this.client.artifacts).latest(tasks);
   agents: PageApi['agents'] = () => this.client.agents.list();
   cost: PageApi['cost'] = ({ by }) => this.costs.read(by);
   pauseSchedule: PageApi['pauseSchedule'] = ({ task, paused }) =>

@@ -3,7 +3,7 @@ import { log } from '@temporalio/activity';
 import { checkInput } from '../../../activities/agent-activity';
 import type { AnyAgent } from '../../../activities/define-agent';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
-import type { Spent } from '../../../core/budget/account';
+import { type Spent, amountTowardsLimit, newAccount } from '../../../core/budget/account';
 import { type Budget, limitsOf, taskAccount } from '../../../core/budget/budget';
 import { scopeOf } from '../../../core/task-scope';
 import { budgetId } from '../../../core/names';
@@ -19,6 +19,7 @@ import {
 } from '../../../core/thread/turn';
 import { totalOf } from '../../../core/usage';
 import { isModelAgent } from '../../../activities/model-agent-mark';
+import { ClosedAccounts } from '../../../storage/closed-accounts';
 import { load } from '../../../storage/stored-values';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import type { TurnDependencies } from './dependencies';
@@ -111,20 +112,17 @@ function accepts(agent: AnyAgent, input: unknown): Promise<boolean> {
 }
 
 /**
- * All turns and their child tasks share one account. If it does not run yet, or has expired, it starts at zero.
- * Its limits then exclude the usage in the transcript.
+ * All turns and their child tasks share one account. Its limits exclude the usage that it has not seen.
  */
 async function applyBudget(
   key: string,
   budget: Budget,
   state: ThreadState,
-  { temporal, cadre }: TurnDependencies,
+  dependencies: TurnDependencies,
 ): Promise<{ readonly task: Pick<TaskInput, 'budget' | 'parent'>; readonly beforeAccount: Spent }> {
-  const thread = threadWorkflowId(cadre, key);
+  const thread = threadWorkflowId(dependencies.cadre, key);
   const account = taskAccount(thread);
-  const found = await temporal.workflow.getHandle(budgetId(cadre, account)).describe().catch(unlessNotFound);
-  const recorded = { ...totalOf(Object.values(state.usage).flat()), steps: state.steps };
-  const beforeAccount = (found?.status.name === 'RUNNING' ? state.beforeAccount : undefined) ?? recorded;
+  const beforeAccount = await findUnseenUsage(account, state, dependencies);
   const limits = Object.fromEntries(
     Object.entries(limitsOf(budget)).map(([unit, limit]) => [
       unit,
@@ -134,4 +132,25 @@ async function applyBudget(
   const own = omitUndefined({ wallTime: budget.wallTime, depth: budget.depth });
   const parent = { task: thread, lines: [{ account, limits, revision: state.ended }] };
   return { task: { parent, ...(Object.keys(own).length === 0 ? {} : { budget: own }) }, beforeAccount };
+}
+
+/** Returns the usage in the transcript from before the account, or from a run that ended without storing it. */
+async function findUnseenUsage(
+  account: string,
+  { usage, steps, beforeAccount }: ThreadState,
+  { temporal, cadre, artifacts }: TurnDependencies,
+): Promise<Spent> {
+  const recorded = { ...totalOf(Object.values(usage).flat()), steps };
+  if (beforeAccount === undefined) return recorded;
+  const found = await temporal.workflow.getHandle(budgetId(cadre, account)).describe().catch(unlessNotFound);
+  if (found?.status.name === 'RUNNING') return beforeAccount;
+  const stored = await new ClosedAccounts(artifacts, temporal.options.namespace, cadre).read(account);
+  const unseen = (unit: keyof Spent): number =>
+    Math.max(beforeAccount[unit], recorded[unit] - amountTowardsLimit(stored ?? newAccount(account), unit));
+  return {
+    tokens: unseen('tokens'),
+    microUsd: unseen('microUsd'),
+    calls: unseen('calls'),
+    steps: unseen('steps'),
+  };
 }

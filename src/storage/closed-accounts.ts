@@ -1,0 +1,56 @@
+/**
+ * The states with which the budget accounts of tasks were closed: the records `accounts/HASH/1`, `/2` and so on.
+ *
+ * 1. The numbers have no gaps, and the last record applies.
+ * 2. A state never follows a later one, so a worker that has stalled cannot restore old usage.
+ */
+import type { AccountState } from '../core/budget/account';
+import type { ClosedAccount } from '../core/budget/closed-account';
+import { digest } from '../util/digest';
+import type { ArtifactStore } from './artifact-store';
+import { fromRecord, toRecord } from './record-list';
+
+export class ClosedAccounts {
+  constructor(
+    private readonly artifacts: ArtifactStore,
+    private readonly namespace: string,
+    private readonly cadre: string,
+  ) {}
+
+  /** Teams that run the same batch share its root, but each has a separate account. */
+  folderOf(account: string): string {
+    return `accounts/${digest(`${this.namespace}\n${this.cadre}\n${account}`, 32)}`;
+  }
+
+  async read(account: string): Promise<AccountState | undefined> {
+    return (await this.findLast(account)).last?.state;
+  }
+
+  /** Returns false if the store has a later state. Safe to repeat. */
+  async write(closed: ClosedAccount): Promise<boolean> {
+    const { account } = closed.state;
+    const text = JSON.stringify(closed.state);
+    let { count, last } = await this.findLast(account);
+    while (JSON.stringify(last?.state) !== text || (last?.at ?? 0) < closed.at) {
+      if (last !== undefined && last.at >= closed.at) return false;
+      count += 1;
+      const name = `${this.folderOf(account)}/${count}`;
+      last = fromRecord<ClosedAccount>(await this.artifacts.record(name, toRecord(closed)));
+    }
+    return true;
+  }
+
+  /** Uses an exponential search, because the account of a thread may close after each turn. */
+  private async findLast(account: string): Promise<{ count: number; last: ClosedAccount | undefined }> {
+    let count = 0;
+    let last: Uint8Array | undefined;
+    let missing = Infinity;
+    while (count + 1 < missing) {
+      const number = Math.min(Math.max(1, 2 * count), Math.floor((count + missing) / 2));
+      const found = await this.artifacts.recall(`${this.folderOf(account)}/${number}`);
+      if (found === undefined) missing = number;
+      else [count, last] = [number, found];
+    }
+    return { count, last: last && fromRecord<ClosedAccount>(last) };
+  }
+}

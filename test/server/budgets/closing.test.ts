@@ -1,0 +1,305 @@
+// A cancellation closes an account at once. Only the long test waits for the accounts' timers.
+import { randomUUID } from 'node:crypto';
+import type { AgentContext } from '../../../src/activities/agent-context';
+import type { TaskHandle } from '../../../src/assembly/task-handle';
+import { TemporalBudgets } from '../../../src/client/budget/budgets';
+import { unlessNotFound } from '../../../src/client/connection/grpc-status';
+import { type AccountOperation, NOTHING_SPENT } from '../../../src/core/budget/account';
+import { type Budget, type ParentTask, taskAccount } from '../../../src/core/budget/budget';
+import { budgetId } from '../../../src/core/names';
+import { threadKey, threadWorkflowId } from '../../../src/core/thread/turn';
+import { ClosedAccounts } from '../../../src/storage/closed-accounts';
+import { mapConcurrently } from '../../../src/util/map-concurrently';
+import { defineTask } from '../../../src';
+import { z } from 'zod';
+import { agent, step } from '../../support/agents';
+import { until } from '../../support/cli';
+import { longTest } from '../../support/long';
+import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
+
+const ONE_CALL = { ...NOTHING_SPENT, calls: 1 };
+const REACHED = { type: 'BudgetReached' };
+let paid = 0;
+let parent: ParentTask;
+
+/** Makes `input` calls, or one. */
+async function pay(input: unknown, context: AgentContext): Promise<string> {
+  ({ parent } = context);
+  const amount = { tokens: 1, microUsd: 0, calls: 1 };
+  for (let number = 0; number < (typeof input === 'number' ? input : 1); number += 1) {
+    await context.calls.run({
+      kind: 'model',
+      name: 'a/model',
+      request: { number },
+      reserves: amount,
+      run: () => Promise.resolve((paid += 1)),
+      usageOf: () => ({
+        ...amount,
+        model: 'a/model',
+        inputTokens: 1,
+        cachedTokens: 0,
+        outputTokens: 0,
+        unseen: 0,
+      }),
+    });
+  }
+  return 'paid';
+}
+
+let cadre: ServerCadre;
+let budgets: TemporalBudgets;
+let stored: ClosedAccounts;
+beforeAll(async () => {
+  const payer = agent('payer', pay);
+  const tasks = [
+    defineTask({
+      name: 'pay',
+      input: z.number(),
+      plan: (input) => ({ steps: [step('a', 'payer', { input })] }),
+    }),
+  ];
+  cadre = await startServerCadre([payer], { tasks });
+  budgets = new TemporalBudgets(cadre.client.temporal, 'cadre', cadre.client.artifacts);
+  stored = new ClosedAccounts(cadre.client.artifacts, cadre.server.namespace, 'cadre');
+});
+afterAll(() => cadre.close());
+beforeEach(() => void (paid = 0));
+afterEach(() => jest.restoreAllMocks());
+
+function start(calls: number, more: { budget?: Budget; parent?: ParentTask }): Promise<TaskHandle> {
+  return cadre.client.start({
+    goal: 'pay',
+    plan: { steps: [step('a', 'payer', { input: calls })] },
+    ...more,
+  });
+}
+
+async function accountOf(task: TaskHandle): Promise<string> {
+  return taskAccount((await task.describe()).state.root);
+}
+
+function workflowOf(account: string, runId?: string) {
+  return cadre.client.temporal.workflow.getHandle(budgetId('cadre', account), runId);
+}
+
+/** Closes an account once its calls are settled. Returns the id of its run. */
+async function close(account: string, reserved = 0): Promise<string> {
+  await until(async () => (await budgets.state(account)).reserved.calls === reserved);
+  const { runId } = await workflowOf(account).describe();
+  await workflowOf(account, runId).cancel();
+  await workflowOf(account, runId).result();
+  return runId;
+}
+
+async function isGone(account: string, runId?: string): Promise<boolean> {
+  return (await workflowOf(account, runId).describe().catch(unlessNotFound)) === undefined;
+}
+
+function newName(): string {
+  return taskAccount(randomUUID());
+}
+
+function send(account: string, operation: AccountOperation, worker: string = randomUUID(), calls = 1) {
+  const message = { worker, turn: 1, limits: { calls }, revision: 0, operations: [operation] };
+  return budgets.exchange(account, message, Date.now() + 30_000);
+}
+
+function reserve(account: string, id: string, calls = 1) {
+  return send(account, { do: 'reserve', id, amount: ONE_CALL }, randomUUID(), calls);
+}
+
+test('a closed account is readable, and a resume continues with its usage', async () => {
+  const task = await start(5, { budget: { calls: 2 } });
+  await expect(task.result()).rejects.toMatchObject(REACHED);
+  const account = await accountOf(task);
+  await close(account);
+  const closed = { account, running: false, refused: 1, rows: [{}, { unit: 'calls', allowed: 2, used: 2 }] };
+  expect(await cadre.client.budgets.read(account)).toMatchObject(closed);
+  await until(async () => (await workflowsWith('Completed')) === 1);
+  expect(await cadre.client.budgets.list()).toMatchObject([closed]);
+
+  const resumed = await task.resume({ budget: { calls: 3 } });
+  await expect(resumed.result()).rejects.toMatchObject(REACHED);
+  expect(paid).toBe(3);
+  await until(async () => (await budgets.state(account)).used.calls === 3);
+});
+
+test('a late child pays from the rest of a closed budget, and a fork gets a separate one', async () => {
+  const task = await start(2, { budget: { calls: 3 } });
+  await task.result();
+  await close(await accountOf(task));
+  await expect((await start(2, { parent })).result()).rejects.toMatchObject(REACHED);
+  expect(paid).toBe(3);
+  const { id } = await cadre.client.fork(task.id, { at: { number: 2 } });
+  await cadre.client.task(id).result();
+  expect(paid).toBe(5);
+});
+
+test('a batch that continues with a larger budget keeps the usage of its closed account', async () => {
+  const run = async (calls: number): Promise<void> => {
+    const batch = await cadre.client.batch({
+      id: 'rows',
+      task: 'pay',
+      rows: [1, 1, 1, 1],
+      atOnce: 1,
+      budget: { calls },
+    });
+    const read = async (): Promise<void> => {
+      for await (const { kind } of batch.results()) expect(kind).toBe('completed');
+    };
+    await expect(read()).rejects.toMatchObject(REACHED);
+    expect(paid).toBe(calls);
+    await close(taskAccount(batch.root));
+  };
+  await run(2);
+  await run(3);
+});
+
+test('a thread counts each turn once after its account has closed or was terminated', async () => {
+  const thread = cadre.client.thread('chat', { agent: 'payer', budget: { calls: 4 } });
+  const account = taskAccount(threadWorkflowId('cadre', threadKey(cadre.server.namespace, 'cadre', 'chat')));
+  const say = async (): Promise<unknown> => (await thread.send('hello')).result();
+  await say();
+  await close(account);
+  await say();
+  await until(async () => (await budgets.state(account)).used.calls === 2);
+  await workflowOf(account).terminate();
+  await say();
+  await close(account);
+  await say();
+  await expect(say()).rejects.toMatchObject(REACHED);
+  expect(paid).toBe(4);
+});
+
+test('a late settlement and a repeated message count once', async () => {
+  const account = newName();
+  const reservation = { do: 'reserve', id: 'a', amount: ONE_CALL } as const;
+  await send(account, reservation, 'slow');
+  await close(account, 1);
+  expect((await reserve(account, 'b')).short).toMatchObject({ 0: { reserved: 1 } });
+  await close(account, 1);
+  await send(account, { ...reservation, do: 'settle' });
+  await send(account, reservation, 'slow');
+  const state = await budgets.state(account);
+  expect(state).toMatchObject({ used: ONE_CALL, reserved: NOTHING_SPENT });
+  expect(state).toEqual(await workflowOf(account).query('account'));
+});
+
+test('a message that arrives between storing and closing is kept', async () => {
+  const account = newName();
+  await reserve(account, 'a', 2);
+  const { artifacts } = cadre.client;
+  const record = artifacts.record.bind(artifacts);
+  let late: Promise<unknown> | undefined;
+  jest.spyOn(artifacts, 'record').mockImplementation(async (name, content) => {
+    const written = await record(name, content);
+    if (name.startsWith(stored.folderOf(account))) await (late ??= reserve(account, 'b', 2));
+    return written;
+  });
+  await workflowOf(account).cancel();
+  await until(() => late !== undefined);
+  await late;
+  await untilTimers(account, 2);
+  expect((await reserve(account, 'c', 2)).short).toMatchObject({ 0: { reserved: 2 } });
+});
+
+/** Waits until the account has started this number of timers. It starts one after each attempt to close. */
+function untilTimers(account: string, count: number): Promise<void> {
+  return until(async () => {
+    const { events } = await workflowOf(account).fetchHistory();
+    return events?.filter((event) => event.timerStartedEventAttributes).length === count;
+  });
+}
+
+test('messages that race with closing are all answered and counted', async () => {
+  await mapConcurrently([0, 1, 2, 3, 5, 8, 12, 20], 4, async (requests) => {
+    const account = newName();
+    await reserve(account, 'a', 2);
+    await workflowOf(account).cancel();
+    for (let left = requests; left > 0; left -= 1) await workflowOf(account).describe();
+    expect(await reserve(account, 'b', 2)).toEqual({ short: {} });
+    expect((await reserve(account, 'c', 2)).short).toMatchObject({ 0: { reserved: 2 } });
+  });
+});
+
+test.each([
+  [
+    'the store fails',
+    () => jest.spyOn(cadre.client.artifacts, 'record').mockRejectedValue(new Error('down')),
+  ],
+  [
+    'workers of an earlier version may run',
+    () => jest.replaceProperty(process, 'env', { ...process.env, CADRE_FLAT_CALLS: '1' }),
+  ],
+])('an account stays open if %s', async (_title, arrange) => {
+  const account = newName();
+  await reserve(account, 'a');
+  arrange();
+  await workflowOf(account).cancel();
+  await untilTimers(account, 2);
+  expect(await budgets.read(account)).toMatchObject({ running: true, state: { reserved: ONE_CALL } });
+});
+
+test('an account does not answer until it has read its stored usage', async () => {
+  const account = newName();
+  await reserve(account, 'a');
+  await close(account, 1);
+  const recall = jest.spyOn(cadre.client.artifacts, 'recall').mockRejectedValue(new Error('down'));
+  const answer = reserve(account, 'b');
+  await until(() => recall.mock.calls.length >= 3);
+  recall.mockRestore();
+  expect((await budgets.state(account)).reserved).toEqual(ONE_CALL);
+  expect((await answer).short).toMatchObject({ 0: { reserved: 1 } });
+});
+
+longTest(
+  'an account is readable and reopens without its history, and is deleted with its task',
+  async () => {
+    const task = await start(5, { budget: { calls: 2 } });
+    await expect(task.result()).rejects.toMatchObject(REACHED);
+    const account = await accountOf(task);
+    await cadre.client.temporal.workflowService.deleteWorkflowExecution({
+      namespace: cadre.server.namespace,
+      workflowExecution: { workflowId: budgetId('cadre', account), runId: await close(account) },
+    });
+    await until(() => isGone(account), 120_000);
+    expect(await budgets.read(account)).toMatchObject({ running: false, state: { used: { calls: 2 } } });
+    const runs: string[] = [];
+    for (const calls of [3, 4]) {
+      await expect((await task.resume({ budget: { calls } })).result()).rejects.toMatchObject(REACHED);
+      expect(paid).toBe(calls);
+      runs.push(await close(account));
+    }
+    await cadre.client.delete(task.id);
+    expect(await stored.read(account)).toBeUndefined();
+    for (const runId of runs) expect(await isGone(account, runId)).toBe(true);
+  },
+  300_000,
+);
+
+async function workflowsWith(status: string): Promise<number> {
+  const query = `WorkflowType = "budget" AND ExecutionStatus = "${status}"`;
+  return (await cadre.client.temporal.workflow.count(query)).count;
+}
+
+longTest(
+  '1,000 ended tasks with budgets leave no account open',
+  async () => {
+    // Earlier tests leave accounts that wait longer after a failure.
+    for await (const { workflowId } of cadre.client.temporal.workflow.list({
+      query: 'WorkflowType = "budget" AND ExecutionStatus = "Running"',
+    }))
+      await cadre.client.temporal.workflow.getHandle(workflowId).terminate().catch(unlessNotFound);
+    const accounts = await mapConcurrently(Array.from({ length: 1000 }), 16, async () => {
+      const task = await start(1, { budget: { calls: 2 } });
+      await task.result();
+      return accountOf(task);
+    });
+    await mapConcurrently(accounts, 16, async (account) => {
+      await workflowOf(account).result();
+      expect(await stored.read(account)).toMatchObject({ used: { calls: 1 }, reserved: NOTHING_SPENT });
+    });
+    await until(async () => (await workflowsWith('Running')) === 0);
+  },
+  900_000,
+);
