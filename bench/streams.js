@@ -14,6 +14,7 @@ const { Workers } = require('./peers/children');
 const { withServer } = require('./stack');
 
 const AT_ONCE = 30;
+const CONFIG = join(__dirname, 'streams', 'cadre.config.js');
 
 async function run({ quick }) {
   const model = fork(join(__dirname, 'streams', 'model.js'));
@@ -124,10 +125,9 @@ function withStores(work) {
 }
 
 /** Runs `work(client)` with a worker. Both get `variables`. */
-async function withWorker(address, cadre, variables, work) {
+async function withWorker(address, cadre, variables, work, config = CONFIG) {
   const before = process.env;
   process.env = { ...before, ...variables };
-  const config = join(__dirname, 'streams', 'cadre.config.js');
   const args = [join(__dirname, '..', 'dist', 'cli', 'main.js'), 'worker', '--config', config];
   const worker = spawn(process.execPath, [...args, '--address', address, '--cadre', cadre], {
     env: process.env,
@@ -136,7 +136,7 @@ async function withWorker(address, cadre, variables, work) {
   const ended = once(worker, 'exit');
   const client = await CadreClient.connect({ address, cadre });
   try {
-    await work(client);
+    return await work(client);
   } finally {
     process.env = before;
     worker.kill();
@@ -144,4 +144,4 @@ async function withWorker(address, cadre, variables, work) {
   }
 }
 
-module.exports = { run };
+module.exports = { run, withWorker };

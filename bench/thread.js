@@ -1,13 +1,67 @@
-// Measures the latency of the turns of one long thread. The scripted model answers at once.
-const { modelAgent } = require('../dist');
+// Measures the latency of the turns of one long thread, and the reads of a turn in a bucket. The scripted model
+// answers at once.
 const { ScriptedModel } = require('../dist/testing');
 const { printTable, summary } = require('./measure');
-const { withStack } = require('./stack');
+const { withBucket } = require('./real-work/bucket');
+const { withServer, withStack } = require('./stack');
+const { withWorker } = require('./streams');
+const { agents } = require('./thread/cadre.config');
 
 const ANSWER = 'Your lamp has left our warehouse and arrives on Monday. '.repeat(10);
 const GROUPS = 10;
 
+/** Kinds of reads, by the path of the request. The first match counts. */
+const READS = [
+  ['stream', /\/streams\//],
+  ['calls', /\/calls\//],
+  ['steering', /\/steering\/|\/said\//],
+  ['turn', /\/turns\//],
+  ['thread', /\/threads\//],
+  ['other', /./],
+];
+
 async function run({ quick }) {
+  return { latency: await measureLatency(quick), reads: await measureReads(quick) };
+}
+
+/** Counts each GET, HEAD and LIST of a worker process and a client, from `send` to the last part. */
+async function measureReads(quick) {
+  const model = await ScriptedModel.start(() => ANSWER);
+  const turns = [];
+  const count = ({ method, url }) => {
+    const turn = turns.at(-1);
+    if (turn === undefined) return;
+    const isRead = method === 'GET' || method === 'HEAD';
+    if (isRead) turn[READS.find(([, path]) => path.test(decodeURIComponent(url)))[0]] += 1;
+    turn[isRead ? 'reads' : 'writes'] += 1;
+  };
+  const fields = [...READS.map(([kind]) => kind), 'reads', 'writes'];
+  const chat = async (client) => {
+    const thread = client.thread('counted', { agent: 'support' });
+    for (let number = -2; number < (quick ? 5 : 21); number += 1) {
+      if (number >= 0) turns.push(Object.fromEntries(fields.map((field) => [field, 0])));
+      let text = '';
+      for await (const part of (await thread.send(`Where is order ${number}?`)).parts())
+        if (part.type === 'text') text += part.text;
+      if (text !== ANSWER) throw new Error(`The reader got "${text}"`);
+    }
+  };
+  const config = require.resolve('./thread/cadre.config');
+  const keys = { OPENAI_BASE_URL: model.url, OPENAI_API_KEY: 'scripted' };
+  const inBucket = ({ variables }) =>
+    withServer({}, ({ address }) => withWorker(address, 'reads', { ...variables, ...keys }, chat, config));
+  await withBucket(inBucket, undefined, count).finally(() => model.close());
+  const results = Object.fromEntries(
+    fields.map((field) => [field, summary(turns.map((turn) => turn[field]))]),
+  );
+  printTable([
+    ['a turn with a reader, in a bucket', ...READS.map(([kind]) => kind), 'all reads', 'writes'],
+    ...['p50', 'max'].map((figure) => [figure, ...fields.map((field) => results[field][figure])]),
+  ]);
+  return results;
+}
+
+async function measureLatency(quick) {
   const count = quick ? 30 : 1000;
   let asked = { at: 0, bytes: 0 };
   let summaries = 0;
@@ -17,18 +71,12 @@ async function run({ quick }) {
     return ANSWER;
   });
   Object.assign(process.env, { OPENAI_BASE_URL: model.url, OPENAI_API_KEY: 'scripted' });
-  const support = modelAgent({
-    name: 'support',
-    description: 'Helps',
-    model: 'openai/gpt-6-luna',
-    instructions: 'Help.',
-  });
   const rows = [
     ['turns', 'to model p50 ms', 'to result p50 ms', 'to result max ms', 'largest prompt KiB', 'summaries'],
   ];
   const results = [];
   try {
-    await withStack({ agents: [support] }, async ({ client }) => {
+    await withStack({ agents }, async ({ client }) => {
       await (await client.thread('warm-up', { agent: 'support' }).send('Hello')).result();
       const thread = client.thread('long', { agent: 'support' });
       for (let first = 1; first <= count; first += count / GROUPS) {

@@ -11,8 +11,9 @@ const DELAY = 30;
 /**
  * Runs `work({ variables, take })`. `variables` point Cadre at the bucket. `take()` returns the `reads` and `writes`
  * since its last call. Each request other than GET and HEAD is a write. `delay` is in ms.
+ * `onRequest` receives each request.
  */
-async function withBucket(work, delay = DELAY) {
+async function withBucket(work, delay = DELAY, onRequest = undefined) {
   const folder = mkdtempSync(join(tmpdir(), 'cadre-bench-s3-'));
   const port = await s3.freePort();
   const server = s3.spawnS3({ program: s3.installS3(console.error), port, folder });
@@ -25,6 +26,7 @@ async function withBucket(work, delay = DELAY) {
   const proxy = createServer({ keepAliveTimeout: 60_000 }, (request, response) => {
     const { method, headers, url: path } = request;
     counts[method === 'GET' || method === 'HEAD' ? 'reads' : 'writes'] += 1;
+    onRequest?.(request);
     setTimeout(() => {
       const onward = forward({ host: '127.0.0.1', port, agent, method, headers, path }, (answer) =>
         answer.pipe(response.writeHead(answer.statusCode, answer.headers)),

@@ -142,3 +142,15 @@ test('a writer lists once, and a poll makes one request however old the stream i
   for (let minute = 0; minute < 6; minute += 1, pass(MINUTE)) polls.push(await poll());
   expect(polls).toEqual([['LIST'], ['GET'], ['GET'], ['GET'], ['GET'], ['LIST']]);
 });
+
+test('a read reports the end of the stream, and a waiting read does not repeat its requests', async () => {
+  const store = open();
+  const { position: after } = await store.read('ab', { after: undefined });
+  await write(open(), '1', '2');
+  const requests = await requestsOf(async () => {
+    const waiting = store.read('ab', { after, waitUntil: new AbortController().signal });
+    expect(await store.read('ab', { after })).toMatchObject({ lines: ['1', '2'], isLast: true });
+    expect(await waiting).toEqual({ lines: [], position: after });
+  });
+  expect(requests).toEqual(['GET', 'GET', 'GET']);
+});

@@ -41,7 +41,7 @@ export class LineSource {
     try {
       while (!this.isDown) {
         const limit = AbortSignal.any([this.signal, AbortSignal.timeout(READ_TIME)]);
-        if (!(await orAborted(this.read(), limit))) return;
+        if ((await orAborted(this.read(), limit)).isLast) return;
       }
     } catch (error) {
       if (isUnreadable(error)) throw error;
@@ -54,7 +54,7 @@ export class LineSource {
     const { signal } = this;
     while (!signal.aborted) {
       try {
-        if (await this.read(this.isDown ? undefined : signal)) onLines();
+        if ((await this.read(this.isDown ? undefined : signal)).hasLines) onLines();
         this.isDown = false;
       } catch (error) {
         if (isUnreadable(error)) throw error;
@@ -63,14 +63,14 @@ export class LineSource {
     }
   }
 
-  /** Returns false if there were no new lines. */
-  private async read(waitUntil?: AbortSignal): Promise<boolean> {
+  private async read(waitUntil?: AbortSignal): Promise<{ hasLines: boolean; isLast: boolean }> {
     const after = this.position;
-    const { lines, position } = await this.store.read(this.name, { after, ...(waitUntil && { waitUntil }) });
+    const page = await this.store.read(this.name, { after, ...(waitUntil && { waitUntil }) });
+    const { lines, position, isLast = lines.length === 0 } = page;
     // A concurrent read has already added these lines.
-    if (after !== this.position) return true;
+    if (after !== this.position) return { hasLines: true, isLast: false };
     this.position = position;
     for (const line of lines) this.lines.push(line);
-    return lines.length > 0;
+    return { hasLines: lines.length > 0, isLast };
   }
 }

@@ -6,6 +6,7 @@
  * 3. A reader with a cursor reads everything before it again, silently, to learn what its caller has received. If
  *    these lines are lost, it starts again and sends a `reset` for each step.
  */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isUnreadable } from '../../core/key-failure';
 import { parseEntry } from '../../core/streams/entry';
 import type { TaskEventType } from '../../core/task/event';
@@ -52,6 +53,11 @@ const STARTING: ReadonlySet<TaskEventType> = new Set([
   'aggregateRequested',
   'questionAnswered',
 ]);
+
+function followsNoOutput(event: LoggedTaskEvent): boolean {
+  if (event.type === 'planned') return event.by === 'caller';
+  return event.type === 'aggregated' ? event.by === 'leader' : STARTING.has(event.type);
+}
 
 /** Yields the output of a task until it ends or `signal` aborts. Throws InputInvalid and the errors of `events`. */
 export async function* readOutput(source: OutputSource, options: OutputOptions): AsyncGenerator<OutputItem> {
@@ -101,7 +107,7 @@ class OutputReader {
     while (!this.signal.aborted) {
       const event = this.events[this.used.events];
       if (this.isLineNext(event)) yield* this.useLine();
-      else if (event !== undefined && (STARTING.has(event.type) || this.used.events < this.caughtUp))
+      else if (event !== undefined && (followsNoOutput(event) || this.used.events < this.caughtUp))
         yield* await this.useEvent(event);
       else if (event !== undefined) await this.catchUp();
       else if (!(await this.waitForMore())) return;
@@ -197,6 +203,8 @@ class OutputReader {
   }
 
   private async catchUp(): Promise<void> {
+    // The events of one response arrive one by one, and share one read.
+    await nextTurn();
     this.caughtUp = this.events.length;
     await this.lines.catchUp();
   }

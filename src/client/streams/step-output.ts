@@ -33,6 +33,7 @@ export class StepOutput {
   /** Number of resets by kind and id. Text that comes again gets a new block. */
   private readonly resets = new Map<string, number>();
   private readonly answers = new Set<string>();
+  private readonly agents = new Set<string>();
   /** Tool calls without a result, by answer and id. */
   private readonly calls = new Map<string, AnswerItem['calls'][number]>();
 
@@ -40,11 +41,20 @@ export class StepOutput {
     return this.answers.size > 0;
   }
 
+  /** Returns true if the stream has brought the answers to all `modelCalls` of `agent`, and all tool results. */
+  isWhole(agent: string, modelCalls: number): boolean {
+    // Another agent or an earlier activity may have given answers that `modelCalls` does not count.
+    const isOnlyWork = this.endedAt === 0 && this.agents.size === 1 && this.agents.has(agent);
+    const hasAll = modelCalls > 0 && this.answers.size === modelCalls;
+    return isOnlyWork && hasAll && this.calls.size === 0 && this.open.size === 0;
+  }
+
   /** Ignores an attempt that has ended or has a successor. */
-  addEntry({ scheduled, retry, items }: StreamEntry): PartBody[] {
+  addEntry({ agent, scheduled, retry, items }: StreamEntry): PartBody[] {
     const order = scheduled - this.latest.scheduled || retry - this.latest.retry;
     if (order < 0 || scheduled < this.endedAt) return [];
     this.latest = { scheduled, retry };
+    this.agents.add(agent);
     return [...(order > 0 ? this.reset(() => true) : []), ...items.flatMap((item) => this.add(item))];
   }
 

@@ -8,6 +8,7 @@ import type { StepPart } from '../../core/streams/part';
 import { TaskFold } from '../../core/task/fold';
 import type { LoggedTaskEvent } from '../../core/task/projection';
 import { agentOf, mustComplete, planStep } from '../../core/task/state';
+import { type ModelUsage, totalOf } from '../../core/usage';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { load } from '../../storage/stored-values';
 import { type StepCall, readMarkedCalls } from '../task/step-calls';
@@ -91,7 +92,7 @@ export class TaskOutput {
         ]);
       }
       case 'stepCompleted':
-        return this.complete(event.step, event.output, event.usage !== undefined);
+        return this.complete(event.step, event.output, event.usage);
       case 'voteDecided':
         return this.change(event.step, 'completed');
       case 'stepResolved':
@@ -115,10 +116,16 @@ export class TaskOutput {
     return [];
   }
 
-  private async complete(step: string, output: Stored, hasCalls: boolean): Promise<SourcedPart[]> {
+  private async complete(
+    step: string,
+    output: Stored,
+    usage?: readonly ModelUsage[],
+  ): Promise<SourcedPart[]> {
     const start = this.started.has(step) ? [] : this.change(step, 'started');
     const shown = this.outputOf(step);
-    const calls = await this.callsOf(step, hasCalls);
+    // The records are read only if they may add something to the stream.
+    const isWhole = shown.isWhole(this.agentOf(step), totalOf(usage ?? []).calls);
+    const calls = await this.callsOf(step, usage !== undefined && !isWhole);
     const bodies = [...shown.end(this.time, recordedItems(calls, this.time)), ...shown.closeCalls()];
     // An answer that was not streamed may be shown now, but only if it is the output.
     const text = shown.hasAnswers ? '' : lastAnswerText(calls);
@@ -170,10 +177,14 @@ export class TaskOutput {
     return this.of(step, [{ type: 'step', state, ...omitUndefined({ caller: planned.call?.by, handoff }) }]);
   }
 
-  private of(step: string, bodies: readonly PartBody[]): SourcedPart[] {
+  private agentOf(step: string): string {
     const state = this.fold.passing;
     const planned = planStep(state, step);
-    const agent = (planned && agentOf(state, planned)) ?? '';
+    return (planned && agentOf(state, planned)) ?? '';
+  }
+
+  private of(step: string, bodies: readonly PartBody[]): SourcedPart[] {
+    const agent = this.agentOf(step);
     const attempt = this.attempts.get(step) ?? 1;
     return bodies.map((body) => ({ step, agent, attempt, time: this.time, body }));
   }

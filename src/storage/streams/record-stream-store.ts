@@ -23,6 +23,8 @@ const POLL_MAXIMUM = 2000;
 /** Longest interval if the last record is not recent. The saved reads pay for the listings. */
 const POLL_MAXIMUM_OLD = 2500;
 const READ_AT_ONCE = 16;
+/** Number of records that are read one by one. A reader that follows a stream rarely finds more. */
+const READ_SINGLY = 4;
 const PAGE_RECORDS = 4 * READ_AT_ONCE;
 const REMEMBERED_STREAMS = 1000;
 /** Age in ms up to which a record is recent. The rest of its lifetime allows for estimates and clock skew. */
@@ -42,6 +44,8 @@ const START: Place = { number: 0, writtenAt: 0 };
 interface Records {
   readonly contents: readonly Uint8Array[];
   readonly last: Place;
+  /** True if a request has found no record after `last`. */
+  readonly isLast?: boolean;
 }
 
 /** The appends of this process to one stream. */
@@ -58,6 +62,10 @@ export class RecordStreamStore implements StreamStore {
   private readonly tails = new Map<string, Tail>();
   /** The latest listing for a read. */
   private listing: { readonly stream: string; readonly at: number; readonly places: Place[] } | undefined;
+  /** The latest read that has reached the end of a stream. */
+  private end: { readonly stream: string; readonly position: string; readonly at: number } | undefined;
+  /** Reads that do not wait: how many have begun, and the latest. */
+  private direct = { count: 0, stream: '', done: Promise.resolve<unknown>(undefined) };
 
   constructor(private readonly artifacts: ArtifactStore) {}
 
@@ -77,23 +85,14 @@ export class RecordStreamStore implements StreamStore {
   }
 
   async read(stream: string, { after, waitUntil }: StreamReadOptions): Promise<StreamPage> {
-    let place = after === undefined ? START : parsePosition(after);
-    const lifetime = waitUntil === undefined ? LISTING_LIFETIME.reading : LISTING_LIFETIME.waiting;
-    for (let silent = 0; ; ) {
-      const { contents, last } = this.needsListing(place)
-        ? await this.readListed(stream, place, lifetime)
-        : await this.readConsecutive(stream, place);
-      place = last;
-      if (contents.length > 0 || waitUntil === undefined) {
-        const lines = contents.flatMap((content) => Buffer.from(content).toString('utf8').split('\n'));
-        return { lines, position: `${place.number}@${place.writtenAt}` };
-      }
-      const maximum = this.needsListing(place) ? POLL_MAXIMUM_OLD : POLL_MAXIMUM;
-      const wait = Math.min(maximum, Math.max(POLL_MINIMUM, silent / 20));
-      await pause(wait, waitUntil);
-      if (waitUntil.aborted) return { lines: [], position: after };
-      silent += wait;
-    }
+    if (waitUntil !== undefined) return this.poll(stream, after, waitUntil);
+    const page = this.readPage(
+      stream,
+      after === undefined ? START : parsePosition(after),
+      LISTING_LIFETIME.reading,
+    );
+    this.direct = { count: this.direct.count + 1, stream, done: page.catch(() => undefined) };
+    return page;
   }
 
   async remove(stream: string): Promise<void> {
@@ -104,6 +103,43 @@ export class RecordStreamStore implements StreamStore {
 
   close(): Promise<void> {
     return Promise.resolve();
+  }
+
+  private async poll(stream: string, after: string | undefined, signal: AbortSignal): Promise<StreamPage> {
+    let place = after === undefined ? START : parsePosition(after);
+    const { end, direct } = this;
+    const isAtEnd = end?.stream === stream && end.position === after && !signal.aborted;
+    let wait = isAtEnd ? Math.min(POLL_MINIMUM, end.at + POLL_MINIMUM - Date.now()) : 0;
+    for (let silent = 0; ; silent += wait) {
+      if (wait > 0) {
+        await pause(wait, signal);
+        if (signal.aborted) return { lines: [], position: after };
+        // The caller has read in the meantime, so its position may be ahead of this one.
+        if (this.direct.count > direct.count && this.direct.stream === stream) {
+          await this.direct.done;
+          return { lines: [], position: after };
+        }
+      }
+      const page = await this.readPage(stream, place, LISTING_LIFETIME.waiting);
+      if (page.lines.length > 0) return page;
+      place = parsePosition(page.position);
+      const maximum = this.needsListing(place) ? POLL_MAXIMUM_OLD : POLL_MAXIMUM;
+      wait = Math.min(maximum, Math.max(POLL_MINIMUM, silent / 20));
+    }
+  }
+
+  private async readPage(
+    stream: string,
+    after: Place,
+    lifetime: number,
+  ): Promise<StreamPage & { position: string }> {
+    const { contents, last, isLast } = this.needsListing(after)
+      ? await this.readListed(stream, after, lifetime)
+      : await this.readConsecutive(stream, after);
+    const lines = contents.flatMap((content) => Buffer.from(content).toString('utf8').split('\n'));
+    const position = `${last.number}@${last.writtenAt}`;
+    if (isLast || lines.length === 0) this.end = { stream, position, at: Date.now() };
+    return { lines, position, ...(isLast && { isLast }) };
   }
 
   private tailOf(stream: string): Tail {
@@ -154,9 +190,10 @@ export class RecordStreamStore implements StreamStore {
   /** Returns the records that follow `last`. A reader that is up to date makes one request per record, and one more. */
   private async readConsecutive(stream: string, last: Place): Promise<Records> {
     const contents: Uint8Array[] = [];
-    for (let hasMore = true; hasMore && contents.length < PAGE_RECORDS; ) {
+    let hasMore = true;
+    while (hasMore && contents.length < PAGE_RECORDS) {
       const from = last.number + contents.length + 1;
-      const length = Math.max(1, Math.min(READ_AT_ONCE, contents.length));
+      const length = contents.length < READ_SINGLY ? 1 : Math.min(READ_AT_ONCE, contents.length);
       const names = Array.from({ length }, (_, index) => nameOf(stream, from + index));
       for (const content of await Promise.all(names.map((name) => this.artifacts.recall(name)))) {
         if (content === undefined) hasMore = false;
@@ -164,7 +201,11 @@ export class RecordStreamStore implements StreamStore {
       }
     }
     if (contents.length === 0) return { contents, last };
-    return { contents, last: { number: last.number + contents.length, writtenAt: Date.now() } };
+    return {
+      contents,
+      last: { number: last.number + contents.length, writtenAt: Date.now() },
+      isLast: !hasMore,
+    };
   }
 
   /** Returns the records that were written after `last`, which may have expired. */

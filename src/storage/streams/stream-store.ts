@@ -35,6 +35,8 @@ export interface StreamPage {
   readonly lines: readonly string[];
   /** Position after these lines. */
   readonly position: string | undefined;
+  /** @internal True if the read has found the end of the stream after these lines. */
+  readonly isLast?: boolean;
 }
 
 /** Time in ms after the last append for which a stream is kept. */

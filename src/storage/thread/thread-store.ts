@@ -177,8 +177,9 @@ export class TurnRecords {
 
   /** Returns false if the turn has ended or was withdrawn. */
   async isOpen(): Promise<boolean> {
-    const [start, end] = await Promise.all([this.start.read(), this.end.read()]);
-    return start?.kind !== 'withdrawn' && end === undefined;
+    const start = await this.start.read();
+    // Only a started turn gets an end.
+    return start === undefined || (start.kind !== 'withdrawn' && (await this.end.read()) === undefined);
   }
 
   /** Adds a version of an agent's reply. A later attempt may end with other messages. `action`: its idempotency key. */

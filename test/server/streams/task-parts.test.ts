@@ -191,6 +191,24 @@ describe('a step with a broken answer, a tool, an approval and a delegate', () =
   });
 });
 
+test('the records complete a stream that lacks any one item, or all items from any one', async () => {
+  const task = await start(({ turn }) =>
+    turn === 1 ? { kind: 'answer', text: 'I look.', toolCalls: [{ name: 'look', input: {} }] } : 'A lamp.',
+  );
+  const expected = shownParts(await partsOf(task)).sort();
+  expect(expected).toEqual(expect.arrayContaining(['a look: "a lamp"', 'a text A lamp.']));
+  const entries = (await readFile(streamFile(task.id), 'utf8')).split('\n').filter(Boolean);
+  const lines = entries
+    .map((line) => JSON.parse(line) as { items: unknown[] })
+    .flatMap((entry) => entry.items.map((item) => JSON.stringify({ ...entry, items: [item] })));
+  for (const lost of lines.keys()) {
+    for (const left of [lines.toSpliced(lost, 1), lines.slice(0, lost)]) {
+      await writeFile(streamFile(task.id), `${left.join('\n')}\n`);
+      expect(shownParts(await partsOf(task)).sort()).toEqual(expected);
+    }
+  }
+});
+
 const pays: Script = ({ turn }) =>
   turn === 1
     ? { kind: 'answer', text: 'I pay.', toolCalls: [{ name: 'pay', input: { sum: 3 } }] }

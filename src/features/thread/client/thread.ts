@@ -139,7 +139,9 @@ export class Thread<Answer = string> {
           ? { turn: turnId(this.key, sent.id), message: sent }
           : await chooseReplacement(thread, { ...sent, replaces }, keptFiles);
       const handle = this.handleOf(turn);
-      if (!(await this.recordsOf(turn).isOpen())) return handle;
+      // A random id cannot repeat an earlier message.
+      const isNew = given.id === undefined && replaces === undefined;
+      if (!isNew && !(await this.recordsOf(turn).isOpen())) return handle;
       const open = despite || message.files.length > 0 ? await this.conversation.openOf(queued.turns) : [];
       if (!open.includes(turn) && open.some((one) => despite?.includes(one) === false)) throw threadIsBusy();
       const first = await this.record(turn, message, upload);

@@ -15,6 +15,8 @@ import { pause } from '../../../util/waiting';
 
 const POLL_MINIMUM = 10;
 const POLL_MAXIMUM = 1000;
+/** Time in ms for which a wait asks only the queue, which costs no read of the store. */
+const QUEUE_ONLY = 1000;
 
 /** Methods of {@link TaskHandle} that wait for the start of the task. `facts` is the source of the log. */
 const CALLS = [
@@ -95,9 +97,9 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
 
   /** Waits until the task exists, or the turn has left the queue. Throws TaskNotFound if it was dropped. */
   async #waitForStart(signal?: AbortSignal): Promise<void> {
-    await poll(signal, async () => {
+    await poll(signal, async (waited) => {
       this.#hasStarted ||= (await this.#status()) !== undefined;
-      return this.#hasStarted || !(await this.#isQueued());
+      return this.#hasStarted || !(await this.#isQueued(waited));
     });
     if (this.#hasStarted || signal?.aborted || (await this.#records.start.read()) !== undefined) return;
     throw new CadreError(
@@ -107,11 +109,13 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
   }
 
   async #waitForEntry(signal?: AbortSignal): Promise<void> {
-    await poll(signal, async () => !(await this.#isQueued()));
+    await poll(signal, async (waited) => !(await this.#isQueued(waited)));
   }
 
-  async #isQueued(): Promise<boolean> {
-    return (await this.#records.isOpen()) && (await this.#queue.read()).turns.includes(this.id);
+  /** The queue may still have an ended or withdrawn turn, for example while no worker runs. */
+  async #isQueued(waited: number): Promise<boolean> {
+    if (!(await this.#queue.read()).turns.includes(this.id)) return false;
+    return waited < QUEUE_ONLY || this.#records.isOpen();
   }
 
   static {
@@ -151,10 +155,13 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
 reportLostServer(TurnHandle);
 
 /** Waits until `isDone` or an abort. The interval is a fifth of the time waited so far. */
-async function poll(signal: AbortSignal | undefined, isDone: () => Promise<boolean>): Promise<void> {
+async function poll(
+  signal: AbortSignal | undefined,
+  isDone: (waited: number) => Promise<boolean>,
+): Promise<void> {
   const began = performance.now();
   for (;;) {
-    if (signal?.aborted || (await isDone())) return;
+    if (signal?.aborted || (await isDone(performance.now() - began))) return;
     const interval = Math.min(Math.max((performance.now() - began) / 5, POLL_MINIMUM), POLL_MAXIMUM);
     await pause(interval, signal);
   }

@@ -1,0 +1,10 @@
+const { defineConfig, modelAgent } = require('../../dist');
+
+const support = modelAgent({
+  name: 'support',
+  description: 'Helps',
+  model: 'openai/gpt-6-luna',
+  instructions: 'Help.',
+});
+
+module.exports = defineConfig({ agents: [support], embedded: false });
