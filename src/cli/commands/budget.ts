@@ -20,7 +20,7 @@ export function budgetCommand(program: Command, execute: Execute): void {
       .description('show budget limits and usage')
       .argument(
         '[account]',
-        'cadre, agent.NAME, tenant.NAME, task.HASH, or the id of a task, batch or thread (default: all that are in use)',
+        'cadre, agent.NAME, tenant.NAME, task.HASH, or the id of a task, batch or thread (default: all in use, and those that closed last)',
       ),
   ).action((account: string | undefined, flags: CommonFlags) =>
     execute(flags, (output) => (account === undefined ? list(flags, output) : show(account, flags, output))),
@@ -40,7 +40,7 @@ async function list(flags: CommonFlags, output: Output): Promise<number> {
     }
     const refused = statuses.filter(({ short }) => short !== undefined).length;
     const mark = refused === 0 ? output.paint('green', '✓') : output.paint('yellow', '!');
-    output.line(`${mark} ${count(statuses.length, 'budget')} in use, ${refused} reached`);
+    output.line(`${mark} ${count(statuses.length, 'budget')}, ${refused} reached`);
     output.table([HEAD, ...statuses.flatMap(rows)]);
     return EXIT.done;
   } finally {

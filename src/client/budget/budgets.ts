@@ -84,7 +84,7 @@ export interface AccountTask {
  * ended last.
  */
 const TASKS_MAXIMUM = 2000;
-/** Number of closed accounts among which a limited list looks for those of running tasks. */
+/** Number of closed runs that a list looks at, the latest first. */
 const CLOSED_MAXIMUM = 500;
 /** Maximum number of histories that a list reads at once. */
 const READS_AT_ONCE = 8;
@@ -171,8 +171,8 @@ export class TemporalBudgets {
   }
 
   /**
-   * Lists the limits and the usage of all budgets in use, and of the tasks' closed accounts whose history
-   * Temporal still has. About a second behind. Needs no worker. Throws ServerUnreachable.
+   * Lists the limits and the usage of all budgets in use, and of up to 500 accounts of tasks that
+   * closed last. About a second behind. Needs no worker. Throws ServerUnreachable.
    */
   list(): Promise<AccountStatus[]> {
     return this.latest(Number.POSITIVE_INFINITY);
@@ -181,7 +181,7 @@ export class TemporalBudgets {
   /** Lists the daily budgets and those of up to `limit` tasks. Prefers running tasks, then the newest. */
   async latest(limit: number): Promise<AccountStatus[]> {
     // Without a deadline, the SDK would retry for half a minute if the server does not answer.
-    const all = await this.client.withDeadline(Date.now() + ACCOUNT_TIME_LIMIT, () => this.names(limit));
+    const all = await this.client.withDeadline(Date.now() + ACCOUNT_TIME_LIMIT, () => this.names());
     const tasks = await this.tasksOf(all);
     const rank = (account: string): number => (tasks.get(account)?.running ? 0 : 1);
     const ofTasks = all.filter((account) => !isDaily(account)).sort((a, b) => rank(a) - rank(b));
@@ -216,11 +216,11 @@ export class TemporalBudgets {
   }
 
   /** Returns the running accounts, then the closed accounts of tasks, newest first. */
-  private async names(limit: number): Promise<string[]> {
+  private async names(): Promise<string[]> {
     const ofTeam = `WorkflowType = "${BUDGET_WORKFLOW}" AND TaskQueue = "${taskQueue(this.cadre)}"`;
     const query = `${ofTeam} AND (ExecutionStatus = "Running" OR ExecutionStatus = "Completed")`;
     const names = new Set<string>();
-    let closedLeft = Math.max(limit, CLOSED_MAXIMUM);
+    let closedLeft = CLOSED_MAXIMUM;
     // The server lists running workflows first.
     for await (const { memo, status } of listed(this.client, { query })) {
       const account = readAccountMemo(memo);

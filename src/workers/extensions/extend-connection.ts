@@ -19,6 +19,7 @@ import type { UnreadableActivities } from './unreadable-activities';
 
 export interface WorkerExtensions extends TemporalExtensions {
   readonly cadre: string;
+  readonly concurrency: number | undefined;
   readonly keyring: Keyring | undefined;
   readonly unreadable: UnreadableActivities;
 }
@@ -61,7 +62,13 @@ function optionsPlugin({ dataConverter, interceptors = {} }: TemporalExtensions)
   };
 }
 
-function converterPlugin({ cadre, keyring, unreadable, plugins = [] }: WorkerExtensions): TemporalPlugin {
+function converterPlugin({
+  cadre,
+  keyring,
+  unreadable,
+  concurrency,
+  plugins = [],
+}: WorkerExtensions): TemporalPlugin {
   const isBundled = plugins.some((plugin) => plugin.configureBundler !== undefined);
   return {
     name: 'cadre-converter',
@@ -75,7 +82,7 @@ function converterPlugin({ cadre, keyring, unreadable, plugins = [] }: WorkerExt
       if (keyring !== undefined || options.dataConverter?.payloadCodecs?.length) telemetry.hasCodec = true;
       const hidesIds = keyring !== undefined && options.workflowBundle !== undefined;
       return {
-        ...allowFixedSlots(options),
+        ...allowFixedSlots(options, concurrency),
         dataConverter: loadConverter(options.dataConverter, keyring, electionId(cadre)),
         interceptors: {
           ...others,

@@ -21,6 +21,7 @@ export interface ExtendedWorker {
 }
 
 interface WorkerSettings extends TemporalExtensions {
+  readonly concurrency?: number;
   readonly connection: NativeConnection;
   readonly client?: Client;
   readonly artifacts: ArtifactStore;
@@ -36,7 +37,7 @@ export async function extendWorker(
   options: WorkerSettings,
   { cadre, namespace }: { readonly cadre: string; readonly namespace: string },
 ): Promise<ExtendedWorker> {
-  const { connection, agents, artifacts, ledger = openLedger() } = options;
+  const { connection, agents, artifacts, concurrency, ledger = openLedger() } = options;
   const client = extendClient(options.client ?? new Client({ connection, namespace }), options, cadre);
   const extensions = extensionsOf(client);
   const keyring = keyringOf(client);
@@ -48,7 +49,7 @@ export async function extendWorker(
     () => void new Leader(client, cadre).resign().catch(() => undefined),
   );
   return {
-    connection: extendConnection(connection, { ...extensions, cadre, keyring, unreadable }),
+    connection: extendConnection(connection, { ...extensions, cadre, keyring, unreadable, concurrency }),
     client,
     extensions,
     artifacts: encryptArtifacts(artifacts, keyring),

@@ -44,7 +44,7 @@ export class StepSlots implements CustomSlotSupplier<ActivitySlotInfo> {
 
   /** `waitingAgents`: names of the agents whose steps mostly wait for a model. */
   constructor(
-    readonly concurrency: number | undefined,
+    private readonly concurrency: number | undefined,
     private readonly waitingAgents: ReadonlySet<string>,
     private readonly watch: WatchLoad = watchLoad,
   ) {}

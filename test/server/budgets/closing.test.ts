@@ -10,7 +10,7 @@ import { budgetId } from '../../../src/core/names';
 import { threadKey, threadWorkflowId } from '../../../src/core/thread/turn';
 import { ClosedAccounts } from '../../../src/storage/closed-accounts';
 import { mapConcurrently } from '../../../src/util/map-concurrently';
-import { defineTask } from '../../../src';
+import { defineTask, step as taskStep } from '../../../src';
 import { z } from 'zod';
 import { agent, step } from '../../support/agents';
 import { until } from '../../support/cli';
@@ -51,14 +51,16 @@ let budgets: TemporalBudgets;
 let stored: ClosedAccounts;
 beforeAll(async () => {
   const payer = agent('payer', pay);
+  const local = agent('local', (_, { attempt }) => attempt, { policy: { local: true } });
   const tasks = [
     defineTask({
       name: 'pay',
+      description: 'Pays',
       input: z.number(),
-      plan: (input) => ({ steps: [step('a', 'payer', { input })] }),
+      plan: (input) => taskStep(payer, input),
     }),
   ];
-  cadre = await startServerCadre([payer], { tasks });
+  cadre = await startServerCadre([payer, local], { tasks });
   budgets = new TemporalBudgets(cadre.client.temporal, 'cadre', cadre.client.artifacts);
   stored = new ClosedAccounts(cadre.client.artifacts, cadre.server.namespace, 'cadre');
 });
@@ -135,6 +137,13 @@ test('a late child pays from the rest of a closed budget, and a fork gets a sepa
   expect(paid).toBe(5);
 });
 
+test('an account opens while 120 local agents wait for it', async () => {
+  const steps = Array.from({ length: 120 }, (_, number) => step(`s${number}`, 'local'));
+  const task = await cadre.client.start({ goal: 'count', plan: { steps }, budget: { steps: 1000 } });
+  // Each agent returns the number of its attempt.
+  expect(Object.values(await task.result())).toEqual(steps.map(() => 1));
+});
+
 test('a batch that continues with a larger budget keeps the usage of its closed account', async () => {
   const run = async (calls: number): Promise<void> => {
     const batch = await cadre.client.batch({
@@ -169,6 +178,17 @@ test('a thread counts each turn once after its account has closed or was termina
   await say();
   await expect(say()).rejects.toMatchObject(REACHED);
   expect(paid).toBe(4);
+});
+
+test('a refused turn of a thread uses no step after the account has closed', async () => {
+  const chat = async (steps: number) =>
+    (await cadre.client.thread('refused', { agent: 'payer', budget: { steps } }).send('hi')).result();
+  await chat(1);
+  await expect(chat(1)).rejects.toMatchObject(REACHED);
+  await close(taskAccount(threadWorkflowId('cadre', threadKey(cadre.server.namespace, 'cadre', 'refused'))));
+  await chat(2);
+  await expect(chat(2)).rejects.toMatchObject(REACHED);
+  expect(paid).toBe(2);
 });
 
 test('a late settlement and a repeated message count once', async () => {

@@ -29,17 +29,27 @@ test.each([
 });
 
 test('a function has 100 fixed slots', () => {
-  expect(slotOptions({ agents, lifetime: 60_000 })).toEqual({ maxConcurrentActivityTaskExecutions: 100 });
+  expect(slotOptions({ agents, lifetime: 60_000 })).toEqual({
+    maxConcurrentActivityTaskExecutions: 100,
+    maxConcurrentLocalActivityExecutions: 10_000,
+  });
 });
 
 test('a plugin that sets a number of slots gets fixed slots', () => {
   const options: WorkerOptions = { taskQueue: 'shop', ...slotOptions({ agents, concurrency: 7 }) };
-  expect(allowFixedSlots(options)).toBe(options);
-  expect(allowFixedSlots({ ...options, maxConcurrentWorkflowTaskExecutions: 5 })).toEqual({
+  expect(allowFixedSlots(options, 7)).toBe(options);
+  expect(allowFixedSlots({ ...options, maxConcurrentWorkflowTaskExecutions: 5 }, 7)).toEqual({
     taskQueue: 'shop',
     maxConcurrentWorkflowTaskExecutions: 5,
     maxConcurrentActivityTaskExecutions: 7,
+    maxConcurrentLocalActivityExecutions: 10_000,
   });
+});
+
+test('the tuner of a plugin is refused together with a concurrency', () => {
+  const tuner = { tunerOptions: { targetCpuUsage: 0.8, targetMemoryUsage: 0.8 } };
+  expect(allowFixedSlots({ taskQueue: 'shop', tuner }).tuner).toBe(tuner);
+  expect(() => allowFixedSlots({ taskQueue: 'shop', tuner }, 7)).toThrow('`concurrency` is 7');
 });
 
 test('the load shows a blocked event loop', async () => {

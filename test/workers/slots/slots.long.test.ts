@@ -1,4 +1,6 @@
 // The default slots of real workers on a real server.
+import { temporal } from '@temporalio/proto';
+import { NativeConnection } from '@temporalio/worker';
 import { z } from 'zod';
 import { defineTask } from '../../../src/activities/tasks/define-task';
 import { step } from '../../../src/activities/tasks/step';
@@ -67,9 +69,12 @@ async function rowsPerWorker(workers: 1 | 2): Promise<number[]> {
     };
   };
   const { agents, tasks } = teamOf(0);
-  const { client, connection, close } = await startServerCadre(agents, { tasks });
+  const { client, connection, server, close } = await startServerCadre(agents, { tasks });
+  // The SDK allows only one worker per connection and queue.
+  const other = await NativeConnection.connect({ address: server.address });
   const measure = async (): Promise<number[]> => {
-    const request = { namespace: 'default', taskQueue: { name: 'cadre' }, taskQueueType: 2 };
+    const taskQueueType = temporal.api.enums.v1.TaskQueueType.TASK_QUEUE_TYPE_ACTIVITY;
+    const request = { namespace: 'default', taskQueue: { name: 'cadre' }, taskQueueType };
     await until(
       async () => (await connection.workflowService.describeTaskQueue(request)).pollers.length === workers,
     );
@@ -78,16 +83,22 @@ async function rowsPerWorker(workers: 1 | 2): Promise<number[]> {
     await until(() => rows.reduce((sum, count) => sum + count) >= 100);
     const counts = [...rows];
     gates.openAll();
-    await batch.result();
+    for await (const { kind } of batch) expect(kind).toBe('completed');
     return counts;
   };
   try {
     if (workers === 1) return await measure();
-    const options = { connection, artifacts: client.artifacts, identity: 'second', shutdownGrace: 1000 };
+    const options = {
+      connection: other,
+      artifacts: client.artifacts,
+      identity: 'second',
+      shutdownGrace: 1000,
+    };
     const second = await CadreWorker.create({ ...options, ...teamOf(1), roles: ['agents'] });
     return await second.runUntil(measure);
   } finally {
     gates.openAll();
+    await other.close();
     await close();
   }
 }

@@ -145,6 +145,8 @@ async function findUnseenUsage(
   const found = await temporal.workflow.getHandle(budgetId(cadre, account)).describe().catch(unlessNotFound);
   if (found?.status.name === 'RUNNING') return beforeAccount;
   const stored = await new ClosedAccounts(artifacts, temporal.options.namespace, cadre).read(account);
+  // The transcript also counts refused steps, so it is only used if usage may have been lost.
+  if (found?.status.name === 'COMPLETED' && stored !== undefined) return beforeAccount;
   const unseen = (unit: keyof Spent): number =>
     Math.max(beforeAccount[unit], recorded[unit] - amountTowardsLimit(stored ?? newAccount(account), unit));
   return {
