@@ -51,8 +51,17 @@ export function modelFacts(name: string): ModelFacts | undefined {
   return retires === undefined ? facts : { ...facts, retires };
 }
 
-/** Returns the built-in prices that apply at the time `now`. */
+const DAY = 24 * 60 * 60 * 1000;
+let latest: { readonly day: number; readonly prices: Prices } | undefined;
+
+/** Returns the built-in prices that apply at the time `now`. They change only at midnight (UTC). */
 export function builtInPrices(now: number): Prices {
+  const day = Math.floor(now / DAY);
+  if (latest?.day !== day) latest = { day, prices: selectPrices(now) };
+  return latest.prices;
+}
+
+function selectPrices(now: number): Prices {
   const prices = Object.entries(ROWS).map(([name, { price, pricesFrom = {} }]): [string, Price] => {
     const begun = Object.entries(pricesFrom).filter(([day]) => Date.parse(day) <= now);
     return [name, begun.at(-1)?.[1] ?? price];

@@ -1,3 +1,4 @@
+import { setFlagsFromString } from 'node:v8';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { NativeConnection } from '@temporalio/worker';
 import { CadreError } from '../../core/failures';
@@ -76,6 +77,7 @@ export function workerCommand(program: Command, execute: Execute): void {
 async function serve(flags: WorkerFlags, output: Output): Promise<number> {
   const { metrics } = flags;
   if (metrics !== undefined) metricsAddress(metrics, '--metrics');
+  limitGarbage();
   const config = await configOf(flags);
   const roles = flags.role ?? ROLES;
   if (flags.pool !== undefined && !roles.includes('agents')) {
@@ -120,6 +122,12 @@ async function serve(flags: WorkerFlags, output: Output): Promise<number> {
     await connection.close();
     await temporal.connection.close();
   }
+}
+
+/** By default, V8 lets the heap grow to four times its live size. A value on Node's command line takes precedence. */
+function limitGarbage(): void {
+  if (!process.execArgv.some((flag) => /^--heap[-_]growing[-_]percent/.test(flag)))
+    setFlagsFromString('--heap-growing-percent=50');
 }
 
 /** Runs the worker until Ctrl-C. Returns the exit code. */
