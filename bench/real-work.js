@@ -14,12 +14,12 @@ const { tablesOf } = require('./real-work/tables');
 const { measureTasks } = require('./real-work/tasks');
 
 const FULL = {
-  lists: { rows: 2000, warmups: 2000 },
+  lists: { rows: 2000, warmups: 2000, rounds: 5 },
   tasks: { warmups: 60, rounds: 3, serial: 20, burst: 60 },
   defaults: { warmups: 20, rounds: 1, serial: 10, burst: 60, only: ['three'] },
 };
 const QUICK = {
-  lists: { rows: 500, warmups: 40, firstWayOnly: true },
+  lists: { rows: 500, warmups: 40, rounds: 1, firstWayOnly: true },
   tasks: { warmups: 5, rounds: 1, serial: 5, burst: 20 },
 };
 
@@ -54,7 +54,7 @@ async function run({ quick }) {
 
 /**
  * Installs the peers. Returns a function that returns the options of a system, and the peers that can run here. All
- * systems run on the same Node: the one that Restate needs.
+ * systems run on the same Node: the one that Restate's folder has, unless this one is new enough.
  */
 async function prepareSystems(provider) {
   const installed = { restate: await install('restate'), dbos: await install('dbos') };

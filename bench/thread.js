@@ -50,7 +50,11 @@ async function measureReads(quick) {
   const keys = { OPENAI_BASE_URL: model.url, OPENAI_API_KEY: 'scripted' };
   const inBucket = ({ variables }) =>
     withServer({}, ({ address }) => withWorker(address, 'reads', { ...variables, ...keys }, chat, config));
-  await withBucket(inBucket, undefined, count).finally(() => model.close());
+  try {
+    await withBucket(inBucket, undefined, count);
+  } finally {
+    await model.close();
+  }
   const results = Object.fromEntries(
     fields.map((field) => [field, summary(turns.map((turn) => turn[field]))]),
   );

@@ -9,7 +9,7 @@ const { prepare } = require('./prepare');
 
 /** The benchmarks, with their approximate duration in full and with `--quick`. */
 const BENCHMARKS = {
-  'real-work': ['eight minutes', '90 seconds'],
+  'real-work': ['15 minutes', '90 seconds'],
   'batch-growth': ['ten minutes', 'one minute'],
   run: ['five minutes', 'half a minute'],
   streams: ['four minutes', 'two minutes'],

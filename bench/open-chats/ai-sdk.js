@@ -5,10 +5,12 @@ const { INSTRUCTIONS } = require('./instructions');
 
 const model = createOpenAICompatible({ name: 'local', baseURL: process.env.CADRE_MODEL_URL })('chat');
 
-process.on('message', async ({ prompts }) => {
+async function chat({ prompts }) {
   const answers = await Promise.all(
     prompts.map((prompt) => streamText({ model, system: INSTRUCTIONS, prompt }).text),
   );
   process.send(answers.filter((answer) => answer.startsWith('word')).length);
-});
+}
+
+process.on('message', (message) => void chat(message));
 process.once('disconnect', () => process.exit());

@@ -31,9 +31,12 @@ async function startHoldingModel(count) {
   const answer = async (request, response) => {
     const body = await text(request);
     response.writeHead(200, { 'content-type': 'text/event-stream' }).write(piece);
-    if (body.includes('Warm up')) return void response.end(end);
-    seen.calls += 1;
-    if (!isHolding) return void response.end(end);
+    const isWarmUp = body.includes('Warm up');
+    if (!isWarmUp) seen.calls += 1;
+    if (isWarmUp || !isHolding) {
+      response.end(end);
+      return;
+    }
     open.add(response);
     const pieces = setInterval(() => response.writableEnded || response.write(piece), PIECE_INTERVAL);
     response.once('close', () => {

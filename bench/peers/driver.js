@@ -7,7 +7,6 @@
  *   tasks     functions `(id, input) => output` by name. Each runs one task, whose steps return their input
  *   lists     functions `({ id, model, rows, atOnce }) => outputs`, by the name of the way to run a list. Each makes
  *             one model call per row
- *   files()   optional: returns the number of files that the system has stored
  *   stop()    optional: stops everything that the driver has started
  *
  * This module takes the times and checks each output. A wrong or missing output fails the request.
@@ -32,7 +31,6 @@ function drive(startSystem) {
     },
     tasks: ({ task, ...size }) => runTasks(system.tasks[task], size),
     list: ({ way, ...size }) => runList(system.lists[way], size),
-    files: () => system.files?.(),
     stop: () => system?.stop?.(),
   };
   const answer = async ({ id, op, ...fields }) => {

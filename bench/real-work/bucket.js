@@ -13,7 +13,7 @@ const DELAY = 30;
  * since its last call. Each request other than GET and HEAD is a write. `delay` is in ms.
  * `onRequest` receives each request.
  */
-async function withBucket(work, delay = DELAY, onRequest = undefined) {
+async function withBucket(work, delay = DELAY, onRequest) {
   const folder = mkdtempSync(join(tmpdir(), 'cadre-bench-s3-'));
   const port = await s3.freePort();
   const server = s3.spawnS3({ program: s3.installS3(console.error), port, folder });

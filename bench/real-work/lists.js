@@ -6,7 +6,6 @@ const AT_ONCE = { instant: 100, slow: 500 };
 /** Runs one list. Fails if the model server saw fewer calls than rows, or more calls at once than allowed. */
 async function runList(system, provider, { model, way, count }) {
   const atOnce = AT_ONCE[model];
-  const before = await system.ask('files');
   provider.take();
   const measured = await system.measure('list', { model, way, count, atOnce });
   const { calls, mostAtOnce } = provider.take();
@@ -16,16 +15,15 @@ async function runList(system, provider, { model, way, count }) {
     );
   if (calls > count)
     console.error(`  The way "${way}" repeated ${calls - count} calls. Is the machine idle?`);
-  const files = before === undefined ? {} : { files: (await system.ask('files')) - before };
-  return { model, way, count, atOnce, calls, ...measured, ...files };
+  return { model, way, count, atOnce, calls, ...measured };
 }
 
 /**
- * Returns the measured `turns`, and the `slowerWays` of the other systems. The first round runs all ways. The second
- * runs both ways of Cadre and the fastest way of each other system. It has the opposite order, so that a drift in the
- * machine's speed affects all systems alike. With `firstWayOnly`, the other systems have one way, and there is one round.
+ * Returns the measured `turns`, and the `slowerWays` of the other systems. The first round runs all ways. The others
+ * run both ways of Cadre and the fastest way of each other system. The order alternates, so that a drift in the
+ * machine's speed affects all systems alike. With `firstWayOnly`, the other systems have one way.
  */
-async function measureLists(systems, provider, { rows, warmups, firstWayOnly = false }) {
+async function measureLists(systems, provider, { rows, warmups, rounds, firstWayOnly = false }) {
   const [turns, slowerWays] = [[], []];
   const run = async (system, list) => ({ system, ...(await runList(systems[system], provider, list)) });
   const waysOf = (system) =>
@@ -41,9 +39,9 @@ async function measureLists(systems, provider, { rows, warmups, firstWayOnly = f
     const kept = first.filter((turn) => !isBeaten(turn));
     slowerWays.push(...first.filter(isBeaten));
     turns.push(...kept);
-    if (firstWayOnly) continue;
-    for (const { system, way } of kept.toReversed())
-      turns.push(await run(system, { model, way, count: rows }));
+    for (let round = 2; round <= rounds; round += 1)
+      for (const { system, way } of round % 2 === 0 ? kept.toReversed() : kept)
+        turns.push(await run(system, { model, way, count: rows }));
   }
   return { turns, slowerWays };
 }

@@ -11,6 +11,8 @@ const select = (turns, wanted) =>
 const rate = (turns) => sum(turns, 'count') / sum(turns, 'seconds');
 const per = (turns, field) => sum(turns, field) / sum(turns, 'count');
 const median = (turns) => summary(turns.flatMap(({ times }) => times)).p50 ?? NaN;
+const middle = (turns, figure) => summary(turns.map(figure)).p50 ?? NaN;
+const middleRate = (turns) => middle(turns, (turn) => rate([turn]));
 const peak = (turns) => Math.max(...turns.map(({ memory }) => memory));
 
 function format(value, digits = 0) {
@@ -21,10 +23,10 @@ function format(value, digits = 0) {
 /** Returns the tables by name. */
 function tablesOf(results) {
   return {
-    goals: goalsTable(results),
     instant: listTable(results.lists, 'instant'),
     slow: listTable(results.lists, 'slow'),
     tasks: tasksTable(results.tasks),
+    billing: billingTable(results),
   };
 }
 
@@ -53,11 +55,14 @@ function listTable(lists, model) {
       .filter(([, turns]) => turns.length > 0)
       .map(([title, turns]) => [
         title,
-        format(rate(turns)),
+        format(middleRate(turns)),
         turns.map((turn) => format(rate([turn]))).join(' / '),
-        format(rate(turns) / rate(alone), 2),
-        format(per(turns, 'cpu'), 1),
-        format(peak(turns)),
+        format(middleRate(turns) / middleRate(alone), 2),
+        format(
+          middle(turns, ({ cpu }) => cpu / count),
+          1,
+        ),
+        format(middle(turns, ({ memory }) => memory)),
       ]),
   ];
 }
@@ -97,67 +102,16 @@ function tasksTable(tasks) {
   ];
 }
 
-function goalsTable({ lists, tasks, actions }) {
-  const latency = (system, task) => median(select(tasks, { system, task, atOnce: 1 }));
-  const perModel = Object.entries(MODELS).flatMap(([model, name]) => {
-    const of = (wanted) => select(lists, { model, ...wanted });
-    const versus = (system) => rate(of({ system: 'cadre', way: 'budget' })) / rate(of({ system }));
-    return [
-      goal(
-        `batch with a budget, ${name}: speed relative to the AI SDK alone`,
-        versus('alone'),
-        'at least',
-        0.8,
-      ),
-      ...Object.entries(PEERS).map(([system, title]) =>
-        goal(`the same, relative to ${title}`, versus(system), 'over', 1),
-      ),
-      goal('the same in a bucket: writes per row', per(of({ system: 'bucket' }), 'writes'), 'at most', 0.2),
-    ];
-  });
-  return [
-    ['measure', 'result', 'goal', 'met'],
-    ...perModel,
-    goal(
-      'batch in a folder: files per row',
-      per(select(lists, { system: 'cadre' }), 'files'),
-      'under',
-      0.01,
-      3,
-    ),
-    goal(
-      'task of one step: time relative to Temporal by hand',
-      latency('cadre', 'one') / latency('temporal', 'one'),
-      'at most',
-      1.2,
-    ),
-    goal(
-      'task of three `local` agents: time relative to Restate',
-      latency('cadre', 'local') / latency('restate', 'three'),
-      'at most',
-      2,
-    ),
-    ...actions.map(({ variant, count }) =>
-      goal(`four model calls of 5 s, two budgets${variant}: billed actions`, count, 'at most', 20, 0),
-    ),
-  ];
-}
-
-/** Returns a row of the table of goals. The comparison uses the value before rounding. */
-function goal(title, value, relation, limit, digits = 2) {
-  const met = {
-    'at least': value >= limit,
-    over: value > limit,
-    'at most': value <= limit,
-    under: value < limit,
-  };
-  const verdict = met[relation] ? 'yes' : '**no**';
-  return [
-    title,
-    format(value, digits),
-    `${relation} ${limit}`,
-    Number.isFinite(value) ? verdict : 'not measured',
-  ];
+function billingTable({ lists, actions }) {
+  const inBucket = Object.entries(MODELS).map(([model, name]) => [
+    `a row of a batch, ${name}: writes to the bucket`,
+    format(per(select(lists, { model, system: 'bucket' }), 'writes'), 2),
+  ]);
+  const onCloud = actions.map(({ variant, count }) => [
+    `four model calls of 5 s, two budgets${variant}: actions of Temporal Cloud`,
+    format(count),
+  ]);
+  return [['work', 'billed requests'], ...inBucket, ...onCloud];
 }
 
 module.exports = { tablesOf };

@@ -7,8 +7,9 @@ const PAGE = readFileSync(join(__dirname, '..', '..', 'docs', 'performance.md'),
 const lists = ['instant', 'slow'].flatMap((model) =>
   [
     { system: 'alone', way: 'loop', seconds: 1 },
-    { system: 'cadre', way: 'budget', seconds: 1, files: 2 },
-    { system: 'cadre', way: 'budget', seconds: 3, files: 2 },
+    { system: 'cadre', way: 'budget', seconds: 1 },
+    { system: 'cadre', way: 'budget', seconds: 2 },
+    { system: 'cadre', way: 'budget', seconds: 10 },
     { system: 'restate', way: 'lanes', seconds: 4 },
     { system: 'bucket', way: 'budget', seconds: 5, writes: 201 },
   ].map((turn) => ({ model, count: 1000, atOnce: 100, cpu: 2000, memory: 300, ...turn })),
@@ -24,14 +25,10 @@ const SAVED = {
 };
 
 test.each([
-  '| Cadre with a budget | 500 | 1,000 / 333 | 0.50 | 2.0 | 300 |',
+  '| Cadre with a budget | 500 | 1,000 / 500 / 100 | 0.50 | 2.0 | 300 |',
   '| Restate, lanes | 250 | 250 | 0.25 | 2.0 | 300 |',
-  '| the same, relative to Restate | 2.00 | over 1 | yes |',
-  '| the same, relative to DBOS | - | over 1 | not measured |',
-  '| the same in a bucket: writes per row | 0.20 | at most 0.2 | **no** |',
-  'files per row | 0.002 | under 0.01 | yes |',
-  'Temporal by hand | 1.10 | at most 1.2 | yes |',
-  'billed actions | 21 | at most 20 | **no** |',
+  'instant model: writes to the bucket | 0.20 |',
+  'actions of Temporal Cloud | 21 |',
 ])('a saved run fills the performance page with %s', (row) => {
   expect(fillPage(PAGE, SAVED)).toContain(row);
 });

@@ -1,7 +1,6 @@
 /** Cadre from `dist`: a Temporal server, `cadre worker` with its default settings, and the client. */
 const { spawn } = require('node:child_process');
 const { once } = require('node:events');
-const { readdirSync } = require('node:fs');
 const { join } = require('node:path');
 const { CadreClient } = require('../../../dist/client');
 const { startDurableServer } = require('../children');
@@ -33,8 +32,6 @@ drive(async ({ folder, variant }) => {
     versions: `Temporal server ${server.version}`,
     tasks: { one: task('one'), three: task('three'), local: task('local') },
     lists: { batch, budget: (list) => batch({ ...list, budget: BUDGET }) },
-    files: () =>
-      readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile()).length,
     async stop() {
       worker.kill();
       await Promise.all([ended, client.close()]);
