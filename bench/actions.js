@@ -60,7 +60,9 @@ async function main() {
   const artifacts = openArtifacts();
   const client = new CadreClient(await connect(resolveConnection()), { artifacts });
   const connection = await NativeConnection.connect(resolveConnection());
-  const worker = await CadreWorker.create({ connection, agents, tasks, artifacts, leadership: 'server' });
+  const support = modelAgent({ name: 'support', description: 'Helps', instructions: 'Help.' });
+  const team = { connection, agents: [...agents, support], tasks, artifacts, leadership: 'server' };
+  const worker = await CadreWorker.create(team);
   const run = async (task, options) => (await client.start(task, {}, options)).result();
   const batch = async (options) => {
     latency = 0;
@@ -68,12 +70,19 @@ async function main() {
     for await (const row of await client.batch({ task: 'once', rows, id: `rows-${Date.now()}`, ...options }))
       if (row.kind !== 'completed') throw new Error(row.failure.message);
   };
+  const chat = async (limits) => {
+    const turn = await client.thread(`chat-${Date.now()}`, { agent: 'support', ...limits }).send('Hello');
+    for await (const part of turn.parts()) if (part.type === 'error') throw new Error('The turn failed');
+    await turn.result();
+  };
   const cases = {
     'three instant steps': () => run('instant'),
     'one model call of 5 s': () => run('once'),
     'four such calls': () => run('loop'),
     'four such calls, two budgets, first task of the day': () => run('limited', { budget }),
     'four such calls, two budgets': () => run('limited', { budget }),
+    'chat turn': () => chat({}),
+    'chat turn, one budget': () => chat({ budget }),
     'batch of 200 rows': () => batch({}),
     'batch of 200 rows, one budget': () => batch({ budget }),
     'list of budgets': () => client.budgets.list(),

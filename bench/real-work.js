@@ -30,8 +30,7 @@ async function run({ quick }) {
   const provider = await startModel();
   try {
     const systems = await prepareSystems(provider);
-    // A quick run counts the billed actions in the background. A full run counts them next to its last part, which
-    // ends while the count is still busy with cases that the tables do not show.
+    // A quick run counts the billed actions in the background. A full run counts them next to its last part.
     const [measured, early] = await together(
       measure(systems, provider, sizes, say),
       quick ? countBilledActions({ firstOnly: true }) : undefined,

@@ -1,4 +1,4 @@
-/** Runs ../actions.js on a new server, until it has counted the case of the goal. */
+/** Runs ../actions.js on a new server, until it has counted the cases that the tables show. */
 const { spawn } = require('node:child_process');
 const { once } = require('node:events');
 const { createInterface } = require('node:readline');
@@ -6,11 +6,21 @@ const { freePort } = require('../peers/programs');
 const { cleanEnvironment } = require('../peers/system');
 const { withServer } = require('../stack');
 
-const CASE = 'four such calls, two budgets';
+/** Titles of the cases, by the names that actions.js prints, in its order. */
+const CASES = new Map([
+  ['three instant steps', 'a task with three instant steps'],
+  ['one model call of 5 s', 'a task with one model call of 5 s'],
+  ['four such calls', 'a task with four such calls in one step'],
+  ['four such calls, two budgets', 'the same with budgets for the task and the agent'],
+  ['chat turn', 'a chat turn with one model call of 5 s and a reader'],
+  ['chat turn, one budget', 'the same with a budget for the thread'],
+  ['batch of 200 rows', 'a batch of 200 rows, with one instant model call each'],
+  ['batch of 200 rows, one budget', 'the same with a budget'],
+]);
 
 /**
- * Returns the billed actions of four model calls of 5 s with two budgets, as `{ variant, count }` for each variant of
- * the case, or only for the first. The last variant is the empty text. Takes over a minute, mostly idle.
+ * Returns the billed actions as `{ work, count }` for each case, or only for the first. Takes about two minutes,
+ * mostly idle.
  */
 async function countBilledActions({ firstOnly = false } = {}) {
   const metricsPort = await freePort();
@@ -27,12 +37,12 @@ async function countBilledActions({ firstOnly = false } = {}) {
     try {
       const counts = [];
       for await (const line of createInterface(child.stdout)) {
-        const [, variant, count] = new RegExp(`^${CASE}(.*): (\\d+)$`).exec(line) ?? [];
-        if (count === undefined) continue;
-        counts.push({ variant, count: Number(count) });
-        if (firstOnly || variant === '') return counts;
+        const [name, count] = line.split(': ');
+        if (!CASES.has(name)) continue;
+        counts.push({ work: CASES.get(name), count: Number(count) });
+        if (firstOnly || counts.length === CASES.size) return counts;
       }
-      throw new Error(`bench/actions.js did not print "${CASE}":\n${log}`);
+      throw new Error(`bench/actions.js did not print all cases:\n${log}`);
     } finally {
       child.kill('SIGKILL');
       child.stdout.resume();

@@ -26,7 +26,8 @@ function tablesOf(results) {
     instant: listTable(results.lists, 'instant'),
     slow: listTable(results.lists, 'slow'),
     tasks: tasksTable(results.tasks),
-    billing: billingTable(results),
+    actions: [['work', 'actions'], ...results.actions.map(({ work, count }) => [work, format(count)])],
+    writes: writesTable(results.lists),
   };
 }
 
@@ -102,16 +103,12 @@ function tasksTable(tasks) {
   ];
 }
 
-function billingTable({ lists, actions }) {
-  const inBucket = Object.entries(MODELS).map(([model, name]) => [
-    `a row of a batch, ${name}: writes to the bucket`,
+function writesTable(lists) {
+  const rows = Object.entries(MODELS).map(([model, name]) => [
+    name,
     format(per(select(lists, { model, system: 'bucket' }), 'writes'), 2),
   ]);
-  const onCloud = actions.map(({ variant, count }) => [
-    `four model calls of 5 s, two budgets${variant}: actions of Temporal Cloud`,
-    format(count),
-  ]);
-  return [['work', 'billed requests'], ...inBucket, ...onCloud];
+  return [['batch with a budget', 'writes to the bucket per row'], ...rows];
 }
 
 module.exports = { tablesOf };

@@ -21,14 +21,14 @@ const tasks = [
 /** A run without DBOS. */
 const SAVED = {
   machine: { at: '2026-01-02T03:04', cores: 2, model: 'a core', load: 0.1 },
-  results: { versions: ['Node 22'], lists, tasks, actions: [{ variant: '', count: 21 }] },
+  results: { versions: ['Node 22'], lists, tasks, actions: [{ work: 'a turn', count: 21 }] },
 };
 
 test.each([
   '| Cadre with a budget | 500 | 1,000 / 500 / 100 | 0.50 | 2.0 | 300 |',
   '| Restate, lanes | 250 | 250 | 0.25 | 2.0 | 300 |',
-  'instant model: writes to the bucket | 0.20 |',
-  'actions of Temporal Cloud | 21 |',
+  '| instant model | 0.20 |',
+  '| a turn | 21 |',
 ])('a saved run fills the performance page with %s', (row) => {
   expect(fillPage(PAGE, SAVED)).toContain(row);
 });

@@ -15,6 +15,13 @@ const CHECKPOINT_MAXIMUM_BYTES = 4 * 1024;
 const HEARTBEATS_PER_TIMEOUT = 2.5;
 /** Interval in ms with the default timeout. It is shorter, because heartbeats also deliver cancellations. */
 const DEFAULT_INTERVAL = 2000;
+/** Each heartbeat is a write to the server's database, so the default interval grows by this many ms per attempt. */
+const INTERVAL_PER_ATTEMPT = 10;
+/** With a longer interval, the default timeout would not outlast a stall of 10 s. */
+const DEFAULT_INTERVAL_MAXIMUM = 4000;
+
+/** Attempts of this process that send regular heartbeats. */
+const beating = new Set<Heartbeat>();
 
 /** Details in every heartbeat. */
 interface HeartbeatDetails {
@@ -31,7 +38,7 @@ export class Heartbeat {
   /** Checkpoint of the previous attempt. */
   readonly lastCheckpoint: unknown;
   private details: HeartbeatDetails;
-  private readonly timer: NodeJS.Timeout | undefined;
+  private timer: NodeJS.Timeout | undefined;
 
   /** Sends heartbeats until {@link stop}. `last`: details of the previous attempt. */
   constructor(
@@ -39,15 +46,10 @@ export class Heartbeat {
     last: unknown,
     begun?: number,
   ) {
-    const { heartbeatTimeout } = scope;
     this.details = { ...readDetails(last), ...omitUndefined({ begun }) };
     this.lastCheckpoint = this.details.checkpoint;
-    if (heartbeatTimeout === undefined) return;
-    const isDefault = heartbeatTimeout === DEFAULT_HEARTBEAT_TIMEOUT;
-    this.timer = setInterval(
-      () => this.send(),
-      isDefault ? DEFAULT_INTERVAL : heartbeatTimeout / HEARTBEATS_PER_TIMEOUT,
-    );
+    if (scope.heartbeatTimeout !== undefined) beating.add(this);
+    this.restartTimer();
   }
 
   /** Progress that the next attempt continues from. */
@@ -63,7 +65,7 @@ export class Heartbeat {
   send(): void {
     const { details } = this;
     // Temporal Cloud bills each heartbeat, so the interval starts again.
-    this.timer?.refresh();
+    this.restartTimer();
     this.scope.heartbeat(Object.keys(details).length === 0 ? undefined : details);
   }
 
@@ -88,8 +90,21 @@ export class Heartbeat {
   }
 
   stop(): void {
+    beating.delete(this);
     clearInterval(this.timer);
   }
+
+  private restartTimer(): void {
+    const { heartbeatTimeout } = this.scope;
+    if (heartbeatTimeout === undefined || !beating.has(this)) return;
+    clearInterval(this.timer);
+    this.timer = setInterval(() => this.send(), intervalOf(heartbeatTimeout));
+  }
+}
+
+function intervalOf(timeout: number): number {
+  if (timeout !== DEFAULT_HEARTBEAT_TIMEOUT) return timeout / HEARTBEATS_PER_TIMEOUT;
+  return Math.min(Math.max(beating.size * INTERVAL_PER_ATTEMPT, DEFAULT_INTERVAL), DEFAULT_INTERVAL_MAXIMUM);
 }
 
 /** Returns the details of the previous attempt. */
