@@ -3,7 +3,6 @@
  * `npm start -- "a question"` asks the team. `npm start -- doctor` runs another command.
  */
 const { spawnSync } = require('node:child_process');
-const { readdirSync } = require('node:fs');
 const path = require('node:path');
 const { ROOT, dependenciesAreInstalled, isBuilt } = require('./prepare');
 
@@ -20,8 +19,8 @@ function prepareApart() {
 
 /** Returns the arguments for `cadre`. Adds `run --ui` if the first one is not a command. */
 function commandLine([first, ...rest]) {
-  const commands = readdirSync(path.join(ROOT, 'dist', 'cli', 'commands')).map((file) => file.split('.')[0]);
-  const own = [...commands, 'help', '--help', '-h', '--version', '-V'];
+  const { COMMAND_NAMES } = require(path.join(ROOT, 'dist', 'cli', 'help-groups.js'));
+  const own = [...COMMAND_NAMES, 'help', '--help', '-h', '--version', '-V'];
   if (first !== undefined && own.includes(first)) return [first, ...rest];
   return ['run', '--ui', ...(first === undefined ? [] : [first, ...rest])];
 }

@@ -20,11 +20,8 @@ Example:
 
 cadre COMMAND --help shows the options of a command.`;
 
-/** Sorts the names of commands into the order of the help. */
-export function inHelpOrder(names: readonly string[]): string[] {
-  const order = Object.values(GROUPS).flat();
-  return names.toSorted((one, other) => order.indexOf(one) - order.indexOf(other));
-}
+/** Names of all commands, in the order of the help. */
+export const COMMAND_NAMES: readonly string[] = Object.values(GROUPS).flat();
 
 /** Puts each command of `program` under its heading, and adds an example. */
 export function groupHelp(program: Command): void {

@@ -8,7 +8,7 @@ import type { AddCommand, Execute } from './execute';
 import { EXIT } from './exit';
 import { Output } from './output';
 import { warnOfIgnoredFlags } from './options/ignored-flags';
-import { groupHelp, inHelpOrder } from './help-groups';
+import { COMMAND_NAMES, groupHelp } from './help-groups';
 import { PACKAGE } from '../util/package-folders';
 
 /** Functions that add the commands. Only the modules of the called command are loaded. */
@@ -101,9 +101,7 @@ async function makeProgram(argument: string | undefined): Promise<Command> {
 
 function commandsFor(argument: string | undefined): readonly string[] {
   if (argument === '--version' || argument === '-V') return [];
-  return argument !== undefined && Object.hasOwn(COMMANDS, argument)
-    ? [argument]
-    : inHelpOrder(Object.keys(COMMANDS));
+  return argument !== undefined && COMMAND_NAMES.includes(argument) ? [argument] : COMMAND_NAMES;
 }
 
 async function main(): Promise<void> {

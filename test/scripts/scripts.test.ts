@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, readFileSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
+import { COMMAND_NAMES } from '../../src/cli/help-groups';
 import { TemporaryFolder } from '../support/temporary-folder';
 
 const ROOT = join(__dirname, '..', '..');
@@ -92,7 +93,7 @@ describe('prepare.js', () => {
 
 describe('start.js', () => {
   beforeEach(() => {
-    checkout.write('dist/cli/commands/doctor.js', '');
+    checkout.write('dist/cli/help-groups.js', `exports.COMMAND_NAMES = ${JSON.stringify(COMMAND_NAMES)};`);
     checkout.write(
       'dist/cli/main.js',
       `console.log(JSON.stringify(process.argv.slice(2))); process.exitCode = 3;`,
@@ -107,6 +108,8 @@ describe('start.js', () => {
       ['doctor', '--json'],
       ['doctor', '--json'],
     ],
+    [['ui'], ['ui']],
+    [['batch'], ['batch']],
     [['--help'], ['--help']],
   ])('with %j runs cadre with %j', (given, expected) => {
     const { stdout, stderr } = run('start.js', given);
