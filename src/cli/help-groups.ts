@@ -1,13 +1,16 @@
 /** Layout of `cadre --help`. */
 import type { Command } from 'commander';
 
+/** Commands that the help shows without `--all`. */
+const EVERYDAY = ['init', 'dev', 'run', 'chat', 'ui', 'list', 'show', 'log', 'inbox', 'answer', 'cancel', 'cost'];
+
 /** Commands by heading, in the order of the help. */
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
-  'Everyday commands:': ['init', 'dev', 'run', 'ui', 'list', 'show'],
-  'Start work:': ['tasks', 'chat', 'batch', 'eval', 'schedules', 'saga'],
-  'Answer and steer:': ['inbox', 'answer', 'send', 'cancel', 'undo', 'resume'],
-  'Explain a task:': ['files', 'log', 'why', 'state', 'diff', 'fork', 'export', 'verify'],
-  'Watch the team:': ['status', 'cost', 'budget', 'breakers', 'breaker', 'leader'],
+  'Everyday commands:': EVERYDAY,
+  'Start work:': ['tasks', 'batch', 'eval', 'schedules', 'saga'],
+  'Steer a task:': ['send', 'undo', 'resume'],
+  'Explain a task:': ['files', 'why', 'state', 'diff', 'fork', 'export', 'verify'],
+  'Watch the team:': ['status', 'budget', 'breakers', 'breaker', 'leader'],
   'Shared knowledge:': ['knowledge', 'agents', 'agent'],
   'Deploy and operate:': ['worker', 'server', 'build', 'deploy', 'doctor', 'codec', 'delete', 'prune'],
 };
@@ -23,8 +26,10 @@ cadre COMMAND --help shows the options of a command.`;
 /** Names of all commands, in the order of the help. */
 export const COMMAND_NAMES: readonly string[] = Object.values(GROUPS).flat();
 
-/** Puts each command of `program` under its heading, and adds an example. */
-export function groupHelp(program: Command): void {
+const MORE = 'cadre --help --all shows all commands, including those for batches and deployments.';
+
+/** Puts each command of `program` under its heading, and adds an example. `args`: the command line. */
+export function groupHelp(program: Command, args: readonly string[]): void {
   for (const command of program.commands) {
     const heading = Object.keys(GROUPS).find((one) => GROUPS[one]?.includes(command.name()));
     if (heading !== undefined) command.helpGroup(heading);
@@ -33,4 +38,9 @@ export function groupHelp(program: Command): void {
     .commandsGroup('Deploy and operate:')
     .helpCommand('help [command]', 'show the help of a command')
     .addHelpText('after', EXAMPLE);
+  // Commander suggests only visible commands, so they all stay visible after a misspelt one.
+  if (args.includes('--all') || !['--help', '-h', 'help'].includes(args[0] ?? 'help')) return;
+  program
+    .configureHelp({ visibleCommands: ({ commands }) => commands.filter((one) => EVERYDAY.includes(one.name())) })
+    .addHelpText('after', MORE);
 }

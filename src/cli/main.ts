@@ -94,7 +94,7 @@ async function makeProgram(argument: string | undefined): Promise<Command> {
     .showHelpAfterError('(run cadre <command> --help for its options)')
     .exitOverride();
   for (const name of commandsFor(argument)) (await COMMANDS[name]?.())?.(program, execute);
-  groupHelp(program);
+  groupHelp(program, process.argv.slice(2));
   warnOfIgnoredFlags(program);
   return program;
 }

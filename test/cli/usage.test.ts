@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { step } from '../support/agents';
+import { COMMAND_NAMES } from '../../src/cli/help-groups';
 import { pickPort } from '../../src/features/dev-server/worker';
 import { TRACE, json, sane } from '../support/cli';
 import { CliTeam } from '../support/cli-team';
@@ -116,11 +117,22 @@ test.each<[string[], string[]]>([
   expect(stderr.match(/--.* has no effect [^.]*/g) ?? []).toEqual(warnings);
 });
 
-test('the help starts with the everyday commands, puts each command in a group, and ends with an example', async () => {
-  const { stdout } = await cli.run(['--help']);
-  const [, everyday = ''] = /\n\nEveryday commands:\n(.*?)\n\n/s.exec(stdout) ?? [];
-  expect(everyday.match(/(?<=^ {2})\w+/gm)).toEqual(['init', 'dev', 'run', 'ui', 'list', 'show']);
-  expect(stdout.match(/^\S.*:$/gm)?.slice(0, 2)).toEqual(['Options:', 'Everyday commands:']);
-  expect(stdout).not.toMatch(/^Commands:/m);
+const commandsIn = (help: string) => help.match(/(?<=^ {2})(?!cadre)[a-z]+(?= )/gm);
+
+test.each(['--help', '-h', 'help'])('%s shows the everyday commands, and how to see the others', async (flag) => {
+  const { stdout } = await cli.run([flag]);
+  expect(commandsIn(stdout)?.join(' ')).toBe('init dev run chat ui list show log inbox answer cancel cost');
   expect(stdout).toContain('Example:\n  cadre init');
+  expect(stdout).toContain('cadre --help --all');
+});
+
+test.each([[['--help', '--all']], [['--all', '--help']], [['help', '--all']]])('%j puts every command in a group', async (args) => {
+  const { stdout } = await cli.run(args);
+  expect(commandsIn(stdout)).toEqual([...COMMAND_NAMES, 'help']);
+  expect(stdout).not.toMatch(/^Commands:/m);
+});
+
+test('a command that the short help leaves out has its help, and is suggested', async () => {
+  expect((await cli.run(['help', 'saga'])).stdout).toMatch(/Usage: cadre saga.*Commands:/s);
+  expect((await cli.run(['bacth'])).stderr).toContain('Did you mean batch?');
 });

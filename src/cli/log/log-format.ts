@@ -7,6 +7,7 @@ import { oneLine } from '../../core/one-line';
 import { type Stored, isArtifactReference } from '../../core/stored';
 import type { LoggedTaskEvent } from '../../core/task/projection';
 import { EventFormatter, addsCall, whoOf } from '../../format/event';
+import { eventSentence } from '../../format/event-sentences';
 import type { OpenLog } from './log-source';
 import { type Output, count, size } from '../output';
 
@@ -50,12 +51,10 @@ export async function writeEvents(
   let [written, all] = [0, 0];
   for await (const event of events) {
     all += 1;
-    if (!isWanted(event)) lines.pass(event);
-    else {
-      written += 1;
-      output.value(event);
-      if (!output.json) lines.write(event);
-    }
+    if (!isWanted(event)) continue;
+    written += 1;
+    output.value(event);
+    if (!output.json) lines.write(event);
   }
   if (written === 0) output.line(all === 0 ? 'No events' : `None of the ${count(all, 'event')} matches`);
 }
@@ -64,21 +63,13 @@ const COLUMNS = { number: 5, time: 23, cause: 5, event: 5, actor: 12, who: 12 } 
 
 /** Writes events as a table with headings, as they arrive. */
 class LogLines {
-  private readonly words: EventFormatter;
   private runId: string | undefined;
 
-  constructor(private readonly output: Output) {
-    this.words = new EventFormatter(true, (style, text) => output.paint(style, text));
-  }
-
-  /** Takes note of an event without writing it, because later lines may depend on it. */
-  pass(event: LoggedTaskEvent): void {
-    this.words.of(event);
-  }
+  constructor(private readonly output: Output) {}
 
   write(event: LoggedTaskEvent): void {
     const { number, time, cause, eventId, actor, runId } = event;
-    const text = this.words.of(event) ?? event.type;
+    const text = oneLine(eventSentence(event), Infinity);
     if (this.runId === undefined) {
       const names = ['#', 'TIME (UTC)', 'CAUSE', 'EVENT', 'ACTOR', 'STEP', 'WHAT'] as const;
       this.output.line(this.output.paint('dim', line(...names)));

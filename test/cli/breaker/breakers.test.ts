@@ -203,7 +203,7 @@ describe('while the agents fail', () => {
       return false;
     });
     sane(shown);
-    expect(events.stdout).toMatch(/critic +stepRefused waits \d.* s for the breaker model: it is open/);
+    expect(events.stdout).toMatch(/critic +The agent critic waits \d.* s for the breaker model: it is open/);
     expect(shown.stdout).toMatch(
       /critic +critic +waits \d.* for the breaker model: it is (open|being probed)/,
     );

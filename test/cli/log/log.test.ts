@@ -39,7 +39,7 @@ describe('of a completed task', () => {
   test('`log` and `show --events` are the same', async () => {
     const [log, shown] = await Promise.all([run('log', 'done'), run('show', 'done', '--events')]);
     expect(log.stdout).toBe(shown.stdout);
-    expect(log.stdout).toMatch(new RegExp(`\\n +\\d+ .* echo +a +stepStarted attempt 1 on ${worker.pid}@`));
+    expect(log.stdout).toMatch(new RegExp(`\\n +\\d+ .* echo +a +Attempt 1 started on ${worker.pid}@`));
   });
 
   test('`state` shows outputs from the artifact store, and the leader of the term', async () => {
@@ -126,7 +126,7 @@ test('log --follow ends with Ctrl-C, and the task continues', async () => {
   const file = team.plan('left', step('left', 'gate'));
   await cli.run(['run', 'a goal', '--id', 'left', '--detach', '--no-worker', '--plan', file]);
   const following = cli.start(['log', 'left', '--follow']);
-  await following.says(/stepScheduled/);
+  await following.says(/The step was scheduled/);
   following.kill('SIGINT');
   const ended = await following.ended;
   sane(ended);

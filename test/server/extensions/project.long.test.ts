@@ -79,7 +79,7 @@ test('the command line uses the converter, interceptors, plugins and keys of the
   });
   expect(missingNotes('marked', 'connection', 'native', 'bundler')).toEqual([]);
   await cli.shell('$CADRE export first > first.json');
-  expect((await cli.run(['log', 'first.json'])).stdout).toContain('calls echo');
+  expect((await cli.run(['log', 'first.json'])).stdout).toContain('called echo');
   expect(await cli.json(['verify', 'first.json'])).toMatchObject({ intact: true, undecoded: 0 });
 
   const codec = cli.start(['codec', '--port', '0']);

@@ -57,7 +57,7 @@ test('show and log name the task ahead, and inbox names the terminated holder', 
     state: { queue: { behind: 'sync-2' } },
     queueHolder: { id: 'sync-1', needsResume: true },
   });
-  expect((await cli.run(['log', 'sync-3'])).stdout).toContain('waits in its queue for sync-2');
+  expect((await cli.run(['log', 'sync-3'])).stdout).toContain('in its queue for the task sync-2');
   expect((await cli.run(['inbox'])).stdout).toMatch(
     /sync-1 {2}was terminated, and blocks its queue\n.*\n.*cadre saga resume sync-1\n/,
   );
