@@ -14,6 +14,7 @@ import { DEFAULT_CADRE, breakersQueue, validName } from '../core/names';
 import { reportToThrottle } from '../features/throttle/client/report-to-throttle';
 import { WorkerThrottles } from '../features/throttle/worker/worker-throttles';
 import { retiredModels } from '../models/retired-models';
+import { ClosedAccounts } from '../storage/closed-accounts';
 import { warnOfBuckets } from '../storage/s3-check';
 import { ROLES, type Role } from '../core/roles';
 import { openStreams } from '../storage/streams/open-streams';
@@ -99,6 +100,7 @@ export class CadreWorker {
       options.budget,
       undefined,
       options.tenantBudget,
+      (account) => new ClosedAccounts(artifacts, namespace, cadre).read(account),
     );
     const replicas = new TemporalReplicas(client, cadre, membersOf(options.agents));
     const streams = new PartWriters(openStreams(artifacts), (message, error) =>

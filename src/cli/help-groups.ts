@@ -2,7 +2,20 @@
 import type { Command } from 'commander';
 
 /** Commands that the help shows without `--all`. */
-const EVERYDAY = ['init', 'dev', 'run', 'chat', 'ui', 'list', 'show', 'log', 'inbox', 'answer', 'cancel', 'cost'];
+const EVERYDAY = [
+  'init',
+  'dev',
+  'run',
+  'chat',
+  'ui',
+  'list',
+  'show',
+  'log',
+  'inbox',
+  'answer',
+  'cancel',
+  'cost',
+];
 
 /** Commands by heading, in the order of the help. */
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
@@ -41,6 +54,8 @@ export function groupHelp(program: Command, args: readonly string[]): void {
   // Commander suggests only visible commands, so they all stay visible after a misspelt one.
   if (args.includes('--all') || !['--help', '-h', 'help'].includes(args[0] ?? 'help')) return;
   program
-    .configureHelp({ visibleCommands: ({ commands }) => commands.filter((one) => EVERYDAY.includes(one.name())) })
+    .configureHelp({
+      visibleCommands: ({ commands }) => commands.filter((one) => EVERYDAY.includes(one.name())),
+    })
     .addHelpText('after', MORE);
 }

@@ -21,12 +21,14 @@ import {
 } from '../core/budget/account';
 import {
   type AccountActivities,
+  KEEPS_ACCOUNTS_OPEN,
   LOAD_ACCOUNT_ACTIVITY,
   STORE_ACCOUNT_ACTIVITY,
 } from '../core/budget/closed-account';
 import { accountDetails } from '../core/budget/format';
 import { withApplicationFailure } from '../core/failure-info';
 import type { Resume } from '../core/resume';
+import { maybeGetActivator } from './sdk-activator';
 import { sleepOrUntil } from './sleep-or-until';
 
 /**
@@ -57,18 +59,25 @@ const DAY = 24 * HOUR;
 const IDLE = 60_000;
 /** Time in ms between two checks. It is longer than {@link IDLE}, so that a short task needs only one timer. */
 const CHECK_INTERVAL = 2 * IDLE;
-/** Time in ms without a message after which a task's account ends if an earlier version has started its run. */
+/** Time in ms without a message after which a task's account ends if it does not store its state. */
 const TASK_QUIET = 400 * DAY;
 
+/** Each retry waits on a timer, so that the workflow's slot is free during an outage of the store. */
 const LOCAL = { startToCloseTimeout: '1 minute', localRetryThreshold: '1 second' } as const;
 const { [LOAD_ACCOUNT_ACTIVITY]: loadAccount } = proxyLocalActivities<AccountActivities>({
   ...LOCAL,
-  retry: { initialInterval: 100, maximumInterval: '10 seconds' },
+  retry: { initialInterval: '2 seconds', maximumInterval: '10 seconds' },
 });
 const { [STORE_ACCOUNT_ACTIVITY]: storeAccount } = proxyLocalActivities<AccountActivities>({
   ...LOCAL,
-  retry: { initialInterval: 100, maximumAttempts: 3 },
+  retry: { initialInterval: '2 seconds', maximumAttempts: 4 },
 });
+
+/** Returns true if this run stores its state. Earlier versions cannot replay such a run. */
+function storesState(): boolean {
+  const keepsOpen = maybeGetActivator()?.registeredActivityNames.has(KEEPS_ACCOUNTS_OPEN) === true;
+  return (workflowInfo().unsafe.isReplaying || !keepsOpen) && patched('close-idle-accounts');
+}
 
 /**
  * One run of a budget account. Decides when to end and when to continue as new. `core/budget/account.ts`
@@ -82,13 +91,13 @@ const { [STORE_ACCOUNT_ACTIVITY]: storeAccount } = proxyLocalActivities<AccountA
 class BudgetRun {
   private account: AccountState;
   private heard = Date.now();
-  /** Absent if the run is never stored: it is daily, or an earlier version has started it. */
+  /** Absent if the run is never stored: it is daily, or an earlier version may have to run it. */
   private readonly loading: Promise<void> | undefined;
 
   constructor(start: unknown) {
     this.account = withApplicationFailure(() => accountStart(start));
     this.show();
-    if (!isDaily(this.account.account) && patched('close-idle-accounts'))
+    if (!isDaily(this.account.account) && storesState())
       this.loading = CancellationScope.nonCancellable(() => this.load());
   }
 

@@ -119,18 +119,24 @@ test.each<[string[], string[]]>([
 
 const commandsIn = (help: string) => help.match(/(?<=^ {2})(?!cadre)[a-z]+(?= )/gm);
 
-test.each(['--help', '-h', 'help'])('%s shows the everyday commands, and how to see the others', async (flag) => {
-  const { stdout } = await cli.run([flag]);
-  expect(commandsIn(stdout)?.join(' ')).toBe('init dev run chat ui list show log inbox answer cancel cost');
-  expect(stdout).toContain('Example:\n  cadre init');
-  expect(stdout).toContain('cadre --help --all');
-});
+test.each(['--help', '-h', 'help'])(
+  '%s shows the everyday commands, and how to see the others',
+  async (flag) => {
+    const { stdout } = await cli.run([flag]);
+    expect(commandsIn(stdout)?.join(' ')).toBe('init dev run chat ui list show log inbox answer cancel cost');
+    expect(stdout).toContain('Example:\n  cadre init');
+    expect(stdout).toContain('cadre --help --all');
+  },
+);
 
-test.each([[['--help', '--all']], [['--all', '--help']], [['help', '--all']]])('%j puts every command in a group', async (args) => {
-  const { stdout } = await cli.run(args);
-  expect(commandsIn(stdout)).toEqual([...COMMAND_NAMES, 'help']);
-  expect(stdout).not.toMatch(/^Commands:/m);
-});
+test.each([[['--help', '--all']], [['--all', '--help']], [['help', '--all']]])(
+  '%j puts every command in a group',
+  async (args) => {
+    const { stdout } = await cli.run(args);
+    expect(commandsIn(stdout)).toEqual([...COMMAND_NAMES, 'help']);
+    expect(stdout).not.toMatch(/^Commands:/m);
+  },
+);
 
 test('a command that the short help leaves out has its help, and is suggested', async () => {
   expect((await cli.run(['help', 'saga'])).stdout).toMatch(/Usage: cadre saga.*Commands:/s);

@@ -34,11 +34,20 @@ export async function startServerCadre(
     workflowsPath,
     onQuestion,
     onEnd,
+    concurrency,
     ...options
   }: Parameters<typeof startDevServer>[0] &
     Pick<
       CadreWorkerOptions,
-      'roles' | 'serve' | 'budget' | 'tenantBudget' | 'tasks' | 'workflowsPath' | 'onQuestion' | 'onEnd'
+      | 'roles'
+      | 'serve'
+      | 'budget'
+      | 'tenantBudget'
+      | 'tasks'
+      | 'workflowsPath'
+      | 'onQuestion'
+      | 'onEnd'
+      | 'concurrency'
     > = {},
 ): Promise<ServerCadre> {
   installRuntime('ERROR');
@@ -59,7 +68,7 @@ export async function startServerCadre(
     ...(tenantBudget === undefined ? {} : { tenantBudget }),
     ...(tasks === undefined ? {} : { tasks }),
     ...(workflowsPath === undefined ? {} : { workflowsPath }),
-    ...omitUndefined({ onQuestion, onEnd }),
+    ...omitUndefined({ onQuestion, onEnd, concurrency }),
   });
   const running = worker.run();
   return {

@@ -3,20 +3,34 @@ import { isDaily } from '../../core/budget/account';
 import { CadreError } from '../../core/failures';
 import { orAborted } from '../../core/or-aborted';
 import { LATE, within } from '../../util/waiting';
+import { storeIsLate } from './slow-requests';
 
 /** Time in ms after which an attempt fails with NoWorker because an account does not answer. */
 const ANSWER_TIME_LIMIT = 30_000;
 /** Maximum time in ms that a call, or a stopping worker, waits until the accounts have received the latest costs. */
 const SETTLING_MAXIMUM = 2000;
 
-/** Returns the answer of an account. Throws if `signal` aborts first or the answer takes too long. */
+/** Time in ms after which a store without an answer counts as down. */
+const STORE_TIME_LIMIT = 2000;
+
+/** Reads the stored state of an account. */
+export type ReadStored = (account: string) => Promise<unknown>;
+
+/**
+ * Returns the answer of an account. Throws if `signal` aborts first or the answer takes too long. A task's account
+ * needs the store to open. If `readStored` fails too, this throws the outage, which uses up no attempt.
+ */
 export async function answerInTime<Answer>(
   account: string,
   answer: Promise<Answer>,
   signal: AbortSignal,
+  readStored?: ReadStored,
 ): Promise<Answer> {
   const first = await within(orAborted(answer, signal), ANSWER_TIME_LIMIT, { ref: false });
   if (first !== LATE) return first;
+  const reading = isDaily(account) ? undefined : readStored?.(account);
+  if (reading !== undefined && (await within(orAborted(reading, signal), STORE_TIME_LIMIT)) === LATE)
+    throw storeIsLate();
   throw new CadreError(
     'NoWorker',
     `The budget "${account}" does not answer, because no worker runs workflows${isDaily(account) ? '' : ', or none can read the artifact store'}`,

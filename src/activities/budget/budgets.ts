@@ -21,7 +21,7 @@ import { CadreError } from '../../core/failures';
 import { type Amount, NOTHING } from '../../core/usage';
 import type { Charge } from '../calls/charge';
 import type { AnyAgent } from '../define-agent';
-import { answerInTime, settlesSoon } from './answer-in-time';
+import { type ReadStored, answerInTime, settlesSoon } from './answer-in-time';
 import { type AccountDependencies, LocalAccount, type SendToAccount } from './local-account';
 import { type TenantBudget, tenantLine } from './tenant-budget';
 import { digest } from '../../util/digest';
@@ -63,6 +63,7 @@ export class Budgets {
     private readonly cadre: DailyBudget | undefined,
     private readonly dependencies: AccountDependencies = newDependencies(),
     private readonly tenants?: TenantBudget,
+    private readonly readStored?: ReadStored,
   ) {}
 
   /**
@@ -122,7 +123,7 @@ export class Budgets {
   ): Promise<boolean> {
     for (const line of lines) {
       const answer = this.ask(line, { do: 'reserve', id, amount: size, isBlock: true });
-      if ((await answerInTime(line.account, answer, signal)) !== undefined) return false;
+      if ((await answerInTime(line.account, answer, signal, this.readStored)) !== undefined) return false;
     }
     return true;
   }
@@ -150,7 +151,12 @@ export class Budgets {
     giveBack: (lines: readonly BudgetLine[]) => void,
   ): Promise<void> {
     for (const [index, line] of lines.entries()) {
-      const answer = answerInTime(line.account, this.ask(line, { do: 'reserve', id, amount }), signal);
+      const answer = answerInTime(
+        line.account,
+        this.ask(line, { do: 'reserve', id, amount }),
+        signal,
+        this.readStored,
+      );
       const short = await answer.catch((error: unknown) => {
         // The account handles messages in order, so this also cancels a reservation that it has not handled
         // yet.

@@ -172,7 +172,7 @@ export class TemporalBudgets {
 
   /**
    * Lists the limits and the usage of all budgets in use, and of up to 500 accounts of tasks that
-   * closed last. About a second behind. Needs no worker. Throws ServerUnreachable.
+   * closed last. About a second behind. Needs no worker. Throws ServerUnreachable, ArtifactsUnavailable.
    */
   list(): Promise<AccountStatus[]> {
     return this.latest(Number.POSITIVE_INFINITY);

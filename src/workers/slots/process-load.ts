@@ -27,8 +27,17 @@ export const watchLoad: WatchLoad = (report) => {
     delay = Math.max(now - last - SAMPLE_INTERVAL, delay * DECAY);
     last = now;
     const heap = getHeapStatistics();
-    const share = Math.max(heap.used_heap_size / heap.heap_size_limit, process.memoryUsage.rss() / memory);
+    const share = Math.max(heap.used_heap_size / heap.heap_size_limit, readMemoryUse() / memory);
     report({ delay, isMemoryLow: share > MEMORY_SHARE });
   }, SAMPLE_INTERVAL).unref();
   return () => clearInterval(timer);
 };
+
+/** Returns bytes. Node reads them from a file, which fails if the process has no descriptor left. */
+function readMemoryUse(): number {
+  try {
+    return process.memoryUsage.rss();
+  } catch {
+    return Infinity;
+  }
+}

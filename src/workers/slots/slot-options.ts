@@ -2,6 +2,7 @@
 import type { WorkerOptions } from '@temporalio/worker';
 import { hasWorkspace, isModelAgent } from '../../activities/model-agent-mark';
 import { CadreError } from '../../core/failures';
+import { GatedSlots } from '../leadership/gated-slots';
 import { CONCURRENCY, type CadreWorkerOptions } from '../worker-options';
 import { StepSlots } from './step-slots';
 
@@ -38,7 +39,8 @@ export function slotOptions({
 export function allowFixedSlots(options: WorkerOptions, concurrency?: number): WorkerOptions {
   const { tuner, ...fixed } = options;
   const slots = tuner && 'activityTaskSlotSupplier' in tuner ? tuner.activityTaskSlotSupplier : undefined;
-  if (tuner !== undefined && !(slots instanceof StepSlots) && concurrency !== undefined)
+  const isOwn = slots instanceof StepSlots || slots instanceof GatedSlots;
+  if (tuner !== undefined && !isOwn && concurrency !== undefined)
     throw new CadreError(
       'ConfigInvalid',
       `\`concurrency\` is ${concurrency}, but a plugin sets a \`tuner\`, which would ignore it: remove one of them`,

@@ -29,7 +29,9 @@ describe('cadre log', () => {
     expect(headings).toMatch(/^ +# {2}TIME \(UTC\) +CAUSE {2}EVENT {2}ACTOR +STEP +WHAT$/);
     expect(events).toHaveLength(14);
     expect(events[0]).toMatch(/^ {4}1 {2}2026-\S+T14:04:20\.315 +– +1 {2}caller +task +The task started\.$/);
-    expect(events[7]).toMatch(/^ {4}8 .* #7 +19 {2}leader +a +The leader gave the step to skilled: shares count/);
+    expect(events[7]).toMatch(
+      /^ {4}8 .* #7 +19 {2}leader +a +The leader gave the step to skilled: shares count/,
+    );
   });
 
   test('has the same events in JSON, one per line', async () => {

@@ -223,11 +223,11 @@ test('a message that arrives between storing and closing is kept', async () => {
   expect((await reserve(account, 'c', 2)).short).toMatchObject({ 0: { reserved: 2 } });
 });
 
-/** Waits until the account has started this number of timers. It starts one after each attempt to close. */
+/** Waits until the account has started this number of timers. It starts one before each retry, and after each try to close. */
 function untilTimers(account: string, count: number): Promise<void> {
   return until(async () => {
     const { events } = await workflowOf(account).fetchHistory();
-    return events?.filter((event) => event.timerStartedEventAttributes).length === count;
+    return (events ?? []).filter((event) => event.timerStartedEventAttributes).length >= count;
   });
 }
 
@@ -245,20 +245,43 @@ test('messages that race with closing are all answered and counted', async () =>
 test.each([
   [
     'the store fails',
+    5,
     () => jest.spyOn(cadre.client.artifacts, 'record').mockRejectedValue(new Error('down')),
   ],
   [
     'workers of an earlier version may run',
+    2,
     () => jest.replaceProperty(process, 'env', { ...process.env, CADRE_FLAT_CALLS: '1' }),
   ],
-])('an account stays open if %s', async (_title, arrange) => {
+])('an account stays open if %s', async (_title, timers, arrange) => {
   const account = newName();
   await reserve(account, 'a');
   arrange();
   await workflowOf(account).cancel();
-  await untilTimers(account, 2);
+  await untilTimers(account, timers);
   expect(await budgets.read(account)).toMatchObject({ running: true, state: { reserved: ONE_CALL } });
 });
+
+test('an account opens with its usage if each read of the store is slower than an attempt waits', async () => {
+  const account = newName();
+  await reserve(account, 'a');
+  await close(account, 1);
+  const { artifacts } = cadre.client;
+  const recall = artifacts.recall.bind(artifacts);
+  const { promise: isFast, resolve } = makeGate();
+  jest.spyOn(artifacts, 'recall').mockImplementation((name) => isFast.then(() => recall(name)));
+  const answer = reserve(account, 'b');
+  // The timer of a retry shows that the workflow task has ended, and has given up its slot.
+  await untilTimers(account, 1);
+  resolve();
+  expect((await answer).short).toMatchObject({ 0: { reserved: 1 } });
+});
+
+function makeGate() {
+  let resolve = (): void => undefined;
+  const promise = new Promise<void>((done) => (resolve = done));
+  return { promise, resolve };
+}
 
 test('an account does not answer until it has read its stored usage', async () => {
   const account = newName();
@@ -266,7 +289,7 @@ test('an account does not answer until it has read its stored usage', async () =
   await close(account, 1);
   const recall = jest.spyOn(cadre.client.artifacts, 'recall').mockRejectedValue(new Error('down'));
   const answer = reserve(account, 'b');
-  await until(() => recall.mock.calls.length >= 3);
+  await until(() => recall.mock.calls.length >= 2);
   recall.mockRestore();
   expect((await budgets.state(account)).reserved).toEqual(ONE_CALL);
   expect((await answer).short).toMatchObject({ 0: { reserved: 1 } });

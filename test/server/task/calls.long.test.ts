@@ -153,9 +153,7 @@ test('an agent that is killed before each record repeats each call at most once,
     })),
   );
   const { stdout } = await cli.run(['show', 'before', '--events']);
-  expect(stdout).toContain(
-    `Call ${CALLS} (test/model) was started once without a recorded result`,
-  );
+  expect(stdout).toContain(`Call ${CALLS} (test/model) was started once without a recorded result`);
   expect(stdout).toContain('The step completed');
   expect(stdout).toContain(
     `(${2 * CALLS} calls, ${CALLS * (USED + RESERVED)} tokens, $0, ${CALLS} with unknown outcome)`,

@@ -424,8 +424,9 @@ class Survey {
       const account = taskAccount(root);
       const id = budgetId(cadre, account);
       const runIds = (await findRuns(temporal, id).catch(unlessNotFound)) ?? [];
-      if (runIds.length === 0 && (await closed.read(account)) === undefined) return;
+      // An interrupted deletion may have left only later records, which a read does not find.
       this.found.accountFolders.push(closed.folderOf(account));
+      if (runIds.length === 0) return;
       // The history of a reopened account does not name its earlier runs.
       const listed = (await this.surveyor.catalog.relatives(id)).map(({ runId }) => runId);
       for (const runId of new Set([...listed, ...runIds])) this.found.accounts.push({ id, runId });
