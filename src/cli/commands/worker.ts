@@ -124,7 +124,7 @@ async function serve(flags: WorkerFlags, output: Output): Promise<number> {
   }
 }
 
-/** By default, V8 lets the heap grow to four times its live size. A value on Node's command line takes precedence. */
+/** Limits the heap, which V8 lets grow to four times its live size. A flag on Node's command line wins. */
 function limitGarbage(): void {
   if (!process.execArgv.some((flag) => /^--heap[-_]growing[-_]percent/.test(flag)))
     setFlagsFromString('--heap-growing-percent=50');

@@ -114,7 +114,7 @@ export class RecordStreamStore implements StreamStore {
       if (wait > 0) {
         await pause(wait, signal);
         if (signal.aborted) return { lines: [], position: after };
-        // The caller has read in the meantime, so its position may be ahead of this one.
+        // The caller has read during the pause, so its position may be ahead of this one.
         if (this.direct.count > direct.count && this.direct.stream === stream) {
           await this.direct.done;
           return { lines: [], position: after };
