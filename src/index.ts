@@ -41,6 +41,7 @@ export type { Call, RecordedCalls } from './activities/calls/call';
 export type { AgentKnowledge } from './activities/knowledge/learning';
 export type { Once, OnceOptions, Reconciled } from './activities/once';
 export { type CadreConfig, defineConfig } from './activities/define-config';
+export { defineTeam } from './activities/team/define-team';
 export { modelAgent } from './models/model-agent';
 export type { ModelAgentDefinition, WrappedAgentDefinition } from './models/model-definition';
 export type { Delegate } from './models/delegation/delegates';

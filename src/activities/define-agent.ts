@@ -18,6 +18,8 @@ import {
 import { resolveBreaker } from './breaker/policy';
 import { refuseUnknown } from './policy-fields';
 import { type AgentThrottle, checkThrottle } from './throttle';
+import { type KnownOptions, unknownFields } from '../core/ignored-options';
+import { without } from './agent-fields';
 import { omitUndefined } from '../core/omit-undefined';
 import { warnOfIgnored, warnOfUnknown } from '../util/warn-of-options';
 
@@ -251,15 +253,40 @@ function resolveMemory({
 
 const MEMORY_FIELDS = ['replicas', 'maxEntries'] satisfies (keyof AgentMemory)[];
 
+const AGENT_FIELDS = {
+  name: true,
+  description: true,
+  skills: true,
+  pool: true,
+  input: true,
+  output: true,
+  policy: true,
+  agents: true,
+  trusted: true,
+  budget: true,
+  throttle: true,
+  memory: true,
+  act: true,
+  compensate: true,
+  compensation: true,
+  settings: true,
+  resumable: true,
+} satisfies KnownOptions<AgentDefinition<unknown, unknown>>;
+
+/** Returns the definition of an agent, or of a copy of one. */
+function definitionOf(
+  given: AgentDefinition<unknown, unknown> & Partial<Agent>,
+): AgentDefinition<unknown, unknown> {
+  if (given.resolvedPolicy === undefined) return given;
+  return without(given, ['resolvedPolicy', 'replicas', 'maxEntries', 'breakerSettings']);
+}
+
+/** Returns the fields of the agent's definition that are not options. */
+export function unknownAgentFields(agent: AnyAgent): string[] {
+  return unknownFields(definitionOf(agent), AGENT_FIELDS);
+}
+
 function warnOfFields(given: AgentDefinition<unknown, unknown> & Partial<Agent>): void {
-  // A definition may be a copy of another agent.
-  const {
-    resolvedPolicy,
-    replicas: _replicas,
-    maxEntries: _maxEntries,
-    breakerSettings: _settings,
-    ...copied
-  } = given;
   const owner = `the agent "${given.name}"`;
   if (given.policy?.local === true && given.compensate === undefined) {
     warnOfIgnored(
@@ -269,23 +296,5 @@ function warnOfFields(given: AgentDefinition<unknown, unknown> & Partial<Agent>)
       'with `policy.local`, only pivots and steps that can be undone use a pool',
     );
   }
-  warnOfUnknown<AgentDefinition<unknown, unknown>>(owner, resolvedPolicy === undefined ? given : copied, {
-    name: true,
-    description: true,
-    skills: true,
-    pool: true,
-    input: true,
-    output: true,
-    policy: true,
-    agents: true,
-    trusted: true,
-    budget: true,
-    throttle: true,
-    memory: true,
-    act: true,
-    compensate: true,
-    compensation: true,
-    settings: true,
-    resumable: true,
-  });
+  warnOfUnknown(owner, definitionOf(given), AGENT_FIELDS);
 }

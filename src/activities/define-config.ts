@@ -13,13 +13,13 @@ export type Leadership = 'elected' | 'server';
 export interface CadreConfig extends TemporalExtensions {
   /** Name of the team. Default `cadre`. */
   cadre?: string;
-  /** Your agents. An agent with the name of a built-in agent replaces it. */
+  /** Your agents. Their delegates need not be listed. */
   agents?: readonly AnyAgent[];
   /** Tasks that `cadre run NAME` and clients can start by name. Define them with `defineTask`. */
   tasks?: readonly Task[];
   /**
    * Adds the built-in agents `planner`, `research`, `analysis` and `writer`. The agent `person` is always
-   * there. Default true.
+   * there. Default false, or true with `defineConfig`. Prefer `researchTeam` of `cadre/research`.
    */
   embedded?: boolean;
   /** Daily budget (UTC) of all agents together. Default: no limit. */
@@ -28,9 +28,11 @@ export interface CadreConfig extends TemporalExtensions {
   tenantBudget?: TenantBudget;
   /**
    * Leader of the team, which plans, reassigns steps, decides votes and makes results:
-   * - `elected` (default): one worker, which the workers elect.
+   * - `elected`: one worker, which the workers elect.
    * - `server`: any worker. Temporal gives each decision to one of them. An idle team then sends nothing, but
    *   `context.term` is not a fencing token.
+   *
+   * Default: `server`, unless the team has a leader agent or a `lease`. With `defineConfig`, the default is `elected`.
    */
   leadership?: Leadership;
   /**
@@ -55,10 +57,8 @@ export interface CadreConfig extends TemporalExtensions {
 }
 
 /**
- * Returns `config` unchanged. Gives editors its type.
- *
- * @example
- * export default defineConfig({ cadre: 'travel', agents: [flight, hotel], tasks: [trip] });
+ * Returns `config` unchanged, so the team has the defaults of version 0.1.0. Use `defineTeam` for a new team.
+ * docs/upgrading.md lists the differences.
  */
 export function defineConfig(config: CadreConfig): CadreConfig {
   return config;

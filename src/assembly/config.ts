@@ -1,7 +1,9 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { Duration } from '@temporalio/common';
-import type * as agents from '../features/research/worker/agents';
+import { researchTeam } from '../features/research/worker/research-team';
+import { withAgentDefaults, withTaskDefaults } from '../activities/team/define-team';
+import { hasTeamDefaults, markTeam } from '../activities/team/team-mark';
 import type * as persons from '../activities/person';
 import { checkBreakers } from '../activities/breaker/breakers';
 import type { AnyAgent } from '../activities/define-agent';
@@ -16,7 +18,6 @@ import { isRecord } from '../core/json';
 import { DEFAULT_CADRE, validName } from '../core/names';
 import { builtFunction } from '../util/built-function';
 import { chosenModel } from '../models/providers/providers';
-import type * as models from '../features/research/worker/model-team';
 import type * as planners from '../features/research/worker/model-team/planner';
 import type { CadreWorkerOptions } from '../workers/worker-options';
 import { importModule, requireModule } from '../workers/load-module';
@@ -106,15 +107,9 @@ function embeddedTeam(): LoadedConfig {
     cadre: DEFAULT_CADRE,
     embedded: true,
     get agents() {
-      return (team ??= teamOf(chosenModel()));
+      return (team ??= researchTeam());
     },
   };
-}
-
-function teamOf(model: string | undefined): readonly AnyAgent[] {
-  return model === undefined
-    ? (require('../features/research/worker/agents') as typeof agents).embeddedAgents
-    : (require('../features/research/worker/model-team') as typeof models).modelTeam(model);
 }
 
 /** Returns `agents` and those of `others` that have different names. */
@@ -203,17 +198,21 @@ export function resolveConfig(loaded: unknown, folder: string, file?: string): L
   if (workflow !== undefined && workflowsPath === undefined)
     throw invalid(`\`workflows\`, the module with the workflow of the task "${workflow.name}"`);
   const own = agents as readonly AnyAgent[];
-  const team = embedded ? addMissing(own, embeddedTeam().agents) : own;
+  const listed = embedded ? addMissing(own, embeddedTeam().agents) : own;
+  // A copy of a team may have further agents and tasks.
+  const isTeam = hasTeamDefaults(config);
+  const team = isTeam ? withAgentDefaults(listed) : listed;
   checkBreakers(team);
   let all: readonly AnyAgent[] | undefined;
   return {
     cadre: validName('cadre', cadre),
     // Loaded on first access, because most commands do not need the agents.
     get agents() {
-      return (all ??= addMissing(wholeTeam(embedded ? team : withPlanner(team)), personAgent()));
+      return (all ??= addMissing(wholeTeam(embedded || isTeam ? team : withPlanner(team)), personAgent()));
     },
     embedded,
-    ...(tasksByName(tasks).size === 0 ? {} : { tasks }),
+    ...(tasksByName(tasks).size === 0 ? {} : { tasks: isTeam ? withTaskDefaults(tasks) : tasks }),
+    ...(isTeam && markTeam({})),
     ...omitUndefined({ workflowsPath, activities, budget, tenantBudget, leadership, lease: leaseMs, file }),
     ...omitUndefined({ onQuestion, onEnd }),
     ...configExtensions(rest, (path) => findModule(path, folder)),
@@ -275,7 +274,7 @@ export function checkExports(exports: unknown, file: string): void {
   if (/\bexports?\b/.test(readFileSync(file, 'utf8'))) return;
   throw new CadreError(
     'ConfigInvalid',
-    `${file} exports nothing: write \`export default defineConfig({ ... })\``,
+    `${file} exports nothing: write \`export default defineTeam({ ... })\``,
   );
 }
 

@@ -17,6 +17,13 @@ export function ignoredOptions(
 
 /** Returns a message for each field of `given` that is not in `known`. */
 export function unknownOptions(owner: string, given: object, known: object): string[] {
-  const unknown = Object.keys(given ?? {}).filter((field) => !Object.hasOwn(known, field));
-  return ignoredOptions(owner, given, unknown, `the options are ${Object.keys(known).join(', ')}`);
+  const reason = `the options are ${Object.keys(known).join(', ')}`;
+  return ignoredOptions(owner, given, unknownFields(given, known), reason);
+}
+
+/** Returns the fields that are set in `given` and are not in `known`. */
+export function unknownFields(given: object, known: object): string[] {
+  return Object.entries(given ?? {})
+    .filter(([field, value]) => value !== undefined && !Object.hasOwn(known, field))
+    .map(([field]) => field);
 }

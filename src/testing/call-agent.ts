@@ -24,6 +24,8 @@ import { MemoryLedger } from '../storage/memory-ledger';
 import { omitUndefined } from '../core/omit-undefined';
 import { type TaskScope, readScope } from '../core/task-scope';
 import type { AgentStores } from '../activities/attempt/run-attempt';
+import { withAgentDefaults } from '../activities/team/define-team';
+import { isProjectTeam } from './team-of-project';
 import { saveKnowledge } from './save-knowledge';
 
 /** Root of the idempotency keys in tests. */
@@ -98,6 +100,9 @@ export interface CallResult<Output> {
 /**
  * Runs one attempt of an agent as a worker would, but without a server. Validates input and output, and
  * provides a real context. Rejects with the error that the activity would fail with.
+ *
+ * The agent has the defaults of `defineTeam` if it is from the `agents` of a team, or if the configuration in the working
+ * directory calls `defineTeam`.
  */
 export async function callAgent<Input, Output>(
   agent: Agent<Input, Output>,
@@ -107,6 +112,7 @@ export async function callAgent<Input, Output>(
   warnOfUnknown('callAgent', options, CALL_OPTIONS);
   const checkpoints: unknown[] = [];
   const watched: AnyAgent = {
+    ...(isProjectTeam() ? withAgentDefaults([agent])[0] : undefined),
     ...agent,
     act: (checked: Input, context) =>
       agent.act(

@@ -8,9 +8,11 @@
 import type { IncomingHttpHeaders, IncomingMessage, Server, ServerResponse } from 'node:http';
 import { setTimeout as wait } from 'node:timers/promises';
 import { buffer } from 'node:stream/consumers';
+import type { LanguageModelV3 } from '@ai-sdk/provider';
 import { assertNever, isRecord } from '../core/json';
 import { addressOf, listen, writePiece } from './loopback';
 import { anthropicBody, anthropicError, anthropicEvents, parseAnthropic } from './scripted-model/anthropic';
+import { imitateModel } from './scripted-model/imitate';
 import { openaiBody, openaiError, openaiEvents, parseOpenai } from './scripted-model/openai';
 import { PromptCache } from './scripted-model/prompt-cache';
 import { parseResponses, responsesBody, responsesEvents } from './scripted-model/responses';
@@ -150,6 +152,21 @@ export class ScriptedModel {
     { key, port, strict = false }: ScriptedModelOptions = {},
   ): Promise<ScriptedModel> {
     return new ScriptedModel(await listen(port), script, key, strict);
+  }
+
+  /**
+   * Returns a model object that has the name and the prices of `model` (`provider/model`), and replies from a script. Use
+   * it to run a team without an API key. It is strict, and need not be closed. Throws ModelUnknown.
+   *
+   * @example
+   * modelAgent({ ...options, model: ScriptedModel.imitate('openai/gpt-6-luna', () => 'Hello') });
+   */
+  static imitate(model: string, script: Script): LanguageModelV3 {
+    return imitateModel(model, async () => {
+      const { server, url } = await ScriptedModel.start(script, { strict: true });
+      server.unref().on('connection', (socket) => socket.unref());
+      return url;
+    });
   }
 
   /** Base URL for all APIs. It ends with `/v1`. */

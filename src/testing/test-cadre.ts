@@ -27,6 +27,11 @@ import type { Hooks } from '../activities/hooks';
 import { EXTENSION_FIELDS, type TemporalExtensions, extensionsIn } from '../storage/temporal-extensions';
 import { timeSkippingClient } from './time-skipping-client';
 import { startTimeSkippingServer } from './time-skipping-server';
+import { without } from '../activities/agent-fields';
+import { withAgentDefaults, withTaskDefaults } from '../activities/team/define-team';
+import { hasTeamDefaults } from '../activities/team/team-mark';
+import { resolveConfig, workerOptions } from '../assembly/config';
+import { isProjectTeam } from './team-of-project';
 import { pollUntil } from '../util/waiting';
 
 export interface TestCadreOptions extends Hooks, TemporalExtensions {
@@ -65,8 +70,12 @@ export class TestCadre {
   /**
    * Starts the server and the worker. Throws ServerUnavailable if the test server is not installed; install
    * it with `npx --no-install cadre server --fetch`.
+   *
+   * It also takes the result of `defineTeam`. Other agents and tasks get the defaults of `defineTeam` if the configuration
+   * in the working directory calls it.
    */
-  static async create(options: TestCadreOptions): Promise<TestCadre> {
+  static async create(given: TestCadreOptions): Promise<TestCadre> {
+    const options = withTeamDefaults(given);
     warnOfUnknown('TestCadre.create', options, {
       agents: true,
       tasks: true,
@@ -166,6 +175,23 @@ export class TestCadre {
   async close(): Promise<void> {
     await this.tearDown();
   }
+}
+
+function withTeamDefaults(options: TestCadreOptions): TestCadreOptions {
+  if (hasTeamDefaults(options)) {
+    const { environment, workflowsPath, ...team } = options;
+    const loaded = workerOptions(resolveConfig(team, process.cwd()));
+    return {
+      ...without(loaded, ['cadre', 'leadership', 'lease']),
+      ...omitUndefined({ environment, workflowsPath }),
+    };
+  }
+  if (!isProjectTeam()) return options;
+  return {
+    ...options,
+    agents: withAgentDefaults(options.agents),
+    tasks: withTaskDefaults(options.tasks ?? []),
+  };
 }
 
 /**

@@ -9,16 +9,19 @@ export interface CodeBlock {
   readonly line: number;
   readonly language: string;
   readonly code: string;
+  /** Text of an HTML comment on the line before the block, such as `tested`. */
+  readonly note: string | undefined;
 }
 
 /** Returns the fenced code blocks of a page, without the indentation of a surrounding list. */
 export function codeBlocks(page: string): CodeBlock[] {
   const text = readFileSync(join(ROOT, page), 'utf8');
-  return [...text.matchAll(/^( *)```(\w*)\n(.*?)^\1```$/gms)].map((match) => {
-    const [, indent = '', language = '', code = ''] = match;
+  return [...text.matchAll(/^(?: *<!-- ([^\n]+) -->\n)?( *)```(\w*)\n(.*?)^\2```$/gms)].map((match) => {
+    const [, note, indent = '', language = '', code = ''] = match;
     return {
       page,
-      line: text.slice(0, match.index).split('\n').length + 1,
+      line: text.slice(0, match.index).split('\n').length + (note === undefined ? 1 : 2),
+      note,
       language,
       code: code.replace(new RegExp(`^${indent}`, 'gm'), ''),
     };
@@ -66,6 +69,7 @@ export function writeCodeBlocks(pages: readonly string[]): void {
     strict: true,
     skipLibCheck: true,
     noEmit: true,
+    allowImportingTsExtensions: true,
     types: ['node', 'jest'],
   };
   const globals = join(ROOT, 'test', 'docs', 'globals.d.ts');

@@ -11,6 +11,7 @@ import type * as zod from 'zod';
 declare global {
   const defineAgent: typeof cadre.defineAgent;
   const defineConfig: typeof cadre.defineConfig;
+  const defineTeam: typeof cadre.defineTeam;
   const defineTask: typeof cadre.defineTask;
   const modelAgent: typeof cadre.modelAgent;
   const step: typeof cadre.step;

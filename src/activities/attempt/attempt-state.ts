@@ -18,6 +18,8 @@ export interface AttemptState {
   readonly bindModels?: (context: () => AgentContext) => Partial<AgentContext>;
   /** Present if the attempt runs or undoes a step. Its conversations then have transcripts. */
   readonly step?: StepAccess;
+  /** True if a write tool asks a person after any untrusted text. Otherwise it is refused in most cases. */
+  readonly asksBeforeWrites?: true;
   /** The input of `act`, and the same as the task has recorded it. A deployment may parse it differently. */
   input?: { readonly parsed: unknown; readonly recorded: unknown };
   /** The ids of the conversations so far. */

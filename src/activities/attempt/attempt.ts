@@ -74,6 +74,8 @@ export interface AttemptStart extends TaskGoal {
   readonly signal?: AbortSignal;
   /** Answers to the step's questions so far. Absent: the agent cannot ask. */
   readonly answers?: readonly GivenAnswer[] | undefined;
+  /** See `AttemptState`. */
+  readonly asksBeforeWrites?: boolean;
   /** Knowledge of the agent. Absent: the agent has none and cannot write any. */
   readonly learning?: Learning | undefined;
   /** Accounts that pay for the attempt's calls. Absent: no budget applies. */
@@ -426,6 +428,7 @@ export class Attempt {
     return attachAttemptState(context, {
       scope,
       learning,
+      ...(start.asksBeforeWrites && { asksBeforeWrites: true }),
       ...(start.models?.open && { bindModels: bind }),
       ...(start.effects && { step: { agent: start.effects.agent, delegation, attempt: this } }),
     });

@@ -21,6 +21,7 @@ import { reuseBlockedResult } from './blocked-event-loop';
 import type { RecordCache } from '../../storage/record-cache';
 import type { ThrottlePermit, Throttles } from '../throttle';
 import { isModelAgent } from '../model-agent-mark';
+import { hasTeamDefaults } from '../team/team-mark';
 import type { Task } from '../tasks/define-task';
 
 /** Time in ms after which a voter reports an outage, well before the default time limit of its vote. */
@@ -146,6 +147,8 @@ function openAttempt(
   const attempt = new Attempt(scope, envelope, {
     ...start,
     ...limits,
+    // Voters and compensations cannot ask.
+    asksBeforeWrites: hasTeamDefaults(agent) && start.answers !== undefined,
     cache,
     streams,
     lifetime,

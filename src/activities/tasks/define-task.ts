@@ -1,5 +1,6 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { CadreError } from '../../core/failures';
+import { unknownFields } from '../../core/ignored-options';
 import { validName } from '../../core/names';
 import type { Plan } from '../../core/task/plan';
 import type { DeclaredSchedule, Schedule } from '../../core/schedule';
@@ -25,7 +26,8 @@ interface CommonDefinition<Schema extends StandardSchemaV1, Name extends string>
 interface SharingOption {
   /**
    * Lets each step see the changes to knowledge of the steps that completed before it started. A step's knowledge is
-   * then the same in all its attempts. Default false: a step sees only the changes of tasks that have ended.
+   * then the same in all its attempts. With false, a step sees only the changes of tasks that have ended. Default true,
+   * or false in a team of `defineConfig`.
    */
   readonly sharesKnowledge?: boolean;
 }
@@ -100,6 +102,33 @@ export interface Task<Input = unknown, Result = unknown, Name extends string = s
   readonly types?: { readonly input: Input; readonly result: Result };
 }
 
+const TASK_FIELDS = {
+  name: true,
+  description: true,
+  input: true,
+  schedule: true,
+  queue: true,
+  sharesKnowledge: true,
+  run: true,
+  plan: true,
+  workflow: true,
+} as const;
+
+/** Facts of a definition that only `defineTeam` needs. */
+interface TaskNotes {
+  /** Fields that are not options. */
+  readonly unknown?: readonly string[];
+  /** True if the definition has `sharesKnowledge: false`. */
+  readonly isolatesSteps?: boolean;
+}
+
+/** A registered symbol, because the command line and the project may use different copies of Cadre. */
+const NOTES = Symbol.for('cadre.task-notes');
+
+export function readTaskNotes(task: Task): TaskNotes {
+  return (task as { [NOTES]?: TaskNotes })[NOTES] ?? {};
+}
+
 /** Output of a step. If branches of a plan return different steps, the union of their outputs. */
 type ResultOf<Returned extends PlannedStep> = Returned extends PlannedStep<infer Result> ? Result : never;
 
@@ -156,17 +185,9 @@ export function defineTask(
     sharesKnowledge = false,
   } = definition;
   validName('task', name);
-  warnOfUnknown(`the task "${name}"`, definition, {
-    name: true,
-    description: true,
-    input: true,
-    schedule: true,
-    queue: true,
-    sharesKnowledge: true,
-    run: true,
-    plan: true,
-    workflow: true,
-  });
+  warnOfUnknown(`the task "${name}"`, definition, TASK_FIELDS);
+  const unknown = unknownFields(definition, TASK_FIELDS);
+  const notes: TaskNotes = { unknown, isolatesSteps: definition.sharesKnowledge === false };
   const invalid = (expected: string): CadreError =>
     new CadreError('ConfigInvalid', `Expected ${expected} in the task "${name}"`);
   if (typeof input?.['~standard']?.validate !== 'function') throw invalid('`input` to be a Standard Schema');
@@ -184,6 +205,7 @@ export function defineTask(
     input,
     ...(queue && { queue }),
     ...sharing,
+    ...((unknown.length > 0 || notes.isolatesSteps) && { [NOTES]: notes }),
     ...(schedule === undefined ? {} : { schedule: declareSchedule(name, input, schedule) }),
   };
   const isSingle = [run, plan, workflow].filter((one) => one !== undefined).length === 1;

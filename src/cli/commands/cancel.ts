@@ -40,7 +40,7 @@ async function cancel(id: string, flags: CancelFlags, output: Output): Promise<n
     }
     await task.cancel();
     if (await hasWorker(session)) {
-      output.line(`Asked ${id} to stop: its agents get the request with their next heartbeat, within 2 s.`);
+      output.line(`Asked ${id} to stop: its agents get the request with their next heartbeat.`);
     } else {
       output.line(`Asked ${id} to stop.`);
       await warnWithoutWorker(session, output);

@@ -20,7 +20,7 @@ import { EXIT } from '../exit';
 import { type TeamSession, withTeam, writeTask } from '../task/follow';
 import { webUiLink } from '../links';
 import type { Output } from '../output';
-import { checkPlanner } from '../task/plan-check';
+import { checkGoalAllowed, checkPlanner } from '../task/plan-check';
 import { configOf } from '../session';
 import { type Following, followToEnd } from '../task/task-end';
 import { fieldsUsage, readFields } from '../task/task-fields';
@@ -61,8 +61,11 @@ export function runCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('run')
-      .description('run a goal or a task with the team, wait for the result, and write its report')
-      .argument('[goal]', 'question or goal, or the name of a task (default: an example question)')
+      .description('run a task of the team, and wait for its result')
+      .argument(
+        '[goal]',
+        'name of a task, or a goal for a team with a planner (without a configuration: an example question)',
+      )
       .argument('[fields...]', 'input of the task, such as --topic tides (see cadre tasks)')
       .allowUnknownOption()
       .option('--docs <folder>', 'folder of documents, or a single document: Markdown, text, HTML, PDF, DOCX')
@@ -140,6 +143,7 @@ async function goalStart(
     const why = goal === excess ? '' : `: ${shownJson(goal)} is not the name of a task (tasks: ${known})`;
     throw new CadreError('InputInvalid', `cadre run got ${what}${why}`);
   }
+  if (flags.plan === undefined) checkGoalAllowed(config, goal);
   const input = taskInput(goal, flags);
   if (flags.worker) await checkPlanner(config, input);
   if (

@@ -1,8 +1,29 @@
 import { agentsByName } from '../../activities/agents-by-name';
 import { rosterAgents } from '../../activities/leadership/roster';
 import { candidatesOf, planWithoutPlanner } from '../../activities/leadership/without-planner';
+import { hasTeamDefaults } from '../../activities/team/team-mark';
+import { CadreError } from '../../core/failures';
+import { shownJson } from '../../core/json';
 import type { TaskInput } from '../../core/task/input';
 import type { LoadedConfig } from '../../assembly/config';
+
+/**
+ * Throws InputInvalid if `goal` may be a misspelt task of a team from `defineTeam`. Such a team accepts a goal only if
+ * it has a planner, and if the goal does not look like a name.
+ */
+export function checkGoalAllowed(config: LoadedConfig, goal: string | undefined): void {
+  if (!hasTeamDefaults(config)) return;
+  const hasPlanner = config.agents.some(({ name }) => name === 'planner');
+  if (hasPlanner && goal !== undefined && !/^[\w.-]+$/.test(goal)) return;
+  const tasks = config.tasks?.map(({ name }) => name).join(', ') ?? 'none';
+  const problem = goal === undefined ? 'Expected the name of a task' : `No task is named ${shownJson(goal)}`;
+  const advice = config.agents.some(({ name }) => name === goal)
+    ? `${goal} is an agent: call it from a task, or use cadre chat ${goal}`
+    : hasPlanner
+      ? 'A goal for the planner needs more than one word'
+      : 'cadre tasks shows how to run each one';
+  throw new CadreError('InputInvalid', `${problem} (tasks: ${tasks}). ${advice}`);
+}
 
 /** Throws PlanMissing before anything starts if a configured team cannot make a plan for the goal. */
 export async function checkPlanner(
@@ -14,7 +35,7 @@ export async function checkPlanner(
   const team = rosterAgents(agentsByName(agents));
   if (planner === undefined) return void planWithoutPlanner(goal, candidatesOf(team));
   const embedded = await import('../../features/research/worker/agents/planner.js');
-  if (planner !== embedded.planner || docs !== undefined) return;
+  if (planner.act !== embedded.planner.act || docs !== undefined) return;
   const own = embedded.ownAgents(team);
   if (own.length > 0) planWithoutPlanner(goal, candidatesOf(own));
 }

@@ -62,6 +62,8 @@ export interface ThreadState {
   readonly history: History;
   /** Present if a turn has read untrusted text. */
   readonly untrusted?: true;
+  /** Origin of the first such text, if the team asks before writes. */
+  readonly untrustedOrigin?: string;
   /** Present if the last turn exceeded the model's context window. */
   readonly overflowed?: true;
   /** Number of turns in a row that a provider has refused, up to the last one. */
@@ -121,6 +123,8 @@ export interface StartedTurn {
 export interface Reply {
   readonly messages: readonly ChatMessage[];
   readonly untrusted: boolean;
+  /** See {@link ThreadState.untrustedOrigin}. */
+  readonly untrustedOrigin?: string;
   readonly workspace?: StoredFolder;
   /** Time at which the server scheduled the attempt, in ms since 1970. */
   readonly scheduledAt?: number;

@@ -152,7 +152,7 @@ export class Delegation {
   private shown({ name }: Delegate['agent'], isTrusted: boolean, text: string): string {
     const short = truncateBytes(text, RESULT_BYTES);
     if (isTrusted) return short;
-    this.run.readsAgent();
+    this.run.readsAgent(`the output of the agent ${name}`);
     return untrusted(`agent ${name}`, short);
   }
 }

@@ -121,7 +121,8 @@ export async function openModel(
   return model;
 }
 
-function createModel(name: string, baseURL: string, apiKey: string | undefined): LanguageModelV3 {
+/** Returns the model `name` at another address than the one in the environment. */
+export function createModel(name: string, baseURL: string, apiKey: string | undefined): LanguageModelV3 {
   const { provider: providerName, model } = parse(name);
   const provider: Provider = PROVIDERS[providerName];
   if (provider.wire === 'anthropic') {

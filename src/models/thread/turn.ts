@@ -67,7 +67,7 @@ export class Turn<Input> {
     const { context, start, records } = this;
     const { tools } = given;
     const { history, overflowed = false, refused = 0, refusedReplaced = 0, untrusted } = start.state;
-    if (untrusted) tools.readsAgent();
+    if (untrusted) tools.readsAgent(start.state.untrustedOrigin ?? 'text of an earlier turn');
     const isHanded = context.step !== ANSWER_STEP;
     const hasEarlier = !isHanded && (history.summary !== undefined || history.blocks.length > 0);
     const turn: TurnHooks = {
@@ -87,7 +87,7 @@ export class Turn<Input> {
           messages,
           untrusted: tools.hasReadUntrusted,
           scheduledAt,
-          ...omitUndefined({ workspace }),
+          ...omitUndefined({ workspace, untrustedOrigin: tools.cause }),
         };
         return records.addReply(context.idempotencyKey, this.speaker.name, reply);
       },
@@ -126,6 +126,7 @@ export class Turn<Input> {
 
 /** Makes a write tool ask for approval when it would otherwise be refused. */
 function askingRights(rights: ToolRights, tools: ToolRun): ToolRights {
+  if (tools.asksBeforeWrites) return rights;
   if (rights.approval || rights.effect === 'read' || rights.allowWritesAfterUntrusted) return rights;
   return {
     ...rights,

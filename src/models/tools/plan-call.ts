@@ -14,11 +14,15 @@ interface PlannedCall {
   readonly isRestricted: boolean;
 }
 
-/** Returns the input and the rules of a call. One that has begun keeps its input, and asks as it did then. */
+/**
+ * Returns the input and the rules of a call. One that has begun keeps its input, and asks as it did then. `cause`: the
+ * origin of the untrusted text, if the team asks before writes.
+ */
 export function planCall(
   { rights, approval = false, input: parsed }: ToolCall,
   slot: ToolSlot | undefined,
   hasReadUntrusted: boolean,
+  cause?: string,
 ): PlannedCall {
   const { effect = 'write', allowWritesAfterUntrusted = false, trusted = false } = rights;
   const own = [rights.approval ?? false, approval].filter((rule) => rule !== false);
@@ -36,6 +40,7 @@ export function planCall(
     input: slot === undefined || canonicalJson(input) === canonicalJson(sent) ? undefined : input,
     asks: today.length === 0 ? undefined : today.includes(true) ? ('always' as const) : ('byRule' as const),
     hasApproval: flag(own.length > 0),
+    cause: isRestricted && !own.includes(true) ? cause : undefined,
     exclusive: flag(effect === 'write' || own.length > 0),
     trusted: flag(trusted),
   });

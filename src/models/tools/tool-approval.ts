@@ -1,6 +1,6 @@
 /** Asks a person before a tool runs. */
 import type { AgentContext } from '../../activities/agent-context';
-import { CadreError } from '../../core/failures';
+import { CadreError, isCadreError } from '../../core/failures';
 import { parseJson, shownJson } from '../../core/json';
 
 /** Rule for the calls of a tool that need approval: all, none, or those for which a function returns true. */
@@ -16,7 +16,11 @@ export interface ToolApprovalRequest {
   readonly toolCallId: string;
   /** The parsed input, as the tool gets it. */
   readonly input: unknown;
+  /** Present if the call asks only because the model has read untrusted text: the origin of that text. */
+  readonly untrusted?: string;
 }
+
+const ANSWER_WITHIN = '24 hours';
 
 /**
  * Returns true if one of `rules` requires an approval. The result of functions is recorded. Otherwise a
@@ -63,6 +67,37 @@ export function approveCall(
 }
 
 /**
+ * Asks a person about a write after untrusted text from `origin`. Returns the refusal for the model, also if there is
+ * no answer in time. Steps may be waiting for this question, so its text and `about` must not change.
+ */
+export async function approveAfterUntrusted(
+  context: Pick<AgentContext, 'ask' | 'decide'>,
+  request: ToolApprovalRequest,
+  origin: string,
+): Promise<string | undefined> {
+  const { tool } = request;
+  const warning = ` The model has read ${origin}, which is not trusted. ${explainTrust(origin, tool)}`;
+  try {
+    return await refusalOf(context, tool, warning, { ...request, untrusted: origin }, ANSWER_WITHIN);
+  } catch (error) {
+    if (!isCadreError(error) || error.type !== 'QuestionExpired') throw error;
+    const rationale = `This call of the tool ${tool} was refused, because no person approved it within ${ANSWER_WITHIN}`;
+    context.decide({ type: 'toolRefused', rationale });
+    return rationale;
+  }
+}
+
+/** Tells the team's developer how to avoid the question. */
+function explainTrust(origin: string, tool: string): string {
+  const [, source] = /^the (?:result|output) of (the (?:tool|agent) \S+)$/.exec(origin) ?? [];
+  if (source !== undefined)
+    return `If you wrote ${source} and it returns only your own data, set \`trusted: true\` on it.`;
+  if (/\bstep\b/.test(origin))
+    return 'If the agent of that step returns only your own data, set `trusted: true` on it.';
+  return `If ${tool} is harmless with any input, set \`allowWritesAfterUntrusted: true\` on it.`;
+}
+
+/**
  * Asks a person before a write tool without `approval` runs. Throws an error for the model if the person
  * refuses. `sent`: the input as the model sent it. Steps may be waiting for this question, so its text and
  * `about` must not change.
@@ -93,12 +128,14 @@ async function refusalOf(
   tool: string,
   warning: string,
   about: unknown,
+  answerWithin?: typeof ANSWER_WITHIN,
 ): Promise<string | undefined> {
   const { answer, note } = await ask({
     name: 'approval',
     question: `May the tool ${tool} run with this input?${warning}`,
     options: ['yes', 'no'],
     about,
+    ...(answerWithin && { answerWithin }),
   });
   if (answer === 'yes') return undefined;
   const rationale = `A person refused this call of the tool ${tool}${note === '' ? '' : `: ${note}`}`;

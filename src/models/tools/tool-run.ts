@@ -3,9 +3,8 @@
  *
  * 1. Whether a tool may run depends only on the model's answer and on the prompt before it. So a retry
  *    decides the same.
- * 2. A tool that may write does not run after the model has read untrusted text, unless the tool's rights
- *    allow it. A person decides if the tool has `approval`, or if that text came only from the caller or from
- *    delegates.
+ * 2. A tool that may write asks a person after the model has read untrusted text, unless the tool's rights allow it. In
+ *    a team of `defineConfig`, it is refused instead, unless it has `approval` or that text came only from other agents.
  * 3. The result or error of a tool is recorded with its decisions and its changes to knowledge, so a retry does
  *    not run the tool again. A call is identified by its place in the transcript. Without one, it is identified by
  *    the tool, its input, and a sequence number among equal calls.
@@ -28,7 +27,13 @@ import { canonicalJson, valueAt } from '../../core/json';
 import { WORKFLOW_CODE } from '../../core/task/step-inputs';
 import { RESULT_BYTES, truncateBytes } from '../cut-bytes';
 import { readQuestionState, withQuestions } from './tool-questions';
-import { approveCall, approveWrite, needsApproval, refusalByRule } from './tool-approval';
+import {
+  approveAfterUntrusted,
+  approveCall,
+  approveWrite,
+  needsApproval,
+  refusalByRule,
+} from './tool-approval';
 import { toolTrace } from './tool-trace';
 import { logThrown } from '../../activities/find-source';
 import { untrusted } from '../../util/untrusted';
@@ -90,7 +95,7 @@ export class ToolRun {
   ) {
     this.namer = new ToolNamer(readQuestionState(context).counts);
     const [step] = context.inputFrom;
-    if (step !== undefined && context.caller !== undefined) this.readsAgent();
+    if (step !== undefined && context.caller !== undefined) this.readsAgent(`text from the step ${step}`);
     else if (step !== undefined) {
       this.reads(step === WORKFLOW_CODE ? 'an input that workflow code made' : `the output of step ${step}`);
     }
@@ -128,8 +133,19 @@ export class ToolRun {
   }
 
   /** Records that the next prompts contain untrusted text from the caller or a delegate. */
-  readsAgent(): void {
+  readsAgent(origin: string): void {
     this.trust.nextFromAgents = true;
+    if (this.asksBeforeWrites) this.trust.agentOrigin ??= origin;
+  }
+
+  get asksBeforeWrites(): boolean {
+    return readAttemptState(this.context).asksBeforeWrites === true;
+  }
+
+  /** Origin of the untrusted text that makes write tools ask. Undefined if there is none, or if they are refused. */
+  get cause(): string | undefined {
+    if (!this.asksBeforeWrites || !this.hasReadUntrusted) return undefined;
+    return this.trust.known ?? this.trust.agentOrigin ?? 'text from another step';
   }
 
   /** Ends the conversation with `error` before the next model call. */
@@ -242,9 +258,9 @@ export class ToolRun {
     const place = (this.trust.calls += 1);
     const slot = this.takeSlot(toolCallId, name);
     const { known } = this.trust;
-    const { use, rules, input, isRestricted } = planCall(call, slot, this.hasReadUntrusted);
-    if (isRestricted && !use.hasApproval && known !== undefined && !slot?.hasBegun)
-      return this.refuse(name, known);
+    const { use, rules, input, isRestricted } = planCall(call, slot, this.hasReadUntrusted, this.cause);
+    const asks = use.hasApproval === true || use.cause !== undefined;
+    if (isRestricted && !asks && known !== undefined && !slot?.hasBegun) return this.refuse(name, known);
     const sent = this.sentInputs.get(toolCallId) ?? input;
     const { id, asker, first } = slot?.begun ?? this.namer.next(this.agent, name, input, sent, place);
     if (slot !== undefined) slot.names = { id, asker, first };
@@ -267,6 +283,7 @@ export class ToolRun {
       if (!(await needed)) return undefined;
       stopWorking();
       await this.othersStopped();
+      if (use.cause !== undefined) return approveAfterUntrusted(context, request, use.cause);
       if (use.hasApproval) return approveCall(context, request, afterUntrusted);
       await approveWrite(context, name, sent);
       return undefined;

@@ -13,13 +13,14 @@ import type { Change } from '../../core/task/step-changes';
 export interface ToolRights<Input = unknown> {
   /**
    * Asks a person before a call runs: before each call, or if the function returns true for the call's input.
-   * After untrusted text, a write tool with `approval` asks before each call instead of being refused.
+   * After untrusted text, a write tool with `approval` asks before each call, whatever the function returns.
    * Default false.
    */
   readonly approval?: ToolApproval<Input>;
   /**
-   * `read`: the tool changes nothing. `write`: the tool may change something. It is refused after the model
-   * has read untrusted text, such as tool results and outputs of other steps. Default `write`.
+   * `read`: the tool changes nothing. `write`: the tool may change something. It asks a person after the model
+   * has read untrusted text, such as tool results and outputs of other steps. In a team of `defineConfig`, it is
+   * refused instead. Default `write`.
    */
   readonly effect?: 'read' | 'write';
   /**

@@ -121,6 +121,8 @@ export interface BegunTool extends ToolNames {
   /** Present if the call asks a person, or if a function decides that. */
   readonly asks?: 'always' | 'byRule';
   readonly hasApproval?: true;
+  /** Present if the call asks only because of untrusted text: the origin of that text. */
+  readonly cause?: string;
   /** Present if equal calls must not share an answer. */
   readonly exclusive?: true;
   readonly trusted?: true;
@@ -168,6 +170,8 @@ export interface Trust {
   nextFromAgents: boolean;
   /** The same for the prompt of the latest answer. */
   fromAgents: boolean;
+  /** Origin of the first untrusted text from the caller, a delegate or an earlier turn, for a team that asks before writes. */
+  agentOrigin?: string | undefined;
 }
 
 export interface SteeringState {

@@ -9,6 +9,8 @@ export interface Approver {
   readonly name: string;
   /** True if the user also approves delegates. */
   readonly ofDelegates: boolean;
+  /** True if the user also approves writes that ask only because of untrusted text. */
+  readonly afterUntrusted: boolean;
 }
 
 type Asked = Pick<QuestionPart, 'step' | 'hash'>;
@@ -21,7 +23,7 @@ const DISMISSED =
 export async function readApproval(
   turn: Turn,
   { step, hash }: Asked,
-  { ofDelegates }: Approver,
+  { ofDelegates, afterUntrusted }: Approver,
 ): Promise<Omit<ToolCall, 'toolCallId'> | undefined> {
   const question = await turn.question(step).catch(unlessNotAsked);
   if (question?.hash !== hash) return undefined;
@@ -30,7 +32,8 @@ export async function readApproval(
   // A tool may give its own question the same name, and that question is not for the user.
   if (!question.name.endsWith('.approval') || !question.question.startsWith('May the tool '))
     return undefined;
-  const { tool, input } = isRecord(question.about) ? question.about : {};
+  const { tool, input, untrusted } = isRecord(question.about) ? question.about : {};
+  if (untrusted !== undefined && !afterUntrusted) return undefined;
   return { tool: String(tool), input };
 }
 

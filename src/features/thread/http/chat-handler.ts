@@ -23,6 +23,11 @@ export interface ChatAccess extends ThreadOptions {
   readonly approver?: string;
   /** True: the `approver` also approves delegates that have `approval`. Default false. */
   readonly approvesDelegates?: boolean;
+  /**
+   * True: the `approver` also approves writes that ask because the model has read untrusted text. Default false: only an
+   * operator can, so that a customer cannot approve their own refund.
+   */
+  readonly approvesAfterUntrusted?: boolean;
   /** True: an edit or a regeneration first undoes the last turn. Default: its effects remain, and the model reads which. */
   readonly undo?: boolean;
 }
@@ -104,10 +109,19 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
     const replaces = asked.type === 'message' ? asked.replaces : undefined;
     const access = await authorize(request, { chatId: asked.chatId, ...omitUndefined({ replaces }) });
     if (!access) throw new Refusal(403, 'You have no access to this chat.');
-    const { thread: id, approver: name, approvesDelegates, undo, ...settings } = access;
+    const {
+      thread: id,
+      approver: name,
+      approvesDelegates,
+      approvesAfterUntrusted,
+      undo,
+      ...settings
+    } = access;
     const thread = await threadOf(id, settings);
     if (await thread.hasOtherOwner()) throw new Refusal(403, 'You have no access to this chat.');
-    const approver = name ? { name, ofDelegates: approvesDelegates === true } : undefined;
+    const approver = name
+      ? { name, ofDelegates: approvesDelegates === true, afterUntrusted: approvesAfterUntrusted === true }
+      : undefined;
     if (asked.type === 'message')
       return sendMessage(thread, { ...asked, undo: undo === true && replaces !== undefined }, approver).catch(
         rethrowWithTeam,

@@ -19,6 +19,7 @@ import {
 } from '../../../core/thread/turn';
 import { totalOf } from '../../../core/usage';
 import { isModelAgent } from '../../../activities/model-agent-mark';
+import { hasTeamDefaults } from '../../../activities/team/team-mark';
 import { ClosedAccounts } from '../../../storage/closed-accounts';
 import { load } from '../../../storage/stored-values';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
@@ -64,6 +65,7 @@ export async function beginTurn(
     plan: {
       steps: [{ id: ANSWER_STEP, agent, instruction: 'Answer the message', input }],
       result: ANSWER_STEP,
+      ...(hasTeamDefaults(dependencies.agents.get(agent)) && { sharesKnowledge: true }),
     },
     ...limited?.task,
     ...scopeOf(request),

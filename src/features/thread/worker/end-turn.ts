@@ -82,6 +82,7 @@ function nextState(
     steps: before.steps + Object.values(task.steps).filter(({ kind }) => kind !== 'waiting').length,
     ...omitUndefined({
       untrusted: before.untrusted ?? report.untrusted,
+      untrustedOrigin: before.untrustedOrigin ?? report.untrustedOrigin,
       handoff,
       workspace: isChanged ? { version, turn } : before.workspace,
       overflowed,

@@ -96,7 +96,7 @@ async function findLastKept(
 
 async function restore(transcript: Transcript, now: ThreadState, after: number): Promise<ThreadState> {
   const then = (after === 0 ? undefined : await transcript.entry(after).read())?.state ?? NEW_THREAD;
-  const { ended, usage, steps, budget, beforeAccount } = now;
+  const { ended, usage, steps, budget, beforeAccount, untrustedOrigin } = now;
   const first = after === 0 ? ended + 1 : then.first;
   const refusedReplaced = now.refused && (now.refusedReplaced ?? 0) + 1;
   return {
@@ -104,7 +104,14 @@ async function restore(transcript: Transcript, now: ThreadState, after: number):
     ended,
     usage,
     steps,
-    ...omitUndefined({ untrusted: now.untrusted, budget, beforeAccount, first, refusedReplaced }),
+    ...omitUndefined({
+      untrusted: now.untrusted,
+      untrustedOrigin,
+      budget,
+      beforeAccount,
+      first,
+      refusedReplaced,
+    }),
   };
 }
 

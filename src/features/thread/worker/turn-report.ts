@@ -45,6 +45,7 @@ export interface TurnReport {
   /** Present if the turn completed, and one of its agents has a workspace. */
   readonly workspace?: StoredFolder | undefined;
   readonly untrusted?: true;
+  readonly untrustedOrigin?: string;
   readonly overflowed?: true;
   /** Present if a provider has refused a request of the turn. */
   readonly isRefused?: true;
@@ -62,6 +63,7 @@ export async function reportAnswer(
   const steps = speakingSteps(task, planStep(task, ANSWER_STEP));
   const exchange: Passage[] = [];
   let isUntrusted = false;
+  let untrustedOrigin: string | undefined;
   let workspace: StoredFolder | undefined;
   for (const step of steps) {
     const agent = actorOf(task, step);
@@ -69,6 +71,7 @@ export async function reportAnswer(
     const reply = await records.lastReply(action, agent);
     const isTrusted = reply === undefined ? agents.get(agent)?.trusted === true : !reply.untrusted;
     isUntrusted ||= !isTrusted;
+    untrustedOrigin ??= reply?.untrustedOrigin;
     workspace = (reply ? reply.workspace : await readReturnedFolder(task, step, artifacts)) ?? workspace;
     if (reply !== undefined) {
       exchange.push({ agent, messages: reply.messages });
@@ -107,6 +110,7 @@ export async function reportAnswer(
         ? keptHandoff(start)
         : { from: start.agent, to: last.agent, input: last.storedInput ?? { value: last.input ?? null } },
     ...(isUntrusted ? { untrusted: true } : {}),
+    ...omitUndefined({ untrustedOrigin }),
   };
 }
 

@@ -1,0 +1,101 @@
+import { CadreError } from '../../core/failures';
+import { EXTENSION_FIELDS } from '../../storage/temporal-extensions';
+import { type AnyAgent, unknownAgentFields } from '../define-agent';
+import type { CadreConfig } from '../define-config';
+import { wholeTeam } from '../delegation/whole-team';
+import { LEADER_AGENTS } from '../leadership/roster';
+import { type Task, readTaskNotes } from '../tasks/define-task';
+import { isTask } from '../tasks/tasks-by-name';
+import { markTeam } from './team-mark';
+
+const TEAM_FIELDS = {
+  cadre: true,
+  agents: true,
+  tasks: true,
+  embedded: true,
+  budget: true,
+  tenantBudget: true,
+  leadership: true,
+  lease: true,
+  onQuestion: true,
+  onEnd: true,
+  workflows: true,
+  activities: true,
+  ...EXTENSION_FIELDS,
+} satisfies Record<keyof CadreConfig, true>;
+
+/**
+ * Defines a team, the default export of `cadre.config.ts`.
+ *
+ * - After a model has read untrusted text, its write tools ask a person.
+ * - Each step sees the knowledge of the steps of its task that completed before it.
+ * - Workers elect a leader only if the team has a leader agent, a `lease` or `leadership: 'elected'`.
+ *
+ * Throws ConfigInvalid for an unknown option of the team, an agent or a task.
+ *
+ * @example
+ * export default defineTeam({ cadre: 'travel', agents: [flight, hotel], tasks: [trip] });
+ */
+export function defineTeam(
+  config: CadreConfig,
+): CadreConfig & { readonly agents: readonly AnyAgent[]; readonly tasks: readonly Task[] } {
+  const unknown = Object.keys(config).filter((field) => !Object.hasOwn(TEAM_FIELDS, field));
+  refuseFields('the team', unknown, `The options are ${Object.keys(TEAM_FIELDS).join(', ')}`);
+  const { embedded = false, lease } = config;
+  const agents = withAgentDefaults(readList('agents', config.agents, 'defineAgent or modelAgent', isAgent));
+  const tasks = withTaskDefaults(readList('tasks', config.tasks, 'defineTask', isTask));
+  const hasLeaderAgent = embedded || agents.some(({ name }) => LEADER_AGENTS.some((one) => one === name));
+  const leadership = config.leadership ?? (hasLeaderAgent || lease !== undefined ? undefined : 'server');
+  return markTeam({ ...config, agents, tasks, embedded, ...(leadership !== undefined && { leadership }) });
+}
+
+/** Returns the agents and their delegates as members of a team. Throws ConfigInvalid for an unknown option. */
+export function withAgentDefaults(agents: readonly AnyAgent[]): AnyAgent[] {
+  return wholeTeam(agents).map((agent) => {
+    refuseFields(`the agent "${agent.name}"`, unknownAgentFields(agent), CORRECT);
+    return markTeam(agent);
+  });
+}
+
+/** Returns the tasks as members of a team. Throws ConfigInvalid for an unknown option. */
+export function withTaskDefaults(tasks: readonly Task[]): Task[] {
+  return tasks.map((task) => {
+    const { unknown = [], isolatesSteps = false } = readTaskNotes(task);
+    refuseFields(`the task "${task.name}"`, unknown, CORRECT);
+    const { plan, workflow, sharesKnowledge } = task;
+    if (isolatesSteps || sharesKnowledge || workflow !== undefined) return task;
+    const sharing = { sharesKnowledge: true } as const;
+    return { ...task, ...sharing, ...(plan && { plan: (input) => ({ ...plan(input), ...sharing }) }) };
+  });
+}
+
+const CORRECT = 'Correct its spelling or remove it; docs/reference/api.md lists the options';
+
+function refuseFields(owner: string, [field]: readonly string[], advice: string): void {
+  if (field === undefined) return;
+  throw new CadreError('ConfigInvalid', `\`${field}\` is not an option of ${owner}. ${advice}`);
+}
+
+function isAgent(value: unknown): value is AnyAgent {
+  return (value as Partial<AnyAgent> | undefined)?.resolvedPolicy !== undefined;
+}
+
+function readList<Item>(
+  field: string,
+  given: readonly Item[] | undefined,
+  maker: string,
+  isItem: (value: unknown) => boolean,
+): readonly Item[] {
+  if (given === undefined) return [];
+  if (!Array.isArray(given))
+    throw new CadreError(
+      'ConfigInvalid',
+      `Expected \`${field}\` of the team to be a list, got ${typeof given}`,
+    );
+  const index = given.findIndex((one) => !isItem(one));
+  if (index < 0) return given as readonly Item[];
+  throw new CadreError(
+    'ConfigInvalid',
+    `Expected \`${field}[${index}]\` of the team to be a result of ${maker}`,
+  );
+}

@@ -1,0 +1,18 @@
+import type { LanguageModelV3 } from '@ai-sdk/provider';
+import { checkModelName, createModel } from '../../models/providers/providers';
+
+/** Returns the model `name` as an object. Its requests go to the address that `start` returns on the first call. */
+export function imitateModel(name: string, start: () => Promise<string>): LanguageModelV3 {
+  const [provider = '', ...parts] = checkModelName(name).split('/');
+  let opened: Promise<LanguageModelV3> | undefined;
+  const open = (): Promise<LanguageModelV3> =>
+    (opened ??= start().then((url) => createModel(name, url, 'any')));
+  return {
+    specificationVersion: 'v3',
+    provider,
+    modelId: parts.join('/'),
+    supportedUrls: {},
+    doGenerate: async (options) => (await open()).doGenerate(options),
+    doStream: async (options) => (await open()).doStream(options),
+  };
+}

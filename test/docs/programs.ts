@@ -1,0 +1,138 @@
+/**
+ * Runs the programs of a page as a reader does, and compares their output with the page.
+ *
+ * - A block whose first line is `// NAME.ts` is saved as that file. `<!-- file: NAME -->` before a block does the same.
+ * - `<!-- tested -->` before a `console` block runs its commands. One that ends with `&` keeps running.
+ * - The output must match line by line. A line `...` skips lines, and `…` skips text within a line. Times, ports and
+ *   random ids may differ.
+ */
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { delimiter, dirname, join } from 'node:path';
+import { CLI, Cli, type CliProcess, ROOT, until } from '../support/cli';
+import { startDevServer } from '../support/dev-server';
+import type { TemporaryFolder } from '../support/temporary-folder';
+import { codeBlocks } from './code-blocks';
+
+/** This folder is in the repository, so that `cadre` and its dependencies are found. */
+const FOLDER = join(ROOT, '.cache', 'programs');
+const PATIENCE = 180_000;
+/** A line that `cadre run` prints if a step takes long. */
+const STILL_RUNNING = /^DURATION task running: /;
+
+const VARYING: readonly (readonly [RegExp, string])[] = [
+  [/\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?Z?)?|\b\d\d:\d\d:\d\d(?:\.\d+)?/g, 'TIME'],
+  [/\b\d[\d,.]* ?(?:ms|s|min)\b(?: \d+ s\b)?/g, 'DURATION'],
+  [/\b(?:127\.0\.0\.1|localhost):\d+/g, 'ADDRESS'],
+  [/\b\d+@[\w.-]+(?:\/[\w.+/-]+)?/g, 'WORKER'],
+  [/\b[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\b|\b[0-9a-f]{6,}\b/g, 'ID'],
+];
+
+function normalise(text: string): string[] {
+  const masked = VARYING.reduce((all, [pattern, mask]) => all.replace(pattern, mask), text);
+  return masked
+    .split('\n')
+    .map((line) => line.replace(/\s+/g, ' ').trim())
+    .filter((line) => line !== '');
+}
+
+/** Returns true if `shown`, the output on a page, describes `actual`. */
+export function matchesOutput(shown: string, actual: string): boolean {
+  const [expected = [], printed = []] = [shown, actual].map((text) =>
+    normalise(text).filter((line) => !STILL_RUNNING.test(line)),
+  );
+  // The command line reads events from the server, so an agent's own output can overtake them.
+  return [true, false].every((isEvent) => {
+    const isKept = (line: string): boolean => line.startsWith('DURATION ') === isEvent;
+    const pattern = expected.filter((line) => line === '...' || isKept(line)).map(toPattern);
+    const text = printed.filter(isKept).map((line) => `${line}\n`);
+    return new RegExp(`^${pattern.join('')}$`).test(text.join(''));
+  });
+}
+
+function toPattern(line: string): string {
+  if (line === '...') return '(?:.*\\n)*?';
+  return `${line.replace(/[.*+?^${}()|[\]\\]/g, '\\$&').replaceAll('…', '.*')}\\n`;
+}
+
+export function hasPrograms(page: string): boolean {
+  return codeBlocks(page).some(({ note }) => note === 'tested');
+}
+
+/** Returns a description of each command whose output differs. `onOutput` receives the output of all commands. */
+export async function runPrograms(page: string, onOutput?: (text: string) => void): Promise<string[]> {
+  mkdirSync(FOLDER, { recursive: true });
+  const path = mkdtempSync(join(FOLDER, 'page-'));
+  const server = await startDevServer();
+  const cli = new Cli({ path } as TemporaryFolder, {
+    TEMPORAL_ADDRESS: server.address,
+    NODE_COMPILE_CACHE: join(FOLDER, 'compiled'),
+    PATH: [writeCommands(path), process.env['PATH']].join(delimiter),
+  });
+  const started: CliProcess[] = [];
+  const problems: string[] = [];
+  try {
+    for (const { code, note, line } of codeBlocks(page)) {
+      const name = /^file: (\S+)$/.exec(note ?? '')?.[1] ?? /^\/\/ ([\w./-]+\.m?[jt]s)\b/.exec(code)?.[1];
+      if (name !== undefined) writeFile(join(path, name), code);
+      if (note !== 'tested') continue;
+      for (const [, command = '', shown = ''] of code.matchAll(/^\$ ((?:.*\\\n)*.*)\n((?:(?!\$ ).*\n)*)/gm)) {
+        const { actual, matches } = await runCommand(cli, command, shown, started);
+        onOutput?.(`$ ${command}\n${actual}`);
+        if (!matches)
+          problems.push(`${page}:${line}: $ ${command}\nThe page shows:\n${shown}It prints:\n${actual}`);
+      }
+    }
+  } finally {
+    for (const one of started) killGroup(one);
+    await cli.stop();
+    await server.stop();
+    rmSync(path, { recursive: true, force: true });
+  }
+  return problems;
+}
+
+async function runCommand(
+  cli: Cli,
+  command: string,
+  shown: string,
+  started: CliProcess[],
+): Promise<{ actual: string; matches: boolean }> {
+  const line = command.replace(/\s+# .*$/, '').replace(/\bnpx (?:--no-install )?(cadre|tsx)\b/g, '$1');
+  const keepsRunning = /\s&$/.test(line);
+  const child = cli.spawn('setsid', [
+    'bash',
+    '-o',
+    'pipefail',
+    '-c',
+    `exec 2>&1\n${line.replace(/\s&$/, '')}`,
+  ]);
+  started.push(child);
+  let hasEnded = false;
+  void child.ended.then(() => (hasEnded = true));
+  const isReady = (): boolean => keepsRunning && matchesOutput(`${shown}...\n`, child.stdout);
+  await until(() => hasEnded || isReady(), keepsRunning ? PATIENCE / 3 : PATIENCE).catch(() => undefined);
+  // A page must not hide a failure behind `...`.
+  const isShown = child.child.exitCode === 0 || /✗|[Ee]rror|fail/.test(shown);
+  const matches = keepsRunning ? isReady() : hasEnded && isShown && matchesOutput(shown, child.stdout);
+  return { actual: child.stdout, matches };
+}
+
+function killGroup({ pid, child }: CliProcess): void {
+  if (child.exitCode === null && child.signalCode === null) process.kill(-pid, 'SIGKILL');
+}
+
+/** Writes the commands `cadre` and `tsx`, and returns their folder. */
+function writeCommands(project: string): string {
+  const programs = { cadre: CLI, tsx: join(ROOT, 'node_modules', '.bin', 'jiti') };
+  for (const [name, program] of Object.entries(programs)) {
+    const file = join(project, '.bin', name);
+    writeFile(file, `#!/bin/sh\nexec "${process.execPath}" "${program}" "$@"\n`);
+    chmodSync(file, 0o755);
+  }
+  return join(project, '.bin');
+}
+
+function writeFile(file: string, text: string): void {
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, text);
+}
