@@ -9,7 +9,7 @@ const { parseSync, printSync } = require('@swc/core');
 /**
  * @typedef {Record<string, any>} Node A node of SWC's syntax tree.
  * @typedef {{ from: string, name: string, typeOnly?: boolean }} Link A name in another module. `*` is the whole module.
- * @typedef {{ name: string, file: string, nodes: Node[], label: string, isExported?: boolean }} Declaration
+ * @typedef {{ name: string, file: string, nodes: Node[], label: string, isExported?: boolean, uses?: Set<Declaration> }} Declaration
  * @typedef {{ declarations: Map<string, Declaration>, imports: Map<string, Link>, exports: Map<string, Link>, stars: Link[] }} Module
  */
 
@@ -27,17 +27,23 @@ const REFERENCES = {
  * @returns {string}
  */
 function publicDeclarations(root) {
+  const { api, sections } = readApi(root);
+  const declarations = api.print();
+  const lists = sections.map(({ title, exported }) =>
+    [`// Entry point ${title}`, ...exported.map(formatExport)].join('\n'),
+  );
+  return `${[HEADER, ...lists, '// Declarations', ...declarations].join('\n\n')}\n`;
+}
+
+/** Returns the declarations that the package uses, and the exports of each entry point. */
+function readApi(root) {
   const { name, exports: entries } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
   const api = new Api();
   const sections = Object.entries(entries).map(([path, { types }]) => ({
     title: name + path.slice(1),
     exported: types === undefined ? [] : api.addEntry(resolve(root, types)),
   }));
-  const declarations = api.print();
-  const lists = sections.map(({ title, exported }) =>
-    [`// Entry point ${title}`, ...exported.map(formatExport)].join('\n'),
-  );
-  return `${[HEADER, ...lists, '// Declarations', ...declarations].join('\n\n')}\n`;
+  return { api, sections };
 }
 
 function formatExport({ name, target, typeOnly }) {
@@ -127,12 +133,13 @@ class Api {
     this.used.add(declaration);
     for (const node of declaration.nodes) {
       this.references.push({ identifier: identifierOf(node), target: declaration });
-      this.visit(node, declaration.file, []);
+      this.visit(node, declaration, []);
     }
   }
 
   /** Finds the references in `node`. `parameters` are the type parameters in scope, which hide declarations. */
-  visit(node, file, parameters) {
+  visit(node, declaration, parameters) {
+    const { file } = declaration;
     if (node.type === 'ClassDeclaration') node.body = node.body.filter(isPublic);
     const inScope = [...parameters, ...typeParametersOf(node)];
     const reference =
@@ -141,9 +148,10 @@ class Api {
         : this.readReference(node, file, inScope);
     if (reference !== undefined) {
       this.references.push(reference);
+      (declaration.uses ??= new Set()).add(reference.target);
       this.use(reference.target);
     }
-    for (const child of childrenOf(node)) this.visit(child, file, inScope);
+    for (const child of childrenOf(node)) this.visit(child, declaration, inScope);
   }
 
   /** Returns the identifier by which `node` names a declaration, and that declaration. */
@@ -287,4 +295,4 @@ function compare(a, b) {
   return a < b ? -1 : Number(a > b);
 }
 
-module.exports = { publicDeclarations };
+module.exports = { publicDeclarations, readApi };

@@ -1,5 +1,5 @@
 // cadre.config.ts
-import { defineConfig, modelAgent } from 'cadre';
+import { defineTeam, modelAgent } from 'cadre';
 
 export const assistant = modelAgent({
   name: 'assistant',
@@ -9,4 +9,4 @@ export const assistant = modelAgent({
   memory: { per: 'user.id' }, // the field of the context that has the user's id
 });
 
-export default defineConfig({ cadre: 'assistant', agents: [assistant], embedded: false });
+export default defineTeam({ cadre: 'assistant', agents: [assistant] });

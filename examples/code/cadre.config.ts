@@ -4,7 +4,7 @@ import {
   ApplicationFailure,
   bubblewrap,
   defineAgent,
-  defineConfig,
+  defineTeam,
   defineTask,
   folder,
   modelAgent,
@@ -61,9 +61,8 @@ const fix = defineTask({
   },
 });
 
-export default defineConfig({
+export default defineTeam({
   cadre: 'code',
   agents: [lead, pushBranch, requestReview],
   tasks: [fix],
-  embedded: false,
 });

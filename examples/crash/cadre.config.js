@@ -2,12 +2,13 @@
 // when it starts and when it ends. From this file, the demo reads which steps really ran.
 const { appendFileSync } = require('node:fs');
 const { setTimeout: pause } = require('node:timers/promises');
-const { defineAgent, defineConfig } = require('cadre');
+const { defineAgent, defineTeam } = require('cadre');
 const { embeddedAgents } = require('cadre/worker');
 
 const ledger = process.env.CRASH_LEDGER;
 const write = (entry) => appendFileSync(ledger, `${JSON.stringify({ ...entry, worker: process.pid })}\n`);
 
+const planner = embeddedAgents.find(({ name }) => name === 'planner');
 const watched = embeddedAgents
   .filter(({ name }) => name !== 'planner')
   .map((agent) =>
@@ -25,4 +26,4 @@ const watched = embeddedAgents
     }),
   );
 
-module.exports = defineConfig({ cadre: 'crash-demo', agents: watched });
+module.exports = defineTeam({ cadre: 'crash-demo', agents: [planner, ...watched] });

@@ -1,4 +1,4 @@
-import { defineConfig, defineTask } from 'cadre';
+import { defineTask, defineTeam } from 'cadre';
 import { z } from 'zod';
 import { researcher, writer } from './agents';
 
@@ -12,9 +12,8 @@ export const article = defineTask({
   },
 });
 
-export default defineConfig({
+export default defineTeam({
   cadre: 'press',
   agents: [researcher, writer],
   tasks: [article],
-  embedded: false,
 });

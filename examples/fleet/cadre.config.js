@@ -1,6 +1,6 @@
 // The team of a shop. Each agent has one effect on an external service at WORLD_URL and can undo it.
 const { ApplicationFailure } = require('@temporalio/common');
-const { defineAgent, defineConfig } = require('cadre');
+const { defineAgent, defineTeam } = require('cadre');
 const { z } = require('zod');
 
 const { WORLD_URL: WORLD, MACHINE: machine } = process.env;
@@ -60,9 +60,9 @@ function refusal() {
   return ApplicationFailure.nonRetryable('refused on purpose', 'Refused');
 }
 
-module.exports = defineConfig({
+module.exports = defineTeam({
+  leadership: 'elected', // so that the faults also hit a leader
   cadre: 'fleet',
-  embedded: false,
   agents: [
     worker('stock', 'Reserves the goods'),
     worker('payment', 'Charges the customer'),

@@ -1,10 +1,9 @@
-import { defineConfig, defineTask, step } from 'cadre';
+import { defineTask, defineTeam, step } from 'cadre';
 import { mastraClerk } from './mastra-agent';
 import { openaiClerk } from './openai-agent';
 import { request } from './shop';
 
-export default defineConfig({
-  embedded: false,
+export default defineTeam({
   agents: [openaiClerk, mastraClerk],
   tasks: [
     defineTask({

@@ -1,5 +1,5 @@
 // The team whose tasks server.js offers. It calls no model, so it needs no key.
-import { defineAgent, defineConfig, defineTask } from 'cadre';
+import { defineAgent, defineTask, defineTeam } from 'cadre';
 import { z } from 'zod';
 
 const PRICES = { kettle: 30, lamp: 120 };
@@ -35,4 +35,4 @@ const restock = defineTask({
   },
 });
 
-export default defineConfig({ cadre: 'stock', agents: [pricer], tasks: [quote, restock], embedded: false });
+export default defineTeam({ cadre: 'stock', agents: [pricer], tasks: [quote, restock] });

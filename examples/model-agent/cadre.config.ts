@@ -1,4 +1,4 @@
-import { defineConfig } from 'cadre';
+import { defineTeam } from 'cadre';
 import { clerk } from './clerk-agent';
 
-export default defineConfig({ cadre: 'shop', agents: [clerk], embedded: false });
+export default defineTeam({ cadre: 'shop', agents: [clerk] });

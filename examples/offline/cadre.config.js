@@ -1,4 +1,4 @@
-const { defineConfig } = require('cadre');
+const { defineTeam } = require('cadre');
 const { notes } = require('./notes-agent');
 
-module.exports = defineConfig({ cadre: 'offline-demo', agents: [notes] });
+module.exports = defineTeam({ cadre: 'offline-demo', agents: [notes] });

@@ -1,7 +1,7 @@
 // The team of a small publisher. Effects go to an external service at WORLD_URL. Findings and decisions stay
 // in the shared knowledge.
 const { ApplicationFailure } = require('@temporalio/common');
-const { defineAgent, defineConfig } = require('cadre');
+const { defineAgent, defineTeam } = require('cadre');
 const { z } = require('zod');
 
 const WORLD = process.env.WORLD_URL ?? 'http://127.0.0.1:8397';
@@ -138,8 +138,7 @@ const undoable = (name, description) =>
     compensate: takeBack,
   });
 
-module.exports = defineConfig({
-  embedded: false,
+module.exports = defineTeam({
   agents: [
     planner,
     assigner,

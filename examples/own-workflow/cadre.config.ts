@@ -1,11 +1,10 @@
-import { defineConfig } from 'cadre';
+import { defineTeam } from 'cadre';
 import * as activities from './activities';
 import { assess } from './agents';
 
-export default defineConfig({
+export default defineTeam({
   cadre: 'shop',
   agents: [assess],
-  embedded: false,
   activities,
   workflows: './workflows.ts',
 });

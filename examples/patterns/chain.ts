@@ -1,5 +1,5 @@
 // A chain with a gate: the story is written only if its outline passes a check.
-import { defineConfig, defineTask, modelAgent } from 'cadre';
+import { defineTask, defineTeam, modelAgent } from 'cadre';
 import { z } from 'zod';
 
 const outliner = modelAgent({
@@ -33,4 +33,4 @@ export const story = defineTask({
   },
 });
 
-export default defineConfig({ agents: [outliner, checker, writer], tasks: [story], embedded: false });
+export default defineTeam({ agents: [outliner, checker, writer], tasks: [story] });

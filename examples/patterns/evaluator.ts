@@ -1,5 +1,5 @@
 // A writer tries again until a critic accepts the text, at most three times.
-import { defineConfig, defineTask, modelAgent } from 'cadre';
+import { defineTask, defineTeam, modelAgent } from 'cadre';
 import { z } from 'zod';
 
 const writer = modelAgent({
@@ -31,4 +31,4 @@ export const slogan = defineTask({
   },
 });
 
-export default defineConfig({ agents: [writer, critic], tasks: [slogan], embedded: false });
+export default defineTeam({ agents: [writer, critic], tasks: [slogan] });

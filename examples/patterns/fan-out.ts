@@ -1,5 +1,5 @@
 // A model decides how many steps run in parallel.
-import { defineConfig, defineTask, modelAgent } from 'cadre';
+import { defineTask, defineTeam, modelAgent } from 'cadre';
 import { z } from 'zod';
 
 const splitter = modelAgent({
@@ -32,4 +32,4 @@ export const report = defineTask({
   },
 });
 
-export default defineConfig({ agents: [splitter, researcher, writer], tasks: [report], embedded: false });
+export default defineTeam({ agents: [splitter, researcher, writer], tasks: [report] });

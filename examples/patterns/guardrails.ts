@@ -1,5 +1,5 @@
 // Code hides card numbers from the models, and a model checks the question and the answer.
-import { defineConfig, defineTask, modelAgent } from 'cadre';
+import { defineTask, defineTeam, modelAgent } from 'cadre';
 import { z } from 'zod';
 
 const guard = modelAgent({
@@ -29,4 +29,4 @@ export const advice = defineTask({
   },
 });
 
-export default defineConfig({ agents: [guard, assistant], tasks: [advice], embedded: false });
+export default defineTeam({ agents: [guard, assistant], tasks: [advice] });

@@ -1,5 +1,5 @@
 // A model hands the conversation to a specialist, which can ask the customer and gives the answer.
-import { defineConfig, defineTask, modelAgent } from 'cadre';
+import { defineTask, defineTeam, modelAgent } from 'cadre';
 import { z } from 'zod';
 
 /** Replaces a booking service. */
@@ -48,4 +48,4 @@ export const support = defineTask({
   run: ({ text }, { call }) => call(triage, text),
 });
 
-export default defineConfig({ agents: [triage], tasks: [support], embedded: false });
+export default defineTeam({ agents: [triage], tasks: [support] });

@@ -1,5 +1,5 @@
 // A model reads an invoice from a photo or a PDF.
-import { defineConfig, defineTask, file, modelAgent } from 'cadre';
+import { defineTask, defineTeam, file, modelAgent } from 'cadre';
 import { z } from 'zod';
 
 const input = z.object({ scan: file() });
@@ -19,4 +19,4 @@ export const invoice = defineTask({
   run: ({ scan }, { call }) => call(reader, { scan }),
 });
 
-export default defineConfig({ agents: [reader], tasks: [invoice], embedded: false });
+export default defineTeam({ agents: [reader], tasks: [invoice] });

@@ -1,5 +1,5 @@
 // Three agents review a claim at the same time, and a fourth decides.
-import { defineConfig, defineTask, modelAgent } from 'cadre';
+import { defineTask, defineTeam, modelAgent } from 'cadre';
 import { z } from 'zod';
 
 const reviewers = ['coverage', 'price', 'fraud'].map((name) =>
@@ -27,4 +27,4 @@ export const claim = defineTask({
   },
 });
 
-export default defineConfig({ agents: [...reviewers, judge], tasks: [claim], embedded: false });
+export default defineTeam({ agents: [...reviewers, judge], tasks: [claim] });

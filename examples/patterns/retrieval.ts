@@ -1,6 +1,6 @@
 // Finds the passages that are closest to a question, and lets a model answer from them. Embeddings count in the cost.
 import { type EmbeddingModel, cosineSimilarity, embed, embedMany } from 'ai';
-import { defineAgent, defineConfig, defineTask, modelAgent } from 'cadre';
+import { defineAgent, defineTask, defineTeam, modelAgent } from 'cadre';
 import { z } from 'zod';
 
 /** Replaces a document store. A real application embeds its passages once and keeps the vectors in a database. */
@@ -48,7 +48,7 @@ export function retrieval(embeddings: Exclude<EmbeddingModel, { specificationVer
       call(answerer, { question, passages: await call(search, question) }),
   });
 
-  return defineConfig({ agents: [search, answerer], tasks: [ask], embedded: false });
+  return defineTeam({ agents: [search, answerer], tasks: [ask] });
 }
 
 export default retrieval('openai/text-embedding-3-small');

@@ -1,5 +1,5 @@
 // A model classifies a ticket, and code chooses the agent that answers it.
-import { defineConfig, defineTask, modelAgent } from 'cadre';
+import { defineTask, defineTeam, modelAgent } from 'cadre';
 import { z } from 'zod';
 
 const sorter = modelAgent({
@@ -28,8 +28,7 @@ export const ticket = defineTask({
   },
 });
 
-export default defineConfig({
+export default defineTeam({
   agents: [sorter, ...Object.values(experts)],
   tasks: [ticket],
-  embedded: false,
 });

@@ -1,5 +1,5 @@
 // A task starts every weekday at 8:00. See docs/guides/schedules.md.
-import { defineConfig, defineTask, modelAgent } from 'cadre';
+import { defineTask, defineTeam, modelAgent } from 'cadre';
 import { z } from 'zod';
 
 const tutor = modelAgent({
@@ -16,4 +16,4 @@ export const lesson = defineTask({
   run: ({ language }, { call, now }) => call(tutor, { language, date: new Date(now()).toISOString() }),
 });
 
-export default defineConfig({ agents: [tutor], tasks: [lesson], embedded: false });
+export default defineTeam({ agents: [tutor], tasks: [lesson] });

@@ -1,5 +1,5 @@
 // A step sees what the steps before it have learned. Steps that run together do not see each other.
-import { defineAgent, defineConfig, defineTask } from 'cadre';
+import { defineAgent, defineTask, defineTeam } from 'cadre';
 import { z } from 'zod';
 
 const input = z.object({ url: z.string() });
@@ -21,7 +21,6 @@ const visit = defineTask({
   name: 'visit',
   description: 'Gives one source to three readers',
   input,
-  sharesKnowledge: true,
   async run(source, { call }) {
     const together = await Promise.all([call(reader, source), call(reader, source)]);
     const later = await call(reader, source);
@@ -29,4 +28,4 @@ const visit = defineTask({
   },
 });
 
-export default defineConfig({ agents: [reader], tasks: [visit], embedded: false });
+export default defineTeam({ agents: [reader], tasks: [visit] });

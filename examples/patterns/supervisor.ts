@@ -1,5 +1,5 @@
 // A model chooses which specialists to call. If one fails, the bookings of the others are undone.
-import { ApplicationFailure, defineAgent, defineConfig, defineTask, modelAgent } from 'cadre';
+import { ApplicationFailure, defineAgent, defineTask, defineTeam, modelAgent } from 'cadre';
 import { z } from 'zod';
 
 /** Replaces a booking service. The keys are idempotency keys. */
@@ -33,4 +33,4 @@ export const trip = defineTask({
   run: ({ wish }, { call }) => call(lead, wish),
 });
 
-export default defineConfig({ agents: [lead], tasks: [trip], embedded: false });
+export default defineTeam({ agents: [lead], tasks: [trip] });

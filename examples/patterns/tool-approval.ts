@@ -1,5 +1,5 @@
 // A model refunds orders. A person approves each refund of more than 50 dollars.
-import { defineConfig, defineTask, modelAgent } from 'cadre';
+import { defineTask, defineTeam, modelAgent } from 'cadre';
 import { z } from 'zod';
 
 /** Replaces a payment service: the refunded dollars by idempotency key. */
@@ -31,4 +31,4 @@ export const complaint = defineTask({
   run: (input, { call }) => call(clerk, input),
 });
 
-export default defineConfig({ agents: [clerk], tasks: [complaint], embedded: false });
+export default defineTeam({ agents: [clerk], tasks: [complaint] });

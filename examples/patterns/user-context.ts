@@ -1,6 +1,6 @@
 // A tool reads the signed-in user from the task's context, so the model cannot ask for another user's data.
 // client.start('support', { text }, { context: { user: { id: 'ada' } }, tenant: 'acme' })
-import { defineConfig, defineTask, modelAgent } from 'cadre';
+import { defineTask, defineTeam, modelAgent } from 'cadre';
 import { z } from 'zod';
 
 declare module 'cadre' {
@@ -40,9 +40,8 @@ export const support = defineTask({
   run: ({ text }, { call }) => call(clerk, text),
 });
 
-export default defineConfig({
+export default defineTeam({
   agents: [clerk],
   tasks: [support],
   tenantBudget: (tenant) => ({ money: tenant === 'trial' ? 0 : 5 }),
-  embedded: false,
 });

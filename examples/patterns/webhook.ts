@@ -1,6 +1,6 @@
 // A task waits for a webhook, and then for two days. The webhook's handler calls
 // `client.task(id).send('signed', { by }, { id: eventId })`.
-import { defineConfig, defineTask, modelAgent } from 'cadre';
+import { defineTask, defineTeam, modelAgent } from 'cadre';
 import { z } from 'zod';
 
 const writer = modelAgent({
@@ -20,4 +20,4 @@ export const onboarding = defineTask({
   },
 });
 
-export default defineConfig({ agents: [writer], tasks: [onboarding], embedded: false });
+export default defineTeam({ agents: [writer], tasks: [onboarding] });

@@ -1,4 +1,4 @@
-import { defineConfig } from 'cadre';
+import { defineTeam } from 'cadre';
 import { analysisAgent } from './analysis-agent';
 import { publisherAgent } from './publisher-agent';
 import { researchAgent } from './research-agent';
@@ -6,7 +6,7 @@ import { writerAgent } from './writer-agent';
 
 const desk = process.env['PUBLISHING_DESK'] ?? 'desk';
 
-export default defineConfig({
+export default defineTeam({
   cadre: 'publishing',
   agents: [
     researchAgent(desk),
@@ -14,5 +14,4 @@ export default defineConfig({
     writerAgent(desk),
     publisherAgent(process.env['PUBLISHING_URL'] ?? 'http://127.0.0.1:8398'),
   ],
-  embedded: false,
 });

@@ -4,7 +4,7 @@ import {
   type AgentContext,
   ApplicationFailure,
   type ToolContext,
-  defineConfig,
+  defineTeam,
   defineTask,
   modelAgent,
   untrusted,
@@ -79,7 +79,7 @@ export const survey = defineTask({
   name: 'survey',
   description: 'Reads pages about a topic, and writes a report',
   input,
-  sharesKnowledge: true, // each step sees the findings of the steps that completed before it started
+  // Each step sees the findings of the steps that completed before it started.
   async run({ topic, pages }, { call }) {
     for (const round of ['first', 'second']) {
       const ids = [1, 2, 3, 4, 5].map((number) => `${round}-${number}`);
@@ -89,9 +89,8 @@ export const survey = defineTask({
   },
 });
 
-export default defineConfig({
+export default defineTeam({
   cadre: 'researchers',
   agents: [researcher, writer],
   tasks: [survey],
-  embedded: false,
 });

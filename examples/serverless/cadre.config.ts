@@ -1,4 +1,4 @@
-import { defineAgent, defineConfig, defineTask, step } from 'cadre';
+import { defineAgent, defineTask, defineTeam, step } from 'cadre';
 import { z } from 'zod';
 
 const clerk = defineAgent({
@@ -33,9 +33,8 @@ const refund = defineTask({
   },
 });
 
-export default defineConfig({
+export default defineTeam({
   cadre: 'refunds',
   agents: [clerk, cashier],
   tasks: [refund],
-  embedded: false,
 });

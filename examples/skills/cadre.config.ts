@@ -1,6 +1,6 @@
 // An agent with a folder of skills. Its prompt has only their descriptions, and it reads a skill when it needs it.
 // cadre run write --request "Notes for 2.1" --skills examples/skills/skills --config examples/skills/cadre.config.ts
-import { defineConfig, defineTask, folder, modelAgent, openFolder } from 'cadre';
+import { defineTask, defineTeam, folder, modelAgent, openFolder } from 'cadre';
 import { z } from 'zod';
 
 const input = z.object({ request: z.string(), skills: folder() });
@@ -30,4 +30,4 @@ const write = defineTask({
   run: async (given, { call }) => (await call(writer, given)).result,
 });
 
-export default defineConfig({ agents: [writer], tasks: [write], embedded: false });
+export default defineTeam({ agents: [writer], tasks: [write] });

@@ -1,4 +1,4 @@
-import { type Agent, defineAgent, defineConfig } from 'cadre';
+import { type Agent, defineAgent, defineTeam } from 'cadre';
 import { z } from 'zod';
 
 const release = z.object({ failedTests: z.int().min(0), openBugs: z.int().min(0) });
@@ -24,12 +24,11 @@ function voter(
   });
 }
 
-export default defineConfig({
+export default defineTeam({
   cadre: 'release',
   agents: [
     voter('tester', ({ failedTests }) => (failedTests > 0 ? `${failedTests} tests fail` : undefined)),
     voter('supporter', ({ openBugs }) => (openBugs > 0 ? `${openBugs} bugs are open` : undefined)),
     voter('manager', ({ openBugs }) => (openBugs > 5 ? 'too many open bugs' : undefined)),
   ],
-  embedded: false,
 });

@@ -1,8 +1,7 @@
-import { defineConfig } from 'cadre';
+import { defineTeam } from 'cadre';
 import { weatherAgent } from './weather-agent';
 
-export default defineConfig({
+export default defineTeam({
   cadre: 'weather',
   agents: [weatherAgent(process.env['WEATHER_URL'] ?? 'http://127.0.0.1:8399')],
-  embedded: false,
 });

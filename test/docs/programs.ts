@@ -65,7 +65,7 @@ export async function runPrograms(page: string, onOutput?: (text: string) => voi
   const server = await startDevServer();
   const cli = new Cli({ path } as TemporaryFolder, {
     TEMPORAL_ADDRESS: server.address,
-    NODE_COMPILE_CACHE: join(FOLDER, 'compiled'),
+    CADRE_CACHE: join(FOLDER, 'cache'),
     PATH: [writeCommands(path), process.env['PATH']].join(delimiter),
   });
   const started: CliProcess[] = [];

@@ -73,7 +73,7 @@ export function shortfallFix(short: Shortfall, undone = false, task = ''): strin
     const start = undone ? 'Run it again' : 'Continue';
     return `${start} with at least this limit: \`${again} ID --budget ${limit}=${neededFor(short)}\`. See the usage with \`cadre budget\`.`;
   }
-  const whose = account === 'cadre' ? '`defineConfig`' : `the agent "${account.slice('agent.'.length)}"`;
+  const whose = account === 'cadre' ? 'the team' : `the agent "${account.slice('agent.'.length)}"`;
   const setting = account.startsWith('tenant.') ? '`tenantBudget`' : `the \`budget\` of ${whose}`;
   const then = isTurn(task) ? 'send a new message' : `run \`${again} ID\``;
   return `Wait until the day ends, at 00:00 UTC, or raise ${limit} in ${setting} and restart the workers. Then ${then}.`;

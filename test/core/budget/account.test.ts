@@ -287,7 +287,7 @@ test.each<[string, Partial<Shortfall>, RegExp]>([
   [
     'of the team names the field in the configuration',
     { account: 'cadre', limit: 'calls' },
-    /raise calls in .*`defineConfig`/,
+    /raise calls in .*of the team/,
   ],
   ['of time starts it again', { limit: 'wallTime', allowed: 600_000 }, /`cadre resume ID`.*wallTime=1200s/],
 ])('what to do about a budget %s', (_what, of, words) => {

@@ -1,0 +1,100 @@
+import { z } from 'zod';
+import { defineAgent, defineConfig, defineTask, defineTeam, modelAgent, step } from '../../../src';
+import { resolveConfig } from '../../../src/assembly/config';
+import { checkGoalAllowed } from '../../../src/cli/task/plan-check';
+import { researchTeam } from '../../../src/research';
+import { callTask } from '../../../src/testing';
+
+const common = { description: 'For tests', input: z.any() };
+const plain = { ...common, output: z.any(), act: () => 1 };
+const names = (config: object) => resolveConfig(config, '.').agents.map(({ name }) => name);
+
+beforeAll(() => void jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined));
+afterEach(() => void delete process.env['CADRE_MODEL']);
+
+test('a team has no built-in agents and no planner, even with a model', () => {
+  process.env['CADRE_MODEL'] = 'openai/gpt-6-luna';
+  const agents = [defineAgent({ ...plain, name: 'a' }), defineAgent({ ...plain, name: 'b' })];
+  expect(names(defineTeam({ agents }))).toEqual(['a', 'b', 'person']);
+  expect(names(defineConfig({ agents, embedded: false }))).toContain('planner');
+  expect(names(defineTeam({ agents: researchTeam() }))).toEqual(names(defineConfig({})));
+});
+
+test.each([
+  ['nothing', {}, 'server'],
+  ['a leader agent', { agents: [defineAgent({ ...plain, name: 'assigner' })] }, undefined],
+  ['a lease', { lease: 5000 }, undefined],
+  ['an election', { leadership: 'elected' as const }, 'elected'],
+])('a team that asks for %s has the leadership %j', (_name, config, leadership) => {
+  expect(resolveConfig(defineTeam(config), '.').leadership).toBe(leadership);
+});
+
+describe('a misspelt option', () => {
+  const typo = { compensat: () => undefined } as object;
+  const agent = defineAgent({ ...plain, name: 'a', ...typo });
+  const lead = modelAgent({ name: 'lead', description: 'Leads', instructions: 'Lead.', agents: [agent] });
+  const model = modelAgent({ name: 'm', description: 'Talks', instructions: 'Talk.', ...typo });
+  const task = defineTask({ ...common, name: 't', run: () => 1, ...typo });
+
+  test.each([
+    ['the team', typo],
+    ['the agent "a"', { agents: [agent] }],
+    ['the agent "a"', { agents: [lead] }],
+    ['the agent "m"', { agents: [model] }],
+    ['the task "t"', { tasks: [task] }],
+  ])('of %s is an error', (owner, config) => {
+    expect(() => defineTeam(config)).toThrow(`\`compensat\` is not an option of ${owner}.`);
+  });
+
+  test('is an error in a copy of a team, but not with defineConfig', () => {
+    expect(() => names({ ...defineTeam({}), agents: [agent] })).toThrow('`compensat`');
+    expect(names(defineConfig({ agents: [agent], tasks: [task] }))).toContain('a');
+  });
+});
+
+test('a list with another value than an agent or a task is refused', () => {
+  const agent = defineAgent({ ...plain, name: 'a' });
+  expect(() => defineTeam({ agents: [agent, undefined as never] })).toThrow('`agents[1]` of the team');
+  expect(() => defineTeam({ tasks: [agent as never] })).toThrow('`tasks[0]` of the team');
+  expect(() => defineTeam({ agents: agent as never })).toThrow('to be a list, got object');
+});
+
+test('an unknown name is never a goal', () => {
+  const tasks = [defineTask({ ...common, name: 'trip', run: () => 1 })];
+  const check = (config: object, goal?: string) => () => checkGoalAllowed(resolveConfig(config, '.'), goal);
+  const research = defineTeam({ agents: researchTeam(), tasks });
+  expect(check(defineTeam({ tasks }), 'book a trip')).toThrow('No task is named "book a trip" (tasks: trip)');
+  expect(check(defineTeam({ tasks }))).toThrow('Expected the name of a task (tasks: trip)');
+  expect(check(research, 'trp')).toThrow('No task is named "trp"');
+  expect(check(research, 'Who is on call?')).not.toThrow();
+  expect(check(defineConfig({ tasks }), 'trp')).not.toThrow();
+});
+
+describe('a step sees what its task has learned', () => {
+  const learner = defineAgent({
+    ...plain,
+    name: 'learner',
+    async act(_input, { knowledge }) {
+      const knew = await knowledge.set('facts').has('a');
+      knowledge.set('facts').add('a');
+      return knew;
+    },
+  });
+  const run = (more: object) =>
+    defineTask({
+      ...common,
+      ...more,
+      name: 't',
+      run: async (_input, { call }) => call(learner, await call(learner, 1)),
+    });
+  const plan = defineTask({ ...common, name: 't', plan: () => step(learner, step(learner, 1).output) });
+
+  test.each([
+    ['with run', defineTeam, run({}), true],
+    ['with a plan', defineTeam, plan, true],
+    ['unless it opts out', defineTeam, run({ sharesKnowledge: false }), false],
+    ['but not with defineConfig', defineConfig, run({}), false],
+  ])('%s', async (_name, define, task, knew) => {
+    expect(await callTask('t', {}, { config: define({ agents: [learner], tasks: [task] }) })).toBe(knew);
+  });
+});

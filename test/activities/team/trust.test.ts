@@ -1,0 +1,89 @@
+import { defineConfig, defineTeam, modelAgent } from '../../../src';
+import { FileArtifactStore } from '../../../src/storage/artifact-store';
+import { ScriptedModel, TestCadre, callAgent, callTask, crashTest } from '../../../src/testing';
+import { TemporaryFolder } from '../../support/temporary-folder';
+import { QUESTION, makeComplaint, makeSupport, refunds } from './shop';
+
+const folder = TemporaryFolder.ofEachTest();
+const partsOf = (support = makeSupport()) => ({ agents: [support], tasks: [makeComplaint(support)] });
+const memberOf = (support = makeSupport()) => defineTeam({ agents: [support] }).agents[0]!;
+const asked = { type: 'QuestionAsked', message: expect.stringContaining(QUESTION) };
+
+beforeEach(() => void (refunds.length = 0));
+afterEach(() => jest.restoreAllMocks());
+
+test.each([
+  ['a plain tool', {}],
+  ['a tool that can be undone', { compensate: () => undefined }],
+  ['a tool whose own rule would not ask', { approval: () => false }],
+])('after an untrusted result, %s asks, and runs only after yes', async (_name, refund) => {
+  const config = defineTeam(partsOf(makeSupport({ refund })));
+  await expect(callTask('complaint', {}, { config })).rejects.toThrow(QUESTION);
+  expect(await callTask('complaint', {}, { config, answers: { '2.approval': 'no' } })).toContain('refused');
+  expect(refunds).toEqual([]);
+  expect(await callTask('complaint', {}, { config, answers: { '2.approval': 'yes' } })).toContain('refunded');
+  expect(refunds).toEqual([7]);
+});
+
+test('the advice of the question removes it', async () => {
+  await callTask('complaint', {}, { config: defineTeam(partsOf(makeSupport({ order: { trusted: true } }))) });
+  expect(refunds).toEqual([7]);
+});
+
+test('defineConfig still refuses the tool', async () => {
+  expect(await callTask('complaint', {}, { config: defineConfig(partsOf()) })).toContain('not available');
+  expect(refunds).toEqual([]);
+});
+
+test('a delegate has the rule of its team', async () => {
+  const model = ScriptedModel.imitate('openai/gpt-6-luna', () => ({
+    kind: 'answer',
+    toolCalls: [{ name: 'support', input: { input: 'The lamp is broken' } }],
+  }));
+  const lead = modelAgent({
+    name: 'lead',
+    description: 'Leads',
+    instructions: 'Lead.',
+    model,
+    agents: [makeSupport()],
+  });
+  const config = defineTeam({ agents: [lead], tasks: [makeComplaint(lead as never)] });
+  await expect(callTask('complaint', {}, { config })).rejects.toThrow(QUESTION);
+});
+
+test.each([
+  ['trusts the first tool', memberOf(makeSupport({ order: { trusted: true } }))],
+  ['returns to defineConfig', makeSupport()],
+])('a call that waits asks the same question after a deployment that %s', async (_name, deployed) => {
+  const artifacts = new FileArtifactStore(folder.path);
+  await expect(callAgent(memberOf(), 'Broken', { artifacts })).rejects.toMatchObject(asked);
+  await expect(callAgent(deployed, 'Broken', { artifacts, attempt: 2 })).rejects.toMatchObject(asked);
+  expect(refunds).toEqual([]);
+});
+
+test('callAgent applies the rule of the configuration in the working directory, without loading it', async () => {
+  folder.write('cadre.config.ts', 'throw new Error(); export default defineTeam({});');
+  jest.spyOn(process, 'cwd').mockReturnValue(folder.path);
+  await expect(callAgent(makeSupport(), 'Broken')).rejects.toMatchObject(asked);
+});
+
+test('no crash lets a refused refund through', async () => {
+  const check = () => expect(refunds).toEqual([]);
+  await crashTest('complaint', {}, { config: defineTeam(partsOf()), answers: { '2.approval': 'no' }, check });
+  expect(refunds).toEqual([]);
+}, 120_000);
+
+test('the question expires as a refusal', async () => {
+  const cadre = await TestCadre.create(defineTeam({ cadre: 'shop', ...partsOf() }));
+  try {
+    const task = await cadre.client.start('complaint', {});
+    expect(await cadre.asked(task, 'support')).toMatchObject({
+      question: QUESTION,
+      about: { tool: 'refund', input: { id: 7 }, untrusted: 'the result of the tool order' },
+    });
+    expect(await task.result()).toContain('no person approved it within 24 hours');
+    expect(refunds).toEqual([]);
+  } finally {
+    await cadre.close();
+  }
+}, 120_000);

@@ -1,0 +1,21 @@
+import { readFileSync, readdirSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { apiReference } from '../../scripts/api-reference';
+
+const ROOT = join(__dirname, '..', '..');
+const pages: Map<string, string> = apiReference(ROOT);
+
+test('the API reference is current; if not, run `npm run api-report`', () => {
+  const outdated = [...pages].filter(([page, text]) => readFileSync(join(ROOT, page), 'utf8') !== text);
+  expect(outdated.map(([page]) => page)).toEqual([]);
+  const written = [...pages.keys()].map((page) => basename(page));
+  expect(readdirSync(join(ROOT, 'docs/reference/api')).filter((name) => !written.includes(name))).toEqual([]);
+});
+
+test('the API reference has comments, examples and options, but no private members or paths', () => {
+  const main = pages.get('docs/reference/api/cadre.md');
+  expect(main).toContain('## function defineTeam\n\nDefines a team');
+  expect(main).toContain("```typescript\nexport default defineTeam({ cadre: 'travel'");
+  expect(main).toContain('/** Name of the team. Default `cadre`. */\n  cadre?: string;');
+  expect([...pages.values()].join('')).not.toMatch(/^ +private |import\("\.|\{@link/m);
+});
