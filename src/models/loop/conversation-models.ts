@@ -22,7 +22,13 @@ import { TIMER_MAXIMUM } from '../../util/waiting';
 import { outputTokensAfter } from '../cost/output-tokens';
 import { isUnsent } from '../frameworks/guarded-calls';
 import { logDroppedReasoning } from '../providers/bound-reasoning';
-import { MODEL_OBJECTS, isModelObject, modelName, openModelObject } from '../providers/model-object';
+import {
+  MODEL_OBJECTS,
+  isModelObject,
+  modelName,
+  openModelObject,
+  streamsByDefault,
+} from '../providers/model-object';
 import { type ProviderOptions, mergeProviderOptions } from '../providers/provider-options';
 import { openModel } from '../providers/providers';
 import { REASONING_EFFORTS, effortOptions } from '../providers/reasoning-effort';
@@ -198,8 +204,7 @@ export class ConversationModels {
     const name = modelName(model);
     const raw = await openLanguageModel(model);
     const recorded = await recordedModel(raw, name, context, {
-      stream:
-        stream ?? (typeof model === 'string' && (parseRowId(context.task) === undefined || 'ifRequired')),
+      stream: stream ?? (streamsByDefault(model) && (parseRowId(context.task) === undefined || 'ifRequired')),
       maxOutputTokens: () => this.outputTokensOf(name),
       onCall: (asked) => {
         tools.beforeCall();

@@ -30,6 +30,14 @@ export function isModelObject(model: unknown): model is ModelObject {
   );
 }
 
+/** Marks a model object that Cadre has made. A registered symbol, because a project may use another copy of Cadre. */
+export const OWN_MODEL: unique symbol = Symbol.for('cadre.own-model');
+
+/** Returns false for a user's model object, whose middleware may only handle whole answers. */
+export function streamsByDefault(model: string | object): boolean {
+  return typeof model === 'string' || OWN_MODEL in model;
+}
+
 /** Returns `model` with the interface of `ai` 6. Returns names unchanged. */
 export function languageModel<Name extends string>(model: Name | ModelObject): Name | LanguageModelV3 {
   return typeof model === 'object' && model.specificationVersion === 'v4'

@@ -1,4 +1,5 @@
 import type { LanguageModelV3 } from '@ai-sdk/provider';
+import { OWN_MODEL } from '../../models/providers/model-object';
 import { checkModelName, createModel } from '../../models/providers/providers';
 
 /** Returns the model `name` as an object. Its requests go to the address that `start` returns on the first call. */
@@ -7,7 +8,7 @@ export function imitateModel(name: string, start: () => Promise<string>): Langua
   let opened: Promise<LanguageModelV3> | undefined;
   const open = (): Promise<LanguageModelV3> =>
     (opened ??= start().then((url) => createModel(name, url, 'any')));
-  return {
+  const model: LanguageModelV3 = {
     specificationVersion: 'v3',
     provider,
     modelId: parts.join('/'),
@@ -15,4 +16,5 @@ export function imitateModel(name: string, start: () => Promise<string>): Langua
     doGenerate: async (options) => (await open()).doGenerate(options),
     doStream: async (options) => (await open()).doStream(options),
   };
+  return Object.assign(model, { [OWN_MODEL]: true });
 }
