@@ -30,6 +30,9 @@ import { scheduleCheck } from '../workers/schedule-check';
 import { StartingSweep } from '../workers/sweep';
 import { omitUndefined } from '../core/omit-undefined';
 import { wholeTeam } from '../activities/delegation/whole-team';
+import { without } from '../activities/agent-fields';
+import { withAgentDefaults, withTaskDefaults } from '../activities/team/define-team';
+import { hasTeamDefaults } from '../activities/team/team-mark';
 import { WorkerTelemetry } from '../workers/telemetry/worker-telemetry';
 import { type CadreWorkerOptions, warnOfElectionPrice, warnOfOptions } from '../workers/worker-options';
 import { type WorkerPart, watching, stoppable, leaderMembers } from '../workers/worker-parts';
@@ -68,7 +71,7 @@ export class CadreWorker {
    * or the lease is out of range.
    */
   static async create(given: CadreWorkerOptions, threads = new WorkflowThreads()): Promise<CadreWorker> {
-    const options = { ...given, agents: wholeTeam(given.agents, given.tasks) };
+    const options = withWholeTeam(given);
     const cadre = validName('cadre', options.cadre ?? DEFAULT_CADRE);
     const identity = options.identity ?? workerIdentity(options.agents, options.tasks);
     const roles = ROLES.filter((role) => (options.roles ?? ROLES).includes(role));
@@ -229,4 +232,15 @@ export class CadreWorker {
   shutdown(): void {
     for (const member of this.members) member.shutdown();
   }
+}
+
+/** Adds the delegates. The options may be a copy of a team or of a loaded configuration, with further agents and tasks. */
+function withWholeTeam(given: CadreWorkerOptions): CadreWorkerOptions {
+  if (!hasTeamDefaults(given)) return { ...given, agents: wholeTeam(given.agents, given.tasks) };
+  const tasks = given.tasks && withTaskDefaults(given.tasks);
+  return {
+    ...(Reflect.get(given, 'embedded') === false ? without(given, ['embedded']) : given),
+    agents: wholeTeam(withAgentDefaults(given.agents), tasks),
+    ...omitUndefined({ tasks }),
+  };
 }

@@ -24,11 +24,11 @@ export const FAILURES = {
   PlanInvalid: { retryable: false, fix: 'Correct the plan and start again. No step was started.' },
   PlanMissing: {
     retryable: false,
-    fix: 'Run a task from the configuration (`cadre tasks` lists them), pass a plan with `--plan FILE`, add an agent named "planner", or set CADRE_MODEL=provider/model.',
+    fix: 'Run a task from the configuration (`cadre tasks` lists them), pass a plan with `--plan FILE`, or add an agent named "planner". With `defineConfig`, you can also set CADRE_MODEL=provider/model.',
   },
   AgentUnknown: {
     retryable: false,
-    fix: 'Use an agent from the roster, or add the missing one to the configuration file and restart the workers.',
+    fix: 'Use an agent of the team, or add the missing one to `agents` in the configuration file and restart the workers.',
   },
   AgentInputInvalid: {
     retryable: false,

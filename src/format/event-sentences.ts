@@ -36,7 +36,7 @@ function statementOf(event: LoggedTaskEvent): string {
         ? `The undo of ${event.origin.workflowId} began`
         : 'The task continued from an earlier state';
     case 'planRequested':
-      return 'The task asked the leader for a plan';
+      return 'The task asked for its plan';
     case 'planned':
       return event.plan.steps[0]?.run === undefined
         ? `The plan has ${formatPlan(event)}`
@@ -145,9 +145,9 @@ function statementOf(event: LoggedTaskEvent): string {
         ? `A quorum chose ${choiceText(event.outcome.choice)}`
         : `The leader chose ${choiceText(event.outcome.choice)}${detail(event.outcome.reason)}`;
     case 'aggregateRequested':
-      return 'The task asked the leader to collect the result';
+      return 'The task asked for its result';
     case 'aggregated':
-      return `The result was collected${by(event.by)}`;
+      return `The result was collected${event.by === 'leader' ? '' : by(event.by)}`;
     case 'aggregateFailed':
       return `Collecting the result failed: ${event.failure.message}`;
     case 'compensationScheduled':

@@ -5,6 +5,7 @@ import { validName } from '../../core/names';
 import type { Plan } from '../../core/task/plan';
 import type { DeclaredSchedule, Schedule } from '../../core/schedule';
 import { declareSchedule } from './declare-schedule';
+import { without } from '../agent-fields';
 import { validate } from '../validate';
 import { type PlannedStep, collectPlan } from './step';
 import { warnOfUnknown } from '../../util/warn-of-options';
@@ -185,8 +186,10 @@ export function defineTask(
     sharesKnowledge = false,
   } = definition;
   validName('task', name);
-  warnOfUnknown(`the task "${name}"`, definition, TASK_FIELDS);
-  const unknown = unknownFields(definition, TASK_FIELDS);
+  // A definition may be a copy of another task.
+  const fields = without(definition, ['planCode']);
+  warnOfUnknown(`the task "${name}"`, fields, TASK_FIELDS);
+  const unknown = unknownFields(fields, TASK_FIELDS);
   const notes: TaskNotes = { unknown, isolatesSteps: definition.sharesKnowledge === false };
   const invalid = (expected: string): CadreError =>
     new CadreError('ConfigInvalid', `Expected ${expected} in the task "${name}"`);

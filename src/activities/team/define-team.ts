@@ -8,6 +8,9 @@ import { type Task, readTaskNotes } from '../tasks/define-task';
 import { isTask } from '../tasks/tasks-by-name';
 import { markTeam } from './team-mark';
 
+/** Marks a delegate that the configuration does not list. */
+const ADDED = Symbol.for('cadre.added-delegate');
+
 const TEAM_FIELDS = {
   cadre: true,
   agents: true,
@@ -51,9 +54,12 @@ export function defineTeam(
 
 /** Returns the agents and their delegates as members of a team. Throws ConfigInvalid for an unknown option. */
 export function withAgentDefaults(agents: readonly AnyAgent[]): AnyAgent[] {
-  return wholeTeam(agents).map((agent) => {
+  // In a copy of a team, a listed agent still replaces the delegate of its name.
+  const listed = new Set(agents.filter((agent) => !(ADDED in agent)).map(({ name }) => name));
+  const kept = agents.filter((agent) => !(ADDED in agent && listed.has(agent.name)));
+  return wholeTeam(kept).map((agent, index) => {
     refuseFields(`the agent "${agent.name}"`, unknownAgentFields(agent), CORRECT);
-    return markTeam(agent);
+    return markTeam(index < kept.length ? agent : { ...agent, [ADDED]: true });
   });
 }
 

@@ -56,9 +56,12 @@ async function itemsOf(client: Client, { id, goal }: ListedTask): Promise<InboxI
   const since = new Map<string, number>();
   /** Parked callers that try their code again. If they are parked again, the same wait continues. */
   const rechecked = new Set<string>();
+  /** The task of a batch row starts with its question already open. */
+  let began: number | undefined;
   try {
     for await (const fact of readFacts(client, id)) {
       for (const event of projection.next(fact)) {
+        began ??= event.time;
         if (event.type === 'stepRechecked') rechecked.add(event.step);
         if (event.type === 'stepSuspended') rechecked.delete(event.step);
         if (asks(event) && !(rechecked.delete(event.step) && event.type === 'stepParked'))
@@ -81,7 +84,7 @@ async function itemsOf(client: Client, { id, goal }: ListedTask): Promise<InboxI
       agent: step === undefined ? '' : actorOf(state, step),
       instruction: step?.instruction ?? '',
       ...omitUndefined({ calledBy: step?.call?.by }),
-      since: since.get(question.step) ?? 0,
+      since: since.get(question.step) ?? began ?? 0,
     };
   });
 }

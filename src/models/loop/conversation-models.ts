@@ -27,7 +27,7 @@ import {
   isModelObject,
   modelName,
   openModelObject,
-  streamsByDefault,
+  isOwnModel,
 } from '../providers/model-object';
 import { type ProviderOptions, mergeProviderOptions } from '../providers/provider-options';
 import { openModel } from '../providers/providers';
@@ -204,7 +204,7 @@ export class ConversationModels {
     const name = modelName(model);
     const raw = await openLanguageModel(model);
     const recorded = await recordedModel(raw, name, context, {
-      stream: stream ?? (streamsByDefault(model) && (parseRowId(context.task) === undefined || 'ifRequired')),
+      stream: stream ?? (isOwnModel(model) && (parseRowId(context.task) === undefined || 'ifRequired')),
       maxOutputTokens: () => this.outputTokensOf(name),
       onCall: (asked) => {
         tools.beforeCall();

@@ -8,7 +8,13 @@ import { omitUndefined } from '../../core/omit-undefined';
 import { aiSdk } from '../ai-sdk';
 import { checkServers } from '../mcp/mcp-server';
 import { openMcpTools } from '../mcp/mcp-tools';
-import { MODEL_OBJECTS, isModelObject, languageModel, modelName } from '../providers/model-object';
+import {
+  MODEL_OBJECTS,
+  isModelObject,
+  languageModel,
+  modelName,
+  isOwnModel,
+} from '../providers/model-object';
 import { checkProviderOptions, mergeProviderOptions } from '../providers/provider-options';
 import { checkModelName, chosenModel, requireModel } from '../providers/providers';
 import { REASONING_EFFORTS, effortOptions } from '../providers/reasoning-effort';
@@ -62,8 +68,7 @@ export function makeModelLoop<Input, Output>(
   const [first] = models;
   const toCandidate = (given: Model): Candidate => {
     const asked = languageModel(given);
-    const effort =
-      reasoningEffort && effortOptions(modelName(asked), reasoningEffort, typeof asked === 'string');
+    const effort = reasoningEffort && effortOptions(modelName(asked), reasoningEffort, isOwnModel(asked));
     return { model: asked, providerOptions: mergeProviderOptions(effort, definition.providerOptions) };
   };
   return {

@@ -33,8 +33,8 @@ export function isModelObject(model: unknown): model is ModelObject {
 /** Marks a model object that Cadre has made. A registered symbol, because a project may use another copy of Cadre. */
 export const OWN_MODEL: unique symbol = Symbol.for('cadre.own-model');
 
-/** Returns false for a user's model object, whose middleware may only handle whole answers. */
-export function streamsByDefault(model: string | object): boolean {
+/** Returns true for a model that Cadre opens, and false for a model object of the user. */
+export function isOwnModel(model: string | object): boolean {
   return typeof model === 'string' || OWN_MODEL in model;
 }
 

@@ -10,7 +10,8 @@ export function imitateModel(name: string, start: () => Promise<string>): Langua
     (opened ??= start().then((url) => createModel(name, url, 'any')));
   const model: LanguageModelV3 = {
     specificationVersion: 'v3',
-    provider,
+    // Prompt caching depends on this id.
+    provider: provider === 'anthropic' ? 'anthropic.messages' : provider,
     modelId: parts.join('/'),
     supportedUrls: {},
     doGenerate: async (options) => (await open()).doGenerate(options),

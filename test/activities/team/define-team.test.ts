@@ -52,6 +52,18 @@ describe('a misspelt option', () => {
   });
 });
 
+test('a copy of a team can replace a delegate, and a task can be a copy', () => {
+  const helper = defineAgent({ ...plain, name: 'helper' });
+  const task = defineTask({ ...common, name: 't', run: () => 1 });
+  const team = defineTeam({
+    agents: [defineAgent({ ...plain, name: 'lead', agents: [helper] })],
+    tasks: [defineTask({ ...task, name: 'nightly' } as never)],
+  });
+  const fake = defineAgent({ ...helper, description: 'Fake' });
+  const { agents } = resolveConfig({ ...team, agents: [...team.agents, fake] }, '.');
+  expect(agents.filter(({ name }) => name === 'helper')).toMatchObject([{ description: 'Fake' }]);
+});
+
 test('a list with another value than an agent or a task is refused', () => {
   const agent = defineAgent({ ...plain, name: 'a' });
   expect(() => defineTeam({ agents: [agent, undefined as never] })).toThrow('`agents[1]` of the team');

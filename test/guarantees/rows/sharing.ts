@@ -6,7 +6,7 @@ const NO_SAGA = 'A saga has no `sharesKnowledge`. Use a task with `run` or `plan
 export const NO_SHARING = {
   saga: NO_SAGA,
   code: NO_SAGA,
-  thread: 'A turn has no `sharesKnowledge`. Its steps see only saved knowledge.',
+  thread: 'The steps of a turn share knowledge in a team of `defineTeam`. This table does not test that.',
 };
 
 const HALF_DONE = 'A cancelled batch saves no knowledge of its half-done rows.';
