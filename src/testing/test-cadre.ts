@@ -186,7 +186,7 @@ function withTeamDefaults(options: TestCadreOptions): TestCadreOptions {
       ...omitUndefined({ environment, workflowsPath }),
     };
   }
-  if (!isProjectTeam()) return options;
+  if (!options.agents.some(hasTeamDefaults) && !isProjectTeam()) return options;
   return {
     ...options,
     agents: withAgentDefaults(options.agents),

@@ -49,7 +49,7 @@ export interface BreakerPolicy {
   /** Maximum duration of a probe. After that, another call can probe. Default 2 minutes; 10 ms to 1 day. */
   maxProbeTime?: Duration;
   /**
-   * Classifies an error, in place of the default rules:
+   * Classifies an error, in place of the default table in docs/reference/limits.md:
    * - `failure` counts as a failure.
    * - `ignored` does not count.
    * - `final` does not count, and the call is not retried.
