@@ -135,7 +135,10 @@ function withoutLinks(text) {
 
 function formatComment(comment) {
   const text = withoutLinks(comment.replace(/^\/\*\* ?|\s*\*\/\n$/g, '').replace(/^ \* ?/gm, ''));
-  const [prose = '', ...examples] = text.split(/^@example\n/m).map((part) => part.trim());
+  const [prose = '', ...examples] = text
+    .replace(/^```ts$/gm, '```typescript')
+    .split(/^@example\n/m)
+    .map((part) => part.trim());
   return [
     ...(prose === '' ? [] : [prose.replace(/^@deprecated/m, '**Deprecated.**')]),
     ...examples.map(fence),

@@ -113,7 +113,7 @@ export class EventFormatter {
         return this.paint('yellow', text);
       }
       case 'stepFellBack':
-        return `goes to ${event.agent}, the fallback of ${event.from}: of its breaker ${event.breaker}, ${REFUSAL_WORDS[event.why]}`;
+        return `goes to ${event.agent}, the fallback of ${event.from}; the breaker ${event.breaker} refused the call: ${REFUSAL_WORDS[event.why]}`;
       case 'stepHandedBack':
         if (event.progressed) return 'has made progress; its attempts and its time limit start again';
         return 'its worker stopped or did not respond; continues on another';

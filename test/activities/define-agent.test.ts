@@ -122,8 +122,8 @@ test('an unknown field of the policy is rejected, because it may be a typing err
 });
 
 test('the docs list every field of the policy', () => {
-  const docs = readFileSync(join(__dirname, '..', '..', 'docs', 'guides', 'agents.md'), 'utf8');
-  const documented = Array.from(docs.matchAll(/^\| `([\w.]+)`: /gm), ([, field]) => field);
+  const docs = readFileSync(join(__dirname, '..', '..', 'docs', 'reference', 'agents.md'), 'utf8');
+  const documented = Array.from(docs.matchAll(/^\| `([\w.]+)` \|/gm), ([, field]) => field);
   expect(documented).toEqual(expect.arrayContaining(Object.keys(POLICY_FIELDS)));
 });
 

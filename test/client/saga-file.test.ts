@@ -434,7 +434,7 @@ describe('the schema for editors', () => {
   const ofSchema = z.fromJSONSchema(schema);
   const fits = (value: unknown): boolean => ofSchema.safeParse(value).success;
 
-  const pages = ['docs/guides/sagas.md', 'docs/reference/cli.md'].map((page) => join(ROOT, page));
+  const pages = ['docs/guides/other-ways.md', 'docs/reference/plans.md'].map((page) => join(ROOT, page));
   const blocks = pages.flatMap((page) =>
     [...readFileSync(page, 'utf8').matchAll(/```ya?ml\n(.*?)```/gs)].map(([, text = '']) => text),
   );

@@ -72,9 +72,5 @@ export function writeCodeBlocks(pages: readonly string[]): void {
     allowImportingTsExtensions: true,
     types: ['node', 'jest'],
   };
-  const globals = join(ROOT, 'test', 'docs', 'globals.d.ts');
-  writeFileSync(
-    join(CODE_FOLDER, 'tsconfig.json'),
-    JSON.stringify({ compilerOptions, files: [globals, ...files] }),
-  );
+  writeFileSync(join(CODE_FOLDER, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }));
 }

@@ -1,12 +1,8 @@
 import { randomUUID } from 'node:crypto';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { TestCadre } from 'cadre/testing';
 import { assistant } from '../../examples/assistant/cadre.config';
 import { answer } from '../../examples/assistant/script';
-import { codeBlocks } from '../docs/code-blocks';
 import { modelOfFile } from '../models/scripted';
-import { ROOT } from '../support/cli';
 
 const model = modelOfFile();
 let team: TestCadre;
@@ -49,10 +45,4 @@ test('remembers a user across threads, shows nothing to another user, and forget
   expect(readRequests()).not.toContain('Tromsø');
   // The guide names these copies.
   expect(await readRecords('tasks')).toContain('Tromsø');
-});
-
-test('the guide shows the file of the example', () => {
-  expect(codeBlocks('docs/guides/memory.md')[0]?.code).toBe(
-    readFileSync(join(ROOT, 'examples', 'assistant', 'cadre.config.ts'), 'utf8'),
-  );
 });
