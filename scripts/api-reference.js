@@ -48,6 +48,7 @@ function apiReference(root) {
           Number(kindOf(a) === 'Types') - Number(kindOf(b) === 'Types') || (a.label < b.label ? -1 : 1),
       )
       .map((declaration) => formatDeclaration(declaration, link));
+  /** @type {[string, string[]][]} */
   const texts = entries.map(({ title, exported }) => [
     `api/${pageOf(title)}.md`,
     [`# \`${title}\``, PURPOSES[title], ...formatIndex(exported, link), ...describe(pageOf(title))],
@@ -102,7 +103,7 @@ function formatDeclaration(declaration, link) {
     fence(code),
   ]);
   const used = [...(declaration.uses ?? [])].filter((one) => one !== declaration && one.nodes !== undefined);
-  const links = used.map((one) => link(one)).sort();
+  const links = used.map((one) => link(one)).sort((a, b) => (a < b ? -1 : 1));
   return [
     `## ${headingOf(declaration)}`,
     ...statements,

@@ -42,7 +42,7 @@ export interface Generation<Value> {
   readonly temperature?: number;
   /** Options for the provider, as in the AI SDK. Default: none. */
   readonly providerOptions?: ProviderOptions;
-  /** Whether to stream the answer. Default: true if `model` is a name. */
+  /** Streams the answer. Default: true if `model` is a name. */
   readonly stream?: boolean;
 }
 

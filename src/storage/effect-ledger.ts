@@ -55,7 +55,7 @@ export interface Effect {
 export interface Intent {
   /** Unique per call of `context.once`. */
   readonly id: string;
-  /** How often a person had resolved the step with `retry` when the attempt was scheduled. */
+  /** Number of times that a person had resolved the step with `retry` when the attempt was scheduled. */
   readonly resolutions: number;
   /** When the server scheduled the attempt, in ms since 1970 by the server's clock. */
   readonly attemptAt: number;

@@ -17,7 +17,7 @@ export function taskNamed(tasks: ReadonlyMap<string, Task>, name: string): Task 
   const task = tasks.get(name);
   if (task !== undefined) return task;
   const known = tasks.size === 0 ? 'none' : [...tasks.keys()].join(', ');
-  const message = `No task is named "${name}" (tasks: ${known}): list it in \`tasks\` of the configuration, and restart the workers`;
+  const message = `No task is named "${name}" (tasks: ${known}): check its spelling, or list it in \`tasks\` of the configuration, and restart the workers`;
   throw new CadreError('InputInvalid', message);
 }
 

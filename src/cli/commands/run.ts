@@ -129,6 +129,7 @@ async function goalStart(
   flags: RunFlags,
   config: LoadedConfig,
 ): Promise<TaskStart> {
+  if (flags.plan === undefined && !goal?.startsWith('--')) checkGoalAllowed(config, goal);
   const given = [
     ...(goal?.startsWith('--') ? [goal] : []),
     ...fields,
@@ -143,7 +144,6 @@ async function goalStart(
     const why = goal === excess ? '' : `: ${shownJson(goal)} is not the name of a task (tasks: ${known})`;
     throw new CadreError('InputInvalid', `cadre run got ${what}${why}`);
   }
-  if (flags.plan === undefined) checkGoalAllowed(config, goal);
   const input = taskInput(goal, flags);
   if (flags.worker) await checkPlanner(config, input);
   if (

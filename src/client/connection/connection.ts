@@ -36,7 +36,7 @@ export interface ResolvedConnection {
   readonly tls?: NonNullable<ConnectionOptions['tls']>;
   readonly apiKey?: string;
   readonly metadata?: Readonly<Record<string, string>>;
-  /** HTTP proxy from the environment. `NativeConnection` does not read it by itself. */
+  /** HTTP proxy from the environment. `NativeConnection` does not read it. */
   readonly proxy?: ProxyConnection;
   /** See {@link withConnectionPlugins}. */
   readonly plugins?: TemporalPlugin[];

@@ -44,7 +44,7 @@ export interface Knowledge {
    */
   readonly leftOut: CausalContext;
   /**
-   * Where replaced and removed siblings were. `keys`: only under the keys in this part, so the merge can skip
+   * The former places of replaced and removed siblings. `keys`: only under the keys in this part, so the merge can skip
    * all other keys. A key can have an empty list. `all`: under any key.
    */
   reach: 'keys' | 'all';

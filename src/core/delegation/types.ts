@@ -47,7 +47,7 @@ export interface Mapped {
 export interface CallOrigin {
   /** Id of the caller. */
   readonly by: string;
-  /** Hash of the agent and the input. Equal calls are told apart by their order. */
+  /** Hash of the agent and the input. Equal calls differ in their order. */
   readonly key: string;
   /** The place of the call in the transcript of a model agent. It identifies the call after a deployment. */
   readonly place?: string;

@@ -12,7 +12,7 @@ import { omitUndefined } from '../omit-undefined';
 export interface Approval {
   /** Time limit for an answer. After that, the step is refused. Default: no limit. */
   readonly answerWithin?: number;
-  /** How long an approval is valid. A step that starts or restarts later asks again. Default: 1 day. */
+  /** Time for which an approval is valid. A step that starts or restarts later asks again. Default: 1 day. */
   readonly validFor?: number;
 }
 

@@ -27,10 +27,10 @@ export type StepKind = (typeof STEP_KINDS)[number];
 
 /** Options for undoing a saga. */
 export interface UnwindingOptions {
-  /** Whether steps that ran concurrently are undone concurrently (default) or one at a time. */
+  /** Undoes steps that ran concurrently in parallel (default), or one at a time. */
   readonly groups?: 'together' | 'oneByOne';
   /**
-   * What to do if a compensation runs out of attempts: wait for a person (default), or continue with the
+   * The reaction if a compensation runs out of attempts: wait for a person (default), or continue with the
    * others.
    */
   readonly onFailure?: 'hold' | 'goOn';

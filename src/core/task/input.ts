@@ -12,7 +12,7 @@ import { isStoredFolder, nameFolder } from '../stored-folder';
 
 /** The input that starts a task. Only `goal` is required. */
 export interface TaskInput extends GivenSagaOptions, TaskScope {
-  /** What the team has to find out or do. 1 byte to 8 KiB. Pass documents by path. */
+  /** The question or the job for the team. 1 byte to 8 KiB. Pass documents by path. */
   readonly goal: string;
   /** Marks the goal as a title that no model may see. Set for a task that is started by its name. */
   readonly generatedGoal?: true;

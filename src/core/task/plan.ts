@@ -30,7 +30,7 @@ export interface AgentStep extends StepBase {
   /** Name of an agent in the roster. */
   readonly agent: string;
   readonly vote?: undefined;
-  /** Whether the step can be undone. See {@link StepKind}. */
+  /** Decides if the step can be undone. See {@link StepKind}. */
   readonly kind?: StepKind;
   /**
    * The agent that undoes the step. Default: the `compensate` function of the step's agent, if there is one.

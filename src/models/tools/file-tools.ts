@@ -29,7 +29,7 @@ import { ModelVisibleError } from './model-visible-error';
 export interface FileToolOptions {
   /** The folder. The model can read all of its files, including hidden ones, and nothing outside. */
   readonly root: string;
-  /** Whether to add the tool `writeFile`. Default false. */
+  /** Adds the tool `writeFile`. Default false. */
   readonly write?: boolean;
   /** Maximum number of bytes that one call reads or writes: 1 byte to 16 MiB. Default 64 KiB. */
   readonly maxBytes?: number;

@@ -26,7 +26,7 @@ export interface LambdaEmulatorOptions {
   /** Called when an attempt to run a function has ended. */
   readonly onEnd?: (invocation: LambdaInvocation) => void;
   /**
-   * Whether functions inherit the environment variables of this process. `GetFunction` does not return them.
+   * True if functions inherit the environment variables of this process. `GetFunction` does not return them.
    * Default false.
    */
   readonly inheritEnvironment?: boolean;

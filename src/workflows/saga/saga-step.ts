@@ -17,7 +17,7 @@ export interface SagaStep<Team, Name extends AgentName<Team>>
    */
   readonly trusted?: boolean;
   /**
-   * How the step is undone. By default, the `compensate` function of its agent undoes it, if there is one.
+   * The undo of the step. By default, the `compensate` function of its agent undoes it, if there is one.
    * `false`: the step is never undone. With a `SagaCompensation`, another agent undoes it, and its input can
    * be computed. If the workflow was terminated, that code cannot run. The agent then gets
    * `{ input, outcome, output?, reason }`, as it does if no input is given.

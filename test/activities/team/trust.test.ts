@@ -1,4 +1,4 @@
-import { defineConfig, defineTeam, modelAgent } from '../../../src';
+import { type AnyAgent, defineConfig, defineTeam, modelAgent } from '../../../src';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { ScriptedModel, TestCadre, callAgent, callTask, crashTest } from '../../../src/testing';
 import { TemporaryFolder } from '../../support/temporary-folder';
@@ -6,7 +6,7 @@ import { QUESTION, makeComplaint, makeSupport, refunds } from './shop';
 
 const folder = TemporaryFolder.ofEachTest();
 const partsOf = (support = makeSupport()) => ({ agents: [support], tasks: [makeComplaint(support)] });
-const memberOf = (support = makeSupport()) => defineTeam({ agents: [support] }).agents[0]!;
+const memberOf = (support = makeSupport()) => defineTeam({ agents: [support] }).agents[0] as AnyAgent;
 const asked = { type: 'QuestionAsked', message: expect.stringContaining(QUESTION) };
 
 beforeEach(() => void (refunds.length = 0));
@@ -47,7 +47,7 @@ test('a delegate has the rule of its team', async () => {
     model,
     agents: [makeSupport()],
   });
-  const config = defineTeam({ agents: [lead], tasks: [makeComplaint(lead as never)] });
+  const config = defineTeam({ agents: [lead], tasks: [makeComplaint(lead)] });
   await expect(callTask('complaint', {}, { config })).rejects.toThrow(QUESTION);
 });
 

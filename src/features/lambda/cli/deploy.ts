@@ -128,7 +128,7 @@ function check(
     (agent) =>
       agent.resolvedPolicy.startToClose > timeout * 1000 &&
       agent.resumable !== true &&
-      !embeddedAgents.some(({ act }) => act === agent.act),
+      !embeddedAgents.some((embedded) => embedded.act === agent.act),
   );
   if (slow.length === 0) return;
   const names = slow

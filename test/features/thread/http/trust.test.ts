@@ -23,7 +23,8 @@ function openChat(id: string, access: Partial<ChatAccess>): BrowserChat {
 async function waitForQuestion(id: string) {
   const findTurn = async () => (await cadre.client.thread(id).openTurns())[0];
   await until(async () => (await (await findTurn())?.describe())?.state.steps['answer']?.kind === 'asking');
-  const turn = (await findTurn())!;
+  const turn = await findTurn();
+  if (turn === undefined) throw new Error('The turn has ended');
   return { turn, question: await turn.question('answer') };
 }
 
