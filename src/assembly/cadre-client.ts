@@ -455,7 +455,7 @@ export class CadreClient extends DeprecatedMethods {
    * Resumes a task, saga or workflow with sagas that was terminated or timed out. The new task `<id>.resume`
    * undoes the steps, or completes them if the pivot was passed. Returns the handle of that task. If
    * `<id>.resume` was terminated too, resumes that one. Needs a worker. Safe to repeat. Throws
-   * NothingToResume if the task still runs, ended by itself or left nothing to undo. Also throws
+   * NothingToResume if the task still runs, ended normally or left nothing to undo. Also throws
    * TaskNotFound, InputInvalid.
    */
   async resumeSaga(id: string): Promise<TaskHandle> {

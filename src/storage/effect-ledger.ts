@@ -88,6 +88,6 @@ export type EffectStanding =
 export interface Settlement {
   /** The recorded outcome: the given one, or an earlier one. */
   readonly outcome: Stored;
-  /** True if the action was undone in the meantime. */
+  /** True if the action has since been undone. */
   readonly undone: boolean;
 }

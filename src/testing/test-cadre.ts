@@ -71,8 +71,8 @@ export class TestCadre {
    * Starts the server and the worker. Throws ServerUnavailable if the test server is not installed; install
    * it with `npx --no-install cadre server --fetch`.
    *
-   * It also takes the result of `defineTeam`. Other agents and tasks get the defaults of `defineTeam` if the configuration
-   * in the working directory calls it.
+   * It also takes the result of `defineTeam`, but does not use its name, `leadership` or `lease`. Other agents and tasks
+   * get the defaults of `defineTeam` if the configuration in the working directory calls it.
    */
   static async create(given: TestCadreOptions): Promise<TestCadre> {
     const options = withTeamDefaults(given);
@@ -139,7 +139,7 @@ export class TestCadre {
 
   /**
    * Waits until `step` asks a person, and returns the question. Skips only a `sleep` of an otherwise idle task, so the
-   * question cannot expire in the meantime. Rejects with NotAsked if the task ends without a question.
+   * question cannot expire during the wait. Rejects with NotAsked if the task ends without a question.
    */
   async asked<Result>(task: TaskHandle<Result>, step: string): Promise<StepQuestion> {
     const isAskedOrOver = async (): Promise<boolean> => {

@@ -19,7 +19,7 @@ export interface OpenStatus {
 
 export interface OpenTask {
   readonly id: string;
-  /** Type of the workflow: `task`, `saga` or the name of your own workflow. */
+  /** Type of the workflow: `task`, `saga` or the name of a workflow that you wrote. */
   readonly type: string;
   readonly goal: string;
   readonly startedAt: number;
