@@ -76,12 +76,17 @@ class Functions {
     });
   }
 
-  /** Waits until the invocation with this number has ended, and returns it. */
-  invocation(number) {
-    return until(`invocation ${number} ends`, () => {
+  /** Waits until more than `count` invocations have ended and no function runs. Returns the later invocations. */
+  async idleAfter(count) {
+    await until('the function ends', () => {
       check(this.child.exitCode === null, this.said.join('\n'));
-      return this.isDeployed && this.invocations[number - 1];
+      return this.isDeployed && this.invocations.length > count && this.isIdle();
     });
+    return this.invocations.slice(count);
+  }
+
+  isIdle() {
+    return this.states().every((state) => state === 'T');
   }
 
   /**
@@ -111,35 +116,41 @@ function ends({ ended, start, gbSeconds }) {
   );
 }
 
+/** On a busy machine, Temporal can invoke the function once more for work that is already done. */
+async function waitWithoutProcess(functions) {
+  for (let extra = 0; ; extra += 1) {
+    const { length } = functions.invocations;
+    await delay(WAIT);
+    if (functions.invocations.length === length && functions.isIdle()) return;
+    check(extra === 0, 'A function was invoked again and again while the task waited');
+    (await functions.idleAfter(length)).forEach(ends);
+  }
+}
+
 async function demonstrate(client, functions) {
   began = Date.now();
   tell('The team is deployed. Nothing runs.');
+  const beforeTask = functions.invocations.length;
   const task = await client.start('refund', { order: '4711' });
   tell('A customer wants a refund: a task starts, and Temporal invokes the function.');
   const question = await until('a question', () => task.question('cashier').catch(() => undefined));
   tell(`An agent asks a person: ${question.question}`);
-  ends(await functions.invocation(2));
+  (await functions.idleAfter(beforeTask)).forEach(ends);
 
-  await delay(WAIT);
-  const states = functions.states();
-  check(functions.invocations.length === 2, 'A function was invoked while the task waited');
-  check(
-    states.every((state) => state === 'T'),
-    `A process of a function runs: ${states}`,
-  );
+  await waitWithoutProcess(functions);
   tell(`Still no answer. For ${WAIT / 1000} s no process of the team ran, and AWS billed nothing.`);
 
   tell('The person answers "yes", and Temporal invokes the function.');
+  const beforeAnswer = functions.invocations.length;
   await task.answer('cashier', 'yes', { hash: question.hash });
   const { refunded } = await task.result();
   check(refunded === 45, `Expected a refund of $45, got $${refunded}`);
   tell(`The task is done: $${refunded} refunded.`);
-  ends(await functions.invocation(3));
+  (await functions.idleAfter(beforeAnswer)).forEach(ends);
   bill(functions.invocations);
 }
 
 function bill(invocations) {
-  check(invocations.length === 3, `Expected 3 invocations, got ${invocations.length}`);
   const gbSeconds = invocations.reduce((sum, one) => sum + one.gbSeconds, 0);
   const price = gbSeconds * PRICES.gbSecond + invocations.length * PRICES.request;
   const row = (...cells) => console.log(`  ${cells.map((cell) => cell.padEnd(22)).join('')}`.trimEnd());
@@ -147,7 +158,7 @@ function bill(invocations) {
   const server = (hours) => dollars(hours * PRICES.t3MicroHour);
   const functions = dollars(price);
   console.log(`
-The bill: 3 invocations, one of them to deploy, with ${gbSeconds.toFixed(1)} GB-seconds
+The bill: ${invocations.length} invocations, one of them to deploy, with ${gbSeconds.toFixed(1)} GB-seconds
 `);
   row('THE ANSWER COMES', 'FUNCTIONS', 'A SERVER THAT WAITS');
   row(`after ${WAIT / 1000} s`, functions, server((Date.now() - began) / 3_600_000));
@@ -178,7 +189,7 @@ async function main() {
   console.log('A team in AWS Lambda functions. Temporal is real, AWS is emulated on this machine.');
   console.log('Both start now, which takes about 20 s.\n');
   try {
-    await functions.invocation(1);
+    await functions.idleAfter(0);
     client = await CadreClient.connect({ address, cadre: 'refunds' });
     await demonstrate(client, functions);
     await end(0);

@@ -1,7 +1,8 @@
-// Adds forbidden imports and a cycle of type imports to the code, and checks that the linter reports them.
+// Writes forbidden imports and a cycle of type imports, and checks that the linter reports them.
 import { spawnSync } from 'node:child_process';
-import { rmSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { TemporaryFolder } from '../support/temporary-folder';
 
 const root = join(__dirname, '..', '..');
 
@@ -126,22 +127,25 @@ const planted = [...FORBIDDEN, ...ALLOWED].map(([layer, specifier], index) => ({
   file: join('src', layer, `planted-import-${index}.ts`),
 }));
 const circle = ['a', 'b'].map((name) => join('src', 'core', `planted-circle-${name}.ts`));
+// A change in the real src/ would make `npm start` in another test rebuild dist/, which all tests use.
+const project = new TemporaryFolder();
 let refused: Set<string>;
 let circular: Set<string>;
 
 beforeAll(() => {
+  project.write('.oxlintrc.json', readFileSync(join(root, '.oxlintrc.json'), 'utf8'));
   for (const { specifier, file } of planted) {
     const text = `import { something } from '${specifier}';\nexport const used = something;\n`;
-    writeFileSync(join(root, file), text);
+    project.write(file, text);
   }
   for (const [index, file] of circle.entries()) {
     const other = index === 0 ? 'b' : 'a';
     const text = `import type { Other } from './planted-circle-${other}';\nexport type Other${index} = Other;\n`;
-    writeFileSync(join(root, file), text);
+    project.write(file, text);
   }
   const oxlint = join(root, 'node_modules', '.bin', 'oxlint');
   const files = [...planted.map(({ file }) => file), ...circle];
-  const { stdout } = spawnSync(oxlint, ['-f', 'unix', ...files], { cwd: root, encoding: 'utf8' });
+  const { stdout } = spawnSync(oxlint, ['-f', 'unix', ...files], { cwd: project.path, encoding: 'utf8' });
   const filesWith = (rule: string): Set<string> =>
     new Set(
       stdout
@@ -153,10 +157,7 @@ beforeAll(() => {
   circular = filesWith('no-cycle');
 });
 
-afterAll(() => {
-  for (const file of [...planted.map((one) => one.file), ...circle])
-    rmSync(join(root, file), { force: true });
-});
+afterAll(() => project.remove());
 
 function isRefused(layer: string, specifier: string): boolean {
   const found = planted.find((one) => one.layer === layer && one.specifier === specifier);

@@ -56,6 +56,10 @@ module.exports = defineConfig({ embedded: false, agents: [first, second, third],
 const lines = (name: string): { key: string }[] =>
   jsonLines(readFileSync(join(cli.folder.path, name), 'utf8')) as unknown as { key: string }[];
 
+/** Counts only complete lines, because a worker may be writing the last one. */
+const countRuns = (): number =>
+  readFileSync(join(cli.folder.path, 'runs.jsonl'), 'utf8').split('\n').length - 1;
+
 test(
   'a batch loses no row, repeats no recorded step and doubles no effect, whatever is killed',
   async () => {
@@ -64,10 +68,10 @@ test(
     const killing = (async () => {
       for (let kill = 1; !state.over; kill += 1) {
         const worker = cli.start(['worker', '--grace', '0']);
-        const before = lines('runs.jsonl').length;
+        const before = countRuns();
         const share = (4 * ROWS) / (KILLS + 2);
         if (kill > KILLS) return;
-        await until(() => state.over || lines('runs.jsonl').length > before + share / 2);
+        await until(() => state.over || countRuns() > before + share / 2);
         // Every second worker receives SIGTERM, and has no time to finish its steps.
         worker.kill(kill % 2 === 0 ? 'SIGTERM' : 'SIGKILL');
         await worker.ended;
