@@ -3,12 +3,13 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { createContext, runInContext } from 'node:vm';
-import { type BundleOptions, Runtime, bundleWorkflowCode } from '@temporalio/worker';
+import { type BundleOptions, Runtime } from '@temporalio/worker';
 import { WORKFLOW_NAME_TAKEN } from '../core/combine-workflows';
 import { CadreError } from '../core/failures';
 import { isRecord } from '../core/json';
 import type { TemporalExtensions } from '../storage/temporal-extensions';
 import { extendBundle } from './extensions/bundle-extensions';
+import { bundleWorkflowCode } from './sdk-bundler';
 import { CODE } from '../util/package-folders';
 
 const WORKFLOWS = join(CODE, 'workflows');

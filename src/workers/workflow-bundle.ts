@@ -5,11 +5,12 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { DefaultLogger, Runtime, bundleWorkflowCode } from '@temporalio/worker';
+import { DefaultLogger, Runtime } from '@temporalio/worker';
 import { isRecord } from '../core/json';
 import { WORKFLOWS_FILE, builtFunction } from '../util/built-function';
 import { cacheFolder } from '../storage/folders';
 import { PREBUILT_BUNDLE, buildId } from './build-id';
+import { bundleWorkflowCode } from './sdk-bundler';
 import { withoutStackTraces } from './stack-traces';
 import { sdkVersion } from '../client/sdk';
 

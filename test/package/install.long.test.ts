@@ -9,7 +9,9 @@ const { devDependencies } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 
   devDependencies: Record<string, string>;
 };
 /** Versions of the SDK that the repository uses. npm's cache has them. */
-const SDK = Object.entries(devDependencies).filter(([name]) => name.startsWith('@temporalio/'));
+const SDK = Object.entries(devDependencies).filter(
+  ([name]) => name.startsWith('@temporalio/') && name !== '@temporalio/envconfig',
+);
 
 let server: DevServer;
 let project: InstalledProject;

@@ -6,6 +6,7 @@ import { Worker } from '@temporalio/worker';
 import { DeterminismViolationError } from '@temporalio/workflow';
 import { PREBUILT_BUNDLE } from '../../src/workers/build-id';
 import { installRuntime } from '../../src/workers/runtime';
+import { bundleWorkflowCode } from '../../src/workers/sdk-bundler';
 
 const FOLDER = join(__dirname, 'histories');
 const files = readdirSync(FOLDER).filter((file) => file.endsWith('.json'));
@@ -13,7 +14,7 @@ const options = { workflowBundle: { codePath: PREBUILT_BUNDLE } };
 /** Options with which a Cadre worker runs custom workflows. */
 const own = {
   workflowsPath: join(__dirname, 'own-saga.ts'),
-  interceptors: { workflowModules: [join(__dirname, '..', '..', 'src', 'workflows', 'interceptors.ts')] },
+  workflowInterceptorModules: [join(__dirname, '..', '..', 'src', 'workflows', 'interceptors.ts')],
 };
 const read = (file: string): { events: Record<string, unknown>[] } =>
   JSON.parse(readFileSync(join(FOLDER, file), 'utf8')) as { events: Record<string, unknown>[] };
@@ -26,7 +27,7 @@ beforeAll(async () => {
   const isOwn = (file: string): boolean => file.startsWith('own-saga');
   for (const [as, group] of [
     [options, files.filter((file) => !isOwn(file))],
-    [own, files.filter(isOwn)],
+    [{ workflowBundle: await bundleWorkflowCode(own) }, files.filter(isOwn)],
   ] as const) {
     // The id of a map's child workflow depends on the id of its task, which is the name of the file.
     const histories = group.map((file) => ({ workflowId: basename(file, '.json'), history: read(file) }));

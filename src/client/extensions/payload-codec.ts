@@ -31,7 +31,8 @@ export class CadreCodec implements PayloadCodec {
     for (const codec of this.codecs) encoded = await codec.encode(encoded, context);
     const { keyring, clearWorkflow } = this;
     if (keyring === undefined || exemption === 'clear') return encoded;
-    if (clearWorkflow !== undefined && context?.workflowId === clearWorkflow) return encoded;
+    const workflowId = context !== undefined && 'workflowId' in context ? context.workflowId : undefined;
+    if (clearWorkflow !== undefined && workflowId === clearWorkflow) return encoded;
     // The server removes a field of a memo only if it can see that the value is null.
     if (payloads.every((one) => hasEncoding(one, 'binary/null'))) return encoded;
     return Promise.all(encoded.map((one) => encrypt(one, keyring)));

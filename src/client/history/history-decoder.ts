@@ -5,7 +5,6 @@
 import {
   type LoadedDataConverter,
   type Payload,
-  type SerializationContext,
   arrayFromPayloads,
   defaultPayloadConverter,
 } from '@temporalio/common';
@@ -20,7 +19,7 @@ import { isRecord } from '../../core/json';
 import { splitSettings } from '../../core/task/workflow-settings';
 import { decodeArrayFromPayloads, decodeOptionalFailureToOptionalError } from '../extensions/sdk-payloads';
 import { unreadablePayload } from '../extensions/unreadable-payload';
-import type { SerializationContexts } from './serialization-contexts';
+import type { EventContext, SerializationContexts } from './serialization-contexts';
 import { type SourceField, sourceOfFailure } from '../../core/source/error-source';
 import { omitUndefined } from '../../core/omit-undefined';
 import { MAP_WORKFLOW } from '../../core/names';
@@ -337,7 +336,7 @@ async function endBody(decoder: Decoder, event: HistoryEvent): Promise<FactBody 
 class Decoder {
   constructor(
     private readonly converter: LoadedDataConverter,
-    private context: SerializationContext | undefined,
+    private context: EventContext | undefined,
     private readonly place: string,
   ) {}
 

@@ -118,8 +118,7 @@ async function retrieveExternal(
 ): Promise<void> {
   const { externalStorage } = client.options.loadedDataConverter;
   if (!externalStorage) return;
-  // SDK 1.28 no longer has this internal function.
-  if (typeof extstoreInboundOptions !== 'function')
+  if (extstoreInboundOptions === undefined)
     throw new CadreError(
       'SdkMismatch',
       'Cadre cannot read histories with `dataConverter.externalStorage` and this version of the Temporal SDK. Use version 1.24',

@@ -1,9 +1,11 @@
-import type { SerializationContext } from '@temporalio/common';
+import type { ActivitySerializationContext, WorkflowSerializationContext } from '@temporalio/common';
 import type { temporal } from '@temporalio/proto';
+
+export type EventContext = WorkflowSerializationContext | ActivitySerializationContext;
 
 /** Finds the context with which the SDK encoded the payloads of an event. It must see the events in order. */
 export class SerializationContexts {
-  private readonly workflow: SerializationContext;
+  private readonly workflow: WorkflowSerializationContext;
   /** Ids of the open activities of the current run, by the event that scheduled them. */
   private readonly activities = new Map<number, string>();
 
@@ -11,7 +13,7 @@ export class SerializationContexts {
     this.workflow = { type: 'workflow', namespace, workflowId };
   }
 
-  of(event: temporal.api.history.v1.IHistoryEvent): SerializationContext {
+  of(event: temporal.api.history.v1.IHistoryEvent): EventContext {
     if (event.workflowExecutionStartedEventAttributes) this.activities.clear();
     const child =
       event.startChildWorkflowExecutionInitiatedEventAttributes?.workflowId ??

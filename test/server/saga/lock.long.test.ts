@@ -3,7 +3,8 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { Client, type WorkflowHandle } from '@temporalio/client';
-import { NativeConnection, Runtime, Worker, bundleWorkflowCode } from '@temporalio/worker';
+import { NativeConnection, Runtime, Worker } from '@temporalio/worker';
+import { bundleWorkflowCode } from '../../../src/workers/sdk-bundler';
 import { lockActivity } from '../../../src/activities/lock';
 import { connect } from '../../../src/client/connection/connection';
 import { TemporalLocks, staleLocks } from '../../../src/client/saga/locks';

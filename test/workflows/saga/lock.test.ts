@@ -9,6 +9,7 @@ import type { Envelope } from '../../../src/core/envelope';
 import type { LockRequest, LockStart, LockState } from '../../../src/core/lock';
 import { lockId } from '../../../src/core/names';
 import { TestCadre } from '../../../src/testing';
+import { bundleWorkflowCode } from '../../../src/workers/sdk-bundler';
 import { holderQuery, releaseSignal } from '../../../src/workflows/messages';
 import { until } from '../../support/cli';
 import { type Holding, type holding, endSignal } from '../locking-saga';
@@ -113,7 +114,7 @@ longTest('a claim with an unknown outcome is released', async () => {
   const worker = await Worker.create({
     connection: nativeConnection,
     taskQueue,
-    workflowsPath: WORKFLOWS,
+    workflowBundle: await bundleWorkflowCode({ workflowsPath: WORKFLOWS }),
     activities: {
       async lock({ root }: Envelope, { key }: LockRequest) {
         await locks.acquire(key, { workflowId: 'cut-off', root });

@@ -5,6 +5,9 @@ import { builtBundle } from '../../../workers/workflow-bundle';
 import { type Finding, ok } from './finding';
 
 const NODE_MINIMUM = [20, 19] as const;
+/** Earlier versions lose a workflow task if the next one arrives while a local activity runs. */
+const SDK_RECOMMENDED_MINOR = 27;
+
 export function checkNode(): Finding {
   const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
   const [needMajor, needMinor] = NODE_MINIMUM;
@@ -16,9 +19,19 @@ export function checkNode(): Finding {
 
 export function checkTemporalSdk(): Finding {
   const problem = installedSdkProblem();
-  if (problem === undefined) return ok('SDK', `Temporal SDK ${sdkVersion()}`);
+  if (problem === undefined) return checkSdkVersion(sdkVersion());
   const kind = sdkProblem(sdkCopies()) === undefined ? 'warning' : 'failed';
   return { check: 'SDK', kind, message: problem };
+}
+
+export function checkSdkVersion(version: string): Finding {
+  if (Number(version.split('.')[1]) >= SDK_RECOMMENDED_MINOR) return ok('SDK', `Temporal SDK ${version}`);
+  return {
+    check: 'SDK',
+    kind: 'warning',
+    message: `Temporal SDK ${version} can leave a task stuck on a nondeterminism error if its worker is overloaded`,
+    fix: `Install version 1.${SDK_RECOMMENDED_MINOR} or newer of all @temporalio packages.`,
+  };
 }
 
 export function checkBundle(): Finding {

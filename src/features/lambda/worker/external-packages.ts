@@ -39,8 +39,8 @@ export class ExternalPackages {
     setup: (build) => {
       build.onLoad({ filter: /./, namespace: GENERATED }, ({ path }) => ({ contents: path }));
       build.onResolve({ filter: /./, namespace: GENERATED }, () => ({ external: true }));
-      build.onResolve({ filter: /\/bundler(\.js)?$/ }, ({ importer }) =>
-        packageOf(importer)?.name === '@temporalio/worker'
+      build.onResolve({ filter: /\/bundler(\.js)?$/ }, ({ importer, path }) =>
+        packageOf(importer)?.name === '@temporalio/worker' || path.startsWith('@temporalio/worker/')
           ? { path: NO_BUNDLER, namespace: GENERATED }
           : undefined,
       );

@@ -2,7 +2,8 @@
 import { join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
 import { defaultPayloadConverter } from '@temporalio/common';
-import { DefaultLogger, bundleWorkflowCode } from '@temporalio/worker';
+import { DefaultLogger } from '@temporalio/worker';
+import { bundleWorkflowCode } from '../../../../src/workers/sdk-bundler';
 import { LambdaEmulator } from '../../../../src/testing';
 import { pickPort } from '../../../../src/features/dev-server/worker';
 import { controllerTest } from '../../../support/controller';

@@ -8,6 +8,7 @@ import type { CadreClient } from '../../../../src/assembly/cadre-client';
 import { withSettings } from '../../../../src/core/task/workflow-settings';
 import { defineAgent, defineTask, modelAgent, step } from '../../../../src/index';
 import { ScriptedModel } from '../../../../src/testing';
+import { bundleWorkflowCode } from '../../../../src/workers/sdk-bundler';
 import { agent } from '../../../support/agents';
 import { until } from '../../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
@@ -279,10 +280,12 @@ test.each([false, true])(
 longTest(
   'the histories of the tests above replay',
   async () => {
-    const interceptors = { workflowModules: [require.resolve('../../../../src/workflows/interceptors')] };
-    const options = { workflowsPath: join(__dirname, 'workflows.ts'), interceptors };
+    const workflowBundle = await bundleWorkflowCode({
+      workflowsPath: join(__dirname, 'workflows.ts'),
+      workflowInterceptorModules: [require.resolve('../../../../src/workflows/interceptors')],
+    });
     for await (const { workflowId, error } of Worker.runReplayHistories(
-      options,
+      { workflowBundle },
       client.temporal.workflow.list().intoHistories(),
     )) {
       expect({ workflowId, error }).toEqual({ workflowId });
