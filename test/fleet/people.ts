@@ -10,8 +10,10 @@ import type { World } from './world';
 
 /** Errors that say that a server or the workers did not answer. */
 const OUTAGES = ['ServerUnreachable', 'NoWorker', 'ArtifactsUnavailable'];
-/** Time in ms after which a job counts as lost. */
+/** Time in ms for which a user waits in any case. */
 const PATIENCE = 6 * 60_000;
+/** Number of jobs that end within {@link PATIENCE} on two idle cores. A busy machine needs longer for them. */
+const PATIENCE_IN_JOBS = 160;
 /** Time in ms between two looks at a task with a budget. */
 const LOOK_INTERVAL = 60_000;
 
@@ -34,6 +36,8 @@ export class People {
   decided = 0;
   private readonly asked = new Map<string, Promise<void>>();
   private readonly resolutions = new Map<string, number>();
+  /** Times at which jobs have ended, in order. */
+  private readonly ends: number[] = [];
 
   constructor(
     private readonly client: CadreClient,
@@ -62,6 +66,7 @@ export class People {
       ended.push(
         following.then(async (outcome) => {
           const end = Date.now();
+          if (outcome.failure?.type !== 'Lost') this.ends.push(end);
           this.noteSaved(job, await this.readCustomer(job.customer));
           return { job, task: task.id, start, end, ...outcome };
         }),
@@ -125,11 +130,22 @@ export class People {
       return undo.result();
     });
     // A job without effects is refused. The rules find a refusal that leaves an effect in place.
-    const outcome = await Promise.race([
-      result.catch(ignore('UndoRefused')),
-      delay(PATIENCE, 'lost', { ref: false }),
-    ]);
-    if (outcome === 'lost') throw new Error(`The undo of ${task} did not end within ${PATIENCE} ms`);
+    const outcome = await this.orLost(result.catch(ignore('UndoRefused')), 'lost');
+    if (outcome === 'lost') throw new Error(`The undo of ${task} did not end`);
+  }
+
+  /** Returns `lost` if `work` is late, and either many other jobs have ended meanwhile, or none ends any more. */
+  private async orLost<Result, Lost>(work: Promise<Result>, lost: Lost): Promise<Result | Lost> {
+    const before = this.ends.length;
+    const over = new AbortController();
+    const giveUp = async (): Promise<Lost> => {
+      const options = { signal: over.signal, ref: false };
+      await delay(PATIENCE, undefined, options);
+      while (this.ends.length - before < PATIENCE_IN_JOBS && Date.now() - (this.ends.at(-1) ?? 0) < PATIENCE)
+        await delay(1000, undefined, options);
+      return lost;
+    };
+    return Promise.race([work, giveUp()]).finally(() => over.abort());
   }
 
   /** At its limit, a task waits 10 minutes for the reservation of an interrupted call. Its user does not. */
@@ -144,10 +160,10 @@ export class People {
   }
 
   private async follow(task: TaskHandle<unknown>): Promise<Pick<Ended, 'used' | 'failure'>> {
-    const lost = { failure: { type: 'Lost', message: `${task.id} did not end within ${PATIENCE} ms` } };
+    const lost = { failure: { type: 'Lost', message: `${task.id} did not end` } };
     try {
       const result = this.repeat(() => task.result()).then((used) => ({ used: [used].flat() as string[] }));
-      return await Promise.race([result, delay(PATIENCE, lost, { ref: false })]);
+      return await this.orLost(result, lost);
     } catch (error) {
       const { name, type = name, message, details } = error as Error & Partial<FailureInfo>;
       return { failure: (details as { failed?: Ended } | undefined)?.failed?.failure ?? { type, message } };
