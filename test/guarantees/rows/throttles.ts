@@ -8,6 +8,9 @@ import { type Guarantee, NO_CRASH, type ScenarioContext, step } from './guarante
 
 const except = { call: 'Throttles are workflows, and `callTask` has no server. Use `TestCadre`.' };
 
+/** A refusal with a timer of at least 6,000 ms. */
+const LONG_TIMER = /"refused":\{"\d+":(?:[6-9]\d{3}|\d{5})/;
+
 /** Starts the steps `a` and `b`, and resolves when `b` has the permit. */
 async function startHolder({ start, service, cell }: ScenarioContext, reply: 'hold' | 'hang'): Promise<Run> {
   service.reply('b act', reply);
@@ -19,15 +22,15 @@ async function startHolder({ start, service, cell }: ScenarioContext, reply: 'ho
 /** Starts the steps `c` and `d`, and resolves when the throttle has refused `d`. */
 async function startWaiter(context: ScenarioContext): Promise<Run> {
   const run = await context.start([step('c', 'booker'), step('d', 'exclusive')], { tenant: context.cell });
-  await untilRecorded(context, '"refused":{"');
+  await untilRecorded(context, /"refused":\{"/);
   return run;
 }
 
-/** Resolves when a report to the throttle of `exclusive`, or its reply, contains `text`. */
-function untilRecorded({ client, cell }: ScenarioContext, text: string): Promise<void> {
+/** Resolves when a report to the throttle of `exclusive`, or its reply, matches `pattern`. */
+function untilRecorded({ client, cell }: ScenarioContext, pattern: RegExp): Promise<void> {
   return until(async () => {
     for await (const fact of readFacts(client.temporal, throttleId(client.cadre, `exclusive-${cell}`)))
-      if (JSON.stringify(fact).includes(text)) return true;
+      if (pattern.test(JSON.stringify(fact))) return true;
     return false;
   }, PATIENCE);
 }
@@ -86,7 +89,10 @@ export const THROTTLES: readonly Guarantee[] = [
     async scenario(context) {
       const { start, service, cell } = context;
       const holder = await startHolder(context, 'hang');
-      for (const run of [await startWaiter(context), holder]) {
+      const waiter = await startWaiter(context);
+      // The first timers are so short that the cancellation could meet the step's next attempt.
+      await untilRecorded(context, LONG_TIMER);
+      for (const run of [waiter, holder]) {
         await run.cancel();
         expect(await run.outcome()).toEqual({ stopped: 'Cancelled' });
       }
@@ -106,7 +112,7 @@ export const THROTTLES: readonly Guarantee[] = [
       expect(await first.outcome()).toEqual({ result: ['y', 'z'] });
       const holder = await startHolder(context, 'hold');
       const undo = await first.undo();
-      await untilRecorded(context, '"undoes":true');
+      await untilRecorded(context, /"undoes":true/);
       expect(service.log).toEqual(['y act', 'z act', 'a act', 'b act']);
       service.release();
       expect(await undo.result()).toEqual({ undone: 1, skipped: 0 });
