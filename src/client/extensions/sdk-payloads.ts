@@ -13,7 +13,7 @@ export {
   walkWorkflowActivation,
 } from '@temporalio/common/lib/internal-non-workflow/index';
 
-/** Returns the options with which `visit` reads payloads from an external storage. SDK 1.28 lacks this function. */
+/** Returns the options with which `visit` reads payloads from an external storage. Absent since SDK 1.27. */
 export const { extstoreInboundOptions } = internal as {
   extstoreInboundOptions?: (storage: ExternalStorage) => internal.VisitOptions<void>;
 };
