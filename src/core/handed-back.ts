@@ -19,6 +19,8 @@ export interface HandedBack {
   readonly missed?: number;
   /** Number of times that a compensation has started again because a store was down. Default 0. */
   readonly outages?: number;
+  /** Number of times that a throttle has refused the step. Default 0. */
+  readonly throttled?: number;
 }
 
 /**
@@ -65,11 +67,12 @@ export function handedBackOf({
   held,
   missed,
   outages,
+  throttled,
 }: HandedBack): HandedBack {
   return {
     attemptsUsed,
     ...omitUndefined({ checkpoint }),
     ...(called === true ? { called } : {}),
-    ...omitUndefined({ held, missed, outages }),
+    ...omitUndefined({ held, missed, outages, throttled }),
   };
 }

@@ -233,8 +233,12 @@ export class Attempt {
 
   /** Returns the progress that the next attempt gets if this attempt does not count. */
   kept(): HandedBack {
-    const { held, outages } = this.start.handedBack ?? {};
-    return { ...this.heartbeat.kept, attemptsUsed: this.attempt - 1, ...omitUndefined({ held, outages }) };
+    const { held, outages, throttled } = this.start.handedBack ?? {};
+    return {
+      ...this.heartbeat.kept,
+      attemptsUsed: this.attempt - 1,
+      ...omitUndefined({ held, outages, throttled }),
+    };
   }
 
   /** Aborts the agent's signal. */

@@ -67,7 +67,9 @@ const RETRY_MAXIMUM = 7 * 24 * 60 * 60 * 1000;
 
 /** Reads the details of a refusal. Invalid details give a refusal with default values. */
 export function readRefusal(details: unknown): Refusal {
-  const { breaker, why, retryAfter, attemptsUsed, checkpoint, called, held, began } = isRecord(details)
+  const { breaker, why, retryAfter, attemptsUsed, checkpoint, called, held, throttled, began } = isRecord(
+    details,
+  )
     ? details
     : {};
   const wait = typeof retryAfter === 'number' && retryAfter >= 0 ? retryAfter : RETRY_DEFAULT;
@@ -80,6 +82,7 @@ export function readRefusal(details: unknown): Refusal {
     ...omitUndefined({ checkpoint }),
     ...(called === true ? { called } : {}),
     ...(typeof held === 'number' && held > 0 ? { held } : {}),
+    ...(typeof throttled === 'number' && throttled > 0 ? { throttled } : {}),
     ...(began === true ? { began } : {}),
   };
 }

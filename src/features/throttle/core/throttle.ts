@@ -5,7 +5,9 @@
  * 2. A permit counts towards `atOnce` from its grant until its worker omits it, or has not reported for {@link LEASE}.
  * 3. A permit counts towards `perSecond` from its grant until a second after its call. The delay of a message can
  *    therefore lower the rate, but never raise it.
- * 4. Claims get permits in the order of their arrival, compensations first. The lowest limits of all claims apply.
+ * 4. Compensations get permits first, and then the steps that were refused most often, so that no step starves. Equal
+ *    claims keep the order of their arrival.
+ * 5. The lowest limits of all claims apply.
  */
 import { inputInvalid } from '../../../core/failures';
 import { isRecord } from '../../../core/json';
@@ -21,6 +23,8 @@ export interface Claim {
   readonly perSecond?: number;
   /** Present for a compensation, which cannot wait outside its attempt. */
   readonly undoes?: true;
+  /** Number of times that the step was refused before. Default 0. */
+  readonly throttled?: number;
   /** Time for which the attempt can still wait. Absent if it has its permit. */
   readonly patience?: number;
   /** Time since the attempt has made its call. Absent if the call may be yet to come. */
@@ -45,7 +49,7 @@ export interface ThrottleReply {
   readonly refused: Readonly<Record<string, number>>;
 }
 
-interface Entry extends Pick<Claim, 'id' | 'atOnce' | 'perSecond' | 'undoes'> {
+interface Entry extends Pick<Claim, 'id' | 'atOnce' | 'perSecond' | 'undoes' | 'throttled'> {
   readonly worker: string;
   /** Latest start that the attempt can wait for. */
   readonly until: number;
@@ -107,9 +111,9 @@ function record(state: ThrottleState, { worker, turn, claims }: ThrottleReport, 
   // An unknown claim that has a permit is from a frozen worker or a terminated throttle. It counts again.
   const added = claims
     .filter(({ id, ended }) => !known.has(id) && !ended)
-    .map(({ id, atOnce, perSecond, undoes, patience }): Entry => {
+    .map(({ id, atOnce, perSecond, undoes, throttled, patience }): Entry => {
       const startAt = patience === undefined ? now : undefined;
-      return { id, worker, until: now, ...omitUndefined({ atOnce, perSecond, undoes, startAt }) };
+      return { id, worker, until: now, ...omitUndefined({ atOnce, perSecond, undoes, throttled, startAt }) };
     });
   const entries: Entry[] = [];
   const calls = [...state.calls];
@@ -203,7 +207,8 @@ function windowOf(perSecond: number): number {
 
 function lineOf({ entries }: ThrottleState): Entry[] {
   const line = entries.filter((entry) => !hasPermit(entry));
-  return [...line.filter(({ undoes }) => undoes), ...line.filter(({ undoes }) => !undoes)];
+  const steps = line.filter(({ undoes }) => !undoes).sort((a, b) => (b.throttled ?? 0) - (a.throttled ?? 0));
+  return [...line.filter(({ undoes }) => undoes), ...steps];
 }
 
 function hasPermit({ startAt }: Entry): boolean {
@@ -222,12 +227,13 @@ function isClaim(claim: unknown): boolean {
     id,
     atOnce = 1,
     perSecond = 1,
+    throttled = 0,
     patience = 0,
     calledAgo = 0,
     ran = 0,
   } = isRecord(claim) ? claim : {};
   const areLimits = [atOnce, perSecond].every((limit) => isAmount(limit) && limit !== 0);
-  return typeof id === 'string' && areLimits && [patience, calledAgo, ran].every(isAmount);
+  return typeof id === 'string' && areLimits && [throttled, patience, calledAgo, ran].every(isAmount);
 }
 
 function isAmount(value: unknown): boolean {

@@ -38,7 +38,7 @@ export class AttemptClaim implements ThrottlePermit {
   /** `changed` is called if the throttle needs a new report. */
   constructor(
     private readonly key: string,
-    private readonly fields: Pick<Claim, 'id' | 'atOnce' | 'perSecond' | 'undoes'>,
+    private readonly fields: Pick<Claim, 'id' | 'atOnce' | 'perSecond' | 'undoes' | 'throttled'>,
     private readonly attempt: ThrottledAttempt,
     private readonly changed: () => void,
   ) {
@@ -124,6 +124,7 @@ export class AttemptClaim implements ThrottlePermit {
       retryAfter,
       ...kept,
       ...began,
+      throttled: (kept.throttled ?? 0) + 1,
     };
     const reason = `waits for ${waitsFor(details)}: ${whyWaiting(details)}`;
     if (this.fields.undoes) {

@@ -57,7 +57,9 @@ export class WorkerThrottles implements Throttles {
     };
     const { atOnce, perSecond } = agent.throttle;
     const undoes = envelope.kind === 'undo' ? (true as const) : undefined;
-    const fields = { id: String((this.count += 1)), ...omitUndefined({ atOnce, perSecond, undoes }) };
+    const { throttled } = attempt.kept();
+    const id = String((this.count += 1));
+    const fields = { id, ...omitUndefined({ atOnce, perSecond, undoes, throttled }) };
     const claim = new AttemptClaim(key, fields, attempt, changed);
     claims.all.add(claim);
     changed();

@@ -60,6 +60,18 @@ test('permits go to compensations first, and then in order across workers', () =
   expect(report(6, 'b', [asks('2')]).granted).toEqual({ 2: 0 });
 });
 
+test('a step that was refused more often goes ahead of other steps, but not of a compensation', () => {
+  const report = open({ atOnce: 1 });
+  report(0, 'a', [asks('1')]);
+  report(1, 'b', [{ ...asks('2'), throttled: 1 }]);
+  report(2, 'c', [{ ...asks('3'), throttled: 2 }]);
+  report(3, 'a', [{ id: '1' }, { ...asks('4'), undoes: true }]);
+  expect(report(4, 'a', [ended('1'), asks('4')]).granted).toEqual({ 4: 0 });
+  report(5, 'a', [ended('4')]);
+  expect(report(6, 'b', [asks('2')])).toEqual(STAYS);
+  expect(report(7, 'c', [asks('3')]).granted).toEqual({ 3: 0 });
+});
+
 test('the lower limit applies while two deployments differ', () => {
   const report = open({});
   report(0, 'new', [{ ...asks('1'), atOnce: 1 }]);

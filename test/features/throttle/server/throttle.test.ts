@@ -159,15 +159,23 @@ test('a compensation waits for a permit', async () => {
   expect(seen).toContain('undo booked');
 });
 
-test('rows share the throttle with tasks', async () => {
+test('rows share the throttle with tasks, and report how often they were refused', async () => {
   const release = await hold('d');
   const batch = await cadre.client.batch({ task: 'use', tenant: 'd', rows: [{ name: 'row' }] });
-  await untilReported('crm/d', '"refused":{"');
+  await untilReported('crm/d', '"throttled":2');
   expect(seen).not.toContain('row');
   await release();
   const results = [];
   for await (const result of batch) results.push(result);
   expect(results).toMatchObject([{ kind: 'completed', output: 'row in attempt 1' }]);
+});
+
+test('a waiting step reports how often it was refused', async () => {
+  const release = await hold('g');
+  const waiting = await start('g', 'counted');
+  await untilReported('crm/g', '"throttled":2');
+  await release();
+  expect(await waiting.result()).toBe('counted in attempt 1');
 });
 
 test('a model agent waits, and the steps of its tools have its throttle', async () => {
