@@ -10,7 +10,7 @@ import type { World } from './world';
 
 /** Errors that say that a server or the workers did not answer. */
 const OUTAGES = ['ServerUnreachable', 'NoWorker', 'ArtifactsUnavailable'];
-/** Time in ms for which a user waits in any case. */
+/** Time in ms for which a user waits without progress in any case. */
 const PATIENCE = 6 * 60_000;
 /** Number of jobs that end within {@link PATIENCE} on two idle cores. A busy machine needs longer for them. */
 const PATIENCE_IN_JOBS = 160;
@@ -53,7 +53,7 @@ export class People {
   /** Starts the tasks or sends the messages in order, without waiting for their results in between. */
   async run(jobs: readonly Job[]): Promise<Ended[]> {
     const ended: Promise<Ended>[] = [];
-    for (const job of jobs) {
+    for (const [index, job] of jobs.entries()) {
       this.world.open(job);
       const start = Date.now();
       const task = await this.repeat(() => this.start(job)).catch((error: Error) => {
@@ -62,7 +62,8 @@ export class People {
       });
       const watch =
         job.calls === undefined ? undefined : setInterval(() => this.cancelIfHeld(task), LOOK_INTERVAL);
-      const following = this.follow(task).finally(() => clearInterval(watch));
+      // A job also waits for the jobs ahead of it in its queue or thread.
+      const following = this.follow(task, jobs.slice(0, index + 1)).finally(() => clearInterval(watch));
       ended.push(
         following.then(async (outcome) => {
           const end = Date.now();
@@ -75,7 +76,7 @@ export class People {
     const all = await Promise.all(ended);
     for (const one of all) {
       if (one.job.undoneBy === undefined || one.used === undefined) continue;
-      await this.undo(one).catch((error: Error) => this.problems.push(`${one.job.id}: ${error.stack}`));
+      await this.undo(one, jobs).catch((error: Error) => this.problems.push(`${one.job.id}: ${error.stack}`));
     }
     return all;
   }
@@ -123,26 +124,40 @@ export class People {
   }
 
   /** Undoes a completed job, or waits for the undo that its edit has started. */
-  private async undo({ job, task }: Ended): Promise<void> {
+  private async undo({ job, task }: Ended, jobs: readonly Job[]): Promise<void> {
     const result = this.repeat(async () => {
       const undo =
         job.undoneBy === 'user' ? await this.client.task(task).undo() : this.client.task(resumeId(task));
       return undo.result();
     });
     // A job without effects is refused. The rules find a refusal that leaves an effect in place.
-    const outcome = await this.orLost(result.catch(ignore('UndoRefused')), 'lost');
+    const outcome = await this.orLost(result.catch(ignore('UndoRefused')), jobs, 'lost');
     if (outcome === 'lost') throw new Error(`The undo of ${task} did not end`);
   }
 
-  /** Returns `lost` if `work` is late, and either many other jobs have ended meanwhile, or none ends any more. */
-  private async orLost<Result, Lost>(work: Promise<Result>, lost: Lost): Promise<Result | Lost> {
-    const before = this.ends.length;
+  /**
+   * Returns `lost` if `jobs` have made no effect or model call for {@link PATIENCE}, and either many other jobs have ended
+   * meanwhile, or none ends any more. The total time is no measure, because each throttled step may wait for a minute.
+   */
+  private async orLost<Result, Lost>(
+    work: Promise<Result>,
+    jobs: readonly Job[],
+    lost: Lost,
+  ): Promise<Result | Lost> {
+    const start = Date.now();
+    const isLost = (): boolean => {
+      const seen = jobs
+        .map(({ id }) => this.world.dossier(id))
+        .flatMap(({ effects, calls }) => [...effects, ...calls]);
+      const since = Math.max(start, ...seen.map(({ at }) => at));
+      const late = Date.now() - PATIENCE;
+      return (
+        since < late && ((this.ends.at(-PATIENCE_IN_JOBS) ?? 0) > since || (this.ends.at(-1) ?? 0) < late)
+      );
+    };
     const over = new AbortController();
     const giveUp = async (): Promise<Lost> => {
-      const options = { signal: over.signal, ref: false };
-      await delay(PATIENCE, undefined, options);
-      while (this.ends.length - before < PATIENCE_IN_JOBS && Date.now() - (this.ends.at(-1) ?? 0) < PATIENCE)
-        await delay(1000, undefined, options);
+      while (!isLost()) await delay(1000, undefined, { signal: over.signal, ref: false });
       return lost;
     };
     return Promise.race([work, giveUp()]).finally(() => over.abort());
@@ -159,11 +174,14 @@ export class People {
     look().catch(() => undefined);
   }
 
-  private async follow(task: TaskHandle<unknown>): Promise<Pick<Ended, 'used' | 'failure'>> {
+  private async follow(
+    task: TaskHandle<unknown>,
+    jobs: readonly Job[],
+  ): Promise<Pick<Ended, 'used' | 'failure'>> {
     const lost = { failure: { type: 'Lost', message: `${task.id} did not end` } };
     try {
       const result = this.repeat(() => task.result()).then((used) => ({ used: [used].flat() as string[] }));
-      return await this.orLost(result, lost);
+      return await this.orLost(result, jobs, lost);
     } catch (error) {
       const { name, type = name, message, details } = error as Error & Partial<FailureInfo>;
       return { failure: (details as { failed?: Ended } | undefined)?.failed?.failure ?? { type, message } };
