@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import type { Socket } from 'node:net';
 import { basename } from 'node:path';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
 import { CadreError } from '../core/failures';
@@ -11,6 +12,10 @@ import { pollFor } from '../util/waiting';
 /** Time limit of the start, and the interval between checks, in ms. */
 const START_TIMEOUT = 60_000;
 const POLL_INTERVAL = 50;
+/** Number of ports to try. Another program can take a free port before Java listens on it. */
+const PORTS = 3;
+/** Java prints this if its port is taken, but does not exit. */
+const PORT_TAKEN = 'Failed to bind to address';
 
 /** Starts the Temporal test server at `path`. Throws ServerUnavailable if the Java server does not start. */
 export function startTimeSkippingServer(path: string): Promise<TestWorkflowEnvironment> {
@@ -30,10 +35,15 @@ function startWithSdk(
  * The SDK waits only 5 s for a server, and Java takes longer on a busy machine. So this function starts the
  * server first. The SDK then starts `true` in its place, and finds the port open.
  */
-async function startJavaServer(script: string): Promise<TestWorkflowEnvironment> {
+async function startJavaServer(script: string, portsLeft = PORTS - 1): Promise<TestWorkflowEnvironment> {
   const port = await pickPort([]);
-  const server = spawn(script, [String(port)], { stdio: ['ignore', 'ignore', 'inherit'] });
+  const server = spawn(script, [String(port)], { stdio: ['ignore', 'ignore', 'pipe'] });
   let hasEnded = false;
+  let isTaken = false;
+  server.stderr.on('data', (text: Buffer) => {
+    isTaken ||= text.includes(PORT_TAKEN);
+    process.stderr.write(text);
+  });
   const ended = new Promise((resolve) => server.once('exit', resolve).once('error', resolve)).then(
     () => (hasEnded = true),
   );
@@ -44,14 +54,16 @@ async function startJavaServer(script: string): Promise<TestWorkflowEnvironment>
   };
   // The script ends the server when this process ends.
   server.unref();
+  (server.stderr as Socket).unref();
   try {
-    await waitForServer(port, script, () => hasEnded);
+    await waitForServer(port, script, () => hasEnded || isTaken);
     const environment = await startWithSdk(await findOnPath('true', process.env), { port });
     const teardown = environment.teardown.bind(environment);
     environment.teardown = () => teardown().then(stop);
     return environment;
   } catch (error) {
     await stop();
+    if (isTaken && portsLeft > 0) return startJavaServer(script, portsLeft - 1);
     throw error;
   }
 }

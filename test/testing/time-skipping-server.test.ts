@@ -1,8 +1,11 @@
-import { chmodSync } from 'node:fs';
+import { once } from 'node:events';
+import { chmodSync, existsSync, readFileSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { cacheFolder } from '../../src/storage/folders';
 import { startTimeSkippingServer } from '../../src/testing/time-skipping-server';
 import { fetchTestServerBinary } from '../../src/features/dev-server/worker';
 import { probe } from '../../src/features/dev-server/worker/probe';
+import { until } from '../support/cli';
 import { TemporaryFolder } from '../support/temporary-folder';
 
 const folder = TemporaryFolder.ofEachTest();
@@ -14,12 +17,11 @@ function writeScript(commands: string): string {
   return path;
 }
 
+const findServer = (): Promise<string> =>
+  fetchTestServerBinary({ cacheFolder: cacheFolder(), say: () => undefined, atHand: true });
+
 test('a Java server may take longer to start than the 5 s of the SDK, and ends with its environment', async () => {
-  const real = await fetchTestServerBinary({
-    cacheFolder: cacheFolder(),
-    say: () => undefined,
-    atHand: true,
-  });
+  const real = await findServer();
   const environment = await startTimeSkippingServer(writeScript(`sleep 6\nexec "${real}" "$@"`));
   const port = Number(environment.address.split(':')[1]);
   try {
@@ -29,6 +31,26 @@ test('a Java server may take longer to start than the 5 s of the SDK, and ends w
     await environment.teardown();
   }
   expect(await probe(port)).toEqual({ kind: 'nothing' });
+});
+
+test('a Java server gets another port if a program takes the first one', async () => {
+  const script = writeScript(
+    `cd "\${0%/*}"\necho "$1" >> ports\nuntil [ -f taken ]; do sleep 0.1; done\nexec "${await findServer()}" "$@"`,
+  );
+  const file = script.replace(/run\.sh$/, 'ports');
+  const ports = (): string[] => (existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(0, -1) : []);
+  const starting = startTimeSkippingServer(script);
+  await until(() => ports().length > 0);
+  const other = createServer((socket) => socket.destroy()).listen(Number(ports()[0]), '127.0.0.1');
+  try {
+    await once(other, 'listening');
+    folder.write('taken', '');
+    const environment = await starting;
+    await environment.teardown();
+    expect(environment.address.split(':')[1]).toBe(ports()[1]);
+  } finally {
+    other.close();
+  }
 });
 
 test('a Java server that ends at its start is reported at once', async () => {
