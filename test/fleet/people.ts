@@ -14,6 +14,8 @@ const OUTAGES = ['ServerUnreachable', 'NoWorker', 'ArtifactsUnavailable'];
 const PATIENCE = 6 * 60_000;
 /** Number of jobs that end within {@link PATIENCE} on two idle cores. A busy machine needs longer for them. */
 const PATIENCE_IN_JOBS = 160;
+/** Time in ms after which a job is lost even if it seems to make progress. It may be in a loop. */
+const DURATION_MAXIMUM = 60 * 60_000;
 /** Time in ms between two looks at a task with a budget. */
 const LOOK_INTERVAL = 60_000;
 
@@ -157,7 +159,8 @@ export class People {
     };
     const over = new AbortController();
     const giveUp = async (): Promise<Lost> => {
-      while (!isLost()) await delay(1000, undefined, { signal: over.signal, ref: false });
+      while (!isLost() && Date.now() < start + DURATION_MAXIMUM)
+        await delay(1000, undefined, { signal: over.signal, ref: false });
       return lost;
     };
     return Promise.race([work, giveUp()]).finally(() => over.abort());
@@ -210,11 +213,13 @@ export class People {
   }
 
   private async repeat<Result>(request: () => Promise<Result>): Promise<Result> {
-    for (const deadline = Date.now() + PATIENCE; ; await delay(1000)) {
+    // The time counts from the first error, because a request for a result can be open for longer.
+    for (let deadline: number | undefined; ; await delay(1000)) {
       try {
         return await request();
       } catch (error) {
         const { name, type } = error as Error & Partial<FailureInfo>;
+        deadline ??= Date.now() + PATIENCE;
         if (name === 'TaskFailedError' || !OUTAGES.includes(type ?? name) || Date.now() > deadline)
           throw error;
       }
