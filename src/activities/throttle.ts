@@ -38,6 +38,8 @@ export interface ThrottledAttempt {
   readonly context: { readonly signal: AbortSignal; readonly log: Pick<AgentLog, 'warn'> };
   /** In ms. */
   readonly timeLeft: number;
+  /** See {@link HandedBack.throttled}. */
+  readonly throttled?: number | undefined;
   kept(): HandedBack;
   abort(reason: Error): void;
 }

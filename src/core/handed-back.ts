@@ -19,7 +19,7 @@ export interface HandedBack {
   readonly missed?: number;
   /** Number of times that a compensation has started again because a store was down. Default 0. */
   readonly outages?: number;
-  /** Number of times that a throttle has refused the step. Default 0. */
+  /** Number of times in a row that the step got no permit from its throttle. Default 0. */
   readonly throttled?: number;
 }
 

@@ -233,12 +233,17 @@ export class Attempt {
 
   /** Returns the progress that the next attempt gets if this attempt does not count. */
   kept(): HandedBack {
-    const { held, outages, throttled } = this.start.handedBack ?? {};
+    const { held, outages } = this.start.handedBack ?? {};
     return {
       ...this.heartbeat.kept,
       attemptsUsed: this.attempt - 1,
-      ...omitUndefined({ held, outages, throttled }),
+      ...omitUndefined({ held, outages }),
     };
+  }
+
+  /** Not part of {@link kept}, so that the step's next turn starts at the end of the throttle's line. */
+  get throttled(): number | undefined {
+    return this.start.handedBack?.throttled;
   }
 
   /** Aborts the agent's signal. */

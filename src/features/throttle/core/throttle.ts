@@ -5,8 +5,8 @@
  * 2. A permit counts towards `atOnce` from its grant until its worker omits it, or has not reported for {@link LEASE}.
  * 3. A permit counts towards `perSecond` from its grant until a second after its call. The delay of a message can
  *    therefore lower the rate, but never raise it.
- * 4. Compensations get permits first, and then the steps that were refused most often, so that no step starves. Equal
- *    claims keep the order of their arrival.
+ * 4. In the line, compensations go first, and then the steps that were refused most often. Equal claims keep the order
+ *    of their arrival.
  * 5. The lowest limits of all claims apply.
  */
 import { inputInvalid } from '../../../core/failures';

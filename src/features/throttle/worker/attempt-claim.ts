@@ -124,7 +124,7 @@ export class AttemptClaim implements ThrottlePermit {
       retryAfter,
       ...kept,
       ...began,
-      throttled: (kept.throttled ?? 0) + 1,
+      throttled: (this.fields.throttled ?? 0) + 1,
     };
     const reason = `waits for ${waitsFor(details)}: ${whyWaiting(details)}`;
     if (this.fields.undoes) {

@@ -57,7 +57,7 @@ export class WorkerThrottles implements Throttles {
     };
     const { atOnce, perSecond } = agent.throttle;
     const undoes = envelope.kind === 'undo' ? (true as const) : undefined;
-    const { throttled } = attempt.kept();
+    const { throttled } = attempt;
     const id = String((this.count += 1));
     const fields = { id, ...omitUndefined({ atOnce, perSecond, undoes, throttled }) };
     const claim = new AttemptClaim(key, fields, attempt, changed);

@@ -85,11 +85,11 @@ const start = (tenant: string, name: string, more = {}): Promise<TaskHandle<unkn
   cadre.client.start('use', { name, ...more }, { tenant });
 
 /** Takes the tenant's only permit. Returns a function that returns it. */
-async function hold(tenant: string): Promise<() => Promise<unknown>> {
-  const holder = await start(tenant, `hold ${tenant}`);
-  await until(() => seen.includes(`hold ${tenant}`), PATIENCE);
+async function hold(tenant: string, name = `hold ${tenant}`): Promise<() => Promise<unknown>> {
+  const holder = await start(tenant, name);
+  await until(() => seen.includes(name), PATIENCE);
   return () => {
-    gates.open(`hold ${tenant}`);
+    gates.open(name);
     return holder.result();
   };
 }
@@ -176,6 +176,26 @@ test('a waiting step reports how often it was refused', async () => {
   await untilReported('crm/g', '"throttled":2');
   await release();
   expect(await waiting.result()).toBe('counted in attempt 1');
+});
+
+test('a step counts its refusals from zero in its next turn', async () => {
+  let release = await hold('h');
+  const asking = await start('h', 'twice', { agent: 'caller' });
+  await untilEvent(asking, THROTTLED);
+  await release();
+  const { step } = await untilEvent(asking, { type: 'questionAsked' });
+  const question = await asking.question(step as string);
+  release = await hold('h', 'hold again');
+  await asking.answer(step as string, 'yes', { hash: question?.hash ?? '' });
+  let hasAsked = false;
+  for await (const event of asking.events({ follow: true })) {
+    hasAsked ||= event.type === 'questionAsked';
+    if (!hasAsked || event.type !== 'stepRefused') continue;
+    expect(event.throttled).toBe(1);
+    break;
+  }
+  await release();
+  expect(await asking.result()).toBe('twice in attempt 1');
 });
 
 test('a model agent waits, and the steps of its tools have its throttle', async () => {
