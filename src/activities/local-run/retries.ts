@@ -99,7 +99,8 @@ export class Retries<Result> {
       if (isLast(policy.retry, attemptsUsed + 1) || lost + 1 >= LOST_MAXIMUM) return false;
     } else if (handedBack !== undefined) {
       // This is a new activity, so the wait before it does not count towards `scheduleToClose`.
-      const { since: _since, ...before } = recorded ?? {};
+      // Only `handedBack` knows whether the throttle has refused the step since its last permit.
+      const { since: _since, throttled: _throttled, ...before } = recorded ?? {};
       this.save({ ...before, ...handedBack });
     }
     return true;
@@ -152,7 +153,7 @@ export class Retries<Result> {
     if (isAborted || call.interrupts?.(error)) return this.interrupted();
     if (isHandedBack(failure)) {
       // A compensation has waited for a store, or a model agent has made progress.
-      const { lost: _lost, ...rest } = this.attempts;
+      const { lost: _lost, throttled: _throttled, ...rest } = this.attempts;
       const details = failureDetails(error);
       const attempts = hasProgressed(details)
         ? { ...rest, attemptsUsed: readHandedBack(details).attemptsUsed }
