@@ -164,6 +164,7 @@ const USER_WAIT = 20_000;
   });
 
   test('no worker ends by itself', () => {
-    expect(machines.filter(({ isRunning }) => !isRunning).map(({ output }) => output)).toEqual([]);
+    const crashed = machines.filter(({ isRunning, crashes }) => !isRunning || crashes > 0);
+    expect(crashed.map(({ output }) => output)).toEqual([]);
   });
 });

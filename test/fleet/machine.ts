@@ -18,6 +18,9 @@ export class Machine {
   private worker: CliProcess | undefined;
   private earlierOutput = '';
 
+  /** Number of replaced workers that had already ended by themselves. */
+  crashes = 0;
+
   private constructor(
     readonly name: string,
     private readonly cli: Cli,
@@ -60,11 +63,13 @@ export class Machine {
 
   /** Stops the worker as a deployment does. */
   async stop(): Promise<void> {
+    this.countCrash();
     this.worker?.kill('SIGTERM');
     await this.worker?.ended;
   }
 
   signal(signal: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): void {
+    if (signal === 'SIGKILL') this.countCrash();
     this.worker?.kill(signal);
   }
 
@@ -72,5 +77,9 @@ export class Machine {
     await this.cli.stop();
     await Promise.all(this.links.map((link) => link.close()));
     this.cli.folder.remove();
+  }
+
+  private countCrash(): void {
+    if (!this.isRunning) this.crashes += 1;
   }
 }

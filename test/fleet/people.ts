@@ -16,6 +16,8 @@ const PATIENCE = 6 * 60_000;
 const PATIENCE_IN_JOBS = 160;
 /** Time in ms after which a job is lost even if it seems to make progress. It may be in a loop. */
 const DURATION_MAXIMUM = 60 * 60_000;
+/** Time in ms within which a request fails during an outage. If a request was open for longer, its outage is new. */
+const ERROR_TIME = 60_000;
 /** Time in ms between two looks at a task with a budget. */
 const LOOK_INTERVAL = 60_000;
 
@@ -138,8 +140,8 @@ export class People {
   }
 
   /**
-   * Returns `lost` if `jobs` have made no effect or model call for {@link PATIENCE}, and either many other jobs have ended
-   * meanwhile, or none ends any more. The total time is no measure, because each throttled step may wait for a minute.
+   * Returns `lost` if `jobs` have had no effect or model call for {@link PATIENCE}, and either many other jobs have ended
+   * meanwhile, or none ends any more. Also returns it after {@link DURATION_MAXIMUM}.
    */
   private async orLost<Result, Lost>(
     work: Promise<Result>,
@@ -213,13 +215,13 @@ export class People {
   }
 
   private async repeat<Result>(request: () => Promise<Result>): Promise<Result> {
-    // The time counts from the first error, because a request for a result can be open for longer.
-    for (let deadline: number | undefined; ; await delay(1000)) {
+    for (let deadline = Date.now() + PATIENCE; ; await delay(1000)) {
+      const sentAt = Date.now();
       try {
         return await request();
       } catch (error) {
         const { name, type } = error as Error & Partial<FailureInfo>;
-        deadline ??= Date.now() + PATIENCE;
+        if (Date.now() - sentAt > ERROR_TIME) deadline = Date.now() + PATIENCE;
         if (name === 'TaskFailedError' || !OUTAGES.includes(type ?? name) || Date.now() > deadline)
           throw error;
       }
