@@ -234,14 +234,10 @@ export class Attempt {
   /** Returns the progress that the next attempt gets if this attempt does not count. */
   kept(): HandedBack {
     const { held, outages } = this.start.handedBack ?? {};
-    return {
-      ...this.heartbeat.kept,
-      attemptsUsed: this.attempt - 1,
-      ...omitUndefined({ held, outages }),
-    };
+    return { ...this.heartbeat.kept, attemptsUsed: this.attempt - 1, ...omitUndefined({ held, outages }) };
   }
 
-  /** Not part of {@link kept}, so that the step's next turn starts at the end of the throttle's line. */
+  /** Number of refusals by the throttle. {@link kept} omits it, so that the step's next turn counts from zero. */
   get throttled(): number | undefined {
     return this.start.handedBack?.throttled;
   }

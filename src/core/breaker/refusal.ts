@@ -67,11 +67,8 @@ const RETRY_MAXIMUM = 7 * 24 * 60 * 60 * 1000;
 
 /** Reads the details of a refusal. Invalid details give a refusal with default values. */
 export function readRefusal(details: unknown): Refusal {
-  const { breaker, why, retryAfter, attemptsUsed, checkpoint, called, held, throttled, began } = isRecord(
-    details,
-  )
-    ? details
-    : {};
+  const fields = isRecord(details) ? details : {};
+  const { breaker, why, retryAfter, attemptsUsed, checkpoint, called, held, throttled, began } = fields;
   const wait = typeof retryAfter === 'number' && retryAfter >= 0 ? retryAfter : RETRY_DEFAULT;
   const used = typeof attemptsUsed === 'number' && Number.isInteger(attemptsUsed) ? attemptsUsed : 0;
   return {
