@@ -134,10 +134,12 @@ export async function bundles(
 
 function workflowOptions(
   code: WorkflowBundleOption,
-  { lifetime }: Pick<CadreWorkerOptions, 'lifetime'>,
+  { lifetime, workflowsPath }: Pick<CadreWorkerOptions, 'lifetime' | 'workflowsPath'>,
 ): Partial<WorkerOptions> {
   return {
     workflowBundle: code,
+    // An endless loop in the project's own workflows must not block all others for long.
+    ...(workflowsPath === undefined ? freezeAllowance() : {}),
     // After a worker has died, its cached workflows wait this long for it. The default of 10 s would be most
     // of a failover.
     stickyQueueScheduleToStartTimeout: 1000,
@@ -150,4 +152,14 @@ function workflowOptions(
       ? {}
       : { workflowTaskPollerBehavior: FUNCTION_POLLS, nonStickyToStickyPollRatio: 0.8 }),
   };
+}
+
+/**
+ * The SDK aborts workflow code after 5 s on the clock, even if the process was frozen for most of that time.
+ * On Node 20, that can end the process. The option is not part of the SDK's public types.
+ */
+function freezeAllowance(): { readonly isolateExecutionTimeout?: string } {
+  // In debug mode, the SDK has no limit.
+  const isDebugMode = /^(1|t|true)$/i.test(process.env['TEMPORAL_DEBUG'] ?? '');
+  return isDebugMode ? {} : { isolateExecutionTimeout: '2m' };
 }

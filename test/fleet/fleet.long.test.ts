@@ -69,7 +69,7 @@ const USER_WAIT = 20_000;
     await Promise.all(machines.map((machine) => machine.close()));
     await client?.close();
     await Promise.all([temporal.stop(), s3.close(), world.close()]);
-  });
+  }, 600_000);
 
   /** Starts jobs until there are enough, and until each kind of fault has happened. Then ends the faults. */
   async function runJobs(over: AbortController) {
