@@ -7,7 +7,8 @@
  *    therefore lower the rate, but never raise it.
  * 4. In the line, compensations go first, and then the steps that were refused most often. Equal claims keep the order
  *    of their arrival.
- * 5. The lowest limits of all claims apply.
+ * 5. While the step with the most refusals waits on its timer, much newer steps cannot take the last free permit.
+ * 6. The lowest limits of all claims apply.
  */
 import { inputInvalid } from '../../../core/failures';
 import { isRecord } from '../../../core/json';
@@ -71,6 +72,8 @@ export interface ThrottleState {
   readonly duration: number;
   /** Time at which the next refused step should ask again. */
   readonly next: number;
+  /** The step on a timer that was refused most often, and the time until which the throttle expects it back. */
+  readonly oldest?: { readonly throttled: number; readonly until: number } | undefined;
 }
 
 export const IDLE_THROTTLE: ThrottleState = { workers: {}, entries: [], calls: [], duration: 200, next: 0 };
@@ -85,6 +88,10 @@ const LINE = 1000;
 const LINE_CLOSED = 4000;
 const RETRY_MINIMUM = 500;
 const RETRY_MAXIMUM = 30_000;
+/** A kept permit is unused until the oldest step returns. So none is kept for a step with at most this many refusals. */
+const REFUSALS_BEFORE_KEEPING = 4;
+/** Time by which the oldest step may return late. */
+const LATENESS = 5000;
 
 /** Returns the state after `report`, and the reply. `random` returns a number from 0 to 1. */
 export function answerReport(
@@ -131,7 +138,8 @@ function record(state: ThrottleState, { worker, turn, claims }: ThrottleReport, 
       entries.push({ ...entry, until, ...omitUndefined({ ran }), ...(hasCalled ? { called: true } : {}) });
   }
   const next = state.entries.length === 0 ? 0 : state.next;
-  return { workers, entries, calls: calls.sort((a, b) => a - b), duration, next };
+  const oldest = now < (state.oldest?.until ?? 0) ? state.oldest : undefined;
+  return { workers, entries, calls: calls.sort((a, b) => a - b), duration, next, oldest };
 }
 
 function grant(state: ThrottleState, now: number): ThrottleState {
@@ -139,15 +147,20 @@ function grant(state: ThrottleState, now: number): ThrottleState {
   const calls = state.calls.filter((at) => perSecond === Infinity || now < at + windowOf(perSecond));
   const entries = [...state.entries];
   let free = atOnce - entries.filter(hasPermit).length;
+  let { oldest } = state;
   for (const entry of lineOf(state)) {
-    if (free <= 0) break;
+    const { undoes, throttled = 0 } = entry;
+    const isMuchNewer = !undoes && (oldest?.throttled ?? 0) > 2 * throttled + REFUSALS_BEFORE_KEEPING;
+    const isLastPermit = free === 1 || perSecond < 1;
+    if (free <= 0 || (isMuchNewer && isLastPermit)) break;
     const startAt = earliestStart({ entries, calls }, perSecond, now);
     if (startAt === undefined) break;
     if (startAt > entry.until) continue;
     entries[entries.indexOf(entry)] = { ...entry, startAt };
     free -= 1;
+    if (throttled >= (oldest?.throttled ?? 0)) oldest = undefined;
   }
-  return { ...state, entries, calls };
+  return { ...state, entries, calls, oldest };
 }
 
 /** Removes the claims of `worker` whose turn is too far away. Returns when each should ask again. */
@@ -163,15 +176,18 @@ function refuse(
     (entry, place) => entry.worker === worker && (entry.until <= now || (place >= room && !entry.undoes)),
   );
   const rateAllows = earliestStart(state, limitsOf(state).perSecond, now) ?? now;
-  let { next } = state;
-  const refused = leaving.map(({ id }): [string, number] => {
+  let { next, oldest } = state;
+  const refused = leaving.map(({ id, undoes, throttled = 0 }): [string, number] => {
     const at = Math.max(next, rateAllows - LINE, now + RETRY_MINIMUM);
-    if (at > now + RETRY_MAXIMUM) return [id, Math.ceil((RETRY_MAXIMUM * (1 + random())) / 2)];
-    next = at + spacing;
-    return [id, Math.ceil(at - now)];
+    const isTooFar = at > now + RETRY_MAXIMUM;
+    const wait = Math.ceil(isTooFar ? (RETRY_MAXIMUM * (1 + random())) / 2 : at - now);
+    if (!isTooFar) next = at + spacing;
+    if (!undoes && throttled >= (oldest?.throttled ?? 0))
+      oldest = { throttled: throttled + 1, until: now + wait + LATENESS };
+    return [id, wait];
   });
   const entries = state.entries.filter((entry) => !leaving.includes(entry));
-  return [{ ...state, entries, next }, Object.fromEntries(refused)];
+  return [{ ...state, entries, next, oldest }, Object.fromEntries(refused)];
 }
 
 /** Returns when the rate allows another call. Undefined if that depends on calls that are yet to come. */

@@ -72,6 +72,51 @@ test('a step that was refused more often goes ahead of other steps, but not of a
   expect(report(7, 'c', [asks('3')]).granted).toEqual({ 3: 0 });
 });
 
+describe('while a step with 13 refusals waits on its timer', () => {
+  /** Fills a throttle with slow calls, and ends them after the step's refusal. `due`: when the step should return. */
+  function openWithOldStep(limits: Pick<Claim, 'atOnce' | 'perSecond'>) {
+    const report = open(limits);
+    const ids = Array.from({ length: limits.atOnce ?? 1 }, (_, index) => `slow${index}`);
+    report(0, 'a', ids.map(asks));
+    const slow = ids.map((id) => ({ id, ran: 15_000, calledAgo: 0 }));
+    report(15_000, 'a', slow);
+    const { refused } = report(15_000, 'b', [{ id: 'old', patience: 0, throttled: 12 }]);
+    report(15_001, 'a', ids.map(ended));
+    return { report, due: 15_000 + (refused['old'] ?? NaN) };
+  }
+
+  test.each([{ atOnce: 1 }, { perSecond: 0.1 }])('the last permit of %j is kept for it', (limits) => {
+    const { report, due } = openWithOldStep(limits);
+    expect(report(due, 'a', [{ ...asks('new'), throttled: 4 }]).granted).toEqual({});
+    expect(report(due, 'b', [{ ...asks('back'), throttled: 13 }]).granted).toHaveProperty('back');
+  });
+
+  test('new steps get the other permits', () => {
+    const { report } = openWithOldStep({ atOnce: 3 });
+    expect(report(15_002, 'a', ['1', '2', '3'].map(asks)).granted).toEqual({ 1: 0, 2: 0 });
+  });
+
+  test.each([{ throttled: 5 }, { undoes: true as const }])(
+    'a claim with %j can take that permit',
+    (claim) => {
+      const { report } = openWithOldStep({ atOnce: 1 });
+      expect(report(15_002, 'a', [{ ...asks('1'), ...claim }]).granted).toEqual({ 1: 0 });
+    },
+  );
+
+  test('no permit is kept after the step has got one', () => {
+    const { report, due } = openWithOldStep({ atOnce: 1 });
+    report(due, 'b', [{ ...asks('back'), throttled: 13 }]);
+    expect(report(due + 1, 'b', [ended('back'), asks('1')]).granted).toEqual({ 1: 0 });
+  });
+
+  test('no permit is kept once the step is 5 s late, as after its cancellation', () => {
+    const { report, due } = openWithOldStep({ atOnce: 1 });
+    expect(report(due + 4999, 'a', [asks('1')]).granted).toEqual({});
+    expect(report(due + 5000, 'a', [asks('2')]).granted).toEqual({ 2: 0 });
+  });
+});
+
 test('the lower limit applies while two deployments differ', () => {
   const report = open({});
   report(0, 'new', [{ ...asks('1'), atOnce: 1 }]);
