@@ -115,13 +115,16 @@ function record(state: ThrottleState, { worker, turn, claims }: ThrottleReport, 
   const workers = { ...Object.fromEntries(alive), [worker]: { turn, at: now } };
   const byId = new Map(claims.map((claim) => [claim.id, claim]));
   const known = new Set(state.entries.flatMap((entry) => (entry.worker === worker ? [entry.id] : [])));
-  // An unknown claim that has a permit is from a frozen worker or a terminated throttle. It counts again.
   const added = claims
     .filter(({ id, ended }) => !known.has(id) && !ended)
-    .map(({ id, atOnce, perSecond, undoes, throttled, patience }): Entry => {
-      const startAt = patience === undefined ? now : undefined;
-      return { id, worker, until: now, ...omitUndefined({ atOnce, perSecond, undoes, throttled, startAt }) };
-    });
+    .map(
+      ({ id, atOnce, perSecond, undoes, throttled }): Entry => ({
+        id,
+        worker,
+        until: now,
+        ...omitUndefined({ atOnce, perSecond, undoes, throttled }),
+      }),
+    );
   const entries: Entry[] = [];
   const calls = [...state.calls];
   let { duration } = state;
@@ -129,13 +132,20 @@ function record(state: ThrottleState, { worker, turn, claims }: ThrottleReport, 
     const claim = entry.worker === worker ? byId.get(entry.id) : undefined;
     const stays = entry.worker === worker ? claim !== undefined && !claim.ended : entry.worker in workers;
     const { patience, calledAgo, ended, ran } = claim ?? {};
-    const { startAt, called, perSecond } = entry;
+    // A permit that only the worker knows of counts again: after a freeze, a termination or a replay with other rules.
+    const holdsPermit = claim !== undefined && patience === undefined && !ended;
+    const { startAt = holdsPermit ? now : undefined, called, perSecond } = entry;
     const hasCalled = startAt !== undefined && (calledAgo !== undefined || !stays);
     if (hasCalled && !called && perSecond !== undefined) calls.push(now - (calledAgo ?? 0));
     if (ended && ran !== undefined) duration += WEIGHT * (ran - duration);
     const until = patience === undefined ? entry.until : now + patience;
     if (stays)
-      entries.push({ ...entry, until, ...omitUndefined({ ran }), ...(hasCalled ? { called: true } : {}) });
+      entries.push({
+        ...entry,
+        until,
+        ...omitUndefined({ startAt, ran }),
+        ...(hasCalled ? { called: true } : {}),
+      });
   }
   const next = state.entries.length === 0 ? 0 : state.next;
   const oldest = now < (state.oldest?.until ?? 0) ? state.oldest : undefined;

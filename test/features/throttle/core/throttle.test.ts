@@ -49,6 +49,14 @@ test('a permit that the throttle does not know counts again', () => {
   expect(report(1, 'b', [asks('2')]).granted).toEqual({});
 });
 
+test('a permit counts if the throttle has its claim in line, as after a replay with other rules', () => {
+  const report = open({ atOnce: 1 });
+  report(0, 'a', [asks('1')]);
+  expect(report(1, 'b', [asks('2')])).toEqual(STAYS);
+  expect(report(5000, 'b', [{ id: '2' }])).toEqual({ granted: { 2: 0 }, refused: {} });
+  expect(report(5001, 'a', [ended('1'), asks('3')]).granted).toEqual({});
+});
+
 test('permits go to compensations first, and then in order across workers', () => {
   const report = open({ atOnce: 1 });
   report(0, 'a', [asks('1')]);
