@@ -120,7 +120,7 @@ export class LocalActions {
     const agent = agentOf(this.state, step) ?? step.agent;
     const now = stepState(this.state, id);
     if (now.kind === 'refused' && this.refused.has(id)) {
-      await this.options.team.refused.wait(agent, now.retryAfter, work);
+      await this.options.team.refused.wait(agent, now.retryAfter, work, now.throttled);
       if (work.isStopped) return;
     }
     const resumes = now.kind === 'scheduled';
