@@ -46,9 +46,11 @@ const named = (name: string, more: object = {}): AnyAgent =>
     tools: { page },
     ...more,
   });
-const withLimit = (given: AnyAgent, startToClose: number): AnyAgent => ({
+/** The tests, their worker and the model share one process, so a quick call can take seconds on a busy machine. */
+const CALL_LIMIT = 10_000;
+const withLimit = (given: AnyAgent): AnyAgent => ({
   ...given,
-  resolvedPolicy: { ...given.resolvedPolicy, startToClose },
+  resolvedPolicy: { ...given.resolvedPolicy, startToClose: CALL_LIMIT },
 });
 const withOwnCall = (given: AnyAgent): AnyAgent => ({
   ...given,
@@ -108,8 +110,8 @@ const agents = [
     },
   }),
   agent('spare', () => 'spared'),
-  withLimit(named('slow'), 3000),
-  withLimit(named('limited', { policy: { scheduleToClose: 9000 } }), 3000),
+  withLimit(named('slow')),
+  withLimit(named('limited', { policy: { scheduleToClose: 3 * CALL_LIMIT } })),
   withLimit(
     named('stuck', {
       policy: { retry: quick },
@@ -122,12 +124,13 @@ const agents = [
         },
       },
     }),
-    3000,
   ),
-  withLimit(named('hanging', { model: ['compatible/hanging', 'compatible/awake'] }), 3000),
+  withLimit(named('hanging', { model: ['compatible/hanging', 'compatible/awake'] })),
   named('healthy', {
-    policy: { breaker: { minimumCalls: 1, slowCallDuration: 2000 } },
-    tools: { page: { ...page, run: () => new Promise((resolve) => setTimeout(resolve, 2500, 'late')) } },
+    policy: { breaker: { minimumCalls: 1, slowCallDuration: CALL_LIMIT } },
+    tools: {
+      page: { ...page, run: () => new Promise((resolve) => setTimeout(resolve, CALL_LIMIT + 500, 'late')) },
+    },
   }),
   named('first', {
     model: ['compatible/first', 'compatible/second'],
@@ -177,6 +180,8 @@ const byTurn =
     replies[turn - 1] ?? 'done';
 const pages = (count: number, more: object = {}): ScriptedReply[] =>
   Array.from({ length: count }, (_, n) => calling('page', { n }, more));
+/** An attempt has four times the limit of a call. */
+const longerThanAnAttempt = byTurn(...pages(26, { latency: Math.ceil(CALL_LIMIT / 6) }));
 
 async function endOrParking(task: TaskHandle): Promise<string | undefined> {
   const readKind = async () => (await task.describe()).state.steps['s']?.kind;
@@ -223,7 +228,7 @@ test.concurrent('an explicit number of attempts applies to the whole step', asyn
 });
 
 test.concurrent('a step that makes progress outlasts the time limit of a call and of an attempt', async () => {
-  scripts.set('slow', byTurn(...pages(26, { latency: 500 })));
+  scripts.set('slow', longerThanAnAttempt);
   const task = await start('slow');
   expect(await task.result()).toEqual({ s: 'done' });
   expect(requestsOf('slow')).toHaveLength(27);
@@ -231,7 +236,7 @@ test.concurrent('a step that makes progress outlasts the time limit of a call an
 });
 
 test.concurrent('`scheduleToClose` limits all attempts of a step that makes progress', async () => {
-  scripts.set('limited', byTurn(...pages(26, { latency: 500 })));
+  scripts.set('limited', longerThanAnAttempt);
   await expect((await start('limited')).result()).rejects.toThrow(/Timed out/);
   expect(requestsOf('limited').length).toBeLessThanOrEqual(19);
 });
@@ -241,7 +246,7 @@ test.concurrent('a tool that hangs is tried again after the time limit of a call
   const task = await start('stuck');
   expect(await task.result()).toEqual({ s: 'done' });
   expect(requestsOf('stuck').map(resultsIn)).toEqual([[], ['found']]);
-  expect(JSON.stringify(await logOf(task))).toContain('A call of a model or a tool took longer than 3 s');
+  expect(JSON.stringify(await logOf(task))).toContain('A call of a model or a tool took longer than 10 s');
 });
 
 test.concurrent('a model that hangs leaves the call to the next one', async () => {
