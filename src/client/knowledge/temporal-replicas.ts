@@ -26,6 +26,7 @@ import {
   AGENT_WORKFLOW,
   GOSSIP_SIGNAL,
   LEAVE_SIGNAL,
+  LONG_WORKFLOW_TASK_TIMEOUT,
   MEMBER_MEMO,
   REMEMBER_SIGNAL,
   agentId,
@@ -48,13 +49,10 @@ const SETTLING_INTERVAL = 25;
 const JOINING_TIME_LIMIT = 2000;
 const JOINING_INTERVAL = 20;
 /**
- * Workflow task timeout in ms. If a worker dies, a replica waits this long for another worker. Temporal's
- * default is 10 s. Thousands of queued messages must be processed within this time, at about 1 ms each on a
- * busy machine.
+ * A step must see what earlier tasks have saved. So its wait covers two workflow tasks of the replica: one that
+ * a dead worker holds, and the next one.
  */
-const WORKFLOW_TASK_TIMEOUT = 5000;
-/** A step must see what earlier tasks have saved, so its wait outlasts a busy or dead worker. */
-const STEP_SETTLING = { interval: 100, timeLimit: 2 * WORKFLOW_TASK_TIMEOUT };
+const STEP_SETTLING = { interval: 100, timeLimit: 20_000 };
 
 /** Reads the replicas of one cadre, and sends them messages. */
 export class TemporalReplicas implements Replicas {
@@ -189,7 +187,8 @@ export class TemporalReplicas implements Replicas {
       taskQueue: taskQueue(this.cadre),
       args: [{ cadre: this.cadre, member, seeds: this.seeds.filter((seed) => seed !== member) }],
       workflowIdReusePolicy: 'ALLOW_DUPLICATE',
-      workflowTaskTimeout: WORKFLOW_TASK_TIMEOUT,
+      // A replay that times out starts again, so a shorter limit can stop a replica on a busy worker.
+      workflowTaskTimeout: LONG_WORKFLOW_TASK_TIMEOUT,
       memo: { [MEMBER_MEMO]: member },
       staticSummary: `agent ${member}`,
     };

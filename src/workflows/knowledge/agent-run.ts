@@ -14,8 +14,8 @@ import {
   CancellationScope,
   allHandlersFinished,
   condition,
-  continueAsNew,
   getExternalWorkflowHandle,
+  makeContinueAsNewFunc,
   patched,
   proxyActivities,
   workflowInfo,
@@ -44,7 +44,7 @@ import type { Member } from '../../core/agent/members';
 import { type OutgoingMessage, Outbox } from '../../core/agent/outbox';
 import { withApplicationFailure } from '../../core/failure-info';
 import { jsonBytes } from '../../core/json';
-import { ENSURE_AGENT_ACTIVITY, agentId } from '../../core/names';
+import { ENSURE_AGENT_ACTIVITY, LONG_WORKFLOW_TASK_TIMEOUT, agentId } from '../../core/names';
 import type { Resume } from '../../core/resume';
 import { gossipSignal } from '../messages';
 import { showDetails } from '../show-details';
@@ -234,7 +234,10 @@ export class AgentRun {
       origin: { kind: 'continuedAsNew', workflowId, runId },
       overrides: {},
     };
-    return continueAsNew<(start: AgentStart) => Promise<void>>(resume);
+    // A replica that an earlier version has started would keep its shorter timeout.
+    return makeContinueAsNewFunc<(start: AgentStart) => Promise<void>>({
+      workflowTaskTimeout: LONG_WORKFLOW_TASK_TIMEOUT,
+    })(resume);
   }
 
   private record(event: AgentEvent): void {
