@@ -22,6 +22,9 @@ import { logOf } from '../../support/team-processes';
 import { ApplicationFailure } from '@temporalio/common';
 import type { AgentContext } from '../../../src/activities/agent-context';
 
+// The longest test waits 45 s for its model, and shares the process with all the others.
+jest.setTimeout(300_000);
+
 const scripts = new Map<string, Script>();
 const gates = new Gates();
 const done: string[] = [];
