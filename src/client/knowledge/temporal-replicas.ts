@@ -1,4 +1,5 @@
 /** The replicas of a cadre's agents, each of which is a workflow on the server. */
+import { setTimeout as delay } from 'node:timers/promises';
 import {
   type Client,
   WorkflowExecutionAlreadyStartedError,
@@ -208,14 +209,19 @@ export class TemporalReplicas implements Replicas {
   }
 
   /** Waits until `member` has processed the messages that were sent before this call, but not later ones. */
-  private projectAfterEarlierMessages(member: Member): Promise<AgentProjection | undefined> {
-    let lastTaskStart: number | undefined;
-    const hasProcessed = (one: AgentProjection | undefined): boolean => {
-      if (one === undefined || !hasMessages(one)) return true;
-      lastTaskStart ??= one.lastTaskStart;
-      return one.takenAt > lastTaskStart;
-    };
-    return pollFor(() => this.project(member), hasProcessed, STEP_SETTLING);
+  private async projectAfterEarlierMessages(member: Member): Promise<AgentProjection | undefined> {
+    const { interval, timeLimit } = STEP_SETTLING;
+    const began = performance.now();
+    let projection = await this.project(member);
+    const lastTaskStart = projection?.lastTaskStart ?? 0;
+    while (projection !== undefined && hasMessages(projection) && projection.takenAt <= lastTaskStart) {
+      const waited = performance.now() - began;
+      if (waited >= timeLimit) break;
+      // The pauses grow, because each read of the history takes CPU from the worker that runs the replica.
+      await delay(Math.min(Math.max(interval, waited / 2), timeLimit - waited));
+      projection = await this.project(member);
+    }
+    return projection;
   }
 
   /** Reads the current run, which starts with the state of the earlier runs. */

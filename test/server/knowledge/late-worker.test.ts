@@ -20,4 +20,20 @@ test("a step's read waits until the replica has processed the changes of an earl
   for (let count = 0; count < 2; count += 1) await team.replicas.report('archivist');
   worker.child.kill('SIGCONT');
   expect(JSON.stringify((await reading).delta)).toContain('late');
+  worker.child.kill('SIGKILL');
+});
+
+test("a step's read gives up on a replica without a worker, and reads its history only a few times", async () => {
+  const worker = await team.worker(['workflows', 'agents']);
+  await team.replicas.ensure('archivist');
+  await team.report('archivist');
+  worker.child.kill('SIGSTOP');
+  const changes = rememberOf('second', [{ type: 'appendLog', name: 'facts', append: 'unseen' }]);
+  await team.replicas.remember('archivist', changes);
+
+  const reads = jest.spyOn(team.client.temporal.workflowService, 'getWorkflowExecutionHistory');
+  expect(JSON.stringify((await team.replicas.read('archivist')).delta)).not.toContain('unseen');
+  // A slow machine makes fewer reads. One every 100 ms would be 200.
+  expect(reads.mock.calls.length).toBeGreaterThan(1);
+  expect(reads.mock.calls.length).toBeLessThanOrEqual(20);
 });
