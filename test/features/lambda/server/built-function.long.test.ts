@@ -1,7 +1,7 @@
 // Checks that the folder which `cadre build lambda` makes runs without the original project and without
 // node_modules.
 import { execFile } from 'node:child_process';
-import { cpSync, renameSync } from 'node:fs';
+import { cpSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { CadreClient } from '../../../../src/assembly/cadre-client';
@@ -58,7 +58,9 @@ test('a built function runs tasks, custom workflows and agents that need threads
   const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: project.path });
   const { folder, bytes, zippedBytes } = JSON.parse(stdout) as FunctionFolder;
   expect(zippedBytes).toBeLessThan(20e6);
-  expect(bytes).toBeLessThan(60e6);
+  // The SDK's native library is left out, because its size changes with the SDK and not with the build.
+  const platform = `${arch === 'arm64' ? 'aarch64' : 'x86_64'}-unknown-linux-gnu`;
+  expect(bytes - statSync(join(folder, 'releases', platform, 'index.node')).size).toBeLessThan(30e6);
   const elsewhere = new TemporaryFolder();
   const task = join(elsewhere.path, 'task');
   renameSync(folder, task);
