@@ -4,6 +4,7 @@ import type { CadreClient } from '../../../src/assembly/cadre-client';
 import type { BreakerStatus } from '../../../src/client/breakers';
 import { pickPort } from '../../../src/features/dev-server/worker';
 import { step } from '../../support/agents';
+import { waitForAnswers } from '../../support/breaker-answers';
 import { type CliProcess, type Ended, ROOT, json, jsonLines, sane, until } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';
 import { longTest } from '../../support/long';
@@ -409,6 +410,8 @@ function source(folder: string): string {
 const { existsSync } = require('node:fs');
 const { join } = require('node:path');
 const { defineAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { TemporalBreakers } = require(${JSON.stringify(join(ROOT, 'dist', 'client', 'breakers.js'))});
+(${waitForAnswers.toString()})(TemporalBreakers, 'model');
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const make = (name, breaker) =>
   defineAgent({

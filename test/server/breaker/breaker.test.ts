@@ -3,12 +3,13 @@ import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ApplicationFailure } from '@temporalio/common';
 import type { AgentContext } from '../../../src/activities/agent-context';
-import type { BreakerStatus } from '../../../src/client/breakers';
+import { type BreakerStatus, TemporalBreakers } from '../../../src/client/breakers';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { isCadreError } from '../../../src/core/failures';
 import type { LoggedTaskEvent } from '../../../src/core/task/projection';
 import type { TaskEventType } from '../../../src/core/task/event';
 import { agent } from '../../support/agents';
+import { waitForAnswers } from '../../support/breaker-answers';
 import { until } from '../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 import { longConcurrent, longTest } from '../../support/long';
@@ -177,6 +178,7 @@ async function timersOf({ id }: TaskHandle): Promise<string[]> {
 }
 
 test.concurrent('a step waits while its agent is down, and keeps its attempts and its checkpoint', async () => {
+  waitForAnswers(TemporalBreakers, 'waits');
   const { attempts } = provider('waits');
   provider('waits').down = true;
   const task = await start('waits');

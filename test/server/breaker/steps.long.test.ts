@@ -11,6 +11,7 @@ import type { AgentContext } from '../../../src/activities/agent-context';
 import type { AnyAgent, Undo } from '../../../src/activities/define-agent';
 import { CadreClient } from '../../../src/assembly/cadre-client';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
+import { TemporalBreakers } from '../../../src/client/breakers';
 import { sagaTimeline } from '../../../src/core/task/saga-timeline';
 import type { TaskEventType } from '../../../src/core/task/event';
 import type { LoggedTaskEvent } from '../../../src/core/task/projection';
@@ -22,6 +23,7 @@ import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import type { CadreWorkerOptions } from '../../../src/workers/worker-options';
 import { installRuntime } from '../../../src/workers/runtime';
 import { agent } from '../../support/agents';
+import { waitForAnswers } from '../../support/breaker-answers';
 import { until } from '../../support/cli';
 import { type DevServer, startDevServer } from '../../support/dev-server';
 
@@ -646,6 +648,7 @@ test.concurrent('a new deployment can make a step wait for a breaker that the ta
 });
 
 test.concurrent('a worker that stops during a probe releases the permit, and uses up no attempt', async () => {
+  waitForAnswers(TemporalBreakers, 'handed');
   const here = provider('handed');
   const there = new Provider();
   const stopFirst = await startPool('handed', here);
