@@ -29,6 +29,7 @@ import {
   type AgentDependencies,
   type AttemptWork,
   actionKey,
+  limitToCall,
   observeAndRunAttempt,
 } from './attempt/run-attempt';
 import { type AttemptScope, toActivity } from './attempt/scope';
@@ -53,7 +54,7 @@ export function runStep(
 ): Promise<ActOutcome> {
   const { agents, tasks, artifacts, memory } = dependencies;
   const { ballot, undoes } = request;
-  const known = openKnowledge(scope, agent, envelope, request.learned, dependencies);
+  const known = openKnowledge(scope, agent, envelope, request, dependencies);
   const learning = new Learning(known, isStep(envelope, request) ? undefined : READ_ONLY);
   const answers = isStep(envelope, request) ? (request.answers ?? []) : undefined;
   const delegation =
@@ -113,11 +114,11 @@ function openKnowledge(
   scope: AttemptScope,
   agent: AnyAgent,
   envelope: Envelope,
-  learned: ActRequest['learned'],
+  { learned, perCall }: Pick<ActRequest, 'learned' | 'perCall'>,
   { artifacts, memory }: AgentDependencies,
 ): StepKnowledge {
   const readTeam = async (): Promise<ReplicaState> =>
-    memory?.read(agent, envelope.root) ?? ReplicaState.create(UNSAVED);
+    memory?.read(agent, envelope.root, limitToCall(scope, perCall)) ?? ReplicaState.create(UNSAVED);
   return new StepKnowledge({ scope, envelope, learned, artifacts, readTeam });
 }
 
@@ -172,7 +173,7 @@ export function runCompensation(
   request: CompensateRequest,
   dependencies: AgentDependencies,
 ): Promise<UndoOutcome> {
-  const learning = new Learning(openKnowledge(scope, agent, envelope, undefined, dependencies), READ_ONLY);
+  const learning = new Learning(openKnowledge(scope, agent, envelope, {}, dependencies), READ_ONLY);
   const work: AttemptWork<void, UndoOutcome> = {
     agent,
     envelope,

@@ -7,6 +7,9 @@ import type { Replicas } from '../../core/agent/replicas';
 import { type Operation, ReplicaState } from '../../core/crdt/replica';
 import { CadreError } from '../../core/failures';
 import { jsonBytes } from '../../core/json';
+import { orAborted } from '../../core/or-aborted';
+import { LATE, within } from '../../util/waiting';
+import type { AttemptScope } from '../attempt/scope';
 import type { AnyAgent } from '../define-agent';
 import { UNSAVED, type View } from './knowledge-draft';
 import { type AgentKnowledge, Learning, NO_KNOWLEDGE } from './learning';
@@ -18,6 +21,11 @@ import { decodeKnowledge } from '../../core/crdt/knowledge-json';
  */
 const SIZE_AGE_MAXIMUM = 10_000;
 const SMALL_BYTES = REPLICA_MAXIMUM_BYTES / 2;
+/** Time in ms after which an abort ends a read. An agent can still make a quick read while it cleans up. */
+const QUICK_READ = 500;
+
+/** The limits of the attempt that reads. */
+type ReadLimits = Pick<AttemptScope, 'signal' | 'timeLimit'>;
 
 export class Memory {
   private readonly sizes = new Map<Member, { bytes: number; at: number }>();
@@ -25,9 +33,13 @@ export class Memory {
 
   constructor(private readonly replicas: Replicas) {}
 
-  /** Returns the replica that `agent` reads in the task `root`. */
-  async read(agent: AnyAgent, root: string): Promise<ReplicaState> {
-    const { delta } = await this.replicas.read(memberFor(agent, root));
+  /** Returns the replica that `agent` reads in the task `root`. Leaves the agent half of its time. */
+  async read(agent: AnyAgent, root: string, { signal, timeLimit }: ReadLimits): Promise<ReplicaState> {
+    const over = new AbortController();
+    const wait = { timeLimit: timeLimit / 2, signal: over.signal };
+    const reading = this.replicas.read(memberFor(agent, root), wait);
+    const quick = await within(reading, QUICK_READ);
+    const { delta } = quick === LATE ? await orAborted(reading, signal).finally(() => over.abort()) : quick;
     const replica = ReplicaState.create(UNSAVED);
     // The replica has accepted these entries, so they are not checked against the local clock.
     replica.merge(decodeKnowledge(delta, 'the knowledge'), Infinity);
@@ -35,8 +47,9 @@ export class Memory {
   }
 
   /** Returns the team's knowledge for an agent that cannot write it. */
-  openReadOnly(agent: AnyAgent, root: string, refusal: string): AgentKnowledge {
-    const open = (): Promise<View> => this.read(agent, root).then((saved) => ({ saved, current: saved }));
+  openReadOnly(agent: AnyAgent, root: string, limits: ReadLimits, refusal: string): AgentKnowledge {
+    const open = (): Promise<View> =>
+      this.read(agent, root, limits).then((saved) => ({ saved, current: saved }));
     return new Learning({ ...NO_KNOWLEDGE, open }, refusal).knowledge;
   }
 

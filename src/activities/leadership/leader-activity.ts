@@ -193,7 +193,8 @@ function makeLeaderAgents(
   { root, waited, last, payer, openCharge, isLeading }: AgentCallOptions,
 ): LeaderAgents {
   const act = (agent: AnyAgent, input: unknown): Promise<unknown> => {
-    const knowledge = memory?.openReadOnly(agent, root, READ_ONLY);
+    const limits = { signal: attempt.context.signal, timeLimit: scope.timeLimit };
+    const knowledge = memory?.openReadOnly(agent, root, limits, READ_ONLY);
     const paid = agent === payer ? attempt.calls : attempt.calls.paidBy(agent.name, openCharge(agent));
     const calls = observedCalls(paid, agent.name);
     const context = { ...attempt.context, calls, ...omitUndefined({ knowledge }) };

@@ -20,7 +20,7 @@ import type { WriterReport } from '../../core/agent/pauses';
 import type { NewAgent } from '../../core/agent/agent-start';
 import type { AgentState } from '../../core/agent/agent-state';
 import { type Member, readMember } from '../../core/agent/members';
-import type { Replicas } from '../../core/agent/replicas';
+import type { ReadWait, Replicas } from '../../core/agent/replicas';
 import type { ContextJson, KnowledgeJson } from '../../core/crdt/knowledge-json';
 import { CadreError, isCadreError } from '../../core/failures';
 import {
@@ -96,8 +96,8 @@ export class TemporalReplicas implements Replicas {
     }
   }
 
-  async read(member: Member): Promise<KnowledgePart> {
-    const found = toFound(await this.projectAfterEarlierMessages(member));
+  async read(member: Member, wait: ReadWait = {}): Promise<KnowledgePart> {
+    const found = toFound(await this.projectAfterEarlierMessages(member, wait));
     // A replica that was started again by another one has no knowledge at first.
     if (found !== undefined && !found.state.left && !found.run.searching) return knowledgePart(found.state);
     await this.ensure(member);
@@ -209,8 +209,12 @@ export class TemporalReplicas implements Replicas {
   }
 
   /** Waits until `member` has processed the messages that were sent before this call, but not later ones. */
-  private async projectAfterEarlierMessages(member: Member): Promise<AgentProjection | undefined> {
-    const { interval, timeLimit } = STEP_SETTLING;
+  private async projectAfterEarlierMessages(
+    member: Member,
+    wait: ReadWait,
+  ): Promise<AgentProjection | undefined> {
+    const { interval } = STEP_SETTLING;
+    const timeLimit = Math.min(STEP_SETTLING.timeLimit, wait.timeLimit ?? Infinity);
     const began = performance.now();
     let projection = await this.project(member);
     const lastTaskStart = projection?.lastTaskStart ?? 0;
@@ -218,7 +222,8 @@ export class TemporalReplicas implements Replicas {
       const waited = performance.now() - began;
       if (waited >= timeLimit) break;
       // The pauses grow, because each read of the history takes CPU from the worker that runs the replica.
-      await delay(Math.min(Math.max(interval, waited / 2), timeLimit - waited));
+      const pause = Math.min(Math.max(interval, waited / 2), timeLimit - waited);
+      await delay(pause, undefined, { signal: wait.signal });
       projection = await this.project(member);
     }
     return projection;

@@ -2,6 +2,14 @@ import type { Remember } from './agent-messages';
 import type { AgentReport, KnowledgePart } from './agent-report';
 import type { Member } from './members';
 
+/** Limits a read's wait for the replica to process earlier messages. */
+export interface ReadWait {
+  /** Time in ms after which the read returns what the replica has. It can only shorten the wait. */
+  readonly timeLimit?: number | undefined;
+  /** Rejects a read that is waiting. */
+  readonly signal?: AbortSignal | undefined;
+}
+
 /**
  * Access to the replicas of a cadre's agents, for programs that run agents. Each method rejects with
  * Temporal's errors.
@@ -17,7 +25,7 @@ export interface Replicas {
    * Returns all knowledge of `member`. Starts `member` if it does not exist, and it then first asks the other
    * replicas.
    */
-  read(member: Member): Promise<KnowledgePart>;
+  read(member: Member, wait?: ReadWait): Promise<KnowledgePart>;
   /** Returns the state of `member`, or undefined if it does not exist. */
   report(member: Member): Promise<AgentReport | undefined>;
 }

@@ -2,7 +2,9 @@
 import { Memory } from '../../../src/activities/knowledge/memory';
 import { memberFor } from '../../../src/core/agent/members';
 import { OPERATION_OVERHEAD_BYTES, REPLICA_MAXIMUM_BYTES } from '../../../src/core/agent/agent-state';
+import { ReplicaState } from '../../../src/core/crdt/replica';
 import { jsonBytes } from '../../../src/core/json';
+import { withSharedReads } from '../../../src/features/batch/worker/range-knowledge';
 import { agent } from '../../support/agents';
 import { NotingReplicas } from './replicas';
 
@@ -49,8 +51,26 @@ describe('the replica of a task', () => {
 
   test('is the one that an attempt reads', async () => {
     const { memory, replicas } = memoryOf(0);
-    await memory.read(research, 'order-42/run');
+    await memory.read(research, 'order-42/run', {
+      signal: new AbortController().signal,
+      timeLimit: Infinity,
+    });
     expect(replicas.asked).toEqual(['research']);
+  });
+});
+
+describe('a read of a replica', () => {
+  test('that is quick succeeds after an abort, so that the agent can clean up', async () => {
+    const limits = { signal: AbortSignal.abort(), timeLimit: Infinity };
+    await expect(memoryOf(0).memory.read(research, 'a/run', limits)).resolves.toBeInstanceOf(ReplicaState);
+  });
+
+  test("in a batch waits for at most half of the row's time limit", async () => {
+    const replicas = new NotingReplicas();
+    const read = jest.spyOn(replicas, 'read');
+    const limits = { signal: new AbortController().signal, timeLimit: 3000 };
+    await new Memory(withSharedReads(replicas)).read(research, 'a/run', limits);
+    expect(read.mock.calls).toStrictEqual([['research', { timeLimit: 1500 }]]);
   });
 });
 

@@ -24,10 +24,11 @@ export function withSharedReads(replicas: Replicas): Replicas {
     hasLeft: (member) => replicas.hasLeft(member),
     report: (member) => replicas.report(member),
     remember: (member, message) => replicas.remember(member, message).finally(() => reads.delete(member)),
-    read(member) {
+    read(member, wait) {
       const known = reads.get(member);
       if (known !== undefined) return known;
-      const read = replicas.read(member);
+      // One row's signal must not end the read of the others.
+      const read = replicas.read(member, { timeLimit: wait?.timeLimit });
       const forget = (): boolean => reads.delete(member);
       reads.set(member, read);
       read.then(() => setTimeout(forget, READ_AGE_MAXIMUM).unref(), forget);
