@@ -19,6 +19,7 @@ import { asAgentError } from './agent-error';
 import type { AnyAgent, Undo } from './define-agent';
 import { UNSAVED } from './knowledge/knowledge-draft';
 import { Learning } from './knowledge/learning';
+import type { ReadLimits } from './knowledge/memory';
 import { StepKnowledge } from './knowledge/step-knowledge';
 import { load, loadAll, store, storeResult } from '../storage/stored-values';
 import { INLINE_MAXIMUM_BYTES, isArtifactReference } from '../core/stored';
@@ -29,7 +30,6 @@ import {
   type AgentDependencies,
   type AttemptWork,
   actionKey,
-  limitToCall,
   observeAndRunAttempt,
 } from './attempt/run-attempt';
 import { type AttemptScope, toActivity } from './attempt/scope';
@@ -54,7 +54,8 @@ export function runStep(
 ): Promise<ActOutcome> {
   const { agents, tasks, artifacts, memory } = dependencies;
   const { ballot, undoes } = request;
-  const known = openKnowledge(scope, agent, envelope, request, dependencies);
+  const limits: ReadLimits = { signal: scope.signal };
+  const known = openKnowledge(scope, agent, envelope, request.learned, limits, dependencies);
   const learning = new Learning(known, isStep(envelope, request) ? undefined : READ_ONLY);
   const answers = isStep(envelope, request) ? (request.answers ?? []) : undefined;
   const delegation =
@@ -72,6 +73,7 @@ export function runStep(
     envelope,
     start: { ...request, learning, answers, delegation },
     async act(attempt) {
+      limits.attempt = attempt;
       const stored = attempt.context.artifacts;
       const input =
         undoes === undefined
@@ -114,11 +116,12 @@ function openKnowledge(
   scope: AttemptScope,
   agent: AnyAgent,
   envelope: Envelope,
-  { learned, perCall }: Pick<ActRequest, 'learned' | 'perCall'>,
+  learned: ActRequest['learned'],
+  limits: ReadLimits,
   { artifacts, memory }: AgentDependencies,
 ): StepKnowledge {
   const readTeam = async (): Promise<ReplicaState> =>
-    memory?.read(agent, envelope.root, limitToCall(scope, perCall)) ?? ReplicaState.create(UNSAVED);
+    memory?.read(agent, envelope.root, limits) ?? ReplicaState.create(UNSAVED);
   return new StepKnowledge({ scope, envelope, learned, artifacts, readTeam });
 }
 
@@ -173,12 +176,16 @@ export function runCompensation(
   request: CompensateRequest,
   dependencies: AgentDependencies,
 ): Promise<UndoOutcome> {
-  const learning = new Learning(openKnowledge(scope, agent, envelope, {}, dependencies), READ_ONLY);
+  const limits: ReadLimits = { signal: scope.signal };
+  const known = openKnowledge(scope, agent, envelope, undefined, limits, dependencies);
+  const learning = new Learning(known, READ_ONLY);
   const work: AttemptWork<void, UndoOutcome> = {
     agent,
     envelope,
     start: { ...request, learning },
-    async act({ context }) {
+    async act(attempt) {
+      limits.attempt = attempt;
+      const { context } = attempt;
       const input = await parseRecordedInput(agent, await loadInput(request, context.artifacts));
       await agent.compensate?.(await loadUndo(envelope, input, request, context.artifacts), context);
     },

@@ -126,15 +126,10 @@ export function observeAndRunAttempt<Output, Result>(
   const { agent, envelope, start } = work;
   return reuseBlockedResult(scope, agent.name, async () => {
     await confirmRetry(scope, start);
-    const limited = limitToCall(scope, start.perCall);
+    const limited = { ...scope, timeLimit: Math.min(scope.timeLimit, start.perCall?.time ?? Infinity) };
     const observed = { agent: agent.name, envelope, handedBack: start.handedBack };
     return observeAttempt(scope, observed, () => runAttempt(limited, work, dependencies));
   });
-}
-
-/** Returns `scope` with the time limit of one call, if the attempt has such a limit. */
-export function limitToCall(scope: AttemptScope, perCall: ActRequest['perCall']): AttemptScope {
-  return { ...scope, timeLimit: Math.min(scope.timeLimit, perCall?.time ?? Infinity) };
 }
 
 /** Makes the agent's context, and starts the heartbeats. Its stores and the returned ledger wait through an outage. */

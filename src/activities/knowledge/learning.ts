@@ -113,8 +113,13 @@ export class Learning {
   }
 
   private makePort(user: string | undefined): Port<'later'> {
-    const read: Port<'later'>['read'] = async (place, value) =>
-      value((await this.draftOf(user).read()).current.entries(place));
+    const read: Port<'later'>['read'] = (place, value) => {
+      const reading = this.draftOf(user).read();
+      const result = reading.then(({ current }) => value(current.entries(place)));
+      // The agent may await the result later. An unhandled rejection would end the worker.
+      result.catch(() => undefined);
+      return result;
+    };
     return {
       read,
       onInvalid: (error) => void this.rejections.add(error),

@@ -3,13 +3,12 @@
  */
 import { OPERATION_OVERHEAD_BYTES, REPLICA_MAXIMUM_BYTES } from '../../core/agent/agent-state';
 import { type Member, memberFor } from '../../core/agent/members';
-import type { Replicas } from '../../core/agent/replicas';
+import { READ_WAIT_MAXIMUM, type Replicas } from '../../core/agent/replicas';
 import { type Operation, ReplicaState } from '../../core/crdt/replica';
 import { CadreError } from '../../core/failures';
 import { jsonBytes } from '../../core/json';
 import { orAborted } from '../../core/or-aborted';
 import { LATE, within } from '../../util/waiting';
-import type { AttemptScope } from '../attempt/scope';
 import type { AnyAgent } from '../define-agent';
 import { UNSAVED, type View } from './knowledge-draft';
 import { type AgentKnowledge, Learning, NO_KNOWLEDGE } from './learning';
@@ -25,7 +24,11 @@ const SMALL_BYTES = REPLICA_MAXIMUM_BYTES / 2;
 const QUICK_READ = 500;
 
 /** The limits of the attempt that reads. */
-type ReadLimits = Pick<AttemptScope, 'signal' | 'timeLimit'>;
+export interface ReadLimits {
+  readonly signal: AbortSignal;
+  /** Absent until the attempt has begun. */
+  attempt?: { readonly timeLeft: number };
+}
 
 export class Memory {
   private readonly sizes = new Map<Member, { bytes: number; at: number }>();
@@ -33,11 +36,11 @@ export class Memory {
 
   constructor(private readonly replicas: Replicas) {}
 
-  /** Returns the replica that `agent` reads in the task `root`. Leaves the agent half of its time. */
-  async read(agent: AnyAgent, root: string, { signal, timeLimit }: ReadLimits): Promise<ReplicaState> {
+  /** Returns the replica that `agent` reads in the task `root`. Waits for at most half of the time left. */
+  async read(agent: AnyAgent, root: string, { signal, attempt }: ReadLimits): Promise<ReplicaState> {
     const over = new AbortController();
-    const wait = { timeLimit: timeLimit / 2, signal: over.signal };
-    const reading = this.replicas.read(memberFor(agent, root), wait);
+    const timeLimit = Math.min(READ_WAIT_MAXIMUM, (attempt?.timeLeft ?? Infinity) / 2);
+    const reading = this.replicas.read(memberFor(agent, root), { timeLimit, signal: over.signal });
     const quick = await within(reading, QUICK_READ);
     const { delta } = quick === LATE ? await orAborted(reading, signal).finally(() => over.abort()) : quick;
     const replica = ReplicaState.create(UNSAVED);

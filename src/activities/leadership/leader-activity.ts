@@ -193,8 +193,12 @@ function makeLeaderAgents(
   { root, waited, last, payer, openCharge, isLeading }: AgentCallOptions,
 ): LeaderAgents {
   const act = (agent: AnyAgent, input: unknown): Promise<unknown> => {
-    const limits = { signal: attempt.context.signal, timeLimit: scope.timeLimit };
-    const knowledge = memory?.openReadOnly(agent, root, limits, READ_ONLY);
+    const knowledge = memory?.openReadOnly(
+      agent,
+      root,
+      { signal: attempt.context.signal, attempt },
+      READ_ONLY,
+    );
     const paid = agent === payer ? attempt.calls : attempt.calls.paidBy(agent.name, openCharge(agent));
     const calls = observedCalls(paid, agent.name);
     const context = { ...attempt.context, calls, ...omitUndefined({ knowledge }) };

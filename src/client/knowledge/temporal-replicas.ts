@@ -20,7 +20,7 @@ import type { WriterReport } from '../../core/agent/pauses';
 import type { NewAgent } from '../../core/agent/agent-start';
 import type { AgentState } from '../../core/agent/agent-state';
 import { type Member, readMember } from '../../core/agent/members';
-import type { ReadWait, Replicas } from '../../core/agent/replicas';
+import { READ_WAIT_MAXIMUM, type ReadWait, type Replicas } from '../../core/agent/replicas';
 import type { ContextJson, KnowledgeJson } from '../../core/crdt/knowledge-json';
 import { CadreError, isCadreError } from '../../core/failures';
 import {
@@ -49,11 +49,8 @@ const SETTLING_INTERVAL = 25;
 /** Time in ms for which a new replica may search for another one, and the interval between two checks. */
 const JOINING_TIME_LIMIT = 2000;
 const JOINING_INTERVAL = 20;
-/**
- * A step must see what earlier tasks have saved. So its wait covers two workflow tasks of the replica: one that
- * a dead worker holds, and the next one.
- */
-const STEP_SETTLING = { interval: 100, timeLimit: 20_000 };
+/** Shortest pause in ms between two checks of a step that waits for its replica. */
+const STEP_INTERVAL = 100;
 
 /** Reads the replicas of one cadre, and sends them messages. */
 export class TemporalReplicas implements Replicas {
@@ -211,10 +208,8 @@ export class TemporalReplicas implements Replicas {
   /** Waits until `member` has processed the messages that were sent before this call, but not later ones. */
   private async projectAfterEarlierMessages(
     member: Member,
-    wait: ReadWait,
+    { timeLimit = READ_WAIT_MAXIMUM, signal }: ReadWait,
   ): Promise<AgentProjection | undefined> {
-    const { interval } = STEP_SETTLING;
-    const timeLimit = Math.min(STEP_SETTLING.timeLimit, wait.timeLimit ?? Infinity);
     const began = performance.now();
     let projection = await this.project(member);
     const lastTaskStart = projection?.lastTaskStart ?? 0;
@@ -222,8 +217,8 @@ export class TemporalReplicas implements Replicas {
       const waited = performance.now() - began;
       if (waited >= timeLimit) break;
       // The pauses grow, because each read of the history takes CPU from the worker that runs the replica.
-      const pause = Math.min(Math.max(interval, waited / 2), timeLimit - waited);
-      await delay(pause, undefined, { signal: wait.signal });
+      const pause = Math.min(Math.max(STEP_INTERVAL, waited / 2), timeLimit - waited);
+      await delay(pause, undefined, { signal });
       projection = await this.project(member);
     }
     return projection;

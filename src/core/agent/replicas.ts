@@ -2,9 +2,15 @@ import type { Remember } from './agent-messages';
 import type { AgentReport, KnowledgePart } from './agent-report';
 import type { Member } from './members';
 
+/**
+ * A step must see what earlier tasks have saved. So its wait, in ms, covers two workflow tasks of the replica: one
+ * that a dead worker holds, and the next one.
+ */
+export const READ_WAIT_MAXIMUM = 20_000;
+
 /** Limits a read's wait for the replica to process earlier messages. */
 export interface ReadWait {
-  /** Time in ms after which the read returns what the replica has. It can only shorten the wait. */
+  /** Time in ms after which the read returns what the replica has. Default: {@link READ_WAIT_MAXIMUM}. */
   readonly timeLimit?: number | undefined;
   /** Rejects a read that is waiting. */
   readonly signal?: AbortSignal | undefined;

@@ -1,4 +1,5 @@
 // Unit tests of an agent's knowledge during one attempt.
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Learning, NO_KNOWLEDGE } from '../../../src/activities/knowledge/learning';
 import { type Operation, ReplicaState } from '../../../src/core/crdt/replica';
 
@@ -267,4 +268,12 @@ describe('a removed entry', () => {
       await knowledge.set('facts').remove(`${index}${'x'.repeat(8000)}`);
     expect(() => knowledge.set('facts').add('y'.repeat(8000))).not.toThrow();
   });
+});
+
+test('a read that fails before the agent awaits it is no unhandled rejection', async () => {
+  const { knowledge } = startLearning({ read: () => Promise.reject(new Error('cancelled')) });
+  const known = knowledge.set('facts').has('x');
+  // Node reports an unhandled rejection before the next turn of its loop, and Jest then fails the test.
+  await nextTurn();
+  await expect(known).rejects.toThrow('cancelled');
 });

@@ -51,26 +51,31 @@ describe('the replica of a task', () => {
 
   test('is the one that an attempt reads', async () => {
     const { memory, replicas } = memoryOf(0);
-    await memory.read(research, 'order-42/run', {
-      signal: new AbortController().signal,
-      timeLimit: Infinity,
-    });
+    await memory.read(research, 'order-42/run', { signal: new AbortController().signal });
     expect(replicas.asked).toEqual(['research']);
   });
 });
 
 describe('a read of a replica', () => {
+  const { signal } = new AbortController();
+
   test('that is quick succeeds after an abort, so that the agent can clean up', async () => {
-    const limits = { signal: AbortSignal.abort(), timeLimit: Infinity };
-    await expect(memoryOf(0).memory.read(research, 'a/run', limits)).resolves.toBeInstanceOf(ReplicaState);
+    const reading = memoryOf(0).memory.read(research, 'a/run', { signal: AbortSignal.abort() });
+    await expect(reading).resolves.toBeInstanceOf(ReplicaState);
   });
 
-  test("in a batch waits for at most half of the row's time limit", async () => {
+  test('is shared by the rows of a batch, except by a row that cannot wait as long', async () => {
     const replicas = new NotingReplicas();
     const read = jest.spyOn(replicas, 'read');
-    const limits = { signal: new AbortController().signal, timeLimit: 3000 };
-    await new Memory(withSharedReads(replicas)).read(research, 'a/run', limits);
-    expect(read.mock.calls).toStrictEqual([['research', { timeLimit: 1500 }]]);
+    const memory = new Memory(withSharedReads(replicas));
+    const row = (timeLeft: number) => memory.read(research, 'a/run', { signal, attempt: { timeLeft } });
+    await Promise.all([row(120_000), row(60_000), row(3000), row(3000)]);
+    // A finished read needs no wait.
+    await row(100);
+    expect(read.mock.calls).toStrictEqual([
+      ['research', { timeLimit: 20_000 }],
+      ['research', { timeLimit: 1500 }],
+    ]);
   });
 });
 

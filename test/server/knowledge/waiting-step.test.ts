@@ -1,37 +1,45 @@
 // A real server, and steps whose replica never processes its messages.
+import { setTimeout as delay } from 'node:timers/promises';
 import { TemporalReplicas } from '../../../src/client/knowledge/temporal-replicas';
 import { AGENT_WORKFLOW, agentId } from '../../../src/core/names';
 import { agent } from '../../support/agents';
 import { until } from '../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 
-/** What each agent has done. */
-const done = { short: [] as string[], cancelled: [] as string[] };
-const reader = (name: keyof typeof done, policy: object) =>
-  agent(
-    name,
-    async (_input, { knowledge }) => {
-      done[name].push('began');
-      try {
-        await knowledge.set('facts').has('x');
-      } catch (error) {
-        done[name].push('rejected');
-        throw error;
-      }
-      done[name].push('continued');
-      return 'answered';
-    },
-    { policy },
-  );
+const START_TO_CLOSE = 30_000;
+/** Time in ms for which the agent `late` works before it reads. */
+const WORK = 2000;
+
+const reads = jest.spyOn(TemporalReplicas.prototype, 'read');
+/** What the agent `cancelled` has done. */
+const done: string[] = [];
 
 let cadre: ServerCadre;
 beforeAll(async () => {
-  cadre = await startServerCadre([reader('short', { startToClose: 15_000 }), reader('cancelled', {})]);
+  cadre = await startServerCadre([
+    agent(
+      'late',
+      async (_input, { knowledge, attempt }) => {
+        await delay(WORK);
+        return { attempt, knows: await knowledge.set('facts').has('x') };
+      },
+      { policy: { startToClose: START_TO_CLOSE } },
+    ),
+    agent('cancelled', async (_input, { knowledge }) => {
+      done.push('began');
+      try {
+        await knowledge.set('facts').has('x');
+        done.push('continued');
+      } finally {
+        done.push('ended');
+      }
+    }),
+  ]);
 });
 afterAll(() => cadre.close());
 
 /** Starts a step of `name`, whose replica is on a task queue without a worker. */
-async function start(name: keyof typeof done) {
+async function start(name: string) {
   const { cadre: team, temporal } = cadre.client;
   await temporal.workflow.start(AGENT_WORKFLOW, {
     workflowId: agentId(team, name),
@@ -42,21 +50,25 @@ async function start(name: keyof typeof done) {
   return cadre.client.startSaga({ name, steps: [{ id: 'one', agent: name, instruction: 'ask' }] });
 }
 
-test.concurrent('a step with a short time limit stops waiting, and completes in its first attempt', async () => {
-  const task = await start('short');
-  expect(await task.result()).toEqual({ one: 'answered' });
-  expect(done.short).toEqual(['began', 'continued']);
+function readOf(name: string) {
+  const index = reads.mock.calls.findIndex(([member]) => member === name);
+  return { wait: reads.mock.calls[index]?.[1], result: reads.mock.results[index]?.value };
+}
+
+test.concurrent('a step waits for half of the time that it has left, and completes in its first attempt', async () => {
+  const task = await start('late');
+  expect(await task.result()).toEqual({ one: { attempt: 1, knows: false } });
+  // A timer can fire a millisecond early.
+  expect(readOf('late').wait?.timeLimit).toBeLessThanOrEqual((START_TO_CLOSE - WORK) / 2 + 1);
 });
 
 test.concurrent('a step that is cancelled while it waits does not continue', async () => {
-  const reads = jest.spyOn(TemporalReplicas.prototype, 'read');
   const task = await start('cancelled');
-  await until(() => done.cancelled.length > 0);
+  await until(() => done.length > 0);
   await task.cancel();
   await expect(task.result()).rejects.toThrow(/cancel/i);
-  await until(() => done.cancelled.length > 1);
-  expect(done.cancelled).toEqual(['began', 'rejected']);
+  await until(() => done.includes('ended'));
+  expect(done).toEqual(['began', 'ended']);
   // The worker stops reading the replica's history, too.
-  const read = reads.mock.results[reads.mock.calls.findIndex(([member]) => member === 'cancelled')];
-  await expect(read?.value).rejects.toMatchObject({ name: 'AbortError' });
+  await expect(readOf('cancelled').result).rejects.toMatchObject({ name: 'AbortError' });
 });

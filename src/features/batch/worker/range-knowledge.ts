@@ -1,7 +1,7 @@
 /** The shared knowledge of agents in a batch. */
 import { randomUUID } from 'node:crypto';
 import type { Member } from '../../../core/agent/members';
-import type { Replicas } from '../../../core/agent/replicas';
+import { READ_WAIT_MAXIMUM, type Replicas } from '../../../core/agent/replicas';
 import { mergeOperations } from '../../../core/crdt/merge-operations';
 import { rememberRequest } from '../../../core/task/memory';
 import { type RememberDependencies, sendLearned } from '../../../activities/knowledge/remember';
@@ -18,20 +18,25 @@ const READ_AGE_MAXIMUM = 1000;
 
 /** Returns `replicas` with shared reads, because each read is a query of a workflow. */
 export function withSharedReads(replicas: Replicas): Replicas {
-  const reads = new Map<Member, ReturnType<Replicas['read']>>();
+  const reads = new Map<Member, { read: ReturnType<Replicas['read']>; waitsUntil: number }>();
   return {
     ensure: (member) => replicas.ensure(member),
     hasLeft: (member) => replicas.hasLeft(member),
     report: (member) => replicas.report(member),
     remember: (member, message) => replicas.remember(member, message).finally(() => reads.delete(member)),
-    read(member, wait) {
+    // One row's signal must not end the read of the others, so it is not passed on.
+    read(member, { timeLimit = READ_WAIT_MAXIMUM } = {}) {
+      const waitsUntil = performance.now() + timeLimit;
       const known = reads.get(member);
-      if (known !== undefined) return known;
-      // One row's signal must not end the read of the others.
-      const read = replicas.read(member, { timeLimit: wait?.timeLimit });
-      const forget = (): boolean => reads.delete(member);
-      reads.set(member, read);
-      read.then(() => setTimeout(forget, READ_AGE_MAXIMUM).unref(), forget);
+      if (known !== undefined && known.waitsUntil <= waitsUntil) return known.read;
+      const read = replicas.read(member, { timeLimit });
+      const shared = { read, waitsUntil };
+      const forget = (): boolean => reads.get(member) === shared && reads.delete(member);
+      reads.set(member, shared);
+      read.then(() => {
+        shared.waitsUntil = 0;
+        setTimeout(forget, READ_AGE_MAXIMUM).unref();
+      }, forget);
       return read;
     },
   };
