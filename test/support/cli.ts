@@ -44,7 +44,9 @@ export class CliProcess {
   /** Resolves when the process has written text that matches `pattern`, to either stream. */
   async says(pattern: RegExp): Promise<string> {
     const text = (): string => `${this.stdout}${this.stderr}`;
-    await until(() => pattern.test(text()) || this.child.exitCode !== null);
+    await until(() => pattern.test(text()) || this.child.exitCode !== null).catch((cause: unknown) => {
+      throw new Error(`It has not said ${pattern} in time:\n${text()}`, { cause });
+    });
     const found = pattern.exec(text())?.[0];
     if (found === undefined) throw new Error(`It ended without saying ${pattern}:\n${text()}`);
     return found;

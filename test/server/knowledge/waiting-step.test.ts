@@ -11,7 +11,7 @@ const START_TO_CLOSE = 30_000;
 const WORK = 2000;
 
 const reads = jest.spyOn(TemporalReplicas.prototype, 'read');
-/** What the agent `cancelled` has done. */
+/** The progress of the agent `cancelled`. */
 const done: string[] = [];
 
 let cadre: ServerCadre;
