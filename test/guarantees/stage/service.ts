@@ -2,7 +2,7 @@ import type { ParentTask } from '../../../src';
 import { until } from '../../support/cli';
 import type { TaskScope } from '../../../src/core/task-scope';
 
-/** Time limit of a cell in ms. It only ends cells that hang. */
+/** Time in ms for which a cell may make no progress. It only ends cells that hang. */
 export const PATIENCE = 90_000;
 
 /**
@@ -41,6 +41,12 @@ export class Service {
   /** Names of all requests, in order. */
   get log(): string[] {
     return this.requests.map(({ name }) => name);
+  }
+
+  /** Arrival time of the last request that did not repeat an earlier one, or -Infinity. */
+  get lastProgress(): number {
+    const { log } = this;
+    return this.times.filter((_, index) => log.indexOf(log[index] ?? '') === index).at(-1) ?? -Infinity;
   }
 
   /** The requests of the tool `count`, such as `b saw 2`, in order. */

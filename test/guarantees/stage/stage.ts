@@ -77,6 +77,12 @@ export class Stage {
       ended.abort(new Error(`The scenario did not end. Requests: ${service.log.join(', ')}`));
     const waves = stall === undefined ? host.crashes : this.wavesOf(stall, host);
     let timer: NodeJS.Timeout | undefined;
+    // A long scenario on a busy machine gets more time while it makes progress.
+    const giveUpIfStuck = (): void => {
+      const left = service.lastProgress + PATIENCE - performance.now();
+      if (left > 0) timer = setTimeout(giveUpIfStuck, left);
+      else giveUp();
+    };
     // The wait for other cells does not count, so a cell that hangs fails alone.
     const fault = async (): Promise<void> => {
       clearTimeout(timer);
@@ -88,7 +94,7 @@ export class Stage {
       const sandboxes = new Sandboxes(this.folder, cell, path === 'call');
       const context = { cell, path, client, service, sandboxes, start, fault, workers: this.backend.workers };
       await waves.use(() => {
-        timer = setTimeout(giveUp, PATIENCE);
+        timer = setTimeout(giveUpIfStuck, PATIENCE);
         return orAborted(scenario(context), signal);
       });
     } finally {
