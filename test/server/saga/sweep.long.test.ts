@@ -29,7 +29,8 @@ const AGENTS = [
       }
     },
     {
-      policy: { startToClose: 1000, heartbeatTimeout: 500 },
+      // A resume waits for startToClose, so that is short. A held step stays open through its many attempts.
+      policy: { startToClose: 1000, heartbeatTimeout: 500, retry: { maximumAttempts: 1000 } },
       compensate: (_undo, { idempotencyKey, step }) =>
         void world.push(`undo ${idempotencyKey.split('/')[0]} ${step}`),
     },
@@ -144,14 +145,17 @@ test('ten concurrent sweeps resume each interrupted saga once, ignore all others
 
 test('an interrupted resume is found automatically', async () => {
   const links = clientOf('links');
-  const stop = await startWorker(links);
+  const stopFirst = await startWorker(links);
   await cutOff('link', links);
+  // With a worker, the resume could end before it is terminated.
+  await stopFirst();
   await links.resumeSaga('link');
   await links.temporal.workflow.getHandle('link.resume').terminate();
   await listed(2, links);
   const report = await links.sweepSagas();
   expect(of(report, 'link')).toMatchObject({ kind: 'resumedBefore', as: 'link.resume' });
   expect(of(report, 'link.resume')).toMatchObject({ kind: 'resumed', as: 'link.resume.resume' });
+  const stop = await startWorker(links);
   await links
     .task('link.resume.resume')
     .result()
@@ -212,7 +216,8 @@ test('a run that a reset ended is ignored, because the next run continues it', a
   });
   await listed(1, resets);
   expect(of(await resets.sweepSagas(), 'reset')).toMatchObject({ runId, kind: 'nothingToResume' });
-  await until(() => world.filter((line) => line === 'do reset b').length === 2);
+  await until(async () => (await resets.task('reset').describe()).state.steps['b']?.kind === 'scheduled');
+  await until(() => world.filter((line) => line === 'do reset b').length >= 2);
   await resets.temporal.workflow.getHandle('reset').terminate();
   await listed(2, resets);
   const { executions } = await resets.sweepSagas();
