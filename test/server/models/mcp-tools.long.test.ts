@@ -61,7 +61,8 @@ module.exports = defineConfig({
           tools: { read_file: { effect: 'read' } },
         },
       },
-      policy: { heartbeatTimeout: '1s', retry: { initialInterval: '10ms', backoffCoefficient: 1, maximumAttempts: 20 } },
+      // The tests count the calls, so only a kill may end an attempt.
+      policy: { heartbeatTimeout: '5s', retry: { initialInterval: '10ms', backoffCoefficient: 1, maximumAttempts: 20 } },
     }),
   ],
 });

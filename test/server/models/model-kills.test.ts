@@ -16,7 +16,7 @@ import { logOf } from '../../support/team-processes';
 /** Number of calls in the conversation of `taker`. A worker is killed at each. */
 const CALLS = rounds(2, 10);
 /** In ms. A missed heartbeat repeats a call, but each kill costs this long. */
-const HEARTBEAT_TIMEOUT = rounds(5000, 1000);
+const HEARTBEAT_TIMEOUT = 5000;
 
 let model: ScriptedModel;
 let cli: CliStage;

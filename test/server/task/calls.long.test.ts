@@ -72,7 +72,8 @@ module.exports = defineConfig({
       description: 'asks a provider',
       input: anything,
       output: anything,
-      policy: { heartbeatTimeout: '500ms', retry: { initialInterval: '10ms', backoffCoefficient: 1, maximumAttempts: 50 } },
+      // The tests count the attempts, so only a kill may end one.
+      policy: { heartbeatTimeout: '5s', retry: { initialInterval: '10ms', backoffCoefficient: 1, maximumAttempts: 50 } },
       async act({ dies }, { calls, step }) {
         const answers = [];
         for (let index = 0; index < ${CALLS}; index += 1) {
