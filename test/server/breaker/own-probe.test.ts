@@ -1,5 +1,6 @@
 // A real server, and a worker whose reports do not reach the shared breaker for a while.
 import { TemporalBreakers } from '../../../src/client/breakers';
+import { isCadreError } from '../../../src/core/failures';
 import { agent } from '../../support/agents';
 import { waitForAnswers } from '../../support/breaker-answers';
 import { until } from '../../support/cli';
@@ -21,7 +22,11 @@ afterAll(() => cadre.close());
 const start = () =>
   cadre.client.startSaga({ name: 'ask', steps: [{ id: 'one', agent: 'caller', instruction: 'ask' }] });
 /** Undefined if the breaker does not answer in time, as on a busy machine. */
-const status = () => cadre.client.breaker('provider').catch(() => undefined);
+const status = () =>
+  cadre.client.breaker('provider').catch((error: unknown) => {
+    if (isCadreError(error) && error.type === 'NoWorker') return undefined;
+    throw error;
+  });
 
 test("a worker's own probe lets its step continue, and only a later probe closes the shared breaker", async () => {
   const first = await start();
