@@ -161,25 +161,21 @@ longTest('a second Ctrl-C ends a worker at once with 130', async () => {
   expect((await worker.ended).code).toBe(130);
 });
 
-longTest(
-  'a run continues after the end of the run whose worker it used',
-  async () => {
-    const cadre = 'together';
-    const plan = (id: string): string =>
-      team.plan(id, step(`${id}-gate`, 'gate'), step(id, 'echo', { needs: [`${id}-gate`] }));
-    const start = (id: string): CliProcess =>
-      cli.start(['run', 'a goal', '--plan', plan(id), '--cadre', cadre, '--id', id]);
-    const first = start('first');
-    await until(() => team.has('began', 'first-gate'));
-    const second = start('second');
-    await until(() => team.has('began', 'second-gate'));
-    team.open('first-gate');
-    expect((await first.ended).code).toBe(0);
-    team.open('second-gate');
-    expect((await second.ended).code).toBe(0);
-  },
-  60_000,
-);
+longTest('a run continues after the end of the run whose worker it used', async () => {
+  const cadre = 'together';
+  const plan = (id: string): string =>
+    team.plan(id, step(`${id}-gate`, 'gate'), step(id, 'echo', { needs: [`${id}-gate`] }));
+  const start = (id: string): CliProcess =>
+    cli.start(['run', 'a goal', '--plan', plan(id), '--cadre', cadre, '--id', id]);
+  const first = start('first');
+  await until(() => team.has('began', 'first-gate'));
+  const second = start('second');
+  await until(() => team.has('began', 'second-gate'));
+  team.open('first-gate');
+  expect((await first.ended).code).toBe(0);
+  team.open('second-gate');
+  expect((await second.ended).code).toBe(0);
+});
 
 longTest('a closed pipe ends the command without a stack trace', async () => {
   const plan = team.plan(

@@ -175,77 +175,65 @@ describe('of a busy team', () => {
     ]);
   });
 
-  longTest(
-    'tasks that wait for a leader are counted',
-    async () => {
-      await cli.worker('--role', 'workflows', '--role', 'agents');
-      await client.start({ goal: 'later', plan: { steps: [step('later', 'far')] } }, { id: 'later' });
-      // The server counts waiting work some seconds late. This request is cheaper than a whole status.
-      await until(async () => {
-        const { backlog = 0 } = await describeQueue(client.temporal, leaderQueue('cadre'), 'activity');
-        return backlog > 0;
-      });
-      let stdout = '';
-      await until(async () => {
-        ({ stdout } = await status());
-        return stdout.includes('waits for a leader');
-      });
-      expect(stdout).toMatch(/^✓ workers {3}1 worker; 1 piece of work waits for a leader$/m);
-      expect(stdout).toMatch(/^! leader {4}no leader and no candidates/m);
-    },
-    40_000,
-  );
+  longTest('tasks that wait for a leader are counted', async () => {
+    await cli.worker('--role', 'workflows', '--role', 'agents');
+    await client.start({ goal: 'later', plan: { steps: [step('later', 'far')] } }, { id: 'later' });
+    // The server counts waiting work some seconds late. This request is cheaper than a whole status.
+    await until(async () => {
+      const { backlog = 0 } = await describeQueue(client.temporal, leaderQueue('cadre'), 'activity');
+      return backlog > 0;
+    });
+    let stdout = '';
+    await until(async () => {
+      ({ stdout } = await status());
+      return stdout.includes('waits for a leader');
+    });
+    expect(stdout).toMatch(/^✓ workers {3}1 worker; 1 piece of work waits for a leader$/m);
+    expect(stdout).toMatch(/^! leader {4}no leader and no candidates/m);
+  });
 
-  longTest(
-    'a watch prints each change once',
-    async () => {
-      await cli.worker();
-      cli.folder.write('up', '');
-      await client.task('gated').result();
-      await client.operateBreaker('depot', 'release');
-      await watching.says(/open +gated has ended/);
-      await watching.says(/person +breaker depot no longer waits for a person/);
-      const lines = watching.stdout.split('\n').filter((line) => /^\d\d:\d\d:\d\d\.\d{3} {2}/.test(line));
-      const told = lines.map((line) => line.slice(14));
-      expect(told).toEqual(
-        expect.arrayContaining([
-          expect.stringMatching(new RegExp(`^leader +${worker.pid}@\\S+ leads in term \\d+$`)),
-          expect.stringMatching(/^open +gated +running, 1 of 2 steps +a goal$/),
-          expect.stringMatching(/^open +gated has ended$/),
-          expect.stringMatching(/^breakers +depot +isolated since /),
-          expect.stringMatching(/^breakers +depot closed$/),
-          expect.stringMatching(/^person +payment +pay asks for approval/),
-        ]),
-      );
-      expect(told.filter((line) => /gated +running, 1 of 2/.test(line))).toHaveLength(1);
-      const values = jsonLines<CadreStatus>(watchingJson.stdout);
-      expect(values.map(({ open }) => read(open).tasks)).toEqual(expect.arrayContaining([0, 1]));
-    },
-    30_000,
-  );
+  longTest('a watch prints each change once', async () => {
+    await cli.worker();
+    cli.folder.write('up', '');
+    await client.task('gated').result();
+    await client.operateBreaker('depot', 'release');
+    await watching.says(/open +gated has ended/);
+    await watching.says(/person +breaker depot no longer waits for a person/);
+    const lines = watching.stdout.split('\n').filter((line) => /^\d\d:\d\d:\d\d\.\d{3} {2}/.test(line));
+    const told = lines.map((line) => line.slice(14));
+    expect(told).toEqual(
+      expect.arrayContaining([
+        expect.stringMatching(new RegExp(`^leader +${worker.pid}@\\S+ leads in term \\d+$`)),
+        expect.stringMatching(/^open +gated +running, 1 of 2 steps +a goal$/),
+        expect.stringMatching(/^open +gated has ended$/),
+        expect.stringMatching(/^breakers +depot +isolated since /),
+        expect.stringMatching(/^breakers +depot closed$/),
+        expect.stringMatching(/^person +payment +pay asks for approval/),
+      ]),
+    );
+    expect(told.filter((line) => /gated +running, 1 of 2/.test(line))).toHaveLength(1);
+    const values = jsonLines<CadreStatus>(watchingJson.stdout);
+    expect(values.map(({ open }) => read(open).tasks)).toEqual(expect.arrayContaining([0, 1]));
+  });
 });
 
-longTest(
-  'a watch reports what it cannot read, and does not repeat lines when it can again',
-  async () => {
-    const proxy = await TcpProxy.listen(cli.server.address);
-    try {
-      const watched = cli.follow(['status', '--watch', '--address', proxy.address]);
-      await watched.says(/→ npx --no-install cadre answer payment/);
-      proxy.set('blackhole');
-      await watched.says(/person +could not be read: no answer within 3 s/);
-      const before = watched.stdout.length;
-      proxy.set('pass');
-      await watched.says(/person +2 to decide/);
-      watched.kill('SIGINT');
-      const { stdout } = await watched.ended;
-      expect(stdout.slice(before)).not.toMatch(/cadre answer payment|no longer waits for a person/);
-    } finally {
-      await proxy.close();
-    }
-  },
-  30_000,
-);
+longTest('a watch reports what it cannot read, and does not repeat lines when it can again', async () => {
+  const proxy = await TcpProxy.listen(cli.server.address);
+  try {
+    const watched = cli.follow(['status', '--watch', '--address', proxy.address]);
+    await watched.says(/→ npx --no-install cadre answer payment/);
+    proxy.set('blackhole');
+    await watched.says(/person +could not be read: no answer within 3 s/);
+    const before = watched.stdout.length;
+    proxy.set('pass');
+    await watched.says(/person +2 to decide/);
+    watched.kill('SIGINT');
+    const { stdout } = await watched.ended;
+    expect(stdout.slice(before)).not.toMatch(/cadre answer payment|no longer waits for a person/);
+  } finally {
+    await proxy.close();
+  }
+});
 
 test('if nothing can be read, each line gives the reason, and the exit code is 1', async () => {
   const { code, stdout } = await status('--namespace', 'nowhere');

@@ -10,7 +10,7 @@ let team: TestCadre;
 beforeAll(async () => {
   team = await TestCadre.create({ agents: [assistant] });
   model.becomes(answer);
-}, 60_000);
+});
 afterAll(() => team.close());
 
 /** Sends the message in a new thread, and returns the answer. */

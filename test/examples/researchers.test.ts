@@ -26,7 +26,7 @@ beforeAll(async () => {
   process.env['LIBRARY_URL'] = `http://127.0.0.1:${(library.address() as AddressInfo).port}`;
   team = await TestCadre.create({ agents: config.agents ?? [], tasks: [survey] });
   model.becomes(answer);
-}, 60_000);
+});
 afterAll(async () => {
   await team.close();
   library.close().closeAllConnections();

@@ -55,7 +55,7 @@ beforeAll(async () => {
   server = await startDevServer();
   packing = new InstalledProject();
   ({ tarball } = await packRepository(packing));
-}, MINUTES);
+});
 
 afterAll(async () => {
   packing.remove();

@@ -28,21 +28,17 @@ test.each(['default', 'plan', 'writer'])('an activity named %s is rejected', (na
   );
 });
 
-longTest(
-  'the bundle that `cadre build` made is used until one of its files changes',
-  async () => {
-    const folder = new TemporaryFolder();
-    const path = folder.write('workflows.js', 'exports.greet = async () => "first text";');
-    const file = await buildOwnWorkflowBundle(path);
-    try {
-      writeFileSync(file, 'the kept bundle');
-      await expect(ownWorkflowBundle(path)).resolves.toBe('the kept bundle');
-      folder.write('workflows.js', 'exports.greet = async () => "second text";');
-      await expect(ownWorkflowBundle(path)).resolves.toContain('second text');
-    } finally {
-      for (const one of [file, `${file}on`]) rmSync(one);
-      folder.remove();
-    }
-  },
-  60_000,
-);
+longTest('the bundle that `cadre build` made is used until one of its files changes', async () => {
+  const folder = new TemporaryFolder();
+  const path = folder.write('workflows.js', 'exports.greet = async () => "first text";');
+  const file = await buildOwnWorkflowBundle(path);
+  try {
+    writeFileSync(file, 'the kept bundle');
+    await expect(ownWorkflowBundle(path)).resolves.toBe('the kept bundle');
+    folder.write('workflows.js', 'exports.greet = async () => "second text";');
+    await expect(ownWorkflowBundle(path)).resolves.toContain('second text');
+  } finally {
+    for (const one of [file, `${file}on`]) rmSync(one);
+    folder.remove();
+  }
+});

@@ -118,7 +118,6 @@ longTest(
       await cadre.close();
     }
   },
-  60_000,
 );
 
 describe('on a real server with any behaviour of its leaders, a task', () => {

@@ -193,55 +193,43 @@ async function leave(pool: Running, voters = 1): Promise<{ readonly ended: Promi
   return { ended };
 }
 
-longTest(
-  'a ballot that is handed back after the vote leaves the decision unchanged',
-  async () => {
-    await runWorkflows();
-    const pool = await runLeaving();
-    const task = await start(vote(['yes', 'yes', 'leaving']));
-    const { ended } = await leave(pool);
-    answer.open();
-    await until(has(task, 'voteDecided'));
-    stopped.open();
-    await ended;
-    expect(await statusOf(task)).toBe('COMPLETED');
-    expect((await expectSameState(task)).steps['a']).toMatchObject({ kind: 'completed' });
-  },
-  40_000,
-);
+longTest('a ballot that is handed back after the vote leaves the decision unchanged', async () => {
+  await runWorkflows();
+  const pool = await runLeaving();
+  const task = await start(vote(['yes', 'yes', 'leaving']));
+  const { ended } = await leave(pool);
+  answer.open();
+  await until(has(task, 'voteDecided'));
+  stopped.open();
+  await ended;
+  expect(await statusOf(task)).toBe('COMPLETED');
+  expect((await expectSameState(task)).steps['a']).toMatchObject({ kind: 'completed' });
+});
 
-longTest(
-  'a ballot that is handed back after the time limit is not repeated',
-  async () => {
-    await runWorkflows();
-    const pool = await runLeaving();
-    const task = await start(vote(['echo', 'leaving'], { timeLimit: 1500 }));
-    const { ended } = await leave(pool);
-    await until(has(task, 'voteTimedOut'));
-    stopped.open();
-    await ended;
-    expect(await statusOf(task)).toBe('COMPLETED');
-    expect((await expectSameState(task)).steps['a']).toMatchObject({ kind: 'completed' });
-  },
-  40_000,
-);
+longTest('a ballot that is handed back after the time limit is not repeated', async () => {
+  await runWorkflows();
+  const pool = await runLeaving();
+  const task = await start(vote(['echo', 'leaving'], { timeLimit: 1500 }));
+  const { ended } = await leave(pool);
+  await until(has(task, 'voteTimedOut'));
+  stopped.open();
+  await ended;
+  expect(await statusOf(task)).toBe('COMPLETED');
+  expect((await expectSameState(task)).steps['a']).toMatchObject({ kind: 'completed' });
+});
 
-longTest(
-  'a ballot that is handed back as the task is cancelled is not withdrawn',
-  async () => {
-    await runWorkflows();
-    const pool = await runLeaving();
-    const task = await start(vote(['leaving', 'leaving']));
-    const { ended } = await leave(pool, 2);
-    await task.cancel();
-    await until(has(task, 'cancelRequested'));
-    stopped.open();
-    await ended;
-    expect(await statusOf(task)).toBe('CANCELLED');
-    await expectSameState(task);
-  },
-  40_000,
-);
+longTest('a ballot that is handed back as the task is cancelled is not withdrawn', async () => {
+  await runWorkflows();
+  const pool = await runLeaving();
+  const task = await start(vote(['leaving', 'leaving']));
+  const { ended } = await leave(pool, 2);
+  await task.cancel();
+  await until(has(task, 'cancelRequested'));
+  stopped.open();
+  await ended;
+  expect(await statusOf(task)).toBe('CANCELLED');
+  await expectSameState(task);
+});
 
 test('a ballot that is handed back while the vote is open is cast by another worker', async () => {
   await runWorkflows();
@@ -277,7 +265,6 @@ longTest.each([
     expect((await expectSameState(task)).steps['a']).toMatchObject({ output: { value: { by } } });
     expect((await typesOf(task)).includes('voteTimedOut')).toBe(when === 'after');
   },
-  40_000,
 );
 
 test('a step that needs a vote starts when that is decided, even if a voter still runs', async () => {
@@ -291,17 +278,13 @@ test('a step that needs a vote starts when that is decided, even if a voter stil
   await expectSameState(task);
 });
 
-longTest(
-  'a vote that cannot be decided stops the other steps at once',
-  async () => {
-    await runWorkflows();
-    const task = await start(vote(['deaf', 'deaf'], { timeLimit: 500 }), step('b', 'patient'));
-    await until(has(task, 'arbitrationFailed'));
-    await until(has(task, 'stepCancelled'), PATIENCE);
-    expect(await typesOf(task)).not.toContain('ballotWithdrawn');
-  },
-  40_000,
-);
+longTest('a vote that cannot be decided stops the other steps at once', async () => {
+  await runWorkflows();
+  const task = await start(vote(['deaf', 'deaf'], { timeLimit: 500 }), step('b', 'patient'));
+  await until(has(task, 'arbitrationFailed'));
+  await until(has(task, 'stepCancelled'), PATIENCE);
+  expect(await typesOf(task)).not.toContain('ballotWithdrawn');
+});
 
 test('a task that is cancelled before its workflow starts has no steps', async () => {
   const task = await start(vote(['yes', 'yes']));

@@ -262,31 +262,23 @@ describe('after some tasks', () => {
   });
 });
 
-longTest(
-  'reading works without a worker, and an agent leaves when one runs',
-  async () => {
-    await client.start(
-      { goal: 'last', plan: { steps: [step('b', 'judge', { input: { verdict: 'free' } })] } },
-      { id: 'last' },
-    );
-    await client.task('last').result();
-    await until(async () => (await client.agents()).length === 1);
-    worker.kill('SIGKILL');
-    await worker.ended;
-    const [list, left, decisions] = await Promise.all([
-      run('agents', '--json'),
-      run('agent', 'judge', 'leave'),
-      run('agent', 'judge', 'decisions', '--json'),
-    ]);
-    expect([list.code, left.code, decisions.code]).toEqual([0, 0, 0]);
-    expect(jsonLines(list.stdout)).toMatchObject([{ agents: [{ agent: 'judge' }] }]);
-    sane(left);
-    expect(left.stdout).toMatch(/judge is still sending its knowledge, .* needs a worker/);
-    expect(jsonLines<DatedDecision>(decisions.stdout).map(({ task }) => task)).toEqual([
-      'one',
-      'two',
-      'last',
-    ]);
-  },
-  60_000,
-);
+longTest('reading works without a worker, and an agent leaves when one runs', async () => {
+  await client.start(
+    { goal: 'last', plan: { steps: [step('b', 'judge', { input: { verdict: 'free' } })] } },
+    { id: 'last' },
+  );
+  await client.task('last').result();
+  await until(async () => (await client.agents()).length === 1);
+  worker.kill('SIGKILL');
+  await worker.ended;
+  const [list, left, decisions] = await Promise.all([
+    run('agents', '--json'),
+    run('agent', 'judge', 'leave'),
+    run('agent', 'judge', 'decisions', '--json'),
+  ]);
+  expect([list.code, left.code, decisions.code]).toEqual([0, 0, 0]);
+  expect(jsonLines(list.stdout)).toMatchObject([{ agents: [{ agent: 'judge' }] }]);
+  sane(left);
+  expect(left.stdout).toMatch(/judge is still sending its knowledge, .* needs a worker/);
+  expect(jsonLines<DatedDecision>(decisions.stdout).map(({ task }) => task)).toEqual(['one', 'two', 'last']);
+});

@@ -116,27 +116,23 @@ describe('before any call has failed', () => {
     expect(unknown.stdout).toMatch(/Known breakers: none\n/);
   });
 
-  longTest(
-    'without a worker, a command exits with 1 and gives the reason',
-    async () => {
-      const tripping = run('breaker', 'model', 'trip', '--cadre', 'idle');
-      let list: Ended | undefined;
-      // Wait until the server lists the breaker.
-      await until(async () => {
-        list = await run('breakers', '--cadre', 'idle', '--json');
-        return list.code !== 0;
-      });
-      const ended = await tripping;
-      sane(ended);
-      expect(ended.code).toBe(1);
-      expect(ended.stdout).toMatch(
-        /No worker that runs workflows answers for the breaker "model".*\n.*cadre worker/,
-      );
-      expect(list?.code).toBe(1);
-      expect(jsonLines(list?.stdout ?? '')).toMatchObject([{ error: { type: 'NoWorker' } }]);
-    },
-    30_000,
-  );
+  longTest('without a worker, a command exits with 1 and gives the reason', async () => {
+    const tripping = run('breaker', 'model', 'trip', '--cadre', 'idle');
+    let list: Ended | undefined;
+    // Wait until the server lists the breaker.
+    await until(async () => {
+      list = await run('breakers', '--cadre', 'idle', '--json');
+      return list.code !== 0;
+    });
+    const ended = await tripping;
+    sane(ended);
+    expect(ended.code).toBe(1);
+    expect(ended.stdout).toMatch(
+      /No worker that runs workflows answers for the breaker "model".*\n.*cadre worker/,
+    );
+    expect(list?.code).toBe(1);
+    expect(jsonLines(list?.stdout ?? '')).toMatchObject([{ error: { type: 'NoWorker' } }]);
+  });
 });
 
 describe('while the agents fail', () => {
@@ -259,27 +255,23 @@ describe('while the agents fail', () => {
 });
 
 describe('while the agents work', () => {
-  longTest(
-    'trip blocks calls for a cooldown, and a probe closes the breaker',
-    async () => {
-      const ended = await run('breaker', 'model', 'trip', '--note', 'a drill');
-      sane(ended);
-      expect(ended.code).toBe(0);
-      expect(ended.stdout).toMatch(
-        /✓ model is open: no calls until \d\d:\d\d:\d\d UTC, in \d.* m?s; then 1 probe finds out\n/,
-      );
-      expect(await client.breaker('model')).toMatchObject({ kind: 'open', why: 'by hand: a drill' });
-      await watchTells('open');
-      const id = await taskThatWaits('tripped');
-      const shown = await run('show', id);
-      expect(shown.stdout).toMatch(
-        /writer +writer +waits \d.* for the breaker model: it is (open|being probed)/,
-      );
-      await client.task(id).result();
-      await watchTells('closed');
-    },
-    60_000,
-  );
+  longTest('trip blocks calls for a cooldown, and a probe closes the breaker', async () => {
+    const ended = await run('breaker', 'model', 'trip', '--note', 'a drill');
+    sane(ended);
+    expect(ended.code).toBe(0);
+    expect(ended.stdout).toMatch(
+      /✓ model is open: no calls until \d\d:\d\d:\d\d UTC, in \d.* m?s; then 1 probe finds out\n/,
+    );
+    expect(await client.breaker('model')).toMatchObject({ kind: 'open', why: 'by hand: a drill' });
+    await watchTells('open');
+    const id = await taskThatWaits('tripped');
+    const shown = await run('show', id);
+    expect(shown.stdout).toMatch(
+      /writer +writer +waits \d.* for the breaker model: it is (open|being probed)/,
+    );
+    await client.task(id).result();
+    await watchTells('closed');
+  });
 
   test('reset closes the breaker at once, and the next call is admitted', async () => {
     expect((await run('breaker', 'model', 'trip')).code).toBe(0);
@@ -315,29 +307,25 @@ describe('while the agents work', () => {
 });
 
 describe('a watch', () => {
-  longTest(
-    'reports every change once, in order',
-    async () => {
-      await watching.says(/it's spare {2}open: by hand; next probe at/);
-      const lines = watching.stdout.split('\n').filter((line) => TOLD.test(line));
-      const words = lines.map((line) => TOLD.exec(line)?.[1]);
-      expect(lines.find((line) => line.includes('open'))).toMatch(
-        /^\d\d:\d\d:\d\d\.\d{3} {2}model {2}open: 100 %, .* calls failed, last: 529 overloaded.*; next probe at \d\d:\d\d:\d\d UTC$/,
-      );
-      // The breaker may have been tripped again while it was open.
-      const changes = words.filter((word, index) => word !== words[index - 1]);
-      const byHand = changes.indexOf('isolated');
-      expect(changes.slice(byHand, byHand + 4)).toEqual(['isolated', 'closed', 'open', 'closed']);
-      expect(new Set(lines).size).toBe(lines.length);
-      expect(lines).toEqual([...lines].sort());
-      const kinds = jsonLines<{ breakers: BreakerStatus[] }>(watchingJson.stdout).map(
-        ({ breakers }) => breakers.find(({ key }) => key === 'model')?.kind,
-      );
-      expect(kinds[0]).toBeUndefined();
-      expect(kinds).toEqual(expect.arrayContaining(['open', 'isolated', 'closed']));
-    },
-    30_000,
-  );
+  longTest('reports every change once, in order', async () => {
+    await watching.says(/it's spare {2}open: by hand; next probe at/);
+    const lines = watching.stdout.split('\n').filter((line) => TOLD.test(line));
+    const words = lines.map((line) => TOLD.exec(line)?.[1]);
+    expect(lines.find((line) => line.includes('open'))).toMatch(
+      /^\d\d:\d\d:\d\d\.\d{3} {2}model {2}open: 100 %, .* calls failed, last: 529 overloaded.*; next probe at \d\d:\d\d:\d\d UTC$/,
+    );
+    // The breaker may have been tripped again while it was open.
+    const changes = words.filter((word, index) => word !== words[index - 1]);
+    const byHand = changes.indexOf('isolated');
+    expect(changes.slice(byHand, byHand + 4)).toEqual(['isolated', 'closed', 'open', 'closed']);
+    expect(new Set(lines).size).toBe(lines.length);
+    expect(lines).toEqual([...lines].sort());
+    const kinds = jsonLines<{ breakers: BreakerStatus[] }>(watchingJson.stdout).map(
+      ({ breakers }) => breakers.find(({ key }) => key === 'model')?.kind,
+    );
+    expect(kinds[0]).toBeUndefined();
+    expect(kinds).toEqual(expect.arrayContaining(['open', 'isolated', 'closed']));
+  });
 
   test('in the SDK yields the current state and each change, and ends on request', async () => {
     const controller = new AbortController();
@@ -352,22 +340,18 @@ describe('a watch', () => {
     await client.operateBreaker('model', 'release');
   });
 
-  longTest(
-    'continues after a restart of the server, until Ctrl-C',
-    async () => {
-      cli.server.kill();
-      await watching.says(/the server does not answer; trying again/);
-      await cli.startServerAgain();
-      const before = watching.stdout.length;
-      await until(async () => (await run('breaker', 'model', 'isolate', '--note', 'at last')).code === 0);
-      await until(() => watching.stdout.slice(before).includes('model  isolated: by hand: at last'));
-      for (const one of [watching, watchingJson]) one.kill('SIGINT');
-      const [lines, values] = await Promise.all([watching.ended, watchingJson.ended]);
-      expect([lines.code, values.code]).toEqual([0, 0]);
-      sane(lines);
-    },
-    60_000,
-  );
+  longTest('continues after a restart of the server, until Ctrl-C', async () => {
+    cli.server.kill();
+    await watching.says(/the server does not answer; trying again/);
+    await cli.startServerAgain();
+    const before = watching.stdout.length;
+    await until(async () => (await run('breaker', 'model', 'isolate', '--note', 'at last')).code === 0);
+    await until(() => watching.stdout.slice(before).includes('model  isolated: by hand: at last'));
+    for (const one of [watching, watchingJson]) one.kill('SIGINT');
+    const [lines, values] = await Promise.all([watching.ended, watchingJson.ended]);
+    expect([lines.code, values.code]).toEqual([0, 0]);
+    sane(lines);
+  });
 });
 
 /** Line in which the watch reports the state of the breaker `model`. */

@@ -126,31 +126,27 @@ test('a task that reaches its budget shows how to continue, and continues with a
   expect(again.stdout).toContain('this task is completed');
 });
 
-longTest(
-  'a task that was undone at its budget shows how to run it again with a higher one',
-  async () => {
-    cli.folder.write(
-      'undoing.config.js',
-      `const { defineAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+longTest('a task that was undone at its budget shows how to run it again with a higher one', async () => {
+  cli.folder.write(
+    'undoing.config.js',
+    `const { defineAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const any = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const booker = defineAgent({ name: 'booker', description: 'books', input: any, output: any, act: () => 'booked', compensate() {} });
 module.exports = defineConfig({ cadre: 'undoing', embedded: false, agents: [booker] });`,
-    );
-    const steps = [step('room', 'booker'), step('train', 'booker', { needs: ['room'] })];
-    const plan = cli.folder.write('trip.json', JSON.stringify({ steps }));
-    const common = ['--config', 'undoing.config.js'];
-    const budget = ['--budget', 'steps=1'];
-    const ended = await cli.run(['run', 'a trip', '--plan', plan, '--id', 'trip', ...budget, ...common]);
-    expect(ended.stdout).toMatch(/room +undone/);
-    const [, command = ''] = /`cadre (fork trip --budget steps=\d+)`/.exec(ended.stdout) ?? [];
-    const shown = await cli.run(['show', 'trip', ...common]);
-    expect(shown.stdout).toContain(`\`cadre ${command}\``);
-    const forked = await cli.run([...command.split(' '), ...common]);
-    sane(forked);
-    expect([forked.code, forked.stdout]).toEqual([0, expect.stringContaining('✓ trip.fork-1 is completed')]);
-  },
-  60_000,
-);
+  );
+  const steps = [step('room', 'booker'), step('train', 'booker', { needs: ['room'] })];
+  const plan = cli.folder.write('trip.json', JSON.stringify({ steps }));
+  const common = ['--config', 'undoing.config.js'];
+  const budget = ['--budget', 'steps=1'];
+  const ended = await cli.run(['run', 'a trip', '--plan', plan, '--id', 'trip', ...budget, ...common]);
+  expect(ended.stdout).toMatch(/room +undone/);
+  const [, command = ''] = /`cadre (fork trip --budget steps=\d+)`/.exec(ended.stdout) ?? [];
+  const shown = await cli.run(['show', 'trip', ...common]);
+  expect(shown.stdout).toContain(`\`cadre ${command}\``);
+  const forked = await cli.run([...command.split(' '), ...common]);
+  sane(forked);
+  expect([forked.code, forked.stdout]).toEqual([0, expect.stringContaining('✓ trip.fork-1 is completed')]);
+});
 
 test('the line of the step is short, and the end of the task shows limit and usage once', async () => {
   const args = ['run', 'a goal', '--plan', 'plan.json', '--budget', 'tokens=200'];

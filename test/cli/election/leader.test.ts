@@ -107,29 +107,25 @@ test('resign hands over to another leader and names it, and watch shows the chan
   expect((await client.leader()).past[0]).toMatchObject({ term: before.term, how: 'resigned' });
 });
 
-longTest(
-  'a stopped leader steps down, and a killed one loses its heartbeat',
-  async () => {
-    const first = (await leads()) ?? 0;
-    const { term } = await client.leader();
-    process.kill(first, 'SIGTERM');
-    await until(async () => (await leads()) !== first && (await leads()) !== undefined);
-    const second = (await leads()) ?? 0;
-    const { term: next } = await client.leader();
-    process.kill(second, 'SIGKILL');
-    await until(async () => (await client.leader()).past[0]?.term === next);
-    const { past } = await client.leader();
-    expect(past.slice(0, 2)).toMatchObject([
-      { term: next, how: 'lostHeartbeat', leader: expect.stringMatching(`^${second}@`) as string },
-      { term, how: 'steppedDown', leader: expect.stringMatching(`^${first}@`) as string },
-    ]);
-    const ended = await cli.run(['leader']);
-    sane(ended);
-    expect(ended.stdout).toMatch(/cadre has no leader and no candidates: start one/);
-    expect(ended.stdout).toMatch(new RegExp(`${next} .* lost its heartbeat\n`));
-  },
-  30_000,
-);
+longTest('a stopped leader steps down, and a killed one loses its heartbeat', async () => {
+  const first = (await leads()) ?? 0;
+  const { term } = await client.leader();
+  process.kill(first, 'SIGTERM');
+  await until(async () => (await leads()) !== first && (await leads()) !== undefined);
+  const second = (await leads()) ?? 0;
+  const { term: next } = await client.leader();
+  process.kill(second, 'SIGKILL');
+  await until(async () => (await client.leader()).past[0]?.term === next);
+  const { past } = await client.leader();
+  expect(past.slice(0, 2)).toMatchObject([
+    { term: next, how: 'lostHeartbeat', leader: expect.stringMatching(`^${second}@`) as string },
+    { term, how: 'steppedDown', leader: expect.stringMatching(`^${first}@`) as string },
+  ]);
+  const ended = await cli.run(['leader']);
+  sane(ended);
+  expect(ended.stdout).toMatch(/cadre has no leader and no candidates: start one/);
+  expect(ended.stdout).toMatch(new RegExp(`${next} .* lost its heartbeat\n`));
+});
 
 longTest(
   'a leader that resigns without another candidate leads again, which is reported, also in JSON',
@@ -164,7 +160,6 @@ longTest(
     expect(first).toMatchObject({ term, status: 'running', leader: { identity } });
     expect(later.map((report) => report['term'])).toContain(second);
   },
-  30_000,
 );
 
 /** Returns the term whose leader the election can ask to resign, or 0. */

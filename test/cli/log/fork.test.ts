@@ -101,5 +101,4 @@ longTest(
       await other.close();
     }
   },
-  60_000,
 );

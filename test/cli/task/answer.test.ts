@@ -40,7 +40,7 @@ steps:
 `,
   );
   await cli.worker();
-}, 60_000);
+});
 
 afterAll(() => cli.close());
 

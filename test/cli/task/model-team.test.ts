@@ -78,7 +78,6 @@ describe('cadre run', () => {
       const shown = await cli.run(['show', 'refused', '--cadre', 'refused']);
       expect(shown.stdout).not.toMatch(/\d calls?,/);
     },
-    60_000,
   );
 
   test('rejects an unknown model, and lists the known ones', async () => {
@@ -112,24 +111,20 @@ describe('cadre worker', () => {
     await worker.ended;
   });
 
-  longTest(
-    'does not start with an invalid file of prices, and names the file and the field',
-    async () => {
-      const file = cli.folder.write(
-        'prices.json',
-        '{ "models": { "own/model": { "input": "1", "output": 2 } } }',
+  longTest('does not start with an invalid file of prices, and names the file and the field', async () => {
+    const file = cli.folder.write(
+      'prices.json',
+      '{ "models": { "own/model": { "input": "1", "output": 2 } } }',
+    );
+    for (const args of [['worker'], ['run', '--id', 'never']]) {
+      const ended = await cli.run([...args, '--cadre', 'priced'], { CADRE_PRICES: file });
+      sane(ended);
+      expect(ended.code).not.toBe(0);
+      expect(`${ended.stdout}${ended.stderr}`).toMatch(
+        /Expected `input` in `models\["own\/model"\]` of the worker's CADRE_PRICES, .*prices\.json, to be .*, got "1"\n +→ .* try again/,
       );
-      for (const args of [['worker'], ['run', '--id', 'never']]) {
-        const ended = await cli.run([...args, '--cadre', 'priced'], { CADRE_PRICES: file });
-        sane(ended);
-        expect(ended.code).not.toBe(0);
-        expect(`${ended.stdout}${ended.stderr}`).toMatch(
-          /Expected `input` in `models\["own\/model"\]` of the worker's CADRE_PRICES, .*prices\.json, to be .*, got "1"\n +→ .* try again/,
-        );
-      }
-    },
-    60_000,
-  );
+    }
+  });
 
   longTest('of a team without the built-in agents prints nothing about a model', async () => {
     const config = cli.folder.write('own.config.js', 'module.exports = { embedded: false, agents: [] };');

@@ -35,7 +35,7 @@ module.exports = defineConfig({
   );
   plan = cli.folder.write('plan.json', JSON.stringify({ steps: [step('decide', 'clerk')] }));
   await cli.start(['worker'], { CADRE_MODEL_URL: model.url }).says(/worker ready/);
-}, 60_000);
+});
 
 afterAll(async () => {
   await cli.close();
@@ -72,12 +72,8 @@ test('with --json, each piece is a separate value', async () => {
   expect(streamed.map(({ text }) => text).join('')).toMatch(/^The lamp has not come\.\nIt is lost/);
 });
 
-longTest(
-  'without --follow, no text is written',
-  async () => {
-    const ended = await run();
-    expect(ended.code).toBe(0);
-    expect(ended.stdout).not.toContain('│');
-  },
-  60_000,
-);
+longTest('without --follow, no text is written', async () => {
+  const ended = await run();
+  expect(ended.code).toBe(0);
+  expect(ended.stdout).not.toContain('│');
+});

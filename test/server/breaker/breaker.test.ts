@@ -56,7 +56,7 @@ const breakerOf = (key: string) => ({
 /** Stays open for the whole test, even on a busy machine. */
 const lasting = (key: string) => ({
   ...breakerOf(key),
-  breaker: { ...breakerOf(key).breaker, cooldown: 60_000, cooldownMax: 60_000 },
+  breaker: { ...breakerOf(key).breaker, cooldown: 600_000, cooldownMax: 600_000 },
 });
 
 let cadre: ServerCadre;
@@ -200,22 +200,18 @@ test.concurrent('a step waits while its agent is down, and keeps its attempts an
   await until(async () => (await breaker('waits'))?.kind === 'closed');
 });
 
-longConcurrent(
-  'a hanging probe does not use up an attempt, either',
-  async () => {
-    const hanging = provider('hanging');
-    await open('hanging');
-    hanging.down = false;
-    hanging.hangs = true;
-    const task = await start('hanging');
-    // More than the attempts of the policy.
-    await until(() => hanging.attempts.length >= 3);
-    hanging.hangs = false;
-    expect(await task.result()).toEqual({ one: 'answered' });
-    expect(new Set(hanging.attempts.map(({ attempt }) => attempt))).toEqual(new Set([1]));
-  },
-  60_000,
-);
+longConcurrent('a hanging probe does not use up an attempt, either', async () => {
+  const hanging = provider('hanging');
+  await open('hanging');
+  hanging.down = false;
+  hanging.hangs = true;
+  const task = await start('hanging');
+  // More than the attempts of the policy.
+  await until(() => hanging.attempts.length >= 3);
+  hanging.hangs = false;
+  expect(await task.result()).toEqual({ one: 'answered' });
+  expect(new Set(hanging.attempts.map(({ attempt }) => attempt))).toEqual(new Set([1]));
+});
 
 test.concurrent('the wait is a timer with the names of the step and the breaker', async () => {
   await open('named');
@@ -277,24 +273,20 @@ test.concurrent('with `fail`, the leader gives the step to an agent whose breake
   expect(await task.result()).toEqual({ one: 'from the deputy' });
 });
 
-longConcurrent(
-  'fallbacks can have fallbacks, each with its own breaker',
-  async () => {
-    await open('first');
-    const task = await start('first');
-    provider('second').down = false;
-    expect(await task.result()).toEqual({ one: 'answered' });
-    expect(await ofType(task, 'stepFellBack')).toMatchObject([
-      { from: 'first', agent: 'second', breaker: 'first' },
-    ]);
-    await open('second');
-    await open('first');
-    const other = await start('first');
-    expect(await other.result()).toEqual({ one: 'from memory' });
-    expect(await ofType(other, 'stepFellBack')).toMatchObject([{ agent: 'second' }, { agent: 'third' }]);
-  },
-  60_000,
-);
+longConcurrent('fallbacks can have fallbacks, each with its own breaker', async () => {
+  await open('first');
+  const task = await start('first');
+  provider('second').down = false;
+  expect(await task.result()).toEqual({ one: 'answered' });
+  expect(await ofType(task, 'stepFellBack')).toMatchObject([
+    { from: 'first', agent: 'second', breaker: 'first' },
+  ]);
+  await open('second');
+  await open('first');
+  const other = await start('first');
+  expect(await other.result()).toEqual({ one: 'from memory' });
+  expect(await ofType(other, 'stepFellBack')).toMatchObject([{ agent: 'second' }, { agent: 'third' }]);
+});
 
 test.concurrent('a waiting step that never started is not undone when the saga is cancelled', async () => {
   await open('payer');
@@ -334,49 +326,41 @@ test.concurrent('a ballot waits, too, and the vote continues without it', async 
   expect(await ofType(task, 'ballotRefused')).toMatchObject([{ agent: 'voter', voter: 3, breaker: 'voter' }]);
 });
 
-longConcurrent(
-  'a breaker that was tripped by hand refuses a worker whose calls succeed',
-  async () => {
-    expect(await (await start('tripped')).result()).toEqual({ one: 'answered' });
-    const tripped = await cadre.client.operateBreaker('tripped', 'isolate', 'maintenance');
-    expect(tripped).toMatchObject({ kind: 'isolated', why: 'by hand: maintenance' });
-    const task = await startUntil('tripped', 'stepRefused');
-    expect((await ofType(task, 'stepRefused'))[0]).toMatchObject({ why: 'isolated' });
-    // The list asks every breaker, and fails if one of them does not answer in time.
-    await until(async () => {
-      const all = await cadre.client.breakers().catch(() => []);
-      return all.some(({ key, kind }) => key === 'tripped' && kind === 'isolated');
-    });
-    await expect(cadre.client.operateBreaker('tripped', 'trip')).rejects.toMatchObject({
-      type: 'InputInvalid',
-    });
-    expect(await cadre.client.operateBreaker('tripped', 'release')).toMatchObject({ kind: 'closed' });
-    expect(await task.result()).toEqual({ one: 'answered' });
-  },
-  60_000,
-);
+longConcurrent('a breaker that was tripped by hand refuses a worker whose calls succeed', async () => {
+  expect(await (await start('tripped')).result()).toEqual({ one: 'answered' });
+  const tripped = await cadre.client.operateBreaker('tripped', 'isolate', 'maintenance');
+  expect(tripped).toMatchObject({ kind: 'isolated', why: 'by hand: maintenance' });
+  const task = await startUntil('tripped', 'stepRefused');
+  expect((await ofType(task, 'stepRefused'))[0]).toMatchObject({ why: 'isolated' });
+  // The list asks every breaker, and fails if one of them does not answer in time.
+  await until(async () => {
+    const all = await cadre.client.breakers().catch(() => []);
+    return all.some(({ key, kind }) => key === 'tripped' && kind === 'isolated');
+  });
+  await expect(cadre.client.operateBreaker('tripped', 'trip')).rejects.toMatchObject({
+    type: 'InputInvalid',
+  });
+  expect(await cadre.client.operateBreaker('tripped', 'release')).toMatchObject({ kind: 'closed' });
+  expect(await task.result()).toEqual({ one: 'answered' });
+});
 
 // Runs alone, because it keeps the worker busy.
-longTest(
-  'waiting steps do not keep others from starting, whatever their number',
-  async () => {
-    await open('crowd');
-    // More steps than may be in flight at once.
-    const waiting = Array.from({ length: 105 }, (_, index) => ({
-      id: `w${index}`,
-      agent: 'crowd',
-      needs: [],
-    }));
-    const others = Array.from({ length: 10 }, (_, index) => ({ id: `o${index}`, agent: 'free', needs: [] }));
-    const task = await cadre.client.startSaga({ name: 'a crowd', steps: [...waiting, ...others] });
-    await until(() => freeCalls === others.length);
-    expect((await ofType(task, 'stepCompleted')).every(({ step }) => step.startsWith('o'))).toBe(true);
-    provider('crowd').down = false;
-    expect(Object.keys(await task.result())).toHaveLength(waiting.length + others.length);
-    expect(new Set(provider('crowd').attempts.map(({ attempt }) => attempt))).toEqual(new Set([1]));
-  },
-  60_000,
-);
+longTest('waiting steps do not keep others from starting, whatever their number', async () => {
+  await open('crowd');
+  // More steps than may be in flight at once.
+  const waiting = Array.from({ length: 105 }, (_, index) => ({
+    id: `w${index}`,
+    agent: 'crowd',
+    needs: [],
+  }));
+  const others = Array.from({ length: 10 }, (_, index) => ({ id: `o${index}`, agent: 'free', needs: [] }));
+  const task = await cadre.client.startSaga({ name: 'a crowd', steps: [...waiting, ...others] });
+  await until(() => freeCalls === others.length);
+  expect((await ofType(task, 'stepCompleted')).every(({ step }) => step.startsWith('o'))).toBe(true);
+  provider('crowd').down = false;
+  expect(Object.keys(await task.result())).toHaveLength(waiting.length + others.length);
+  expect(new Set(provider('crowd').attempts.map(({ attempt }) => attempt))).toEqual(new Set([1]));
+});
 
 longConcurrent(
   'a new task starts after a reset by hand, however long the breaker would have stayed open',
@@ -387,5 +371,4 @@ longConcurrent(
     const task = await startUntil('patient', 'taskCompleted');
     expect(await task.result()).toEqual({ one: 'answered' });
   },
-  60_000,
 );

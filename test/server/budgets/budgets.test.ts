@@ -226,24 +226,20 @@ async function refusalsOf(task: TaskHandle): Promise<unknown[]> {
   return refusals;
 }
 
-longTest(
-  'a call that would fit alone waits within its attempt for other calls',
-  async () => {
-    let open = (): void => undefined;
-    gates.set('waits', new Promise((resolve) => (open = resolve)));
-    const steps = [80, 90].map((asks, index) => step(`s${index}`, { gate: 'waits', asks }, 'patient'));
-    const task = await start({ tokens: 100 }, ...steps);
-    // Either of the two can be first.
-    await until(() => atGatesOf(task.id).runs === 2 && atGatesOf(task.id).calls === 1);
-    setTimeout(open, 500);
-    expect(await task.result()).toEqual({ s0: 'said', s1: 'said' });
-    expect((await settledAccount(task)).used).toMatchObject({ tokens: 20, calls: 2 });
-    expect(await accountOf(task)).toMatchObject({ refused: 0 });
-    expect(await refusalsOf(task)).toEqual([]);
-    expect(atGatesOf(task.id).runs).toBe(2);
-  },
-  60_000,
-);
+longTest('a call that would fit alone waits within its attempt for other calls', async () => {
+  let open = (): void => undefined;
+  gates.set('waits', new Promise((resolve) => (open = resolve)));
+  const steps = [80, 90].map((asks, index) => step(`s${index}`, { gate: 'waits', asks }, 'patient'));
+  const task = await start({ tokens: 100 }, ...steps);
+  // Either of the two can be first.
+  await until(() => atGatesOf(task.id).runs === 2 && atGatesOf(task.id).calls === 1);
+  setTimeout(open, 500);
+  expect(await task.result()).toEqual({ s0: 'said', s1: 'said' });
+  expect((await settledAccount(task)).used).toMatchObject({ tokens: 20, calls: 2 });
+  expect(await accountOf(task)).toMatchObject({ refused: 0 });
+  expect(await refusalsOf(task)).toEqual([]);
+  expect(atGatesOf(task.id).runs).toBe(2);
+});
 
 test('a task continues with a higher budget from where it was, and repeats no paid call', async () => {
   const task = await start({ tokens: 250, calls: 10 }, step('first', { calls: 1, tokens: 100 }), {
@@ -355,29 +351,25 @@ test('a task at the maximum depth can start no children', async () => {
   expect(children).toHaveLength(before);
 });
 
-longTest(
-  'a reservation for an ended task counts as never settled',
-  async () => {
-    const task = await start({ tokens: 100 }, step('one', { calls: 1, tokens: 10 }));
-    await task.result();
-    const { account } = await accountOf(task);
-    await new TemporalBudgets(cadre.client.temporal, cadre.client.cadre, cadre.client.artifacts).exchange(
-      account,
-      {
-        worker: randomUUID(),
-        turn: 1,
-        limits: { tokens: 100 },
-        revision: 0,
-        operations: [{ do: 'reserve', id: 'lost', amount: { tokens: 60, microUsd: 0, calls: 1, steps: 0 } }],
-      },
-    );
-    await until(async () => (await accountOf(task)).task?.running === false, 10_000);
-    const { task: whose, rows } = await accountOf(task);
-    expect(whose).toEqual({ id: task.id, running: false });
-    expect(rows[0]).toEqual({ unit: 'tokens', allowed: 100, used: 10, reserved: 0, unseen: 60 });
-  },
-  60_000,
-);
+longTest('a reservation for an ended task counts as never settled', async () => {
+  const task = await start({ tokens: 100 }, step('one', { calls: 1, tokens: 10 }));
+  await task.result();
+  const { account } = await accountOf(task);
+  await new TemporalBudgets(cadre.client.temporal, cadre.client.cadre, cadre.client.artifacts).exchange(
+    account,
+    {
+      worker: randomUUID(),
+      turn: 1,
+      limits: { tokens: 100 },
+      revision: 0,
+      operations: [{ do: 'reserve', id: 'lost', amount: { tokens: 60, microUsd: 0, calls: 1, steps: 0 } }],
+    },
+  );
+  await until(async () => (await accountOf(task)).task?.running === false);
+  const { task: whose, rows } = await accountOf(task);
+  expect(whose).toEqual({ id: task.id, running: false });
+  expect(rows[0]).toEqual({ unit: 'tokens', allowed: 100, used: 10, reserved: 0, unseen: 60 });
+});
 
 test('each step is counted once', async () => {
   const calls = { calls: 1, tokens: 1 };
@@ -393,16 +385,12 @@ test('each step is counted once', async () => {
   expect(await resumed.result()).toEqual({ two: 1 });
 });
 
-longTest(
-  'a task that reaches its time budget reports that, and continues with a higher one',
-  async () => {
-    const task = await start({ wallTime: 1500 }, step('one', {}, 'slow'));
-    expect(await failureOf(task)).toMatchObject({ type: 'BudgetReached', details: { limit: 'wallTime' } });
-    const resumed = await task.resume({ budget: { wallTime: 1000 } });
-    expect(await failureOf(resumed)).toMatchObject({ type: 'BudgetReached', details: { limit: 'wallTime' } });
-  },
-  60_000,
-);
+longTest('a task that reaches its time budget reports that, and continues with a higher one', async () => {
+  const task = await start({ wallTime: 1500 }, step('one', {}, 'slow'));
+  expect(await failureOf(task)).toMatchObject({ type: 'BudgetReached', details: { limit: 'wallTime' } });
+  const resumed = await task.resume({ budget: { wallTime: 1000 } });
+  expect(await failureOf(resumed)).toMatchObject({ type: 'BudgetReached', details: { limit: 'wallTime' } });
+});
 
 test("the budget of the task also applies to the leader's planning", async () => {
   const task = await cadre.client.start({ goal: 'to be planned', budget: { tokens: 50 } });
@@ -503,5 +491,4 @@ longTest(
     ]);
     expect(atGatesOf(task.id).runs).toBe(4);
   },
-  90_000,
 );

@@ -62,20 +62,16 @@ test.each<[string, Partial<CadreWorkerOptions>, string[]]>([
   ['a.b.tmprl.cloud:7233', { leadership: 'server' }, []],
   ['a.b.tmprl.cloud:7233', { roles: ['agents'] }, []],
   ['localhost:7233', {}, []],
-])(
-  'a worker for %s with %j warns of the prices %j',
-  async (address, options, prices) => {
-    const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
-    // The worker only reads this address. It uses the open connection to the local server.
-    const worker = await createWorker(
-      { TEMPORAL_ADDRESS: address },
-      { cadre: 'priced', roles: ['leader'], ...options },
-    );
-    await worker.runUntil(() => Promise.resolve());
-    expect(warn.mock.calls.map(([message]) => /\$\d+/.exec(String(message))?.[0])).toEqual(prices);
-  },
-  60_000,
-);
+])('a worker for %s with %j warns of the prices %j', async (address, options, prices) => {
+  const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+  // The worker only reads this address. It uses the open connection to the local server.
+  const worker = await createWorker(
+    { TEMPORAL_ADDRESS: address },
+    { cadre: 'priced', roles: ['leader'], ...options },
+  );
+  await worker.runUntil(() => Promise.resolve());
+  expect(warn.mock.calls.map(([message]) => /\$\d+/.exec(String(message))?.[0])).toEqual(prices);
+});
 
 test('the page and the list of budgets send no query and no update', async () => {
   const { client } = cadre;

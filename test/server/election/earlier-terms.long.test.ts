@@ -90,7 +90,6 @@ test.each(['first', 'last'] as const)(
     }
     expect(await finished(task, to)).toBeGreaterThanOrEqual(next.term);
   },
-  40_000,
 );
 
 test("a task that has seen a much higher term than the leader's raises the term, and completes", async () => {

@@ -194,26 +194,22 @@ describe('a step without attempts left', () => {
 describe("the leader's work", () => {
   const planner = agent('planner', () => ({ steps: [step('a', 'echo', { input: 1 })] }));
 
-  longTest(
-    'that was handed back, or whose leader was lost, is repeated without counting',
-    async () => {
-      leaders = [planner];
-      const handedBack = async () => {
-        throw ApplicationFailure.nonRetryable('stopping', 'HandedBack');
-      };
-      const frozen = (normally: () => Promise<unknown>) =>
-        new Promise((resolve) => setTimeout(() => resolve(normally()), 2000));
-      instead = { plan: [...Array.from({ length: 6 }, () => handedBack), frozen] };
-      const { result, of } = await run([], true);
-      expect(result).toEqual({ a: 1 });
-      expect(of('leaderWorkReturned').map(({ why }) => why)).toEqual([
-        ...Array.from({ length: 6 }, () => 'handedBack'),
-        'heartbeatLost',
-      ]);
-      expect(of('planned')).toMatchObject([{ by: 'planner', term: TERM }]);
-    },
-    30_000,
-  );
+  longTest('that was handed back, or whose leader was lost, is repeated without counting', async () => {
+    leaders = [planner];
+    const handedBack = async () => {
+      throw ApplicationFailure.nonRetryable('stopping', 'HandedBack');
+    };
+    const frozen = (normally: () => Promise<unknown>) =>
+      new Promise((resolve) => setTimeout(() => resolve(normally()), 2000));
+    instead = { plan: [...Array.from({ length: 6 }, () => handedBack), frozen] };
+    const { result, of } = await run([], true);
+    expect(result).toEqual({ a: 1 });
+    expect(of('leaderWorkReturned').map(({ why }) => why)).toEqual([
+      ...Array.from({ length: 6 }, () => 'handedBack'),
+      'heartbeatLost',
+    ]);
+    expect(of('planned')).toMatchObject([{ by: 'planner', term: TERM }]);
+  });
 
   test('from a lower term than the task has seen is discarded and repeated', async () => {
     const stale = async (normally: () => Promise<unknown>) => ({

@@ -44,63 +44,51 @@ describe('a task that is cancelled', () => {
     expect(Number(aborted()?.at) - since).toBeLessThan(SLACK * 2 * HEARTBEAT_TIMEOUT);
   }
 
-  longTest(
-    'aborts its agents within two heartbeats, and starts no step',
-    async () => {
-      const cadre = 'at-work';
-      await team.worker(cadre);
-      team.hold('gate', cadre);
-      const plan = { steps: [step('a', 'gate'), step('b', 'echo', { needs: ['a'] }), step('c', 'gate')] };
-      const task = await (await team.client(cadre)).start({ goal: 'wait', plan }, { id: cadre });
-      await team.waits('gate', cadre, 2);
-      const asked = Date.now();
-      await task.cancel();
-      await abortsSoon('gate', cadre, asked);
-      await isCancelled(task);
-      expect(team.acts('gate', cadre).filter(({ what }) => what === 'aborted')).toHaveLength(2);
-      expect(team.acts('echo', cadre)).toEqual([]);
-    },
-    40_000,
-  );
+  longTest('aborts its agents within two heartbeats, and starts no step', async () => {
+    const cadre = 'at-work';
+    await team.worker(cadre);
+    team.hold('gate', cadre);
+    const plan = { steps: [step('a', 'gate'), step('b', 'echo', { needs: ['a'] }), step('c', 'gate')] };
+    const task = await (await team.client(cadre)).start({ goal: 'wait', plan }, { id: cadre });
+    await team.waits('gate', cadre, 2);
+    const asked = Date.now();
+    await task.cancel();
+    await abortsSoon('gate', cadre, asked);
+    await isCancelled(task);
+    expect(team.acts('gate', cadre).filter(({ what }) => what === 'aborted')).toHaveLength(2);
+    expect(team.acts('echo', cadre)).toEqual([]);
+  });
 
-  longTest(
-    'during its planning aborts the planner, and starts no step',
-    async () => {
-      const cadre = 'at-plan';
-      await Promise.all([team.worker(cadre), team.worker(cadre)]);
-      const { term } = await team.leader(cadre);
-      team.hold('planner', cadre);
-      const task = await team.task(cadre, cadre);
-      await team.waits('planner', cadre);
-      const asked = Date.now();
-      await task.cancel();
-      await abortsSoon('planner', cadre, asked);
-      await isCancelled(task);
-      expect(team.acts('planner', cadre).map(({ what }) => what)).toEqual(['began', 'waits', 'aborted']);
-      expect(team.acts('echo', cadre)).toEqual([]);
-      expect((await team.election(cadre))?.term).toBe(term);
-    },
-    40_000,
-  );
+  longTest('during its planning aborts the planner, and starts no step', async () => {
+    const cadre = 'at-plan';
+    await Promise.all([team.worker(cadre), team.worker(cadre)]);
+    const { term } = await team.leader(cadre);
+    team.hold('planner', cadre);
+    const task = await team.task(cadre, cadre);
+    await team.waits('planner', cadre);
+    const asked = Date.now();
+    await task.cancel();
+    await abortsSoon('planner', cadre, asked);
+    await isCancelled(task);
+    expect(team.acts('planner', cadre).map(({ what }) => what)).toEqual(['began', 'waits', 'aborted']);
+    expect(team.acts('echo', cadre)).toEqual([]);
+    expect((await team.election(cadre))?.term).toBe(term);
+  });
 
-  longTest(
-    'without a leader ends, and leaves the next leader nothing to do',
-    async () => {
-      const cadre = 'nobody';
-      const worker = await team.worker(cadre);
-      await team.leader(cadre);
-      worker.kill('SIGKILL');
-      await worker.ended;
-      const task = await team.task(cadre, cadre);
-      await task.cancel();
-      await team.worker(cadre);
-      await isCancelled(task);
-      const next = await team.task(cadre, `${cadre}-next`);
-      await next.result();
-      expect(team.acts('planner', cadre)).toEqual([]);
-    },
-    40_000,
-  );
+  longTest('without a leader ends, and leaves the next leader nothing to do', async () => {
+    const cadre = 'nobody';
+    const worker = await team.worker(cadre);
+    await team.leader(cadre);
+    worker.kill('SIGKILL');
+    await worker.ended;
+    const task = await team.task(cadre, cadre);
+    await task.cancel();
+    await team.worker(cadre);
+    await isCancelled(task);
+    const next = await team.task(cadre, `${cadre}-next`);
+    await next.result();
+    expect(team.acts('planner', cadre)).toEqual([]);
+  });
 });
 
 // Kills leaders with SIGKILL during their work. A ledger outside Temporal records what really ran.
@@ -129,46 +117,41 @@ describe('a leader that is killed', () => {
       ]);
       expectOneHolderATerm(await team.terms(cadre));
     },
-    40_000,
   );
 });
 
 // A candidate is paused with SIGSTOP while it is offered a term, and wakes up in a later one.
 describe('a candidate that is paused', () => {
-  longTest(
-    'leads nothing if it wakes up after the end of its term',
-    async () => {
-      const cadre = 'overslept';
-      const standing = { cadre, roles: ['leader'] } as const;
-      await team.workerOf({ cadre, roles: ['workflows', 'agents'] });
-      await team.workerOf(standing);
-      const first = await team.leader(cadre);
-      const sleeper = await team.workerOf(standing);
-      await team.stands(cadre, sleeper);
-      sleeper.kill('SIGSTOP');
-      first.worker.kill('SIGKILL');
-      await until(async () => Number((await team.election(cadre))?.past[0]?.term) > first.term);
-      const taken = (await team.terms(cadre)).find(({ term }) => term > first.term);
-      const overslept = Number(taken?.term);
-      expect(taken?.takenBy).toMatch(new RegExp(`^${sleeper.pid}@`));
-      await team.workerOf(standing);
-      const second = await team.leader(cadre, overslept);
-      // The pause is shorter than the lease. The current leader has already taken the first task, and the
-      // others wait for the next leader.
-      second.worker.kill('SIGSTOP');
-      const ids = Array.from({ length: 5 }, (_, index) => `${cadre}-${index}`);
-      const tasks = await Promise.all(ids.map((id) => team.task(cadre, id)));
-      const woken = Date.now();
-      sleeper.kill('SIGCONT');
-      await team.stands(cadre, sleeper, woken);
-      second.worker.kill('SIGCONT');
-      await Promise.all(tasks.map((task) => task.result()));
-      const planned = ids.flatMap((id) => team.acts('planner', id));
-      expect(planned.filter(({ term }) => term === overslept)).toEqual([]);
-      expectOneHolderATerm(await team.terms(cadre));
-    },
-    60_000,
-  );
+  longTest('leads nothing if it wakes up after the end of its term', async () => {
+    const cadre = 'overslept';
+    const standing = { cadre, roles: ['leader'] } as const;
+    await team.workerOf({ cadre, roles: ['workflows', 'agents'] });
+    await team.workerOf(standing);
+    const first = await team.leader(cadre);
+    const sleeper = await team.workerOf(standing);
+    await team.stands(cadre, sleeper);
+    sleeper.kill('SIGSTOP');
+    first.worker.kill('SIGKILL');
+    await until(async () => Number((await team.election(cadre))?.past[0]?.term) > first.term);
+    const taken = (await team.terms(cadre)).find(({ term }) => term > first.term);
+    const overslept = Number(taken?.term);
+    expect(taken?.takenBy).toMatch(new RegExp(`^${sleeper.pid}@`));
+    await team.workerOf(standing);
+    const second = await team.leader(cadre, overslept);
+    // The pause is shorter than the lease. The current leader has already taken the first task, and the
+    // others wait for the next leader.
+    second.worker.kill('SIGSTOP');
+    const ids = Array.from({ length: 5 }, (_, index) => `${cadre}-${index}`);
+    const tasks = await Promise.all(ids.map((id) => team.task(cadre, id)));
+    const woken = Date.now();
+    sleeper.kill('SIGCONT');
+    await team.stands(cadre, sleeper, woken);
+    second.worker.kill('SIGCONT');
+    await Promise.all(tasks.map((task) => task.result()));
+    const planned = ids.flatMap((id) => team.acts('planner', id));
+    expect(planned.filter(({ term }) => term === overslept)).toEqual([]);
+    expectOneHolderATerm(await team.terms(cadre));
+  });
 });
 
 // A leader is paused with SIGSTOP for longer than its lease, and then wakes up. A store either checks terms
@@ -216,16 +199,12 @@ describe('a leader that is paused', () => {
     return { worker, term, next, task };
   }
 
-  longTest(
-    'overwrites the data of the next leader if the store checks no terms',
-    async () => {
-      store.checks = false;
-      const { term, task } = await wakeAfterTheNextWrote('unchecked');
-      expect(store.value).toEqual([String(term)]);
-      await task.result();
-    },
-    40_000,
-  );
+  longTest('overwrites the data of the next leader if the store checks no terms', async () => {
+    store.checks = false;
+    const { term, task } = await wakeAfterTheNextWrote('unchecked');
+    expect(store.value).toEqual([String(term)]);
+    await task.result();
+  });
 
   test('changes nothing if the store checks terms, and becomes a candidate again', async () => {
     const cadre = 'checked';
@@ -295,7 +274,6 @@ describe('a leader that is disconnected', () => {
       await (await team.task(cadre, `${cadre}-next`)).result();
       expectOneHolderATerm(await team.terms(cadre));
     },
-    60_000,
   );
 });
 
@@ -329,7 +307,6 @@ describe('an election that is ended by hand, or has no candidate', () => {
       expect(team.acts('planner', `${cadre}-other`)).toEqual([]);
       expect((await team.election(cadre))?.term).toBeGreaterThan(term);
     },
-    40_000,
   );
 
   longTest.each(LONG ? (['terminate', 'cancel'] as const) : (['terminate'] as const))(
@@ -349,55 +326,43 @@ describe('an election that is ended by hand, or has no candidate', () => {
       expect(team.acts('planner', cadre).at(-1)).toMatchObject({ what: 'ended', term: next.term });
       expectOneHolderATerm(await team.terms(cadre));
     },
-    40_000,
   );
 
-  longTest(
-    'if two workers have the same identity, one leads at a time',
-    async () => {
-      const cadre = 'twins';
-      const identity = 'twin';
-      const twins = await Promise.all([
-        team.workerOf({ cadre, identity }),
-        team.workerOf({ cadre, identity }),
-      ]);
-      await (await team.task(cadre, `${cadre}-1`)).result();
-      const [first] = team.acts('planner', `${cadre}-1`);
-      twins.find(({ pid }) => pid === first?.pid)?.kill('SIGKILL');
-      await (await team.task(cadre, `${cadre}-2`)).result();
-      const [second] = team.acts('planner', `${cadre}-2`);
-      expect(new Set([first?.pid, second?.pid])).toEqual(new Set(twins.map(({ pid }) => pid)));
-      expect(Number(second?.term)).toBeGreaterThan(Number(first?.term));
-      expectOneHolderATerm(await team.terms(cadre));
-    },
-    40_000,
-  );
+  longTest('if two workers have the same identity, one leads at a time', async () => {
+    const cadre = 'twins';
+    const identity = 'twin';
+    const twins = await Promise.all([team.workerOf({ cadre, identity }), team.workerOf({ cadre, identity })]);
+    await (await team.task(cadre, `${cadre}-1`)).result();
+    const [first] = team.acts('planner', `${cadre}-1`);
+    twins.find(({ pid }) => pid === first?.pid)?.kill('SIGKILL');
+    await (await team.task(cadre, `${cadre}-2`)).result();
+    const [second] = team.acts('planner', `${cadre}-2`);
+    expect(new Set([first?.pid, second?.pid])).toEqual(new Set(twins.map(({ pid }) => pid)));
+    expect(Number(second?.term)).toBeGreaterThan(Number(first?.term));
+    expectOneHolderATerm(await team.terms(cadre));
+  });
 });
 
 describe('an undisturbed leader', () => {
-  longTest(
-    'adds no events to the history of the election while tasks run',
-    async () => {
-      const cadre = 'stable';
-      await Promise.all([team.worker(cadre), team.worker(cadre)]);
-      const { term } = await team.leader(cadre);
-      const { temporal } = await team.client(cadre);
-      const length = async (): Promise<number> =>
-        (await temporal.workflow.getHandle(electionId(cadre)).describe()).historyLength;
-      // The query is answered only when the events of the registration are in the history.
-      expect(await temporal.workflow.getHandle(electionId(cadre)).query(leaderQuery)).toMatchObject({ term });
-      const before = await length();
-      const end = Date.now() + rounds(1, 3) * LEASE_DURATION;
-      for (let task = 0; Date.now() < end; task += 1) {
-        await (await team.task(cadre, `${cadre}-${task}`, 'take 2 steps')).result();
-      }
-      // The test checks that nothing happens during this time.
-      await delay(LEASE_DURATION);
-      expect(await length()).toBe(before);
-      expect((await team.election(cadre))?.term).toBe(term);
-    },
-    40_000,
-  );
+  longTest('adds no events to the history of the election while tasks run', async () => {
+    const cadre = 'stable';
+    await Promise.all([team.worker(cadre), team.worker(cadre)]);
+    const { term } = await team.leader(cadre);
+    const { temporal } = await team.client(cadre);
+    const length = async (): Promise<number> =>
+      (await temporal.workflow.getHandle(electionId(cadre)).describe()).historyLength;
+    // The query is answered only when the events of the registration are in the history.
+    expect(await temporal.workflow.getHandle(electionId(cadre)).query(leaderQuery)).toMatchObject({ term });
+    const before = await length();
+    const end = Date.now() + rounds(1, 3) * LEASE_DURATION;
+    for (let task = 0; Date.now() < end; task += 1) {
+      await (await team.task(cadre, `${cadre}-${task}`, 'take 2 steps')).result();
+    }
+    // The test checks that nothing happens during this time.
+    await delay(LEASE_DURATION);
+    expect(await length()).toBe(before);
+    expect((await team.election(cadre))?.term).toBe(term);
+  });
 });
 
 describe('the terms of real processes', () => {

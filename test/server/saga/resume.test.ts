@@ -228,42 +228,34 @@ test.concurrent('a resume that is terminated while it waits is resumed, and wait
   opened.add(`${id} after-act-b`);
 });
 
-longConcurrent(
-  'a resume that is terminated during its compensations is resumed from there',
-  async () => {
-    const id = 'resumed-late';
-    await begin(id, [
-      worker('a'),
-      worker('b', { holdAt: 'after-undo-b' }),
-      worker('c', { holdAt: 'after-act-c' }),
-    ]);
-    await until(() => arrived.has(`${id} after-act-c`));
-    await terminate(id);
-    const first = await client.resumeSaga(id);
-    await until(() => arrived.has(`${id} after-undo-b`));
-    await terminate(first.id);
-    await undone(await client.resumeSaga(id));
-    expectUndone(id);
-    expect(effects(id, 'undo')).toEqual(['c', 'b', 'a']);
-  },
-  60_000,
-);
+longConcurrent('a resume that is terminated during its compensations is resumed from there', async () => {
+  const id = 'resumed-late';
+  await begin(id, [
+    worker('a'),
+    worker('b', { holdAt: 'after-undo-b' }),
+    worker('c', { holdAt: 'after-act-c' }),
+  ]);
+  await until(() => arrived.has(`${id} after-act-c`));
+  await terminate(id);
+  const first = await client.resumeSaga(id);
+  await until(() => arrived.has(`${id} after-undo-b`));
+  await terminate(first.id);
+  await undone(await client.resumeSaga(id));
+  expectUndone(id);
+  expect(effects(id, 'undo')).toEqual(['c', 'b', 'a']);
+});
 
-longConcurrent(
-  'a compensation that waits for a person at the terminate is retried',
-  async () => {
-    const id = 'parked';
-    opened.add(`refuses ${id} b`);
-    const task = await begin(id, [worker('a'), worker('b'), { id: 'last', agent: 'broken' }]);
-    await until(async () => (await phaseOf(task)) === 'needsAttention');
-    await terminate(id);
-    opened.delete(`refuses ${id} b`);
-    await undone(await client.resumeSaga(id));
-    expectUndone(id);
-    expect(effects(id, 'undo')).toEqual(['b', 'a']);
-  },
-  60_000,
-);
+longConcurrent('a compensation that waits for a person at the terminate is retried', async () => {
+  const id = 'parked';
+  opened.add(`refuses ${id} b`);
+  const task = await begin(id, [worker('a'), worker('b'), { id: 'last', agent: 'broken' }]);
+  await until(async () => (await phaseOf(task)) === 'needsAttention');
+  await terminate(id);
+  opened.delete(`refuses ${id} b`);
+  await undone(await client.resumeSaga(id));
+  expectUndone(id);
+  expect(effects(id, 'undo')).toEqual(['b', 'a']);
+});
 
 test.concurrent('a saga that is terminated between two steps, while it asks for approval, undoes completed steps', async () => {
   const id = 'asking';
@@ -292,48 +284,40 @@ test.concurrent('a saga that is terminated after its pivot is completed, not und
   expect(effects(id, 'undo')).toEqual([]);
 });
 
-longConcurrent(
-  'a pivot that ran at the terminate waits for a person',
-  async () => {
-    const id = 'at-pivot';
-    await begin(id, [
-      worker('a'),
-      { id: 'b', agent: 'plain', input: { holdAt: 'before-act-b' }, kind: 'pivot' },
-    ]);
-    await until(() => arrived.has(`${id} before-act-b`));
-    await terminate(id);
-    const resumed = await client.resumeSaga(id);
-    await until(async () => (await phaseOf(resumed)) === 'needsAttention');
-    await resumed.resolve('b', 'retry');
-    expect(await resumed.result()).toEqual({ b: 'did b' });
-  },
-  60_000,
-);
+longConcurrent('a pivot that ran at the terminate waits for a person', async () => {
+  const id = 'at-pivot';
+  await begin(id, [
+    worker('a'),
+    { id: 'b', agent: 'plain', input: { holdAt: 'before-act-b' }, kind: 'pivot' },
+  ]);
+  await until(() => arrived.has(`${id} before-act-b`));
+  await terminate(id);
+  const resumed = await client.resumeSaga(id);
+  await until(async () => (await phaseOf(resumed)) === 'needsAttention');
+  await resumed.resolve('b', 'retry');
+  expect(await resumed.result()).toEqual({ b: 'did b' });
+});
 
-longConcurrent(
-  'a saga that timed out before it was undone is undone',
-  async () => {
-    const id = 'timed-out';
-    // Only this workflow is held, even if it ends before it arrives there.
-    arrived.set(`${id} before-undo-a`, id);
-    await client.temporal.workflow.start('saga', {
-      workflowId: id,
-      taskQueue: client.cadre,
-      args: [
-        {
-          name: 'a saga',
-          steps: [worker('a', { holdAt: 'before-undo-a' }), worker('b', { holdAt: 'after-act-b' })],
-        },
-      ],
-      workflowRunTimeout: 6000,
-    });
-    const status = async () => (await client.temporal.workflow.getHandle(id).describe()).status.name;
-    await until(async () => (await status()) === 'TIMED_OUT');
-    await undone(await client.resumeSaga(id));
-    expect(effects(id, 'undo')).toEqual(['b', 'a']);
-  },
-  60_000,
-);
+longConcurrent('a saga that timed out before it was undone is undone', async () => {
+  const id = 'timed-out';
+  // Only this workflow is held, even if it ends before it arrives there.
+  arrived.set(`${id} before-undo-a`, id);
+  await client.temporal.workflow.start('saga', {
+    workflowId: id,
+    taskQueue: client.cadre,
+    args: [
+      {
+        name: 'a saga',
+        steps: [worker('a', { holdAt: 'before-undo-a' }), worker('b', { holdAt: 'after-act-b' })],
+      },
+    ],
+    workflowRunTimeout: 6000,
+  });
+  const status = async () => (await client.temporal.workflow.getHandle(id).describe()).status.name;
+  await until(async () => (await status()) === 'TIMED_OUT');
+  await undone(await client.resumeSaga(id));
+  expect(effects(id, 'undo')).toEqual(['b', 'a']);
+});
 
 test.concurrent('a compensable step of a local agent does not run locally, and is undone with an unknown outcome', async () => {
   const id = 'local';
@@ -349,46 +333,38 @@ test.concurrent('a compensable step of a local agent does not run locally, and i
   ]);
 });
 
-longConcurrent(
-  'a task is resumed as a task',
-  async () => {
-    const id = 'task';
-    const plan = {
-      steps: [
-        { id: 'a', agent: 'worker', instruction: 'do a', input: {} },
-        { id: 'b', agent: 'worker', instruction: 'do b', input: { holdAt: 'after-act-b' }, needs: ['a'] },
-      ],
-    };
-    await client.start({ goal: 'a goal', plan }, { id });
-    await until(() => arrived.has(`${id} after-act-b`));
-    await terminate(id);
-    const resumed = await client.resumeSaga(id);
-    await undone(resumed);
-    expectUndone(id);
-    const { type, memo } = await client.temporal.workflow.getHandle(resumed.id).describe();
-    expect([type, memo]).toMatchObject(['task', { goal: 'a goal' }]);
-  },
-  60_000,
-);
+longConcurrent('a task is resumed as a task', async () => {
+  const id = 'task';
+  const plan = {
+    steps: [
+      { id: 'a', agent: 'worker', instruction: 'do a', input: {} },
+      { id: 'b', agent: 'worker', instruction: 'do b', input: { holdAt: 'after-act-b' }, needs: ['a'] },
+    ],
+  };
+  await client.start({ goal: 'a goal', plan }, { id });
+  await until(() => arrived.has(`${id} after-act-b`));
+  await terminate(id);
+  const resumed = await client.resumeSaga(id);
+  await undone(resumed);
+  expectUndone(id);
+  const { type, memo } = await client.temporal.workflow.getHandle(resumed.id).describe();
+  expect([type, memo]).toMatchObject(['task', { goal: 'a goal' }]);
+});
 
-longConcurrent(
-  'a resume is rejected if another workflow has used the id',
-  async () => {
-    const id = 'used-again';
-    for (const use of ['first', 'second']) {
-      await begin(id, [worker('a', { holdAt: `${use} hold` }), worker('b', { holdAt: 'before-act-b' })]);
-      await until(() => arrived.has(`${id} before-act-b`));
-      await terminate(id);
-      arrived.delete(`${id} before-act-b`);
-      if (use === 'first') await undone(await client.resumeSaga(id));
-    }
-    await expect(client.resumeSaga(id)).rejects.toMatchObject({
-      type: 'TaskExists',
-      message: expect.stringMatching(/^used-again.resume resumes an earlier task with the id/) as string,
-    });
-  },
-  60_000,
-);
+longConcurrent('a resume is rejected if another workflow has used the id', async () => {
+  const id = 'used-again';
+  for (const use of ['first', 'second']) {
+    await begin(id, [worker('a', { holdAt: `${use} hold` }), worker('b', { holdAt: 'before-act-b' })]);
+    await until(() => arrived.has(`${id} before-act-b`));
+    await terminate(id);
+    arrived.delete(`${id} before-act-b`);
+    if (use === 'first') await undone(await client.resumeSaga(id));
+  }
+  await expect(client.resumeSaga(id)).rejects.toMatchObject({
+    type: 'TaskExists',
+    message: expect.stringMatching(/^used-again.resume resumes an earlier task with the id/) as string,
+  });
+});
 
 test.concurrent('the longest possible id in any script can be resumed', async () => {
   const id = `größe-${'x'.repeat(194)}`;

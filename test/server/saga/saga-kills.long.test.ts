@@ -221,31 +221,27 @@ test('the same holds for `context.once` with a service that accepts every reques
   expect(killedOf(RACES.map(sagaOf))).not.toEqual([]);
 }, 240_000);
 
-longTest(
-  'an action that was frozen until it was undone has no effect when it wakes up',
-  async () => {
-    const id = 'frozen';
-    cli.start(['worker', '--role', 'agents']);
-    const [first, ...others] = stepsBy('teller', {});
-    const frozen = { ...others[0], input: { freeze: true }, policy: { retry: { maximumAttempts: 1 } } };
-    const steps = [first, frozen, ...others.slice(1)] as SagaInput['steps'];
-    const saga = await client.startSaga({ name: 'frozen', steps }, { id });
-    await fileAppears(join(folder.path, `frozen-${id}`));
-    await expect(saga.result()).rejects.toMatchObject({ type: 'StepFailed' });
-    const before = ledgerOf(id);
-    expect(before.map(({ step: of, kind }) => [of, kind])).toEqual([
-      ['a', 'act'],
-      ['b', 'undo'],
-      ['a', 'undo'],
-    ]);
-    expect((await saga.describe()).state.compensations).toMatchObject([
-      { step: 'b', kind: 'undone', outcome: 'unknown' },
-      { step: 'a', kind: 'undone', outcome: 'completed' },
-    ]);
-    process.kill(Number(read(`frozen-${id}`)), 'SIGCONT');
-    await until(() => existsSync(join(folder.path, `late-${id}`)) && read(`late-${id}`) !== '');
-    expect(read(`late-${id}`)).toBe('ActionUndone');
-    expect(ledgerOf(id)).toEqual(before);
-  },
-  60_000,
-);
+longTest('an action that was frozen until it was undone has no effect when it wakes up', async () => {
+  const id = 'frozen';
+  cli.start(['worker', '--role', 'agents']);
+  const [first, ...others] = stepsBy('teller', {});
+  const frozen = { ...others[0], input: { freeze: true }, policy: { retry: { maximumAttempts: 1 } } };
+  const steps = [first, frozen, ...others.slice(1)] as SagaInput['steps'];
+  const saga = await client.startSaga({ name: 'frozen', steps }, { id });
+  await fileAppears(join(folder.path, `frozen-${id}`));
+  await expect(saga.result()).rejects.toMatchObject({ type: 'StepFailed' });
+  const before = ledgerOf(id);
+  expect(before.map(({ step: of, kind }) => [of, kind])).toEqual([
+    ['a', 'act'],
+    ['b', 'undo'],
+    ['a', 'undo'],
+  ]);
+  expect((await saga.describe()).state.compensations).toMatchObject([
+    { step: 'b', kind: 'undone', outcome: 'unknown' },
+    { step: 'a', kind: 'undone', outcome: 'completed' },
+  ]);
+  process.kill(Number(read(`frozen-${id}`)), 'SIGCONT');
+  await until(() => existsSync(join(folder.path, `late-${id}`)) && read(`late-${id}`) !== '');
+  expect(read(`late-${id}`)).toBe('ActionUndone');
+  expect(ledgerOf(id)).toEqual(before);
+});

@@ -110,21 +110,17 @@ test('the texts of concurrent steps and of different attempts arrive separately 
   expect(await historyOf(task)).not.toContain(CANARY);
 });
 
-longTest(
-  'a reader ends with its signal, and reports an unknown task',
-  async () => {
-    const task = await started(
-      () => ({ kind: 'answer', text: 'a b c d e f', pace: 500 }),
-      [step('one', 'asker')],
-    );
-    const stop = new AbortController();
-    for await (const { text } of task.stream({ signal: stop.signal })) {
-      expect(text).toMatch(/^a /);
-      stop.abort();
-    }
-    expect((await task.describe()).state.phase.kind).toBe('running');
-    await task.result();
-    await expect(collected(cadre.client.task('nobody'))).rejects.toMatchObject({ type: 'TaskNotFound' });
-  },
-  60_000,
-);
+longTest('a reader ends with its signal, and reports an unknown task', async () => {
+  const task = await started(
+    () => ({ kind: 'answer', text: 'a b c d e f', pace: 500 }),
+    [step('one', 'asker')],
+  );
+  const stop = new AbortController();
+  for await (const { text } of task.stream({ signal: stop.signal })) {
+    expect(text).toMatch(/^a /);
+    stop.abort();
+  }
+  expect((await task.describe()).state.phase.kind).toBe('running');
+  await task.result();
+  await expect(collected(cadre.client.task('nobody'))).rejects.toMatchObject({ type: 'TaskNotFound' });
+});

@@ -78,33 +78,29 @@ test('a step whose worker was killed runs again on another one with the same key
   ).toEqual(new Set([worker.pid, next.pid]));
 });
 
-longTest(
-  'a task without any worker continues when one starts',
-  async () => {
-    const worker = await startWorker();
-    const before = await startTask('before');
-    await until(() => team.has('began', 'before-gate') && team.has('began', 'before-other'));
-    worker.kill('SIGKILL');
-    await worker.ended;
-    const meanwhile = await startTask('meanwhile');
-    for (const name of ['before', 'meanwhile'])
-      for (const part of ['gate', 'other']) team.open(`${name}-${part}`);
-    // The heartbeat timeout is over, and the server has noticed that the worker is gone.
-    await until(async () => (await before.describe()).pending.every(({ kind }) => kind === 'scheduled'));
-    expect((await meanwhile.describe()).state.phase.kind).toBe('planning');
-    await startWorker();
-    expect(await before.result()).toEqual({ 'before-last': ['before-gate', 'before-other'] });
-    expect(await meanwhile.result()).toEqual({ 'meanwhile-last': ['meanwhile-gate', 'meanwhile-other'] });
-    expect(counted('before')).toEqual({ first: RUN_ONCE, gate: RUN_AGAIN, other: RUN_AGAIN, last: RUN_ONCE });
-    expect(counted('meanwhile')).toEqual({
-      first: RUN_ONCE,
-      gate: RUN_ONCE,
-      other: RUN_ONCE,
-      last: RUN_ONCE,
-    });
-  },
-  60_000,
-);
+longTest('a task without any worker continues when one starts', async () => {
+  const worker = await startWorker();
+  const before = await startTask('before');
+  await until(() => team.has('began', 'before-gate') && team.has('began', 'before-other'));
+  worker.kill('SIGKILL');
+  await worker.ended;
+  const meanwhile = await startTask('meanwhile');
+  for (const name of ['before', 'meanwhile'])
+    for (const part of ['gate', 'other']) team.open(`${name}-${part}`);
+  // The heartbeat timeout is over, and the server has noticed that the worker is gone.
+  await until(async () => (await before.describe()).pending.every(({ kind }) => kind === 'scheduled'));
+  expect((await meanwhile.describe()).state.phase.kind).toBe('planning');
+  await startWorker();
+  expect(await before.result()).toEqual({ 'before-last': ['before-gate', 'before-other'] });
+  expect(await meanwhile.result()).toEqual({ 'meanwhile-last': ['meanwhile-gate', 'meanwhile-other'] });
+  expect(counted('before')).toEqual({ first: RUN_ONCE, gate: RUN_AGAIN, other: RUN_AGAIN, last: RUN_ONCE });
+  expect(counted('meanwhile')).toEqual({
+    first: RUN_ONCE,
+    gate: RUN_ONCE,
+    other: RUN_ONCE,
+    last: RUN_ONCE,
+  });
+});
 
 test('a step with one attempt is handed back, not lost, if its worker is stopped properly', async () => {
   const worker = await startWorker('--grace', '0');
@@ -141,15 +137,11 @@ async function collect(task: TaskHandle): Promise<string[]> {
   return types;
 }
 
-longTest(
-  'the crash demo completes every step once',
-  async () => {
-    const demo = cli.spawn(process.execPath, [join(ROOT, 'examples', 'crash', 'demo.js')]);
-    const { code, stdout, stderr } = await demo.ended;
-    expect(stdout).toContain('every step completed exactly once');
-    expect(stdout).toMatch(/killed with SIGKILL/);
-    expect(stderr).not.toMatch(/\n\s+at /);
-    expect(code).toBe(0);
-  },
-  90_000,
-);
+longTest('the crash demo completes every step once', async () => {
+  const demo = cli.spawn(process.execPath, [join(ROOT, 'examples', 'crash', 'demo.js')]);
+  const { code, stdout, stderr } = await demo.ended;
+  expect(stdout).toContain('every step completed exactly once');
+  expect(stdout).toMatch(/killed with SIGKILL/);
+  expect(stderr).not.toMatch(/\n\s+at /);
+  expect(code).toBe(0);
+});

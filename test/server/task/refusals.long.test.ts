@@ -240,15 +240,11 @@ describe('a workflow that was started by hand ends with a typed failure for', ()
         steps: {},
       }),
     ],
-  ])(
-    '%s',
-    async (_what, input) => {
-      const ended = await startByHand(input === undefined ? [] : [input]);
-      expect(ended).toMatchObject({ failedTasks: 0 });
-      expect(Object.keys(FAILURES)).toContain((ended as { type: string }).type);
-    },
-    PATIENCE + 10_000,
-  );
+  ])('%s', async (_what, input) => {
+    const ended = await startByHand(input === undefined ? [] : [input]);
+    expect(ended).toMatchObject({ failedTasks: 0 });
+    expect(Object.keys(FAILURES)).toContain((ended as { type: string }).type);
+  });
 });
 
 describe('unusual texts arrive unchanged', () => {
@@ -318,7 +314,6 @@ describe.each(['large-error', 'large-error-local', 'large-details'])('the agent 
       expect(error.type).toBe('StepFailed');
       expect(error.message).toMatch(/^Step "a" \(large-[a-z-]+\) failed: (eee|no luck)/);
     },
-    PATIENCE + 10_000,
   );
 });
 

@@ -98,33 +98,29 @@ async function sayYes(id: string): Promise<void> {
 }
 
 describe('the embedded server', () => {
-  longTest(
-    'has the attribute, also with an older database',
-    async () => {
-      const folder = new TemporaryFolder();
-      const databaseFile = join(folder.path, 'temporal.db');
-      const has = async (server: DevServer, last?: (connection: Connection) => Promise<unknown>) => {
-        const connection = await Connection.connect({ address: server.address });
-        try {
-          const registered = await hasAttentionAttribute(new Client({ connection }));
-          await last?.(connection);
-          return registered;
-        } finally {
-          await connection.close();
-          await server.stop();
-        }
-      };
+  longTest('has the attribute, also with an older database', async () => {
+    const folder = new TemporaryFolder();
+    const databaseFile = join(folder.path, 'temporal.db');
+    const has = async (server: DevServer, last?: (connection: Connection) => Promise<unknown>) => {
+      const connection = await Connection.connect({ address: server.address });
       try {
-        const asBefore = ({ operatorService }: Connection) =>
-          operatorService.removeSearchAttributes({ namespace: 'default', searchAttributes: [name] });
-        expect(await has(await startDevServer({ databaseFile }), asBefore)).toBe(true);
-        expect(await has(await startDevServer({ databaseFile }))).toBe(true);
+        const registered = await hasAttentionAttribute(new Client({ connection }));
+        await last?.(connection);
+        return registered;
       } finally {
-        folder.remove();
+        await connection.close();
+        await server.stop();
       }
-    },
-    60_000,
-  );
+    };
+    try {
+      const asBefore = ({ operatorService }: Connection) =>
+        operatorService.removeSearchAttributes({ namespace: 'default', searchAttributes: [name] });
+      expect(await has(await startDevServer({ databaseFile }), asBefore)).toBe(true);
+      expect(await has(await startDevServer({ databaseFile }))).toBe(true);
+    } finally {
+      folder.remove();
+    }
+  });
 });
 
 describe('in a namespace with the attribute', () => {

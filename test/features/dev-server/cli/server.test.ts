@@ -61,20 +61,16 @@ async function stop(server: CliProcess): Promise<void> {
   expect([ended.code, ended.signal]).toEqual([0, null]);
 }
 
-longTest(
-  'the server uses its port even if TEMPORAL_ADDRESS has the same address',
-  async () => {
-    const server = await start(['--port', String(port)], `127.0.0.1:${port}`);
-    expect(server.stdout).toMatch(new RegExp(`^✓ Temporal \\S+ at 127\\.0\\.0\\.1:${port}, `));
-    expect(server.stdout).not.toContain('TEMPORAL_ADDRESS');
-    await until(() => answers(`127.0.0.1:${port}`));
-    const again = await cli.run(['server'], { TEMPORAL_ADDRESS: `localhost:${port}` });
-    sane(again);
-    expect(again).toMatchObject({ code: 0, stdout: expect.stringContaining('is already running') as string });
-    await stop(server);
-  },
-  60_000,
-);
+longTest('the server uses its port even if TEMPORAL_ADDRESS has the same address', async () => {
+  const server = await start(['--port', String(port)], `127.0.0.1:${port}`);
+  expect(server.stdout).toMatch(new RegExp(`^✓ Temporal \\S+ at 127\\.0\\.0\\.1:${port}, `));
+  expect(server.stdout).not.toContain('TEMPORAL_ADDRESS');
+  await until(() => answers(`127.0.0.1:${port}`));
+  const again = await cli.run(['server'], { TEMPORAL_ADDRESS: `localhost:${port}` });
+  sane(again);
+  expect(again).toMatchObject({ code: 0, stdout: expect.stringContaining('is already running') as string });
+  await stop(server);
+});
 
 test('without a port, the server starts at TEMPORAL_ADDRESS', async () => {
   const server = await start([], `localhost:${port}`);
@@ -101,7 +97,6 @@ longTest(
     expect(second.stdout).toContain(`The server of this data folder already runs at 127.0.0.1:${port}`);
     await stop(server);
   },
-  60_000,
 );
 
 test('the command exits with 1 when its Temporal server ends by itself, and shows a hint', async () => {

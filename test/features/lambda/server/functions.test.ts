@@ -143,50 +143,42 @@ longTest(
   180_000,
 );
 
-longTest(
-  'only the agents of a pool run in functions, next to a permanent worker',
-  async () => {
-    cadre = await FunctionCadre.start({ source: SOURCE, options: "{ roles: ['agents'], serve: ['gpu'] }" });
-    const { server, client, emulator, folder } = cadre;
-    await emulator.settled();
-    const connection = await NativeConnection.connect({ address: server.address });
-    const artifacts = new FileArtifactStore(join(folder.path, 'artifacts'));
-    const agents = [agent('echo', (input) => input), agent('renderer', () => 'here', { pool: 'gpu' })];
-    const worker = await CadreWorker.create({
-      connection,
-      agents,
-      artifacts,
-      ledger: new MemoryLedger(),
-      serve: ['main'],
-    });
-    const steps = [step('one', 'echo', { input: 1 }), step('two', 'renderer', { needs: ['one'] })];
-    const result = await worker.runUntil(async () =>
-      (await client.start({ goal: 'to draw', plan: { steps } })).result(),
-    );
-    await connection.close();
-    expect(result).toEqual({ two: 'picture' });
-    expect(cadre.notes).toEqual(['rendered']);
-    await emulator.settled();
-    expect(emulator.invocations).toHaveLength(2);
-  },
-  60_000,
-);
+longTest('only the agents of a pool run in functions, next to a permanent worker', async () => {
+  cadre = await FunctionCadre.start({ source: SOURCE, options: "{ roles: ['agents'], serve: ['gpu'] }" });
+  const { server, client, emulator, folder } = cadre;
+  await emulator.settled();
+  const connection = await NativeConnection.connect({ address: server.address });
+  const artifacts = new FileArtifactStore(join(folder.path, 'artifacts'));
+  const agents = [agent('echo', (input) => input), agent('renderer', () => 'here', { pool: 'gpu' })];
+  const worker = await CadreWorker.create({
+    connection,
+    agents,
+    artifacts,
+    ledger: new MemoryLedger(),
+    serve: ['main'],
+  });
+  const steps = [step('one', 'echo', { input: 1 }), step('two', 'renderer', { needs: ['one'] })];
+  const result = await worker.runUntil(async () =>
+    (await client.start({ goal: 'to draw', plan: { steps } })).result(),
+  );
+  await connection.close();
+  expect(result).toEqual({ two: 'picture' });
+  expect(cadre.notes).toEqual(['rendered']);
+  await emulator.settled();
+  expect(emulator.invocations).toHaveLength(2);
+});
 
-longTest(
-  'the scheduled function undoes the steps of a terminated task',
-  async () => {
-    cadre = await FunctionCadre.start({ source: SOURCE });
-    const { client } = cadre;
-    const steps = [step('book', 'booker'), step('buy', 'clerk', { needs: ['book'] })];
-    const task = await client.start({ goal: 'to travel', plan: { steps } }, { id: 'trip' });
-    await until(() => asks(task, 'buy'));
-    const { temporal } = client;
-    await temporal.workflow.getHandle('trip').terminate('by hand');
-    await temporal.schedule.getHandle('cadre.sweep').trigger();
-    await until(() => cadre.notes.includes('unbooked'), 30_000);
-  },
-  90_000,
-);
+longTest('the scheduled function undoes the steps of a terminated task', async () => {
+  cadre = await FunctionCadre.start({ source: SOURCE });
+  const { client } = cadre;
+  const steps = [step('book', 'booker'), step('buy', 'clerk', { needs: ['book'] })];
+  const task = await client.start({ goal: 'to travel', plan: { steps } }, { id: 'trip' });
+  await until(() => asks(task, 'buy'));
+  const { temporal } = client;
+  await temporal.workflow.getHandle('trip').terminate('by hand');
+  await temporal.schedule.getHandle('cadre.sweep').trigger();
+  await until(() => cadre.notes.includes('unbooked'), 30_000);
+});
 
 longTest(
   'nothing runs while a step waits for a breaker, a retry or an approval',

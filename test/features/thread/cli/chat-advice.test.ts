@@ -30,7 +30,7 @@ module.exports = defineConfig({
 });`,
   );
   await cli.start(['worker'], { CADRE_MODEL_URL: model.url }).says(/worker ready/);
-}, 60_000);
+});
 
 afterAll(async () => {
   await cli.close();
@@ -51,7 +51,7 @@ test('`cadre cost` lists the turns of a thread', async () => {
   expect(jsonLines((await cli.run(['cost', 'lamp', '--json'])).stdout)).toMatchObject([
     { thread: 'lamp', total: { calls: 2 }, latest: [{ cost: { calls: 1 } }, { status: 'failed' }] },
   ]);
-}, 60_000);
+});
 
 test('`cadre cost` fails for an id that is neither a task nor a thread', async () => {
   const { code, stdout } = await cli.run(['cost', 'nothing']);
@@ -62,7 +62,7 @@ test('`cadre cost` fails for an id that is neither a task nor a thread', async (
 test('`cadre show` advises a new message after a failed turn, because a fork adds no answer', async () => {
   const [turn = ''] = /turn-\w+/.exec((await chat('Please ship\n', 'clerk')).stdout) ?? [];
   expect((await cli.run(['show', turn])).stdout).toContain('→ Fix the cause, then send the message again.');
-}, 60_000);
+});
 
 test('a reached budget names the flags that continue the chat', async () => {
   const { stdout } = await chat('Hi\nHi\n', 'clerk --thread short --budget calls=1');
@@ -70,8 +70,8 @@ test('a reached budget names the flags that continue the chat', async () => {
   expect((await chat('Hi\n', 'clerk --thread short --budget calls=2')).code).toBe(0);
   const [turn = ''] = /turn-\w+/.exec((await cli.run(['cost', 'short'])).stdout) ?? [];
   for (const id of ['short', turn]) expect((await cli.run(['budget', id])).stdout).toMatch(/calls +2 +2 /);
-}, 60_000);
+});
 
 test('an agent that takes no text is explained', async () => {
   expect((await chat('Hi\n', 'shipping')).stdout).toMatch(/→ .*input schema accepts a string/);
-}, 60_000);
+});

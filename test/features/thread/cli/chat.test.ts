@@ -31,7 +31,7 @@ module.exports = defineConfig({
 });`,
   );
   await cli.start(['worker'], { CADRE_MODEL_URL: model.url }).says(/worker ready/);
-}, 60_000);
+});
 
 afterAll(async () => {
   await cli.close();

@@ -28,7 +28,7 @@ beforeAll(async () => {
   for (const [what, type, options] of DELAYED) delayed.set(what, await start(type, input, options));
 });
 
-afterAll(close, 30_000);
+afterAll(close);
 
 test.concurrent.each([
   ['while another runs', 'failsUnheard', 'c'],
@@ -187,23 +187,19 @@ test.concurrent("a run of Temporal's own retry that is interrupted twice is resu
   await until(async () => (await cadre.client.lockHolder(lock)) === undefined);
 });
 
-test.concurrent.each([3, 6])(
-  '%s large outputs do not prevent a resume',
-  async (count) => {
-    const handle = await start('manyLarge', count);
-    await until(() => handle.world.includes('do long'));
-    await handle.terminate();
-    const client = await CadreClient.connect({ cadre: cadre.client.cadre, address: server.address });
-    try {
-      const resumed = await client.resumeSaga(handle.workflowId);
-      await until(() => times(handle, 'undo') === count + 1);
-      expect(resumed.id).toBe(`${handle.workflowId}.resume`);
-    } finally {
-      await client.close();
-    }
-  },
-  30_000,
-);
+test.concurrent.each([3, 6])('%s large outputs do not prevent a resume', async (count) => {
+  const handle = await start('manyLarge', count);
+  await until(() => handle.world.includes('do long'));
+  await handle.terminate();
+  const client = await CadreClient.connect({ cadre: cadre.client.cadre, address: server.address });
+  try {
+    const resumed = await client.resumeSaga(handle.workflowId);
+    await until(() => times(handle, 'undo') === count + 1);
+    expect(resumed.id).toBe(`${handle.workflowId}.resume`);
+  } finally {
+    await client.close();
+  }
+});
 
 test.concurrent('if a step fails, a concurrent step that is not awaited yet is cancelled, and both are undone', async () => {
   const handle = await start('begunBoth');
@@ -356,15 +352,11 @@ test.concurrent.each([
   ['are undone, five at once', {}, 'undo'],
   ['are undone by another agent', { undoneBy: 'undoer' }, 'undoer of'],
   ['are undone by the next run', { goOn: true }, 'undo'],
-])(
-  'large outputs %s',
-  async (_what, more, undone) => {
-    const handle = await start('largeOutputs', { ids: ['a', 'b', 'c', 'd', 'e'], ...more });
-    expect(await endOf(handle)).toMatchObject({ message: 'after all steps' });
-    expect(times(handle, undone)).toBe(5);
-  },
-  40_000,
-);
+])('large outputs %s', async (_what, more, undone) => {
+  const handle = await start('largeOutputs', { ids: ['a', 'b', 'c', 'd', 'e'], ...more });
+  expect(await endOf(handle)).toMatchObject({ message: 'after all steps' });
+  expect(times(handle, undone)).toBe(5);
+});
 
 test.concurrent.each([false, true])(
   'large outputs reach the code and the compensations; in a later run: %s',
@@ -426,22 +418,18 @@ test.concurrent.each([
   ['after its pivot', 'slowAfterPivot', null],
   ['after its pivot, of which a step was cancelled before', 'givenUp', { kind: 'cancelled' }],
   ['after its pivot, of which a step failed before', 'givenUp', { kind: 'failed' }],
-])(
-  'a saga that was terminated %s is completed',
-  async (_what, type, input) => {
-    const handle = await start(type, input);
-    await until(() => handle.world.includes('do ship'));
-    await handle.terminate();
-    const resumed = await cadre.client.resumeSaga(handle.workflowId);
-    await until(() => times(handle, 'do ship') === 2);
-    expect((await resumed.describe()).state.steps).toMatchObject({
-      charge: { kind: 'completed' },
-      ship: { kind: 'scheduled' },
-    });
-    await environment.client.workflow.getHandle(resumed.id).terminate();
-  },
-  30_000,
-);
+])('a saga that was terminated %s is completed', async (_what, type, input) => {
+  const handle = await start(type, input);
+  await until(() => handle.world.includes('do ship'));
+  await handle.terminate();
+  const resumed = await cadre.client.resumeSaga(handle.workflowId);
+  await until(() => times(handle, 'do ship') === 2);
+  expect((await resumed.describe()).state.steps).toMatchObject({
+    charge: { kind: 'completed' },
+    ship: { kind: 'scheduled' },
+  });
+  await environment.client.workflow.getHandle(resumed.id).terminate();
+});
 
 test.concurrent('a saga that was terminated before its pivot is undone, however large its inputs', async () => {
   const handle = await start('manyInputs', { goOn: false });
