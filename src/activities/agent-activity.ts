@@ -54,7 +54,7 @@ export function runStep(
 ): Promise<ActOutcome> {
   const { agents, tasks, artifacts, memory } = dependencies;
   const { ballot, undoes } = request;
-  const limits: ReadLimits = { signal: scope.signal };
+  const limits: ReadLimits = { signal: scope.signal, readCancellation: scope.readCancellation };
   const known = openKnowledge(scope, agent, envelope, request.learned, limits, dependencies);
   const learning = new Learning(known, isStep(envelope, request) ? undefined : READ_ONLY);
   const answers = isStep(envelope, request) ? (request.answers ?? []) : undefined;
@@ -176,7 +176,7 @@ export function runCompensation(
   request: CompensateRequest,
   dependencies: AgentDependencies,
 ): Promise<UndoOutcome> {
-  const limits: ReadLimits = { signal: scope.signal };
+  const limits: ReadLimits = { signal: scope.signal, readCancellation: scope.readCancellation };
   const known = openKnowledge(scope, agent, envelope, undefined, limits, dependencies);
   const learning = new Learning(known, READ_ONLY);
   const work: AttemptWork<void, UndoOutcome> = {

@@ -1,6 +1,7 @@
 /**
  * Access to the knowledge of a worker's agents. Finds the replica for a task, and checks whether it has room.
  */
+import type { KnowledgePart } from '../../core/agent/agent-report';
 import { OPERATION_OVERHEAD_BYTES, REPLICA_MAXIMUM_BYTES } from '../../core/agent/agent-state';
 import { type Member, memberFor } from '../../core/agent/members';
 import { READ_WAIT_MAXIMUM, type Replicas } from '../../core/agent/replicas';
@@ -9,6 +10,7 @@ import { CadreError } from '../../core/failures';
 import { jsonBytes } from '../../core/json';
 import { orAborted } from '../../core/or-aborted';
 import { LATE, within } from '../../util/waiting';
+import type { AttemptScope } from '../attempt/scope';
 import type { AnyAgent } from '../define-agent';
 import { UNSAVED, type View } from './knowledge-draft';
 import { type AgentKnowledge, Learning, NO_KNOWLEDGE } from './learning';
@@ -20,12 +22,11 @@ import { decodeKnowledge } from '../../core/crdt/knowledge-json';
  */
 const SIZE_AGE_MAXIMUM = 10_000;
 const SMALL_BYTES = REPLICA_MAXIMUM_BYTES / 2;
-/** Time in ms after which an abort ends a read. An agent can still make a quick read while it cleans up. */
+/** Time in ms after which an abort ends a read's wait. An agent can still make a quick read while it cleans up. */
 const QUICK_READ = 500;
 
 /** The limits of the attempt that reads. */
-export interface ReadLimits {
-  readonly signal: AbortSignal;
+export interface ReadLimits extends Pick<AttemptScope, 'signal' | 'readCancellation'> {
   /** Absent until the attempt has begun. */
   attempt?: { readonly timeLeft: number };
 }
@@ -37,12 +38,8 @@ export class Memory {
   constructor(private readonly replicas: Replicas) {}
 
   /** Returns the replica that `agent` reads in the task `root`. Waits for at most half of the time left. */
-  async read(agent: AnyAgent, root: string, { signal, attempt }: ReadLimits): Promise<ReplicaState> {
-    const over = new AbortController();
-    const timeLimit = Math.min(READ_WAIT_MAXIMUM, (attempt?.timeLeft ?? Infinity) / 2);
-    const reading = this.replicas.read(memberFor(agent, root), { timeLimit, signal: over.signal });
-    const quick = await within(reading, QUICK_READ);
-    const { delta } = quick === LATE ? await orAborted(reading, signal).finally(() => over.abort()) : quick;
+  async read(agent: AnyAgent, root: string, limits: ReadLimits): Promise<ReplicaState> {
+    const { delta } = await this.readPart(memberFor(agent, root), limits);
     const replica = ReplicaState.create(UNSAVED);
     // The replica has accepted these entries, so they are not checked against the local clock.
     replica.merge(decodeKnowledge(delta, 'the knowledge'), Infinity);
@@ -75,6 +72,25 @@ export class Memory {
       'KnowledgeFull',
       `The replica "${member}" has ${bytes} of at most ${REPLICA_MAXIMUM_BYTES} bytes, and no room for ${growth} more: remove entries first`,
     );
+  }
+
+  private async readPart(member: Member, limits: ReadLimits): Promise<KnowledgePart> {
+    const { signal, readCancellation, attempt } = limits;
+    const over = new AbortController();
+    const timeLimit = Math.min(READ_WAIT_MAXIMUM, (attempt?.timeLeft ?? Infinity) / 2);
+    const reading = this.replicas.read(member, { timeLimit, signal: over.signal });
+    const quick = await within(reading, QUICK_READ);
+    if (quick !== LATE) return quick;
+    try {
+      return await orAborted(reading, signal);
+    } catch (error) {
+      // A worker that stops hands the step back, so that a deployment does not give it old knowledge.
+      if (!signal.aborted || readCancellation()?.workerShutdown === true) throw error;
+      // A rejection would end a healthy worker if the agent has not yet awaited a promise that it derived from the read.
+      return this.replicas.read(member, { timeLimit: 0 });
+    } finally {
+      over.abort();
+    }
   }
 
   /** Returns the size of `member` in bytes. Returns 0 if the replica does not exist or cannot be read. */

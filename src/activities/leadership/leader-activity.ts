@@ -196,7 +196,7 @@ function makeLeaderAgents(
     const knowledge = memory?.openReadOnly(
       agent,
       root,
-      { signal: attempt.context.signal, attempt },
+      { signal: attempt.context.signal, readCancellation: scope.readCancellation, attempt },
       READ_ONLY,
     );
     const paid = agent === payer ? attempt.calls : attempt.calls.paidBy(agent.name, openCharge(agent));

@@ -8,6 +8,7 @@ import { withSharedReads } from '../../../src/features/batch/worker/range-knowle
 import { agent } from '../../support/agents';
 import { NotingReplicas } from './replicas';
 
+const LIMITS = { signal: new AbortController().signal, readCancellation: () => undefined };
 const research = agent('research', () => null);
 const add = [{ type: 'orSet', name: 'facts', add: 'yes' }] as const;
 const removal = [{ type: 'orSet', name: 'facts', remove: '"yes"', dots: [] }] as const;
@@ -51,24 +52,46 @@ describe('the replica of a task', () => {
 
   test('is the one that an attempt reads', async () => {
     const { memory, replicas } = memoryOf(0);
-    await memory.read(research, 'order-42/run', { signal: new AbortController().signal });
+    await memory.read(research, 'order-42/run', LIMITS);
     expect(replicas.asked).toEqual(['research']);
   });
 });
 
 describe('a read of a replica', () => {
-  const { signal } = new AbortController();
+  /** Returns the limits of an attempt that was aborted. */
+  const aborted = (workerShutdown: boolean) => ({
+    signal: AbortSignal.abort(new Error('aborted')),
+    readCancellation: () => ({ workerShutdown }) as never,
+  });
+
+  /** Returns replicas whose first read never ends. */
+  function behind() {
+    const replicas = new NotingReplicas();
+    return { replicas, read: jest.spyOn(replicas, 'read').mockReturnValueOnce(new Promise(() => undefined)) };
+  }
 
   test('that is quick succeeds after an abort, so that the agent can clean up', async () => {
-    const reading = memoryOf(0).memory.read(research, 'a/run', { signal: AbortSignal.abort() });
+    const reading = memoryOf(0).memory.read(research, 'a/run', aborted(true));
     await expect(reading).resolves.toBeInstanceOf(ReplicaState);
+  });
+
+  test('that waits rejects if the worker stops', async () => {
+    const reading = new Memory(behind().replicas).read(research, 'a/run', aborted(true));
+    await expect(reading).rejects.toThrow('aborted');
+  });
+
+  test('that waits returns what the replica has if a row of a batch is cancelled', async () => {
+    const { replicas, read } = behind();
+    const reading = new Memory(withSharedReads(replicas)).read(research, 'a/run', aborted(false));
+    await expect(reading).resolves.toBeInstanceOf(ReplicaState);
+    expect(read).toHaveBeenLastCalledWith('research', { timeLimit: 0 });
   });
 
   test('is shared by the rows of a batch, except by a row that cannot wait as long', async () => {
     const replicas = new NotingReplicas();
     const read = jest.spyOn(replicas, 'read');
     const memory = new Memory(withSharedReads(replicas));
-    const row = (timeLeft: number) => memory.read(research, 'a/run', { signal, attempt: { timeLeft } });
+    const row = (timeLeft: number) => memory.read(research, 'a/run', { ...LIMITS, attempt: { timeLeft } });
     await Promise.all([row(120_000), row(60_000), row(3000), row(3000)]);
     // A finished read needs no wait.
     await row(100);

@@ -11,8 +11,8 @@ const START_TO_CLOSE = 30_000;
 const WORK = 2000;
 
 const reads = jest.spyOn(TemporalReplicas.prototype, 'read');
-/** The progress of the agent `cancelled`. */
-const done: string[] = [];
+/** How the read of the agent `cancelled` has ended. */
+let outcome: unknown;
 
 let cadre: ServerCadre;
 beforeAll(async () => {
@@ -25,14 +25,10 @@ beforeAll(async () => {
       },
       { policy: { startToClose: START_TO_CLOSE } },
     ),
-    agent('cancelled', async (_input, { knowledge }) => {
-      done.push('began');
-      try {
-        await knowledge.set('facts').has('x');
-        done.push('continued');
-      } finally {
-        done.push('ended');
-      }
+    agent('cancelled', async (_input, { knowledge, signal }) => {
+      const [read] = await Promise.allSettled([knowledge.set('facts').has('x')]);
+      outcome = { ...read, aborted: signal.aborted };
+      signal.throwIfAborted();
     }),
   ]);
 });
@@ -62,13 +58,14 @@ test.concurrent('a step waits for half of the time that it has left, and complet
   expect(readOf('late').wait?.timeLimit).toBeLessThanOrEqual((START_TO_CLOSE - WORK) / 2 + 1);
 });
 
-test.concurrent('a step that is cancelled while it waits does not continue', async () => {
+// A rejection would end the worker if the agent had not yet awaited a promise that it derived from the read.
+test.concurrent("a cancellation ends a step's wait, and does not reject its read", async () => {
   const task = await start('cancelled');
-  await until(() => done.length > 0);
+  await until(() => readOf('cancelled').wait !== undefined);
   await task.cancel();
   await expect(task.result()).rejects.toThrow(/cancel/i);
-  await until(() => done.includes('ended'));
-  expect(done).toEqual(['began', 'ended']);
-  // The worker stops reading the replica's history, too.
+  await until(() => outcome !== undefined);
+  expect(outcome).toEqual({ status: 'fulfilled', value: false, aborted: true });
+  // The worker stops its long wait, too.
   await expect(readOf('cancelled').result).rejects.toMatchObject({ name: 'AbortError' });
 });
