@@ -12,8 +12,10 @@ import { agent } from '../../support/agents';
 import { until } from '../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 
-/** `do|undo ROOT STEP`, in order. */
+/** `do|undo ROOT STEP`, in order. Only the first attempt of a step is listed. */
 const world: string[] = [];
+/** `ROOT STEP` for each undo that is held. The value is true once that undo has begun. */
+const heldUndos = new Map<string, boolean>();
 const ended = new AbortController();
 let cadre: ServerCadre;
 let client: CadreClient;
@@ -21,8 +23,8 @@ let client: CadreClient;
 const AGENTS = [
   agent(
     'worker',
-    async (input, { idempotencyKey, step, signal }) => {
-      world.push(`do ${idempotencyKey.split('/')[0]} ${step}`);
+    async (input, { idempotencyKey, step, signal, attempt }) => {
+      if (attempt === 1) world.push(`do ${idempotencyKey.split('/')[0]} ${step}`);
       if (input === 'hold') {
         await until(() => signal.aborted || ended.signal.aborted);
         throw signal.reason;
@@ -30,9 +32,16 @@ const AGENTS = [
     },
     {
       // A resume waits for startToClose, so that is short. A held step stays open through its many attempts.
-      policy: { startToClose: 1000, heartbeatTimeout: 500, retry: { maximumAttempts: 1000 } },
-      compensate: (_undo, { idempotencyKey, step }) =>
-        void world.push(`undo ${idempotencyKey.split('/')[0]} ${step}`),
+      policy: { startToClose: 5000, heartbeatTimeout: 5000, retry: { maximumAttempts: 1000 } },
+      compensate: async (_undo, { idempotencyKey, step, signal }) => {
+        const undo = `${idempotencyKey.split('/')[0]} ${step}`;
+        if (heldUndos.has(undo)) {
+          heldUndos.set(undo, true);
+          await until(() => signal.aborted || ended.signal.aborted);
+          throw signal.reason;
+        }
+        world.push(`undo ${undo}`);
+      },
     },
   ),
 ];
@@ -143,7 +152,7 @@ test('ten concurrent sweeps resume each interrupted saga once, ignore all others
   await stop();
 });
 
-test('an interrupted resume is found automatically', async () => {
+test('a resume that was interrupted before a worker began it is found automatically', async () => {
   const links = clientOf('links');
   const stopFirst = await startWorker(links);
   await cutOff('link', links);
@@ -161,6 +170,27 @@ test('an interrupted resume is found automatically', async () => {
     .result()
     .catch(() => undefined);
   expect(undone('link')).toEqual(['undo link b', 'undo link a']);
+  await stop();
+});
+
+test('a resume that was interrupted between two undos is found, and completes each undo once', async () => {
+  const halves = clientOf('halves');
+  const stop = await startWorker(halves);
+  await cutOff('half', halves);
+  heldUndos.set('half a', false);
+  await halves.resumeSaga('half');
+  await until(() => heldUndos.get('half a') === true);
+  await halves.temporal.workflow.getHandle('half.resume').terminate();
+  await listed(2, halves);
+  expect(undone('half')).toEqual(['undo half b']);
+  heldUndos.delete('half a');
+  const report = await halves.sweepSagas();
+  expect(of(report, 'half.resume')).toMatchObject({ kind: 'resumed', as: 'half.resume.resume' });
+  await halves
+    .task('half.resume.resume')
+    .result()
+    .catch(() => undefined);
+  expect(undone('half')).toEqual(['undo half b', 'undo half a']);
   await stop();
 });
 
@@ -217,7 +247,7 @@ test('a run that a reset ended is ignored, because the next run continues it', a
   await listed(1, resets);
   expect(of(await resets.sweepSagas(), 'reset')).toMatchObject({ runId, kind: 'nothingToResume' });
   await until(async () => (await resets.task('reset').describe()).state.steps['b']?.kind === 'scheduled');
-  await until(() => world.filter((line) => line === 'do reset b').length >= 2);
+  await until(() => world.filter((line) => line === 'do reset b').length === 2);
   await resets.temporal.workflow.getHandle('reset').terminate();
   await listed(2, resets);
   const { executions } = await resets.sweepSagas();
