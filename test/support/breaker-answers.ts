@@ -1,3 +1,6 @@
+import type { CadreClient } from '../../src/assembly/cadre-client';
+import { isCadreError } from '../../src/core/failures';
+
 type Update = (name: string, key: string, message: object, deadline: number) => Promise<unknown>;
 
 /**
@@ -14,4 +17,12 @@ export function waitForAnswers(breakers: { readonly prototype: object }, key: st
     const isReport = to === key && 'wanted' in message;
     return update.call(this, name, to, message, isReport ? Date.now() + 60_000 : deadline);
   };
+}
+
+/** Returns undefined if the breaker does not answer within the client's time limit, as on a busy machine. */
+export function breakerOrUndefined(client: CadreClient, key: string) {
+  return client.breaker(key).catch((error: unknown) => {
+    if (isCadreError(error) && error.type === 'NoWorker') return undefined;
+    throw error;
+  });
 }

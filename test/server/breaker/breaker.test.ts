@@ -5,11 +5,10 @@ import { ApplicationFailure } from '@temporalio/common';
 import type { AgentContext } from '../../../src/activities/agent-context';
 import { type BreakerStatus, TemporalBreakers } from '../../../src/client/breakers';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
-import { isCadreError } from '../../../src/core/failures';
 import type { LoggedTaskEvent } from '../../../src/core/task/projection';
 import type { TaskEventType } from '../../../src/core/task/event';
 import { agent } from '../../support/agents';
-import { waitForAnswers } from '../../support/breaker-answers';
+import { breakerOrUndefined, waitForAnswers } from '../../support/breaker-answers';
 import { until } from '../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 import { longConcurrent, longTest } from '../../support/long';
@@ -122,12 +121,7 @@ function start(name: string, more: object = {}): Promise<TaskHandle> {
   return cadre.client.startSaga({ name: `ask ${name}`, steps });
 }
 
-/** Undefined if it does not answer within the client's time limit, as on a busy machine. */
-const breaker = (key: string): Promise<BreakerStatus | undefined> =>
-  cadre.client.breaker(key).catch((error: unknown) => {
-    if (isCadreError(error) && error.type === 'NoWorker') return undefined;
-    throw error;
-  });
+const breaker = (key: string): Promise<BreakerStatus | undefined> => breakerOrUndefined(cadre.client, key);
 
 /** Opens the breaker of `key` with another task, so that the next task finds it open. */
 async function open(name: string, key = name): Promise<void> {

@@ -1,8 +1,7 @@
 // A real server, and a worker whose reports do not reach the shared breaker for a while.
 import { TemporalBreakers } from '../../../src/client/breakers';
-import { isCadreError } from '../../../src/core/failures';
 import { agent } from '../../support/agents';
-import { waitForAnswers } from '../../support/breaker-answers';
+import { breakerOrUndefined, waitForAnswers } from '../../support/breaker-answers';
 import { until } from '../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 
@@ -21,12 +20,7 @@ afterAll(() => cadre.close());
 
 const start = () =>
   cadre.client.startSaga({ name: 'ask', steps: [{ id: 'one', agent: 'caller', instruction: 'ask' }] });
-/** Undefined if the breaker does not answer in time, as on a busy machine. */
-const status = () =>
-  cadre.client.breaker('provider').catch((error: unknown) => {
-    if (isCadreError(error) && error.type === 'NoWorker') return undefined;
-    throw error;
-  });
+const status = () => breakerOrUndefined(cadre.client, 'provider');
 
 test("a worker's own probe lets its step continue, and only a later probe closes the shared breaker", async () => {
   const first = await start();
