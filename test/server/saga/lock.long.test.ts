@@ -291,10 +291,9 @@ test.concurrent('a lock with a long history continues in a new run, with the sam
   const lock = client.workflow.getHandle(lockId(CADRE, 'long'));
   const { runId } = await lock.describe();
   const before = await locks.holderOf('long');
-  await until(async () => {
-    await locks.release('long', 'another/1');
-    return (await lock.describe()).runId !== runId;
-  });
+  // The signals must stop, because the server refuses to continue a run while new ones arrive.
+  for (let signal = 0; signal < 40; signal++) await locks.release('long', 'another/1');
+  await until(async () => (await lock.describe()).runId !== runId);
   expect(await locks.holderOf('long')).toEqual(before);
   await expect(locks.acquire('long', somebody())).rejects.toEqual(held);
   await locks.release('long', holder.root);
