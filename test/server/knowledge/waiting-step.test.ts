@@ -11,7 +11,7 @@ const START_TO_CLOSE = 30_000;
 const WORK = 2000;
 
 const reads = jest.spyOn(TemporalReplicas.prototype, 'read');
-/** How the read of the agent `cancelled` has ended. */
+/** The outcome of the read of the agent `cancelled`. */
 let outcome: unknown;
 
 let cadre: ServerCadre;
