@@ -6,6 +6,8 @@ import { CliStage } from '../../../support/cli-stage';
 import { type AgentCall, HttpAgent, mostAtOnce } from '../../../support/http-agent';
 
 const PATIENCE = 600_000;
+/** The rate covers calls that arrive within this time in ms. If this process stalls, its server logs them later. */
+const CALL_TIME = 1000;
 
 let stage: CliStage;
 let crm: HttpAgent;
@@ -39,7 +41,7 @@ const crm = defineAgent({
   throttle: { key: 'crm', atOnce: 3, perSecond: 5 },
   policy: { startToClose: '5 minutes' },
   async act(_input, { signal, task }) {
-    const headers = { 'x-task': task, 'x-worker': String(process.pid) };
+    const headers = { 'x-task': task, 'x-worker': String(process.pid), 'x-sent': String(Date.now()) };
     return (await fetch(${JSON.stringify(crm.url)}, { signal, headers })).text();
   },
 });
@@ -81,7 +83,7 @@ async function interrupt(signal: NodeJS.Signals, among: CliProcess[]): Promise<C
 
 /** Prints the figures of `calls`, and returns true if they keep both limits. */
 function keepLimits(what: string, calls: readonly AgentCall[]): boolean {
-  const times = calls.map(({ at }) => at);
+  const times = calls.map(({ at, sentAt }) => Math.min(at, sentAt + CALL_TIME)).sort((a, b) => a - b);
   const perSecond = Math.max(
     ...times.map((from) => times.filter((at) => at >= from && at < from + 1000).length),
   );
@@ -91,7 +93,7 @@ function keepLimits(what: string, calls: readonly AgentCall[]): boolean {
   process.stderr.write(
     `${what}: ${calls.length} calls, at most ${mostAtOnce(calls)} at once and ${perSecond} in a second, ${Math.round(20 * rate)} % of the rate\n`,
   );
-  return mostAtOnce(calls) <= 3 && perSecond <= 5;
+  return mostAtOnce(calls) <= 3 && perSecond >= 1 && perSecond <= 5;
 }
 
 test(
