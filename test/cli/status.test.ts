@@ -186,7 +186,8 @@ describe('of a busy team', () => {
     let stdout = '';
     await until(async () => {
       ({ stdout } = await status());
-      return stdout.includes('waits for a leader');
+      // The count of workflow tasks that the new worker has taken is late, too.
+      return stdout.includes('waits for a leader') && !stdout.includes('workflow task');
     });
     expect(stdout).toMatch(/^✓ workers {3}1 worker; 1 piece of work waits for a leader$/m);
     expect(stdout).toMatch(/^! leader {4}no leader and no candidates/m);
