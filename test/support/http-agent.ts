@@ -20,8 +20,6 @@ export interface AgentCall {
   readonly worker: number;
   readonly attempt: number;
   readonly at: number;
-  /** Time at which the caller made the call, from the header `x-sent`. */
-  readonly sentAt: number;
   /** Behaviour of the service when the call arrived. */
   readonly met: Behaviour['kind'];
   /** Behaviour with which the service answered. Absent without an answer. */
@@ -84,7 +82,6 @@ export class HttpAgent {
       worker: Number(headers['x-worker']),
       attempt: Number(headers['x-attempt']),
       at: Date.now(),
-      sentAt: Number(headers['x-sent']),
       met: this.behaviour.kind,
     };
     this.calls.push(call);

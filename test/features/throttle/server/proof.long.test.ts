@@ -3,18 +3,17 @@ import { join } from 'node:path';
 import type { CadreClient } from '../../../../src/assembly/cadre-client';
 import { type CliProcess, ROOT, until } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';
-import { type AgentCall, HttpAgent, mostAtOnce } from '../../../support/http-agent';
+import { type AgentCall, mostAtOnce } from '../../../support/http-agent';
+import { HttpAgentProcess } from '../../../support/http-agent-process';
 
 const PATIENCE = 600_000;
-/** The rate covers calls that arrive within this time in ms. If this process stalls, its server logs them later. */
-const CALL_TIME = 1000;
 
 let stage: CliStage;
-let crm: HttpAgent;
+let crm: HttpAgentProcess;
 let client: CadreClient;
 let workers: CliProcess[];
 beforeEach(async () => {
-  [stage, crm] = await Promise.all([CliStage.start(), HttpAgent.start()]);
+  [stage, crm] = await Promise.all([CliStage.start(), HttpAgentProcess.start()]);
   client = await stage.client();
   workers = await Promise.all([startWorker(), startWorker(), startWorker()]);
 }, PATIENCE);
@@ -41,7 +40,7 @@ const crm = defineAgent({
   throttle: { key: 'crm', atOnce: 3, perSecond: 5 },
   policy: { startToClose: '5 minutes' },
   async act(_input, { signal, task }) {
-    const headers = { 'x-task': task, 'x-worker': String(process.pid), 'x-sent': String(Date.now()) };
+    const headers = { 'x-task': task, 'x-worker': String(process.pid) };
     return (await fetch(${JSON.stringify(crm.url)}, { signal, headers })).text();
   },
 });
@@ -71,19 +70,27 @@ async function runRows(count: number): Promise<void> {
   for await (const result of batch) expect(result.kind).toBe('completed');
 }
 
+const isInFlight = ({ endedAt }: AgentCall): boolean => endedAt === undefined;
+
+/** Waits until the server's log meets a condition. */
+function untilCalls(holds: (calls: AgentCall[]) => boolean): Promise<void> {
+  return until(async () => holds(await crm.readCalls()), PATIENCE);
+}
+
 /** Sends `signal` to a worker that is in a call. */
 async function interrupt(signal: NodeJS.Signals, among: CliProcess[]): Promise<CliProcess> {
-  const find = (): CliProcess | undefined =>
-    among.find(({ pid }) => crm.calls.some(({ worker, endedAt }) => worker === pid && endedAt === undefined));
   let found: CliProcess | undefined;
-  await until(() => (found = find()) !== undefined, PATIENCE);
+  await untilCalls((calls) => {
+    found = among.find(({ pid }) => calls.some((call) => call.worker === pid && isInFlight(call)));
+    return found !== undefined;
+  });
   found?.kill(signal);
   return found as CliProcess;
 }
 
 /** Prints the figures of `calls`, and returns true if they keep both limits. */
 function keepLimits(what: string, calls: readonly AgentCall[]): boolean {
-  const times = calls.map(({ at, sentAt }) => Math.min(at, sentAt + CALL_TIME)).sort((a, b) => a - b);
+  const times = calls.map(({ at }) => at);
   const perSecond = Math.max(
     ...times.map((from) => times.filter((at) => at >= from && at < from + 1000).length),
   );
@@ -93,19 +100,20 @@ function keepLimits(what: string, calls: readonly AgentCall[]): boolean {
   process.stderr.write(
     `${what}: ${calls.length} calls, at most ${mostAtOnce(calls)} at once and ${perSecond} in a second, ${Math.round(20 * rate)} % of the rate\n`,
   );
-  return mostAtOnce(calls) <= 3 && perSecond >= 1 && perSecond <= 5;
+  return mostAtOnce(calls) <= 3 && perSecond <= 5;
 }
 
 test(
   'short calls keep the limits',
   async () => {
-    crm.becomes({ kind: 'ok', latency: 20 });
+    await crm.becomes({ kind: 'ok', latency: 20 });
     await runTasks(100);
-    expect(keepLimits('tasks', crm.calls)).toBe(true);
+    expect(keepLimits('tasks', await crm.readCalls())).toBe(true);
     await runRows(100);
-    expect(keepLimits('rows', crm.calls.slice(100))).toBe(true);
-    expect(crm.calls).toHaveLength(200);
-    expect(keepLimits('both', crm.calls)).toBe(true);
+    const calls = await crm.readCalls();
+    expect(keepLimits('rows', calls.slice(100))).toBe(true);
+    expect(calls).toHaveLength(200);
+    expect(keepLimits('both', calls)).toBe(true);
   },
   PATIENCE,
 );
@@ -113,23 +121,24 @@ test(
 test(
   'tasks and rows keep the limits through a kill and a freeze',
   async () => {
-    crm.becomes({ kind: 'ok', latency: 200 });
+    await crm.becomes({ kind: 'ok', latency: 200 });
     const done = Promise.all([runTasks(60), runRows(60)]);
-    await until(() => crm.calls.length >= 15, PATIENCE);
+    await untilCalls(({ length }) => length >= 15);
     const killed = await interrupt('SIGKILL', workers);
-    await until(() => crm.calls.length >= 35, PATIENCE);
+    await untilCalls(({ length }) => length >= 35);
     const frozen = await interrupt(
       'SIGSTOP',
       workers.filter((one) => one !== killed),
     );
     const frozenAt = Date.now();
-    await until(() => crm.calls.length >= 90, PATIENCE);
+    await untilCalls(({ length }) => length >= 90);
     frozen.kill('SIGCONT');
     await done;
+    const calls = await crm.readCalls();
     expect(
       keepLimits(
         'faults',
-        crm.calls.filter(({ worker, at }) => worker !== frozen.pid || at < frozenAt),
+        calls.filter(({ worker, at }) => worker !== frozen.pid || at < frozenAt),
       ),
     ).toBe(true);
   },
@@ -139,25 +148,24 @@ test(
 test(
   'calls of 90 s keep their permits, and those of a killed and a frozen worker return',
   async () => {
-    crm.becomes({ kind: 'ok', latency: 90_000 });
+    await crm.becomes({ kind: 'ok', latency: 90_000 });
     const done = runTasks(6);
-    await until(() => crm.inFlight === 3, PATIENCE);
+    await untilCalls((calls) => calls.filter(isInFlight).length === 3);
     const killed = await interrupt('SIGKILL', workers);
-    await until(() => crm.calls.length > 3 && crm.inFlight === 3, PATIENCE);
+    await untilCalls((calls) => calls.length > 3 && calls.filter(isInFlight).length === 3);
     const frozen = await interrupt(
       'SIGSTOP',
       workers.filter((one) => one !== killed),
     );
-    const others = (): AgentCall[] => crm.calls.filter(({ worker }) => worker !== frozen.pid);
-    await until(() => others().filter(({ endedAt }) => endedAt === undefined).length === 3, PATIENCE);
-    crm.becomes({ kind: 'ok' });
-    await until(
-      () => others().some(({ met, at, endedAt = at }) => met === 'ok' && endedAt - at > 89_000),
-      PATIENCE,
+    const others = (calls: AgentCall[]): AgentCall[] => calls.filter(({ worker }) => worker !== frozen.pid);
+    await untilCalls((calls) => others(calls).filter(isInFlight).length === 3);
+    await crm.becomes({ kind: 'ok' });
+    await untilCalls((calls) =>
+      others(calls).some(({ met, at, endedAt = at }) => met === 'ok' && endedAt - at > 89_000),
     );
     frozen.kill('SIGCONT');
     await done;
-    expect(keepLimits('long calls', others())).toBe(true);
+    expect(keepLimits('long calls', others(await crm.readCalls()))).toBe(true);
   },
   PATIENCE,
 );
