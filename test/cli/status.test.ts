@@ -186,7 +186,7 @@ describe('of a busy team', () => {
     let stdout = '';
     await until(async () => {
       ({ stdout } = await status());
-      // The count of workflow tasks that the new worker has taken is late, too.
+      // For some seconds, the server also counts workflow tasks that the new worker has already taken.
       return stdout.includes('waits for a leader') && !stdout.includes('workflow task');
     });
     expect(stdout).toMatch(/^✓ workers {3}1 worker; 1 piece of work waits for a leader$/m);

@@ -31,7 +31,7 @@ const AGENTS = [
       }
     },
     {
-      // A resume waits for startToClose, so that is short. A held step stays open through its many attempts.
+      // A resume waits for startToClose. A held step stays open through its many attempts.
       policy: { startToClose: 5000, heartbeatTimeout: 5000, retry: { maximumAttempts: 1000 } },
       compensate: async (_undo, { idempotencyKey, step, signal }) => {
         const undo = `${idempotencyKey.split('/')[0]} ${step}`;
