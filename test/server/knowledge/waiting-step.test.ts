@@ -2,8 +2,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { TemporalReplicas } from '../../../src/client/knowledge/temporal-replicas';
 import { AGENT_WORKFLOW, agentId } from '../../../src/core/names';
+import { Replica } from '../../../src/knowledge';
 import { agent } from '../../support/agents';
 import { until } from '../../support/cli';
+import { Gates } from '../../support/gates';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 
 const START_TO_CLOSE = 30_000;
@@ -13,6 +15,9 @@ const WORK = 2000;
 const reads = jest.spyOn(TemporalReplicas.prototype, 'read');
 /** The outcome of the read of the agent `cancelled`. */
 let outcome: unknown;
+/** The results of the reads of the agent `retried`. */
+const seen: boolean[] = [];
+const gates = new Gates();
 
 let cadre: ServerCadre;
 beforeAll(async () => {
@@ -30,12 +35,22 @@ beforeAll(async () => {
       outcome = { ...read, aborted: signal.aborted };
       signal.throwIfAborted();
     }),
+    agent(
+      'retried',
+      async (_input, { knowledge, attempt, signal }) => {
+        if (attempt > 1) await gates.pass('replica has caught up');
+        seen.push(await knowledge.set('facts').has('x'));
+        if (attempt === 1) await until(() => signal.aborted);
+        signal.throwIfAborted();
+      },
+      { policy: { heartbeatTimeout: 5000 } },
+    ),
   ]);
 });
 afterAll(() => cadre.close());
 
 /** Starts a step of `name`, whose replica is on a task queue without a worker. */
-async function start(name: string) {
+async function start(name: string, { sharesKnowledge = false } = {}) {
   const { cadre: team, temporal } = cadre.client;
   await temporal.workflow.start(AGENT_WORKFLOW, {
     workflowId: agentId(team, name),
@@ -43,7 +58,10 @@ async function start(name: string) {
     taskQueue: 'no-worker',
     args: [{ cadre: team, member: name, seeds: [] }],
   });
-  return cadre.client.startSaga({ name, steps: [{ id: 'one', agent: name, instruction: 'ask' }] });
+  const steps = [{ id: 'one', agent: name, instruction: 'ask' }];
+  return sharesKnowledge
+    ? cadre.client.start({ goal: name, plan: { sharesKnowledge, steps } })
+    : cadre.client.startSaga({ name, steps });
 }
 
 function readOf(name: string) {
@@ -68,4 +86,26 @@ test.concurrent("a cancellation ends a step's wait, and does not reject its read
   expect(outcome).toEqual({ status: 'fulfilled', value: false, aborted: true });
   // The worker stops its long wait, too.
   await expect(readOf('cancelled').result).rejects.toMatchObject({ name: 'AbortError' });
+});
+
+// After a freeze, the outcome of the first attempt can still be used, and a step that delegates must repeat its calls.
+test.concurrent('in a task that shares knowledge, the next attempt uses the read of an aborted one', async () => {
+  const { cadre: team, temporal } = cadre.client;
+  const task = await start('retried', { sharesKnowledge: true });
+  await until(() => readOf('retried').wait !== undefined);
+  const { raw } = await temporal.workflow.getHandle(task.id).describe();
+  const activityId = raw.pendingActivities?.[0]?.activityId ?? '';
+  await temporal.activity.fail({ workflowId: task.id, activityId }, new Error('ended by the server'));
+  await until(() => seen.length > 0);
+
+  await temporal.workflow.getHandle(agentId(team, 'retried')).terminate();
+  const replicas = new TemporalReplicas(temporal, team);
+  const laptop = Replica.create('laptop');
+  laptop.knowledge.set('facts').add('x');
+  await replicas.ensure('retried');
+  await replicas.tell('retried', laptop.id, laptop.seen, laptop.delta());
+  gates.open('replica has caught up');
+  await task.result();
+  expect(seen).toEqual([false, false]);
+  expect(JSON.stringify((await replicas.read('retried')).delta)).toContain('laptop');
 });
