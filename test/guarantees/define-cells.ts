@@ -6,9 +6,13 @@ import type { Guarantee } from './rows/guarantee';
 import { PATIENCE } from './stage/service';
 import { HAS_CONTROLLER, type Stage } from './stage/stage';
 
+/** Paths of the recommended API. `npm run test:system` runs all their rows. */
+const MAIN_PATHS: readonly PathId[] = ['run', 'row', 'row-task', 'thread'];
+
 function testOf(guarantee: Guarantee, path: PathId): jest.It {
   const { host, shortRows }: Path = PATHS[path];
   const isLong =
+    !MAIN_PATHS.includes(path) &&
     (guarantee.shortPaths?.includes(path) ?? shortRows?.map(guaranteeNamed).includes(guarantee)) === false;
   if ((isLong && !LONG) || (host === 'lambda' && !HAS_CONTROLLER)) return test.concurrent.skip;
   return guarantee.broken?.[path] === undefined ? test.concurrent : test.concurrent.failing;

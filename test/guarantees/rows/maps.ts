@@ -39,7 +39,7 @@ export const MAPS: readonly Guarantee[] = [
     claim:
       'Each row runs once, and an agent reads the outcomes in order. A failed row undoes only its own steps.',
     except,
-    shortPaths: ['run'],
+    shortPaths: [],
     async scenario({ start, service }) {
       service.reply('c act', 'refuse');
       const run = await start([map(bookings('a'), bookings('b', 'c'), bookings('d'))]);
@@ -61,7 +61,7 @@ export const MAPS: readonly Guarantee[] = [
     claim:
       "If a later step fails, the rows are undone in the map's place among the steps. The cost equals the bill.",
     except,
-    shortPaths: ['run'],
+    shortPaths: [],
     async scenario({ start, service }) {
       service.reply('last act', 'refuse');
       const rows = map(bookings('a', 'b'), bookings('c', 'd'), [step('e', 'writer')]);

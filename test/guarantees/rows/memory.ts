@@ -38,7 +38,7 @@ export const MEMORY: readonly Guarantee[] = [
     claim:
       "A user's facts are saved before the task or batch ends. Later steps have them, except for other users and tenants.",
     except,
-    shortPaths: ['row'],
+    shortPaths: [],
     async scenario(context) {
       const { start, service, cell, path } = context;
       service.reply('b call 2', 'fail');
@@ -62,7 +62,7 @@ export const MEMORY: readonly Guarantee[] = [
     name: 'Memory after a failure',
     claim: 'A failed task saves nothing for its user, not even the facts of its completed steps.',
     except,
-    shortPaths: ['thread'],
+    shortPaths: [],
     async scenario(context) {
       const { start, service, cell } = context;
       service.reply('b call 3', 'refuse');
@@ -75,7 +75,7 @@ export const MEMORY: readonly Guarantee[] = [
     name: 'Memory after a cancellation',
     claim: 'A cancelled task saves nothing for its user.',
     except,
-    shortPaths: ['thread'],
+    shortPaths: [],
     async scenario(context) {
       const { start, service, cell } = context;
       service.reply('b saw 1', 'hang');
@@ -91,7 +91,7 @@ export const MEMORY: readonly Guarantee[] = [
     claim:
       'A task that reaches its budget saves nothing for its user. With a larger budget, it saves each change once.',
     except: NO_RESUME,
-    shortPaths: ['run'],
+    shortPaths: [],
     async scenario(context) {
       const { start, service, cell } = context;
       const run = await start(STEPS, { ...asUser(cell), budget: { calls: 4 } });
@@ -123,7 +123,7 @@ export const MEMORY_CRASHES: readonly Guarantee[] = [
     name: 'Memory after a crash',
     claim: 'The next worker continues the step. Each change to the memory is saved once.',
     except: NO_CRASH,
-    shortPaths: ['thread'],
+    shortPaths: [],
     scenario: savesAfterFault,
   },
   {

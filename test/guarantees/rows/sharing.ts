@@ -48,7 +48,7 @@ export const SHARING: readonly Guarantee[] = [
     claim:
       "With `sharesKnowledge`, a step sees the changes of earlier steps. A retry counts a tool's change once.",
     except: NO_SHARING,
-    shortPaths: ['run', 'delegation', 'row-task'],
+    shortPaths: ['delegation'],
     async scenario(context) {
       const { start, service } = context;
       service.reply('b call 2', 'fail');
@@ -120,7 +120,7 @@ export const SHARING_CRASHES: readonly Guarantee[] = [
     name: 'Shared knowledge after a crash',
     claim: "The next worker sees the same knowledge. The interrupted tool's change counts once.",
     except: { ...NO_CRASH, ...NO_SHARING },
-    shortPaths: ['run'],
+    shortPaths: [],
     scenario: sharesAfterFault,
   },
   {
@@ -146,7 +146,7 @@ export const SHARING_CRASHES: readonly Guarantee[] = [
     claim:
       'A delegating agent sees the same knowledge after a crash, although its delegate and another task have changed it.',
     except: { ...NO_CRASH, ...NO_SHARING },
-    shortPaths: ['run'],
+    shortPaths: [],
     async scenario({ start, service, fault }) {
       service.reply('b2 call 2', 'hang');
       const run = await start([step('a', 'collector'), step('b', 'surveyor')], SHARES);

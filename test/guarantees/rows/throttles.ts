@@ -52,7 +52,7 @@ export const THROTTLES: readonly Guarantee[] = [
     name: 'Throttle',
     claim: 'At most `atOnce` attempts of a key run. Waiting uses no attempt, and other keys do not wait.',
     except,
-    shortPaths: ['run', 'row'],
+    shortPaths: [],
     async scenario(context) {
       const { start, service, cell } = context;
       service.reply('d act', 'fail', 'fail');

@@ -38,7 +38,7 @@ export const WORKSPACES: readonly Guarantee[] = [
     name: 'Workspace after a failure',
     claim:
       'If a later step fails, the input version is unchanged, no sandbox is left, and bookings are undone.',
-    shortPaths: ['run'],
+    shortPaths: [],
     async scenario(context) {
       const { start, service, sandboxes } = context;
       setCommands(context);
@@ -91,7 +91,7 @@ export const WORKSPACE_CRASHES: readonly Guarantee[] = [
     name: 'Workspace after a crash',
     claim: 'The next worker has the files that the model last saw. An interrupted command changes them once.',
     except: NO_CRASH,
-    shortPaths: ['run'],
+    shortPaths: [],
     scenario: continuesCommand,
   },
   {
