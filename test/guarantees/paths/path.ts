@@ -12,7 +12,7 @@ import type { TaskScope } from '../../../src/core/task-scope';
 export interface Path {
   readonly title: string;
   readonly host: HostKind;
-  /** Names of the rows that `npm run test:system` runs on this path. Default: all rows. */
+  /** Names of the rows that `npm run test:system` runs on this path. Default: all. `shortPaths` overrides it. */
   readonly shortRows?: readonly string[];
   /** Prepares the path for one cell. */
   readonly open: (context: PathContext) => Start;

@@ -15,10 +15,7 @@ export interface Guarantee {
   readonly except?: Partial<Record<PathId, string>>;
   /** Paths on which the guarantee is broken, each with the symptom. Their tests must fail. */
   readonly broken?: Partial<Record<PathId, string>>;
-  /**
-   * Paths on which `npm run test:system` runs the row, in addition to `MAIN_PATHS`. Default: those that
-   * `shortRows` does not exclude.
-   */
+  /** Paths other than `MAIN_PATHS` on which `npm run test:system` runs the row. Default: see `Path.shortRows`. */
   readonly shortPaths?: readonly PathId[];
   /** Changes to the team's configuration. With `budget`, each cell starts its own worker. */
   readonly config?: Pick<CadreConfig, 'budget' | 'tenantBudget'> & { readonly hooks?: true };
