@@ -35,19 +35,18 @@ beforeAll(async () => {
       outcome = { ...read, aborted: signal.aborted };
       signal.throwIfAborted();
     }),
-    agent(
-      'retried',
-      async (_input, { knowledge, attempt, signal }) => {
-        if (attempt > 1) await gates.pass('replica has caught up');
-        seen.push(await knowledge.set('facts').has('x'));
-        if (attempt === 1) await until(() => signal.aborted);
-        signal.throwIfAborted();
-      },
-      { policy: { heartbeatTimeout: 5000 } },
-    ),
+    agent('retried', async (_input, { knowledge, attempt, signal }) => {
+      if (attempt > 1) await gates.pass('replica has caught up');
+      seen.push(await knowledge.set('facts').has('x'));
+      if (attempt === 1) await until(() => signal.aborted);
+      signal.throwIfAborted();
+    }),
   ]);
 });
-afterAll(() => cadre.close());
+afterAll(async () => {
+  gates.openAll();
+  await cadre.close();
+});
 
 /** Starts a step of `name`, whose replica is on a task queue without a worker. */
 async function start(name: string, { sharesKnowledge = false } = {}) {
@@ -88,7 +87,7 @@ test.concurrent("a cancellation ends a step's wait, and does not reject its read
   await expect(readOf('cancelled').result).rejects.toMatchObject({ name: 'AbortError' });
 });
 
-// After a freeze, the outcome of the first attempt can still be used, and a step that delegates must repeat its calls.
+// A timed-out attempt may already have delegated. Its retry must read the same knowledge to make the same calls.
 test.concurrent('in a task that shares knowledge, the next attempt uses the read of an aborted one', async () => {
   const { cadre: team, temporal } = cadre.client;
   const task = await start('retried', { sharesKnowledge: true });
