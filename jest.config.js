@@ -8,17 +8,18 @@ endWithParent();
 process.env.AWS_EC2_METADATA_DISABLED = 'true';
 
 module.exports = {
-  testEnvironment: '<rootDir>/test/support/environment.ts',
+  testEnvironment: '<rootDir>/test/support/jest/environment.ts',
+  runtime: '<rootDir>/test/support/jest/runtime.js',
   testMatch: ['<rootDir>/test/**/*.test.ts'],
   // Files that only `npm run test:long` runs.
   testPathIgnorePatterns: ['/node_modules/', ...(LONG ? [] : ['\\.long\\.test\\.ts$'])],
-  testSequencer: '<rootDir>/scripts/test-order.js',
+  testSequencer: '<rootDir>/scripts/test-runner/order.js',
   // Only ends tests that hang. No test may depend on the speed of the machine.
   testTimeout: 120_000,
   // A file runs several servers and processes. With three files on two cores, leases and heartbeats expire.
   maxWorkers: 2,
   // Jest keeps memory of earlier files, and collecting garbage then takes longer than a new worker.
-  workerIdleMemoryLimit: '400MB',
+  workerIdleMemoryLimit: '1500MB',
   // Limits `test.concurrent` in one file. Such tests mostly wait.
   maxConcurrency: 8,
   setupFilesAfterEnv: ['<rootDir>/test/support/close-worker-threads.ts'],

@@ -131,13 +131,7 @@ describe('start.js', () => {
 });
 
 describe('test.js', () => {
-  const PASSED = {
-    numPassedTests: 4,
-    numFailedTests: 0,
-    numPendingTests: 0,
-    numTodoTests: 0,
-    numRuntimeErrorTestSuites: 0,
-  };
+  const PASSED = { passed: 4, failed: 0, skipped: 0 };
 
   beforeEach(() => {
     checkout.write(
@@ -146,13 +140,14 @@ describe('test.js', () => {
        exports.fetchTestServerBinary = async () => '/bin/test-server';`,
     );
     checkout.write('dist/storage/folders.js', `exports.cacheFolder = () => '/cache';`);
+    checkout.write('test/one.test.ts', '');
   });
 
   /** Replaces Jest with a script that writes the given result and its environment, and exits with `code`. */
   function fakeJest(result: object | undefined, code: number): void {
     checkout.write(
       'node_modules/jest/bin/jest.js',
-      `const file = process.argv.find((arg) => arg.startsWith('--outputFile='))?.slice(13);
+      `const file = process.env.CADRE_TEST_RESULTS;
        const { CADRE_TEMPORAL_BINARY, CADRE_TEST_SERVER_BINARY, CADRE_TEST_CONTROLLER } = process.env;
        const servers = { CADRE_TEMPORAL_BINARY, CADRE_TEST_SERVER_BINARY, CADRE_TEST_CONTROLLER };
        console.error(JSON.stringify({ ...servers, args: process.argv.slice(2) }));
@@ -174,35 +169,13 @@ describe('test.js', () => {
     expect(run('test.js', ['test/core']).stderr).not.toContain('Left out');
   });
 
-  test('`--long` leaves out the tests that have their own commands, and names those', () => {
-    fakeJest(PASSED, 0);
-    const { stderr } = run('test.js', ['--long']);
-    const pattern = new RegExp(JSON.parse(/"args":\[(".*?"),/.exec(stderr)?.[1] ?? '') as string);
-    const files = [
-      'simulation/simulation',
-      'simulation/real-server',
-      'stack/secrets.long',
-      'guarantees/cells',
-    ];
-    expect(files.filter((file) => pattern.test(`/repo/test/${file}.test.ts`))).toEqual([
-      'simulation/real-server',
-      'guarantees/cells',
-    ]);
-    expect(stderr).toMatch(/Left out: .*test:simulation[^]*test:stack\)\n$/);
-  });
-
-  test('counts failures, what was skipped and what is to do, and passes the exit code on', () => {
-    fakeJest({ ...PASSED, numFailedTests: 2, numPendingTests: 1, numTodoTests: 1 }, 1);
+  test('counts failures and skipped tests, and passes the exit code on', () => {
+    fakeJest({ ...PASSED, failed: 2, skipped: 2 }, 1);
     expect(run('test.js')).toMatchObject({ status: 1, stdout: '4 passed, 2 failed, 2 skipped\n' });
   });
 
-  test('counts a file that could not be run as a failure', () => {
-    fakeJest({ ...PASSED, numRuntimeErrorTestSuites: 1 }, 1);
-    expect(run('test.js')).toMatchObject({ status: 1, stdout: '4 passed, 1 failed\n' });
-  });
-
   test('fails when no test ran', () => {
-    fakeJest({ ...PASSED, numPassedTests: 0, numPendingTests: 5 }, 0);
+    fakeJest({ ...PASSED, passed: 0, skipped: 5 }, 0);
     expect(run('test.js')).toMatchObject({ status: 1, stdout: '0 passed, 0 failed, 5 skipped\n' });
   });
 
@@ -266,7 +239,7 @@ describe('test.js', () => {
     expect(JSON.parse(seen ?? '')).toMatchObject({
       CADRE_TEMPORAL_BINARY: '/bin/temporal',
       CADRE_TEST_SERVER_BINARY: '/bin/test-server',
-      args: expect.arrayContaining(['-t', 'a title', '--json']),
+      args: expect.arrayContaining(['-t', 'a title']),
     });
   });
 });

@@ -1,5 +1,11 @@
+import { join, relative } from 'node:path';
+import { findLongPart } from '../../scripts/test-runner/suites';
+
 /** True in `npm run test:long` and the other long suites, which run every random round and every kill; false in `npm test`. */
 export const LONG = process.env['CADRE_TEST_LONG'] === '1';
+
+/** True if `npm run test:long` runs as a whole, and so leaves out the tests that CI runs. */
+export const SKIPS_CI_TESTS = process.env['CADRE_TEST_SKIP_CI'] === '1';
 
 /** The number of rounds, cases or kills: `long` in `npm run test:long`, `short` in `npm test`. */
 export function rounds(short: number, long: number): number {
@@ -11,8 +17,15 @@ export function cases(short: number, long: number): { readonly numRuns: number; 
   return LONG ? { numRuns: long } : { numRuns: short, seed: 20_261_218 };
 }
 
-/** A test that `npm test` skips and `npm run test:long` runs. */
-export const longTest = LONG ? test : test.skip;
+/** If a file does nothing else differently in the long suite, its long tests run alone. */
+function selectLong(define: jest.It): jest.It {
+  if (!LONG) return define.skip;
+  const file = relative(join(__dirname, '..', '..'), expect.getState().testPath ?? '');
+  return SKIPS_CI_TESTS && findLongPart(file) === 'long tests' ? define.only : define;
+}
+
+/** A test that `npm test` skips and `npm run test:long` runs. It must not depend on the tests before it. */
+export const longTest = selectLong(test);
 
 /** The same for `test.concurrent`. */
-export const longConcurrent = LONG ? test.concurrent : test.concurrent.skip;
+export const longConcurrent = selectLong(test.concurrent);

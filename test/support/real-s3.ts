@@ -15,8 +15,8 @@ import {
 import type { S3BucketOptions } from '../../src/storage/s3-bucket';
 import { TemporaryFolder } from './temporary-folder';
 
-/** True if the server is installed or can be installed here. */
-export const HAS_REAL_S3 = hasS3();
+/** False if tests that need the server are skipped. On CI they never are, so they fail if there is none. */
+export const HAS_REAL_S3 = hasS3() || Boolean(process.env['CI']);
 
 export class RealS3 {
   private readonly folder = new TemporaryFolder();

@@ -14,6 +14,7 @@ jest.mock('../../../src/cli/session', () => ({
 jest.mock('../../../src/cli/with-worker', () => ({ hasWorker: () => Promise.resolve(true) }));
 
 async function linesAfter(code: number): Promise<string> {
+  stop.mockClear();
   const output = new Output(false);
   const line = jest.spyOn(output, 'line').mockImplementation(() => undefined);
   expect(await withTeam({ worker: false }, output, () => Promise.resolve(code))).toBe(code);

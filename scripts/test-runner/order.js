@@ -5,7 +5,7 @@ const { default: Sequencer } = require('@jest/test-sequencer');
  * core is then idle while a slow one ends.
  */
 const SLOW = [
-  /(guarantees\/(cells|stalls)|simulation\/simulation|smoke\/guarantees)\.test\.ts$/,
+  /(guarantees\/(cells|crashes|stalls)|simulation\/simulation|smoke\/guarantees)\.test\.ts$/,
   /\.long\.test\.ts$/,
 ];
 

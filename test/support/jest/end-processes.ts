@@ -1,14 +1,20 @@
 /**
- * Jest's test environment. If Jest is interrupted, it skips `afterAll`, so this file ends all processes that
- * the tests have started. It is loaded outside the sandbox of the tests, because their `process` receives no
- * signals.
+ * If Jest is interrupted, it skips `afterAll`, so this file ends all processes that the tests have started. It is
+ * loaded outside the sandbox of the tests, because their `process` receives no signals.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
-import { TestEnvironment } from 'jest-environment-node';
 
 /** A Jest worker receives `disconnect` when Jest itself has ended, for whatever reason. */
 const ENDINGS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'disconnect'] as const;
+
+/** Listens for interruptions. Returns a function that stops listening. */
+export function endProcessesOnInterrupt(): () => void {
+  for (const ending of ENDINGS) process.on(ending, end);
+  return () => {
+    for (const ending of ENDINGS) process.off(ending, end);
+  };
+}
 
 /** Ends this process and its descendants, including those in other process groups. */
 function end(signal: NodeJS.Signals = 'SIGTERM'): void {
@@ -51,16 +57,4 @@ function descendants(ancestor: number): readonly number[] {
   // The loop also visits the processes that it adds.
   for (const parent of found) for (const [pid, ppid] of table) if (pid && ppid === parent) found.push(pid);
   return found.slice(1);
-}
-
-export default class extends TestEnvironment {
-  override async setup(): Promise<void> {
-    await super.setup();
-    for (const ending of ENDINGS) process.on(ending, end);
-  }
-
-  override async teardown(): Promise<void> {
-    for (const ending of ENDINGS) process.off(ending, end);
-    await super.teardown();
-  }
 }

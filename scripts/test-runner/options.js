@@ -1,0 +1,27 @@
+/** One week. Node's timers cannot wait for 25 days. */
+const MAX_MINUTES = 10_080;
+
+/** Separates the options of `scripts/test.js` from the arguments for Jest. Throws if they do not fit together. */
+function parseOptions(args) {
+  const rest = args.flatMap((arg) => (arg.startsWith('--minutes=') ? arg.split('=') : [arg]));
+  const take = (flag, length = 1) =>
+    rest.includes(flag) ? rest.splice(rest.indexOf(flag), length) : undefined;
+  const suite = (take('--long') && 'long') ?? (take('--system') && 'system') ?? 'main';
+  const limit = take('--minutes', 2);
+  const keepsPasses = take('--keep-passes') !== undefined;
+  const restarts = take('--restart') !== undefined;
+  const minutes = limit && Number(limit[1]);
+  if (limit !== undefined && !(minutes > 0 && minutes <= MAX_MINUTES))
+    throw new Error(
+      `Expected a number above 0 and up to ${MAX_MINUTES} after --minutes, got ${limit[1] ?? 'nothing'}.`,
+    );
+  if (keepsPasses && restarts)
+    throw new Error('--keep-passes and --restart contradict each other. Pass one of them.');
+  if ((limit !== undefined || keepsPasses || restarts) && (suite !== 'long' || rest.length > 0))
+    throw new Error(
+      '--minutes, --keep-passes and --restart apply only to `npm run test:long` without other arguments.',
+    );
+  return { suite, minutes, keepsPasses, restarts, jestArgs: rest };
+}
+
+module.exports = { parseOptions };

@@ -1,0 +1,78 @@
+/** Runs Jest, and collects the result of each test file. */
+const { spawn } = require('node:child_process');
+const { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } = require('node:fs');
+const { tmpdir } = require('node:os');
+const path = require('node:path');
+const { ROOT, say } = require('../prepare');
+const { checkBrowser, checkBubblewrap, fetchServers } = require('./programs');
+
+const JEST = path.join(ROOT, 'node_modules', 'jest', 'bin', 'jest.js');
+const LOGS = path.join(ROOT, '.cache', 'test-logs');
+
+/**
+ * Runs the tests that `files` and `jestArgs` select. Without `jestArgs`, it shows only the output of failing files.
+ * `resultsFile` gets a line for each file that ends. Jest is stopped when `signal` aborts.
+ */
+async function runTests({ files, jestArgs = [], resultsFile, signal }) {
+  checkBrowser();
+  checkBubblewrap();
+  return inTemporaryFolder(async (folder) => {
+    const isQuiet = jestArgs.length === 0;
+    const shown = isQuiet ? [path.join(__dirname, 'quiet-reporter.js'), 'summary'] : ['default'];
+    const reporters = [...shown, path.join(__dirname, 'results-reporter.js')].map(
+      (one) => `--reporters=${one}`,
+    );
+    const file = resultsFile ?? path.join(folder, 'results.jsonl');
+    const before = readResults(file).length;
+    const variables = {
+      ...(await fetchServers(folder)),
+      CADRE_TEST_RESULTS: file,
+      CADRE_TEST_LOGS: isQuiet ? LOGS : '',
+    };
+    const code = await runJest([...jestArgs, ...reporters], { folder, files, variables, signal });
+    const results = readResults(file).slice(before);
+    if (results.length === 0 && !signal?.aborted) say('Jest ended without a result.');
+    return { code, results };
+  });
+}
+
+/** Runs Jest with an option such as `--listTests`, which needs no servers. Resolves to its exit code. */
+function answerWithJest(jestArgs, files) {
+  return inTemporaryFolder((folder) => runJest(jestArgs, { folder, files }));
+}
+
+/** Returns the lines that `results-reporter.js` has written. A line that a kill has cut off does not count. */
+function readResults(file) {
+  const lines = existsSync(file) ? readFileSync(file, 'utf8').split('\n') : [];
+  return lines.filter((line) => line.endsWith('}')).map((line) => JSON.parse(line));
+}
+
+/** Resolves to Jest's exit code, or 1 if a signal ended Jest. */
+function runJest(args, { folder, files, variables, signal }) {
+  const list = path.join(folder, 'files.json');
+  writeFileSync(list, JSON.stringify(files?.map((file) => path.join(ROOT, file)) ?? []));
+  const filter = files === undefined ? [] : [`--filter=${path.join(__dirname, 'filter.js')}`];
+  const child = spawn(process.execPath, [JEST, ...filter, ...args], {
+    cwd: ROOT,
+    env: { ...process.env, ...variables, CADRE_TEST_FILES: list },
+    stdio: 'inherit',
+  });
+  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => child.kill(name));
+  if (signal?.aborted) child.kill();
+  signal?.addEventListener('abort', () => child.kill());
+  return new Promise((resolve, reject) => {
+    child.once('error', reject);
+    child.once('close', (code) => resolve(code ?? 1));
+  });
+}
+
+async function inTemporaryFolder(work) {
+  const folder = mkdtempSync(path.join(tmpdir(), 'cadre-jest-'));
+  try {
+    return await work(folder);
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+module.exports = { answerWithJest, readResults, runTests };

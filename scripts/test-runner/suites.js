@@ -1,0 +1,78 @@
+/** Assigns each test file to the suites that run it. Paths are relative to the checkout. */
+const { existsSync, readFileSync, readdirSync } = require('node:fs');
+const path = require('node:path');
+
+const ROOT = path.join(__dirname, '..', '..');
+
+/** Files that have their own commands: `test:shipped`, `test:simulation` and `test:stack`. */
+const NOT_LONG = /^test\/(shipped\/|simulation\/simulation\.|stack\/)/;
+/** Files that `npm test` runs although they start a server or a process. */
+const MAIN = /^test\/(smoke\/|replay\/|simulation\/short\.)/;
+/** Folders whose tests need a server, a browser or other programs. */
+const SYSTEM =
+  /^test\/(cli|examples|features\/[^/]+\/(cli|http|server)|guarantees|hooks|released|run|server|steering)\//;
+/** The ways in which tests in other folders start a Temporal server or a process. */
+const STARTS_PROGRAM =
+  /\b(startDevServer|startServerCadre|createTimeSkippingEnvironment|fetchServerBinary|TestCadre\.create|\w*Cli(Stage)?\.(at|start))\(|new \w*Cli\(|node:child_process/;
+/** The exports of `test/support/long.ts` with which a test does more in the long suites. */
+const DOES_MORE = /\b(LONG|rounds|cases)\b/;
+
+/** Returns the files of a suite: `main`, `system` or `long`. */
+function listSuite(suite) {
+  const files = readdirSync(path.join(ROOT, 'test'), { recursive: true })
+    .map((name) => `test/${name}`)
+    .filter((file) => file.endsWith('.test.ts') && !file.includes('/node_modules/'))
+    .sort();
+  if (suite === 'long')
+    return files.filter((file) => !NOT_LONG.test(file) && findLongPart(file) !== 'nothing');
+  return files.filter((file) => !isLongFile(file) && needsSystem(file) === (suite === 'system'));
+}
+
+function needsSystem(file) {
+  if (MAIN.test(file)) return false;
+  const own = listSources(file).filter((source) => !source.startsWith('test/support/'));
+  return SYSTEM.test(file) || own.some((source) => STARTS_PROGRAM.test(read(source)));
+}
+
+/** Returns the part of a file that CI has not run: `everything`, only its `long tests`, or `nothing`. */
+function findLongPart(file) {
+  if (isLongFile(file)) return 'everything';
+  if (MAIN.test(file)) return 'nothing';
+  const names = listSources(file)
+    .flatMap(listImports)
+    .filter(({ source }) => source === 'test/support/long.ts')
+    .map((one) => one.names);
+  if (names.length === 0) return 'nothing';
+  return DOES_MORE.test(names.join()) ? 'everything' : 'long tests';
+}
+
+function isLongFile(file) {
+  return file.endsWith('.long.test.ts');
+}
+
+/** Returns a file and the files of `test` that it imports, directly or not. */
+function listSources(file) {
+  const sources = new Set([file]);
+  // The loop also visits the files that it adds.
+  for (const one of sources) for (const { source } of listImports(one)) sources.add(source);
+  return [...sources];
+}
+
+function listImports(file) {
+  return [...read(file).matchAll(/^(?:import|export) (?!type )([^;']*) from '(\.[^']*)';/gm)].flatMap(
+    ([, names, specifier]) => {
+      const stem = path.posix.join(path.posix.dirname(file), specifier);
+      const source = [`${stem}.ts`, `${stem}/index.ts`].find((one) => existsSync(path.join(ROOT, one)));
+      return source?.startsWith('test/') ? [{ source, names }] : [];
+    },
+  );
+}
+
+const texts = new Map();
+
+function read(file) {
+  if (!texts.has(file)) texts.set(file, readFileSync(path.join(ROOT, file), 'utf8'));
+  return texts.get(file);
+}
+
+module.exports = { findLongPart, listSuite };

@@ -1,0 +1,156 @@
+// Runs scripts/test.js with the real Jest and this repository's environment, on a few small test files.
+import { execFileSync, spawnSync } from 'node:child_process';
+import { cpSync, existsSync, readFileSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { findLongPart, listSuite } from '../../scripts/test-runner/suites';
+import { ROOT } from '../support/cli';
+import { TemporaryFolder } from '../support/temporary-folder';
+
+const checkout = TemporaryFolder.ofEachTest();
+
+beforeEach(() => {
+  for (const name of ['scripts', 'jest.config.js', 'test/support/jest', 'test/support/long.ts', '.gitignore'])
+    cpSync(join(ROOT, name), join(checkout.path, name), { recursive: true });
+  symlinkSync(join(ROOT, 'node_modules'), join(checkout.path, 'node_modules'));
+  for (const file of ['package.json', 'tsconfig.json']) checkout.write(file, '{}');
+  for (const file of ['src/index.ts', 'dist/workflow-bundle.js', 'test/support/close-worker-threads.ts'])
+    checkout.write(file, '');
+  checkout.write('package-lock.json', '{"packages":{}}');
+  checkout.write('dist/.built', '2999-01-01');
+  checkout.write('dist/storage/folders.js', `exports.cacheFolder = () => '/cache';`);
+  checkout.write(
+    'dist/features/dev-server/worker/index.js',
+    `exports.fetchServerBinary = exports.fetchTestServerBinary = async () => '/no-server';`,
+  );
+  execFileSync('git', ['init', '-q'], { cwd: checkout.path });
+});
+
+/** Returns the exit code, the output, and the names of the tests that have run. */
+function run(...args: string[]) {
+  const log = join(checkout.path, 'ran.log');
+  rmSync(log, { force: true });
+  const { status, stdout, stderr } = spawnSync(process.execPath, ['scripts/test.js', ...args], {
+    cwd: checkout.path,
+    encoding: 'utf8',
+    env: { PATH: process.env['PATH'], CADRE_TEST_BROWSER: '/bin/browser', TMPDIR: temporaryFolder() },
+  });
+  const ran = existsSync(log) ? readFileSync(log, 'utf8').trim().split('\n').sort() : [];
+  return { status, stdout, stderr, ran };
+}
+
+/** Jest's cache goes there. Git ignores it. */
+function temporaryFolder(): string {
+  return join(checkout.write('.cache/tmp/keep', ''), '..');
+}
+
+/** Returns the source of a test that logs its name, and then runs `body`. */
+function logging(name: string, body = '', define = 'test'): string {
+  return `${define}('${name}', async () => { require('fs').appendFileSync('ran.log', '${name}\\n'); ${body} });\n`;
+}
+
+/** Git ignores the file `NAME.log`, so a test can change its result without an edit. */
+const failsWhile = (name: string): string => `expect(require('fs').existsSync('${name}.log')).toBe(false);`;
+
+test('a suite shows the output of failing files only, and keeps their logs', () => {
+  const noise = (word: string): string =>
+    `console.log('${word} console'); process.stderr.write('${word} stderr\\n');`;
+  checkout.write('test/good.test.ts', logging('good', noise('quiet')));
+  checkout.write('test/bad.test.ts', logging('bad', `${noise('loud')} expect(1).toBe(2);`));
+  checkout.write('test/broken.test.ts', `throw new Error('cannot load');`);
+  const { status, stdout, stderr } = run();
+  expect([status, stdout]).toEqual([1, '1 passed, 2 failed\n']);
+  expect(stderr).toMatch(/^PASS test\/good\.test\.ts/m);
+  expect(stderr).not.toMatch(/quiet (console|stderr)/);
+  expect(stderr).toMatch(/^ +loud console$[^]*test-bad\.test\.ts\.log:\n +loud stderr$/m);
+  expect(readdirSync(join(checkout.path, '.cache', 'test-logs'))).toEqual(['test-bad.test.ts.log']);
+  expect(run('test/good').stderr).toContain('quiet stderr');
+});
+
+test('the files of one Jest worker share packages, but no globals, variables, mocks or modules', () => {
+  checkout.write('src/state.ts', 'export const seen = [];');
+  const body = `
+    const zod = require('zod');
+    require('fs').appendFileSync('ran.log', (zod.z.string.visits = (zod.z.string.visits ?? 0) + 1) + '\\n');
+    const { seen } = require('../src/state');
+    expect([globalThis.left, process.env.LEFT, seen, Date.now() > 1, fetch === 1]).toEqual([undefined, undefined, [], true, false]);
+    globalThis.left = process.env.LEFT = globalThis.fetch = seen.push(1);
+    jest.spyOn(Date, 'now').mockReturnValue(1);`;
+  for (const name of ['one', 'two']) checkout.write(`test/${name}.test.ts`, logging(name, body));
+  expect(run('--runInBand')).toMatchObject({ status: 0, ran: ['1', '2', 'one', 'two'] });
+});
+
+test('the long suite runs only what the other suites have not', () => {
+  const imports = (names: string): string => `import { ${names} } from './support/long';\n`;
+  checkout.write('test/plain.test.ts', logging('plain'));
+  checkout.write('test/cli/system.test.ts', logging('system'));
+  checkout.write('test/slow.long.test.ts', logging('slow'));
+  checkout.write(
+    'test/mixed.test.ts',
+    imports('longTest') + logging('short') + logging('long', '', 'longTest'),
+  );
+  checkout.write('test/random.test.ts', imports('rounds') + logging('rounds', 'rounds(1, 9);'));
+  expect(run().ran).toEqual(['plain', 'rounds', 'short']);
+  expect(run('--system').ran).toEqual(['system']);
+  expect(run('--long').ran).toEqual(['long', 'rounds', 'slow']);
+  expect(run('--long', 'test/mixed').ran).toEqual(['long', 'short']);
+});
+
+test('the long suite continues, names each file that it repeats, and keeps passes after an edit only on request', () => {
+  checkout.write('test/a.long.test.ts', logging('a'));
+  checkout.write('test/b.long.test.ts', logging('b', failsWhile('broken')));
+  checkout.write('broken.log', '');
+  expect(run('--long')).toMatchObject({ status: 1, stdout: '1 passed, 1 failed\n', ran: ['a', 'b'] });
+
+  checkout.removeFile('broken.log');
+  const second = run('--long');
+  expect(second).toMatchObject({ status: 0, stdout: '2 passed, 0 failed\n', ran: ['b'] });
+  expect(second.stderr).toMatch(
+    /run again:\n {2}test\/b\.long[^]*after an earlier failure:\n {2}test\/b\.long/,
+  );
+  expect(run('--long')).toMatchObject({ status: 0, stdout: '2 passed, 0 failed\n', ran: [] });
+
+  checkout.write('test/c.long.test.ts', logging('c'));
+  const kept = run('--long', '--keep-passes');
+  expect(kept).toMatchObject({ status: 0, stdout: '3 passed, 0 failed\n', ran: ['c'] });
+  expect(kept.stderr).toContain('The passes of 2 files are from before an edit');
+
+  checkout.write('src/index.ts', '// edited');
+  const edited = run('--long');
+  expect(edited.ran).toEqual(['a', 'b', 'c']);
+  expect(edited.stderr).toContain('The sources have changed');
+  expect(run('--long', '--restart').ran).toEqual(['a', 'b', 'c']);
+});
+
+test('`--minutes` stops a file that still runs, says that it is left, and does not report success', () => {
+  checkout.write('test/a.long.test.ts', logging('a'));
+  expect(run('--long').status).toBe(0);
+  checkout.write('test/endless.long.test.ts', logging('endless', 'await new Promise(() => {});'));
+  const { status, stdout, stderr } = run('--long', '--keep-passes', '--minutes', '0.05');
+  expect([status, stdout]).toEqual([2, '1 passed, 0 failed\n']);
+  expect(stderr).toMatch(
+    /Stopped after 0\.05 min[^]*Left:\n {2}test\/endless\.long[^]*1 file of 2 passed, 0 failed, 1 left/,
+  );
+});
+
+test.each([
+  [['--long', '--minutes', 'soon'], 'after --minutes, got soon'],
+  [['--long', '--minutes=0'], 'after --minutes, got 0'],
+  [['--minutes', '5'], 'apply only to `npm run test:long`'],
+  [['--long', '--keep-passes', 'test/cli'], 'without other arguments'],
+  [['--long', '--keep-passes', '--restart'], 'contradict each other'],
+])('%j is refused', (args, message) => {
+  expect(run(...args)).toMatchObject({ status: 1, stderr: expect.stringContaining(message) });
+});
+
+test('each test file of this repository is in a suite, and each long part too', () => {
+  const [main, system, long] = ['main', 'system', 'long'].map(listSuite) as [string[], string[], string[]];
+  const others = readdirSync(join(ROOT, 'test'), { recursive: true, encoding: 'utf8' })
+    .map((name) => `test/${name}`)
+    .filter((file) => file.endsWith('.test.ts') && ![...main, ...system, ...long].includes(file));
+  expect(others.filter((file) => !/^test\/(shipped|stack)\/|node_modules/.test(file))).toEqual([]);
+  expect(main.filter((file) => system.includes(file))).toEqual([]);
+  expect(main).toEqual(
+    expect.arrayContaining(['test/replay/replay.test.ts', 'test/smoke/guarantees.test.ts']),
+  );
+  expect(findLongPart('test/guarantees/cells.test.ts')).toBe('everything');
+});
