@@ -1,12 +1,6 @@
-// Runs each guarantee on each path. `-t 'batch row'` selects a column, and `-t '^Undo,'` a row.
+// Runs the rows without a failing process on each path. `-t 'batch row'` selects a column, and `-t '^Undo,'` a row.
 import { defineCells } from './define-cells';
-import { PATIENCE } from './stage/service';
-import { Stage } from './stage/stage';
+import { PLAIN_ROWS } from './rows';
+import { useStage } from './stage/use-stage';
 
-let stage: Stage;
-beforeAll(async () => {
-  stage = await Stage.start();
-}, 3 * PATIENCE);
-afterAll(() => stage.close());
-
-defineCells(() => stage);
+defineCells(useStage(), PLAIN_ROWS);

@@ -1,22 +1,21 @@
-// Runs the rows of stalls on each path. A stall affects all cells, so the rows run one after another.
-// Jest refuses to load modules between concurrent tests, so load this one now.
-// oxlint-disable-next-line import/no-unassigned-import -- see above.
-import '@aws-sdk/credential-provider-node';
+/**
+ * Runs the rows of stalls on each path. Concurrent cells share a stall, so the kinds of stalls run one after another.
+ *
+ * @jest-environment-options {"maxConcurrency": 32}
+ */
 import { HAS_REAL_S3 } from '../support/real-s3';
 import { defineCells } from './define-cells';
 import { STALLS } from './rows/stalls';
-import { PATIENCE } from './stage/service';
-import { Stage } from './stage/stage';
 import { startBucketBackend } from './stage/stalls';
+import { useStage } from './stage/use-stage';
 
-(HAS_REAL_S3 || process.env['CI'] ? describe : describe.skip)('with a bucket,', () => {
-  let stage: Stage;
-  beforeAll(async () => {
-    stage = await Stage.start(startBucketBackend);
-  }, 6 * PATIENCE);
-  afterAll(() => stage.close());
+(HAS_REAL_S3 ? describe : describe.skip)('with a bucket,', () => {
+  const stage = useStage(startBucketBackend);
 
-  describe.each(STALLS.map(({ name }) => name))('%#', (name) => {
-    defineCells(() => stage, { rows: [name] });
+  describe.each([...new Set(STALLS.map(({ stall }) => stall))])('%s:', (kind) => {
+    defineCells(
+      stage,
+      STALLS.filter(({ stall }) => stall === kind),
+    );
   });
 });

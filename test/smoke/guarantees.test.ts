@@ -1,15 +1,8 @@
-// Runs a few cells of test/guarantees in `npm test`: `run`, delegation and a thread on a real server.
-import { defineCells } from '../guarantees/define-cells';
-import { PATIENCE } from '../guarantees/stage/service';
-import { Stage } from '../guarantees/stage/stage';
+// Runs three cells of test/guarantees in `npm test`: `run`, a thread and undo on a real server.
+import { defineCells, guaranteeNamed } from '../guarantees/define-cells';
+import { useStage } from '../guarantees/stage/use-stage';
 
-let stage: Stage;
-beforeAll(async () => {
-  stage = await Stage.start();
-}, 3 * PATIENCE);
-afterAll(() => stage.close());
+const stage = useStage();
 
-defineCells(() => stage, {
-  paths: ['run', 'delegation', 'thread'],
-  rows: ['Result', 'Recorded call', 'Tool approval', 'Undo after a crash'],
-});
+defineCells(stage, ['Recorded call', 'Undo'].map(guaranteeNamed), ['run']);
+defineCells(stage, [guaranteeNamed('Tool approval')], ['thread']);

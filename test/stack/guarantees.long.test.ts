@@ -1,9 +1,7 @@
 // Runs the cells of test/guarantees on the real stack, with a key, metrics and traces. `-t 'batch row|search'`
 // selects a column and the search. CADRE_TEST_PLAIN=1 is the control run, without those three.
-// Jest refuses to load modules between concurrent tests, so load this one now.
-// oxlint-disable-next-line import/no-unassigned-import -- see above.
-import '@aws-sdk/credential-provider-node';
 import { defineCells } from '../guarantees/define-cells';
+import { CRASH_ROWS, PLAIN_ROWS } from '../guarantees/rows';
 import { Stage } from '../guarantees/stage/stage';
 import { CAN_INSTALL, INSTALL_TIMEOUT } from '../support/stack/install';
 import { PLACES, RealStack } from '../support/stack/real-stack';
@@ -29,7 +27,7 @@ const SECRETS = {
   afterAll(() => stage?.close());
 
   describe('cell', () => {
-    defineCells(() => stage);
+    defineCells(() => stage, [...PLAIN_ROWS, ...CRASH_ROWS]);
   });
 
   describe('the search afterwards', () => {

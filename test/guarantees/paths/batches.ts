@@ -4,7 +4,6 @@ import type { BatchHandle, BatchOptions, RowResult } from '../../../src/features
 import { resumeId } from '../../../src/core/names';
 import { totalOf } from '../../../src/core/usage';
 import { until } from '../../support/cli';
-import { nameTask } from '../team/job';
 import type { Outcome, PathContext, Run, Start } from './path';
 import { Person } from './person';
 import { followUndo, outcomeOfError } from './tasks';
@@ -13,14 +12,14 @@ import { rowTaskId } from '../../../src/core/rows';
 /** With `asTask`, the second step needs an approval. The first step then runs in the batch, and the others in a task. */
 export function batchRow(context: PathContext, { asTask }: { readonly asTask: boolean }): Start {
   const { client, cell } = context;
-  return async (given, { answers, sharesKnowledge, ...limits } = {}) => {
+  return async (given, { answers, ...limits } = {}) => {
     const gate = asTask ? given[1] : undefined;
     if (asTask && gate === undefined) throw new Error('Expected a scenario with two or more steps');
     const steps = given.map((step) => (step === gate ? { ...step, approval: {} } : step));
     const id = `${cell}-${randomUUID().slice(0, 8)}`;
     const options: BatchOptions = {
       id,
-      task: nameTask('planned', sharesKnowledge),
+      task: 'row',
       rows: [{ cell, steps }],
       ...limits,
     };

@@ -1,28 +1,20 @@
-import { join } from 'node:path';
-// Once a concurrent test has ended, Jest refuses to load modules until the next one starts. So load them here.
-// oxlint-disable-next-line import/no-unassigned-import -- see above.
-import '@ai-sdk/openai';
-// oxlint-disable-next-line import/no-unassigned-import -- see above.
-import 'piscina';
 // The team imports the built package, and `callTask` must come from the same copy.
+import { defineTeam } from 'cadre';
 import { Replica } from 'cadre/knowledge';
 import { callTask } from 'cadre/testing';
 import type { TaskEvent } from '../../../src/core/task/event';
 import { foldTask } from '../../../src/core/task/fold';
 import { usageOf } from '../../../src/core/task/usage';
 import { totalOf } from '../../../src/core/usage';
-import { CONFIG } from '../stage/hosts';
-import team from '../team/cadre.config';
-import { nameTask } from '../team/job';
+import { options as teamOptions } from '../team/options';
 import type { PathContext, Start } from './path';
 import { outcomeOfError } from './tasks';
 
 /** Runs the steps with `callTask`. */
 export function inProcess({ cell, service, config: changes = {} }: PathContext): Start {
-  const workflows = join(CONFIG, '..', 'workflows');
-  const config = { ...team, ...changes, workflows };
+  const config = defineTeam({ ...teamOptions, ...changes });
   const knowledge = Replica.create('test');
-  return async (steps, { answers: given = {}, sharesKnowledge, ...limits } = {}) => {
+  return async (steps, { answers: given = {}, ...limits } = {}) => {
     const answered = (step: string): void => void service.receive({ name: `${step} answered` });
     const approvals: Record<string, 'yes' | 'no'> = {};
     const answers = {};
@@ -40,8 +32,7 @@ export function inProcess({ cell, service, config: changes = {} }: PathContext):
     };
     const cancelled = new AbortController();
     const options = { ...limits, config, approvals, answers, knowledge, onEvent, signal: cancelled.signal };
-    const name = nameTask('planned', sharesKnowledge);
-    const call: Promise<unknown> = callTask(name, { cell, steps }, { ...options, full: true });
+    const call: Promise<unknown> = callTask('called', { cell, steps }, { ...options, full: true });
     call.catch(() => undefined);
     return {
       outcome: () => call.then((result) => ({ result }), outcomeOfError),

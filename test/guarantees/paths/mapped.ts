@@ -2,7 +2,7 @@ import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { mapBatchId } from '../../../src/core/delegation/map';
 import { resumeId } from '../../../src/core/names';
 import { rowTaskId } from '../../../src/core/rows';
-import { type RowOutcome, nameTask } from '../team/job';
+import type { RowOutcome } from '../team/job';
 import type { PathContext, Run, Start } from './path';
 import { Person } from './person';
 import { followUndo, outcomeOfError } from './tasks';
@@ -10,11 +10,11 @@ import { followUndo, outcomeOfError } from './tasks';
 /** Runs the steps as the only row of a `map`. People answer the row, and all other requests go to its task. */
 export function mappedRow(context: PathContext): Start {
   const { client, cell } = context;
-  return async (steps, { answers, sharesKnowledge, ...options } = {}) => {
+  return async (steps, { answers, ...options } = {}) => {
     const job = { cell, steps: [{ id: 'map', agent: 'reader', rows: [steps] }] };
-    const first = await client.start(nameTask('called', sharesKnowledge), job, options);
+    const first = await client.start('called', job, options);
     const { root } = (await first.describe()).state;
-    const batch = mapBatchId({ task: nameTask('row', sharesKnowledge), atOnce: 1 }, { root, step: 'map' });
+    const batch = mapBatchId({ task: 'row', atOnce: 1 }, { root, step: 'map' });
     const row = client.task(rowTaskId(batch, 1));
     const person = new Person(row, context);
     const follow = (task: TaskHandle<unknown>): Run => ({

@@ -12,8 +12,8 @@ import type { TaskScope } from '../../../src/core/task-scope';
 export interface Path {
   readonly title: string;
   readonly host: HostKind;
-  /** Names of the rows that `npm run test:system` runs on this path. Default: all. `shortPaths` overrides it. */
-  readonly shortRows?: readonly string[];
+  /** Names of the rows that CI runs on this path. `npm run test:long` runs the others. */
+  readonly inCi: 'all' | readonly string[];
   /** Prepares the path for one cell. */
   readonly open: (context: PathContext) => Start;
 }
@@ -25,6 +25,8 @@ export interface PathContext {
   readonly folder: TemporaryFolder;
   /** Changes to the team's configuration. The host already has them. */
   readonly config: CadreConfig | undefined;
+  /** True if the row needs steps that see each other's knowledge. */
+  readonly needsSharing: boolean;
   /** Start of the ids that the task gives to the steps of the scenario. Default: none. */
   readonly prefix?: string;
   /** Aborts when the cell has ended. */
@@ -36,8 +38,6 @@ export type Start = (steps: readonly JobStep[], options?: RunOptions) => Promise
 
 export interface RunOptions extends TaskScope {
   readonly budget?: Budget;
-  /** Runs the steps in a task with `sharesKnowledge`. Sagas and turns have none. */
-  readonly sharesKnowledge?: true;
   /** The key in the queue. Only the path `queued` has it. Default: a new key. */
   readonly key?: string;
   /** A person's answers to approvals and questions, by step. The service logs each as `STEP answered`. */

@@ -7,17 +7,17 @@ import type { TaskHandle } from '../../../src/assembly/task-handle';
 import type { UndoResult } from '../../../src/core/task/take-back';
 import { until } from '../../support/cli';
 import { PATIENCE } from '../stage/service';
-import { type JobStep, nameTask } from '../team/job';
+import type { JobStep } from '../team/job';
 import type { Outcome, PathContext, Run, RunOptions, Start, UndoRun } from './path';
 import { Person } from './person';
 
-type TaskName = 'planned' | 'coded' | 'called' | 'delegated' | 'nesting';
+type TaskName = 'planned' | 'sharing' | 'coded' | 'called' | 'delegated' | 'nesting';
 
 /** Starts a task of the configuration by its name. */
 export function namedTask(name: TaskName, context: PathContext): Start {
   const { client, cell } = context;
-  return async (steps, { answers, sharesKnowledge, ...options } = {}) =>
-    follow(await client.start(nameTask(name, sharesKnowledge), { cell, steps }, options), context, answers);
+  return async (steps, { answers, ...options } = {}) =>
+    follow(await client.start(name, { cell, steps }, options), context, answers);
 }
 
 /** Lets the agent `lead` call the steps. It counts as one more step in a budget. */
@@ -33,8 +33,8 @@ export function calledTask(context: PathContext): Start {
 /** Starts a task with `queue`, and resolves when it has its place. */
 export function queuedTask(context: PathContext): Start {
   const { client, cell } = context;
-  return async (steps, { answers, sharesKnowledge, key = randomUUID(), ...options } = {}) => {
-    const task = await client.start(nameTask('queued', sharesKnowledge), { cell, steps, key }, options);
+  return async (steps, { answers, key = randomUUID(), ...options } = {}) => {
+    const task = await client.start('queued', { cell, steps, key }, options);
     for await (const { type } of task.events({ follow: true })) if (type.endsWith('queued')) break;
     return follow(task, context, answers);
   };

@@ -22,7 +22,7 @@ async function startChild(
   id: string,
 ): Promise<TaskHandle<unknown>> {
   const parent = (await service.received(`${of} act`)).parent as ParentTask;
-  return client.start('planned', { cell, steps: [step(id)] }, { parent });
+  return client.start('called', { cell, steps: [step(id)] }, { parent });
 }
 
 export const BUDGETS: readonly Guarantee[] = [

@@ -12,7 +12,7 @@ export const CONTEXT: readonly Guarantee[] = [
       const run = await start([step('a', 'booker'), step('b', 'writer'), step('c')], SCOPE);
       expect(await run.outcome()).toEqual({ failed: 'Refused' });
       const parent = (await service.received('a act')).parent as ParentTask;
-      await (await client.start('planned', { cell, steps: [step('child')] }, { parent })).result();
+      await (await client.start('called', { cell, steps: [step('child')] }, { parent })).result();
       for (const name of ['a act', 'b tool', 'c act', 'a undo', 'child act'])
         expect(await service.received(name)).toMatchObject({ name, ...SCOPE });
       expect((await service.received('b call 1')).prompt).not.toContain('4711');

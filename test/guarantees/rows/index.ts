@@ -19,8 +19,8 @@ import { TOOL_APPROVAL } from './tool-approval';
 import { UNDO } from './undo';
 import { WORKSPACES, WORKSPACE_CRASHES } from './workspaces';
 
-/** The rows of the table. Crashes come last, because each one waits for the other running cells. */
-export const GUARANTEES: readonly Guarantee[] = [
+/** The rows in which no process fails. */
+export const PLAIN_ROWS: readonly Guarantee[] = [
   ...STEPS,
   ...UNDO,
   ...REQUESTED_UNDO,
@@ -38,6 +38,10 @@ export const GUARANTEES: readonly Guarantee[] = [
   ...THROTTLES,
   ...MAPS,
   ...QUEUES,
+];
+
+/** The rows that kill a worker. */
+export const CRASH_ROWS: readonly Guarantee[] = [
   ...CRASHES,
   ...WORKSPACE_CRASHES,
   ...SHARING_CRASHES,
@@ -45,5 +49,7 @@ export const GUARANTEES: readonly Guarantee[] = [
   ...THROTTLE_CRASHES,
   ...MAP_CRASHES,
   ...QUEUE_CRASHES,
-  ...STALLS,
 ];
+
+/** The rows of the table. */
+export const GUARANTEES: readonly Guarantee[] = [...PLAIN_ROWS, ...CRASH_ROWS, ...STALLS];

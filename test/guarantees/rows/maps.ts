@@ -1,9 +1,9 @@
 /** Tasks with a `map` of several rows. The path `mapped` runs all other guarantees inside one row. */
 import type { JobStep } from '../team/job';
-import { type Guarantee, exceptAllBut, step } from './guarantee';
+import { type Guarantee, NO_CRASH, NO_UNDO, exceptAllBut, step } from './guarantee';
 
 export const NO_MAP = exceptAllBut(
-  ['run', 'nested', 'queued'],
+  ['run', 'nested', 'queued', 'lambda', 'call'],
   'Not tested on this path. Only a task with `run` can call `map`, and not in a row.',
 );
 const except = NO_MAP;
@@ -39,7 +39,6 @@ export const MAPS: readonly Guarantee[] = [
     claim:
       'Each row runs once, and an agent reads the outcomes in order. A failed row undoes only its own steps.',
     except,
-    shortPaths: [],
     async scenario({ start, service }) {
       service.reply('c act', 'refuse');
       const run = await start([map(bookings('a'), bookings('b', 'c'), bookings('d'))]);
@@ -61,7 +60,6 @@ export const MAPS: readonly Guarantee[] = [
     claim:
       "If a later step fails, the rows are undone in the map's place among the steps. The cost equals the bill.",
     except,
-    shortPaths: [],
     async scenario({ start, service }) {
       service.reply('last act', 'refuse');
       const rows = map(bookings('a', 'b'), bookings('c', 'd'), [step('e', 'writer')]);
@@ -84,7 +82,6 @@ export const MAPS: readonly Guarantee[] = [
     claim:
       'The running row is aborted and undone, and then the completed ones. No other row starts. The cost equals the bill.',
     except,
-    shortPaths: [],
     async scenario({ start, service }) {
       service.reply('c act', 'hang');
       const rows = map(bookings('a'), [step('b', 'writer'), step('c', 'booker')], bookings('d'));
@@ -107,7 +104,6 @@ export const MAPS: readonly Guarantee[] = [
     claim:
       'The task and its rows share one budget. If it is reached, the rows are undone. The cost equals the bill.',
     except,
-    shortPaths: [],
     async scenario({ start, service }) {
       const rows = ['a', 'b', 'c'].map((id) => [step(id, 'booker'), step(`${id}2`, 'writer')]);
       const run = await start([step('draft', 'writer'), map(...rows)], { budget: { calls: 5 } });
@@ -126,8 +122,7 @@ export const MAPS: readonly Guarantee[] = [
     name: 'Requested undo of a map',
     claim:
       "The rows of a completed task are undone in the map's place among the steps. Repeated requests undo them once.",
-    except,
-    shortPaths: [],
+    except: { ...NO_MAP, ...NO_UNDO },
     async scenario({ start, service }) {
       const rows = map(bookings('a', 'b'), bookings('c', 'd'));
       const run = await start([step('first', 'booker'), rows, step('last', 'booker')]);
@@ -147,15 +142,13 @@ export const MAP_CRASHES: readonly Guarantee[] = [
   {
     name: 'Map after a crash',
     claim: 'The next worker continues the map. It repeats no ended row and no effect of `once`.',
-    except,
-    shortPaths: [],
+    except: { ...NO_MAP, ...NO_CRASH },
     scenario: continuesMap,
   },
   {
     name: 'Undo of a map after a crash',
     claim: 'The next worker continues the undo of the rows, and repeats no finished compensation.',
-    except,
-    shortPaths: [],
+    except: { ...NO_MAP, ...NO_CRASH },
     async scenario({ start, service, fault }) {
       service.reply('last act', 'refuse');
       service.reply('b undo', 'hang');
@@ -170,8 +163,7 @@ export const MAP_CRASHES: readonly Guarantee[] = [
     name: 'Map after a deployment',
     claim:
       'New instructions apply to the running row and to later ones. The cost counts the calls of both releases.',
-    except,
-    shortPaths: [],
+    except: { ...NO_MAP, ...NO_CRASH },
     async scenario({ start, service, fault }) {
       service.reply('b call 2', 'hang');
       const run = await start([map(...['a', 'b', 'c'].map((id) => [step(id, 'released')]))]);

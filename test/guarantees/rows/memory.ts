@@ -1,11 +1,18 @@
 /** Each step of an assistant saves one fact, and increments the user's counter twice. The id of the user is the cell. */
+import type { PathId } from '../paths';
 import type { RunOptions } from '../paths/path';
 import { type Guarantee, NO_CRASH, NO_RESUME, type ScenarioContext, step } from './guarantee';
+import { NO_SHARING } from './sharing';
 
 const except = { call: '`callTask` has no client that reads the memory of a user. Use `TestCadre`.' };
 
 const STEPS = [step('a', 'assistant'), step('b', 'assistant')];
-const COUNTS = ['a saw 0', 'a saw 1', 'b saw 0', 'b saw 1'];
+
+/** Returns the values that the tools of `STEPS` read. A saga, and a task of `defineConfig`, shares no changes by default. */
+function countsOn(path: PathId): readonly [string, string, string, string] {
+  const first = path in NO_SHARING || path === 'elected' ? 0 : 2;
+  return ['a saw 0', 'a saw 1', `b saw ${first}`, `b saw ${first + 1}`];
+}
 
 function asUser(id: string): RunOptions {
   return { context: { user: { id } } };
@@ -23,13 +30,14 @@ async function expectSaved({ client, cell }: ScenarioContext, steps: readonly st
 /** Lets the fault happen in a tool call, after its change. */
 export const savesAfterFault: Guarantee['scenario'] = async (context) => {
   const { start, service, fault, cell } = context;
-  service.reply('b saw 1', 'hang');
+  const last = countsOn(context.path)[3];
+  service.reply(last, 'hang');
   const run = await start(STEPS, asUser(cell));
-  await service.received('b saw 1');
+  await service.received(last);
   await fault();
   expect(await run.outcome()).toEqual({ result: 'written' });
   await expectSaved(context, ['a', 'b']);
-  expect(service.counts).toEqual([...COUNTS, 'b saw 1']);
+  expect(service.counts).toEqual([...countsOn(context.path), last]);
 };
 
 export const MEMORY: readonly Guarantee[] = [
@@ -38,13 +46,12 @@ export const MEMORY: readonly Guarantee[] = [
     claim:
       "A user's facts are saved before the task or batch ends. Later steps have them, except for other users and tenants.",
     except,
-    shortPaths: [],
     async scenario(context) {
       const { start, service, cell, path } = context;
       service.reply('b call 2', 'fail');
       expect(await (await start(STEPS, asUser(cell))).outcome()).toEqual({ result: 'written' });
       await expectSaved(context, ['a', 'b']);
-      expect(service.counts).toEqual(COUNTS);
+      expect(service.counts).toEqual(countsOn(context.path));
       const readInstructions = async (id: string, options: RunOptions): Promise<string | undefined> => {
         const run = await start([step(id, 'assistant'), step('z')], options);
         expect(await run.outcome()).toHaveProperty('result');
@@ -62,12 +69,11 @@ export const MEMORY: readonly Guarantee[] = [
     name: 'Memory after a failure',
     claim: 'A failed task saves nothing for its user, not even the facts of its completed steps.',
     except,
-    shortPaths: [],
     async scenario(context) {
       const { start, service, cell } = context;
       service.reply('b call 3', 'refuse');
       expect(await (await start(STEPS, asUser(cell))).outcome()).toHaveProperty('failed');
-      expect(service.counts).toEqual(COUNTS);
+      expect(service.counts).toEqual(countsOn(context.path));
       await expectSaved(context, []);
     },
   },
@@ -75,12 +81,12 @@ export const MEMORY: readonly Guarantee[] = [
     name: 'Memory after a cancellation',
     claim: 'A cancelled task saves nothing for its user.',
     except,
-    shortPaths: [],
     async scenario(context) {
       const { start, service, cell } = context;
-      service.reply('b saw 1', 'hang');
+      const last = countsOn(context.path)[3];
+      service.reply(last, 'hang');
       const run = await start(STEPS, asUser(cell));
-      await service.received('b saw 1');
+      await service.received(last);
       await run.cancel();
       expect(await run.outcome()).toEqual({ stopped: 'Cancelled' });
       await expectSaved(context, []);
@@ -91,7 +97,6 @@ export const MEMORY: readonly Guarantee[] = [
     claim:
       'A task that reaches its budget saves nothing for its user. With a larger budget, it saves each change once.',
     except: NO_RESUME,
-    shortPaths: [],
     async scenario(context) {
       const { start, service, cell } = context;
       const run = await start(STEPS, { ...asUser(cell), budget: { calls: 4 } });
@@ -99,14 +104,13 @@ export const MEMORY: readonly Guarantee[] = [
       await expectSaved(context, []);
       expect(await (await run.resume({ calls: 6 })).outcome()).toEqual({ result: 'written' });
       await expectSaved(context, ['a', 'b']);
-      expect(service.counts).toEqual(COUNTS);
+      expect(service.counts).toEqual(countsOn(context.path));
     },
   },
   {
     name: 'Memory of concurrent tasks',
     claim: 'Ten tasks of one user run at the same time. Each change is saved once.',
     except,
-    shortPaths: [],
     async scenario(context) {
       const { start, cell } = context;
       const ids = Array.from({ length: 10 }, (_, index) => `s${index}`);
@@ -123,14 +127,12 @@ export const MEMORY_CRASHES: readonly Guarantee[] = [
     name: 'Memory after a crash',
     claim: 'The next worker continues the step. Each change to the memory is saved once.',
     except: NO_CRASH,
-    shortPaths: [],
     scenario: savesAfterFault,
   },
   {
     name: 'Memory after a deployment',
     claim: 'An agent with new instructions keeps the facts that it has remembered in the step.',
     except: NO_CRASH,
-    shortPaths: [],
     async scenario(context) {
       const { start, service, fault, cell } = context;
       service.reply('b call 2', 'hang');
@@ -139,7 +141,7 @@ export const MEMORY_CRASHES: readonly Guarantee[] = [
       await fault();
       expect(await run.outcome()).toEqual({ result: 'written' });
       await expectSaved(context, ['a', 'b']);
-      expect(service.counts).toEqual(COUNTS);
+      expect(service.counts).toEqual(countsOn(context.path));
       expect((await service.received('b call 2', 2)).system).not.toBe(before.system);
     },
   },

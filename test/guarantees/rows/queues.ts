@@ -39,7 +39,6 @@ export const QUEUES: readonly Guarantee[] = [
     claim:
       'The tasks of one key run one at a time, in the order in which they joined. Other keys do not wait.',
     except,
-    shortPaths: ['queued'],
     async scenario(context) {
       const { start, service } = context;
       service.reply('a act', 'hold');
@@ -57,7 +56,6 @@ export const QUEUES: readonly Guarantee[] = [
     name: 'Queue after a failure',
     claim: 'The next task starts when the failed one is undone, including its mapped rows.',
     except,
-    shortPaths: ['queued'],
     async scenario(context) {
       const { start, service } = context;
       service.reply('c act', 'refuse');
@@ -75,7 +73,6 @@ export const QUEUES: readonly Guarantee[] = [
     name: 'Queue after a cancellation',
     claim: 'A waiting task never starts. A running task is undone before the next one starts.',
     except,
-    shortPaths: [],
     async scenario(context) {
       const { start, service } = context;
       service.reply('b act', 'hang');
@@ -95,7 +92,6 @@ export const QUEUES: readonly Guarantee[] = [
     claim:
       'A task that reaches its budget gives up its turn. With a larger budget, it joins the queue again.',
     except,
-    shortPaths: [],
     async scenario({ start, service }) {
       service.reply('a call 1', 'hold');
       service.reply('x act', 'hold');
@@ -118,7 +114,6 @@ export const QUEUES: readonly Guarantee[] = [
     name: 'Requested undo in a queue',
     claim: 'The undo of a completed task waits for its turn.',
     except,
-    shortPaths: [],
     async scenario({ start, service }) {
       const first = await start(bookings('a'), KEY);
       expect(await first.outcome()).toEqual({ result: ['a'] });
@@ -141,7 +136,6 @@ export const QUEUE_CRASHES: readonly Guarantee[] = [
     claim:
       'The next worker continues the first task of a key, with new instructions. The others follow in order.',
     except,
-    shortPaths: [],
     scenario: keepsOrder,
   },
 ];

@@ -2,16 +2,11 @@
 import { type Guarantee, NO_CRASH, NO_RESUME, type ScenarioContext, step } from './guarantee';
 import { until } from '../../support/cli';
 
-const NO_SAGA = 'A saga has no `sharesKnowledge`. Use a task with `run` or `plan`.';
-export const NO_SHARING = {
-  saga: NO_SAGA,
-  code: NO_SAGA,
-  thread: 'The steps of a turn share knowledge in a team of `defineTeam`. This table does not test that.',
-};
+const NO_SAGA = 'The steps of a saga share no knowledge. Use a task with `run` or `plan`.';
+export const NO_SHARING = { saga: NO_SAGA, code: NO_SAGA };
 
 const HALF_DONE = 'A cancelled batch saves no knowledge of its half-done rows.';
 
-const SHARES = { sharesKnowledge: true } as const;
 const STEPS = [step('a', 'collector'), step('b', 'collector')];
 const COUNTS = ['a saw 0', 'a saw 1', 'b saw 2', 'b saw 3'];
 
@@ -34,7 +29,7 @@ async function expectSaved(
 export const sharesAfterFault: Guarantee['scenario'] = async (context) => {
   const { start, service, fault } = context;
   service.reply('b saw 3', 'hang');
-  const run = await start(STEPS, SHARES);
+  const run = await start(STEPS);
   await service.received('b saw 3');
   await fault();
   expect(await run.outcome()).toEqual({ result: 'written' });
@@ -45,14 +40,13 @@ export const sharesAfterFault: Guarantee['scenario'] = async (context) => {
 export const SHARING: readonly Guarantee[] = [
   {
     name: 'Shared knowledge',
-    claim:
-      "With `sharesKnowledge`, a step sees the changes of earlier steps. A retry counts a tool's change once.",
+    claim: "A step sees the changes of earlier steps. A retry counts a tool's change once.",
     except: NO_SHARING,
-    shortPaths: ['delegation'],
+    needsSharing: true,
     async scenario(context) {
       const { start, service } = context;
       service.reply('b call 2', 'fail');
-      expect(await (await start(STEPS, SHARES)).outcome()).toEqual({ result: 'written' });
+      expect(await (await start(STEPS)).outcome()).toEqual({ result: 'written' });
       expect(service.counts).toEqual(COUNTS);
       await expectSaved(context, 4);
     },
@@ -61,11 +55,11 @@ export const SHARING: readonly Guarantee[] = [
     name: 'Shared knowledge after a failure',
     claim: "The team keeps the changes of the completed steps, but not those of the failed step's tools.",
     except: NO_SHARING,
-    shortPaths: [],
+    needsSharing: true,
     async scenario(context) {
       const { start, service } = context;
       service.reply('b call 3', 'refuse');
-      expect(await (await start(STEPS, SHARES)).outcome()).toHaveProperty('failed');
+      expect(await (await start(STEPS)).outcome()).toHaveProperty('failed');
       expect(service.counts).toEqual(COUNTS);
       await expectSaved(context, 2);
     },
@@ -74,11 +68,11 @@ export const SHARING: readonly Guarantee[] = [
     name: 'Shared knowledge after a cancellation',
     claim: "The team keeps the changes of the completed steps, but not those of the aborted step's tools.",
     except: { ...NO_SHARING, row: HALF_DONE, 'row-task': HALF_DONE, mapped: HALF_DONE },
-    shortPaths: [],
+    needsSharing: true,
     async scenario(context) {
       const { start, service } = context;
       service.reply('b saw 3', 'hang');
-      const run = await start(STEPS, SHARES);
+      const run = await start(STEPS);
       await service.received('b saw 3');
       await run.cancel();
       expect(await run.outcome()).toEqual({ stopped: 'Cancelled' });
@@ -89,10 +83,10 @@ export const SHARING: readonly Guarantee[] = [
     name: 'Shared knowledge at a budget',
     claim: 'A larger budget continues with the same knowledge. Each change counts once.',
     except: { ...NO_RESUME, ...NO_SHARING },
-    shortPaths: [],
+    needsSharing: true,
     async scenario(context) {
       const { start, service } = context;
-      const run = await start([...STEPS, step('c', 'collector')], { ...SHARES, budget: { calls: 4 } });
+      const run = await start([...STEPS, step('c', 'collector')], { budget: { calls: 4 } });
       expect(await run.outcome()).toEqual({ stopped: 'BudgetReached' });
       expect(service.counts).toEqual(COUNTS.slice(0, 3));
       expect(await (await run.resume({ calls: 9 })).outcome()).toEqual({ result: 'written' });
@@ -104,11 +98,11 @@ export const SHARING: readonly Guarantee[] = [
     name: 'Shared knowledge in a long task',
     claim: 'Each of 20 steps sees the changes of all steps before it.',
     except: NO_SHARING,
-    shortPaths: [],
+    needsSharing: true,
     async scenario(context) {
       const { start, service } = context;
       const steps = Array.from({ length: 20 }, (_, index) => step(`s${index}`, 'collector'));
-      expect(await (await start(steps, SHARES)).outcome()).toEqual({ result: 'written' });
+      expect(await (await start(steps)).outcome()).toEqual({ result: 'written' });
       expect(service.counts).toEqual(Array.from({ length: 40 }, (_, count) => `s${count >> 1} saw ${count}`));
       await expectSaved(context, 40);
     },
@@ -120,19 +114,19 @@ export const SHARING_CRASHES: readonly Guarantee[] = [
     name: 'Shared knowledge after a crash',
     claim: "The next worker sees the same knowledge. The interrupted tool's change counts once.",
     except: { ...NO_CRASH, ...NO_SHARING },
-    shortPaths: [],
+    needsSharing: true,
     scenario: sharesAfterFault,
   },
   {
     name: 'Shared knowledge after a deployment',
     claim: 'An agent with new instructions keeps the changes of its earlier tool calls.',
     except: { ...NO_CRASH, ...NO_SHARING },
-    shortPaths: [],
+    needsSharing: true,
     async scenario(context) {
       const { start, service, fault } = context;
       const agent = 'released-collector';
       service.reply('b call 2', 'hang');
-      const run = await start([step('a', agent), step('b', agent)], SHARES);
+      const run = await start([step('a', agent), step('b', agent)]);
       const before = await service.received('b call 2');
       await fault();
       expect(await run.outcome()).toEqual({ result: 'written' });
@@ -146,12 +140,12 @@ export const SHARING_CRASHES: readonly Guarantee[] = [
     claim:
       'A delegating agent sees the same knowledge after a crash, although its delegate and another task have changed it.',
     except: { ...NO_CRASH, ...NO_SHARING },
-    shortPaths: [],
+    needsSharing: true,
     async scenario({ start, service, fault }) {
       service.reply('b2 call 2', 'hang');
-      const run = await start([step('a', 'collector'), step('b', 'surveyor')], SHARES);
+      const run = await start([step('a', 'collector'), step('b', 'surveyor')]);
       await service.received('b2 call 2');
-      const other = await start([step('y'), step('z', 'surveyor')], SHARES);
+      const other = await start([step('y'), step('z', 'surveyor')]);
       expect(await other.outcome()).toEqual({ result: 1 });
       await fault();
       expect(await run.outcome()).toEqual({ result: 3 });

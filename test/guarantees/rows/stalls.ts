@@ -57,7 +57,6 @@ export const STALLS: readonly Guarantee[] = [
     claim: 'Another worker has the files that the model last saw. The frozen command changes them once.',
     stall: 'frozen worker',
     except: NO_FREEZE,
-    shortPaths: [],
     scenario: continuesCommand,
   },
   {
@@ -65,7 +64,7 @@ export const STALLS: readonly Guarantee[] = [
     claim: "Another worker sees the same knowledge. The frozen tool's change counts once.",
     stall: 'frozen worker',
     except: { ...NO_FREEZE, ...NO_SHARING },
-    shortPaths: [],
+    needsSharing: true,
     scenario: sharesAfterFault,
   },
   {
@@ -73,7 +72,6 @@ export const STALLS: readonly Guarantee[] = [
     claim: 'Another worker continues the step. Each change to the memory is saved once.',
     stall: 'frozen worker',
     except: NO_FREEZE,
-    shortPaths: [],
     scenario: savesAfterFault,
   },
   {
@@ -81,15 +79,13 @@ export const STALLS: readonly Guarantee[] = [
     claim: "The frozen worker's permit returns. Its step and the waiting step complete.",
     stall: 'frozen worker',
     except: NO_FREEZE,
-    shortPaths: [],
     scenario: returnsPermit,
   },
   {
     name: 'Map of a frozen worker',
     claim: 'Another worker continues the map. It repeats no ended row and no effect of `once`.',
     stall: 'frozen worker',
-    except: NO_MAP,
-    shortPaths: [],
+    except: { ...NO_MAP, ...NO_FREEZE },
     scenario: continuesMap,
   },
   {
@@ -97,7 +93,6 @@ export const STALLS: readonly Guarantee[] = [
     claim: 'Another worker continues the first task of a key. The others follow in order.',
     stall: 'frozen worker',
     except: NO_QUEUE,
-    shortPaths: [],
     scenario: keepsOrder,
   },
 ];

@@ -52,7 +52,6 @@ export const THROTTLES: readonly Guarantee[] = [
     name: 'Throttle',
     claim: 'At most `atOnce` attempts of a key run. Waiting uses no attempt, and other keys do not wait.',
     except,
-    shortPaths: [],
     async scenario(context) {
       const { start, service, cell } = context;
       service.reply('d act', 'fail', 'fail');
@@ -71,7 +70,6 @@ export const THROTTLES: readonly Guarantee[] = [
     name: 'Rate',
     claim: 'At most `perSecond` attempts of a key start in any second, including retries.',
     except,
-    shortPaths: [],
     async scenario({ start, service, cell }) {
       service.reply('b act', 'fail', 'fail');
       const steps = ['a', 'b', 'c'].map((id) => step(id, 'paced'));
@@ -85,7 +83,6 @@ export const THROTTLES: readonly Guarantee[] = [
     name: 'Throttle after a cancellation',
     claim: 'A step that waits on a timer never starts, and is not undone. A running step returns its permit.',
     except,
-    shortPaths: [],
     async scenario(context) {
       const { start, service, cell } = context;
       const holder = await startHolder(context, 'hang');
@@ -105,7 +102,6 @@ export const THROTTLES: readonly Guarantee[] = [
     name: 'Throttled undo',
     claim: 'A compensation waits for a permit too.',
     except,
-    shortPaths: [],
     async scenario(context) {
       const { start, service, cell } = context;
       const first = await start([step('y'), step('z', 'exclusive')], { tenant: cell });
@@ -127,7 +123,6 @@ export const THROTTLE_CRASHES: readonly Guarantee[] = [
     name: 'Throttle after a crash',
     claim: "The dead worker's permit returns. Its step and the waiting step complete.",
     except: NO_CRASH,
-    shortPaths: [],
     scenario: returnsPermit,
   },
 ];

@@ -91,7 +91,6 @@ export const UNDO: readonly Guarantee[] = [
     name: 'Refused pivot',
     claim: 'A pivot never starts on a path that cannot have one. The steps before it are undone.',
     except: exceptAllBut(Object.keys(NO_PIVOT) as PathId[], 'This path can have a pivot.'),
-    shortPaths: ['nested'],
     async scenario({ start, service }) {
       const run = await start([step('a', 'booker'), step('b', 'plain', { kind: 'pivot' })]);
       expect(await run.outcome()).toEqual({ failed: 'CallInvalid' });

@@ -38,7 +38,6 @@ export const WORKSPACES: readonly Guarantee[] = [
     name: 'Workspace after a failure',
     claim:
       'If a later step fails, the input version is unchanged, no sandbox is left, and bookings are undone.',
-    shortPaths: [],
     async scenario(context) {
       const { start, service, sandboxes } = context;
       setCommands(context);
@@ -55,7 +54,6 @@ export const WORKSPACES: readonly Guarantee[] = [
     name: 'Workspace after a cancellation',
     claim:
       'The command is stopped. The input version is unchanged, no sandbox is left, and bookings are undone.',
-    shortPaths: [],
     async scenario(context) {
       const { start, service, sandboxes } = context;
       setCommands(context, { pauses: true });
@@ -72,7 +70,6 @@ export const WORKSPACES: readonly Guarantee[] = [
     name: 'Workspace at a budget',
     claim: 'If a budget is reached, no sandbox is left. A larger budget continues with the same files.',
     except: NO_RESUME,
-    shortPaths: [],
     async scenario(context) {
       const { start, service, sandboxes } = context;
       setCommands(context);
@@ -91,14 +88,12 @@ export const WORKSPACE_CRASHES: readonly Guarantee[] = [
     name: 'Workspace after a crash',
     claim: 'The next worker has the files that the model last saw. An interrupted command changes them once.',
     except: NO_CRASH,
-    shortPaths: [],
     scenario: continuesCommand,
   },
   {
     name: 'Workspace after a deployment',
     claim: 'An agent with new instructions continues with the same files. No command is repeated.',
     except: NO_CRASH,
-    shortPaths: [],
     async scenario(context) {
       const { start, service, fault } = context;
       setCommands(context);

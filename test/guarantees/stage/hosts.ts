@@ -1,15 +1,19 @@
 /** The kinds of processes that run the team. */
+import { execFile } from 'node:child_process';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import type { CadreClient } from '../../../src/assembly/cadre-client';
 import { deployFunction } from '../../../src/features/lambda/client/functions';
 import { LOCAL_FUNCTIONS } from '../../../src/core/names';
 import type { LambdaEmulator } from '../../../src/testing/lambda/lambda-emulator';
-import type { Cli } from '../../support/cli';
+import { BUNDLED } from '../../../src/workers/own-bundle';
+import { type Cli, ROOT } from '../../support/cli';
+import type { TemporaryFolder } from '../../support/temporary-folder';
 import type { Backend } from './backend';
 import { makeTemporaryFolder } from './sandboxes';
 
 const TEAM = join(__dirname, '..', 'team');
-export const CONFIG = join(TEAM, 'cadre.config.ts');
+const CONFIG = join(TEAM, 'cadre.config.ts');
 
 interface HostOptions {
   readonly client: CadreClient;
@@ -26,19 +30,19 @@ export interface Host {
   freeze?(): Promise<void>;
 }
 
-async function worker({ cli, backend }: HostOptions): Promise<Host> {
-  let running = await backend.startWorkers(cli, CONFIG);
+async function worker({ cli, backend }: HostOptions, config = CONFIG): Promise<Host> {
+  let running = await backend.startWorkers(cli, config);
   return {
     async crash() {
       for (const one of running) one.kill('SIGKILL');
       await Promise.all(running.map(({ ended }) => ended));
-      running = await backend.startWorkers(cli, CONFIG);
+      running = await backend.startWorkers(cli, config);
     },
     async freeze() {
       // The polls of the old workers may be about to expire. Those of new ones stay open for a whole minute.
-      running.push(...(await backend.startWorkers(cli, CONFIG)));
+      running.push(...(await backend.startWorkers(cli, config)));
       for (const one of running) one.kill('SIGSTOP');
-      running = await backend.startWorkers(cli, CONFIG);
+      running = await backend.startWorkers(cli, config);
     },
   };
 }
@@ -67,5 +71,21 @@ async function lambda({ client: { cadre, temporal }, cli, emulator }: HostOption
   };
 }
 
-export const HOSTS = { worker, lambda } as const;
+/** Bundles `team/workflows.ts` into a file. Otherwise each restart of a worker would do it again. */
+export async function bundleWorkflows(folder: TemporaryFolder): Promise<string> {
+  const file = join(folder.path, `workflows${BUNDLED}`);
+  const program = `const [, module, workflows, file] = process.argv;
+    require(module).bundleOwnWorkflows(workflows).then(({ code }) => fs.writeFileSync(file, code)).then(process.exit)`;
+  const module = join(ROOT, 'dist', 'workers', 'own-workflows.js');
+  await promisify(execFile)(process.execPath, ['-e', program, module, join(TEAM, 'workflows.ts'), file]);
+  return file;
+}
+
+export const HOSTS = {
+  worker,
+  /** The stage adds `workflows` to its configuration. */
+  ownWorkflows: worker,
+  elected: (options: HostOptions) => worker(options, join(TEAM, 'elected.config.ts')),
+  lambda,
+} as const;
 export type HostKind = keyof typeof HOSTS;

@@ -1,16 +1,14 @@
-import { dirname } from 'node:path';
-import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import type { CadreConfig } from '../../../src';
 import type { CadreClient } from '../../../src/assembly/cadre-client';
 import { orAborted } from '../../../src/core/or-aborted';
 import { hashJson } from '../../../src/util/hash-json';
 import { LambdaEmulator } from '../../../src/testing/lambda/lambda-emulator';
-import { Cli } from '../../support/cli';
+import type { Cli } from '../../support/cli';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { PATHS, PATH_IDS, type PathId } from '../paths';
 import type { Guarantee } from '../rows/guarantee';
 import { type Backend, type StartBackend, startDevBackend } from './backend';
-import { CONFIG, HOSTS, type Host, type HostKind } from './hosts';
+import { HOSTS, type Host, type HostKind, bundleWorkflows } from './hosts';
 import { IsolatingCli, Sandboxes } from './sandboxes';
 import { PATIENCE } from './service';
 import { PRICE, Services } from './services';
@@ -23,6 +21,7 @@ export const HAS_CONTROLLER = process.env['CADRE_TEST_CONTROLLER'] !== '0';
 interface SharedHost extends Host {
   readonly client: CadreClient;
   readonly crashes: Waves;
+  readonly freezes: Waves;
 }
 
 /** The server, the services and the hosts that all cells share. A host starts with its first cell. */
@@ -32,10 +31,10 @@ export class Stage {
   private readonly clis = new Map<string, Cli>();
   private readonly environment: Readonly<Record<string, string>>;
   private cells = 0;
+  private bundle: Promise<string> | undefined;
 
   private constructor(
     private readonly folder: TemporaryFolder,
-    private readonly bundle: string,
     private readonly services: Services,
     private readonly emulator: LambdaEmulator,
     private readonly backend: Backend,
@@ -54,17 +53,14 @@ export class Stage {
 
   static async start(startBackend: StartBackend = startDevBackend): Promise<Stage> {
     const folder = new TemporaryFolder();
-    // Without this, each restart and each invocation would bundle the team's workflow again.
-    const { own } = await new Cli(folder, {}).json(['build', '--config', CONFIG]);
-    writeFileSync(`${own as string}.${process.pid}.user`, '');
     const emulator = await LambdaEmulator.start({ functions: {} });
     const server = HAS_CONTROLLER ? { controller: { awsEndpoint: emulator.url } } : {};
     const backend = await startBackend(server, folder);
-    return new Stage(folder, own as string, await Services.start(), emulator, backend);
+    return new Stage(folder, await Services.start(), emulator, backend);
   }
 
   /** Runs the scenario of a guarantee on a path. */
-  async check({ scenario, config, stall }: Guarantee, path: PathId): Promise<void> {
+  async check({ scenario, config, stall, needsSharing = false }: Guarantee, path: PathId): Promise<void> {
     const { host: kind, open } = PATHS[path];
     const cell = `${path}-${(this.cells += 1)}`;
     const service = this.services.of(cell);
@@ -72,10 +68,10 @@ export class Stage {
     const ended = new AbortController();
     const { signal } = ended;
     const { client } = host;
-    const start = open({ cell, client, service, folder: this.folder, config, signal });
+    const start = open({ cell, client, service, folder: this.folder, config, needsSharing, signal });
     const giveUp = (): void =>
       ended.abort(new Error(`The scenario did not end. Requests: ${service.log.join(', ')}`));
-    const waves = stall === undefined ? host.crashes : this.wavesOf(stall, host);
+    const waves = this.wavesOf(stall, host);
     let timer: NodeJS.Timeout | undefined;
     // A long scenario on a busy machine gets more time while it makes progress.
     const giveUpIfStuck = (): void => {
@@ -110,21 +106,14 @@ export class Stage {
     await this.backend.close();
     await this.services.close();
     this.folder.remove();
-    // The stage of another test file may still need the bundle.
-    rmSync(`${this.bundle}.${process.pid}.user`);
-    if (readdirSync(dirname(this.bundle)).some((name) => name.endsWith('.user'))) return;
-    for (const file of [this.bundle, this.bundle.replace(/js$/, 'json')]) rmSync(file, { force: true });
   }
 
-  private wavesOf(stall: Stall, host: Host): Waves {
-    const cause = async (): Promise<void> => {
-      const over =
-        stall === 'frozen worker'
-          ? host.freeze?.()
-          : this.backend.stall?.(stall, () => this.services.release());
-      if (over === undefined) throw new Error(`This stage cannot cause a ${stall}`);
-      await over;
-    };
+  /** A crash or a freeze hits one host. The other stalls hit all hosts. */
+  private wavesOf(stall: Stall | undefined, host: SharedHost): Waves {
+    if (stall === undefined) return host.crashes;
+    if (stall === 'frozen worker') return host.freezes;
+    const cause = (): Promise<void> =>
+      this.backend.stall?.(stall, () => this.services.release()) ?? refuse(stall);
     const waves = this.stalls.get(stall) ?? new Waves(cause);
     this.stalls.set(stall, waves);
     return waves;
@@ -135,14 +124,22 @@ export class Stage {
     const start = async (): Promise<SharedHost> => {
       const { backend, emulator } = this;
       const client = await backend.client(cadre);
+      const own = kind === 'ownWorkflows' && {
+        workflows: await (this.bundle ??= bundleWorkflows(this.folder)),
+      };
       const cli = new IsolatingCli(this.folder, {
         ...this.environment,
         ...backend.workerEnvironment,
-        TEAM_CONFIG: JSON.stringify(config),
+        TEAM_CONFIG: JSON.stringify({ ...config, ...own }),
       });
       this.clis.set(cadre, cli);
       const started = await HOSTS[kind]({ client, cli, emulator, backend });
-      return { ...started, client, crashes: new Waves(() => started.crash()) };
+      return {
+        ...started,
+        client,
+        crashes: new Waves(() => started.crash()),
+        freezes: new Waves(() => started.freeze?.() ?? refuse('frozen worker')),
+      };
     };
     // Hosts start one after another. Together they would exceed their time limit on a busy machine.
     const host = this.hosts.get(cadre) ?? Promise.allSettled(this.hosts.values()).then(start);
@@ -153,6 +150,11 @@ export class Stage {
 
 /** Cells with the same configuration share a team, unless they use up its daily budget. */
 function teamName(kind: HostKind, config: Guarantee['config'], cell: string): string {
-  if (config === undefined) return kind;
-  return config.budget === undefined ? `${kind}-${hashJson(config).slice(0, 8)}` : cell;
+  const name = kind.toLowerCase();
+  if (config === undefined) return name;
+  return config.budget === undefined ? `${name}-${hashJson(config).slice(0, 8)}` : cell;
+}
+
+function refuse(stall: Stall): Promise<never> {
+  return Promise.reject(new Error(`This stage cannot cause a ${stall}`));
 }

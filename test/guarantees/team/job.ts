@@ -18,11 +18,6 @@ export interface Job {
   readonly key?: string;
 }
 
-/** Returns the name of a task, or of its copy with `sharesKnowledge`. */
-export function nameTask(name: string, sharesKnowledge = false): string {
-  return sharesKnowledge ? `${name}-sharing` : name;
-}
-
 /** The input of every agent of the team. */
 export interface StepInput {
   readonly cell: string;
