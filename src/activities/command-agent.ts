@@ -22,6 +22,7 @@ import { ProgramStderr, secretsOf } from './command/program-stderr';
 import { type ProgramEnd, runProgram } from './command/run-program';
 import { type Agent, type AgentDefinition, defineAgent } from './define-agent';
 import { validate } from './validate';
+import { markBuiltIn } from './built-in-mark';
 
 /**
  * Parts of the context that are the same in every attempt. A program's arguments, stdin and folder can depend
@@ -87,7 +88,7 @@ export function commandAgent<Input = unknown, Output = string, const Name extend
 ): Agent<Input, Output> & { readonly name: Name } {
   checkDefinition(definition);
   const { name, command, input, output } = definition;
-  return defineAgent<Input, Output, Name>({
+  const agent = defineAgent<Input, Output, Name>({
     ...without(definition, OWN_FIELDS),
     name,
     input: input ?? (ANYTHING as StandardSchemaV1<unknown, Input>),
@@ -102,6 +103,7 @@ export function commandAgent<Input = unknown, Output = string, const Name extend
       });
     },
   });
+  return markBuiltIn(agent, 'commandAgent', definition);
 }
 
 const OWN_FIELDS = [

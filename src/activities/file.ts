@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { CadreError } from '../core/failures';
-import { FILE_MAXIMUM_BYTES, type StoredFile } from '../core/stored-file';
+import { DEFAULT_FILE_TYPES, FILE_MAXIMUM_BYTES, type StoredFile } from '../core/stored-file';
 import { shownJson } from '../core/json';
 import { warnOfUnknown } from '../util/warn-of-options';
 
@@ -9,7 +9,6 @@ export interface FileOptions {
   readonly accept?: readonly string[];
 }
 
-const MODEL_TYPES = ['image/png', 'image/jpeg', 'image/gif', 'image/webp', 'application/pdf'];
 const NOT_A_FILE = 'Expected a file: pass a File or Blob to the client, or a path on the command line';
 
 /**
@@ -21,7 +20,7 @@ const NOT_A_FILE = 'Expected a file: pass a File or Blob to the client, or a pat
  */
 export function file(options: FileOptions = {}): z.ZodType<StoredFile, StoredFile | Blob> {
   warnOfUnknown('file', options, { accept: true });
-  const { accept = MODEL_TYPES } = options;
+  const { accept = DEFAULT_FILE_TYPES } = options;
   if (!Array.isArray(accept) || accept.length === 0 || !accept.every(isMediaType)) {
     const message = `Expected \`accept\` of file() to be a list of media types such as ["image/png"], got ${shownJson(accept)}`;
     throw new CadreError('ConfigInvalid', message);

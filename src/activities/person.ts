@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { PERSON } from '../core/names';
 import { defineAgent } from './define-agent';
 import { omitUndefined } from '../core/omit-undefined';
+import { markBuiltIn } from './built-in-mark';
 
 /**
  * Agent that asks a person a question from the plan. It does not occupy a worker while it waits for the
@@ -51,3 +52,4 @@ export const person = defineAgent({
     return { answer, by, note };
   },
 });
+markBuiltIn(person, 'person');

@@ -28,6 +28,7 @@ import type { TenantBudget } from '../activities/budget/tenant-budget';
 import type { Hooks } from '../activities/hooks';
 import { EXTENSION_FIELDS, type TemporalExtensions, extensionsIn } from '../storage/temporal-extensions';
 import { configExtensions } from '../workers/extensions/config-extensions';
+import { markBuiltIn } from '../activities/built-in-mark';
 
 export interface LoadedConfig extends Hooks, TemporalExtensions {
   readonly cadre: string;
@@ -128,14 +129,8 @@ function withPlanner(team: readonly AnyAgent[]): readonly AnyAgent[] {
   if (team.length < 2 || team.some(({ name }) => name === 'planner')) return team;
   const model = chosenModel();
   if (model === undefined) return team;
-  return [
-    ...team,
-    (require('../features/research/worker/model-team/planner') as typeof planners).modelPlanner(
-      model,
-      undefined,
-      [],
-    ),
-  ];
+  const { modelPlanner } = require('../features/research/worker/model-team/planner') as typeof planners;
+  return [...team, markBuiltIn(modelPlanner(model, undefined, []), 'research/model-planner', { model })];
 }
 
 /**

@@ -11,6 +11,7 @@ import type { CadreWorker } from '../assembly/cadre-worker';
 import { warnWithoutWorker } from './no-worker-warning';
 import type { Output } from './output';
 import type { Session } from './session';
+import { isSameTeam } from '../core/same-team';
 
 const LOOK_INTERVAL = 2000;
 
@@ -125,7 +126,7 @@ async function othersGone(
  */
 function warnOfOtherAgents(pollers: readonly Poller[], config: LoadedConfig, output: Output): void {
   const here = teamHash(config.agents, config.tasks);
-  const others = pollers.filter(({ identity }) => (parseIdentity(identity)?.team ?? here) !== here);
+  const others = pollers.filter(({ identity }) => !isSameTeam(parseIdentity(identity)?.team ?? here, here));
   if (others.length === 0) return;
   const names = others.map(({ identity }) => identity).join(', ');
   output.line(

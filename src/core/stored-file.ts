@@ -27,3 +27,12 @@ export function filesIn(value: unknown): StoredFile[] {
   if (isStoredFile(value)) return [value];
   return typeof value === 'object' && value !== null ? Object.values(value).flatMap(filesIn) : [];
 }
+
+/** The media types that `file()` accepts by default. */
+export const DEFAULT_FILE_TYPES: readonly string[] = [
+  'image/png',
+  'image/jpeg',
+  'image/gif',
+  'image/webp',
+  'application/pdf',
+];

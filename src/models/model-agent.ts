@@ -36,10 +36,17 @@ import type { ModelAgentDefinition, WorkspaceField, WrappedAgentDefinition } fro
 import type { ToolRights } from './tools/tool-types';
 import { type WithWorkspace, isWithWorkspace } from '../core/stored-folder';
 import { Workspace } from './workspace/workspace';
-import { callLimitOf, readWorkspace, withWorkspaceSchema } from './workspace/options';
+import {
+  NEVER_ASK,
+  type WorkspaceSettings,
+  callLimitOf,
+  readWorkspace,
+  withWorkspaceSchema,
+} from './workspace/options';
 import { ANSWER_STEP } from '../core/thread/turn';
 import { readMemoryField, describeMemory, makeMemoryTools } from './memory/user-memory';
 import { addTools } from './tools/add-tools';
+import { markBuiltIn } from '../activities/built-in-mark';
 
 /** The result of an agent to which the conversation is handed. Its workspace becomes that of the step. */
 type HandedResult<Output> = Output extends WithWorkspace<infer Result> ? Result : Output;
@@ -177,6 +184,7 @@ export function modelAgent<Input, Output, Name extends string>(
     policy: modelPolicy(factory.model, space ? { startToClose: callLimitOf(space), ...policy } : policy),
     resumable: true,
     ...(agents.length === 0 ? {} : { agents }),
+    // Only the hashes of earlier releases read these, so they must not change.
     settings: [
       factory.model,
       ...('agent' in definition ? [] : readSettings(definition)),
@@ -187,9 +195,7 @@ export function modelAgent<Input, Output, Name extends string>(
         .map((one) => modelName(one as Model)),
       ...readPromptFunctions(definition),
       ...(per === undefined ? [] : [`memory: ${per}`]),
-      ...(space
-        ? [`workspace: ${JSON.stringify(space)} ${String(space.from)} ${String(space.rights.approval)}`]
-        : []),
+      ...(space ? [readWorkspaceSetting(space)] : []),
     ],
     act: async (given, context) => {
       const asked = output === undefined ? undefined : structured(context, output);
@@ -249,7 +255,10 @@ export function modelAgent<Input, Output, Name extends string>(
     },
   });
   const resolvedPolicy = { ...agent.resolvedPolicy, perCall: perCallLimits(policy) };
-  const marked = withModel(markModelAgent({ ...agent, resolvedPolicy }), factory.option);
+  // The model can come from CADRE_MODEL.
+  const options = { ...definition, model: factory.option ?? factory.model };
+  const builtIn = markBuiltIn({ ...agent, resolvedPolicy }, 'modelAgent', options);
+  const marked = withModel(markModelAgent(builtIn), factory.option);
   if (space === undefined) return marked;
   return markWorkspace(space.sandbox ? marked : markDefaultSandbox(marked));
 }
@@ -303,6 +312,12 @@ function readPromptFunctions<Input, Output>(
   return rules.flatMap(([field, rule]) =>
     rule === true || typeof rule === 'function' ? [`${field}: ${String(rule)}`] : [],
   );
+}
+
+function readWorkspaceSetting(space: WorkspaceSettings): string {
+  const { approval } = space.rights;
+  const rule = approval === NEVER_ASK ? '() => false' : String(approval);
+  return `workspace: ${JSON.stringify(space)} ${String(space.from)} ${rule}`;
 }
 
 const STEPS = 20;

@@ -1,42 +1,31 @@
+import { readBuiltIn, readUserFields } from '../activities/built-in-mark';
 import type { AnyAgent } from '../activities/define-agent';
-import { jsonSchemaOf } from '../activities/json-schema';
+import { wholeTeam } from '../activities/delegation/whole-team';
+import { isToolAgent } from '../activities/model-agent-mark';
 import type { Task } from '../activities/tasks/define-task';
-import { canonicalJson } from '../core/json';
-import type { ResolvedPolicy } from '../core/policy';
+import { hasTeamDefaults } from '../activities/team/team-mark';
+import { EARLIER_DIGITS, TEAM_DIGITS } from '../core/same-team';
 import { digest } from '../util/digest';
+import { hashDefinition } from './definition-hash';
+import { listEarlierHashes } from './earlier-hashes';
 
 /**
- * Returns 8 hex digits that identify a team: a hash of the names, schemas, policies and functions of its
- * agents and tasks. Imported modules are not included.
+ * Returns the hex digits that identify a team, for `isSameTeam`. They cover what the user wrote in the definitions of
+ * agents and tasks, and none of Cadre's code or defaults. Imported modules are not included.
  */
 export function teamHash(agents: readonly AnyAgent[], tasks: readonly Task[] = []): string {
-  const team = [
-    ...agents.map((agent) => [agent.name, describe(agent)]),
-    ...tasks.map(({ name, input, planCode, workflow, queue }) => [
-      `task ${name}`,
-      { input: jsonSchemaOf(input), planCode, workflow, queue: queue?.toString() },
-    ]),
+  const members = [
+    ...wholeTeam(agents)
+      .filter((agent) => !isAddedByCadre(agent))
+      .map((agent) => `agent ${agent.name} ${hasTeamDefaults(agent)} ${hashDefinition(agent)}`),
+    ...tasks.map((task) => `task ${task.name} ${hashDefinition(task)}`),
   ];
-  const text = canonicalJson(Object.fromEntries(team));
-  return digest(text, 8);
+  const earlier = listEarlierHashes(agents, tasks).map((hash) => hash.slice(0, EARLIER_DIGITS));
+  return digest(members.sort().join('\n'), TEAM_DIGITS) + [...new Set(earlier)].join('');
 }
 
-function describe(agent: AnyAgent): unknown {
-  const { description, skills, pool, input, output, resolvedPolicy, settings } = agent;
-  return {
-    description,
-    skills,
-    pool,
-    resolvedPolicy: withoutDefaults(resolvedPolicy),
-    settings,
-    schemas: [jsonSchemaOf(input), jsonSchemaOf(output)],
-    functions: [agent.act.toString(), agent.compensate?.toString()],
-  };
-}
-
-/** Earlier versions have no field `defaults`, and unfinished evaluations and batches have stored their hashes. */
-function withoutDefaults({ defaults: _defaults, compensation, ...policy }: ResolvedPolicy): object {
-  if (compensation === undefined) return policy;
-  const { defaults: _ofCompensation, ...undoing } = compensation;
-  return { ...policy, compensation: undoing };
+/** The step of a tool is covered by the tool's agent, and every team can ask a person. */
+function isAddedByCadre(agent: AnyAgent): boolean {
+  if (isToolAgent(agent)) return true;
+  return readBuiltIn(agent)?.kind === 'person' && Object.keys(readUserFields(agent)).length === 0;
 }

@@ -1,7 +1,26 @@
+import { randomUUID } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { ToolLoopAgent, jsonSchema, tool } from 'ai';
 import { z } from 'zod';
 import { defineAgent } from '../../src/activities/define-agent';
 import { parseIdentity } from '../../src/client/deployment/queue';
-import { defineTask, step } from '../../src';
+import * as cadre from '../../src';
+import {
+  type AnyAgent,
+  bubblewrap,
+  commandAgent,
+  defineTask,
+  fetchTool,
+  file,
+  fileTools,
+  person,
+  step,
+} from '../../src';
+import { resolveConfig } from '../../src/assembly/config';
+import { POLICY_FIELDS } from '../../src/core/policy';
+import { TEAM_DIGITS, findCommonTeam, isSameTeam } from '../../src/core/same-team';
+import { DEFAULT_FILE_TYPES } from '../../src/core/stored-file';
+import { researchTeam } from '../../src/research';
 import type { PlannedStep } from '../../src/activities/tasks/step';
 import { modelAgent } from '../../src/models/model-agent';
 import { workerIdentity } from '../../src/workers/build-id';
@@ -22,14 +41,16 @@ test('the hash of a team is the same for equal agents in any order', () => {
   expect(teamHash([clerk, other])).toBe(teamHash([other, defineAgent({ ...definition })]));
 });
 
-test('it is the hash that earlier versions have stored for the same agents', () => {
+test('it matches the hash that earlier versions have stored for the same agents', () => {
   const any = {
     '~standard': { version: 1, vendor: 'test', validate: (value: unknown) => ({ value }) },
   } as const;
   // The text of a built-in function does not depend on the compiler.
   const plain = { name: 'a', description: 'a', input: any, output: any, act: String };
-  expect(teamHash([defineAgent(plain)])).toBe('eaafdcf4');
-  expect(teamHash([defineAgent({ ...plain, compensate: String as () => void })])).toBe('2ea54389');
+  expect(isSameTeam(teamHash([defineAgent(plain)]), 'eaafdcf4')).toBe(true);
+  expect(
+    isSameTeam(teamHash([defineAgent({ ...plain, compensate: String as () => void })]), '2ea54389'),
+  ).toBe(true);
 });
 
 test('it changes with the plan of a task', () => {
@@ -59,4 +80,285 @@ test('it changes with the instructions for a model', () => {
 test('the identity of a worker contains the hash, which version 0.1.0 lacks', () => {
   expect(parseIdentity(workerIdentity([clerk]))).toMatchObject({ pid: process.pid, team: teamHash([clerk]) });
   expect(parseIdentity('7@host/0.1.0+bafffdf2')).toEqual({ pid: 7, host: 'host', build: '0.1.0+bafffdf2' });
+});
+
+/** Returns the digits that identify the team in this and later releases. */
+const identify = (...agents: AnyAgent[]): string => teamHash(agents).slice(0, TEAM_DIGITS);
+const ask = (options: object): AnyAgent => modelAgent({ ...asked, ...options });
+
+describe('after an upgrade', () => {
+  const FIXTURE = require.resolve('./hashed-teams.js');
+  const teams = require(FIXTURE) as Record<string, (exports: typeof cadre) => unknown>;
+
+  function hashTeam(name: string): string {
+    const environment = jest.replaceProperty(process, 'env', {
+      ...process.env,
+      CADRE_MODEL: '',
+      CADRE_OFFLINE: '',
+    });
+    const { agents, tasks } = resolveConfig(teams[name]?.(cadre), __dirname);
+    const hash = teamHash(agents, tasks);
+    environment.restore();
+    return hash;
+  }
+
+  afterEach(() => jest.restoreAllMocks());
+
+  // The lists have the hashes that builds of 9ef85176, abab908d and f890a82 computed, if they accept the team.
+  // Never change a value: users have stored such hashes.
+  describe.each<[string, string, string[]]>([
+    ['plain agents and a plan', 'd5cabc43fa', ['7290de0e', '7290de0e', '7290de0e']],
+    ['a model agent with tools', '04ebf8f220', ['bf6dca07', '50fd431d', '8c679083']],
+    ['an agent of the AI SDK', '0fef258407', ['b0394978', '88e26eef', '91b91a6d']],
+    ['a program', 'a3d5ba7230', ['f35b65cd', 'f35b65cd', 'f35b65cd']],
+    ['the research team', '09285f72b0', ['0fb95220', '5bec33a4', '750839d2']],
+    ['the research team with a model', 'db869ec083', ['b2482d37', '59f0b40f', '6ecce954']],
+    ['the added planner', '670666448d', ['b39e4394', 'f8ed1441', '05663d3b']],
+    ['delegates and a file', '0d05cbc04e', ['fee89448', 'a0baba7f']],
+    ['a workspace, memory and undo', '34b7569dc3', ['76ac98e9']],
+  ])('the hash of %s', (name, current, earlier) => {
+    test('is the same, and matches those of earlier releases', () => {
+      const hash = hashTeam(name);
+      expect(hash.slice(0, TEAM_DIGITS)).toBe(current);
+      expect(earlier.filter((one) => !isSameTeam(one, hash))).toEqual([]);
+    });
+
+    test("does not depend on Cadre's source text, also for earlier releases", () => {
+      const before = hashTeam(name);
+      const written = readFileSync(FIXTURE, 'utf8');
+      const toString = Reflect.get(Function.prototype, 'toString');
+      jest.spyOn(Function.prototype, 'toString').mockImplementation(function (this: () => void): string {
+        const text = toString.call(this);
+        return written.includes(text) ? text : `/* rewritten */ ${text}`;
+      });
+      expect(hashTeam(name)).toBe(before);
+    });
+
+    test("does not depend on Cadre's defaults", () => {
+      jest.replaceProperty(POLICY_FIELDS['retry.initialInterval'] as { default: number }, 'default', 7);
+      const types = DEFAULT_FILE_TYPES as string[];
+      types.push('image/heic');
+      const hash = hashTeam(name);
+      types.pop();
+      expect(hash.slice(0, TEAM_DIGITS)).toBe(current);
+    });
+  });
+
+  test('a changed team does not match the hash of an earlier release', () => {
+    expect(isSameTeam(hashTeam('a program'), '7290de0e')).toBe(false);
+  });
+
+  test('teams that only earlier releases cannot tell apart are different', () => {
+    expect(isSameTeam(teamHash([ask({ maxSteps: 3 })]), teamHash([ask({ maxSteps: 4 })]))).toBe(false);
+  });
+
+  test('source files count if both hashes have them', () => {
+    const hash = hashTeam('plain agents and a plan');
+    const others = [hash, `${hash}.live.1`, `${hash}.live.2`, `${hash}.replay.1`];
+    expect(others.map((one) => isSameTeam('7290de0e.live.1', one))).toEqual([true, true, false, false]);
+  });
+
+  test('old and new workers of one team have the new hash in common', () => {
+    const hash = hashTeam('plain agents and a plan');
+    const lists = [['7290de0e', hash], ['7290de0e'], ['bf6dca07', hash], [hash, undefined], []];
+    expect(lists.map(findCommonTeam)).toEqual([hash, '7290de0e', undefined, undefined, undefined]);
+  });
+});
+
+const find = { description: 'Finds', input: z.object({ id: z.string() }), run: () => 1 };
+const sdkTool = { description: 'Finds', inputSchema: find.input, execute: () => 1 };
+const modelObject = { specificationVersion: 'v3', provider: 'openai.chat', modelId: 'gpt-4o' };
+const program = { name: 'asked', description: 'runs', command: 'ls', root: '.' };
+const server = { url: 'https://example.com/mcp', tools: 'all' };
+const withTool = (one: object): AnyAgent => ask({ tools: { one } });
+const wrap = (settings: object): AnyAgent =>
+  modelAgent({
+    name: 'asked',
+    description: 'asks',
+    agent: new ToolLoopAgent({ model: modelObject as never, ...settings }),
+  });
+
+test.each<[string, () => AnyAgent[]]>([
+  [
+    'an option of a model agent',
+    () =>
+      [
+        {},
+        { maxSteps: 5 },
+        { stream: false },
+        { model: 'ollama/qwen3' },
+        { model: modelObject },
+        { model: { ...modelObject, modelId: 'gpt-5' } },
+        { model: [asked.model, modelObject] },
+        { prompt: () => 'a' },
+        { compensate: () => undefined },
+        { memory: { per: 'user' } },
+        { output: z.object({ a: z.string() }) },
+        { input: file() },
+        { input: file({ accept: ['image/png'] }) },
+        { policy: { startToClose: '1h' } },
+      ].map(ask),
+  ],
+  [
+    'a tool',
+    () =>
+      [
+        {},
+        { run: () => 2 },
+        { description: 'Seeks' },
+        { input: z.object({ id: z.number() }) },
+        { effect: 'read' },
+        { input: z.object({ id: z.number().default(1) }) },
+        { input: z.object({ id: z.number().default(2) }) },
+        { approval: true },
+        { approval: () => true },
+        { compensate: () => 1 },
+        { compensate: () => 2 },
+      ].map((change) => withTool({ ...find, ...change })),
+  ],
+  [
+    'a tool with the name of a private option',
+    () =>
+      ['env', 'getToken'].flatMap((name) =>
+        ['a', 'b'].map((description) => ask({ tools: { [name]: { ...find, description } } })),
+      ),
+  ],
+  [
+    'a method of a tool',
+    () => {
+      class One {
+        description = 'Finds';
+        input = find.input;
+        run = (): number => 1;
+      }
+      class Two {
+        description = 'Finds';
+        input = find.input;
+        run(): number {
+          return 2;
+        }
+      }
+      return [new One(), new Two()].map(withTool);
+    },
+  ],
+  [
+    'a tool of the AI SDK',
+    () =>
+      [
+        {},
+        { execute: () => 2 },
+        { needsApproval: true },
+        { inputSchema: jsonSchema({ type: 'object' }) },
+        { inputSchema: jsonSchema({ type: 'object', required: ['id'] }) },
+      ].map((change) => withTool(tool({ ...sdkTool, ...change } as typeof sdkTool))),
+  ],
+  [
+    'an agent of the AI SDK',
+    () => [{}, { instructions: 'a' }, { temperature: 1 }, { prepareStep: () => ({}) }].map(wrap),
+  ],
+  [
+    'a built-in tool',
+    () =>
+      [
+        fetchTool(),
+        fetchTool({ allow: ['example.com'] }),
+        { ...fetchTool(), description: 'Reads' },
+        { ...fetchTool(), run: () => 1 },
+        fileTools({ root: 'a' }).readFile,
+        fileTools({ root: 'b' }).readFile,
+        fileTools({ root: 'a' }).listFiles,
+      ].map(withTool),
+  ],
+  [
+    'a workspace',
+    () =>
+      [true, { setup: 'make' }, { sandbox: bubblewrap() }, { sandbox: bubblewrap({ processes: 64 }) }].map(
+        (workspace) => ask({ workspace }),
+      ),
+  ],
+  [
+    'an MCP server',
+    () =>
+      [{}, { url: 'https://example.org/mcp' }, { tools: { read: { effect: 'read' } } }].map((change) =>
+        ask({ mcp: { one: { ...server, ...change } } }),
+      ),
+  ],
+  [
+    'a delegate',
+    () =>
+      [
+        { agents: [clerk] },
+        { handoffs: [clerk] },
+        { agents: [{ agent: clerk, onFailure: 'return' }] },
+        { agents: [defineAgent({ ...definition, act: () => 'no' })] },
+      ].map(ask),
+  ],
+  [
+    'a program',
+    () =>
+      [{}, { command: 'dir' }, { args: ['-l'] }, { args: () => ['-l'] }, { env: { KEY: 'a' } }].map(
+        (change) => commandAgent({ ...program, ...change }),
+      ),
+  ],
+  [
+    'a copy of a built-in agent',
+    () => [
+      ask({}),
+      { ...ask({}), description: 'b' },
+      defineAgent({ ...ask({}), act: () => 'a' }),
+      person,
+      { ...person, description: 'b' },
+    ],
+  ],
+  [
+    'the model of the research team',
+    () => ['ollama/a', 'ollama/b'].flatMap((model) => researchTeam(model).slice(0, 1)),
+  ],
+  [
+    'a schema that has a date',
+    () => [z.string(), z.number()].map((id) => ask({ input: z.object({ id, at: z.date() }) })),
+  ],
+])('it changes with %s', (_what, makeAgents) => {
+  const hashes = makeAgents().map((agent) => identify(agent));
+  expect(hashes).toEqual([...new Set(hashes)]);
+  expect(makeAgents().map((agent) => identify(agent))).toEqual(hashes);
+});
+
+test.each<[string, (value: string) => AnyAgent]>([
+  ['the key of a model object', (key) => ask({ model: { ...modelObject, config: { key } } })],
+  ['a key in options', (apiKey) => ask({ providerOptions: { gateway: { apiKey } } })],
+  ['a header', (key) => withTool(fetchTool({ headers: { 'https://example.com': { 'x-key': key } } }))],
+  ['a variable', (KEY) => commandAgent({ ...program, env: { KEY } })],
+  ['the query of a URL', (key) => ask({ mcp: { one: { ...server, url: `${server.url}?key=${key}` } } })],
+  ['the password of a URL', (key) => commandAgent({ ...program, args: [`postgres://ada:${key}@db/shop`] })],
+  ['the folder of the project', (folder) => withTool(fileTools({ root: `/${folder}/notes` }).readFile)],
+  ['the context of tools', (user) => wrap({ experimental_context: { user } })],
+  ['a random default', () => ask({ input: z.object({ id: z.string().default(randomUUID) }) })],
+  ['the time as a default', (day) => ask({ input: z.object({ at: z.string().default(`2026-01-${day}`) }) })],
+])('it does not depend on %s', (_what, makeAgent) => {
+  expect(identify(makeAgent('11'))).toBe(identify(makeAgent('12')));
+});
+
+test('cycles, endless values and values that throw do not hide a change', () => {
+  const cycle: Record<string, unknown> = { big: 1n, symbol: Symbol('a') };
+  cycle['self'] = cycle;
+  const endless = (): object => ({
+    get a() {
+      return endless();
+    },
+    get b() {
+      return endless();
+    },
+  });
+  const { proxy, revoke } = Proxy.revocable({}, {});
+  revoke();
+  const throws = {
+    get field(): never {
+      throw new Error('broken');
+    },
+  };
+  const odd = { cycle, endless: endless(), proxy, throws };
+  const hashes = [() => 1, () => 2].map((execute) => identify(withTool({ ...sdkTool, a: odd, execute })));
+  expect(hashes[0]).not.toBe(hashes[1]);
+  expect(identify(defineAgent({ ...definition, settings: [1n as never] }))).toMatch(/^[0-9a-f]+$/);
 });

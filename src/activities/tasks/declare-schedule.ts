@@ -5,6 +5,7 @@ import { type FieldProblem, isRecord, valueAt } from '../../core/json';
 import type { DeclaredSchedule, Schedule } from '../../core/schedule';
 import { validate } from '../validate';
 import { type TaskScope, readScope } from '../../core/task-scope';
+import { markBuiltIn } from '../built-in-mark';
 
 const FIELDS: readonly string[] = [
   'cron',
@@ -38,11 +39,12 @@ export function declareSchedule(task: string, schema: StandardSchemaV1, given: S
       ...scheduleScope(task, given),
     }),
   ) as DeclaredSchedule['settings'];
-  return {
+  const declared: DeclaredSchedule = {
     settings,
     checkInput: () =>
       validate(schema, settings.input, 'ConfigInvalid', `\`schedule.input\` of the task "${task}"`),
   };
+  return markBuiltIn(declared, 'schedule', given);
 }
 
 function scheduleScope(task: string, given: Schedule): TaskScope {

@@ -22,6 +22,7 @@ import type { ModelTool } from './model-tools';
 import { type AddressKind, addressKind } from './addresses';
 import { type PinnedResponse, hostOf, pinnedRequest } from './pinned-request';
 import { ModelVisibleError } from './model-visible-error';
+import { markBuiltIn } from '../../activities/built-in-mark';
 
 /** Options of {@link fetchTool}. All are optional. */
 export interface FetchToolOptions {
@@ -102,7 +103,7 @@ export function fetchTool(options: FetchToolOptions = {}): ModelTool<FetchInput>
   const rules = rulesOf(options);
   const { z } = require('zod') as typeof zod;
   const hosts = options.allow === undefined ? '' : ` Hosts that may be asked: ${options.allow.join(', ')}.`;
-  return {
+  const tool: ModelTool<FetchInput> = {
     description: `Reads an http or https address by GET, text only, up to ${rules.maxBytes} bytes.${hosts}`,
     input: z.object({ url: z.string().max(URL_MAXIMUM_LENGTH) }),
     effect: 'read',
@@ -110,6 +111,7 @@ export function fetchTool(options: FetchToolOptions = {}): ModelTool<FetchInput>
     maxResultBytes: Infinity,
     run: ({ url }, { signal }) => fetchText(url, rules, signal),
   };
+  return markBuiltIn(tool, 'fetchTool', options);
 }
 
 type Rules = Required<Omit<FetchToolOptions, 'allow' | 'timeout'>> & {

@@ -25,6 +25,7 @@ import {
   withOpened,
 } from './inside-root';
 import { ModelVisibleError } from './model-visible-error';
+import { markBuiltIn } from '../../activities/built-in-mark';
 
 export interface FileToolOptions {
   /** The folder. The model can read all of its files, including hidden ones, and nothing outside. */
@@ -93,9 +94,15 @@ export function fileTools(options: FileToolOptions): FileTools {
   check(typeof write === 'boolean', 'write', 'true or false', write);
   const fits = Number.isInteger(maxBytes) && maxBytes >= 1 && maxBytes <= BYTES_MAXIMUM;
   check(fits, 'maxBytes', `a whole number from 1 to ${BYTES_MAXIMUM}`, maxBytes);
-  const reading: FileTools = { readFile: readTool(root, maxBytes), listFiles: listTool(root) };
+  const reading: FileTools = {
+    readFile: markBuiltIn(readTool(root, maxBytes), 'readFile', options),
+    listFiles: markBuiltIn(listTool(root), 'listFiles', options),
+  };
   if (!write) return reading;
-  const writing: WritingFileTools = { ...reading, writeFile: writeTool(root, maxBytes) };
+  const writing: WritingFileTools = {
+    ...reading,
+    writeFile: markBuiltIn(writeTool(root, maxBytes), 'writeFile', options),
+  };
   return writing;
 }
 

@@ -15,6 +15,7 @@ import { aiSdk } from '../ai-sdk';
 import { lastOf } from './recorded-tool';
 import { keepTypes } from './tool-names';
 import type { AiTool, ToolRights, ToolStepInput, ToolStepOutput } from './tool-types';
+import { markBuiltIn } from '../../activities/built-in-mark';
 
 /** The undo of a tool. */
 export interface ToolCompensation<Input = unknown> {
@@ -83,7 +84,7 @@ export function makeToolAgent(
         context,
       ),
   });
-  return markToolAgent(agent);
+  return markToolAgent(markBuiltIn(agent, 'toolStep'));
 }
 
 /** Throws ConfigInvalid if a tool with `compensate` is to get something that its step cannot pass on. */

@@ -6,6 +6,7 @@ import type { StoredFolder } from '../../core/stored-folder';
 import { mergeVersions } from '../../storage/folder/merge';
 import { FolderVersion } from '../../storage/folder/version';
 import { listPaths } from './workspace';
+import { markBuiltIn } from '../../activities/built-in-mark';
 
 /** An alias can be spelt out in a user's declarations, unlike an interface that is not exported. */
 type Versions = {
@@ -49,3 +50,4 @@ export const mergeFolders: Agent<Versions, StoredFolder> = defineAgent<Versions,
     return merged.reference;
   },
 });
+markBuiltIn(mergeFolders, 'mergeFolders');

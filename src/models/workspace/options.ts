@@ -11,6 +11,7 @@ import { checkRights } from '../tools/model-tools';
 import type { ToolRights } from '../tools/tool-types';
 import { FILE_TOOLS } from './file-tools';
 import type { Sandbox } from './sandboxes/sandbox';
+import { markBuiltIn } from '../../activities/built-in-mark';
 
 export interface WorkspaceOptions<Input = unknown> {
   /**
@@ -65,6 +66,9 @@ const FIELDS = [
 ] satisfies (keyof WorkspaceOptions)[];
 const MINUTE = 60_000;
 
+/** The default approval rule of a shell with network. */
+export const NEVER_ASK = (): boolean => false;
+
 /** Throws ConfigInvalid, and PolicyInvalid for an unknown field. `tools`: the names of the agent's other tools. */
 export function readWorkspace(agent: string, given: unknown, tools: readonly string[]): WorkspaceSettings {
   const options: unknown = given === true ? {} : typeof given === 'function' ? { from: given } : given;
@@ -107,7 +111,7 @@ export function readWorkspace(agent: string, given: unknown, tools: readonly str
       taken,
     );
   // A rule makes the tool ask after untrusted text. Without one, it would be refused after its own first result.
-  const own: ToolRights = network === true ? { effect: 'write', approval: () => false } : { effect: 'read' };
+  const own: ToolRights = network === true ? { effect: 'write', approval: NEVER_ASK } : { effect: 'read' };
   return { from, sandbox, setup, network, rights: { ...own, ...(rights as ToolRights) }, timeLimit: limit };
 }
 
@@ -138,5 +142,5 @@ export function withWorkspaceSchema(
     validate,
     jsonSchema: { input: toJson, output: toJson },
   } as const;
-  return { '~standard': standard };
+  return markBuiltIn({ '~standard': standard }, 'withWorkspace', { result });
 }

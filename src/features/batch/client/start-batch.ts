@@ -26,6 +26,7 @@ import { updateRows } from './update-rows';
 import { scopeOf } from '../../../core/task-scope';
 import { Upload } from '../../../storage/copies/upload';
 import { AT_ONCE } from '../../../core/rows';
+import { findCommonTeam, isSameTeam } from '../../../core/same-team';
 
 /** The caller's part in the start of a batch. */
 export interface StartContext {
@@ -210,7 +211,8 @@ function describeStart(
   options: BatchOptions,
   team: string | undefined,
 ): Omit<BatchStart, 'outdated'> {
-  const agentsChanged = team === undefined ? undefined : known?.input.teams?.some((one) => one !== team);
+  const agentsChanged =
+    team === undefined ? undefined : known?.input.teams?.some((one) => !isSameTeam(one, team));
   const limit = options.limit === undefined ? undefined : input.pause?.limit;
   return {
     id,
@@ -252,8 +254,7 @@ function warnOfOptions(
 async function teamOfWorkers({ temporal, cadre }: BatchClient): Promise<string | undefined> {
   // The time-skipping test server does not list pollers.
   const pollers = await livePollers(temporal, taskQueue(cadre)).catch(() => []);
-  const teams = new Set(pollers.map(({ identity }) => parseIdentity(identity)?.team));
-  return teams.size === 1 ? [...teams][0] : undefined;
+  return findCommonTeam(pollers.map(({ identity }) => parseIdentity(identity)?.team));
 }
 
 function readerOf({ temporal, artifacts }: BatchClient, id: string, input: BatchInput): BatchReader {

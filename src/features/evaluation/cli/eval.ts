@@ -39,6 +39,7 @@ import {
 import { configOf } from '../../../cli/session';
 import { wholeNumber } from '../../../cli/options/whole-number';
 import { pollUntil } from '../../../util/waiting';
+import { findCommonTeam, isSameTeam } from '../../../core/same-team';
 
 interface EvalFlags extends CommonFlags, ScopeFlags, ScorerFlags {
   readonly task: string;
@@ -193,15 +194,14 @@ async function teamOf(
   const { client, config } = session;
   const own = session.worker()?.identity;
   const others = (await runningTeams(client)).filter(({ identity }) => identity !== own);
-  if (team === undefined)
-    return new Set(others.map((one) => one.team)).size === 1 ? others[0]?.team : undefined;
+  if (team === undefined) return findCommonTeam(others.map((one) => one.team));
   if (cassette && (others.length > 0 || (await isServerless(client.temporal, config.cadre)))) {
     throw new CadreError(
       'InputInvalid',
       'Other workers run, and they do not use the cassette: stop them, or add --cadre with another name',
     );
   }
-  const outdated = others.find((one) => one.team !== team);
+  const outdated = others.find((one) => one.team === undefined || !isSameTeam(one.team, team));
   if (outdated !== undefined) {
     throw new CadreError(
       'ConfigInvalid',

@@ -34,6 +34,7 @@ import { remainingBudget } from './remaining-budget';
 import { type Score, noScore, scoreOf } from './score-of';
 import { summarize } from './summarize';
 import { Upload } from '../../../storage/copies/upload';
+import { findCommonTeam } from '../../../core/same-team';
 
 export interface EvaluationResult extends Evaluation {
   /** Present if the options have `compare`. */
@@ -62,9 +63,9 @@ const PREVIEW_LENGTH = 200;
 const SCORERS_AT_ONCE = 8;
 
 export async function evaluate(client: BatchClient, options: EvaluationOptions): Promise<EvaluationResult> {
-  const teams = [...new Set((await runningTeams(client)).map(({ team }) => team))];
+  const teams = (await runningTeams(client)).map(({ team }) => team);
   return runEvaluation(client, options, {
-    team: teams.length === 1 ? teams[0] : undefined,
+    team: findCommonTeam(teams),
     ignored: (option, reason) => warnOfIgnored('client.evaluate', options as BatchOptions, [option], reason),
     starts({ warnings }) {
       for (const warning of warnings) process.emitWarning(warning, { code: 'CADRE_BATCH' });

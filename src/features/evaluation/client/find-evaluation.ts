@@ -14,6 +14,7 @@ import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { livePollers, parseIdentity } from '../../../client/deployment/queue';
 import { judgeBatches } from './judge-batches';
 import { readEvaluation } from './read-evaluation';
+import { isSameTeam } from '../../../core/same-team';
 
 /** `team`: the hash of the agents and tasks. The CLI appends a dot and the hash of their source files. */
 export async function findEvaluation(
@@ -61,7 +62,7 @@ function checkSame(
 /** Returns undefined if that is unknown. */
 function hasOtherTeam({ input: { teams } }: KnownBatch, team: string | undefined): boolean | undefined {
   if (team === undefined || teams === undefined) return undefined;
-  return teams.some((one) => !one.startsWith(team) && !team.startsWith(one));
+  return teams.some((one) => !isSameTeam(one, team));
 }
 
 /** Returns the running workers, with the hashes of their agents and tasks. */

@@ -14,6 +14,7 @@ import type { Readable } from 'node:stream';
 import { CadreError, fieldError } from '../../../core/failures';
 import { type LocalFolders, LocalSession } from './local-session';
 import type { Sandbox, SandboxCommand } from './sandbox';
+import { markBuiltIn } from '../../../activities/built-in-mark';
 
 export interface BubblewrapOptions {
   /**
@@ -59,7 +60,7 @@ export function bubblewrap(options: BubblewrapOptions = {}): Sandbox {
       throw invalid(`\`${field}\``, 'a whole number from 16', value);
   // `--as` would stop Node, which reserves far more addresses than it uses.
   const limits = `--data=${memoryMiB * 1024 ** 2} --nproc=${processes} --fsize=${FILE_MAXIMUM_BYTES} --core=0`;
-  return async ({ signal }) => {
+  const sandbox: Sandbox = async ({ signal }) => {
     const program = findProgram();
     const session = await LocalSession.open((folders, command) =>
       run({ program, programs, limits }, folders, command),
@@ -71,6 +72,7 @@ export function bubblewrap(options: BubblewrapOptions = {}): Sandbox {
     signal.throwIfAborted();
     throw cannotRun(`${output.trim()}. It needs user namespaces, which most containers and functions lack`);
   };
+  return markBuiltIn(sandbox, 'bubblewrap', options);
 }
 
 function findProgram(): string {

@@ -8,6 +8,8 @@ import { step } from '../../../../src/activities/tasks/step';
 import { runEvaluation } from '../../../../src/features/evaluation/client/evaluate';
 import type { EvaluationOptions } from '../../../../src/features/evaluation/client/evaluation-options';
 import type { ScorerInput } from '../../../../src/features/evaluation/core/judge-task';
+import { wholeTeam } from '../../../../src/activities/delegation/whole-team';
+import { listEarlierHashes } from '../../../../src/workers/earlier-hashes';
 import { agent } from '../../../support/agents';
 import { until } from '../../../support/cli';
 import { longTest } from '../../../support/long';
@@ -168,6 +170,16 @@ test.each(['two', undefined])(
     expect(paid).toEqual([`n${team}`, `n${team}`, 'o']);
   },
 );
+
+test('an evaluation that an earlier release began continues, and pays for no row again', async () => {
+  const [earlier] = listEarlierHashes(wholeTeam([upper, grader, asker], [task]), [task]);
+  await expect(evaluateAs(`${earlier}.live.1`, 'old new', { budget: { calls: 1 } })).rejects.toMatchObject({
+    type: 'BudgetReached',
+  });
+  const { id } = await evaluate('old new');
+  expect(await evaluate('old new', { id })).toMatchObject({ score: 1 });
+  expect(paid).toEqual(['old', 'new']);
+});
 
 longTest('an evaluation continues after its caller has stopped waiting', async () => {
   const stop = new AbortController();

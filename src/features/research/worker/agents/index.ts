@@ -4,6 +4,12 @@ import { person } from '../../../../activities/person';
 import { planner } from './planner';
 import { research } from './research';
 import { writer } from './writer';
+import { markBuiltIn } from '../../../../activities/built-in-mark';
 
 /** Agents that are built into Cadre and need no model, API key or network. */
-export const embeddedAgents: readonly AnyAgent[] = [planner, research, analysis, writer, person];
+export const embeddedAgents: readonly AnyAgent[] = [
+  ...[planner, research, analysis, writer].map((agent: AnyAgent) =>
+    markBuiltIn(agent, `research/${agent.name}`),
+  ),
+  person,
+];

@@ -6,6 +6,7 @@ import { modelAnalysis } from './analysis';
 import { modelPlanner } from './planner';
 import { modelResearch } from './research';
 import { modelWriter, plainWriter } from './writer';
+import { markBuiltIn } from '../../../../activities/built-in-mark';
 
 /** Versions of the built-in agents that use a model, by the name of the agent that they replace. */
 const UPGRADES = {
@@ -23,14 +24,19 @@ export function modelTeam(model: string): readonly AnyAgent[] {
   const upgraded = embeddedAgents.filter(({ name }) => Object.hasOwn(UPGRADES, name));
   const plain = upgraded.map((agent): AnyAgent => {
     const name = plainName(agent.name);
-    return agent.name === writer.name ? plainWriter(model, name) : defineAgent({ ...agent, name });
+    if (agent.name === writer.name)
+      return markBuiltIn(plainWriter(model, name), 'research/plain-writer', { model });
+    return markBuiltIn(defineAgent({ ...agent, name }), `research/${agent.name}`);
   });
   const hidden = plain.map(({ name }) => name);
   const agents = embeddedAgents.map((agent): AnyAgent => {
     const upgrade = Object.hasOwn(UPGRADES, agent.name)
       ? UPGRADES[agent.name as keyof typeof UPGRADES]
       : undefined;
-    return upgrade === undefined ? agent : upgrade(model, plainName(agent.name), hidden);
+    if (upgrade === undefined) return agent;
+    return markBuiltIn(upgrade(model, plainName(agent.name), hidden), `research/model-${agent.name}`, {
+      model,
+    });
   });
   return [...agents, ...plain];
 }

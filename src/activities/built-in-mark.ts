@@ -1,0 +1,35 @@
+/** Marks the agents, tools and functions that Cadre makes. The hash of a team has their options instead of their code. */
+
+/** A registered symbol, because the command line and the project may use different copies of Cadre. */
+const BUILT_IN = Symbol.for('cadre.built-in');
+
+export interface BuiltIn {
+  /** Part of stored hashes, so it must not change. */
+  readonly kind: string;
+  /** The options as the user gave them, without defaults. */
+  readonly options: object;
+  /** The fields as Cadre made them. Other values in a copy are the user's. */
+  readonly fields: Readonly<Record<string, unknown>>;
+}
+
+/** Marks `made` and returns it. Also marks its functions that are not options, since users can take them out. */
+export function markBuiltIn<Made extends object>(made: Made, kind: string, options: object = {}): Made {
+  const fields = { ...made } as BuiltIn['fields'];
+  const given: unknown[] = Object.values(options);
+  for (const field of Object.values(fields)) {
+    if (typeof field === 'function' && !given.includes(field) && !(BUILT_IN in field))
+      markBuiltIn(field, kind, options);
+  }
+  return Object.assign(made, { [BUILT_IN]: { kind, options, fields } satisfies BuiltIn });
+}
+
+export function readBuiltIn(value: object): BuiltIn | undefined {
+  return (value as { [BUILT_IN]?: BuiltIn })[BUILT_IN];
+}
+
+/** Returns the fields of `value` that Cadre has not made. */
+export function readUserFields<Value extends object>(value: Value): Partial<Value> {
+  const { fields } = readBuiltIn(value) ?? {};
+  const changed = Object.entries(value).filter(([name, field]) => field !== fields?.[name]);
+  return Object.fromEntries(changed) as Partial<Value>;
+}
