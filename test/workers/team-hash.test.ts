@@ -1,5 +1,7 @@
 import { randomUUID } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { ToolLoopAgent, jsonSchema, tool } from 'ai';
 import { z } from 'zod';
 import { defineAgent } from '../../src/activities/define-agent';
@@ -24,6 +26,7 @@ import { researchTeam } from '../../src/research';
 import type { PlannedStep } from '../../src/activities/tasks/step';
 import { modelAgent } from '../../src/models/model-agent';
 import { workerIdentity } from '../../src/workers/build-id';
+import { requireModule } from '../../src/workers/load-module';
 import { teamHash } from '../../src/workers/team-hash';
 
 const definition = {
@@ -135,13 +138,30 @@ describe('after an upgrade', () => {
     });
 
     test("does not depend on Cadre's defaults", () => {
-      jest.replaceProperty(POLICY_FIELDS['retry.initialInterval'] as { default: number }, 'default', 7);
+      const interval: { default: number } = POLICY_FIELDS['retry.initialInterval'];
+      jest.replaceProperty(interval, 'default', 7);
       const types = DEFAULT_FILE_TYPES as string[];
       types.push('image/heic');
       const hash = hashTeam(name);
       types.pop();
       expect(hash.slice(0, TEAM_DIGITS)).toBe(current);
     });
+  });
+
+  test("the loader of TypeScript keeps the text of a user's function", () => {
+    const folder = mkdtempSync(join(tmpdir(), 'cadre-hash-'));
+    const path = join(folder, 'tool.ts');
+    writeFileSync(
+      path,
+      "import { join } from 'node:path';\nexport const run = async ({ id }: { id?: string }) => join('a', id ?? '');",
+    );
+    try {
+      expect(String((requireModule(path) as { run: () => void }).run)).toBe(
+        "async ({ id }) => (0, _nodePath.join)('a', id ?? '')",
+      );
+    } finally {
+      rmSync(folder, { recursive: true });
+    }
   });
 
   test('a changed team does not match the hash of an earlier release', () => {
