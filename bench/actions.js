@@ -7,7 +7,7 @@
 const { setTimeout: delay } = require('node:timers/promises');
 const { NativeConnection } = require('@temporalio/worker');
 const { z } = require('zod');
-const { defineAgent, defineTask, modelAgent, step } = require('../dist');
+const { defineAgent, defineTask, defineTeam, modelAgent } = require('../dist');
 const { CadreClient, connect, resolveConnection } = require('../dist/client');
 const { ScriptedModel } = require('../dist/testing');
 const { CadreWorker, openArtifacts } = require('../dist/workers');
@@ -53,16 +53,16 @@ async function main() {
       name: agent.name,
       description: 'Runs the agent',
       input: z.object({}),
-      plan: () =>
-        agent.name === 'instant' ? step(agent, step(agent, step(agent, {}).output).output) : step(agent, {}),
+      run: async (input, { call }) =>
+        call(agent, agent.name === 'instant' ? await call(agent, await call(agent, input)) : input),
     }),
   );
   const artifacts = openArtifacts();
   const client = new CadreClient(await connect(resolveConnection()), { artifacts });
   const connection = await NativeConnection.connect(resolveConnection());
   const support = modelAgent({ name: 'support', description: 'Helps', instructions: 'Help.' });
-  const team = { connection, agents: [...agents, support], tasks, artifacts, leadership: 'server' };
-  const worker = await CadreWorker.create(team);
+  const team = defineTeam({ agents: [...agents, support], tasks });
+  const worker = await CadreWorker.create({ ...team, connection, artifacts });
   const run = async (task, options) => (await client.start(task, {}, options)).result();
   const batch = async (options) => {
     latency = 0;

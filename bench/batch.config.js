@@ -1,6 +1,6 @@
 // The team of batch-growth.js: three short steps per row.
 const { z } = require('zod');
-const { defineAgent, defineTask, step } = require('../dist');
+const { defineAgent, defineTask, defineTeam } = require('../dist');
 
 const schema = z.object({ text: z.string(), n: z.number() });
 const agent = (name, act) => defineAgent({ name, description: name, input: schema, output: schema, act });
@@ -10,7 +10,11 @@ const short = defineTask({
   name: 'short',
   description: 'three steps',
   input: schema,
-  plan: (row) => steps.reduce((before, next) => step(next, before.output), { output: row }),
+  async run(row, { call }) {
+    let value = row;
+    for (const step of steps) value = await call(step, value);
+    return value;
+  },
 });
 
-module.exports = { agents: steps, tasks: [short] };
+module.exports = defineTeam({ agents: steps, tasks: [short] });

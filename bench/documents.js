@@ -7,6 +7,7 @@ const { printTable } = require('./measure');
 const { withServer } = require('./stack');
 
 const CLI = join(__dirname, '..', 'dist', 'cli', 'main.js');
+const CONFIG = join(__dirname, 'documents.config.js');
 const PACKAGES = join(__dirname, '..', 'node_modules');
 const TICKS_A_SECOND = 100;
 const GOALS = [
@@ -114,10 +115,10 @@ async function toldSeconds(task) {
 }
 
 /**
- * Starts a worker with the embedded agents and waits until it is ready. Its data and index are in `folder`.
+ * Starts a worker with the research team and waits until it is ready. Its data and index are in `folder`.
  */
 async function startWorker(address, folder) {
-  const child = spawn(process.execPath, [CLI, 'worker', '--address', address, '--json'], {
+  const child = spawn(process.execPath, [CLI, 'worker', '--config', CONFIG, '--address', address, '--json'], {
     cwd: folder,
     stdio: ['ignore', 'pipe', 'ignore'],
     env: { ...process.env, CADRE_DATA: folder, CADRE_CACHE: join(folder, 'cache') },

@@ -1,5 +1,5 @@
 const { z } = require('zod');
-const { defineAgent } = require('../dist');
+const { defineAgent, defineTask } = require('../dist');
 
 /** An agent that returns its input. */
 const echo = defineAgent({
@@ -10,4 +10,12 @@ const echo = defineAgent({
   act: (value) => value,
 });
 
-module.exports = { echo };
+/** A task of one short step. */
+const oneStep = defineTask({
+  name: 'one-step',
+  description: 'Returns its input',
+  input: z.object({}),
+  run: (value, { call }) => call(echo, value),
+});
+
+module.exports = { echo, oneStep };

@@ -1,11 +1,11 @@
 // Configuration for `bench/election.js`: one agent that returns its input. CADRE_BENCH_LEASE is the leader's
 // lease.
-const { defineConfig } = require('../dist');
+const { defineTeam } = require('../dist');
 const { echo } = require('./echo');
 
-module.exports = defineConfig({
+module.exports = defineTeam({
   cadre: 'election-bench',
   agents: [echo],
-  embedded: false,
+  leadership: 'elected',
   lease: process.env.CADRE_BENCH_LEASE,
 });

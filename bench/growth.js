@@ -9,7 +9,7 @@ const { join } = require('node:path');
 const { setTimeout: delay } = require('node:timers/promises');
 const { CadreClient, FileArtifactStore, connect } = require('../dist/client');
 const { readHistory } = require('../dist/client/history/history-reader');
-const { agentId, breakerId, electionId } = require('../dist/core/names');
+const { agentId, breakerId } = require('../dist/core/names');
 const { printTable, summary } = require('./measure');
 const { cpuBetween, usage } = require('./peers/accounting');
 const { Workers, startServer } = require('./peers/children');
@@ -36,7 +36,7 @@ const SETTLING = 15_000;
 const TURNS = 4;
 /** Time in ms for the server to finish its background work after a turn. */
 const TURN_END = 1000;
-/** Number of table rows for the steps of the long saga. */
+/** Number of table rows for the steps of the long task. */
 const WINDOWS = 5;
 
 const TIMES = ['runs', 'min ms', 'p50 ms', 'p99 ms', 'max ms'];
@@ -53,16 +53,15 @@ async function run({ quick }) {
 }
 
 /**
- * Measures two workloads after different numbers of earlier tasks: a saga of three steps, and a task whose
+ * Measures two workloads after different numbers of earlier tasks: a task of three steps, and a task whose
  * agent has a breaker and remembers the task. Alternates with a nearly unused server, because the speed of
  * the machine changes during the benchmark.
  */
 async function measureTasks({ marks, sample }) {
   console.error(`  tasks: up to ${marks.at(-1)}`);
   const works = {
-    saga: (client) => client.startSaga({ name: 'three steps', steps: rowOf(3) }),
-    'task that is remembered': (client) =>
-      client.start({ goal: 'one step', plan: { steps: [thought('a')] } }),
+    'three steps': (client) => client.start('sequence', 3),
+    'task that is remembered': (client) => client.start('think', 'a'),
   };
   const measureMarks = async (cadre, fresh) => {
     const rows = [];
@@ -123,17 +122,9 @@ async function measureTasks({ marks, sample }) {
   ]);
   console.log("\nWhat a task writes into others' histories:\n");
   const of = (services) =>
-    ['remember', 'gossip', 'agent', 'breaker', 'election'].map((what) => services[what].toFixed(2));
+    ['remember', 'gossip', 'agent', 'breaker'].map((what) => services[what].toFixed(2));
   printTable([
-    [
-      'work',
-      'tasks before',
-      'remember signals',
-      'gossip signals',
-      'events of agents',
-      'breakers',
-      'election',
-    ],
+    ['work', 'tasks before', 'remember signals', 'gossip signals', 'events of agents', 'breakers'],
     ...results.map(({ work, before, services }) => [work, before, ...of(services)]),
   ]);
   return results;
@@ -151,10 +142,7 @@ async function measureAgents({ agents, steps }) {
       ...(await withCadre({ agents: count }, async (cadre) => {
         const rows = [];
         for (const [size, runs] of Object.entries(steps)) {
-          const plan = { steps: sideBySide(Number(size), count) };
-          const measured = await cadre.measure(runs, () =>
-            cadre.client.start({ goal: 'side by side', plan }),
-          );
+          const measured = await cadre.measure(runs, () => cadre.client.start('parallel', Number(size)));
           rows.push({ agents: count, steps: Number(size), ...measured });
         }
         return rows;
@@ -178,13 +166,13 @@ async function measureAgents({ agents, steps }) {
 }
 
 /**
- * Measures one saga with many sequential steps, to show if a step becomes more expensive as the history
+ * Measures one task with many sequential steps, to show if a step becomes more expensive as the history
  * grows.
  */
 async function measureHistory({ row }) {
   console.error(`  a row of ${row} steps`);
   const results = await withCadre({ agents: 1 }, async (cadre) => {
-    const task = await cadre.client.startSaga({ name: 'a row', steps: rowOf(row) });
+    const task = await cadre.client.start('sequence', row);
     const window = Math.floor(row / WINDOWS);
     const rows = [];
     let used = cadre.usage();
@@ -200,7 +188,7 @@ async function measureHistory({ row }) {
     await task.result();
     return rows;
   });
-  console.log('\nOne saga of steps in a row, against its own history:\n');
+  console.log('\nOne task with steps in a row, against its own history:\n');
   printTable([
     ['steps', 'ms a step', 'CPU ms a step: server', 'worker'],
     ...results.map(({ from, to, milliseconds, cpu }) => [
@@ -231,8 +219,7 @@ async function withCadre({ agents }, work) {
     await workers.add();
     const client = new CadreClient(temporal, { artifacts: new FileArtifactStore(join(folder, 'artifacts')) });
     const cadre = new Cadre({ client, server, workers, folder });
-    // The first task waits for a leader.
-    await cadre.measure(10, () => client.start({ goal: 'warm', plan: { steps: sideBySide(1, 1) } }));
+    await cadre.measure(10, () => client.start('parallel', 1));
     return await work(cadre);
   } finally {
     await workers.stop();
@@ -315,9 +302,8 @@ async function servicesOf(client) {
   const ids = {
     agent: agentId(cadre, 'thinker'),
     breaker: breakerId(cadre, 'thinker'),
-    election: electionId(cadre),
   };
-  const counts = { remember: 0, gossip: 0, agent: 0, breaker: 0, election: 0 };
+  const counts = { remember: 0, gossip: 0, agent: 0, breaker: 0 };
   for (const [service, id] of Object.entries(ids)) {
     for await (const { event } of eventsOf(temporal, id)) {
       counts[service] += 1;
@@ -347,24 +333,6 @@ async function fill(count, start) {
     while (next++ < count) await (await start()).result();
   };
   await Promise.all(Array.from({ length: FILLERS }, loop));
-}
-
-function thought(id) {
-  return { id, agent: 'thinker', instruction: id, input: id };
-}
-
-function rowOf(length) {
-  return Array.from({ length }, (_, at) => ({ id: `step-${at}`, agent: 'agent-0', input: 'x' }));
-}
-
-function sideBySide(steps, agents) {
-  return Array.from({ length: steps }, (_, at) => ({
-    id: `step-${at}`,
-    agent: `agent-${at % agents}`,
-    instruction: 'give it back',
-    input: 'x',
-    needs: [],
-  }));
 }
 
 function timeCells({ min, p50, p99, max }) {

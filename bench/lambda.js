@@ -119,9 +119,8 @@ async function bills(handlers, { temporal, environment, timeout }) {
   ];
   const results = [];
   const client = new CadreClient(temporal, { artifacts: openArtifacts(environment) });
-  const steps = [{ id: 'echo', agent: 'echo', instruction: 'echo', input: 'x' }];
   const tasks = {
-    'Cadre, as built': async () => (await client.start({ goal: 'echo', plan: { steps } })).result(),
+    'Cadre, as built': async () => (await client.start('one-step', {})).result(),
     'plain SDK, not bundled': () =>
       temporal.workflow.execute('task', {
         taskQueue: 'plain',

@@ -6,7 +6,7 @@ const { createOpenAICompatible } = require('@ai-sdk/openai-compatible');
 const { NativeConnection } = require('@temporalio/worker');
 const { stepCountIs, streamText } = require('ai');
 const { z } = require('zod');
-const { defineAgent, modelAgent } = require('../dist');
+const { defineAgent, defineTask, defineTeam, modelAgent } = require('../dist');
 const { CadreClient, FileArtifactStore } = require('../dist/client');
 const { CadreWorker } = require('../dist/workers');
 const { printTable, summary } = require('./measure');
@@ -25,6 +25,13 @@ const looper = modelAgent({
   tools: { look: { ...tool, run: look }, approved: { ...tool, approval: true, run: look } },
   agents: [defineAgent({ ...tool, name: 'delegate', output: z.string(), act: look })],
 });
+const loop = defineTask({
+  name: 'loop',
+  description: 'Runs the loop',
+  input: z.string(),
+  run: (prompt, { call }) => call(looper, prompt, { id: 'loop' }),
+});
+const team = defineTeam({ agents: [looper], tasks: [loop] });
 
 class CountingStore extends FileArtifactStore {
   reads = 0;
@@ -52,9 +59,7 @@ async function run({ quick }) {
         artifacts: new FileArtifactStore(join(folder, 'artifacts')),
       });
       const onNewWorker = async (work) =>
-        (
-          await CadreWorker.create({ connection, agents: [looper], artifacts, leadership: 'server' })
-        ).runUntil(work);
+        (await CadreWorker.create({ ...team, connection, artifacts })).runUntil(work);
       try {
         return await measure({ url, client, artifacts, onNewWorker }, quick);
       } finally {
@@ -68,8 +73,7 @@ async function run({ quick }) {
 
 async function measure({ url, client, artifacts, onNewWorker }, quick) {
   const job = (calls, fifth, last = fifth) => `JOB calls=${calls} fifth=${fifth} last=${last}`;
-  const start = (instruction) =>
-    client.start({ goal: 'Loop', plan: { steps: [{ id: 'loop', agent: 'looper', instruction }] } });
+  const start = (instruction) => client.start('loop', instruction);
   const complete = async (instruction) => {
     const task = await start(instruction);
     await task.result();

@@ -10,7 +10,8 @@ const { join } = require('node:path');
 const { createOpenAICompatible } = require('@ai-sdk/openai-compatible');
 const { NativeConnection, Worker } = require('@temporalio/worker');
 const { generateText, stepCountIs, tool } = require('ai');
-const { modelAgent } = require('../dist');
+const { z } = require('zod');
+const { defineTask, defineTeam, modelAgent } = require('../dist');
 const { CadreClient, FileArtifactStore } = require('../dist/client');
 const { MemoryLedger } = require('../dist/storage/memory-ledger');
 const { CadreWorker } = require('../dist/workers');
@@ -51,12 +52,7 @@ function withAgents(url, work) {
     mkdirSync(artifacts);
     const store = new FileArtifactStore(artifacts);
     const ledger = new MemoryLedger();
-    const worker = await CadreWorker.create({
-      connection,
-      agents: [agentOf(model)],
-      artifacts: store,
-      ledger,
-    });
+    const worker = await CadreWorker.create({ ...createTeam(model), connection, artifacts: store, ledger });
     const byHand = await transcriptWorker(connection, model);
     const client = new CadreClient(temporal, { artifacts: store });
     try {
@@ -76,8 +72,8 @@ function withAgents(url, work) {
   });
 }
 
-function agentOf(model) {
-  return modelAgent({
+function createTeam(model) {
+  const looker = modelAgent({
     name: 'looker',
     description: 'looks at places',
     model,
@@ -86,6 +82,13 @@ function agentOf(model) {
     maxSteps: 1000,
     policy: { startToClose: '30 minutes' },
   });
+  const tour = defineTask({
+    name: 'tour',
+    description: 'Looks at places',
+    input: z.string(),
+    run: (prompt, { call }) => call(looker, prompt),
+  });
+  return defineTeam({ agents: [looker], tasks: [tour] });
 }
 
 /** Times of the tool calls. */
@@ -111,8 +114,7 @@ async function runBare(model, asked) {
 
 /** Runs a task and returns the size of its history. */
 async function runCadre(client, asked) {
-  const step = { id: 'look', agent: 'looker', instruction: 'look', input: promptOf(asked) };
-  const task = await client.start({ goal: 'look', plan: { steps: [step] } });
+  const task = await client.start('tour', promptOf(asked));
   await task.result();
   const { history } = await task.describe();
   return history;

@@ -4,7 +4,7 @@ const { randomUUID } = require('node:crypto');
 const { join } = require('node:path');
 const { NativeConnection } = require('@temporalio/worker');
 const { z } = require('zod');
-const { defineAgent, defineTask } = require('../dist');
+const { defineAgent, defineTask, defineTeam } = require('../dist');
 const { CadreClient, FileArtifactStore } = require('../dist/client');
 const { taskQueue } = require('../dist/core/names');
 const { FileLedger } = require('../dist/storage/file-ledger');
@@ -67,10 +67,9 @@ async function withWorker({ address, temporal, folder }, options, work) {
   try {
     const artifacts = new FileArtifactStore(join(folder, 'artifacts'));
     const worker = await CadreWorker.create({
+      ...defineTeam({ agents: [booking], tasks: [three, many] }),
       ...options,
       connection,
-      agents: [booking],
-      tasks: [three, many],
       artifacts,
       ledger: new FileLedger(join(folder, `${options.cadre}.db`)),
     });

@@ -7,13 +7,13 @@ const { CadreClient, FileArtifactStore, connect } = require('../dist/client');
 const { CadreWorker } = require('../dist/workers');
 const { startServer } = require('./peers/children');
 
-/** Starts the environment, runs `work({ client, version })` and stops everything. */
-function withStack({ agents }, work) {
+/** Starts the environment for `team`, runs `work({ client, version })` and stops everything. */
+function withStack(team, work) {
   return withServer({}, async ({ address, version, temporal, folder }) => {
     const connection = await NativeConnection.connect({ address });
     try {
       const artifacts = new FileArtifactStore(join(folder, 'artifacts'));
-      const worker = await CadreWorker.create({ connection, agents, artifacts });
+      const worker = await CadreWorker.create({ ...team, connection, artifacts });
       const client = new CadreClient(temporal, { artifacts });
       return await worker.runUntil(() => work({ client, version }));
     } finally {

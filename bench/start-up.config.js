@@ -1,5 +1,5 @@
-// Configuration for `bench/start-up.js`: one agent that returns its input.
-const { defineConfig } = require('../dist');
-const { echo } = require('./echo');
+// Configuration for `bench/start-up.js`: one task of one short step, so that the start makes up most of the time.
+const { defineTeam } = require('../dist');
+const { echo, oneStep } = require('./echo');
 
-module.exports = defineConfig({ agents: [echo], embedded: false });
+module.exports = defineTeam({ agents: [echo], tasks: [oneStep] });

@@ -9,8 +9,6 @@ const { withServer } = require('./stack');
 
 const CLI = join(__dirname, '..', 'dist', 'cli', 'main.js');
 const MEMORY = join(__dirname, 'memory.js');
-/** A plan of one short step, so that the start makes up most of the time. */
-const PLAN = join(__dirname, 'start-up.plan.json');
 const CONFIG = join(__dirname, 'start-up.config.js');
 const TASK = 'start-up';
 /**
@@ -50,9 +48,9 @@ function subjects(id) {
     'cadre --version': () => [['--version']],
     'cadre show ID': () => [['show', id]],
     'cadre list': () => [['list']],
-    'cadre worker, until it is ready': () => [['worker'], /worker ready/],
+    'cadre worker, until it is ready': () => [['worker', '--config', CONFIG], /worker ready/],
     'cadre run of one step, with a worker of its own': () => [
-      ['run', 'start', '--plan', PLAN, '--config', CONFIG, '--id', `${TASK}-${(runs += 1)}`],
+      ['run', 'one-step', '--config', CONFIG, '--id', `${TASK}-${(runs += 1)}`],
     ],
   };
 }
@@ -64,7 +62,7 @@ async function run({ quick }) {
   try {
     return await withServer({}, async ({ address }) => {
       const environment = { TEMPORAL_ADDRESS: address, CADRE_DATA: folder };
-      await start(['run', 'start', '--plan', PLAN, '--config', CONFIG, '--id', TASK], environment);
+      await start(['run', 'one-step', '--config', CONFIG, '--id', TASK], environment);
       const wanted = Object.entries(subjects(TASK));
       const measured = new Map(wanted.map(([name]) => [name, []]));
       // Ignore the first round, which loads the files into the disk cache.

@@ -5,7 +5,7 @@ const { printTable, summary } = require('./measure');
 const { withBucket } = require('./real-work/bucket');
 const { withServer, withStack } = require('./stack');
 const { withWorker } = require('./streams');
-const { agents } = require('./thread/cadre.config');
+const team = require('./thread/cadre.config');
 
 const ANSWER = 'Your lamp has left our warehouse and arrives on Monday. '.repeat(10);
 const GROUPS = 10;
@@ -80,7 +80,7 @@ async function measureLatency(quick) {
   ];
   const results = [];
   try {
-    await withStack({ agents }, async ({ client }) => {
+    await withStack(team, async ({ client }) => {
       await (await client.thread('warm-up', { agent: 'support' }).send('Hello')).result();
       const thread = client.thread('long', { agent: 'support' });
       for (let first = 1; first <= count; first += count / GROUPS) {

@@ -5,7 +5,7 @@ const { dirname, join } = require('node:path');
 const { setImmediate: yieldToWorker } = require('node:timers/promises');
 const { NativeConnection } = require('@temporalio/worker');
 const { z } = require('zod');
-const { modelAgent } = require('../dist');
+const { defineTeam, modelAgent } = require('../dist');
 const { CadreClient, FileArtifactStore } = require('../dist/client');
 const { ScriptedModel } = require('../dist/testing');
 const { CadreWorker } = require('../dist/workers');
@@ -23,10 +23,12 @@ const emptyTool = {
   trusted: true,
   run: () => 'Done.',
 };
-const AGENTS = [
-  modelAgent({ ...common, name: 'assistant', memory: { per: 'user' } }),
-  modelAgent({ ...common, name: 'plain', tools: { recall: emptyTool, remember: emptyTool } }),
-];
+const team = defineTeam({
+  agents: [
+    modelAgent({ ...common, name: 'assistant', memory: { per: 'user' } }),
+    modelAgent({ ...common, name: 'plain', tools: { recall: emptyTool, remember: emptyTool } }),
+  ],
+});
 
 /** Counts requests and bytes. Removals count as writes, and lists as reads. */
 class CountingStore extends FileArtifactStore {
@@ -219,7 +221,7 @@ async function run({ quick }) {
         const files = new FileArtifactStore(join(folder, 'artifacts'));
         const counting = new CountingStore(files.folder);
         const client = new CadreClient(temporal, { artifacts: files });
-        const worker = await CadreWorker.create({ connection, agents: AGENTS, artifacts: counting });
+        const worker = await CadreWorker.create({ ...team, connection, artifacts: counting });
         return await worker.runUntil(() => measure({ client, temporal, counting }, files, quick));
       } finally {
         await connection.close();

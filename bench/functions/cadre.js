@@ -1,8 +1,9 @@
+const { defineTeam } = require('cadre');
 const { lambdaWorker } = require('cadre/lambda');
-const { echo } = require('../echo');
+const { echo, oneStep } = require('../echo');
 
 const { IDLE } = process.env;
 exports.handler = lambdaWorker(
-  { agents: [echo], embedded: false },
+  defineTeam({ agents: [echo], tasks: [oneStep] }),
   IDLE === undefined ? {} : { idle: Number(IDLE) },
 );

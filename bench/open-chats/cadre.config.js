@@ -1,5 +1,5 @@
 const { z } = require('zod');
-const { defineAgent, defineConfig, defineTask, modelAgent, step } = require('../../dist');
+const { defineAgent, defineTask, defineTeam, modelAgent } = require('../../dist');
 const { INSTRUCTIONS } = require('./instructions');
 
 const support = modelAgent({
@@ -27,7 +27,7 @@ const classify = defineTask({
   name: 'classify',
   description: 'Classifies a ticket, and returns the worker that did it',
   input: row,
-  plan: (ticket) => step(sign, step(classifier, ticket).output),
+  run: async (ticket, { call }) => call(sign, await call(classifier, ticket)),
 });
 
-module.exports = defineConfig({ agents: [support, classifier, sign], tasks: [classify], embedded: false });
+module.exports = defineTeam({ agents: [support, classifier, sign], tasks: [classify] });

@@ -1,4 +1,4 @@
-const { defineConfig, modelAgent } = require('../../dist');
+const { defineTeam, modelAgent } = require('../../dist');
 
 const support = modelAgent({
   name: 'support',
@@ -7,4 +7,4 @@ const support = modelAgent({
   instructions: 'Help.',
 });
 
-module.exports = defineConfig({ agents: [support], embedded: false });
+module.exports = defineTeam({ agents: [support] });
