@@ -8,8 +8,8 @@ import {
   type StoredFolder,
   type Undo,
   defineAgent,
-  defineConfig,
   defineTask,
+  defineTeam,
   folder,
   mappedRows,
   modelAgent,
@@ -17,8 +17,11 @@ import {
   readRows,
 } from 'cadre';
 import { z } from 'zod';
+import { recordAttempts } from './attempts';
 import { AT_ONCE, type Booking, type Job, type Part } from './program';
 import type { Effect, WorldReply, WorldRequest } from './world';
+
+const { MACHINE = '', ATTEMPTS_FILE = '' } = process.env;
 
 const place = z.object({ job: z.string(), id: z.string() });
 const order = place.extend({ fails: z.enum(['before', 'after']).optional(), notes: z.string().optional() });
@@ -26,7 +29,7 @@ type Place = z.infer<typeof place>;
 type EffectContext = Pick<AgentContext, 'once' | 'idempotencyKey' | 'attempt' | 'resolutions'>;
 
 async function post(request: WorldRequest): Promise<WorldReply> {
-  const url = `${process.env['WORLD_URL']}/${process.env['MACHINE']}`;
+  const url = `${process.env['WORLD_URL']}/${MACHINE}`;
   const response = await fetch(url, { method: 'POST', body: JSON.stringify(request) });
   if (!response.ok) throw new Error(`The world returned ${response.status}: ${await response.text()}`);
   return (await response.json()) as WorldReply;
@@ -242,15 +245,15 @@ const program = {
   },
 };
 
-export default defineConfig({
+export default defineTeam({
   cadre: 'fleet',
-  embedded: false,
   agents: [booker, throttled, payer, lead, desk, coder, inspector, reader],
   tasks: [
     section,
     defineTask({ name: 'program', ...program }),
-    defineTask({ name: 'sharing-program', ...program, sharesKnowledge: true }),
+    defineTask({ name: 'isolated-program', ...program, sharesKnowledge: false }),
     defineTask({ name: 'queued-program', ...program, queue: ({ queue }) => queue?.key ?? '' }),
   ],
   onQuestion: async (event) => void (await post({ type: 'question', event })),
+  interceptors: { activity: [recordAttempts(MACHINE, ATTEMPTS_FILE)] },
 });

@@ -12,12 +12,14 @@ import { until } from '../support/cli';
 import { type DevServer, startDevServer } from '../support/dev-server';
 import { Random } from '../support/random';
 import { HAS_REAL_S3, RealS3 } from '../support/real-s3';
+import type { Attempt } from './attempts';
+import { type Cores, measureCores } from './cores';
 import { FAULT_KINDS, Faults } from './faults';
 import { Machine } from './machine';
 import { type Ended, People } from './people';
 import { Programs } from './program';
 import { countAtLimit, countNotes, countRows, countTrees, countUndone, formatReport } from './report';
-import { RULES } from './rules';
+import { RULES, checkMedian } from './rules';
 import { World } from './world';
 
 const TASKS = Number(process.env['CADRE_TEST_TASKS'] ?? 150);
@@ -35,6 +37,8 @@ const USER_WAIT = 20_000;
   const machines: Machine[] = [];
   const ended: Ended[] = [];
   const completed = new Set<string>();
+  let attempts: Attempt[] = [];
+  let cores: Cores | undefined;
 
   beforeAll(async () => {
     [temporal, s3, world] = await Promise.all([
@@ -49,17 +53,23 @@ const USER_WAIT = 20_000;
     faults = new Faults(machines, { temporal, s3, world });
 
     const over = new AbortController();
+    const readCores = measureCores();
     await Promise.all([
       runJobs(over).finally(() => over.abort()),
       faults.disturbMachines(new Random(SEED + 2), over.signal),
       faults.disturbServers(new Random(SEED + 3), over.signal),
     ]);
+    cores = readCores();
     await people.settled();
     await until(() => world.underWay.size === 0);
     await people.readKnowledge(ended.map(({ job }) => job));
+    attempts = machines.flatMap((machine) => machine.readAttempts());
     for (const { job, used } of ended) if (used !== undefined) completed.add(job.id);
     const decided = `A person decided about ${people.decided} interrupted effects.`;
-    process.stderr.write(`\nSeed ${SEED}\n${formatReport(ended, faults.past, world)}\n\n${decided}\n\n`);
+    const load = cores ? `, ${cores.used.toFixed(2)} cores used, ${cores.idle.toFixed(2)} idle` : '';
+    process.stderr.write(
+      `\nSeed ${SEED}${load}\n${formatReport(ended, faults.past, world)}\n\n${decided}\n\n`,
+    );
   }, 3 * 3_600_000);
 
   afterAll(async () => {
@@ -93,6 +103,10 @@ const USER_WAIT = 20_000;
     await Promise.all(running);
   }
 
+  function attemptsOf({ task }: Ended) {
+    return attempts.filter((one) => one.task === task);
+  }
+
   function violations(rule: (typeof RULES)[string], one: Ended) {
     const { throttled } = world;
     const ahead = (one.job.queue?.after ?? []).map((id) => world.dossier(id));
@@ -100,6 +114,7 @@ const USER_WAIT = 20_000;
       ended: one,
       dossier: world.dossier(one.job.id),
       faults: faults.past,
+      attempts: attemptsOf(one),
       completed,
       ahead,
       throttled,
@@ -120,7 +135,7 @@ const USER_WAIT = 20_000;
       const events = [];
       if (one.failure?.type !== 'TaskNotFound')
         for await (const event of client.task(one.task).events()) events.push(event);
-      const evidence = { ...one, dossier: world.dossier(one.job.id), events };
+      const evidence = { ...one, dossier: world.dossier(one.job.id), attempts: attemptsOf(one), events };
       writeFileSync(join(folder, `${one.job.id}.json`), JSON.stringify(evidence));
     }
   }
@@ -128,6 +143,14 @@ const USER_WAIT = 20_000;
   test.each(Object.entries(RULES))('%s', (_name, rule) => {
     expect(ended.length).toBeGreaterThanOrEqual(TASKS);
     expect(ended.flatMap((one) => violations(rule, one).map((text) => `${one.job.id}: ${text}`))).toEqual([]);
+  });
+
+  test('the median task does not take several times as long as usual', () => {
+    expect(checkMedian(ended, cores)).toEqual([]);
+  });
+
+  test('workers record the attempts of each completed task', () => {
+    expect(ended.filter((one) => one.used !== undefined && attemptsOf(one).length === 0)).toEqual([]);
   });
 
   test('a person decides only about interrupted effects, and each answer and undo arrives', () => {

@@ -3,9 +3,11 @@ import { Cli, type CliProcess } from '../support/cli';
 import type { RealS3 } from '../support/real-s3';
 import { TcpProxy } from '../support/tcp-proxy';
 import { TemporaryFolder } from '../support/temporary-folder';
+import { type Attempt, readAttempts } from './attempts';
 import type { World } from './world';
 
 const CONFIG = join(__dirname, 'cadre.config.ts');
+const ATTEMPTS_FILE = 'attempts.jsonl';
 
 export interface Servers {
   readonly temporal: { readonly address: string; readonly pid: number };
@@ -35,6 +37,7 @@ export class Machine {
     const folder = new TemporaryFolder();
     const cli = new Cli(folder, {
       MACHINE: name,
+      ATTEMPTS_FILE: join(folder.path, ATTEMPTS_FILE),
       TMPDIR: folder.path,
       TEMPORAL_ADDRESS: toTemporal,
       WORLD_URL: `http://${toWorld}`,
@@ -54,6 +57,11 @@ export class Machine {
 
   get isRunning(): boolean {
     return this.worker?.child.exitCode === null && this.worker.child.signalCode === null;
+  }
+
+  /** Returns the attempts that the workers of this machine have begun. */
+  readAttempts(): Attempt[] {
+    return readAttempts(join(this.cli.folder.path, ATTEMPTS_FILE));
   }
 
   async restart(): Promise<void> {

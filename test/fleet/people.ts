@@ -31,6 +31,8 @@ export interface Ended {
   readonly used?: readonly string[];
   /** The failure of the step, or of the job if no step has failed. */
   readonly failure?: FailureInfo;
+  /** The steps that failed with `TimedOut`. Present if the job has failed with it. */
+  readonly timedOut?: readonly string[];
 }
 
 export class People {
@@ -73,7 +75,9 @@ export class People {
           const end = Date.now();
           if (outcome.failure?.type !== 'Lost') this.ends.push(end);
           this.noteSaved(job, await this.readCustomer(job.customer));
-          return { job, task: task.id, start, end, ...outcome };
+          const ending = { job, task: task.id, start, end, ...outcome };
+          if (outcome.failure?.type !== 'TimedOut') return ending;
+          return { ...ending, timedOut: await this.repeat(() => listTimedOut(task)) };
         }),
       );
     }
@@ -112,14 +116,14 @@ export class People {
   }
 
   private async start(job: Job): Promise<TaskHandle<unknown>> {
-    const { id, turn, parts, calls, customer, sharesKnowledge, queue } = job;
+    const { id, turn, parts, calls, customer, isolatesSteps, queue } = job;
     const context = { user: { id }, customer };
     if (turn !== undefined) {
       const thread = this.client.thread(turn.thread, { agent: 'desk', context });
       return thread.send(`request:${id}/${(parts[0] as Chat).id}`, { id, ...turn.edit });
     }
     const options = { id, context, ...(calls === undefined ? {} : { budget: { calls } }) };
-    const name = queue ? 'queued-program' : sharesKnowledge ? 'sharing-program' : 'program';
+    const name = queue ? 'queued-program' : isolatesSteps ? 'isolated-program' : 'program';
     await this.client.start(name, job, options).catch(ignore('TaskExists'));
     const task = this.client.task(id);
     // The next job starts when this one has its place, so that their order is known.
@@ -227,6 +231,13 @@ export class People {
       }
     }
   }
+}
+
+async function listTimedOut(task: TaskHandle<unknown>): Promise<string[]> {
+  const steps: string[] = [];
+  for await (const event of task.events())
+    if (event.type === 'stepFailed' && event.failure.type === 'TimedOut') steps.push(event.step);
+  return steps;
 }
 
 function findCount(crdts: readonly CrdtStatus[], { id }: Job): number {

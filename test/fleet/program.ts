@@ -61,7 +61,8 @@ export interface Job {
   readonly called?: { readonly from: number; readonly to: number };
   /** The user whose memory the job reads and writes. */
   readonly customer: string;
-  readonly sharesKnowledge?: true;
+  /** Present if the task has `sharesKnowledge: false`. */
+  readonly isolatesSteps?: true;
   /** Budget of model calls. */
   readonly calls?: number;
   /** Present if the job is undone after it has completed: by its user, or by the edit that replaces it. */
@@ -161,7 +162,7 @@ export class Programs {
       parts,
       ...(this.chance(0.3) && { called: this.range(parts.length) }),
       customer: this.customer(),
-      ...(!isQueued && this.chance(hasNotes ? 0.8 : 0.3) && { sharesKnowledge: true }),
+      ...(!isQueued && this.chance(0.2) && { isolatesSteps: true }),
       ...(this.chance(0.2) && { undoneBy: 'user' }),
     };
     if (needed === 0 || this.chance(0.6)) return job;

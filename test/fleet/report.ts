@@ -1,7 +1,7 @@
 import { FAULT_KINDS, type Fault } from './faults';
 import type { Ended } from './people';
 import { AT_ONCE, type Job, listNotes, listRows } from './program';
-import { listOpen } from './rules';
+import { listOpen, medianSeconds } from './rules';
 import type { Effect, World } from './world';
 
 /** Returns what a run of the fleet has done, as text. */
@@ -11,7 +11,7 @@ export function formatReport(ended: readonly Ended[], faults: readonly Fault[], 
   const calls = dossiers.flatMap(({ job, calls: own }) => own.map(({ name }) => `${job.id} ${name}`));
   const outcomes = ended.map(({ failure }) => failure?.type ?? 'completed');
   const count = (outcome: string): string => `${outcomes.filter((one) => one === outcome).length} ${outcome}`;
-  const seconds = ended.map(({ start, end }) => Math.round((end - start) / 1000)).toSorted((a, b) => a - b);
+  const longest = Math.round(Math.max(...ended.map(({ start, end }) => end - start)) / 1000);
   const byUser = countUndone(ended, world, 'user');
   const byEdit = countUndone(ended, world, 'edit');
   const { saved, dropped, shared, shown } = countNotes(ended, world);
@@ -24,7 +24,7 @@ export function formatReport(ended: readonly Ended[], faults: readonly Fault[], 
   });
   return [
     `${ended.length} tasks, ${ended.filter(({ job }) => job.turn).length} of them turns: ${[...new Set(outcomes)].map(count).join(', ')}`,
-    `Duration of a task: median ${seconds[seconds.length >> 1]} s, longest ${seconds.at(-1)} s`,
+    `Duration of a task: median ${medianSeconds(ended)} s, longest ${longest} s`,
     `${effects.filter(({ what }) => what === 'done').length} effects, ${effects.filter(({ what }) => what === 'undone').length} of them undone`,
     `${byUser.jobs} completed tasks undone by their users, with ${byUser.effects} effects`,
     `${ended.filter(({ job }) => job.turn?.edit).length} edits, which undid ${byEdit.jobs} turns with ${byEdit.effects} effects`,
@@ -78,7 +78,7 @@ export function countNotes(
     const taken = new Set(calls.flatMap(({ counts }) => counts.map(({ note }) => note)));
     total[used === undefined ? 'dropped' : 'saved'] += taken.size;
     const parts = job.parts.filter((part) => listNotes([part]).some((note) => taken.has(note)));
-    if (job.sharesKnowledge && parts.length > 1) total.shared += 1;
+    if (!job.isolatesSteps && parts.length > 1) total.shared += 1;
     if (calls.some(({ facts }) => facts.some((fact) => fact.job !== job.id))) total.shown += 1;
   }
   return total;

@@ -1,5 +1,7 @@
 /** Compares what the world has seen of a job with its program. Each rule returns its violations. */
 import { isDeepStrictEqual } from 'node:util';
+import type { Attempt } from './attempts';
+import type { Cores } from './cores';
 import type { Fault } from './faults';
 import type { Ended } from './people';
 import {
@@ -20,11 +22,20 @@ const STALL = 10_000;
 /** Stalls that are less than one heartbeat interval apart count as one. */
 const HEARTBEAT_INTERVAL = 2000;
 const DEFAULT_ATTEMPTS = 3;
+/** Median duration of a task in s, in a long run with {@link USUAL_CORES} cores. */
+export const USUAL_MEDIAN = 52;
+const USUAL_CORES = 2;
+/** Largest allowed ratio of a run's median to the usual one. */
+const SLOWDOWN_MAXIMUM = 3;
+
+type Period = Pick<Fault, 'start' | 'end'>;
 
 export interface Evidence {
   readonly ended: Ended;
   readonly dossier: Dossier;
   readonly faults: readonly Fault[];
+  /** The attempts of the job's steps. */
+  readonly attempts: readonly Attempt[];
   /** The ids of all jobs that have completed. */
   readonly completed: ReadonlySet<string>;
   /** The dossiers of the jobs that joined the queue before this one. */
@@ -33,11 +44,11 @@ export interface Evidence {
   readonly throttled: readonly ThrottledCall[];
 }
 
+export const FAILURE_RULE =
+  'no task fails because of faults, unless a kill or a long stall hit each attempt of the failed step';
+
 export const RULES: Readonly<Record<string, (evidence: Evidence) => string[]>> = {
-  'no task fails because of faults, unless three kills or long stalls took the attempts of a step'({
-    ended,
-    faults,
-  }) {
+  [FAILURE_RULE]({ ended, faults, attempts }) {
     const { job, failure, start, end } = ended;
     const planned = plannedFailure(job.parts);
     const isShort = job.calls !== undefined && job.calls < countCalls(job.parts);
@@ -49,8 +60,7 @@ export const RULES: Readonly<Record<string, (evidence: Evidence) => string[]>> =
     if (failure.type === 'BudgetReached' && (isShort || mayRepeat)) return [];
     // Its user has stopped waiting for the reservation of that call.
     if (failure.type === 'Cancelled' && mayRepeat) return [];
-    // An attempt that has begun counts, also if a stall ends it. A single fault must never take all three.
-    const isExcused = failure.type === 'TimedOut' && interruptions(during).length >= DEFAULT_ATTEMPTS;
+    const isExcused = failure.type === 'TimedOut' && isTimeoutExcused(ended, attempts, faults);
     return isExcused ? [] : [JSON.stringify(failure)];
   },
 
@@ -213,6 +223,24 @@ export const RULES: Readonly<Record<string, (evidence: Evidence) => string[]>> =
       .map((call) => JSON.stringify(call)),
 };
 
+/**
+ * Returns a violation if the median duration of the jobs is several times the usual one. The usual one rises if other
+ * programs left the fleet fewer than {@link USUAL_CORES} cores.
+ */
+export function checkMedian(ended: readonly Period[], cores: Cores | undefined): string[] {
+  const available = cores === undefined ? USUAL_CORES : Math.min(USUAL_CORES, cores.used + cores.idle);
+  const usual = Math.round((USUAL_MEDIAN * USUAL_CORES) / available);
+  const median = medianSeconds(ended);
+  return median <= SLOWDOWN_MAXIMUM * usual
+    ? []
+    : [`The median task took ${median} s, more than ${SLOWDOWN_MAXIMUM} times the usual ${usual} s`];
+}
+
+export function medianSeconds(ended: readonly Period[]): number {
+  const durations = ended.map(({ start, end }) => end - start).toSorted((a, b) => a - b);
+  return Math.round((durations[durations.length >> 1] ?? 0) / 1000);
+}
+
 /** Returns the type of the failure that the parts contain on purpose. */
 export function plannedFailure(parts: readonly Part[]): string | undefined {
   const bookings = parts.flatMap(flatten).filter((one) => one.kind === 'book');
@@ -226,10 +254,10 @@ export function listOpen(calls: readonly ThrottledCall[], time: number): Throttl
 }
 
 /** Returns the value that a note reads from its job's counters. Parallel steps do not see each other. */
-function predictCount({ parts, sharesKnowledge }: Job, note: string): number {
+function predictCount({ parts, isolatesSteps }: Job, note: string): number {
   const has = (part: Part): boolean => listNotes([part]).includes(note);
   const steps = parts.flatMap((part) => ('parts' in part ? part.parts : [part]));
-  const earlier = sharesKnowledge ? listNotes(parts.slice(0, parts.findIndex(has))) : [];
+  const earlier = isolatesSteps ? [] : listNotes(parts.slice(0, parts.findIndex(has)));
   return earlier.length + listNotes(steps.filter(has)).indexOf(note);
 }
 
@@ -242,10 +270,57 @@ function count({ effects }: Dossier, id: string, what: string): number {
   return effects.filter((one) => one.id === id && one.what === what).length;
 }
 
+/** True if faults explain each step that timed out. A caller that throws the timeout of its call needs no excuse. */
+function isTimeoutExcused(
+  { timedOut = [], end }: Ended,
+  attempts: readonly Attempt[],
+  faults: readonly Fault[],
+): boolean {
+  const origins = timedOut
+    .map((step) => attempts.filter((one) => one.step === step).toSorted((a, b) => a.start - b.start))
+    .filter((own) => own.at(-1)?.thrown !== 'TimedOut');
+  return origins.length > 0 && origins.every((own) => lostAllAttempts(own, faults, end));
+}
+
+/**
+ * True if a separate kill or long stall hit each attempt of one step, on its machine or on the server. `attempts` are
+ * in order. `jobEnd`: the time at which their job ended.
+ */
+function lostAllAttempts(attempts: readonly Attempt[], faults: readonly Fault[], jobEnd: number): boolean {
+  const listHits = (attempt: Attempt): Period[] => {
+    const end = attempt.end ?? attempts.find(({ number }) => number > attempt.number)?.start ?? jobEnd;
+    // The worker still has to deliver the result after the attempt has ended.
+    return listInterruptions(attempt.machine, attempt.start, end + HEARTBEAT_INTERVAL, faults);
+  };
+  // The first attempt counts even if its worker never began it. Then its machine is unknown.
+  const listHitsBefore = ({ scheduled, start }: Attempt): Period[] =>
+    faults.flatMap(({ machine }) => listInterruptions(machine, scheduled, start, faults));
+  const used = new Set<number>();
+  for (let number = 1; number <= DEFAULT_ATTEMPTS; number += 1) {
+    const begun = attempts.filter((one) => one.number === number && one.thrown !== 'HandedBack');
+    const isUnseen = number === 1 && begun.length === 0;
+    const hits = isUnseen ? attempts.slice(0, 1).flatMap(listHitsBefore) : begun.flatMap(listHits);
+    const hit = hits.find(({ start }) => !used.has(start));
+    if (hit === undefined) return false;
+    used.add(hit.start);
+  }
+  return true;
+}
+
 /** True if the machine of `call` was killed or stalled before the next try. A worker may send it as it wakes up. */
 function wasInterrupted(call: Seen, next: Seen, faults: readonly Fault[]): boolean {
-  const own = faults.filter(({ machine = call.machine }) => machine === call.machine);
-  return interruptions(own).some(({ start, end }) => start <= next.at && end + HEARTBEAT_INTERVAL >= call.at);
+  return listInterruptions(call.machine, call.at, next.at, faults).length > 0;
+}
+
+/** Returns the kills and long stalls of a machine or of the server between two times. */
+function listInterruptions(
+  on: string | undefined,
+  from: number,
+  to: number,
+  faults: readonly Fault[],
+): Period[] {
+  const own = faults.filter(({ machine = on }) => machine === on);
+  return interruptions(own).filter(({ start, end }) => start <= to && end + HEARTBEAT_INTERVAL >= from);
 }
 
 /** True if the machine of `call` may have lost its permit in a long stall. A kill excuses nothing. */
@@ -255,7 +330,7 @@ function wasStalled(call: ThrottledCall, faults: readonly Fault[]): boolean {
 }
 
 /** Returns the times of kills and of long stalls. An outage of the bucket excuses nothing. */
-function interruptions(faults: readonly Fault[]): Pick<Fault, 'start' | 'end'>[] {
+function interruptions(faults: readonly Fault[]): Period[] {
   const stalls: { start: number; end: number }[] = [];
   for (const { kind, start, end } of faults.toSorted((a, b) => a.start - b.start)) {
     if (kind === 'kill' || kind === 'bucket outage') continue;
