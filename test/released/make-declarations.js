@@ -25,6 +25,8 @@ const GROWING = {
   TaskPhase: 'kind',
   TaskEvent: 'type',
 };
+/** Types that are replaced by today's, because TypeScript cannot compare unresolved conditional types. The programs use them. */
+const CONDITIONAL = { CallAgent: "import('cadre').CallAgent", MapTask: "import('cadre').RunContext['map']" };
 const LATER = `
 /** The members of \`Now\` that the released union \`Old\` has no counterpart of. */
 type Later<Old, Now, Key extends PropertyKey> = Now extends { readonly [K in Key]: Old extends Record<Key, infer Value> ? Value : never } ? never : Now;
@@ -106,9 +108,8 @@ function visit(node, context) {
     const present = factory.createTypeReferenceNode("import('cadre').TaskContext");
     return factory.createTypeAliasDeclaration(undefined, node.name, undefined, present);
   }
-  // TypeScript cannot compare unresolved conditional types. The programs of the release use this type.
-  if (ts.isTypeAliasDeclaration(node) && node.name.text === 'CallAgent') {
-    const present = factory.createTypeReferenceNode("import('cadre').CallAgent");
+  if (ts.isTypeAliasDeclaration(node) && Object.hasOwn(CONDITIONAL, node.name.text)) {
+    const present = factory.createTypeReferenceNode(CONDITIONAL[node.name.text]);
     return factory.createTypeAliasDeclaration(undefined, node.name, undefined, present);
   }
   if (ts.isTypeAliasDeclaration(node) && Object.hasOwn(GROWING, node.name.text))

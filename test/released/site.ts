@@ -4,7 +4,7 @@ import { type Script, ScriptedModel } from 'cadre/testing';
 import { S3Server } from '../support/s3-server';
 import { Serving, freePort } from './serving';
 
-const CLI = join(__dirname, '..', '..', 'dist', 'cli', 'main.js');
+export const CLI = join(__dirname, '..', '..', 'dist', 'cli', 'main.js');
 
 /** A project folder with its servers and workers. It makes the stored data of a release, and later continues it. */
 export class Site {

@@ -1,6 +1,6 @@
 // Shared parts of the scripts `make-stored.js`.
 const { execFileSync } = require('node:child_process');
-const { readFileSync, rmSync, writeFileSync } = require('node:fs');
+const { mkdirSync, readFileSync, rmSync, writeFileSync } = require('node:fs');
 const { setTimeout: delay } = require('node:timers/promises');
 const { gzipSync } = require('node:zlib');
 const Database = require('libsql');
@@ -11,7 +11,9 @@ const CENTURY_SECONDS = 100 * 365 * 86_400;
 function prepare(site) {
   writeFileSync(site.file('effects.log'), '');
   // Keep the paths and the name of this machine out of the histories.
-  const preload = site.file('preload.js');
+  // An evaluation hashes all loaded files outside node_modules.
+  mkdirSync(site.file('node_modules'));
+  const preload = site.file('node_modules/preload.js');
   writeFileSync(preload, "Error.stackTraceLimit = 0; require('node:os').hostname = () => 'host';");
   require(preload);
   return { OUTAGE: '1', NODE_OPTIONS: `--require ${preload}` };
