@@ -29,7 +29,7 @@ const thinker = defineAgent({
 
 const task = (name, input, run) => defineTask({ name, description: name, input, run });
 
-/** Returns a team with `count` agents besides the thinker. `sequence` and `parallel` take the number of their steps. */
+/** Returns a team with the thinker and `count` other agents. `sequence` and `parallel` take the number of their steps. */
 function createTeam(count) {
   const agents = agentsOf(count);
   const tasks = [
