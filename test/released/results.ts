@@ -7,8 +7,6 @@ type Pattern = unknown;
 const WORDS = new Set(['fix', 'message', 'rationale', 'reason', 'text', 'why']);
 /** Fields whose values depend on what runs at the moment. */
 const LIVE = new Set(['knowledge', 'waited', 'elapsed']);
-/** Fields that are absent at times: on a busy machine the leader changes. */
-const SOMETIMES = new Set(['leader']);
 const EACH = '(each)';
 /** Of the items of a list that was always empty. */
 const NONE = '(none)';
@@ -78,9 +76,7 @@ function shapeOf(value: unknown): Pattern {
   const names = Object.keys(value);
   // By replica: the names are made anew each time.
   if (names.some((name) => /:[0-9a-f]{8}$/.test(name))) return '(object)';
-  return Object.fromEntries(
-    names.map((name) => [SOMETIMES.has(name) ? `${name}?` : name, shapeOf(value[name])]),
-  );
+  return Object.fromEntries(names.map((name) => [name, shapeOf(value[name])]));
 }
 
 /** What holds for both. */

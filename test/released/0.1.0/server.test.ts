@@ -102,6 +102,12 @@ function isReleased(name: string, value: unknown, options: CheckOptions = {}): v
   expect(results.problems(name, value, options)).toEqual([]);
 }
 
+/** Returns the current term, or undefined if it has no leader. */
+async function leaderTerm(): Promise<number | undefined> {
+  const { leader, term } = await client.leader();
+  return leader === undefined ? undefined : term;
+}
+
 test('what waited for a person still does', async () => {
   const waiting = (await client.inbox()).map(({ task, step, kind }) => `${task} ${step} ${kind}`);
   expect(new Set(waiting)).toEqual(
@@ -230,6 +236,18 @@ describe('commands', () => {
     isReleased(name, await cli.values(args, options), options);
   };
 
+  /** Checks a command that reports the leader. Runs it again only if the leader's term has ended meanwhile. */
+  const checkWithLeader = async (name: string, args: () => readonly string[], options: CheckOptions = {}) => {
+    let values: unknown[] = [];
+    await until(async () => {
+      const term = await leaderTerm();
+      if (term === undefined) return false;
+      values = await cli.values(args(), options);
+      return (await leaderTerm()) === term;
+    });
+    isReleased(name, values, { live: true });
+  };
+
   beforeAll(() => {
     writeFileSync(file('look.json'), plan([look]));
     const pay = { id: 'pay', agent: 'payment', instruction: 'pay', input: { order: '9' } };
@@ -296,7 +314,7 @@ describe('commands', () => {
     ]);
     await check('log --tree', ['log', 'look', '--tree']);
     await check('state', ['state', 'look', '--at', '3']);
-    await check('state --fleet', ['state', '--fleet', '--at', new Date().toISOString()], { live: true });
+    await checkWithLeader('state --fleet', () => ['state', '--fleet', '--at', new Date().toISOString()]);
     await check('diff', ['diff', 'look', '3', 'last']);
     await check('diff of two', ['diff', 'look', 'followed']);
     await check('why', ['why', 'look', 'look']);
@@ -382,9 +400,9 @@ describe('commands', () => {
   });
 
   test('leader, agents and knowledge', async () => {
-    await check('leader', ['leader'], { live: true });
+    await checkWithLeader('leader', () => ['leader']);
     await check('leader resign', ['leader', 'resign'], { live: true });
-    await check('leader --watch', ['leader', '--watch'], { interrupted: true, live: true });
+    await checkWithLeader('leader --watch', () => ['leader', '--watch'], { interrupted: true });
     await check('agents', ['agents'], { live: true });
     await check('agent', ['agent', 'scout'], { live: true });
     await check('agent decisions', ['agent', 'scout', 'decisions', '--since', '1h'], { live: true });
@@ -403,8 +421,8 @@ describe('commands', () => {
     await check('breakers', ['breakers'], { live: true });
     await check('breakers --watch', ['breakers', '--watch'], { interrupted: true, live: true });
     await check('breaker reset', ['breaker', 'harbour/phone', 'reset'], { live: true });
-    await check('status', ['status'], { live: true });
-    await check('status --watch', ['status', '--watch'], { interrupted: true, live: true });
+    await checkWithLeader('status', () => ['status']);
+    await checkWithLeader('status --watch', () => ['status', '--watch'], { interrupted: true });
     await check('doctor', ['doctor'], { live: true });
     await check('server --fetch', ['server', '--fetch'], { live: true });
     expect((await client.breaker('harbour/phone')).kind).toBe('closed');
