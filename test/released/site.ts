@@ -1,7 +1,8 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Script, ScriptedModel } from 'cadre/testing';
 import { S3Server } from '../support/s3-server';
+import { removeTimers } from './remove-timers';
 import { Serving, freePort } from './serving';
 
 export const CLI = join(__dirname, '..', '..', 'dist', 'cli', 'main.js');
@@ -64,6 +65,7 @@ export class Site {
     const lines = Object.entries(this.variables).map(([name, value]) => `${name}=${value}\n`);
     writeFileSync(this.file('.env'), lines.join(''));
     writeFileSync(this.file('prices.json'), JSON.stringify(prices));
+    this.stopHistoryScanner();
     const ports = ['--port', String(port), '--ui-port', String(await freePort())];
     await this.serve([CLI, 'server', ...ports, '--json']).ready();
     return address;
@@ -72,5 +74,14 @@ export class Site {
   /** Starts a worker that is killed on {@link close}. */
   protected serveWorker(config: string): Serving {
     return this.serve([CLI, 'worker', '--config', config, '--local-ledger', '--json'], 'SIGKILL');
+  }
+
+  /**
+   * Removes the timer of Temporal's history scanner from a stored database. `cadre server` sets the retention back to
+   * 30 days, so after some months the scanner would delete the closed workflows that the tests need.
+   */
+  private stopHistoryScanner(): void {
+    const file = this.file('data/temporal.db');
+    if (existsSync(file)) removeTimers(file, 'temporal-sys-history-scanner');
   }
 }

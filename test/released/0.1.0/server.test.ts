@@ -21,6 +21,7 @@ import { TemporaryFolder } from '../../support/temporary-folder';
 import { until } from '../../support/cli';
 import { S3Server } from '../../support/s3-server';
 import { CLI, Commands } from '../commands';
+import { removeTimers } from '../remove-timers';
 import { Results } from '../results';
 import { Serving, cleanEnvironment, freePort } from '../serving';
 import commands from './commands.json';
@@ -49,6 +50,8 @@ function serve(args: readonly string[]): Serving {
 
 beforeAll(async () => {
   execFileSync('tar', ['-xzf', join(__dirname, 'stored.tar.gz'), '-C', folder.path]);
+  // The accounts of this release end after 400 days without a message, and then start from zero.
+  removeTimers(file('data/temporal.db'), 'shop.budget.task.');
   model = await ScriptedModel.start(answersOfClerk);
   const port = await freePort();
   address = `127.0.0.1:${port}`;
