@@ -17,7 +17,7 @@ const PRICES = {
 
 /**
  * The servers and the worker for one entry of {@link STORES}. Workers load the copy of `team` in the project folder.
- * That copy is in the archive, because an evaluation continues only if no byte of its source files has changed.
+ * The archive has that copy, because an evaluation continues only if no byte of its source files has changed.
  */
 export class Installation extends Site {
   client!: CadreClient;
