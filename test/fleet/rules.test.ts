@@ -72,10 +72,8 @@ describe('a timeout', () => {
     expect(isExcused([...attempts, other], kills, ['s1', 's2'])).toBe(false);
   });
 
-  test('is excused in a caller only if it is excused in the call', () => {
-    const caller = attempt(1, 'a', 300, { step: 'run', end: 301 * SECOND, thrown: 'TimedOut' });
-    expect(isExcused([...attempts, caller], kills, ['s1', 'run'])).toBe(true);
-    expect(isExcused([caller], kills, ['run'])).toBe(false);
+  test('is not excused if no step has timed out', () => {
+    expect(isExcused(attempts, kills, [])).toBe(false);
   });
 
   test('is excused if the first attempt never began, and any machine was stalled meanwhile', () => {

@@ -270,16 +270,15 @@ function count({ effects }: Dossier, id: string, what: string): number {
   return effects.filter((one) => one.id === id && one.what === what).length;
 }
 
-/** True if faults explain each step that timed out. A caller that throws the timeout of its call needs no excuse. */
+/** True if faults explain each step that timed out. Its callers fail with `StepFailed` instead. */
 function isTimeoutExcused(
   { timedOut = [], end }: Ended,
   attempts: readonly Attempt[],
   faults: readonly Fault[],
 ): boolean {
-  const origins = timedOut
-    .map((step) => attempts.filter((one) => one.step === step).toSorted((a, b) => a.start - b.start))
-    .filter((own) => own.at(-1)?.thrown !== 'TimedOut');
-  return origins.length > 0 && origins.every((own) => lostAllAttempts(own, faults, end));
+  const attemptsOf = (step: string): Attempt[] =>
+    attempts.filter((one) => one.step === step).toSorted((a, b) => a.start - b.start);
+  return timedOut.length > 0 && timedOut.every((step) => lostAllAttempts(attemptsOf(step), faults, end));
 }
 
 /**
