@@ -177,7 +177,9 @@ test('an evaluation that an earlier release began continues, and pays for no row
     type: 'BudgetReached',
   });
   const { id } = await evaluate('old new');
-  expect(await evaluate('old new', { id })).toMatchObject({ score: 1 });
+  const starts = jest.fn();
+  await runEvaluation(cadre.client, optionsOf('old new', { id }), { starts, ignored() {} });
+  expect(starts).toHaveBeenCalledWith(expect.objectContaining({ agentsChanged: false }));
   expect(paid).toEqual(['old', 'new']);
 });
 
