@@ -20,7 +20,10 @@ export function markBuiltIn<Made extends object>(made: Made, kind: string, optio
     if (typeof field === 'function' && !given.includes(field) && !(BUILT_IN in field))
       markBuiltIn(field, kind, options);
   }
-  return Object.assign(made, { [BUILT_IN]: { kind, options, fields } satisfies BuiltIn });
+  const mark: BuiltIn = { kind, options, fields };
+  // Options can hold secrets, which must not appear if a user logs the agent.
+  Object.defineProperty(mark, 'options', { enumerable: false });
+  return Object.assign(made, { [BUILT_IN]: mark });
 }
 
 export function readBuiltIn(value: object): BuiltIn | undefined {

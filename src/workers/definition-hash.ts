@@ -1,5 +1,5 @@
 /** Hashes a definition. The result is stored with batches and evaluations: a change here makes them run again. */
-import { basename, isAbsolute } from 'node:path';
+import { basename, extname, isAbsolute } from 'node:path';
 import { without } from '../activities/agent-fields';
 import { readBuiltIn, readUserFields } from '../activities/built-in-mark';
 import { isModelObject } from '../models/providers/model-object';
@@ -35,6 +35,7 @@ const PRIVATE_OPTION =
 const SECRET_FIELD = /(?:api_?key|authorization|password|secret|token)$/i;
 /** Options that can hold a path of this machine, or a URL with credentials. */
 const LOCATION_OPTION = /\.(?:root|cwd|command|url|(?:args|programs)\.\d+)$/;
+const FOLDER_OPTION = /\.(?:root|cwd)$/;
 const SDK_SCHEMA = /\.(?:inputSchema|outputSchema)$/;
 
 /** Returns a hash of what the user wrote in an agent or a task. Never throws. */
@@ -125,13 +126,20 @@ function describePrimitive(value: unknown, path: string): string {
   if (PRIVATE_OPTION.test(path)) return 'private';
   if (typeof value !== 'string') return String(value);
   if (SECRET_FIELD.test(path)) return 'private';
-  return JSON.stringify(LOCATION_OPTION.test(path) ? describeLocation(value) : value);
+  return JSON.stringify(LOCATION_OPTION.test(path) ? describeLocation(value, path) : value);
 }
 
-function describeLocation(text: string): string {
+/** Removes credentials from a URL, and the folders from an absolute path, which differ between machines. */
+function describeLocation(text: string, path: string): string {
+  const [, flag, value] = /^(--?[\w-]+=)(.*)$/.exec(text) ?? [];
+  if (value !== undefined) return `${flag}${describeLocation(value, path)}`;
   if (/^[a-z][\w+.-]*:\/\//i.test(text) && URL.canParse(text)) {
     const { protocol, host, pathname } = new URL(text);
     return `${protocol}//${host}${pathname}`;
   }
-  return isAbsolute(text) ? `/${basename(text)}` : text;
+  const isArgument = path.includes('.args.');
+  // An argument such as `/review src/a.ts` is a prompt.
+  if (!isAbsolute(text) || (isArgument && /\s/.test(text))) return text;
+  const isFolder = isArgument ? extname(text) === '' : FOLDER_OPTION.test(path);
+  return isFolder ? '/' : `/${basename(text)}`;
 }

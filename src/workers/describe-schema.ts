@@ -3,7 +3,7 @@ import { canonicalJson, isRecord, valueAt } from '../core/json';
 import { aiSdk } from '../models/ai-sdk';
 
 /** Matches a date, and a time in seconds or milliseconds since 1970. */
-const TIME = /\d{4}-\d\d-\d\d|^\d{10,13}$/;
+const TIME = /^(?:\d{4}-\d\d-\d\d(?:T[\d:.+Z-]+)?|\d{10,13})$/;
 
 /**
  * Returns the JSON schema of `schema` as a text that is the same in each process, or `null` if there is none.
@@ -12,12 +12,19 @@ const TIME = /\d{4}-\d\d-\d\d|^\d{10,13}$/;
 export function describeSchema(schema: object, isOfSdk: boolean): string {
   const json = convert(schema, isOfSdk);
   // A default can be a function, which returns a random id or the time.
-  const isRandom = json.includes('"default":') && json !== convert(schema, isOfSdk);
-  const stable: unknown = JSON.parse(json, (key, value: unknown) => {
-    const isGenerated = key === 'default' && (isRandom || TIME.test(JSON.stringify(value)));
-    return isGenerated || key === '$schema' ? undefined : (describeStored(value) ?? value);
-  });
-  return canonicalJson(stable);
+  const again = json.includes('"default":') ? convert(schema, isOfSdk) : json;
+  return canonicalJson(keepStable(JSON.parse(json), JSON.parse(again)));
+}
+
+/** Returns a part of a schema without the values that vary. `again`: the same part from a second conversion. */
+function keepStable(part: unknown, again: unknown, isDefault = false): unknown {
+  if (typeof part !== 'object' || part === null)
+    return part !== again || (isDefault && TIME.test(String(part))) ? null : part;
+  const keep = (key: string, value: unknown): unknown =>
+    keepStable(value, (again as Record<string, unknown> | undefined)?.[key], isDefault || key === 'default');
+  if (Array.isArray(part)) return part.map((item, index) => keep(String(index), item));
+  const fields = Object.entries(part).filter(([key]) => key !== '$schema');
+  return describeStored(part) ?? Object.fromEntries(fields.map(([key, value]) => [key, keep(key, value)]));
 }
 
 function convert(schema: object, isOfSdk: boolean): string {

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { inspect } from 'node:util';
 import { ToolLoopAgent, jsonSchema, tool } from 'ai';
 import { z } from 'zod';
 import { defineAgent } from '../../src/activities/define-agent';
@@ -335,6 +336,20 @@ test.each<[string, () => AnyAgent[]]>([
     () => ['ollama/a', 'ollama/b'].flatMap((model) => researchTeam(model).slice(0, 1)),
   ],
   [
+    'a default that contains a date, next to a random one',
+    () =>
+      ['gpt-4o-2024-08-06', 'gpt-4.1-2025-04-14'].map((model) =>
+        ask({ input: z.object({ id: z.string().default(randomUUID), model: z.string().default(model) }) }),
+      ),
+  ],
+  [
+    'an argument that starts with a slash',
+    () =>
+      ['/review src/a.ts', '/fix lib/a.ts', '/app/a.js', '/app/b.js'].map((arg) =>
+        commandAgent({ ...program, args: [arg] }),
+      ),
+  ],
+  [
     'a schema that has a date',
     () => [z.string(), z.number()].map((id) => ask({ input: z.object({ id, at: z.date() }) })),
   ],
@@ -351,12 +366,22 @@ test.each<[string, (value: string) => AnyAgent]>([
   ['a variable', (KEY) => commandAgent({ ...program, env: { KEY } })],
   ['the query of a URL', (key) => ask({ mcp: { one: { ...server, url: `${server.url}?key=${key}` } } })],
   ['the password of a URL', (key) => commandAgent({ ...program, args: [`postgres://ada:${key}@db/shop`] })],
-  ['the folder of the project', (folder) => withTool(fileTools({ root: `/${folder}/notes` }).readFile)],
+  ['the folder of the project', (folder) => withTool(fileTools({ root: `/${folder}` }).readFile)],
+  [
+    'a folder in arguments',
+    (folder) => commandAgent({ ...program, args: [`/${folder}`, `--config=/${folder}/a.json`] }),
+  ],
   ['the context of tools', (user) => wrap({ experimental_context: { user } })],
   ['a random default', () => ask({ input: z.object({ id: z.string().default(randomUUID) }) })],
   ['the time as a default', (day) => ask({ input: z.object({ at: z.string().default(`2026-01-${day}`) }) })],
 ])('it does not depend on %s', (_what, makeAgent) => {
   expect(identify(makeAgent('11'))).toBe(identify(makeAgent('12')));
+});
+
+test('logging a built-in agent does not show the options that the hash reads', () => {
+  expect(inspect(commandAgent({ ...program, env: { KEY: 'hunter2' } }), { depth: 9 })).not.toContain(
+    'hunter2',
+  );
 });
 
 test('cycles, endless values and values that throw do not hide a change', () => {
