@@ -6,6 +6,9 @@ import type { Guarantee } from './rows/guarantee';
 import { PATIENCE } from './stage/service';
 import { HAS_CONTROLLER, type Stage } from './stage/stage';
 
+/** In ms. It includes the wait for other cells. The stage ends a cell that hangs much earlier. */
+const TIME_LIMIT = 8 * PATIENCE;
+
 function testOf(guarantee: Guarantee, path: PathId): jest.It {
   const { host, inCi }: Path = PATHS[path];
   const isInCi = inCi === 'all' || inCi.map(guaranteeNamed).includes(guarantee);
@@ -23,11 +26,7 @@ export function defineCells(
   for (const guarantee of rows) {
     for (const path of paths.filter((id) => guarantee.except?.[id] === undefined)) {
       const title = `${guarantee.name}, ${PATHS[path].title}: ${guarantee.claim}`;
-      testOf(guarantee, path)(
-        title,
-        () => stage().check(guarantee, path),
-        (guarantee.stall ? 6 : 3) * PATIENCE,
-      );
+      testOf(guarantee, path)(title, () => stage().check(guarantee, path), TIME_LIMIT);
     }
   }
 }

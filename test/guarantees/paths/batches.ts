@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import type { BatchHandle, BatchOptions, RowResult } from '../../../src/features/batch/client';
 import { resumeId } from '../../../src/core/names';
 import { totalOf } from '../../../src/core/usage';
-import { until } from '../../support/cli';
+import { pollServer } from '../stage/poll-server';
 import type { Outcome, PathContext, Run, Start } from './path';
 import { Person } from './person';
 import { followUndo, outcomeOfError } from './tasks';
@@ -59,7 +59,7 @@ async function outcomeOf(batch: BatchHandle): Promise<Outcome> {
   expect(results).toHaveLength(1);
   const row = results[0] as RowResult;
   // The counts of a running batch can lag behind its results.
-  await until(async () => (await batch.status()).status !== 'running');
+  await pollServer(async () => (await batch.status()).status !== 'running');
   const status = await batch.status();
   expect(status).toMatchObject({ completed: 0, failed: 0, [row.kind]: 1 });
   expect(totalOf(row.usage)).toEqual(totalOf(Object.values(status.usage).flat()));

@@ -5,8 +5,7 @@ import type { FailureInfo } from '../../../src';
 import { readSagaFile } from '../../../src/client/saga/saga-file';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
 import type { UndoResult } from '../../../src/core/task/take-back';
-import { until } from '../../support/cli';
-import { PATIENCE } from '../stage/service';
+import { pollServer } from '../stage/poll-server';
 import type { JobStep } from '../team/job';
 import type { Outcome, PathContext, Run, RunOptions, Start, UndoRun } from './path';
 import { Person } from './person';
@@ -123,7 +122,7 @@ export function followUndo(
 }
 
 function untilQueued(task: TaskHandle<unknown>): Promise<void> {
-  return until(async () => (await task.describe()).state.queue?.behind !== undefined, PATIENCE);
+  return pollServer(async () => (await task.describe()).state.queue?.behind !== undefined);
 }
 
 /** Returns the outcome of a task that has rejected with `error`. Throws unexpected errors. */

@@ -140,8 +140,9 @@ export const BUDGETS: readonly Guarantee[] = [
       const run = await start(FOUR_CALLS, { budget: { calls: 3 } });
       expect(await run.outcome()).toEqual(REACHED);
       const resumed = await run.resume({ calls: 4 });
-      expect(await resumed.outcome()).toEqual({ result: 'written' });
+      const outcome = await resumed.outcome();
       expect(service.log).toEqual(['a call 1', 'a tool', 'a call 2', 'b call 1', 'b tool', 'b call 2']);
+      expect(outcome).toEqual({ result: 'written' });
       expect(await resumed.cost()).toMatchObject(service.billed);
     },
   },

@@ -1,6 +1,6 @@
 /** Each call of the tool `count` reports the counter and increments it, so a lost or repeated change shows. */
 import { type Guarantee, NO_CRASH, NO_RESUME, type ScenarioContext, step } from './guarantee';
-import { until } from '../../support/cli';
+import { pollServer } from '../stage/poll-server';
 
 const NO_SAGA = 'The steps of a saga share no knowledge. Use a task with `run` or `plan`.';
 export const NO_SHARING = { saga: NO_SAGA, code: NO_SAGA };
@@ -19,7 +19,7 @@ async function expectSaved(
   // A read lacks the changes until a worker has run the replica's workflow, which a killed or frozen one may hold.
   const hasChanges = async (): Promise<boolean> =>
     (await client.knowledge.read(agent)).crdts.some(({ name }) => name === cell);
-  if (path !== 'call') await until(() => hasChanges().catch(() => false));
+  if (path !== 'call') await pollServer(() => hasChanges().catch(() => false));
   const run = await start([step('y'), step('z', agent)]);
   expect(await run.outcome()).toEqual({ result: 'written' });
   expect(service.counts.slice(-2)).toEqual([`z saw ${count}`, `z saw ${count + 1}`]);

@@ -1,9 +1,8 @@
 /** Each tenant has its own throttles, and the tenant is the cell. The agent `exclusive` has one permit. */
 import { readFacts } from '../../../src/client/history/history-reader';
 import { throttleId } from '../../../src/core/names';
-import { until } from '../../support/cli';
 import type { Run } from '../paths/path';
-import { PATIENCE } from '../stage/service';
+import { pollServer } from '../stage/poll-server';
 import { type Guarantee, NO_CRASH, type ScenarioContext, step } from './guarantee';
 
 const except = { call: 'Throttles are workflows, and `callTask` has no server. Use `TestCadre`.' };
@@ -28,11 +27,11 @@ async function startWaiter(context: ScenarioContext): Promise<Run> {
 
 /** Resolves when a report to the throttle of `exclusive`, or its reply, matches `pattern`. */
 function untilRecorded({ client, cell }: ScenarioContext, pattern: RegExp): Promise<void> {
-  return until(async () => {
+  return pollServer(async () => {
     for await (const fact of readFacts(client.temporal, throttleId(client.cadre, `exclusive-${cell}`)))
       if (pattern.test(JSON.stringify(fact))) return true;
     return false;
-  }, PATIENCE);
+  });
 }
 
 /** Lets the fault happen while one step has the permit and another one waits for it. */

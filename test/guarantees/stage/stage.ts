@@ -60,7 +60,7 @@ export class Stage {
   }
 
   /** Runs the scenario of a guarantee on a path. */
-  async check({ scenario, config, stall, needsSharing = false }: Guarantee, path: PathId): Promise<void> {
+  async check({ scenario, config, stall, needsSharing }: Guarantee, path: PathId): Promise<void> {
     const { host: kind, open } = PATHS[path];
     const cell = `${path}-${(this.cells += 1)}`;
     const service = this.services.of(cell);
@@ -84,7 +84,7 @@ export class Stage {
       clearTimeout(timer);
       await waves.fault();
       // A frozen worker alone delays a step for about as long as a cell may take.
-      timer = setTimeout(giveUp, (stall === 'frozen worker' ? 3 : 1) * PATIENCE);
+      timer = setTimeout(giveUpIfStuck, (stall === 'frozen worker' ? 3 : 1) * PATIENCE);
     };
     try {
       const sandboxes = new Sandboxes(this.folder, cell, path === 'call');
