@@ -30,11 +30,13 @@ async function runLongSuite(files, { minutes, keepsPasses, restarts }) {
     if (run.results.length === 0) say('No file has ended in that time. Give it more minutes.');
   }
   report(after, files);
-  const code = signal?.aborted ? 0 : run.code;
-  return {
-    code: after.failed.length > 0 ? 1 : code || (after.left.length > 0 ? UNFINISHED : 0),
-    results: after.results,
-  };
+  return { code: chooseExitCode(after, run), results: after.results };
+}
+
+function chooseExitCode({ failed, left }, { code, isStopped }) {
+  if (failed.length > 0) return 1;
+  if (code !== 0 && !isStopped) return code;
+  return left.length > 0 ? UNFINISHED : 0;
 }
 
 /** Starts a new list of results if the sources have changed. Returns the results from before that still count. */
@@ -91,14 +93,16 @@ function readProgress(files, earlier) {
     passed,
     failed: files.filter((file) => last.get(file)?.failed > 0),
     left: files.filter((file) => !last.has(file)),
+    skipped: passed.filter((file) => last.get(file).passed === 0),
     kept: passed.filter((file) => last.get(file).isEarlier),
     flaky: passed.filter((file) => all.some((result) => result.file === file && result.failed > 0)),
   };
 }
 
-function report({ passed, failed, left, kept, flaky }, files) {
+function report({ passed, failed, left, skipped, kept, flaky }, files) {
   list('Left:', left);
   list('Failed:', failed);
+  list('All tests were skipped in:', skipped);
   list('Passed only after an earlier failure:', flaky);
   if (kept.length > 0)
     say(`The passes of ${count(kept)} are from before an edit, and were kept by --keep-passes.`);

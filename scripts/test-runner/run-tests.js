@@ -29,16 +29,21 @@ async function runTests({ files, jestArgs = [], resultsFile, signal }) {
       CADRE_TEST_RESULTS: file,
       CADRE_TEST_LOGS: isQuiet ? LOGS : '',
     };
-    const code = await runJest([...jestArgs, ...reporters], { folder, files, variables, signal });
+    const { code, isStopped } = await runJest([...jestArgs, ...reporters], {
+      folder,
+      files,
+      variables,
+      signal,
+    });
     const results = readResults(file).slice(before);
-    if (results.length === 0 && !signal?.aborted) say('Jest ended without a result.');
-    return { code, results };
+    if (results.length === 0 && !isStopped) say('Jest ended without a result.');
+    return { code, isStopped, results };
   });
 }
 
 /** Runs Jest with an option such as `--listTests`, which needs no servers. Resolves to its exit code. */
-function answerWithJest(jestArgs, files) {
-  return inTemporaryFolder((folder) => runJest(jestArgs, { folder, files }));
+async function answerWithJest(jestArgs, files) {
+  return (await inTemporaryFolder((folder) => runJest(jestArgs, { folder, files }))).code;
 }
 
 /** Returns the lines that `results-reporter.js` has written. A line that a kill has cut off does not count. */
@@ -47,7 +52,7 @@ function readResults(file) {
   return lines.filter((line) => line.endsWith('}')).map((line) => JSON.parse(line));
 }
 
-/** Resolves to Jest's exit code, or 1 if a signal ended Jest. */
+/** Resolves to Jest's exit code, or 1 if a signal ended Jest. `isStopped`: true after Ctrl-C or an abort. */
 function runJest(args, { folder, files, variables, signal }) {
   const list = path.join(folder, 'files.json');
   writeFileSync(list, JSON.stringify(files?.map((file) => path.join(ROOT, file)) ?? []));
@@ -57,12 +62,17 @@ function runJest(args, { folder, files, variables, signal }) {
     env: { ...process.env, ...variables, CADRE_TEST_FILES: list },
     stdio: 'inherit',
   });
-  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => child.kill(name));
-  if (signal?.aborted) child.kill();
-  signal?.addEventListener('abort', () => child.kill());
+  let isStopped = false;
+  const stop = (name) => {
+    isStopped = true;
+    child.kill(name);
+  };
+  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, stop);
+  if (signal?.aborted) stop('SIGTERM');
+  signal?.addEventListener('abort', () => stop('SIGTERM'));
   return new Promise((resolve, reject) => {
     child.once('error', reject);
-    child.once('close', (code) => resolve(code ?? 1));
+    child.once('close', (code) => resolve({ code: code ?? 1, isStopped }));
   });
 }
 

@@ -14,12 +14,12 @@ const SYSTEM =
 /** The ways in which tests in other folders start a Temporal server or a process. */
 const STARTS_PROGRAM =
   /\b(startDevServer|startServerCadre|createTimeSkippingEnvironment|fetchServerBinary|TestCadre\.create|\w*Cli(Stage)?\.(at|start))\(|new \w*Cli\(|node:child_process/;
-/** The exports of `test/support/long.ts` with which a test does more in the long suites. */
-const DOES_MORE = /\b(LONG|rounds|cases)\b/;
+/** The exports of `test/support/long.ts` that make the long suite run a whole file. */
+const NEEDS_WHOLE_FILE = /\b(LONG|rounds|cases|dependentLongTest)\b/;
 
 /** Returns the files of a suite: `main`, `system` or `long`. */
 function listSuite(suite) {
-  const files = readdirSync(path.join(ROOT, 'test'), { recursive: true })
+  const files = readdirSync(path.join(ROOT, 'test'), { recursive: true, encoding: 'utf8' })
     .map((name) => `test/${name}`)
     .filter((file) => file.endsWith('.test.ts') && !file.includes('/node_modules/'))
     .sort();
@@ -43,7 +43,7 @@ function findLongPart(file) {
     .filter(({ source }) => source === 'test/support/long.ts')
     .map((one) => one.names);
   if (names.length === 0) return 'nothing';
-  return DOES_MORE.test(names.join()) ? 'everything' : 'long tests';
+  return NEEDS_WHOLE_FILE.test(names.join()) ? 'everything' : 'long tests';
 }
 
 function isLongFile(file) {

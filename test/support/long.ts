@@ -27,5 +27,8 @@ function selectLong(define: jest.It): jest.It {
 /** A test that `npm test` skips and `npm run test:long` runs. It must not depend on the tests before it. */
 export const longTest = selectLong(test);
 
-/** The same for `test.concurrent`. */
+/** A long test that needs the tests before it. `npm run test:long` runs its whole file. */
+export const dependentLongTest = LONG ? test : test.skip;
+
+/** Like {@link longTest}, for `test.concurrent`. */
 export const longConcurrent = selectLong(test.concurrent);

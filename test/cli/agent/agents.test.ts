@@ -9,7 +9,7 @@ import { step } from '../../support/agents';
 import { type CliProcess, type Ended, jsonLines, sane, until } from '../../support/cli';
 import { memorySource } from '../../support/cli-memory';
 import { CliStage } from '../../support/cli-stage';
-import { longTest } from '../../support/long';
+import { dependentLongTest } from '../../support/long';
 
 let cli: CliStage;
 let client: CadreClient;
@@ -262,7 +262,7 @@ describe('after some tasks', () => {
   });
 });
 
-longTest('reading works without a worker, and an agent leaves when one runs', async () => {
+dependentLongTest('reading works without a worker, and an agent leaves when one runs', async () => {
   await client.start(
     { goal: 'last', plan: { steps: [step('b', 'judge', { input: { verdict: 'free' } })] } },
     { id: 'last' },

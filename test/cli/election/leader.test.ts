@@ -5,7 +5,7 @@ import { step } from '../../support/agents';
 import { type Ended, json, jsonLines, sane, until } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';
 import { CliTeam } from '../../support/cli-team';
-import { longTest } from '../../support/long';
+import { dependentLongTest } from '../../support/long';
 
 let cli: CliStage;
 let team: CliTeam;
@@ -107,12 +107,12 @@ test('resign hands over to another leader and names it, and watch shows the chan
   expect((await client.leader()).past[0]).toMatchObject({ term: before.term, how: 'resigned' });
 });
 
-longTest('a stopped leader steps down, and a killed one loses its heartbeat', async () => {
-  const first = (await leads()) ?? 0;
+dependentLongTest('a stopped leader steps down, and a killed one loses its heartbeat', async () => {
+  const first = (await leads()) as number;
   const { term } = await client.leader();
   process.kill(first, 'SIGTERM');
   await until(async () => (await leads()) !== first && (await leads()) !== undefined);
-  const second = (await leads()) ?? 0;
+  const second = (await leads()) as number;
   const { term: next } = await client.leader();
   process.kill(second, 'SIGKILL');
   await until(async () => (await client.leader()).past[0]?.term === next);
@@ -127,7 +127,7 @@ longTest('a stopped leader steps down, and a killed one loses its heartbeat', as
   expect(ended.stdout).toMatch(new RegExp(`${next} .* lost its heartbeat\n`));
 });
 
-longTest(
+dependentLongTest(
   'a leader that resigns without another candidate leads again, which is reported, also in JSON',
   async () => {
     const only = await cli.worker('--role', 'leader');

@@ -9,7 +9,7 @@ import { endProcessesOnInterrupt } from './end-processes';
 import { realm, resetRealm } from './realm';
 
 export default class {
-  readonly global = realm as typeof globalThis;
+  readonly global = realm;
   readonly moduleMocker = new ModuleMocker(this.global);
   readonly fakeTimersModern: ModernFakeTimers;
   private readonly maxConcurrency: number | undefined;

@@ -11,6 +11,7 @@ const { installCommonGlobals } = require('jest-util');
 const PARAMETERS = ['module', 'exports', 'require', '__dirname', '__filename'];
 const SDK_RUNTIME = join(dirname(require.resolve('@temporalio/worker')), 'runtime.js');
 
+/** @type {typeof globalThis} */
 const realm = createRealm();
 const pristine = Object.getOwnPropertyDescriptors(realm);
 /** Globals that packages have added while they were loaded. They last as long as those packages. */
@@ -47,7 +48,10 @@ function createRealm() {
   return installCommonGlobals(global, {});
 }
 
-/** Returns the exports of a package's file. `resolve(from, name)` returns the file of an import. */
+/**
+ * Returns the exports of a package's file. `resolve(from, name)` returns the file of an import.
+ * @returns {unknown}
+ */
 function requirePackage(filename, resolve) {
   if (packages.has(filename)) return packages.get(filename).exports;
   const before = new Set(Reflect.ownKeys(realm));
@@ -59,21 +63,21 @@ function requirePackage(filename, resolve) {
 function load(filename, resolve) {
   if (packages.has(filename)) return packages.get(filename).exports;
   if (extname(filename) === '.node') return require(filename);
-  const module = createModule(filename, resolve);
-  packages.set(filename, module);
+  const loaded = createModule(filename, resolve);
+  packages.set(filename, loaded);
   try {
     const source = readFileSync(filename, 'utf8');
-    if (extname(filename) === '.json') module.exports = realm.JSON.parse(source);
+    if (extname(filename) === '.json') loaded.exports = realm.JSON.parse(source);
     else {
       const options = { filename, parsingContext: realm, importModuleDynamically() {} };
       const run = vm.compileFunction(source, PARAMETERS, options);
-      run.call(module.exports, module, module.exports, module.require, dirname(filename), filename);
+      run.call(loaded.exports, loaded, loaded.exports, loaded.require, dirname(filename), filename);
     }
   } catch (error) {
     packages.delete(filename);
     throw error;
   }
-  return module.exports;
+  return loaded.exports;
 }
 
 function createModule(filename, resolve) {
