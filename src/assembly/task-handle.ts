@@ -343,7 +343,7 @@ export class TaskHandle<Result = Record<string, unknown>> {
   /**
    * Starts to compensate the steps of a completed task, turn or batch in reverse order. Returns the task that does
    * this, `<id>.resume`. Every call returns the same undo. Throws UndoRefused if the task has not completed, has
-   * passed its pivot, has no step to undo, or if its history has expired. Also throws TaskNotFound.
+   * passed its pivot, has nothing to undo, or if its history has expired. Also throws TaskNotFound.
    *
    * @example
    * const { undone } = await (await task.undo()).result();

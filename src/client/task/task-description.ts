@@ -7,6 +7,7 @@ import { isNotFound } from '../connection/grpc-status';
 import { readFacts } from '../history/history-reader';
 import { type PendingStep, pendingSteps } from './pending-steps';
 import { isStepFailure } from '../../core/source/error-source';
+import { isTurn } from '../../core/thread/turn-of-task';
 import { findUndo } from './undo-status';
 import type { UndoStatus } from '../../core/task/take-back';
 
@@ -70,7 +71,10 @@ export async function describeTask(client: Client, id: string): Promise<TaskDesc
     ...(failed.length === 0 ? {} : { sources: Object.fromEntries(failed) }),
   };
   const { phase, stack, takenBack } = described.state;
-  const undo = phase.kind === 'completed' && stack && !takenBack ? await findUndo(client, id) : undefined;
+  const undo =
+    phase.kind === 'completed' && (stack || isTurn(id)) && !takenBack
+      ? await findUndo(client, id)
+      : undefined;
   if (undo !== undefined) return { ...described, resumedAs: resumeId(id), undo: undo.status };
   return mayBeResumed(described.state) && (await exists(client, resumeId(id)))
     ? { ...described, resumedAs: resumeId(id) }

@@ -22,6 +22,7 @@ import { takenBackState } from '../../../core/task/take-back';
 import type { CallStore } from '../../../storage/call-places';
 import { Tally, type UndoItem, type UndoPreview, type UndoEffects } from '../core/preview';
 import { undoRefused } from './refusal';
+import { previewFiles } from './turn-files';
 import { mapBatchId } from '../../../core/delegation/map';
 
 type Execution = Parameters<typeof startResume>[1];
@@ -39,7 +40,7 @@ export async function previewTask(
   const last = await findLast(temporal, first);
   const state = await (undoStatusOf(last)
     ? lastState(temporal, last.workflowId)
-    : readUndoable(temporal, id, last));
+    : readUndoable({ temporal, artifacts }, id, last));
   const { undoes, stays } = await previewState(state, artifacts);
   const undone = new Set(undoes.map(({ step }) => step));
   const forks: string[] = [];
@@ -49,7 +50,9 @@ export async function previewTask(
   const explained = stays.map((item) =>
     shared.has(item.step ?? '') ? { ...item, reason: 'shared' as const } : item,
   );
-  return { id, ...(await withRows(state, { undoes, stays: explained }, previewMap)), forks };
+  const steps = await withRows(state, { undoes, stays: explained }, previewMap);
+  const files = await previewFiles({ temporal, artifacts }, state);
+  return { id, undoes: [...steps.undoes, ...files.undoes], stays: [...steps.stays, ...files.stays], forks };
 }
 
 /** Replaces each map with the effects of its rows, under the id of its step. */
@@ -76,10 +79,17 @@ async function withRows(
 }
 
 /** Starts the undo, unless it has begun. Returns its id. Throws UndoRefused. */
-export async function undoTask(temporal: Client, first: WorkflowExecutionDescription): Promise<string> {
+export async function undoTask(source: TaskSource, first: WorkflowExecutionDescription): Promise<string> {
+  const { temporal } = source;
   const last = await findLast(temporal, first);
   if (undoStatusOf(last)) return continueUndo(temporal, last);
-  return startUndo(temporal, last, await readUndoable(temporal, first.workflowId, last));
+  return startUndo(temporal, last, await readUndoable(source, first.workflowId, last));
+}
+
+/** Throws UndoRefused if {@link undoTask} would, or if the undo would only restore files. */
+export async function checkEffects(source: TaskSource, first: WorkflowExecutionDescription): Promise<void> {
+  const last = await findLast(source.temporal, first);
+  if (!undoStatusOf(last)) await readUndoable(source, first.workflowId, last, { countsFiles: false });
 }
 
 /** Returns the id of the workflow that runs the undo `last`, or that has ended it. */
@@ -150,9 +160,10 @@ function resumeOf(
 
 /** Returns the last state of the task `id`, whose chain ends with `last`. Throws UndoRefused. */
 async function readUndoable(
-  temporal: Client,
+  source: TaskSource,
   id: string,
   last: WorkflowExecutionDescription,
+  { countsFiles = true } = {},
 ): Promise<TaskState> {
   const { workflowId } = last;
   const status = executionStatus(last);
@@ -165,12 +176,17 @@ async function readUndoable(
       id,
       `it ${status === 'failed' ? 'has failed' : 'was cancelled'}. To see which of its steps were undone, run \`cadre show ${workflowId}\``,
     );
-  const state = await lastState(temporal, workflowId);
+  const state = await lastState(source.temporal, workflowId);
   if (pivotPassed(state)) {
     const pivot = state.plan?.steps.find(({ kind }) => kind === 'pivot');
     throw undoRefused(id, `it has passed its pivot "${pivot?.id}", the point of no return`);
   }
-  if (!hasStepsToUndo(state)) throw undoRefused(id, 'none of its remaining steps has `compensate`');
+  if (!hasStepsToUndo(state)) {
+    const files = countsFiles ? await previewFiles(source, state) : undefined;
+    if (files?.stays.length)
+      throw undoRefused(id, 'a later turn has changed files too. Undo that turn first');
+    if (!files?.undoes.length) throw undoRefused(id, 'none of its remaining steps has `compensate`');
+  }
   if (!fitsTask(state)) throw undoRefused(id, 'its history is not that of a task or saga');
   return state;
 }

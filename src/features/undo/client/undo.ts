@@ -10,7 +10,7 @@ import { inputOfRun } from '../../batch/client/batch-workflow';
 import type { UndoPreview } from '../core/preview';
 import { previewBatch, undoBatch, previewRows } from './batch-undo';
 import { undoRefused } from './refusal';
-import { previewTask, undoTask } from './task-undo';
+import { checkEffects, previewTask, undoTask } from './task-undo';
 import { BatchIndex } from '../../batch/client/batch-index';
 
 /** Throws TaskNotFound, UndoRefused. */
@@ -26,7 +26,12 @@ export async function previewUndo(source: TaskSource, id: string): Promise<UndoP
 /** Returns the id of the workflow that undoes `id`. Throws TaskNotFound, UndoRefused. */
 export async function undo(source: TaskSource, id: string): Promise<string> {
   const found = await describeTarget(source, id);
-  return found.type === BATCH_WORKFLOW ? undoBatch(source, found) : undoTask(source.temporal, found);
+  return found.type === BATCH_WORKFLOW ? undoBatch(source, found) : undoTask(source, found);
+}
+
+/** Checks that the task `id` has more to undo than files, which an edit restores anyway. Throws TaskNotFound, UndoRefused. */
+export async function checkEffectsUndo(source: TaskSource, id: string): Promise<void> {
+  await checkEffects(source, await describeTarget(source, id));
 }
 
 async function describeTarget(source: TaskSource, id: string): Promise<WorkflowExecutionDescription> {

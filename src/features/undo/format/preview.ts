@@ -2,17 +2,21 @@
 import { countOf } from '../../../core/count-of';
 import type { StayReason, UndoItem, UndoPreview } from '../core/preview';
 
+const FILES = 'the changes to the files of the workspace';
+
 const STAYS: Readonly<Record<StayReason, (item: UndoItem) => string>> = {
   step: (item) => `${formatItem(item)}: it has no \`compensate\`, or a person has skipped it`,
   tool: ({ name, count }) => `${countOf(count, 'call')} of the tool ${name}: it has no \`compensate\``,
   shared: (item) => `${formatItem(item)}: it belongs to the task that was forked`,
   knowledge: ({ name }) => `the knowledge that ${name} has saved`,
+  files: () => `${FILES}: a later turn has changed files too`,
   pivot: ({ count }) => `${countOf(count, 'row')} past the pivot`,
   tooLarge: ({ count }) => `${countOf(count, 'row')} whose input is too large for a task`,
   expired: ({ count }) => `${countOf(count, 'row')} whose task has expired`,
 };
 
-export function formatItem({ name, step, count }: UndoItem): string {
+export function formatItem({ name, step, count, restores }: UndoItem): string {
+  if (restores === 'files') return FILES;
   if (step === undefined) return `${countOf(count, 'step')} of ${name}`;
   return step === name ? step : `${step} (${name})`;
 }

@@ -4,6 +4,7 @@ import type { StoredFolder } from '../../../core/stored-folder';
 import { type TaskState, actorOf, rootOfStep, stepState } from '../../../core/task/state';
 import { ANSWER_STEP } from '../../../core/thread/turn';
 import type { ArtifactStore } from '../../../storage/artifact-store';
+import { FolderVersion } from '../../../storage/folder/version';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 
 /** Returns undefined unless the transcript has the turn with an answer and a workspace, and it was not undone. */
@@ -16,6 +17,16 @@ export async function readEndedTurn(
   if (start?.kind !== 'started' || undone !== undefined) return undefined;
   const entry = await new Transcript(artifacts, start.key).entry(start.state.ended + 1).read();
   return entry?.turn === turn && 'output' in entry.outcome ? entry.state.workspace?.version : undefined;
+}
+
+/** Returns true if the versions differ. Without `before`, `after` is compared with the thread's first version. */
+export async function hasChangedFiles(
+  artifacts: ArtifactStore,
+  before: StoredFolder | undefined,
+  after: StoredFolder | undefined,
+): Promise<boolean> {
+  if (after === undefined) return false;
+  return (before ?? (await FolderVersion.open(artifacts, after)).origin).artifact !== after.artifact;
 }
 
 /** Reads the replies of a completed task, because a worker adds the turn to the transcript only later. */

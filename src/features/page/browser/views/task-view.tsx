@@ -31,6 +31,7 @@ import { TaskTitle } from '../parts/task-title';
 import { TimeBar } from '../parts/time-bar';
 import { Badge, summaryLook, taskLook } from '../parts/tone';
 import { Trail } from '../parts/trail';
+import { isTurn } from '../../../../core/thread/turn-of-task';
 import { UndoList } from '../parts/undo-list';
 import { openWaits } from '../../../../core/delegation/call-format';
 import { MessageCard } from '../parts/message-card';
@@ -170,7 +171,11 @@ function Head({ id, model, state, facts, at, selected, live }: HeadProps): JSX.E
   const overBudget = phase.kind === 'failed' && phase.failure.short !== undefined;
   const isOfBatch = facts.row !== undefined || state.row !== undefined;
   const mayBeUndone =
-    phase.kind === 'completed' && state.stack && !state.takenBack && !facts.undo && !isOfBatch;
+    phase.kind === 'completed' &&
+    (state.stack || isTurn(id)) &&
+    !state.takenBack &&
+    !facts.undo &&
+    !isOfBatch;
   const usage = usageOf(state);
   const close = (): void => setDialog(undefined);
   return (
