@@ -463,6 +463,7 @@ async function main() {
       await recordConflict(client, temporal);
       await recordThread(client, temporal);
       await recordTurn(client, temporal);
+      await recordTurnUndo(client, temporal);
       await recordBatch(client, temporal);
       await recordBatchEnds(client, temporal);
       for (const [shape, row] of Object.entries(ROWS)) await recordRow(client, temporal, shape, row);
@@ -1104,6 +1105,16 @@ async function recordTurn(client, temporal) {
   const turn = await thread.send('two');
   await turn.result();
   write('turn', await temporal.workflow.getHandle(turn.id).fetchHistory());
+}
+
+/** Records the undo of a turn, which notifies the thread at its start and at its end. */
+async function recordTurnUndo(client, temporal) {
+  if (isRecorded('turn-undone')) return;
+  const turn = await client.thread('undone', { agent: 'undoable' }).send('one');
+  await turn.result();
+  const undo = await turn.undo();
+  await undo.result();
+  write('turn-undone', await temporal.workflow.getHandle(undo.id).fetchHistory());
 }
 
 function write(name, history) {

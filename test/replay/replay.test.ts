@@ -132,6 +132,7 @@ test('there is a recording for every kind of workflow', () => {
       'throttle',
       'throttled',
       'turn',
+      'turn-undone',
       'typed-undone',
       'vote-default-limit',
       'vote-quorum',
@@ -155,6 +156,7 @@ test.each([
   ['limit-includes-delegates', 'run-delegates-limited.json'],
   ['vote-limit-restarts', 'vote-default-limit.json'],
   ['refuse-conflicting-writes', 'agent-conflict.json'],
+  ['announce-undo', 'turn-undone.json'],
 ])('the patch %s is in %s', (id, file) => {
   const marker = Buffer.from(JSON.stringify({ id, deprecated: false })).toString('base64');
   expect(readFileSync(join(FOLDER, file), 'utf8').includes(marker)).toBe(true);

@@ -20,8 +20,8 @@ export interface SentText {
   readonly at?: number;
   /** Id of the user's message from which on the conversation is replaced. */
   readonly replaces?: string;
-  /** Present if the last turn is undone before it is replaced. */
-  readonly undo?: true;
+  /** Present if the last turn, or `all` replaced turns, are undone first. */
+  readonly undo?: true | 'all';
   /** Identifies the request for a revision, so that its repetition counts once also after the turn has ended. */
   readonly request?: string;
 }
@@ -74,6 +74,10 @@ export interface ThreadState {
   readonly first?: number;
   /** Number of the thread's undone turns that `history` mentions. Default 0. */
   readonly undosSeen?: number;
+  /** Number of the thread's {@link UndoRequest}s that `history` mentions. Default 0. */
+  readonly undoRequestsSeen?: number;
+  /** The turns whose undo has not ended. Each has hashes of the statements that `history` makes about its calls. */
+  readonly undoing?: Readonly<Record<string, readonly string[]>>;
   readonly handoff?: Handoff;
   /** The version of the workspace, and the turn that made it. */
   readonly workspace?: { readonly version: StoredFolder; readonly turn: string };
@@ -147,11 +151,21 @@ export interface EndedTurn {
   readonly untrusted?: true;
 }
 
+/** A request to undo completed turns of a thread. */
+export interface UndoRequest {
+  /** Newest first. The undo of a turn starts when the undos before it have ended. */
+  readonly turns: readonly string[];
+  /** The turn that replaces them, if it has made the request. */
+  readonly edit?: string;
+}
+
 /** The calls of a turn that have changed the outside world. */
 export interface TurnEffects {
   /** Descriptions for a model. */
   readonly undone: readonly string[];
   readonly standing: readonly string[];
+  /** Calls that an unfinished undo has not yet undone. */
+  readonly pending?: readonly string[];
   /** Ids of the tool calls that were undone. */
   readonly undoneCalls: readonly string[];
 }

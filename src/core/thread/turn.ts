@@ -53,7 +53,7 @@ export interface ThreadMemo {
 export type BeginTurnRequest = QueuedTurn & Pick<ThreadStart, 'key' | 'ended'>;
 
 /**
- * Returns the input of the turn's task, or null if the turn was withdrawn or has ended. Returns `waits` while the turn
+ * Returns the input of the turn's task, or null if the turn was withdrawn or has ended. Returns `waits` while a turn
  * that it replaces is being undone.
  */
 export type BeginTurn = (request: BeginTurnRequest) => Promise<TaskInput | null | 'waits'>;
@@ -61,10 +61,14 @@ export type BeginTurn = (request: BeginTurnRequest) => Promise<TaskInput | null 
 /** Adds the turn to the transcript, and returns the number of ended turns. */
 export type EndTurn = (turn: string) => Promise<number>;
 
-/** Records in the thread that a completed turn was undone. History may not have all `compensations` yet. */
+/**
+ * Records in the thread that the undo of a completed turn has ended, or with `isStart` that it begins. History may not
+ * have all `compensations` yet.
+ */
 export type TurnUndone = (request: {
   readonly turn: string;
   readonly compensations: readonly Compensation[];
+  readonly isStart?: boolean;
 }) => Promise<void>;
 
 /** Returns the name of a thread in workflow ids and records. It is a hash, because `id` is any text. */

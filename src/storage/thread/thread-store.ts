@@ -5,6 +5,7 @@
  * 2. The end of a turn is recorded after its entry.
  * 3. An entry may replace the entries before it. These leave the conversation, and stay in the transcript.
  * 4. The thread lists a turn before the turn has records, so that a deletion also finds refused messages.
+ * 5. A turn is in an undo request before its first compensation, and in the list of undone turns after its last.
  */
 import {
   type EndedTurn,
@@ -15,6 +16,7 @@ import {
   type TurnEffects,
   type TurnOutcome,
   type TurnStart,
+  type UndoRequest,
   NEW_THREAD,
 } from '../../core/thread/records';
 import { hashOf } from '../../core/thread/turn';
@@ -110,6 +112,18 @@ export class Transcript {
     return next === undefined ? [] : [next, ...(await this.readUndone(seen + 1))];
   }
 
+  /** Adds `request` unless it is in the list. It cannot be among the first `seen`. */
+  async addUndoRequest(request: UndoRequest, seen: number): Promise<void> {
+    const first = await this.undoRequest(seen + 1).write(request);
+    if (JSON.stringify(first) !== JSON.stringify(request)) await this.addUndoRequest(request, seen + 1);
+  }
+
+  /** Returns the requests after the first `seen`. */
+  async readUndoRequests(seen: number): Promise<UndoRequest[]> {
+    const next = await this.undoRequest(seen + 1).read();
+    return next === undefined ? [] : [next, ...(await this.readUndoRequests(seen + 1))];
+  }
+
   /** Returns the entries after `after` up to `last`, including replaced ones. */
   async readEntries(after: number, last: number): Promise<NumberedEntry[]> {
     const numbers = Array.from({ length: last - after }, (_, index) => after + index + 1);
@@ -135,6 +149,10 @@ export class Transcript {
 
   private undone(number: number): JsonRecord<string> {
     return new JsonRecord(this.artifacts, `${transcriptFolder(this.key)}/undone/${number}`);
+  }
+
+  private undoRequest(number: number): JsonRecord<UndoRequest> {
+    return new JsonRecord(this.artifacts, `${transcriptFolder(this.key)}/undo-requests/${number}`);
   }
 
   /** Returns the current state. Takes two reads if `hint` is the number of entries, and a binary search otherwise. */

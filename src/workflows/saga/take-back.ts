@@ -1,5 +1,5 @@
 /** Undoes a task that had completed. Like any undo, it cannot be cancelled. */
-import { CancellationScope, proxyLocalActivities, sleep } from '@temporalio/workflow';
+import { CancellationScope, patched, proxyLocalActivities, sleep } from '@temporalio/workflow';
 import { TURN_UNDONE_ACTIVITY } from '../../core/names';
 import type { Resume } from '../../core/resume';
 import { resultEvents } from '../../core/task/local-decisions';
@@ -14,6 +14,9 @@ import type { TaskRecord } from '../task/task-record';
 import { claimLock, giveLockBack } from './claim';
 import { unwind } from './unwinding';
 
+/** Patch for histories in which the thread learns of the undo of a turn only at its end. */
+const ANNOUNCES_UNDO = 'announce-undo';
+
 export function takeBack(
   task: TaskRecord,
   humanInput: HumanInput,
@@ -21,6 +24,7 @@ export function takeBack(
   resume: Resume<TaskState>,
 ): Promise<TaskResult> {
   return CancellationScope.nonCancellable(async () => {
+    await notifyThread(task.state, true);
     await waitForTerminated(resume);
     await claimLock(task);
     if (queue.mustWait) await queue.waitForTurn();
@@ -40,13 +44,13 @@ export function waitForTerminated(resume: Resume<TaskState>): Promise<void> | un
   return wait > 0 ? CancellationScope.nonCancellable(() => sleep(wait, { summary })) : undefined;
 }
 
-async function notifyThread({ root, compensations = [] }: TaskState): Promise<void> {
+async function notifyThread({ root, compensations = [] }: TaskState, isStart = false): Promise<void> {
   const [turn = ''] = root.split('/');
-  if (!isTurn(turn)) return;
+  if (!isTurn(turn) || (isStart && !patched(ANNOUNCES_UNDO))) return;
   const { [TURN_UNDONE_ACTIVITY]: notify } = proxyLocalActivities<{ [TURN_UNDONE_ACTIVITY]: TurnUndone }>({
     startToCloseTimeout: '1 minute',
     retry: { initialInterval: 100, maximumInterval: '30 seconds' },
     localRetryThreshold: '1 second',
   });
-  await notify({ turn, compensations });
+  await notify({ turn, compensations, isStart });
 }

@@ -25,7 +25,7 @@ interface ChatFlags extends CommonFlags, ScopeFlags {
   readonly budget?: string;
   readonly owner?: string;
   readonly replaces?: string;
-  readonly undo?: boolean;
+  readonly undo?: true | string;
   readonly worker: boolean;
 }
 
@@ -36,19 +36,27 @@ export function chatCommand(program: Command, execute: Execute): void {
     program
       .command('chat')
       .description('talk to an agent; each line of the input is a message')
-      .argument('<agent>', 'name of an agent')
+      .usage('[options] <agent>')
+      .argument('[agent]', 'name of an agent')
       .option('--thread <id>', 'the conversation to start or continue (default: a new one)')
       .option('--owner <user>', 'the user to whom the thread belongs (see cadre list --owner)')
       .option(
         '--replaces <id>',
         'the first message replaces this one and all later ones; `last` for the last one',
       )
-      .option('--undo', 'with --replaces: undo the last turn first')
+      .option('--undo [all]', 'with --replaces: first undo the last turn, or all replaced turns')
       .option(BUDGET_FLAG, `limits for all turns together, ${BUDGET_HELP}`)
       .option(...CONTEXT_OPTION)
       .option(...TENANT_OPTION)
       .option('--no-worker', 'start no worker here, and use those that run elsewhere'),
-  ).action((agent: string, flags: ChatFlags) => execute(flags, (output) => chat(agent, flags, output)));
+  ).action((named: string | undefined, given: ChatFlags, command: Command) => {
+    // In `cadre chat --undo AGENT`, the parser takes the agent for the value of the flag.
+    const agent = named ?? given.undo;
+    if (typeof agent !== 'string')
+      return command.error("error: missing required argument 'agent'", { code: 'commander.missingArgument' });
+    const flags: ChatFlags = named === undefined ? { ...given, undo: true } : given;
+    return execute(flags, (output) => chat(agent, flags, output));
+  });
 }
 
 /** Returns advice for failures whose general fix cannot be applied from a chat. */
@@ -62,11 +70,17 @@ function chatAdvice(thread: string): Advise {
   };
 }
 
+function readUndoFlag(value: ChatFlags['undo']): true | 'all' | undefined {
+  if (value === undefined || value === true || value === 'all') return value;
+  throw inputInvalid('--undo', '`all`, or without a value', value);
+}
+
 async function chat(agent: string, flags: ChatFlags, output: Output): Promise<number> {
   const { thread: id = `chat-${randomUUID().slice(0, 8)}` } = flags;
   const budget = flags.budget === undefined ? undefined : budgetOf(flags.budget);
   const options = { agent, ...omitUndefined({ budget, owner: flags.owner }), ...scopeOfFlags(flags) };
-  if (flags.undo && flags.replaces === undefined)
+  const undo = readUndoFlag(flags.undo);
+  if (undo && flags.replaces === undefined)
     throw new CadreError('InputInvalid', '--undo needs a message: add --replaces last');
   const names = (await configOf(flags)).agents.map(({ name }) => name);
   if (flags.worker && !names.includes(agent))
@@ -80,7 +94,7 @@ async function chat(agent: string, flags: ChatFlags, output: Output): Promise<nu
       const earlier = await thread.messages({ limit: EARLIER_MESSAGES_SHOWN });
       for (const { role, text } of earlier) output.line(role === 'user' ? `> ${text}` : `${text}\n`);
       const last = flags.replaces === 'last' ? earlier.findLast(({ role }) => role === 'user') : undefined;
-      let sendOptions = omitUndefined({ replaces: last?.id ?? flags.replaces, undo: flags.undo });
+      let sendOptions = omitUndefined({ replaces: last?.id ?? flags.replaces, undo });
       const keyboard = new Keyboard(output, signal);
       const open = await thread.openTurns();
       let code: number = EXIT.done;

@@ -1,5 +1,5 @@
 /** Reads the conversation of a thread: its ended and unfinished turns, without those that were replaced. */
-import { type ThreadMessage, markUndone } from '../../../core/thread/message';
+import type { ThreadMessage } from '../../../core/thread/message';
 import type { SentText } from '../../../core/thread/records';
 import type { ThreadMemo } from '../../../core/thread/turn';
 import { userMessage } from '../../../core/thread/user-message';
@@ -32,9 +32,7 @@ export class Conversation {
       turns.push(messages);
       if ((count += messages.length) >= limit) break;
     }
-    return mapConcurrently(turns.toReversed().flat().slice(-limit), READS_AT_ONCE, (one) =>
-      this.withUndone(one),
-    );
+    return turns.toReversed().flat().slice(-limit);
   }
 
   /** Returns the messages of the turn that has the user's message `id`. Undefined if the conversation has none. */
@@ -82,13 +80,6 @@ export class Conversation {
     const [sent, said] = await Promise.all([records.message.read(), records.said.accepted()]);
     if (sent === undefined) return { messages: [] };
     return { ...sent, messages: [sent, ...said].map((one) => userMessage(turn, one)) };
-  }
-
-  private async withUndone(message: ThreadMessage): Promise<ThreadMessage> {
-    const { turn, parts, failure } = message;
-    if (failure !== undefined || parts.every(({ type }) => type !== 'tool')) return message;
-    const undone = await this.recordsOf(turn).undone.read();
-    return undone === undefined ? message : { ...message, parts: markUndone(parts, undone.undoneCalls) };
   }
 
   private recordsOf(turn: string): TurnRecords {

@@ -16,6 +16,8 @@ import type { TaskHandle } from '../../../assembly/task-handle';
 import { ThreadQueue } from './thread-queue';
 import { TurnHandle } from './turn-handle';
 import { Conversation } from './conversation';
+import { markUndoneCalls } from './mark-undone-calls';
+import { readEffects } from './turn-effects';
 import { chooseReplacement, hasSameContent } from './replacement';
 import { type ThreadClient, validId } from './thread-client';
 import { Upload } from '../../../storage/copies/upload';
@@ -51,8 +53,11 @@ export interface ThreadSendOptions {
    * calls had effects. `id` may be the same id. Default: the message is appended.
    */
   readonly replaces?: string;
-  /** True: the last turn is undone before it is replaced. Needs `replaces`. Default false. */
-  readonly undo?: boolean;
+  /**
+   * Undoes replaced turns before the new one starts: the last turn with `true`, and all of them, newest first, with
+   * `'all'`. Needs `replaces`. Default false.
+   */
+  readonly undo?: boolean | 'all';
 }
 
 /** A message from the chat handler. */
@@ -165,7 +170,9 @@ export class Thread<Answer = string> {
     const { limit = Infinity } = options;
     if (limit !== Infinity && !(Number.isInteger(limit) && limit > 0))
       throw inputInvalid('`limit`', 'a whole number from 1', limit);
-    return this.conversation.messages(await this.queue.read(), limit);
+    const queued = await this.queue.read();
+    const messages = await this.conversation.messages(queued, limit);
+    return markUndoneCalls(this.client, this.transcript, queued.ended, messages);
   }
 
   /** Returns the handles of the unfinished turns, the running one first. Needs no worker. */
@@ -196,13 +203,18 @@ export class Thread<Answer = string> {
     return task?.memo?.[NEEDS_ATTENTION] ? turn : undefined;
   }
 
+  /** @internal Returns the ids of the tool calls that an unfinished turn has undone so far. */
+  async readUndoneCalls(turn: string): Promise<readonly string[]> {
+    return (await readEffects(this.client, turn, [], false))?.undoneCalls ?? [];
+  }
+
   /** Throws InputInvalid and InputTooLarge. */
   private async makeMessage(given: Submission, upload: Upload): Promise<SentText> {
     const { id = randomUUID(), text, files = [], replaces, undo = false, request, keptFiles = [] } = given;
     validId("the message's `id`", id);
     if (replaces !== undefined) validId('`replaces`', replaces);
-    if (typeof undo !== 'boolean' || (undo && replaces === undefined))
-      throw inputInvalid('`undo`', 'false, or true together with `replaces`', undo);
+    if ((typeof undo !== 'boolean' && undo !== 'all') || (undo && replaces === undefined))
+      throw inputInvalid('`undo`', "false, or true or 'all' together with `replaces`", undo);
     checkMessage(text, files, keptFiles.length > 0);
     const stored = ((await storeFiles(upload, files)) as unknown[]).map((file, index) => {
       if (isStoredFile(file)) return file;

@@ -5,6 +5,7 @@
  *    longer counts, the stream ends with the status `outdated`.
  * 2. A resumed stream leaves out discarded text, so it is outdated only after another retry.
  * 3. The transcript decides the final text.
+ * 4. A failed or stopped turn reports its undone calls before it ends, because its undo may wait for a person.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { TaskHandle } from '../../../assembly/task-handle';
@@ -15,10 +16,11 @@ import { type ChatChunk, type ChatMetadata, metadataOf } from './chat-message';
 import type { ApprovalResponse } from './chat-request';
 import { MessageWriter } from './message-writer';
 import { TurnView, approvalIdOf } from './turn-view';
+import { UndoProgress } from './undo-progress';
 import { type Approver, readApproval } from './approvals';
 
 export interface OpenAnswer {
-  readonly thread: Pick<Thread, 'messages'>;
+  readonly thread: Pick<Thread, 'messages' | 'readUndoneCalls'>;
   readonly turn: Pick<TaskHandle<unknown>, 'id' | 'parts' | 'question'>;
   /** Present if the user answers approvals. Otherwise the stream waits until another person does. */
   readonly approver: Approver | undefined;
@@ -45,11 +47,13 @@ export async function* streamAnswer(answer: OpenAnswer, signal: AbortSignal): As
   let skipUntil = typeof start === 'object' ? start.approvalId : undefined;
   const earlierIds = typeof start === 'object' ? start.earlierIds : [];
   let hasSent = false;
+  const undo = new UndoProgress(answer.thread, turn.id);
   for await (const part of partsOf(answer, signal)) {
     if (part.type === 'reset') {
       if (view.reset(part) && hasSent) return yield ending({ status: 'outdated' });
     } else if (part.type !== 'caughtUp') {
       view.add(part);
+      undo.add(part);
     }
     if (part.type === 'question' && approvalIdOf(part) === skipUntil) {
       view.ask(part, undefined);
@@ -68,11 +72,11 @@ export async function* streamAnswer(answer: OpenAnswer, signal: AbortSignal): As
         : ending({ status: 'outdated' });
     }
     hasSent ||= start === 'resume' ? part.type === 'caughtUp' : skipUntil === undefined;
-    if (hasSent) yield view.take();
+    if (hasSent) yield [...view.take(), ...(undo.isBehind ? await undo.read() : [])];
   }
   signal.throwIfAborted();
   if (skipUntil !== undefined) return yield ending({ status: 'outdated' });
-  const recorded = await waitForAnswer(answer, signal);
+  const recorded = yield* waitForAnswer(answer, undo, signal);
   // A turn that was cancelled before its start is not in the transcript.
   const metadata = recorded === undefined ? ({ status: 'cancelled' } as const) : metadataOf(recorded);
   if (recorded !== undefined && metadata.status === 'completed' && !view.complete(recorded)) {
@@ -137,13 +141,15 @@ async function ask(
 }
 
 /** Waits until the transcript has the answer. The parts of a cancelled turn end before its steps are undone. */
-async function waitForAnswer(
+async function* waitForAnswer(
   { thread, turn }: OpenAnswer,
+  undo: UndoProgress,
   signal: AbortSignal,
-): Promise<ThreadMessage | undefined> {
+): AsyncGenerator<ChatChunk[], ThreadMessage | undefined> {
   for (let wait = POLL_MINIMUM; ; wait = Math.min(1.5 * wait, POLL_MAXIMUM)) {
     const last = await lastMessageOf(thread, turn.id);
     if (last?.role !== 'user') return last;
+    if (undo.isCancelled) yield await undo.read();
     await delay(wait, undefined, { signal });
   }
 }

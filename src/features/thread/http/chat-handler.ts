@@ -28,8 +28,11 @@ export interface ChatAccess extends ThreadOptions {
    * operator can, so that a customer cannot approve their own refund.
    */
   readonly approvesAfterUntrusted?: boolean;
-  /** True: an edit or a regeneration first undoes the last turn. Default: its effects remain, and the model reads which. */
-  readonly undo?: boolean;
+  /**
+   * An edit or a regeneration first undoes the last turn with `true`, and all replaced turns with `'all'`. Default: their
+   * effects remain, and the model reads which.
+   */
+  readonly undo?: boolean | 'all';
 }
 
 export interface ChatHandlerOptions {
@@ -123,9 +126,11 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
       ? { name, ofDelegates: approvesDelegates === true, afterUntrusted: approvesAfterUntrusted === true }
       : undefined;
     if (asked.type === 'message')
-      return sendMessage(thread, { ...asked, undo: undo === true && replaces !== undefined }, approver).catch(
-        rethrowWithTeam,
-      );
+      return sendMessage(
+        thread,
+        { ...asked, undo: (replaces !== undefined && undo) || false },
+        approver,
+      ).catch(rethrowWithTeam);
     if (asked.type === 'approval') return approve(thread, asked, approver);
     if (asked.type === 'resume') return resume(thread, approver);
     for (const turn of (await thread.openTurns()).toReversed()) await turn.cancel();

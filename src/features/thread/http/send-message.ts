@@ -6,7 +6,7 @@
  */
 import { isCadreError } from '../../../core/failures';
 import { valueAt } from '../../../core/json';
-import type { Thread } from '../client/thread';
+import type { Thread, ThreadSendOptions } from '../client/thread';
 import { streamAnswer } from './answer-stream';
 import { type Approver, dismissApproval, listOwnApprovals } from './approvals';
 import type { UserMessage } from './chat-request';
@@ -15,7 +15,7 @@ import { Refusal } from './refusal';
 
 export async function sendMessage(
   thread: Thread,
-  message: UserMessage & { readonly undo: boolean },
+  message: UserMessage & Pick<ThreadSendOptions, 'undo'>,
   approver: Approver | undefined,
 ): Promise<ChunkSource> {
   const waiting = approver && (await thread.findWaitingTurn());

@@ -72,7 +72,7 @@ function nextState(
 ): ThreadState {
   const usage = new Map(Object.entries(before.usage));
   for (const [agent, rows] of usageByAgent(task)) usage.set(agent, addUsage(usage.get(agent) ?? [], rows));
-  const { budget, beforeAccount, first, undosSeen } = before;
+  const { budget, beforeAccount, first, undosSeen, undoRequestsSeen, undoing } = before;
   const { handoff, overflowed, workspace: version } = report;
   const isChanged = version !== undefined && version.artifact !== before.workspace?.version.artifact;
   return {
@@ -90,6 +90,8 @@ function nextState(
       refusedReplaced: report.isRefused ? before.refusedReplaced : undefined,
       first,
       undosSeen,
+      undoRequestsSeen,
+      undoing,
       budget,
       beforeAccount,
     }),

@@ -12,7 +12,7 @@ import { isRefusedAnswer } from '../../../models/loop/read-answer';
 import { HIDDEN_MESSAGE } from '../../../models/thread/refused-content';
 import type { TurnDependencies } from './dependencies';
 import { readStreamedParts } from './streamed-parts';
-import { describeEffects } from './turn-effects';
+import { describeEffects } from '../client/turn-effects';
 import { type EndedTask, type TurnReport, keptHandoff } from './turn-report';
 
 /** Length to which a message is cut after it has exceeded the context window. */

@@ -22,7 +22,7 @@ import type { SaidInTurn } from '../../../storage/thread/said-texts';
 import type { TurnRecords } from '../../../storage/thread/thread-store';
 import type { TurnDependencies } from './dependencies';
 import { untrusted } from '../../../util/untrusted';
-import { describeEffects } from './turn-effects';
+import { describeEffects } from '../client/turn-effects';
 import { type StoredFolder, isWithWorkspace } from '../../../core/stored-folder';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 

@@ -1,22 +1,35 @@
-/** Records that a completed turn was undone, so that its messages show it and the next turn mentions it. */
+/** Records the start and the end of a completed turn's undo, so that its messages show it and later turns mention it. */
 import { lastState } from '../../../client/task/last-state';
 import { describeResumes } from '../../../client/task/undo-status';
+import type { UndoRequest } from '../../../core/thread/records';
 import type { TurnUndone } from '../../../core/thread/turn';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
+import { describeEffects, readAnswerParts } from '../client/turn-effects';
 import type { TurnDependencies } from './dependencies';
-import { describeEffects } from './turn-effects';
+import { continueRequest } from './undo-turns';
 
-export function turnUndoneActivity({ temporal, artifacts }: TurnDependencies): TurnUndone {
-  return async ({ turn, compensations }) => {
+export function turnUndoneActivity(dependencies: TurnDependencies): TurnUndone {
+  const { temporal, artifacts } = dependencies;
+  return async ({ turn, compensations, isStart }) => {
     const records = new TurnRecords(artifacts, turn);
     const start = await records.start.read();
     if (start?.kind !== 'started') return;
     const transcript = new Transcript(artifacts, start.key);
-    const entry = await transcript.entry(start.state.ended + 1).read();
-    const parts = entry?.turn === turn ? (entry.messages.at(-1)?.parts ?? []) : [];
+    const { undoRequestsSeen = 0 } = start.state;
+    const readRequests = async (): Promise<UndoRequest[]> =>
+      (await transcript.readUndoRequests(undoRequestsSeen)).filter(({ turns }) => turns.includes(turn));
+    if (isStart) {
+      const isKnown = (await readRequests()).length > 0 || (await records.undone.read()) !== undefined;
+      if (!isKnown) await transcript.addUndoRequest({ turns: [turn] }, undoRequestsSeen);
+      return;
+    }
     const undo = (await describeResumes(temporal, turn)).at(-1)?.workflowId ?? turn;
     const state = { ...(await lastState(temporal, undo)), compensations };
-    await records.undone.write(await describeEffects(state, parts, artifacts));
+    await records.undone.write(
+      await describeEffects(state, await readAnswerParts(artifacts, turn), artifacts),
+    );
     await transcript.addUndone(turn);
+    // The requests are read last. An edit that adds one later finds the record above, and continues by itself.
+    for (const request of await readRequests()) await continueRequest(request, dependencies);
   };
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { ScriptedModel } from '../../../../src/testing/scripted-model';
 import { ROOT, jsonLines } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';
+import { longTest } from '../../../support/long';
 
 let cli: CliStage;
 let model: ScriptedModel;
@@ -63,4 +64,13 @@ test('an unknown agent is refused with the names of the others', async () => {
   const { code, stdout } = await cli.run(['chat', 'clark']);
   expect(stdout).toMatch(/one of .*clerk.*got "clark"/);
   expect(code).not.toBe(0);
+});
+
+longTest('`--undo` takes `all` or no value, also before the agent', async () => {
+  await chat('Hello\nThanks\n', '--thread edited');
+  const flags = '--thread edited --replaces last';
+  expect((await chat('Hi\n', `${flags} --undo all`)).code).toBe(0);
+  expect((await cli.shell(`$CADRE chat --undo clerk --no-worker ${flags} < input.txt`)).code).toBe(0);
+  expect((await chat('Hi\n', `${flags} --undo both`)).stdout).toMatch(/--undo to be `all`.*got "both"/);
+  expect((await cli.run(['chat', '--undo'])).stderr).toContain("missing required argument 'agent'");
 });

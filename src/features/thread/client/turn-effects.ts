@@ -1,5 +1,9 @@
-/** Describes the effects of an ended turn for the models of later turns. */
+/** Describes the effects of an ended turn for people and for the models of later turns. */
+import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { type Effect, listEffects } from '../../../client/task/effects';
+import { lastState } from '../../../client/task/last-state';
+import type { TaskSource } from '../../../client/task/task-source';
+import { describeResumes } from '../../../client/task/undo-status';
 import { callersOf } from '../../../core/delegation/call-tree';
 import { isRecord } from '../../../core/json';
 import { truncate } from '../../../core/one-line';
@@ -9,8 +13,37 @@ import { type MessagePart, type ToolPart, UNFINISHED_TOOL } from '../../../core/
 import type { TurnEffects } from '../../../core/thread/records';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { load } from '../../../storage/stored-values';
+import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 
 const VALUE_MAXIMUM_LENGTH = 500;
+
+/**
+ * Returns the present effects of an ended turn, or undefined if its history has expired. `isRequested`: true if its undo
+ * was requested, even if it has not started.
+ */
+export async function readEffects(
+  { temporal, artifacts }: TaskSource,
+  turn: string,
+  parts: readonly MessagePart[],
+  isRequested: boolean,
+): Promise<TurnEffects | undefined> {
+  const undone = await new TurnRecords(artifacts, turn).undone.read();
+  if (undone !== undefined) return undone;
+  const id = (await describeResumes(temporal, turn)).at(-1)?.workflowId ?? turn;
+  const state = await lastState(temporal, id).catch(unlessNotFound);
+  return state && describeEffects(isRequested ? { ...state, takenBack: true } : state, parts, artifacts);
+}
+
+/** Returns the parts of the turn's answer, or none if the transcript does not have it yet. */
+export async function readAnswerParts(
+  artifacts: ArtifactStore,
+  turn: string,
+): Promise<readonly MessagePart[]> {
+  const start = await new TurnRecords(artifacts, turn).start.read();
+  if (start?.kind !== 'started') return [];
+  const entry = await new Transcript(artifacts, start.key).entry(start.state.ended + 1).read();
+  return entry?.turn === turn ? (entry.messages.at(-1)?.parts ?? []) : [];
+}
 
 /**
  * Describes the calls that the speaking agents made. Those of delegates are left out, because their inputs and outputs
@@ -22,7 +55,14 @@ export async function describeEffects(
   artifacts: ArtifactStore,
 ): Promise<TurnEffects> {
   const tools = parts.filter((part) => part.type === 'tool');
-  const found = { undone: [] as string[], standing: [] as string[], undoneCalls: [] as string[] };
+  const found: Record<keyof TurnEffects, string[]> = {
+    undone: [],
+    standing: [],
+    pending: [],
+    undoneCalls: [],
+  };
+  const remaining = (effects: readonly Effect[]): string[] =>
+    task.takenBack && effects.some(({ fate }) => fate === 'undoable') ? found.pending : found.standing;
   const byCall = new Map<Step, Effect[]>();
   const [ownTools, interrupted] = [new Set<string>(), new Set<string>()];
   for (const effect of await listEffects(task, artifacts)) {
@@ -30,7 +70,7 @@ export async function describeEffects(
     if (call !== undefined) byCall.set(call, [...(byCall.get(call) ?? []), effect]);
     else if (effect.isInterrupted) interrupted.add(effect.name);
     else if (effect.kind === 'tool') ownTools.add(effect.name);
-    else found[effect.fate === 'undone' ? 'undone' : 'standing'].push(effect.name);
+    else (effect.fate === 'undone' ? found.undone : remaining([effect])).push(effect.name);
   }
   for (const name of ownTools) {
     const calls = tools.filter(({ tool, error }) => tool === name && error === undefined);
@@ -45,7 +85,7 @@ export async function describeEffects(
     const { toolCallId } = step.call ?? {};
     const text = await describeStep(task, step, tools, artifacts);
     const undone = effects.filter(({ fate }) => fate === 'undone').length;
-    if (undone < effects.length) found.standing.push(undone === 0 ? text : `${text}, partly undone`);
+    if (undone < effects.length) remaining(effects).push(undone === 0 ? text : `${text}, partly undone`);
     else found.undone.push(text);
     if (undone === effects.length && toolCallId !== undefined) found.undoneCalls.push(toolCallId);
   }

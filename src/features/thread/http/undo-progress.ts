@@ -1,0 +1,37 @@
+import type { TaskPart } from '../../../core/streams/part';
+import type { Thread } from '../client/thread';
+import type { ChatChunk } from './chat-message';
+
+/** Reports the calls that a turn has undone while it is unfinished. */
+export class UndoProgress {
+  /** True if the parts may have ended before the undo. */
+  isCancelled = false;
+  private undoneSteps = 0;
+  private checkedSteps = 0;
+  private reportedCalls = 0;
+
+  constructor(
+    private readonly thread: Pick<Thread, 'readUndoneCalls'>,
+    private readonly turn: string,
+  ) {}
+
+  /** True if the parts show an undone step that the last read may have missed. */
+  get isBehind(): boolean {
+    return this.undoneSteps > Math.max(this.checkedSteps, this.reportedCalls);
+  }
+
+  add(part: TaskPart): void {
+    if (part.type !== 'step') return;
+    if (part.state === 'undone') this.undoneSteps += 1;
+    this.isCancelled ||= part.state === 'cancelled';
+  }
+
+  /** Returns new metadata if further calls were undone. */
+  async read(): Promise<ChatChunk[]> {
+    this.checkedSteps = this.undoneSteps;
+    const undone = await this.thread.readUndoneCalls(this.turn);
+    if (undone.length <= this.reportedCalls) return [];
+    this.reportedCalls = undone.length;
+    return [{ type: 'message-metadata', messageMetadata: { status: 'running', undone } }];
+  }
+}

@@ -1,0 +1,71 @@
+/**
+ * Finds the effects of replaced and undone turns that the history does not mention yet.
+ *
+ * 1. A turn is in `undoing` from the request of its undo until the list of undone turns has it.
+ * 2. Meanwhile each new turn reads the progress of the undo, and reports only the calls whose fate has changed.
+ */
+import { omitUndefined } from '../../../core/omit-undefined';
+import type { EndedTurn, ThreadState, TurnEffects } from '../../../core/thread/records';
+import { hashOf } from '../../../core/thread/turn';
+import type { Transcript } from '../../../storage/thread/thread-store';
+import { mapConcurrently } from '../../../util/map-concurrently';
+import { describeParts, readAnswerParts, readEffects } from '../client/turn-effects';
+import type { TurnDependencies } from './dependencies';
+
+const FATES = ['undone', 'pending', 'standing'] as const;
+
+/** Descriptions of calls for a model, by their fate. */
+export type EffectNews = Record<(typeof FATES)[number], string[]>;
+
+const READS_AT_ONCE = 8;
+
+/** Returns the news, and the state of a history that mentions them. */
+export async function readEffectNews(
+  transcript: Transcript,
+  { undoing: mentioned = {}, ...state }: ThreadState,
+  replaced: readonly EndedTurn[],
+  dependencies: TurnDependencies,
+): Promise<{ readonly news: EffectNews; readonly state: ThreadState }> {
+  const { undosSeen = 0, undoRequestsSeen = 0 } = state;
+  // The ends are read first, so that no end is seen before its request.
+  const ended = await transcript.readUndone(undosSeen);
+  const requests = await transcript.readUndoRequests(undoRequestsSeen);
+  const requested = new Set([...Object.keys(mentioned), ...requests.flatMap(({ turns }) => turns)]);
+  const answers = new Map(replaced.map(({ turn, messages }) => [turn, messages.at(-1)?.parts ?? []]));
+  const kept = [...new Set([...ended, ...requested])].filter((turn) => !answers.has(turn));
+  const found = await mapConcurrently([...kept, ...answers.keys()], READS_AT_ONCE, async (turn) => {
+    const parts = answers.get(turn) ?? (await readAnswerParts(dependencies.artifacts, turn));
+    return { turn, parts, effects: await readEffects(dependencies, turn, parts, requested.has(turn)) };
+  });
+  const news: EffectNews = { undone: [], pending: [], standing: [] };
+  const undoing: Record<string, string[]> = {};
+  for (const { turn, parts, effects } of found) {
+    if (effects === undefined) {
+      if (answers.has(turn)) addNews(news, describeParts(parts), []);
+      continue;
+    }
+    const statements = addNews(news, effects, mentioned[turn] ?? []);
+    if (!ended.includes(turn) && (requested.has(turn) || effects.pending?.length)) undoing[turn] = statements;
+  }
+  const seen = omitUndefined({
+    undosSeen: undosSeen + ended.length || undefined,
+    undoRequestsSeen: undoRequestsSeen + requests.length || undefined,
+    undoing: Object.keys(undoing).length === 0 ? undefined : undoing,
+  });
+  return { news, state: { ...state, ...seen } };
+}
+
+/** Adds the statements about `effects` that are not among the `mentioned` hashes. Returns the hashes of all. */
+function addNews(news: EffectNews, effects: TurnEffects, mentioned: readonly string[]): string[] {
+  const unmatched = [...mentioned];
+  return FATES.flatMap((fate) =>
+    (effects[fate] ?? []).map((call) => {
+      const hash = hashOf([fate, call]);
+      // Two calls can have the same description, so each hash matches once.
+      const index = unmatched.indexOf(hash);
+      if (index === -1) news[fate].push(call);
+      else unmatched.splice(index, 1);
+      return hash;
+    }),
+  );
+}

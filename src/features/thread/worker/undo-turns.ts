@@ -1,0 +1,84 @@
+/**
+ * Undoes the turns that an edit replaces.
+ *
+ * 1. The edit records its request before the first undo starts, and every later attempt follows that request.
+ * 2. One undo of a request runs at a time, newest turn first. The end of one starts the next, even if the edit no longer
+ *    waits.
+ */
+import type { WorkflowExecutionDescription } from '@temporalio/client';
+import { describeResumes, undoStatusOf } from '../../../client/task/undo-status';
+import { failureInfo } from '../../../core/failure-info';
+import { NEEDS_ATTENTION } from '../../../core/names';
+import type { EndedTurn, ThreadState, UndoRequest } from '../../../core/thread/records';
+import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
+import { mapConcurrently } from '../../../util/map-concurrently';
+import { checkEffectsUndo, undo } from '../../undo/client/undo';
+import type { TurnDependencies } from './dependencies';
+
+/** Time in ms for which an edit waits for the undo of one turn. */
+const UNDO_WAIT = 2 * 60_000;
+const READS_AT_ONCE = 8;
+
+/** Starts to undo `replaced`. Returns false once all undos have ended, or one waits for a person or takes too long. */
+export async function undoReplaced(
+  { key, turn: edit }: { readonly key: string; readonly turn: string },
+  replaced: readonly EndedTurn[],
+  { undoRequestsSeen = 0 }: ThreadState,
+  dependencies: TurnDependencies,
+): Promise<boolean> {
+  const transcript = new Transcript(dependencies.artifacts, key);
+  let request = (await transcript.readUndoRequests(undoRequestsSeen)).find((one) => one.edit === edit);
+  if (request === undefined) {
+    request = { turns: await listUndoable(replaced.toReversed(), dependencies), edit };
+    if (request.turns.length === 0) return false;
+    await transcript.addUndoRequest(request, undoRequestsSeen);
+  }
+  const open = await continueRequest(request, dependencies);
+  if (open === undefined || open.memo?.[NEEDS_ATTENTION]) return false;
+  return Date.now() - open.startTime.getTime() < UNDO_WAIT;
+}
+
+/** Returns the first undo of the request that has not ended, and starts it if necessary. */
+export async function continueRequest(
+  { turns }: UndoRequest,
+  dependencies: TurnDependencies,
+): Promise<WorkflowExecutionDescription | undefined> {
+  for (const turn of await withoutUndone(turns, dependencies)) {
+    // An undo can outlive the history of its turn, so a refusal does not mean that none runs.
+    await isAccepted(undo(dependencies, turn));
+    const last = (await describeResumes(dependencies.temporal, turn)).at(-1);
+    if (last?.status.name === 'RUNNING' && undoStatusOf(last)) return last;
+  }
+  return undefined;
+}
+
+async function listUndoable(
+  entries: readonly EndedTurn[],
+  dependencies: TurnDependencies,
+): Promise<string[]> {
+  const turns = await withoutUndone(
+    entries.map(({ turn }) => turn),
+    dependencies,
+  );
+  const accepted = await mapConcurrently(turns, READS_AT_ONCE, (turn) =>
+    isAccepted(checkEffectsUndo(dependencies, turn)),
+  );
+  return turns.filter((_, index) => accepted[index]);
+}
+
+async function withoutUndone(turns: readonly string[], { artifacts }: TurnDependencies): Promise<string[]> {
+  const undone = await mapConcurrently(turns, READS_AT_ONCE, (turn) =>
+    new TurnRecords(artifacts, turn).undone.read(),
+  );
+  return turns.filter((_, index) => undone[index] === undefined);
+}
+
+async function isAccepted(request: Promise<unknown>): Promise<boolean> {
+  try {
+    await request;
+    return true;
+  } catch (error) {
+    if (['UndoRefused', 'TaskNotFound'].includes(failureInfo(error).type)) return false;
+    throw error;
+  }
+}
