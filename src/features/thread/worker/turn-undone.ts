@@ -29,7 +29,7 @@ export function turnUndoneActivity(dependencies: TurnDependencies): TurnUndone {
       await describeEffects(state, await readAnswerParts(artifacts, turn), artifacts),
     );
     await transcript.addUndone(turn);
-    // The requests are read last. An edit that adds one later finds the record above, and continues by itself.
+    // The requests are read last. An edit that adds one later finds the record above, and starts the next undo.
     for (const request of await readRequests()) await continueRequest(request, dependencies);
   };
 }

@@ -8,7 +8,7 @@ import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { hasChangedFiles, readEndedTurn, readTurnWorkspace } from '../../workspace/client/turn-workspace';
 import type { UndoEffects } from '../core/preview';
 
-const FILES = { name: 'workspace', count: 1 } as const;
+const FILES = { name: 'workspace', count: 1, subject: 'files' } as const;
 const NO_CHANGES: UndoEffects = { undoes: [], stays: [] };
 
 /** Returns no items unless `state` is that of a turn whose changes are still in the workspace. */
@@ -26,9 +26,9 @@ export async function previewFiles(source: TaskSource, state: TaskState): Promis
   for (const other of later) {
     const isUndone =
       (await new TurnRecords(artifacts, other).undone.read()) ?? (await findUndo(source.temporal, other));
-    if (!isUndone) return { undoes: [], stays: [{ ...FILES, reason: 'files' }] };
+    if (!isUndone) return { undoes: [], stays: [{ ...FILES, reason: 'tool' }] };
   }
-  return { undoes: [{ ...FILES, restores: 'files' }], stays: [] };
+  return { undoes: [FILES], stays: [] };
 }
 
 /** Returns the later turns whose changes are in the workspace. Undefined if an edit has removed the changes of `turn`. */

@@ -17,25 +17,17 @@ export interface UndoItem {
   readonly step?: string;
   readonly count: number;
   /** Present if the item is not a step. `files`: the changes of a turn in the workspace of its thread. */
-  readonly restores?: 'files';
+  readonly subject?: 'files';
 }
 
 /**
- * - `step`, `tool`: it has no `compensate`, or a person has skipped that.
+ * - `step`, `tool`: it has no `compensate`, or a person has skipped that. Files stay as `tool` if a later turn has
+ *   changed files too.
  * - `shared`: the task is a fork, and the step belongs to its original.
  * - `knowledge`: the agent has saved knowledge.
- * - `files`: a later turn has changed the workspace too.
  * - `pivot`, `tooLarge`, `expired`: the row has passed its pivot, is too large for a task, or its task has expired.
  */
-export type StayReason =
-  | 'step'
-  | 'tool'
-  | 'shared'
-  | 'knowledge'
-  | 'files'
-  | 'pivot'
-  | 'tooLarge'
-  | 'expired';
+export type StayReason = 'step' | 'tool' | 'shared' | 'knowledge' | 'pivot' | 'tooLarge' | 'expired';
 
 /** Counts equal items, in the order in which they first appear. */
 export class Tally<Item extends UndoItem & { readonly reason?: StayReason }> {

@@ -9,19 +9,19 @@ const STAYS: Readonly<Record<StayReason, (item: UndoItem) => string>> = {
   tool: ({ name, count }) => `${countOf(count, 'call')} of the tool ${name}: it has no \`compensate\``,
   shared: (item) => `${formatItem(item)}: it belongs to the task that was forked`,
   knowledge: ({ name }) => `the knowledge that ${name} has saved`,
-  files: () => `${FILES}: a later turn has changed files too`,
   pivot: ({ count }) => `${countOf(count, 'row')} past the pivot`,
   tooLarge: ({ count }) => `${countOf(count, 'row')} whose input is too large for a task`,
   expired: ({ count }) => `${countOf(count, 'row')} whose task has expired`,
 };
 
-export function formatItem({ name, step, count, restores }: UndoItem): string {
-  if (restores === 'files') return FILES;
+export function formatItem({ name, step, count, subject }: UndoItem): string {
+  if (subject === 'files') return FILES;
   if (step === undefined) return `${countOf(count, 'step')} of ${name}`;
   return step === name ? step : `${step} (${name})`;
 }
 
 export function formatStaying(item: UndoPreview['stays'][number]): string {
+  if (item.subject === 'files') return `${FILES}: a later turn has changed files too`;
   return STAYS[item.reason](item);
 }
 

@@ -179,7 +179,7 @@ test('a turn that has only changed files can be undone, after the later turns th
   const second = await say('write_file:b.txt');
   await expect(idle.undo()).rejects.toThrow('none of its remaining steps');
   await expect(first.undo()).rejects.toThrow('a later turn has changed files');
-  expect((await second.previewUndo()).undoes).toEqual([{ name: 'workspace', count: 1, restores: 'files' }]);
+  expect((await second.previewUndo()).undoes).toEqual([{ name: 'workspace', count: 1, subject: 'files' }]);
   await (await second.undo()).result();
   expect([(await second.describe()).undo, (await second.previewUndo()).undoes]).toEqual(['done', []]);
   expect(await (await say('list_files:all')).result()).toMatch(/^(?!.*b\.txt).*a\.txt/s);
