@@ -358,8 +358,8 @@ export class CadreClient extends DeprecatedMethods {
   }
 
   /**
-   * Lists the threads of `owner`, the last active one first. Also has threads that are past Temporal's retention.
-   * Needs no worker. Throws InputInvalid, and ConfigInvalid if the artifact store cannot list records.
+   * Lists the threads of `owner`, the last active one first. Also has threads that are past Temporal's retention,
+   * and those whose deletion has not finished. Needs no worker. Throws InputInvalid, and ConfigInvalid if the artifact store cannot list records.
    */
   async threads(options: { readonly owner: string }): Promise<ListedThread[]> {
     return listThreads(this, options);

@@ -207,8 +207,8 @@ class Tables {
       if (changes > 0) this.tombstone(action);
       return changes;
     });
-    // The write-ahead log still has the removed rows.
-    if (erased > 0) this.database.exec('PRAGMA wal_checkpoint(TRUNCATE)');
+    // The write-ahead log still has the removed rows, also those of an erasure that was interrupted here.
+    if (this.isTombstoned(action)) this.database.exec('PRAGMA wal_checkpoint(TRUNCATE)');
     return erased;
   }
 

@@ -48,6 +48,8 @@ export interface ThreadMemo {
   readonly ended: number;
   /** Ids of the queued turns, the running one first. */
   readonly turns: readonly string[];
+  /** The store's error, while a refused permission keeps the first turn from beginning or ending. */
+  readonly denied?: string;
 }
 
 export type BeginTurnRequest = QueuedTurn & Pick<ThreadStart, 'key' | 'ended'>;

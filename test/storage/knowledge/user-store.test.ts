@@ -140,6 +140,32 @@ test('a repeated deletion removes what a crashed writer has left', async () => {
   expect(artifacts.text).not.toContain('secret');
 });
 
+test.each([
+  ['intact', 3, false],
+  ['intact', 11, false],
+  ['damaged', 11, true],
+])(
+  'a deletion of %s knowledge with %d saves can be repeated after a kill at each request',
+  async (_name, saves, isDamaged) => {
+    for (let limit = 0, isKilled = true; isKilled; limit += 1) {
+      const artifacts = new Store();
+      const user = new UserStore(artifacts, 'key');
+      for (let save = 0; save < saves; save += 1) await user.write(writeOf(`${save}`, add(`secret ${save}`)));
+      if (isDamaged) artifacts.contents.set('knowledge/key/data/1/2', Buffer.from('{secret'));
+      let pauses = 0;
+      artifacts.pause = () => ((pauses += 1) > limit ? Promise.reject(new Error('kill')) : Promise.resolve());
+      isKilled = await user.delete('first').then(
+        () => false,
+        () => true,
+      );
+      artifacts.pause = () => Promise.resolve();
+      if (isKilled) await user.delete('second');
+      expect([limit, artifacts.text.includes('secret')]).toEqual([limit, false]);
+      expect((await user.read()).replica.value('orSet', 's')).toEqual([]);
+    }
+  },
+);
+
 test('a repeated removal erases what its first try has left, and no entry is dropped for its age', async () => {
   const artifacts = new Store();
   const user = new UserStore(artifacts, 'key');

@@ -4,6 +4,7 @@
  * 1. Data is removed before the history or record that leads to it, so an interrupted deletion can be repeated.
  * 2. Histories are removed by run id, so a new task with the same id is never affected.
  * 3. The hold ends only when the server has removed all other histories.
+ * 4. A thread stays in the list of its owner until nothing else is left but the hold.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
@@ -19,11 +20,11 @@ import type { BatchClient } from '../../batch/client/batch-index';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { type Run, describeRun } from './catalog';
-import { takeHold } from './hold';
+import { type HoldMemo, isHold, takeHold } from './hold';
 import type { Family } from './read-family';
 import { refusal } from './refusal';
 import type { Deletion, KeptData } from './report';
-import { type Inventory, type OwnedData, historiesOf } from './survey';
+import { type Inventory, type OwnedData, historiesOf, isStartedTask } from './survey';
 import { flatCallsFolder } from '../../../storage/call-places';
 import { removeOwnedCopies } from './stored-copies';
 import { UNOWNED, findRemaining } from './survey-copies';
@@ -61,8 +62,7 @@ export function describeDeletion(
     );
     const names = [
       ...owners.map(ownerFolder),
-      ...anchors.folders,
-      ...anchors.records,
+      ...[...anchors.values()].flatMap(({ folders, records }) => [...folders, ...records]),
       ...turnFolders,
       ...accountFolders,
       ...flat,
@@ -120,9 +120,8 @@ export class Removal {
   /** Throws DeletionRefused before anything is removed, or the error of a store or the server. */
   async run(): Promise<Deletion> {
     const { artifacts } = this.client;
-    const { families, accounts, accountFolders, anchors } = this.inventory;
-    const [top, ...members] = families as [Family, ...Family[]];
-    const hold = await this.begin(top);
+    const { families, accounts, accountFolders, listing } = this.inventory;
+    const hold = await this.begin(families[0] as Family);
     await this.each(accounts, (run) => this.requestRemoval(run));
     await this.eraseEffects();
     await this.removeStreams();
@@ -130,16 +129,16 @@ export class Removal {
       await this.removeFolders(artifacts, accountFolders);
       await this.removeData(artifacts);
     }
-    for (const family of members.toReversed()) await this.removeHistories(family);
-    if (canDelete(artifacts)) {
-      await this.removeFolders(artifacts, anchors.folders);
-      for (const name of anchors.records) await artifacts.removeRecord(name);
-      this.records += anchors.records.length;
+    for (const family of families.toReversed()) {
+      if (canDelete(artifacts)) await this.removeAnchors(artifacts, family);
+      await this.removeHistories(family);
     }
-    await this.removeHistories(top);
     await this.awaitRemovals();
-    // An account may have closed while the server was removing it.
-    if (canDelete(artifacts)) await this.removeFolders(artifacts, accountFolders);
+    if (canDelete(artifacts)) {
+      // An account may have closed while the server was removing it.
+      await this.removeFolders(artifacts, accountFolders);
+      await this.each(listing === undefined ? [] : [listing], (name) => artifacts.removeRecord(name));
+    }
     await this.release(hold);
     const report = describeDeletion(this.client, this.inventory, this.stores);
     const names = [...this.tombstones];
@@ -156,14 +155,28 @@ export class Removal {
   /** Takes the hold, unless a task has started since the survey. */
   private async begin({ id, latest }: Family): Promise<Run> {
     await this.refuseNewRelatives();
-    const isUnchanged = (await describeRun(this.temporal, id))?.runId === latest?.runId;
-    const hold = isUnchanged ? await takeHold(this.temporal, this.client.cadre, id) : undefined;
+    const { cadre } = this.client;
+    const memo = await this.makeHoldMemo();
+    const now = await describeRun(this.temporal, id);
+    // The server may just have removed the hold of an earlier deletion.
+    const isUnchanged = now?.runId === latest?.runId || (now === undefined && isHold(latest, cadre));
+    const hold = isUnchanged ? await takeHold(this.temporal, cadre, id, memo) : undefined;
     if (hold === undefined) throw refusal(`${this.inventory.id} has started again`);
     await this.refuseNewRelatives().catch(async (error: unknown) => {
       if (hold.runId !== latest?.runId) await this.release(hold);
       throw error;
     });
     return (this.hold = hold);
+  }
+
+  private async makeHoldMemo(): Promise<HoldMemo> {
+    const { listing, families } = this.inventory;
+    const isListed = listing !== undefined && (await this.client.artifacts.recall(listing)) !== undefined;
+    const resumedChildren = families
+      .slice(1)
+      .filter(({ generations }) => generations.length > 1 && generations[0]?.some(isStartedTask))
+      .map(({ id }) => id);
+    return { ...(isListed && { listing }), resumedChildren };
   }
 
   private async refuseNewRelatives(): Promise<void> {
@@ -195,8 +208,7 @@ export class Removal {
   }
 
   private async removeData(store: DeletingStore): Promise<void> {
-    const { owners, families, turnFolders, listings, copies, leftCopies } = this.inventory;
-    await this.each(listings, (name) => store.removeRecord(name));
+    const { owners, families, turnFolders, copies, leftCopies } = this.inventory;
     await this.each(leftCopies, (name) => store.record(name, new Uint8Array()));
     await this.each(copies, async (owned) => {
       const removed = await removeOwnedCopies(store, owned);
@@ -208,7 +220,11 @@ export class Removal {
         const inbox = new StepInbox(store, action);
         const texts = await inbox.texts.read();
         for (const { id } of texts) await store.removeRecord(nameSaidIdRecord(root, id));
-        if (texts.length > 0) await this.removeFolder(store, inbox.folder);
+        if (texts.length === 0) return;
+        // A read of the list ends at the first missing text.
+        for (let number = texts.length; number > 1; number -= 1)
+          await this.removeRecord(store, `${inbox.folder}/texts/${number}`);
+        await this.removeIndexLast(store, inbox.folder, 'texts');
       },
     );
     await this.each(
@@ -228,12 +244,36 @@ export class Removal {
       owners.filter(({ run }) => run !== ''),
       async (owner) => {
         const note = { namespace: this.temporal.options.namespace, cadre: this.client.cadre, id: owner.id };
-        // The note identifies the folder if the removal of its calls is interrupted.
-        if (owner.isExpired) await store.record(teamNote(owner, note), toRecord(note));
-        for (const part of ['/calls', '/links', ''])
-          await this.removeFolder(store, ownerFolder(owner) + part);
+        if (!owner.isExpired) return this.removeFolder(store, ownerFolder(owner));
+        // Without a history, only the note shows that the rest of the folder is ours.
+        await store.record(teamNote(owner, note), toRecord(note));
+        await this.removeIndexLast(store, ownerFolder(owner), 'teams');
       },
     );
+  }
+
+  private async removeAnchors(store: DeletingStore, { id }: Family): Promise<void> {
+    const { folders = [], records = [] } = this.inventory.anchors.get(id) ?? {};
+    await this.removeFolders(store, folders);
+    for (const name of records) await this.removeRecord(store, name);
+  }
+
+  /** Removes a folder, and its subfolder `index` last. A store removes the records of a folder in any order. */
+  private async removeIndexLast(store: DeletingStore, folder: string, index: string): Promise<void> {
+    const parts = new Set<string>();
+    for await (const { name } of store.listRecords(folder))
+      parts.add(/^[a-z0-9][a-z0-9._-]*(?:\/|$)/.exec(name.slice(folder.length + 1))?.[0] ?? '');
+    for (const part of parts) {
+      if (part === '' || part === `${index}/`) continue;
+      if (part.endsWith('/')) await this.removeFolder(store, `${folder}/${part.slice(0, -1)}`);
+      else await this.removeRecord(store, `${folder}/${part}`);
+    }
+    await this.removeFolder(store, folder);
+  }
+
+  private async removeRecord(store: DeletingStore, name: string): Promise<void> {
+    await store.removeRecord(name);
+    this.records += 1;
   }
 
   private removeFolders(store: DeletingStore, folders: readonly string[]): Promise<void> {

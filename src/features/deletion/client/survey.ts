@@ -28,7 +28,7 @@ import { mapConcurrently } from '../../../util/map-concurrently';
 import { readOtherInputs, readRows } from './batch-data';
 import { Catalog, type Run, baseId, describeRun } from './catalog';
 import { Footprint, type RootData } from './footprint';
-import { isHold } from './hold';
+import { type HoldMemo, isHold, readHoldMemo } from './hold';
 import { type Family, readFamily, readParent } from './read-family';
 import { refusal } from './refusal';
 import type { Deletion, KeptData } from './report';
@@ -58,6 +58,12 @@ export interface OwnedData extends RootData {
   readonly isExpired: boolean;
 }
 
+/** Folders and records that lead to the data of other families. They are removed in this order. */
+export interface Anchors {
+  readonly folders: string[];
+  readonly records: string[];
+}
+
 export interface Inventory extends Pick<Deletion, 'id' | 'kind'> {
   /** The family of the target first. Each other family comes after the one that started it. */
   readonly families: Family[];
@@ -67,11 +73,11 @@ export interface Inventory extends Pick<Deletion, 'id' | 'kind'> {
   readonly owners: OwnedData[];
   /** Ids of resumes and forks that did not exist. They must not exist when the deletion begins. */
   readonly absent: string[];
-  /** Folders and records that lead to other data. They are removed last, in this order. */
-  readonly anchors: { readonly folders: string[]; readonly records: string[] };
+  /** The anchors of each family, by its id. */
+  readonly anchors: Map<string, Anchors>;
   readonly turnFolders: string[];
-  /** Records that list a thread for its owner. */
-  readonly listings: string[];
+  /** The record that lists a thread for its owner. */
+  listing?: string | undefined;
   readonly copies: StoredCopies[];
   /** Records to write, with which copies stay for other teams that have the batch. */
   readonly leftCopies: string[];
@@ -141,15 +147,16 @@ class Survey {
   /** Roots of the batch, and whether another team shares each. */
   private readonly batchRoots = new Map<string, boolean>();
   private hasEndedTurns = false;
+  /** Present if an earlier deletion of the target was interrupted. */
+  private interrupted: HoldMemo | undefined;
   private readonly found: Omit<Inventory, 'id' | 'kind'> = {
     families: [],
     accounts: [],
     accountFolders: [],
     owners: [],
     absent: [],
-    anchors: { folders: [], records: [] },
+    anchors: new Map(),
     turnFolders: [],
-    listings: [],
     copies: [],
     leftCopies: [],
     kept: [],
@@ -172,10 +179,17 @@ class Survey {
     const age = Date.now() - (latest?.endedAt ?? 0);
     if (age < LIST_DELAY) await delay(Math.min(LIST_DELAY, LIST_DELAY - age));
     const top = await this.read(this.workflowId);
+    if (top.latest !== undefined && isHold(top.latest, this.client.cadre))
+      this.interrupted = await readHoldMemo(this.client.temporal, top.latest);
     await this.refuseOpenParents(top);
     const parts = threadKey === undefined ? await this.addBatch(top) : await this.addThread(top, threadKey);
     const kind = threadKey !== undefined ? 'thread' : this.batchRoots.size > 0 ? 'batch' : 'task';
     await this.add(top, parts);
+    for (const child of this.interrupted?.resumedChildren ?? []) {
+      // A new task may have taken the id since the child's history was removed.
+      if (!this.visited.has(child) && !(await describeRun(this.client.temporal, child)))
+        await this.add(await this.read(child));
+    }
     const copies = await this.addCopies();
     const hasExpiredData =
       (await this.addOwners()) ||
@@ -183,7 +197,7 @@ class Survey {
       this.batchRoots.size > 0 ||
       copies.some((one) => one.hasStarted);
     const hasHistory = this.found.families.some(({ generations }) => generations.flat().length > 0);
-    if (!hasHistory && !isHold(top.latest, this.client.cadre)) {
+    if (!hasHistory && !this.interrupted) {
       // A task or thread that never started has only the data that a client has given it.
       if (!hasExpiredData && copies.length + this.found.turnFolders.length === 0) return undefined;
       if (hasExpiredData && !this.surveyor.includesExpired)
@@ -312,18 +326,18 @@ class Survey {
       );
       for (const task of rows.tasks) tasks.add(task);
       // The journals of an interrupted deletion may be incomplete.
-      if (rows.halfDone > 0 && !isHold(top.latest, this.client.cadre))
+      if (rows.halfDone > 0 && !this.interrupted)
         throw refusal(
           `${id} has ${countOf(rows.halfDone, 'half-done row')}. Finish the batch, or run \`cadre cancel ${id} --undo\``,
         );
       const stored = this.stored.get(id)?.find(({ run }) => root === `${id}/${run}`);
       const isShared = await this.surveyor.isShared(root, stored, names);
       this.batchRoots.set(root, isShared);
-      if (!isShared) await this.addAnchor(batchFolder(root));
+      if (!isShared) await this.addAnchor(id, batchFolder(root));
       else this.keep('records', 'another team or namespace may have the same batch', [batchFolder(root)]);
     }
     // The index has no gaps if its last record goes first.
-    this.found.anchors.records.push(...names.toReversed());
+    this.anchorsOf(id).records.push(...names.toReversed());
     tasks.delete(id);
     return [...tasks];
   }
@@ -340,11 +354,12 @@ class Survey {
     }
     const turns = new Set([...entries.map(({ turn }) => turn), ...top.children]);
     for await (const turn of transcript.listTurns()) turns.add(turn);
-    if (turns.size > 0 || top.latest !== undefined) await this.addAnchor(transcriptFolder(key));
+    if (turns.size > 0 || top.latest !== undefined) await this.addAnchor(top.id, transcriptFolder(key));
     for (const turn of turns) this.found.turnFolders.push(turnFolder(turn));
     const owner = await transcript.owner.read();
     const team = { namespace: this.client.temporal.options.namespace, cadre: this.client.cadre };
-    if (owner !== undefined) this.found.listings.push(ownedThreadRecord(team, owner, key));
+    this.found.listing =
+      owner === undefined ? this.interrupted?.listing : ownedThreadRecord(team, owner, key);
     return [...turns];
   }
 
@@ -363,8 +378,14 @@ class Survey {
     return copies;
   }
 
-  private async addAnchor(folder: string): Promise<void> {
-    this.found.anchors.folders.push(folder);
+  private anchorsOf(family: string): Anchors {
+    const anchors = this.found.anchors.get(family) ?? { folders: [], records: [] };
+    this.found.anchors.set(family, anchors);
+    return anchors;
+  }
+
+  private async addAnchor(family: string, folder: string): Promise<void> {
+    this.anchorsOf(family).folders.push(folder);
     for await (const { writtenAt } of this.client.artifacts.listRecords?.(folder) ?? [])
       this.noteActivity(writtenAt);
   }
@@ -399,7 +420,9 @@ class Survey {
     for (const [root, data] of this.footprint.owners) {
       if (!ids.has(data.id.replace(/(\.resume)+$/, ''))) continue;
       if (this.batchRoots.get(root) === true) {
-        this.found.anchors.records.push(teamNote(data, { namespace: temporal.options.namespace, cadre }));
+        this.anchorsOf(data.id).records.push(
+          teamNote(data, { namespace: temporal.options.namespace, cadre }),
+        );
         continue;
       }
       const links = this.stored.get(data.id)?.find(({ run }) => run === data.run)?.links ?? [];
@@ -426,7 +449,7 @@ class Survey {
       const runIds = (await findRuns(temporal, id).catch(unlessNotFound)) ?? [];
       // An interrupted deletion may have left only later records, which a read does not find.
       this.found.accountFolders.push(closed.folderOf(account));
-      if (runIds.length === 0) return;
+      if (runIds.length === 0 && !this.interrupted) return;
       // The history of a reopened account does not name its earlier runs.
       const listed = (await this.surveyor.catalog.relatives(id)).map(({ runId }) => runId);
       for (const runId of new Set([...listed, ...runIds])) this.found.accounts.push({ id, runId });

@@ -10,6 +10,8 @@ export function judgeList(artifacts: ArtifactStore, root: string): RecordList<st
 }
 
 export async function judgeBatches(client: BatchClient, id: string): Promise<readonly string[]> {
-  const batch = await new BatchIndex(client).byId(id);
+  const index = new BatchIndex(client);
+  // The server does not describe a batch whose id an interrupted deletion holds.
+  const batch = (await index.byId(id)) ?? (await index.recordsOf(id)).at(-1);
   return batch === undefined ? [] : judgeList(client.artifacts, batchRoot(id, batch.input)).read();
 }

@@ -2,6 +2,7 @@
 import { CadreError } from '../../../core/failures';
 import type { ThreadMessage } from '../../../core/thread/message';
 import { userMessage } from '../../../core/thread/user-message';
+import type { ListedRecord } from '../../../storage/artifact-store';
 import { fromRecord } from '../../../storage/record-list';
 import { threadsFolderOf } from '../../../storage/thread/owner-index';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
@@ -13,13 +14,14 @@ import { ThreadQueue } from './thread-queue';
 /** A thread in the list of its owner. */
 export interface ListedThread {
   readonly id: string;
-  /** The user's first message. */
+  /** The user's first message. It is empty if an unfinished deletion has removed it. */
   readonly first: ThreadMessage;
   /** Time of the last message or answer, in ms since 1970. */
   readonly activeAt: number;
 }
 
 const READS_AT_ONCE = 16;
+const REMOVED_MESSAGE = userMessage('', { id: '', text: '' });
 
 export async function listThreads(
   client: ThreadClient,
@@ -33,26 +35,26 @@ export async function listThreads(
       'ConfigInvalid',
       'Expected the artifact store to have `listRecords`, which lists the threads of an owner',
     );
-  const names: string[] = [];
-  for await (const { name } of artifacts.listRecords(
+  const listings: ListedRecord[] = [];
+  for await (const listing of artifacts.listRecords(
     threadsFolderOf({ namespace: temporal.options.namespace, cadre }, owner),
   ))
-    if (/\/[0-9a-f]{32}$/.test(name)) names.push(name);
-  const threads = await mapConcurrently(names, READS_AT_ONCE, (name) => readThread(client, name));
+    if (/\/[0-9a-f]{32}$/.test(listing.name)) listings.push(listing);
+  const threads = await mapConcurrently(listings, READS_AT_ONCE, (listing) => readThread(client, listing));
   return threads.filter((one) => one !== undefined).sort((a, b) => b.activeAt - a.activeAt);
 }
 
-/** Returns undefined for a thread that has accepted no message, or that is being deleted. */
+/** Returns undefined for a thread that has accepted no message. A half-deleted one is listed, so that it can be deleted again. */
 async function readThread(
   { temporal, cadre, artifacts }: ThreadClient,
-  name: string,
+  { name, writtenAt }: ListedRecord,
 ): Promise<ListedThread | undefined> {
   const key = name.slice(name.lastIndexOf('/') + 1);
   const [record, queued] = await Promise.all([
     artifacts.recall(name),
     new ThreadQueue(temporal, cadre, key).read(),
   ]);
-  if (record === undefined || queued.isHeld) return undefined;
+  if (record === undefined) return undefined;
   const transcript = new Transcript(artifacts, key);
   const { ended, first = 1 } = await transcript.state(queued.ended);
   const turn = queued.turns.at(-1);
@@ -65,11 +67,10 @@ async function readThread(
   const opening =
     oldest || running === undefined ? undefined : await new TurnRecords(artifacts, running).message.read();
   const message = oldest?.messages[0] ?? (opening && userMessage(running ?? '', opening));
-  return (
-    message && {
-      id: fromRecord<string>(record),
-      first: message,
-      activeAt: Math.max(newest?.at ?? 0, sent?.at ?? 0),
-    }
-  );
+  if (message === undefined && !queued.isHeld) return undefined;
+  return {
+    id: fromRecord<string>(record),
+    first: message ?? REMOVED_MESSAGE,
+    activeAt: Math.max(newest?.at ?? 0, sent?.at ?? 0) || Math.floor(writtenAt),
+  };
 }

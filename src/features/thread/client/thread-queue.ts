@@ -15,6 +15,8 @@ import { refusedUpdate } from '../../../client/task/refused-update';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { callerSpan } from '../../../client/caller-span';
 import { pause, pollFor } from '../../../util/waiting';
+import type { ArtifactStore } from '../../../storage/artifact-store';
+import { endFinishedHold } from '../../deletion/client/hold';
 
 const TRIES_MAXIMUM = 5;
 /** Time in ms until a message is sent again, after workflow tasks of the thread have timed out. */
@@ -35,17 +37,22 @@ export class ThreadQueue {
   /** Returns the queued turns, including withdrawn and repeated ones. `isHeld`: by a deletion. Needs no worker. */
   async read(): Promise<ThreadMemo & { readonly isHeld: boolean }> {
     const found = await this.client.workflow.getHandle(this.workflowId).describe().catch(unlessNotFound);
-    const { ended = 0, turns = [] } = (found?.memo?.[THREAD_MEMO] ?? {}) as Partial<ThreadMemo>;
+    const { ended = 0, turns = [], denied } = (found?.memo?.[THREAD_MEMO] ?? {}) as Partial<ThreadMemo>;
     // The run may continue as new while the server describes it.
     const isOpen = found?.status.name === 'RUNNING' || found?.status.name === 'CONTINUED_AS_NEW';
-    return { ended, turns: isOpen ? turns : [], isHeld: isOpen && found.type !== THREAD_WORKFLOW };
+    if (!isOpen) return { ended, turns: [], isHeld: false };
+    return { ended, turns, ...omitUndefined({ denied }), isHeld: found.type !== THREAD_WORKFLOW };
   }
 
   /** Like {@link read}, but first waits up to 30 s for a deletion, which would remove the files of a new message. */
-  readAfterDeletion(): Promise<ThreadMemo> {
+  readAfterDeletion(artifacts: ArtifactStore): Promise<ThreadMemo> {
     const options = { interval: DELETION_CHECK_INTERVAL, timeLimit: WORKER_TIME_LIMIT };
     return pollFor(
-      () => this.read(),
+      async () => {
+        const queued = await this.read();
+        if (queued.isHeld) await endFinishedHold(this.client, this.cadre, artifacts, this.workflowId);
+        return queued;
+      },
       ({ isHeld }) => !isHeld,
       options,
     );

@@ -137,7 +137,7 @@ export class Thread<Answer = string> {
     const { replaces } = sent;
     const { despite, keptFiles = [] } = given;
     for (;;) {
-      const queued = await this.queue.readAfterDeletion();
+      const queued = await this.queue.readAfterDeletion(this.client.artifacts);
       const thread = { artifacts: this.client.artifacts, key: this.key, queued };
       const { turn, message } =
         replaces === undefined

@@ -1,10 +1,12 @@
 // Deletions on a real server, with the stores in a folder.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { join } from 'node:path';
 import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { BatchIndex } from '../../../../src/features/batch/client/batch-index';
 import { FileArtifactStore } from '../../../../src/storage/artifact-store';
 import { FileLedger } from '../../../../src/storage/file-ledger';
-import { Cli, until } from '../../../support/cli';
+import { Cli, ROOT, until } from '../../../support/cli';
 import { longTest } from '../../../support/long';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 import { deletionScenarios, refused } from './scenarios';
@@ -67,6 +69,33 @@ test.each(['30', 'soon', '-1d'])('prune rejects the age %s', async (olderThan) =
     type: 'InputInvalid',
   });
 });
+
+longTest(
+  "a thread whose deletion was killed is in its owner's list, and the next deletion finishes",
+  async () => {
+    const turn = await stage.client.thread('killed', { agent: 'caller', owner: 'ada' }).send('secret');
+    await turn.result();
+    await stage.settled(turn.id);
+    const program = `
+    const { CadreClient, FileArtifactStore } = require(${JSON.stringify(join(ROOT, 'dist', 'client'))});
+    CadreClient.connect({ address: '${stage.server.address}' }).then((client) => {
+      const store = FileArtifactStore.prototype;
+      const { removeRecords } = store;
+      store.removeRecords = function (name) {
+        return name.startsWith('threads/') ? process.kill(process.pid, 'SIGKILL') : removeRecords.call(this, name);
+      };
+      return client.delete('killed');
+    });`;
+    const env = { CADRE_DATA: join(folder.path, 'data'), HOME: folder.path };
+    const deleting = spawn(process.execPath, ['--eval', program], { env, stdio: 'inherit' });
+    expect(await once(deleting, 'exit')).toEqual([null, 'SIGKILL']);
+
+    const cli = Cli.at(stage.server, folder);
+    expect((await cli.run(['list', '--owner', 'ada'])).stdout).toMatch(/^ *killed /m);
+    expect(await cli.json(['delete', 'killed'])).toMatchObject({ kind: 'thread' });
+    expect([await stage.records(), await stage.client.threads({ owner: 'ada' })]).toEqual([[], []]);
+  },
+);
 
 longTest('a terminated saga is kept until it has been resumed, and then goes with its resume', async () => {
   const steps = [

@@ -61,13 +61,27 @@ export async function startStage(
       const steps = [{ id: 'one', agent: 'caller', input }] as never;
       await client.startSaga({ name: 'child', steps }, { id: `child-of-${task}`, ...(parent && { parent }) });
     }),
+    agent('mapper', async (text, { parent, task }) => {
+      await client.start('fan', { text }, { id: `child-of-${task}`, ...(parent && { parent }) });
+    }),
   ];
+  const look = defineTask({
+    name: 'look',
+    description: 'a task',
+    input: z.object({ text: z.string() }),
+    plan: ({ text }) => step(caller as AgentDefinition<unknown, unknown>, text),
+  });
   const tasks = [
+    look,
     defineTask({
-      name: 'look',
-      description: 'a task',
+      name: 'fan',
+      description: 'a task with a map, which can be undone',
       input: z.object({ text: z.string() }),
-      plan: ({ text }) => step(caller as AgentDefinition<unknown, unknown>, text),
+      run: async ({ text }, { call, map }) => {
+        await call(booker as AgentDefinition<unknown, unknown>, text);
+        await map(look, [{ text }]);
+        return 'done';
+      },
     }),
     defineTask({
       name: 'book',
