@@ -3,8 +3,10 @@ import { join } from 'node:path';
 import { BUCKET, CREDENTIALS } from '../../examples/fleet/s3-server';
 import { LambdaEmulator } from '../../src/testing';
 import { startDevServer } from '../support/dev-server';
+import { isAllowedForFunction } from '../support/function-role';
 import { InstalledProject } from '../support/installed-project';
 import { RealS3 } from '../support/real-s3';
+import { startPolicyProxy } from '../support/s3-policy';
 import { TemporaryFolder } from '../support/temporary-folder';
 import { installTeam } from './install-team';
 
@@ -28,6 +30,8 @@ export interface DeployedTeam {
   readonly zippedBytes: number;
   /** Output of `cadre deploy lambda`. */
   readonly deployment: string;
+  /** The function's requests that its role has forbidden. */
+  readonly denied: readonly string[];
 }
 
 const FUNCTION = 'press:1';
@@ -66,7 +70,14 @@ export async function deployTeam(options: DeployOptions): Promise<DeployedTeam> 
     AWS_EC2_METADATA_DISABLED: 'true',
   };
   const handler = join(machine.path, 'lambda', 'index.js');
-  await emulator.deploy(FUNCTION, { handler, timeout: 600, environment });
+  const proxy = await startPolicyProxy(s3.port, isAllowedForFunction);
+  defer(() => proxy.close());
+  const CADRE_ARTIFACTS = `s3://${BUCKET}/cadre?endpoint=http://127.0.0.1:${proxy.port}`;
+  await emulator.deploy(FUNCTION, {
+    handler,
+    timeout: 600,
+    environment: { ...environment, CADRE_ARTIFACTS },
+  });
 
   // Move the project, so that the function cannot use an absolute path from its build.
   const project = new InstalledProject({}, { ...environment, AWS_ENDPOINT_URL_LAMBDA: emulator.url });
@@ -77,7 +88,7 @@ export async function deployTeam(options: DeployOptions): Promise<DeployedTeam> 
   const deployment = await project
     .cadre('deploy', 'lambda', '--arn', emulator.arn(FUNCTION))
     .catch(withLog(emulator));
-  return { project, emulator, zippedBytes: statSync(zip).size, deployment };
+  return { project, emulator, zippedBytes: statSync(zip).size, deployment, denied: proxy.denied };
 }
 
 /** Returns an error handler that adds the end of the function's log to the error. */

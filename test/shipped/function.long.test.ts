@@ -202,6 +202,10 @@ describe.each(SDKS)('the built function with Temporal SDK %s', (sdk) => {
     });
   }
 
+  test('needs no permission that its generated role lacks', () => {
+    expect(team.denied).toEqual([]);
+  });
+
   test('ends every invocation without an error', async () => {
     await team.emulator.settled();
     expect(team.emulator.invocations.filter(({ outcome }) => outcome !== 'succeeded')).toEqual([]);

@@ -5,6 +5,7 @@
 import { createHash, createHmac } from 'node:crypto';
 import { type IncomingMessage, type Server, type ServerResponse, createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { type S3Policy, accessOf } from './s3-policy';
 
 /** Error that the server causes for one request. */
 export type Mishap =
@@ -51,6 +52,8 @@ export class S3Server {
   sessionToken: string | undefined;
   /** False: ignores `If-None-Match` and `If-Match` on PUT, like some servers. */
   conditions = true;
+  /** Forbidden requests are answered with 403 AccessDenied. */
+  isAllowed: S3Policy = () => true;
 
   private constructor(private readonly server: Server) {
     server.on('request', (request, response) => void this.receive(request, response));
@@ -103,7 +106,8 @@ export class S3Server {
       return { ...failure(mishap.status, mishap.code), headers: { ...mishap.headers } };
     if (mishap?.kind === 'redirect') return { status: 307, headers: { location: mishap.location } };
     if (mishap?.kind === 'cut' && !mishap.done) return undefined;
-    const wrong = this.wrongIn(request, body);
+    const wrong =
+      this.wrongIn(request, body) ?? (this.isAllowed(...accessOf(request)) ? undefined : 'AccessDenied');
     const answer = wrong === undefined ? this.perform(request, body) : failure(403, wrong);
     return mishap === undefined ? answer : undefined;
   }

@@ -4,7 +4,13 @@ import { type StackFlags, stackSettings } from '../../../../src/features/lambda/
 import { stackTemplate } from '../../../../src/features/lambda/cli/stack/stack-template';
 import { checkVariablesSize } from '../../../../src/features/lambda/cli/stack/variables-size';
 import { writeStack } from '../../../../src/features/lambda/cli/stack/write-stack';
+import type { ArtifactStore } from '../../../../src/storage/artifact-store';
+import { Copies } from '../../../../src/storage/copies/copies';
+import { UserStore } from '../../../../src/storage/knowledge/user-store';
+import { openArtifacts } from '../../../../src/storage/open-artifacts';
 import { Cli } from '../../../support/cli';
+import { isAllowedForFunction } from '../../../support/function-role';
+import { S3Server } from '../../../support/s3-server';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 
 const folder = TemporaryFolder.ofEachTest();
@@ -69,9 +75,43 @@ test('the commands run in a shell, and pass on the secrets, the template and the
   expect(read('deployed')).toBe(readFileSync(template, 'utf8'));
 });
 
-test('only the deletion policy may delete objects', () => {
+test('only the deletion policy may delete recorded calls, threads and the ledger', () => {
   expect(resource('DeletionPermissions')).toContain('s3:DeleteObject');
-  expect(resource('ExecutionRole')).not.toContain('s3:DeleteObject');
+  for (const folder of ['tasks', 'threads', 'effects', 'owners/0a'])
+    expect(isAllowedForFunction('s3:DeleteObject', `cadre/${folder}/one`)).toBe(false);
+});
+
+describe("with the function's role, a worker", () => {
+  let server: S3Server;
+  let own: ArtifactStore;
+  beforeEach(async () => {
+    server = await S3Server.start();
+    server.isAllowed = isAllowedForFunction;
+    own = openArtifacts(server.environment());
+  });
+  afterEach(() => server.close());
+  const keys = (): string => [...server.objects.keys()].join('\n');
+
+  test("replaces a user's old knowledge", async () => {
+    const user = new UserStore(own, 'ada');
+    const operations = [{ type: 'pnCounter', name: 'saves', by: 1 } as const];
+    for (let save = 1; save <= 9; save += 1)
+      await user.write({ id: `${save}`, select: () => [{ operations, at: 0, saw: 0, lastWrite: Infinity }] });
+    expect((await user.read()).replica.value('pnCounter', 'saves')).toBe(9);
+    expect(keys()).not.toContain('/data/0/');
+  });
+
+  test('takes over an upload, and repairs a damaged copy', async () => {
+    const content = Buffer.from('a file');
+    const reference = await new Copies(own, 'given').put(content);
+    const copies = new Copies(own, 'made', { namespace: 'default', id: 'task' });
+    await copies.adopt(reference);
+    expect(keys()).not.toContain('upload-');
+    const copy = /.*copies.*/.exec(keys())?.[0] ?? '';
+    server.objects.set(copy, Buffer.from('damaged'));
+    await copies.put(content);
+    expect(server.objects.get(copy)).toEqual(content);
+  });
 });
 
 describe("Lambda's limit for variables", () => {

@@ -12,6 +12,7 @@ import { LambdaEmulator } from '../../../../src/testing';
 import type { FunctionFolder } from '../../../../src/features/lambda/worker/build-function';
 import { CLI, ROOT } from '../../../support/cli';
 import { startDevServer } from '../../../support/dev-server';
+import { isAllowedForFunction } from '../../../support/function-role';
 import { S3Server } from '../../../support/s3-server';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 
@@ -27,12 +28,20 @@ export const greeter = defineAgent({
   policy: { breaker: { key: 'greetings' } },
   act: async ({ name }): Promise<string> => \`Hello, \${name}\`,
 });
+
+export const noter = defineAgent({
+  name: 'noter',
+  description: 'saves a fact about the user',
+  input: z.string(),
+  output: z.null(),
+  act: (fact, { knowledge }) => (knowledge.per('user.id').set('facts').add(fact), null),
+});
 `;
 const CONFIG = `
 import { defineConfig } from 'cadre';
 
-const { greeter } = await import('./agents');
-export default defineConfig({ cadre: 'shop', agents: [greeter], workflows: './workflows' });
+const { greeter, noter } = await import('./agents');
+export default defineConfig({ cadre: 'shop', agents: [greeter, noter], workflows: './workflows' });
 `;
 const WORKFLOWS = `export async function double(value: number): Promise<number> { return 2 * value; }`;
 const LAMBDA = `
@@ -67,6 +76,7 @@ test('a built function runs tasks, custom workflows and agents that need threads
   project.remove();
 
   const s3 = await S3Server.start();
+  s3.isAllowed = isAllowedForFunction;
   const emulator = await LambdaEmulator.start({ functions: {} });
   const server = await startDevServer({ controller: { awsEndpoint: emulator.url } });
   // The keys are in a profile, so that the function needs AWS's credential chain.
@@ -83,6 +93,15 @@ test('a built function runs tasks, custom workflows and agents that need threads
       plan: { steps: [{ id: 'greet', agent: 'greeter', instruction: 'greet', input: { name: 'Ada' } }] },
     });
     expect(await greeting.result()).toEqual({ greet: 'Hello, Ada' });
+    const user = client.knowledge.per('user.id', 'ada');
+    for (const fact of '1234567') await user.change((knowledge) => knowledge.set('facts').add(fact));
+    const steps = [{ id: 'note', agent: 'noter', instruction: 'note', input: '8' }];
+    await (
+      await client.start({ goal: 'to save', plan: { steps }, context: { user: { id: 'ada' } } })
+    ).result();
+    // The eighth save removes the records of the first seven.
+    expect(s3.received.filter(({ method }) => method === 'DELETE')).not.toEqual([]);
+    expect((await user.read()).crdts).toMatchObject([{ value: '12345678'.split('') }]);
     const options = { taskQueue: 'shop', workflowId: 'double', args: [21] };
     expect(await temporal.workflow.execute('double', options)).toBe(42);
     const docs = join(elsewhere.path, 'handbook');
@@ -90,6 +109,7 @@ test('a built function runs tasks, custom workflows and agents that need threads
     const research = await client.start({ goal: 'Who may approve a failover?', docs });
     expect(JSON.stringify(await research.result())).toContain('failover');
     await emulator.settled();
+    expect(s3.received.filter(({ status }) => status === 403)).toEqual([]);
     expect(emulator.invocations.filter(({ outcome }) => outcome !== 'succeeded')).toEqual([]);
   } finally {
     await client.close();

@@ -72,14 +72,18 @@ const LOG_GROUP = {
   Properties: { LogGroupName: sub('/aws/lambda/${AWS::StackName}'), RetentionInDays: 30 },
 };
 
+/** Workers remove a user's replaced knowledge, damaged copies, and uploads that a task has taken over. */
+const REMOVED_BY_WORKERS = ['knowledge/', 'copies/', 'owners/upload-'];
+
 const EXECUTION_ROLE = role({ Principal: { Service: 'lambda.amazonaws.com' } }, [
   allow(['logs:CreateLogStream', 'logs:PutLogEvents'], '${LogGroup.Arn}'),
   allow(['s3:GetObject', 's3:PutObject'], '${Bucket.Arn}/cadre/*'),
+  allow(['s3:DeleteObject'], ...REMOVED_BY_WORKERS.map((path) => `\${Bucket.Arn}/cadre/${path}*`)),
   // Without this permission, S3 reports a missing object as forbidden.
   allow(['s3:ListBucket'], '${Bucket.Arn}'),
 ]);
 
-/** Not attached to the function, which never deletes. */
+/** Not attached to the function, which must not delete recorded calls or the ledger. */
 const DELETION_POLICY = {
   Type: 'AWS::IAM::ManagedPolicy',
   Properties: {
