@@ -22,7 +22,7 @@ import {
 } from './failures';
 import { isRecord, jsonBytes, valueAt } from './json';
 import { truncate } from './one-line';
-import { DAMAGED } from './store-outage';
+import { DAMAGED, STORES } from './store-outage';
 import { type ModelUsage, usageField } from './usage';
 import { unreadHandedBack } from './handed-back';
 
@@ -41,9 +41,7 @@ export function failureInfo(error: unknown): FailureInfo {
       ...(nonRetryable ? { final: true } : {}),
       ...(began ? { began } : {}),
       ...shortField(type, cause.details?.[0]),
-      ...(DAMAGED.includes(type) && valueAt(cause.details?.[0], ['needsPerson']) === true
-        ? { needsPerson: true }
-        : {}),
+      ...needsPersonField(type, cause.details?.[0]),
       ...usageField(cause.details?.at(-1)),
       ...repeatedField(cause.details?.at(-1)),
       ...readErrorFields(cause.details?.at(-1)),
@@ -63,6 +61,15 @@ export function failureInfo(error: unknown): FailureInfo {
   }
   if (cause instanceof Error) return { type: cause.name, message: messageOf(cause) };
   return { type: 'Error', message: textOf(cause) };
+}
+
+/** Returns the field `needsPerson` for damaged data and for a permission that a store has refused. */
+function needsPersonField(
+  type: string | null | undefined,
+  details: unknown,
+): Pick<FailureInfo, 'needsPerson'> {
+  const isOfStore = DAMAGED.includes(type) || Object.hasOwn(STORES, String(type));
+  return isOfStore && valueAt(details, ['needsPerson']) === true ? { needsPerson: true } : {};
 }
 
 /** Returns the field `short` of a BudgetReached failure, or an empty object for other failures. */

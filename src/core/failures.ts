@@ -357,7 +357,7 @@ export interface FailureInfo extends ErrorFields {
   readonly final?: true;
   /** Present if an earlier attempt had started. The step may then have had an effect. */
   readonly began?: true;
-  /** Present if stored data is missing or damaged, so that the step is parked. */
+  /** Present if stored data is missing or damaged, or a store has refused a permission. The step is then parked. */
   readonly needsPerson?: true;
   /** Details of the limit that was reached. Present for BudgetReached. */
   readonly short?: Shortfall;

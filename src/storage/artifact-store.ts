@@ -6,6 +6,7 @@ import { buffer } from 'node:stream/consumers';
 import { CadreError, inputInvalid } from '../core/failures';
 import type { ArtifactReference } from '../core/stored';
 import { artifactPath, recordName, recordPath, referenceOf } from './artifact-path';
+import { folderError } from './folder-error';
 import { syncFolder } from './sync-folder';
 import { findCopy } from './copies/find-copy';
 import { looksEncrypted } from './encryption/keyring';
@@ -199,7 +200,7 @@ export class FileArtifactStore implements ArtifactStore {
   }
 
   private unavailable(cause: unknown): CadreError {
-    return new CadreError('ArtifactsUnavailable', `The folder ${this.folder} cannot be used`, { cause });
+    return folderError(this.folder, cause);
   }
 
   private pathOf(artifact: string): string {

@@ -15,7 +15,8 @@ const PARALLEL_REMOVALS = 32;
 /**
  * An {@link ArtifactStore} in an S3 bucket, or on a compatible server that supports `If-None-Match` for PUT.
  * Needs the permissions `s3:GetObject`, `s3:PutObject` and `s3:ListBucket`. Without the last one, S3 reports
- * a missing object as forbidden. Deletions also need `s3:DeleteObject`.
+ * a missing object as forbidden. Deletions also need `s3:DeleteObject`, and workers need it for `knowledge/`,
+ * `copies/` and the uploads in `owners/`.
  *
  * Operations reject with CadreError `ArtifactsUnavailable` if the server cannot be reached or denies access.
  */

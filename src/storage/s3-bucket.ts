@@ -11,6 +11,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { AwsClient } from 'aws4fetch';
 import { CadreError, type FailureType, inputInvalid } from '../core/failures';
+import { accessDenied } from '../core/store-outage';
 import type { ListedRecord } from './artifact-store';
 import { type AwsCredentials, awsSigner, lacksCredentials } from './aws-credentials';
 import { parseListing } from './s3-listing';
@@ -70,6 +71,14 @@ export interface S3Object {
 export type S3Condition = { readonly 'if-none-match': '*' } | { readonly 'if-match': string };
 
 const VERBS = { GET: 'read', PUT: 'write', DELETE: 'delete' } as const;
+/** The permissions of each request for an object. Without s3:ListBucket, S3 reports a missing object as forbidden. */
+const PERMISSIONS = {
+  GET: 's3:ListBucket for the bucket, and s3:GetObject',
+  PUT: 's3:PutObject',
+  DELETE: 's3:DeleteObject',
+} as const;
+/** S3's answer if a policy forbids a request. Other answers with this status concern the credentials of one process. */
+const DENIED = '403 AccessDenied';
 
 interface S3Request {
   readonly method: keyof typeof VERBS;
@@ -193,13 +202,20 @@ export class S3Bucket {
       });
       if (tried.kind === 'answer') return tried;
       const pause = Math.random() * longest;
-      if (!tried.passing || performance.now() + pause > deadline) {
-        const isDenied = request.method === 'DELETE' && tried.reason.startsWith('403');
-        const hint = isDenied ? '. Deleting needs the permission s3:DeleteObject' : '';
-        throw this.unavailable(VERBS[request.method], request.path, tried.reason + hint, tried.cause);
-      }
+      if (tried.reason === DENIED) throw this.denied(request);
+      if (!tried.passing || performance.now() + pause > deadline)
+        throw this.unavailable(VERBS[request.method], request.path, tried.reason, tried.cause);
       await delay(pause);
     }
+  }
+
+  private denied({ method, path, url }: S3Request): CadreError {
+    const isListing = url !== undefined;
+    const needed = isListing
+      ? 's3:ListBucket for the bucket'
+      : `${PERMISSIONS[method]} for ${this.keyPrefix}${path.replace(/\/.*/, '/*')}`;
+    const { message } = this.unavailable(isListing ? 'list' : VERBS[method], path, DENIED);
+    return accessDenied(this.failure, `${message}. Grant ${needed}, then try again`);
   }
 
   private async attempt({ method, path, url, headers, content, expects = 0 }: S3Request): Promise<Tried> {

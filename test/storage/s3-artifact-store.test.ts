@@ -2,6 +2,8 @@
 // CADRE_TEST_S3 has the form of CADRE_ARTIFACTS and AWS_* have the credentials.
 import { randomUUID } from 'node:crypto';
 import { inspect } from 'node:util';
+import { toApplicationFailure } from '../../src/core/failure-info';
+import { outageOf } from '../../src/core/store-outage';
 import type { ArtifactStore } from '../../src/storage/artifact-store';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { openArtifacts } from '../../src/storage/open-artifacts';
@@ -184,6 +186,25 @@ describe('a server in trouble', () => {
       message: expect.stringContaining(`${status} ${code}`) as string,
     });
     expect(statuses()).toEqual([status]);
+  });
+
+  test.each<[string, string, (store: S3ArtifactStore) => Promise<unknown>]>([
+    ['s3:PutObject', 'write a/b/c', (store) => store.record('a/b/c', Buffer.from('x'))],
+    ['s3:GetObject', 'read a/b/c', (store) => store.recall('a/b/c')],
+    ['s3:DeleteObject', 'delete a/b/c', (store) => store.removeRecord('a/b/c')],
+    ['s3:ListBucket', 'list a/b/', (store) => store.removeRecords('a/b')],
+  ])('that refuses %s has no outage, and the error names the permission', async (refused, what, request) => {
+    server.isAllowed = (action) => action !== refused;
+    const error = await request(open()).catch((thrown: unknown) => thrown);
+    expect((error as Error).message).toMatch(
+      new RegExp(`^Cannot ${what} in s3://artifacts/cadre .*Grant .*${refused} for`),
+    );
+    expect([outageOf(error), outageOf(toApplicationFailure(error))]).toEqual([undefined, undefined]);
+  });
+
+  test('that rejects the credentials of this process has an outage', async () => {
+    server.mishaps.push({ kind: 'refuse', status: 403, code: 'InvalidAccessKeyId' });
+    expect(await open().recall('a/b').catch(outageOf)).toMatchObject({ store: 'artifact store' });
   });
 
   test('that cannot be reached is named', async () => {

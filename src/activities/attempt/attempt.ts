@@ -14,7 +14,7 @@ import { type Envelope, idempotencyKey } from '../../core/envelope';
 import { toApplicationFailure } from '../../core/failure-info';
 import { CadreError, EARLIER_ATTEMPT, isCadreError } from '../../core/failures';
 import { isRecord } from '../../core/json';
-import { outageOf } from '../../core/store-outage';
+import { outageOf, toDeniedFailure } from '../../core/store-outage';
 import { FAILURES_BEFORE_START } from '../../core/task/compensation-stack';
 import { inputSteps } from '../../core/task/step-inputs';
 import type { ActRequest, StepInputs } from '../../core/task/activity-payloads';
@@ -69,6 +69,7 @@ export interface AttemptStart extends TaskGoal {
   readonly handedBack?: HandedBack | undefined;
   readonly attemptsAllowed?: ActRequest['attemptsAllowed'];
   readonly perCall?: ActRequest['perCall'];
+  readonly ballot?: ActRequest['ballot'];
   readonly resolutions?: number;
   /** Signal that also aborts the agent, in addition to the activity's own signal. */
   readonly signal?: AbortSignal;
@@ -292,8 +293,12 @@ export class Attempt {
   }
 
   /** Returns the failure with which the work waits, if `error` is not the agent's fault. */
-  private deferIfNotAtFault(error: unknown): CadreError | undefined {
-    const { storeRetries } = this.start;
+  private deferIfNotAtFault(error: unknown): Error | undefined {
+    const { storeRetries, ballot } = this.start;
+    const denied = storeRetries && toDeniedFailure(error);
+    // A voter and the leader's agents have no step to park, so they wait as in an outage.
+    if (denied && ballot === undefined && ['act', 'undo'].includes(this.envelope.kind)) return denied;
+    if (denied) this.scope.log.warn('A store has refused a permission, so the work waits', { error });
     const kept = this.kept();
     if (this.envelope.kind !== 'undo')
       return deferForKey(error, kept) ?? (storeRetries && deferForStore(error, kept));

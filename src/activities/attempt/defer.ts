@@ -4,7 +4,7 @@ import { failureInfo } from '../../core/failure-info';
 import { CadreError, type FailureType } from '../../core/failures';
 import type { HandedBack } from '../../core/handed-back';
 import { keyFailureOf } from '../../core/key-failure';
-import { DAMAGED, outageOf } from '../../core/store-outage';
+import { DAMAGED, outageOf, storeFailureOf } from '../../core/store-outage';
 import { telemetry } from '../telemetry/telemetry';
 
 /** Time in ms until the next try, which may reach another worker. */
@@ -23,7 +23,7 @@ export function deferForKey(error: unknown, kept: HandedBack): CadreError | unde
  * Undefined if `error` has another cause.
  */
 export function deferForStore(error: unknown, kept: HandedBack): CadreError | undefined {
-  const outage = outageOf(error);
+  const outage = storeFailureOf(error);
   if (outage !== undefined) {
     telemetry.metrics?.storeFailed(outage.store);
     return waitFor(outage.store, outage.cause, kept);

@@ -65,7 +65,7 @@ export interface AgentDependencies extends AgentStores {
 export interface AttemptWork<Output, Result> {
   readonly agent: AnyAgent;
   readonly envelope: Envelope;
-  readonly start: Omit<AttemptStart, 'artifacts'> & Pick<ActRequest, 'undoable' | 'ballot'>;
+  readonly start: Omit<AttemptStart, 'artifacts'> & Pick<ActRequest, 'undoable'>;
   /** Loads the input, and runs the agent's `act` or `compensate`. */
   act(attempt: Attempt): Promise<Output>;
   /** Stores the output, and returns the result of the activity. */

@@ -1,5 +1,5 @@
 import { isShortRefusal, isRefusal, readRefusal } from '../../core/breaker/refusal';
-import { outageOf } from '../../core/store-outage';
+import { storeFailureOf } from '../../core/store-outage';
 import { StoreRetries } from '../attempt/store-retries';
 import { keyFailureOf } from '../../core/key-failure';
 import { FELL_BACK } from '../../core/decision';
@@ -243,7 +243,7 @@ function makeLeaderAgents(
 
 /** True if the fallback takes over after this error. The same rules apply to agents of steps. */
 function usesFallback(error: unknown, last: boolean): boolean {
-  if (keyFailureOf(error) !== undefined || outageOf(error) !== undefined) return false;
+  if (keyFailureOf(error) !== undefined || storeFailureOf(error) !== undefined) return false;
   const failure = failureInfo(error);
   if (isRefusal(failure))
     return !isShortRefusal(readRefusal(isCadreError(error) ? error.details : undefined).why);

@@ -4,7 +4,7 @@ import { errorFields } from '../../core/error-fields';
 import { failureInfo, toApplicationFailure } from '../../core/failure-info';
 import { CadreError, type FailureInfo, isCadreError } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';
-import { DAMAGED } from '../../core/store-outage';
+import { DAMAGED, toDeniedFailure } from '../../core/store-outage';
 import { INLINE_MAXIMUM_BYTES } from '../../core/stored';
 import { store } from '../../storage/stored-values';
 import { type CallDependencies, prepareCalls } from '../delegation/prepare-calls';
@@ -46,6 +46,8 @@ export function passActivity({
       const { receipts } = deliveries;
       return { ...outcome, ...omitUndefined({ token }), ...(receipts.length === 0 ? {} : { receipts }) };
     } catch (error) {
+      const denied = toDeniedFailure(error);
+      if (denied !== undefined) return toFailedPass(denied, { needsPerson: true });
       if (!isCadreError(error) || error.retryable) throw toApplicationFailure(error);
       // The function is not at fault if its stored data is damaged.
       return toFailedPass(error, DAMAGED.includes(error.type) ? { needsPerson: true } : {});

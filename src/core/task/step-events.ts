@@ -96,7 +96,7 @@ export function failureEvent(state: TaskState, step: string, failure: FailureInf
 /**
  * Returns true if a person has to decide about the failed step. This applies to retryable steps, to a pivot
  * that may have had an effect, to steps with an unknown outcome, to callers whose code has changed, and to
- * steps whose stored data is missing or damaged.
+ * steps whose stored data is missing, damaged or forbidden.
  */
 function mustPark(state: TaskState, step: string, failure: FailureInfo): boolean {
   if (failure.type === ('OutcomeUnknown' satisfies FailureType) || failure.needsPerson) return true;

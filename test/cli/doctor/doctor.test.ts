@@ -259,7 +259,7 @@ describe('cadre doctor', () => {
     test('reports the error of the bucket, without secrets', async () => {
       bucket.mishaps.push({ kind: 'refuse', status: 403, code: 'AccessDenied' });
       const ended = await cli.run(['doctor'], bucket.environment());
-      expect(ended.stdout).toMatch(/✗ artifacts +Cannot read doctor\/.* 403 AccessDenied\n +→ /);
+      expect(ended.stdout).toMatch(/✗ artifacts +Cannot read doctor\/.* 403 AccessDenied\. Grant .*\n +→ /);
       expect(ended.stdout + ended.stderr).not.toContain(S3_CREDENTIALS.secretAccessKey);
       expect(ended.code).toBe(1);
     });

@@ -19,6 +19,7 @@ import { recordPath } from '../../../storage/artifact-path';
 import type { Keyring } from '../../../storage/encryption/keyring';
 import { layersOf } from '../../../storage/encryption/overlay';
 import { kindOfLine, looksSealed, openLines, sealLines } from '../../../storage/encryption/sealed-lines';
+import { folderError } from '../../../storage/folder-error';
 import { syncFolder } from '../../../storage/sync-folder';
 
 export interface Journal {
@@ -252,7 +253,7 @@ class FileParts implements Parts {
     try {
       return await work(await (this.file ??= this.create()));
     } catch (cause) {
-      throw new CadreError('ArtifactsUnavailable', `The folder ${this.folder} cannot be used`, { cause });
+      throw folderError(this.folder, cause);
     }
   }
 

@@ -18,6 +18,7 @@ import type { RowTasks } from '../core/row-tasks';
 import { CANCELLED } from '../../../core/engine/step-failure';
 import { toApplicationFailure } from '../../../core/failure-info';
 import { CadreError, type FailureType } from '../../../core/failures';
+import { toDeniedFailure } from '../../../core/store-outage';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import type { RepeatRequest } from '../storage/journal';
 import { StoredRange, readInputs, readRanges } from '../storage/stored-range';
@@ -65,7 +66,9 @@ export function rangeActivity(given: RangeDependencies): RangeActivity {
     try {
       return await attempt.execute();
     } catch (error) {
-      throw activity.cancellationDetails?.workerShutdown ? workerStops() : toApplicationFailure(error);
+      if (activity.cancellationDetails?.workerShutdown) throw workerStops();
+      // A refused permission stops the batch and undoes nothing. A `map` is then parked.
+      throw toDeniedFailure(error) ?? toApplicationFailure(error);
     } finally {
       stops.delete(attempt.stop);
     }

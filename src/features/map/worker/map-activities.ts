@@ -4,6 +4,7 @@ import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { mapBatchId } from '../../../core/delegation/map';
 import { toApplicationFailure } from '../../../core/failure-info';
 import { resumeId } from '../../../core/names';
+import { toDeniedFailure } from '../../../core/store-outage';
 import { Copies } from '../../../storage/copies/copies';
 import { type BatchClient, BatchIndex, ownerOfBatch } from '../../batch/client/batch-index';
 import { BatchReader, type EndedRow } from '../../batch/client/batch-reader';
@@ -55,11 +56,14 @@ export function mapActivities(client: BatchClient): MapActivities {
       await new BatchIndex(client).add(map.id, map.batch, []);
       return map;
     }),
-    cadreCountRows: withHeartbeats(async (map, isStopped) => {
-      const { completed, failed, usage: spent } = await readerOf(map).totals();
-      const isSettled = isStopped && !(await hasEffects(map));
-      return { batch: map.id, completed, failed, spent, ...(isSettled ? { isSettled } : {}) };
-    }),
+    cadreCountRows: withHeartbeats(
+      async (map, isStopped) => {
+        const { completed, failed, usage: spent } = await readerOf(map).totals();
+        const isSettled = isStopped && !(await hasEffects(map));
+        return { batch: map.id, completed, failed, spent, ...(isSettled ? { isSettled } : {}) };
+      },
+      { parks: false },
+    ),
     cadreCollectRows: withHeartbeats(async (map) => ({
       value: await storeOutcomes(copiesOf(map.id), readEnded(map)),
     })),
@@ -86,8 +90,10 @@ function mayRun(batch: WorkflowExecutionDescription | undefined): boolean {
   );
 }
 
+/** `parks`: false if a refused permission is retried. The workflow cannot report a failure without its counts. */
 function withHeartbeats<Given extends unknown[], Result>(
   activity: (...given: Given) => Promise<Result>,
+  { parks } = { parks: true },
 ): (...given: Given) => Promise<Result> {
   return async (...given) => {
     const context = Context.current();
@@ -95,7 +101,7 @@ function withHeartbeats<Given extends unknown[], Result>(
     try {
       return await activity(...given);
     } catch (error) {
-      throw toApplicationFailure(error);
+      throw (parks ? toDeniedFailure(error) : undefined) ?? toApplicationFailure(error);
     } finally {
       clearInterval(timer);
     }

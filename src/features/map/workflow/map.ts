@@ -55,10 +55,11 @@ export function cadreMap(envelope: Envelope, request: MapRequest): Promise<MapOu
     try {
       map = await cadrePrepareMap(envelope, request, by);
     } catch (error) {
-      // No row has started, unless this is the undo of an earlier run.
-      const settled = envelope.kind === 'act' ? ({ isSettled: true } as const) : {};
+      const failure = failureOf(error);
+      // No row has started, unless this is the undo of an earlier run, or the retry of a parked one.
+      const settled = envelope.kind === 'act' && !failure.needsPerson ? ({ isSettled: true } as const) : {};
       const rows = { batch: mapBatchId(request, envelope), completed: 0, failed: 0, spent: {}, ...settled };
-      return { output: NO_OUTPUT, rows, failure: failureOf(error) };
+      return { output: NO_OUTPUT, rows, failure };
     }
     return envelope.kind === 'act'
       ? runRows(map, whole)

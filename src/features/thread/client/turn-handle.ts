@@ -3,6 +3,7 @@ import type { Client } from '@temporalio/client';
 import { type FailureInfo, CadreError, isCadreError } from '../../../core/failures';
 import { isRecord } from '../../../core/json';
 import type { ArtifactStore } from '../../../storage/artifact-store';
+import { accessDenied } from '../../../core/store-outage';
 import { load } from '../../../storage/stored-values';
 import { TurnRecords } from '../../../storage/thread/thread-store';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
@@ -112,10 +113,16 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
     await poll(signal, async (waited) => !(await this.#isQueued(waited)));
   }
 
-  /** The queue may still have an ended or withdrawn turn, for example while no worker runs. */
+  /** The queue may still have an ended or withdrawn turn, for example while no worker runs. Throws ArtifactsUnavailable. */
   async #isQueued(waited: number): Promise<boolean> {
-    if (!(await this.#queue.read()).turns.includes(this.id)) return false;
-    return waited < QUEUE_ONLY || this.#records.isOpen();
+    const { turns, denied } = await this.#queue.read();
+    if (!turns.includes(this.id)) return false;
+    if (denied === undefined) return waited < QUEUE_ONLY || this.#records.isOpen();
+    if (!(await this.#records.isOpen())) return false;
+    throw accessDenied(
+      'ArtifactsUnavailable',
+      `${this.id} stays in its thread, and continues when the workers have a permission. ${denied}`,
+    );
   }
 
   static {

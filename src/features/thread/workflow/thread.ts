@@ -23,7 +23,7 @@ import {
   workflowInfo,
 } from '@temporalio/workflow';
 import { fairnessOf } from '../../../core/task-scope';
-import { withApplicationFailure } from '../../../core/failure-info';
+import { failureInfo, withApplicationFailure } from '../../../core/failure-info';
 import { CadreError } from '../../../core/failures';
 import {
   BEGIN_TURN_ACTIVITY,
@@ -54,6 +54,8 @@ import { backoff } from '../../../core/backoff';
 const HISTORY_MAXIMUM_EVENTS = 500;
 /** First and longest time in ms between two checks of an undo. */
 const UNDO_CHECK_INTERVALS = [200, 3000] as const;
+/** First and longest time in ms between two tries after the store has refused a permission. */
+const DENIED_INTERVALS = [1000, 60_000] as const;
 
 const enqueueUpdate = defineUpdate<void, [NewTurn]>(ENQUEUE_UPDATE);
 const dequeueSignal = defineSignal<[string]>(DEQUEUE_SIGNAL);
@@ -71,9 +73,15 @@ const { [BEGIN_TURN_ACTIVITY]: beginTurn, [END_TURN_ACTIVITY]: endTurn } = proxy
 export async function thread(start: ThreadStart): Promise<void> {
   const { key } = start;
   let { ended, queue } = start;
+  let denied: string | undefined;
   const memo = (): Record<string, ThreadMemo> => ({
-    [THREAD_MEMO]: { ended, turns: queue.map(({ turn }) => turn) },
+    [THREAD_MEMO]: { ended, turns: queue.map(({ turn }) => turn), ...(denied !== undefined && { denied }) },
   });
+  const setDenied = (message: string | undefined): void => {
+    if (message === denied) return;
+    denied = message;
+    upsertMemo(memo());
+  };
   const setQueue = (next: readonly QueuedTurn[]): void => {
     queue = next;
     upsertMemo(memo());
@@ -102,17 +110,38 @@ export async function thread(start: ThreadStart): Promise<void> {
     if (workflowInfo().historyLength >= HISTORY_MAXIMUM_EVENTS)
       await makeContinueAsNewFunc<typeof thread>({ memo: memo() })({ key, ended, queue });
     const { turn } = next;
-    let input = await inOrder(beginTurn({ ...next, key, ended }));
+    const request = { ...next, key, ended };
+    const begin = (): ReturnType<BeginTurn> => untilPermitted(() => beginTurn(request), setDenied);
+    let input = await begin();
     for (let checks = 1; input === 'waits'; checks += 1) {
       await sleep(backoff(checks, ...UNDO_CHECK_INTERVALS), { summary: 'undo of the replaced turn' });
-      input = await inOrder(beginTurn({ ...next, key, ended }));
+      input = await begin();
     }
     if (input !== null) {
       await runTurn(next, input);
-      ended = await CancellationScope.nonCancellable(() => inOrder(endTurn(turn)));
+      ended = await CancellationScope.nonCancellable(() => untilPermitted(() => endTurn(turn), setDenied));
     }
     remove(turn);
     await condition(allHandlersFinished);
+  }
+}
+
+/** Repeats `activity` while the store refuses a permission. No task runs that could be parked, so `report` gets the cause. */
+async function untilPermitted<Result>(
+  activity: () => Promise<Result>,
+  report: (cause: string | undefined) => void,
+): Promise<Result> {
+  for (let tries = 1; ; tries += 1) {
+    try {
+      const result = await inOrder(activity());
+      report(undefined);
+      return result;
+    } catch (error) {
+      const { needsPerson, message } = failureInfo(error);
+      if (!needsPerson) throw error;
+      report(message);
+    }
+    await sleep(backoff(tries, ...DENIED_INTERVALS), { summary: 'wait for a permission of the store' });
   }
 }
 
