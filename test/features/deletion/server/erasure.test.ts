@@ -26,7 +26,8 @@ const model = modelOfFile();
 /** The kinds of data that the agents below make. A marker is `MARK-owner-kind`. */
 const MADE = ['answer', 'arguments', 'result', 'delegate', 'output', 'once', 'checkpoint'];
 const mark = (owner: string, kind: string): string => `MARK-${owner}-${kind}.`;
-const large = (owner: string, kind: string): string => `${mark(owner, kind)} ${'x '.repeat(25_000)}`;
+/** The scripted model streams each word as an event, so a large text has few words. */
+const large = (owner: string, kind: string): string => `${mark(owner, kind)} ${'x-'.repeat(25_000)}`;
 const fileOf = (owner: string, kind: string): File =>
   new File([mark(owner, kind)], 'a.txt', { type: 'text/plain' });
 
