@@ -1,7 +1,7 @@
 // Runs the tests of every ledger with both implementations, and tests faults that only a file can have, with
 // real processes.
 import { spawn } from 'node:child_process';
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import Libsql from 'libsql';
 import type { EffectLedger } from '../../src/storage/effect-ledger';
@@ -186,4 +186,18 @@ test('many processes on one new file have each effect once, and none is blocked'
   for (const { seen } of reports) expect(seen).toEqual(expected);
   // The lease of a leader is 1.5 s.
   for (const { still } of reports) expect(still).toBeLessThan(1500);
+});
+
+test('a repeated erasure empties the write-ahead log that a killed one has left', async () => {
+  const path = newPath();
+  const ledger = openLedger(path);
+  await ledger.settle(EFFECT, { value: 'secret' });
+  const killed = new Libsql(path);
+  killed.exec('DELETE FROM effects');
+  killed.close();
+  await ledger.tombstone(EFFECT.action);
+  const readFiles = (): string => [path, `${path}-wal`].map((file) => readFileSync(file, 'latin1')).join();
+  expect(readFiles()).toContain('secret');
+  await ledger.erase(EFFECT.action);
+  expect(readFiles()).not.toContain('secret');
 });

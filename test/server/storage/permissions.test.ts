@@ -48,6 +48,10 @@ const trip = defineTask({
     if (needs === 'model') await call(writer, 'a text');
     if (needs === 'effect') await call(payer, null);
     if (needs === 'pass') await call(reader, 'x'.repeat(100_000));
+    if (needs === 'undo') {
+      forbidden = /s3:PutObject cadre\/effects\//;
+      throw new Error('No seat');
+    }
     if (needs === 'map') await map(row, [{}]);
     return 'done';
   },
@@ -111,19 +115,34 @@ async function grantAndRetry(task: TaskHandle<unknown>, folder: string): Promise
   await task.resolve(item?.step ?? '', 'retry');
 }
 
-async function expectParked(needs: string, folder: string, below = ''): Promise<void> {
+/** Returns the effects of a task that was parked and has then completed. */
+async function runParked(needs: string, folder: string, below = ''): Promise<string[]> {
   forbidden = new RegExp(`s3:PutObject cadre/${folder}/${below}`);
   const task = await client.start('trip', { needs });
   await grantAndRetry(task, folder);
-  expect(await task.result()).toBe('done');
-  expect(effects).toEqual(needs === 'effect' ? ['booked', 'paid'] : ['booked']);
+  await task.result();
+  return effects;
 }
 
-test("a model's step is parked with the cause, and nothing is undone", () => expectParked('model', 'tasks'));
-longTest('an effect parks its step', () => expectParked('effect', 'effects'));
-longTest('a pass of `run` parks the task', () => expectParked('pass', 'copies'));
-longTest('a map that cannot store its items is parked', () => expectParked('map', 'copies'));
-longTest('a map that cannot write its journal is parked', () => expectParked('map', 'batches', '.*journal'));
+test("a model's step is parked with the cause, and nothing is undone", async () => {
+  expect(await runParked('model', 'tasks')).toEqual(['booked']);
+});
+
+longTest.each([
+  ['an effect', 'effect', 'effects', '', ['booked', 'paid']],
+  ['a pass of `run`', 'pass', 'copies', '', ['booked']],
+  ['the items of a map', 'map', 'copies', '', ['booked']],
+  ['the journal of a map', 'map', 'batches', '.*journal', ['booked']],
+])('a refusal for %s parks the task', async (_name, needs, folder, below, expected) => {
+  expect(await runParked(needs, folder, below)).toEqual(expected);
+});
+
+longTest('a compensation waits in the inbox', async () => {
+  const task = await client.start('trip', { needs: 'undo' });
+  await grantAndRetry(task, 'effects');
+  await expect(task.result()).rejects.toThrow('No seat');
+  expect(effects).toEqual(['booked', 'cancelled']);
+});
 
 test('a batch stops with the cause, and continues when it is started again', async () => {
   const run = async (): Promise<unknown[]> => {
@@ -140,7 +159,7 @@ test('a batch stops with the cause, and continues when it is started again', asy
 test.each([
   ['begin', 'turns'],
   ['end', 'threads'],
-])('a turn that cannot %s reports the cause, and continues by itself', async (name, folder) => {
+])('a turn that cannot %s reports the cause, and continues after the grant', async (name, folder) => {
   forbidden = new RegExp(`s3:PutObject cadre/${folder}/`);
   const thread = client.thread(name, { agent: 'writer' });
   const turn = await thread.send('Hello');

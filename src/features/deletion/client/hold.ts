@@ -51,7 +51,7 @@ export async function takeHold(
 
 export async function readHoldMemo(client: Client, { id, runId }: Run): Promise<HoldMemo> {
   const found = await client.workflow.getHandle(id, runId).describe().catch(unlessNotFound);
-  return (found?.memo?.[HOLD_MEMO] ?? {}) as HoldMemo;
+  return found?.memo?.[HOLD_MEMO] ?? {};
 }
 
 /** Ends the hold of a thread whose deletion has removed all data. Its owner's list no longer leads to that hold. */

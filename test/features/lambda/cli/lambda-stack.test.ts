@@ -77,8 +77,8 @@ test('the commands run in a shell, and pass on the secrets, the template and the
 
 test('only the deletion policy may delete recorded calls, threads and the ledger', () => {
   expect(resource('DeletionPermissions')).toContain('s3:DeleteObject');
-  for (const folder of ['tasks', 'threads', 'effects', 'owners/0a'])
-    expect(isAllowedForFunction('s3:DeleteObject', `cadre/${folder}/one`)).toBe(false);
+  for (const top of ['tasks', 'threads', 'effects', 'owners/0a'])
+    expect(isAllowedForFunction('s3:DeleteObject', `cadre/${top}/one`)).toBe(false);
 });
 
 describe("with the function's role, a worker", () => {
