@@ -464,6 +464,7 @@ async function main() {
       await recordThread(client, temporal);
       await recordTurn(client, temporal);
       await recordTurnUndo(client, temporal);
+      await recordSaves(client, temporal);
       await recordBatch(client, temporal);
       await recordBatchEnds(client, temporal);
       for (const [shape, row] of Object.entries(ROWS)) await recordRow(client, temporal, shape, row);
@@ -1115,6 +1116,17 @@ async function recordTurnUndo(client, temporal) {
   const undo = await turn.undo();
   await undo.result();
   write('turn-undone', await temporal.workflow.getHandle(undo.id).fetchHistory());
+}
+
+/** Records a save under a lock, its undo, and the replica that applies both. */
+async function recordSaves(client, temporal) {
+  if (isRecorded('saves')) return;
+  const { agentId } = require('../dist/core/names');
+  const saga = { name: 'saves', lock: 'saves', steps: [{ id: 'a', agent: 'learner', input: 1 }] };
+  const task = await client.startSaga(saga, { id: 'saves', context: { user: 'bob' } });
+  await writeRuns(task, temporal, 'saves');
+  await writeRuns(await task.undo(), temporal, 'saves-undone');
+  write('agent-saves', await temporal.workflow.getHandle(agentId(client.cadre, 'learner')).fetchHistory());
 }
 
 function write(name, history) {

@@ -1,7 +1,6 @@
 import { omitErrorFields } from '../core/error-fields';
 import { failureInfo } from '../core/failure-info';
 import type { Envelope } from '../core/envelope';
-import { ReplicaState } from '../core/crdt/replica';
 import { actInput, inputSteps } from '../core/task/step-inputs';
 import type {
   ActOutcome,
@@ -17,10 +16,7 @@ import type { ArtifactStore } from '../storage/artifact-store';
 import type { Attempt } from './attempt/attempt';
 import { asAgentError } from './agent-error';
 import type { AnyAgent, Undo } from './define-agent';
-import { UNSAVED } from './knowledge/knowledge-draft';
-import { Learning } from './knowledge/learning';
-import type { ReadLimits } from './knowledge/memory';
-import { StepKnowledge } from './knowledge/step-knowledge';
+import { AttemptKnowledge } from './knowledge/attempt-knowledge';
 import { load, loadAll, store, storeResult } from '../storage/stored-values';
 import { INLINE_MAXIMUM_BYTES, isArtifactReference } from '../core/stored';
 import { isParsed } from './attempt/parsed-values';
@@ -34,7 +30,6 @@ import {
 } from './attempt/run-attempt';
 import { type AttemptScope, toActivity } from './attempt/scope';
 import { readAttemptState } from './attempt/attempt-state';
-import { omitUndefined } from '../core/omit-undefined';
 
 /** Temporal activity that runs an agent. It has the agent's name. */
 export type AgentActivity = (envelope: Envelope, request: ActRequest) => Promise<ActOutcome>;
@@ -52,11 +47,11 @@ export function runStep(
   request: ActRequest,
   dependencies: AgentDependencies,
 ): Promise<ActOutcome> {
-  const { agents, tasks, artifacts, memory } = dependencies;
+  const { agents, tasks, artifacts } = dependencies;
   const { ballot, undoes } = request;
-  const limits: ReadLimits = { signal: scope.signal, readCancellation: scope.readCancellation };
-  const known = openKnowledge(scope, agent, envelope, request.learned, limits, dependencies);
-  const learning = new Learning(known, isStep(envelope, request) ? undefined : READ_ONLY);
+  const refusal = isStep(envelope, request) ? undefined : READ_ONLY;
+  const knowledge = new AttemptKnowledge(scope, agent, envelope, request, dependencies, refusal);
+  const { learning, limits } = knowledge;
   const answers = isStep(envelope, request) ? (request.answers ?? []) : undefined;
   const delegation =
     agents &&
@@ -74,6 +69,7 @@ export function runStep(
     start: { ...request, learning, answers, delegation },
     async act(attempt) {
       limits.attempt = attempt;
+      if (request.knowledgeOf !== undefined) await knowledge.inherit();
       const stored = attempt.context.artifacts;
       const input =
         undoes === undefined
@@ -85,44 +81,31 @@ export function runStep(
       return delegation?.untilSuspended(acting) ?? acting;
     },
     async store(attempt, output) {
-      if (delegation !== undefined && output === SUSPENDED) return suspend(attempt, delegation);
+      if (delegation !== undefined && output === SUSPENDED) return suspend(attempt, delegation, knowledge);
       if (ballot !== undefined) {
         const made = await reportCalls(attempt, request.inlineMaximum);
         return { output: { value: ballotOf(output, ballot.choices) }, ...made };
       }
-      const changes = await learning.settle();
-      await memory?.checkRoom(
-        agent,
-        envelope.root,
-        changes.filter(({ user }) => user === undefined),
-      );
-      const knowledge = await known.store(changes, request.inlineMaximum);
-      return { ...(await storeOutcome(attempt, agent, output, request)), ...omitUndefined({ knowledge }) };
+      const { output: whole, ...learned } = await knowledge.store(output, request.inlineMaximum);
+      attempt.decisions.push(...knowledge.listDecisions());
+      return { ...(await storeOutcome(attempt, agent, whole, request)), ...learned };
     },
   };
   return observeAndRunAttempt(scope, work, dependencies);
 }
 
 /** Ends an attempt that waits for other agents. It does not count, and the next one gets its checkpoint. */
-async function suspend(attempt: Attempt, delegation: AgentCalls): Promise<ActOutcome> {
+async function suspend(
+  attempt: Attempt,
+  delegation: AgentCalls,
+  knowledge: AttemptKnowledge,
+): Promise<ActOutcome> {
   if (attempt.endedBy !== undefined) throw attempt.endedBy;
   attempt.abort(new Error('The step waits for the agents that it called'));
   attempt.keepInCache();
-  const suspension = { ...(await delegation.suspension()), handedBack: attempt.kept() };
+  const waiting = await delegation.suspension();
+  const suspension = { ...waiting, calls: await knowledge.passOn(waiting.calls), handedBack: attempt.kept() };
   return { output: { value: null }, suspension, ...usageField(await attempt.report()) };
-}
-
-function openKnowledge(
-  scope: AttemptScope,
-  agent: AnyAgent,
-  envelope: Envelope,
-  learned: ActRequest['learned'],
-  limits: ReadLimits,
-  { artifacts, memory }: AgentDependencies,
-): StepKnowledge {
-  const readTeam = async (): Promise<ReplicaState> =>
-    memory?.read(agent, envelope.root, limits) ?? ReplicaState.create(UNSAVED);
-  return new StepKnowledge({ scope, envelope, learned, artifacts, readTeam });
 }
 
 /** True if the request runs a step. False if it undoes a step or asks for a vote. */
@@ -176,9 +159,7 @@ export function runCompensation(
   request: CompensateRequest,
   dependencies: AgentDependencies,
 ): Promise<UndoOutcome> {
-  const limits: ReadLimits = { signal: scope.signal, readCancellation: scope.readCancellation };
-  const known = openKnowledge(scope, agent, envelope, undefined, limits, dependencies);
-  const learning = new Learning(known, READ_ONLY);
+  const { learning, limits } = new AttemptKnowledge(scope, agent, envelope, {}, dependencies, READ_ONLY);
   const work: AttemptWork<void, UndoOutcome> = {
     agent,
     envelope,

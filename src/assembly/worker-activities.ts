@@ -18,6 +18,7 @@ import {
   RESOLVE_TASK_ACTIVITY,
   SWEEP_WORKFLOW,
   UNDO_RANGE_ACTIVITY,
+  UNDO_SAVES_ACTIVITY,
 } from '../core/names';
 import { ownActivities } from '../workers/own-activities';
 import { decideLocallyActivity } from '../activities/leadership/decide-locally';
@@ -32,6 +33,7 @@ import type { WorkerActivities } from '../workers/queue-workers';
 import type { PassRequest } from '../core/delegation/pass';
 import { retryOnlyOutages } from '../activities/retry-only-outages';
 import { RecordCache } from '../storage/record-cache';
+import { undoSavesActivity } from '../features/undo/worker/undo-saves';
 import { undoRangeActivity } from '../features/undo/worker/undo-range';
 import { mapActivities } from '../features/map/worker/map-activities';
 import { accountActivities } from '../activities/budget/account-activities';
@@ -76,6 +78,12 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
     ...hookActivities(options, artifacts),
     ...turnActivities({ temporal: options.client, cadre, artifacts, agents: team.agents }),
     [UNDO_RANGE_ACTIVITY]: undoRangeActivity({ temporal: options.client, artifacts }),
+    [UNDO_SAVES_ACTIVITY]: undoSavesActivity({
+      temporal: options.client,
+      artifacts,
+      agents: team.agents,
+      replicas,
+    }),
     [JOIN_QUEUE_ACTIVITY]: joinQueueActivity(options.client, cadre),
     ...mapActivities({ temporal: options.client, cadre, artifacts }),
     [SWEEP_WORKFLOW]: () => sweep(options.client, cadre),

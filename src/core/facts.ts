@@ -3,3 +3,8 @@ export const FACTS = 'facts';
 
 /** The facts that a model wrote after it had read untrusted text. */
 export const UNTRUSTED_FACTS = 'untrusted facts';
+
+/** Returns the name of the recorded call with which a model agent reads the facts for its instructions. */
+export function memoryRecordName(agent: string): string {
+  return `${agent}: memory`;
+}

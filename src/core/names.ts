@@ -79,6 +79,8 @@ export const DEQUEUE_SIGNAL = 'dequeue';
 /** The workflow type that undoes a batch, and its activity for one range of rows. */
 export const UNDO_BATCH_WORKFLOW = 'cadreUndoBatch';
 export const UNDO_RANGE_ACTIVITY = 'cadreUndoRange';
+/** The activity that takes back the knowledge which the rows of a batch have saved. */
+export const UNDO_SAVES_ACTIVITY = 'cadreUndoSaves';
 /** The workflow type that runs or undoes a step of `map`. It is also the agent of that step. */
 export const MAP_WORKFLOW = 'cadreMap';
 /** Local activity that notifies a thread that one of its turns was undone. */
@@ -149,6 +151,8 @@ export const ENSURE_AGENT_ACTIVITY = 'ensureAgent';
 
 /** Memo with the name of an agent's replica. */
 export const MEMBER_MEMO = 'member';
+/** Memo with the dot of a replica's last write. A reader that has this write needs nothing from the replica. */
+export const LAST_WRITE_MEMO = 'lastWrite';
 
 /** Memo with a breaker's key and state. */
 export const BREAKER_MEMO = 'breaker';

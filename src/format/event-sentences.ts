@@ -163,7 +163,13 @@ function statementOf(event: LoggedTaskEvent): string {
     case 'remembered':
       return 'The agents saved their decisions and knowledge';
     case 'rememberFailed':
-      return `The agents could not save their decisions and knowledge: ${event.failure.message}`;
+      return event.undoing
+        ? `The saved knowledge could not be taken back, and a person has to decide: ${event.failure.message}`
+        : `The agents could not save all their decisions and knowledge${event.waits ? ', and a person has to decide' : ''}: ${event.failure.message}`;
+    case 'saveResolved':
+      return `A person chose to ${event.how === 'retry' ? 'try again' : 'continue without that knowledge'}${detail(event.note)}`;
+    case 'savesUndone':
+      return 'The saved knowledge was taken back';
     case 'cancelRequested':
       return 'The task was asked to cancel';
     case 'timeLimitReached':

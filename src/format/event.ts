@@ -128,6 +128,7 @@ export class EventFormatter {
         );
       case 'stepResolved':
       case 'compensationResolved':
+      case 'saveResolved':
         return `${event.how}${noteText(event.note)}`;
       case 'approvalRequested':
         return this.paint(
@@ -182,7 +183,12 @@ export class EventFormatter {
       case 'lockRefused':
         return this.paint('red', event.failure.message);
       case 'rememberFailed':
-        return this.paint('yellow', `its agents cannot remember it: ${event.failure.message}`);
+        return this.paint(
+          'yellow',
+          `cannot ${event.undoing ? 'take back' : 'save'} its knowledge: ${event.failure.message}`,
+        );
+      case 'savesUndone':
+        return 'has taken back its saved knowledge';
       case 'timeLimitReached':
         return this.paint('yellow', 'the time limit is over');
       case 'cancelRequested':

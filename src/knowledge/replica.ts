@@ -1,4 +1,5 @@
 /** A replica of a cadre's knowledge outside of Temporal, such as on a laptop or in a browser. */
+import type { Remember } from '../core/agent/agent-messages';
 import { writerOf } from '../core/agent/members';
 import { type ObservedWrites, type WriterReport, lostBranch, writtenBy } from '../core/agent/pauses';
 import { separateBranch } from '../core/crdt/branch';
@@ -22,6 +23,7 @@ import {
   checkOperation,
   isMaxEntries,
 } from '../core/crdt/replica';
+import { type KeyReversal, applyReversals, trackKeys } from '../core/crdt/reversal';
 import type { Entries } from '../core/crdt/sibling';
 import { inputInvalid } from '../core/failures';
 import { isRecord } from '../core/json';
@@ -115,6 +117,18 @@ export class Replica {
     const checked = structuredClone(checkOperation(operation));
     this.beginWriting();
     this.state.apply(checked, this.now(), this.maxEntries);
+  }
+
+  /**
+   * Applies the message of a task, as the replica of an agent does. Returns the reversals of its keys.
+   * @internal
+   */
+  applyMessage({ operations, reversals = [] }: Pick<Remember, 'operations' | 'reversals'>): KeyReversal[] {
+    if (reversals.length > 0) this.beginWriting();
+    applyReversals(this.state, reversals, this.now());
+    const listReversals = trackKeys(this.state, operations);
+    for (const operation of operations) this.apply(operation);
+    return listReversals();
   }
 
   /**

@@ -7,7 +7,6 @@ import { agentActivity, checkInput, compensateActivity } from '../activities/age
 import type { AgentContext } from '../activities/agent-context';
 import { type Answer, readQuestion } from '../activities/ask';
 import type { Agent, AnyAgent, Undo } from '../activities/define-agent';
-import { Memory } from '../activities/knowledge/memory';
 import { rebindModels } from '../activities/attempt/attempt-models';
 import { openModelAccess } from '../models/frameworks/open-model-access';
 import type { Decision } from '../core/decision';
@@ -26,7 +25,7 @@ import { type TaskScope, readScope } from '../core/task-scope';
 import type { AgentStores } from '../activities/attempt/run-attempt';
 import { withAgentDefaults } from '../activities/team/define-team';
 import { isProjectTeam } from './team-of-project';
-import { saveKnowledge } from './save-knowledge';
+import { LocalSaves, memoryOf } from './save-knowledge';
 
 /** Root of the idempotency keys in tests. */
 export const TEST_ROOT = 'test/run';
@@ -137,7 +136,7 @@ export async function callAgent<Input, Output>(
     options,
   );
   const steps = [{ step: 'step', ...omitUndefined({ knowledge: outcome.knowledge }) }];
-  await saveKnowledge({ agents: [{ agent: agent.name, steps }], isCompleted: true }, known, stores.artifacts);
+  await new LocalSaves(known, stores.artifacts).save({ agents: [{ agent: agent.name, steps }] }, true);
   return {
     output: (outcome.output as { value: Output }).value,
     decisions: inlineOf(outcome.decisions) ?? [],
@@ -189,18 +188,6 @@ function inlineOf<Value>(stored: Stored<Value> | undefined): Value | undefined {
 }
 
 /** Returns the memory of an agent with the knowledge in `replica`. */
-export function memoryOf(replica: Replica): Memory {
-  const ignore = (): Promise<void> => Promise.resolve();
-  return new Memory({
-    remember: ignore,
-    ensure: ignore,
-    hasLeft: () => Promise.resolve(false),
-    read: () =>
-      Promise.resolve({ replica: replica.id, left: false, seen: replica.seen, delta: replica.delta() }),
-    report: () => Promise.resolve(undefined),
-  });
-}
-
 export function storesOf({ artifacts, ledger }: CallOptions): AgentStores {
   return {
     artifacts: artifacts ?? new ScratchStore(join(tmpdir(), 'cadre-test-artifacts')),

@@ -1,6 +1,8 @@
 import { FunctionCache } from '../activities/run/function-cache';
 import { resultOutput } from '../core/engine/ending';
 import { rememberRequest } from '../core/task/memory';
+import { selectAll, selectGivenUp } from '../core/task/saves';
+import type { LocalOutcome } from '../activities/local-run/local-run';
 import type { TaskEvent } from '../core/task/event';
 import type { InputOfTask, TypedTask } from '../core/typed-task';
 import type { Replica } from '../knowledge/replica';
@@ -12,7 +14,7 @@ import { LocalTask, type LocalTaskOptions, type ResultOrAny } from './local-task
 import { memoryAccounts } from './local-task/memory-accounts';
 import { outcomeError } from './local-task/outcome-error';
 import { runInTurn } from './local-task/run-in-turn';
-import { saveKnowledge } from './save-knowledge';
+import { LocalSaves } from './save-knowledge';
 
 /** Options of {@link callTask}. All fields are optional. */
 export interface CallTaskOptions
@@ -61,21 +63,24 @@ export async function callTask<Task extends TypedTask>(
   const stores = storesOf(options);
   const local = await LocalTask.prepare('callTask', task, given, stores.artifacts, options);
   const log = local.newRecord(options.onEvent);
+  const saves = new LocalSaves(local.knowledge, stores.artifacts);
   const run = local.newRun(log, {
+    saves,
     ...stores,
     full,
     accounts: full || options.budget ? memoryAccounts() : undefined,
     functions: new FunctionCache(undefined, REPLAYED_CALLS),
     recordOfRow: (name) => log.rowOf(name),
   });
-  const outcome = await runInTurn(log.state, signal, () => executeRun(run, log.state, full, signal));
-  const records = outcome.kind === 'blocked' ? [] : [...log.rows.values(), log];
-  const agents = records.flatMap(({ state }) => rememberRequest(state)?.agents ?? []);
-  await saveKnowledge(
-    { agents, isCompleted: outcome.kind === 'completed' },
-    local.knowledge,
-    stores.artifacts,
-  );
+  let outcome: LocalOutcome | undefined;
+  try {
+    outcome = await runInTurn(log.state, signal, () => executeRun(run, log.state, full, signal));
+  } finally {
+    // The rows of maps have saved already.
+    await saves.takeBack(log.state, (outcome?.kind === 'completed' ? selectGivenUp : selectAll)(log.state));
+  }
+  const request = outcome.kind === 'blocked' ? undefined : rememberRequest(log.state);
+  if (request !== undefined) await saves.save(request, outcome.kind === 'completed');
   if (outcome.kind !== 'completed') throw outcomeError(log.state, outcome);
   local.checkApprovals(log.state);
   return load(stores.artifacts, resultOutput(log.state));

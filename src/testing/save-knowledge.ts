@@ -1,18 +1,70 @@
+/** The knowledge of tests without a server: one `Replica` replaces the replicas of all agents. */
 import { randomUUID } from 'node:crypto';
-import { loadTaskKnowledge, saveForUsers } from '../activities/knowledge/task-knowledge';
-import type { RememberRequest } from '../core/task/memory';
+import { Memory } from '../activities/knowledge/memory';
+import { saveTask, takeBackSaves } from '../activities/knowledge/remember';
+import type { SaveDependencies } from '../activities/knowledge/save';
+import type { Applied } from '../core/agent/agent-state';
+import type { Replicas } from '../core/agent/replicas';
+import { CadreError, type FailureInfo, type FailureType } from '../core/failures';
+import { type RememberOutcome, type RememberRequest, takeBackRequest } from '../core/task/memory';
+import type { SaveSelection } from '../core/task/saves';
+import type { TaskState } from '../core/task/state';
 import type { Replica } from '../knowledge/replica';
 import type { ArtifactStore } from '../storage/artifact-store';
 
-/** Saves what a task without a server has learned: the team's part in `team`, and that of users in `artifacts`. */
-export async function saveKnowledge(
-  { agents, isCompleted }: Pick<RememberRequest, 'agents'> & { readonly isCompleted: boolean },
-  team: Replica,
-  artifacts: ArtifactStore,
-): Promise<void> {
-  const completed = isCompleted ? { completion: { startedAt: Infinity } } : {};
-  const learned = await loadTaskKnowledge({ root: '', task: '', agents, ...completed }, artifacts);
-  await saveForUsers(artifacts, randomUUID(), learned.users);
-  for (const { operations } of learned.agents.values())
-    for (const operation of operations) team.apply(operation);
+export function memoryOf(replica: Replica): Memory {
+  return new Memory(replicasOf(replica));
+}
+
+/** Saves the team's changes in `team`, and those of users in `artifacts`. */
+export class LocalSaves {
+  private readonly dependencies: SaveDependencies;
+
+  constructor(team: Replica, artifacts: ArtifactStore) {
+    // One agent at a time, so that the entries have the same order in each run.
+    this.dependencies = { agents: new Map(), artifacts, replicas: replicasOf(team), agentsAtOnce: 1 };
+  }
+
+  async save(
+    { agents, undone = [] }: Pick<RememberRequest, 'agents' | 'undone'>,
+    isCompleted: boolean,
+  ): Promise<RememberOutcome> {
+    const completed = isCompleted ? { completion: { startedAt: Infinity } } : {};
+    const request = { root: randomUUID(), task: '', agents, undone, ...completed };
+    const outcome = (await saveTask(this.dependencies, request)) as RememberOutcome;
+    if (outcome.failed !== undefined) throw toError(outcome.failed.failure);
+    return outcome;
+  }
+
+  async takeBack(state: TaskState, selected: SaveSelection): Promise<void> {
+    const request = takeBackRequest(state, selected);
+    if (request === undefined) return;
+    for (let from = 0; ; ) {
+      const outcome = await takeBackSaves(this.dependencies, { ...request, from });
+      if ('notTakenBack' in outcome) throw toError(outcome.notTakenBack);
+      if ('takenBack' in outcome) return;
+      from = outcome.from ?? 0;
+    }
+  }
+}
+
+function replicasOf(replica: Replica): Replicas {
+  const applied = new Map<string, Applied>();
+  const ignore = (): Promise<void> => Promise.resolve();
+  return {
+    async remember(_member, message) {
+      applied.set(message.id, { id: message.id, reversals: replica.applyMessage(message) });
+    },
+    confirm: (_member, id) => Promise.resolve(applied.get(id)),
+    catchUp: ignore,
+    ensure: ignore,
+    hasLeft: () => Promise.resolve(false),
+    read: () =>
+      Promise.resolve({ replica: replica.id, left: false, seen: replica.seen, delta: replica.delta() }),
+    report: () => Promise.resolve(undefined),
+  };
+}
+
+function toError({ type, message }: FailureInfo): CadreError {
+  return new CadreError(type as FailureType, message);
 }

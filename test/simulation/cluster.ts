@@ -172,6 +172,9 @@ export class Cluster {
         points.write('knowledge', () => {
           if (!this.learned.has(`${member} ${id}`)) this.learned.set(`${member} ${id}`, operations);
         }),
+      confirm: (member, id) =>
+        points.request(async () => (this.learned.has(`${member} ${id}`) ? { id, reversals: [] } : undefined)),
+      catchUp: async () => undefined,
       ensure: async () => undefined,
       hasLeft: async () => false,
       report: async () => undefined,

@@ -193,7 +193,7 @@ test('a repeated erasure empties the write-ahead log that a killed one has left'
   const ledger = openLedger(path);
   await ledger.settle(EFFECT, { value: 'secret' });
   const killed = new Libsql(path);
-  killed.exec('DELETE FROM effects');
+  killed.exec('PRAGMA secure_delete = ON; DELETE FROM effects');
   killed.close();
   await ledger.tombstone(EFFECT.action);
   const readFiles = (): string => [path, `${path}-wal`].map((file) => readFileSync(file, 'latin1')).join();

@@ -79,6 +79,11 @@ export class Learning {
       this.rejecting(() => this.checkLimits(0, 0));
       this.parent.settled.add(this);
     }
+    return this.changes;
+  }
+
+  /** The changes so far. Removals are complete only after {@link settle}. */
+  get changes(): Change[] {
     return [...this.drafts].flatMap(([user, { operations }]) =>
       user === undefined ? operations : operations.map((operation) => ({ ...operation, user })),
     );

@@ -1,13 +1,10 @@
 /**
  * Access to the knowledge of a worker's agents. Finds the replica for a task, and checks whether it has room.
  */
-import type { KnowledgePart } from '../../core/agent/agent-report';
-import { OPERATION_OVERHEAD_BYTES, REPLICA_MAXIMUM_BYTES } from '../../core/agent/agent-state';
+import { REPLICA_MAXIMUM_BYTES, growthOf, replicaFull } from '../../core/agent/agent-state';
 import { type Member, memberFor } from '../../core/agent/members';
-import { READ_WAIT_MAXIMUM, type Replicas } from '../../core/agent/replicas';
+import { READ_WAIT_MAXIMUM, type Replicas, type TeamKnowledge } from '../../core/agent/replicas';
 import { type Operation, ReplicaState } from '../../core/crdt/replica';
-import { CadreError } from '../../core/failures';
-import { jsonBytes } from '../../core/json';
 import { orAborted } from '../../core/or-aborted';
 import { LATE, within } from '../../util/waiting';
 import type { AttemptScope } from '../attempt/scope';
@@ -37,9 +34,19 @@ export class Memory {
 
   constructor(private readonly replicas: Replicas) {}
 
-  /** Returns the replica that `agent` reads in the task `root`. Waits for at most half of the time left. */
-  async read(agent: AnyAgent, root: string, limits: ReadLimits): Promise<ReplicaState> {
-    const { delta } = await this.readPart(memberFor(agent, root), limits);
+  /**
+   * Returns the knowledge that `agent` reads in the task `root`. Waits for at most half of the time left, and calls
+   * `onBehind` if that was not enough.
+   */
+  async read(
+    agent: AnyAgent,
+    root: string,
+    limits: ReadLimits,
+    onBehind?: (member: Member) => void,
+  ): Promise<ReplicaState> {
+    const member = memberFor(agent, root);
+    const { delta, isBehind } = await this.readPart(member, limits);
+    if (isBehind) onBehind?.(member);
     const replica = ReplicaState.create(UNSAVED);
     // The replica has accepted these entries, so they are not checked against the local clock.
     replica.merge(decodeKnowledge(delta, 'the knowledge'), Infinity);
@@ -55,7 +62,7 @@ export class Memory {
 
   /**
    * Throws KnowledgeFull if the agent's replica has no room for `operations`. A small replica is not checked
-   * each time. If its size cannot be read, the replica itself rejects the operations.
+   * each time. The replica itself checks again when the task saves.
    */
   async checkRoom(agent: AnyAgent, root: string, operations: readonly Operation[]): Promise<void> {
     const growth = growthOf(operations);
@@ -67,14 +74,10 @@ export class Memory {
       return;
     }
     const bytes = await this.look(member);
-    if (bytes + growth <= REPLICA_MAXIMUM_BYTES) return;
-    throw new CadreError(
-      'KnowledgeFull',
-      `The replica "${member}" has ${bytes} of at most ${REPLICA_MAXIMUM_BYTES} bytes, and no room for ${growth} more: remove entries first`,
-    );
+    if (bytes + growth > REPLICA_MAXIMUM_BYTES) throw replicaFull(member, bytes, growth);
   }
 
-  private async readPart(member: Member, limits: ReadLimits): Promise<KnowledgePart> {
+  private async readPart(member: Member, limits: ReadLimits): Promise<TeamKnowledge> {
     const { signal, readCancellation, attempt } = limits;
     const over = new AbortController();
     const timeLimit = Math.min(READ_WAIT_MAXIMUM, (attempt?.timeLeft ?? Infinity) / 2);
@@ -109,11 +112,4 @@ export class Memory {
     this.looks.set(member, looking);
     return looking;
   }
-}
-
-/** Returns the maximum number of bytes that `operations` can add to a replica. */
-function growthOf(operations: readonly Operation[]): number {
-  return operations
-    .filter((operation) => !('remove' in operation))
-    .reduce((sum, operation) => sum + jsonBytes(operation) + OPERATION_OVERHEAD_BYTES, 0);
 }

@@ -1,22 +1,37 @@
-import { type Remember, type RememberedDecision, MESSAGE_VERSION } from '../../core/agent/agent-messages';
-import { memberFor, memberOf, readMember } from '../../core/agent/members';
+/** The activities that save a task's decisions and knowledge, take saves back, and start replicas. */
+import { memberOf, readMember } from '../../core/agent/members';
 import type { Replicas } from '../../core/agent/replicas';
-import type { Operation } from '../../core/crdt/replica';
 import { toApplicationFailure } from '../../core/failure-info';
-import { jsonBytes } from '../../core/json';
-import { type RememberOutcome, type RememberRequest, savesForUsers } from '../../core/task/memory';
+import type { FailureInfo, FailureType } from '../../core/failures';
+import type {
+  RememberOutcome,
+  RememberRequest,
+  TakeBackOutcome,
+  TakeBackRequest,
+  Unfinished,
+} from '../../core/task/memory';
+import type { Save } from '../../core/task/save-state';
+import { isKnowledgeFull, userTarget } from '../../core/task/saves';
 import type { ArtifactStore } from '../../storage/artifact-store';
+import { load } from '../../storage/stored-values';
+import { mapConcurrently } from '../../util/map-concurrently';
 import type { AnyAgent } from '../define-agent';
-import { omitUndefined } from '../../core/omit-undefined';
-import { firstCharacters } from '../../core/one-line';
-import { type Learned, loadTaskKnowledge, saveForUsers } from './task-knowledge';
-import { retryOnlyOutages } from '../retry-only-outages';
+import { READS_AT_ONCE } from './learned-steps';
+import {
+  REPLICA_STUCK,
+  type SaveDependencies,
+  type SaveResult,
+  saveForAgent,
+  saveForUser,
+  unlessOutage,
+} from './save';
+import { groupSaves, takeBackGroup } from './take-back';
+import { type TaskKnowledge, loadTaskKnowledge } from './task-knowledge';
 
-/**
- * Local activity that sends decisions and knowledge from a task to its agents' replicas, and saves the knowledge
- * of users. Fails with ArtifactMissing.
- */
-export type RememberActivity = (request: RememberRequest) => Promise<RememberOutcome>;
+/** Local activity at the end of a task. It throws only what a retry can fix, and returns other failures. */
+export type RememberActivity = (
+  request: RememberRequest | TakeBackRequest,
+) => Promise<RememberOutcome | TakeBackOutcome | Unfinished>;
 
 /**
  * Activity with which a replica starts another one. Returns `unknown` if this worker has no such agent, or if
@@ -24,35 +39,122 @@ export type RememberActivity = (request: RememberRequest) => Promise<RememberOut
  */
 export type EnsureAgentActivity = (member: string) => Promise<'started' | 'unknown'>;
 
-export interface RememberDependencies {
-  readonly agents: ReadonlyMap<string, AnyAgent>;
-  readonly artifacts: ArtifactStore;
-  readonly replicas: Replicas;
-}
-
-const ATTEMPTS = 10;
-/** Maximum size of a message's content, in bytes of JSON. */
-const MESSAGE_MAXIMUM_BYTES = 256 * 1024;
-/** Maximum length in characters of the texts in a decision that was too large. */
-const TEXT_MAXIMUM_LENGTH = 2000;
+/** Number of checks after which a replica that processes nothing needs a person. They take about 20 minutes. */
+const CHECKS_MAXIMUM = 30;
+/** The same after a person has chosen `skip`. They take about half a minute. */
+const LAST_CHECKS_MAXIMUM = 8;
+const STUCK: FailureInfo = { type: 'NoWorker' satisfies FailureType, message: REPLICA_STUCK };
+/** Time in ms after which an undo of many saves returns its progress. */
+const SLICE_TIME = 10_000;
 
 export function rememberActivity(
   agents: ReadonlyMap<string, AnyAgent>,
   artifacts: ArtifactStore,
   replicas: Replicas,
 ): RememberActivity {
-  const remember: RememberActivity = async (request) => {
-    const learned = await loadTaskKnowledge(request, artifacts);
-    await saveForUsers(artifacts, request.root, learned.users);
-    await Promise.all(
-      [...learned.agents].map(([name, one]) => sendLearned({ agents, replicas }, name, request, one)),
-    );
-    return { agents: [...learned.agents.keys()] };
+  const dependencies = { agents, artifacts, replicas };
+  return async (request) => {
+    try {
+      return await ('agents' in request
+        ? saveTask(dependencies, request)
+        : takeBackSaves(dependencies, request));
+    } catch (error) {
+      // The workflow treats a final failure like one of an earlier release, and would continue without the save.
+      throw Object.assign(toApplicationFailure(error) as object, { nonRetryable: false });
+    }
   };
-  return (request) =>
-    savesForUsers(request)
-      ? retryOnlyOutages(ATTEMPTS, () => remember(request))
-      : remember(request).catch((error: unknown) => Promise.reject(toApplicationFailure(error)));
+}
+
+/** Saves for the team first: if a replica is full, the task fails, and then its users must get nothing. */
+export async function saveTask(
+  dependencies: SaveDependencies,
+  request: RememberRequest,
+): Promise<RememberOutcome | Unfinished> {
+  const { root, task, saving, isLast, checks = 0 } = request;
+  const failures: FailureInfo[] = [];
+  const learned = await loadTaskKnowledge(request, dependencies.artifacts, (error) =>
+    failures.push(unlessOutage(error)),
+  );
+  // A later try could not add the unreadable steps to a message that was sent.
+  if (failures.length > 0 && !isLast) return toOutcome(request, [], failures);
+  const options = { root, task, id: root, ...saving, isSent: checks > 0 };
+  const isOpen = (target: string): boolean => saving?.done.includes(target) !== true;
+  const ofAgents = await mapConcurrently(
+    [...learned.agents].filter(([name]) => isOpen(name)),
+    dependencies.agentsAtOnce ?? READS_AT_ONCE,
+    ([name, part]) => saveForAgent(dependencies, name, [part], options),
+  );
+  if (
+    ofAgents.some(({ waits }) => waits) &&
+    checks < (saving?.isSkipped ? LAST_CHECKS_MAXIMUM : CHECKS_MAXIMUM)
+  )
+    return { isUnfinished: true };
+  const isFull = ofAgents.some(({ failure }) => failure && isKnowledgeFull(failure));
+  const users = isFull && !isLast ? [] : listUsers(learned).filter((key) => isOpen(userTarget(key)));
+  const ofUsers = await mapConcurrently(users, READS_AT_ONCE, (key) =>
+    saveForUser(
+      dependencies.artifacts,
+      key,
+      learned.users.filter(({ user }) => user === key),
+      options,
+    ),
+  );
+  return toOutcome(request, [...ofAgents, ...ofUsers], failures);
+}
+
+function listUsers({ users }: TaskKnowledge): string[] {
+  return [...new Set(users.map(({ user }) => user))];
+}
+
+function toOutcome(
+  { agents, saving, isLast }: RememberRequest,
+  results: readonly SaveResult[],
+  unreadable: readonly FailureInfo[],
+): RememberOutcome {
+  const saves = results.flatMap((result) => result.saves);
+  const outcome = { agents: agents.map(({ agent }) => agent), ...(saves.length > 0 && { saves }) };
+  const failures = [
+    ...unreadable,
+    ...results.flatMap(({ failure, waits }) => (waits ? STUCK : (failure ?? []))),
+  ];
+  const failure = failures.find(isKnowledgeFull) ?? failures[0];
+  if (failure === undefined) return outcome;
+  const saved = results.flatMap(({ target, ...result }) =>
+    (result.failure ?? result.waits) ? [] : [target],
+  );
+  return {
+    ...outcome,
+    failed: { failure, done: [...(saving?.done ?? []), ...saved], ...(isLast && { isLast }) },
+  };
+}
+
+export async function takeBackSaves(
+  dependencies: SaveDependencies,
+  request: TakeBackRequest,
+): Promise<TakeBackOutcome | Unfinished> {
+  const { task, saves, rowSaves, isLast, checks = 0, from = 0 } = request;
+  const deadline = performance.now() + SLICE_TIME;
+  const failures: FailureInfo[] = [];
+  const ofMaps = await mapConcurrently(Object.values(rowSaves), READS_AT_ONCE, (stored) =>
+    load(dependencies.artifacts, stored).catch(
+      (error: unknown): Save[] => (failures.push(unlessOutage(error)), []),
+    ),
+  );
+  // A later try with more saves would take these back again.
+  const groups = failures.length > 0 && !isLast ? [] : groupSaves([saves, ...ofMaps].flat());
+  for (let next = from; next < groups.length; next += READS_AT_ONCE) {
+    const isOver = next > from && performance.now() > deadline;
+    if (isOver && failures.length > 0 && !isLast) break;
+    if (isOver) return { isUnfinished: true, from: next };
+    const results = await mapConcurrently(groups.slice(next, next + READS_AT_ONCE), READS_AT_ONCE, (group) =>
+      takeBackGroup(dependencies, group, { task, isLast, isSent: checks > 0 }),
+    );
+    if (results.includes('waits') && checks < (isLast ? LAST_CHECKS_MAXIMUM : CHECKS_MAXIMUM))
+      return { isUnfinished: true, from: next };
+    failures.push(...results.flatMap((result) => (result === 'waits' ? STUCK : (result ?? []))));
+  }
+  if (failures[0] !== undefined && !isLast) return { notTakenBack: failures[0] };
+  return { takenBack: { receipts: saves.map(({ receipt }) => receipt), maps: Object.keys(rowSaves) } };
 }
 
 export function ensureAgentActivity(
@@ -67,60 +169,4 @@ export function ensureAgentActivity(
     await replicas.ensure(member);
     return 'started';
   };
-}
-
-/**
- * Returns `decision`, shortened and without evidence if it is too large for a message. The task's history has
- * the original.
- */
-function fitting(decision: RememberedDecision): RememberedDecision {
-  if (jsonBytes(decision) <= MESSAGE_MAXIMUM_BYTES) return decision;
-  const { type, rationale, task, step } = decision;
-  return {
-    type: firstCharacters(type, TEXT_MAXIMUM_LENGTH),
-    rationale: firstCharacters(rationale, TEXT_MAXIMUM_LENGTH),
-    task,
-    step,
-  };
-}
-
-/** Sends `learned` to a replica of the agent `name`. The replica ignores a repeated `root`. */
-export async function sendLearned(
-  { agents, replicas }: Omit<RememberDependencies, 'artifacts'>,
-  name: string,
-  from: Pick<RememberRequest, 'root' | 'task'>,
-  learned: Learned,
-): Promise<void> {
-  const agent = agents.get(name);
-  const member = memberFor({ name, replicas: agent?.replicas ?? 1 }, from.root);
-  for (const message of messagesFor(learned, from, agent?.maxEntries))
-    await replicas.remember(member, message);
-}
-
-/** Splits large contents into several messages with different ids. */
-function messagesFor(
-  { decisions, operations }: Learned,
-  { root, task }: Pick<RememberRequest, 'root' | 'task'>,
-  maxEntries: number | undefined,
-): Remember[] {
-  const parts: { decisions: RememberedDecision[]; operations: Operation[] }[] = [];
-  let bytes = Infinity;
-  const partFor = (item: unknown): (typeof parts)[number] => {
-    const more = jsonBytes(item);
-    bytes += more;
-    if (bytes > MESSAGE_MAXIMUM_BYTES) {
-      bytes = more;
-      parts.push({ decisions: [], operations: [] });
-    }
-    return parts.at(-1) as (typeof parts)[number];
-  };
-  for (const decision of decisions.map(fitting)) partFor(decision).decisions.push(decision);
-  for (const operation of operations) partFor(operation).operations.push(operation);
-  return parts.map((part, index) => ({
-    version: MESSAGE_VERSION,
-    id: index === 0 ? root : `${root}#${index}`,
-    task,
-    ...omitUndefined({ maxEntries }),
-    ...part,
-  }));
 }

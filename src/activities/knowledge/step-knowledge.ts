@@ -22,46 +22,59 @@ import type {
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { userKey } from '../../storage/knowledge/user-key';
 import { UserStore } from '../../storage/knowledge/user-store';
-import { ownerFolder, ownerOfRoot } from '../../storage/owner-folder';
+import { ownerFolder, ownerOfRoot, usesEarlierLayout } from '../../storage/owner-folder';
 import { fromRecord, toRecord } from '../../storage/record-list';
 import { keepFiles } from '../../storage/store-file';
 import { load, store } from '../../storage/stored-values';
 import { digest } from '../../util/digest';
-import { mapConcurrently } from '../../util/map-concurrently';
 import { type AttemptScope, teamOf } from '../attempt/scope';
 import { UNSAVED, type View } from './knowledge-draft';
+import { LIST_INLINE_BYTES, LearnedSteps } from './learned-steps';
 import type { KnowledgeSource } from './learning';
 
 export interface StepKnowledgeOptions {
   readonly scope: Pick<AttemptScope, 'namespace' | 'taskQueue'>;
+  /** The step whose first read counts. For a tool with `compensate`, that is its caller. */
   readonly envelope: Envelope;
   /** See `ActRequest.learned`. */
   readonly learned: readonly LearnedStep[] | undefined;
   readonly artifacts: ArtifactStore;
-  /** Reads the agent's replica. */
-  readonly readTeam: () => Promise<ReplicaState>;
+  /** Reads the team's knowledge. See `Memory.read`. */
+  readonly readTeam: (onBehind: (member: string) => void) => Promise<ReplicaState>;
 }
 
 /** The record of a step's first read. */
-interface FirstRead {
-  readonly version?: UserVersion;
+interface FirstRead extends Omit<Saved, 'replica'> {
   readonly saved?: Stored<ReplicaJson>;
   readonly learned?: readonly LearnedStep[];
+  /** Replaces a long `learned`. */
+  readonly storedLearned?: Stored<readonly LearnedStep[]>;
+}
+
+interface Saved {
+  readonly replica: ReplicaState;
+  readonly version?: UserVersion;
+  /** The name of a replica that had not processed its messages in time. */
+  readonly behind?: string;
 }
 
 interface Opened extends View {
   readonly version: UserVersion | undefined;
+  readonly behind: string | undefined;
 }
 
 const INLINE_BYTES = 4096;
-export const READS_AT_ONCE = 16;
 
 export class StepKnowledge implements KnowledgeSource {
   readonly seesUnsaved: boolean;
+  readonly steps: LearnedSteps;
+  /** The name of the replica if the step has read it before it had processed its messages. */
+  behind: string | undefined;
   private readonly versions = new Map<string, UserVersion | undefined>();
 
   constructor(private readonly options: StepKnowledgeOptions) {
     this.seesUnsaved = options.learned !== undefined;
+    this.steps = new LearnedSteps(options.artifacts, options.envelope.root);
   }
 
   findUser(field: string): string {
@@ -76,6 +89,7 @@ export class StepKnowledge implements KnowledgeSource {
   async open(user: string | undefined): Promise<View> {
     const opened = await (this.seesUnsaved ? this.openFixed(user) : this.openLatest(user));
     if (user !== undefined) this.versions.set(user, opened.version);
+    this.behind ??= opened.behind;
     return opened;
   }
 
@@ -92,8 +106,7 @@ export class StepKnowledge implements KnowledgeSource {
       if (!this.versions.has(key)) await this.open(key);
       users[key] = this.versions.get(key) ?? { lastWrite: 0 };
     }
-    const earlier = learned && (await listAllLearned(artifacts, learned));
-    const all: StepChanges = { changes, users, ...omitUndefined({ earlier }) };
+    const all: StepChanges = { changes, users, ...(learned && (await this.steps.link(learned))) };
     const stored = (await store(artifacts, all, 0)) as ArtifactReference;
     const reference: ChangesReference = {
       ...stored,
@@ -103,36 +116,39 @@ export class StepKnowledge implements KnowledgeSource {
     return reference;
   }
 
-  private async readSaved(
-    user: string | undefined,
-  ): Promise<{ replica: ReplicaState; version?: UserVersion }> {
+  private async readSaved(user: string | undefined): Promise<Saved> {
     const { artifacts, readTeam } = this.options;
-    return user === undefined ? { replica: await readTeam() } : new UserStore(artifacts, user).read();
+    if (user !== undefined) return new UserStore(artifacts, user).read();
+    let behind: string | undefined;
+    const replica = await readTeam((member) => (behind = member));
+    return { replica, ...omitUndefined({ behind }) };
   }
 
   private async openLatest(user: string | undefined): Promise<Opened> {
-    const { replica, version } = await this.readSaved(user);
+    const { replica, version, behind } = await this.readSaved(user);
     const first = version && (await this.recordOnce(user, () => Promise.resolve({ version })));
-    return { saved: replica, current: replica, version: first?.version };
+    return { saved: replica, current: replica, version: first?.version, behind };
   }
 
   private async openFixed(user: string | undefined): Promise<Opened> {
     const { artifacts, learned: latest = [] } = this.options;
     const first = await this.recordOnce(user, async () => {
-      const { replica, version } = await this.readSaved(user);
+      const { replica, ...read } = await this.readSaved(user);
       const saved = await store(artifacts, replica.toJSON(), INLINE_BYTES);
-      return { saved, learned: latest, ...omitUndefined({ version }) };
+      const list = await store(artifacts, latest, usesEarlierLayout() ? Infinity : LIST_INLINE_BYTES);
+      return { saved, ...('value' in list ? { learned: list.value } : { storedLearned: list }), ...read };
     });
     const saved = ReplicaState.read(first.saved && (await load(artifacts, first.saved)));
-    const learned = await listAllLearned(artifacts, first.learned ?? []);
-    const steps = await mapConcurrently(learned, READS_AT_ONCE, async ({ changes: stored, at, saw }) => {
-      const { changes, users } = await load<StepChanges>(artifacts, stored);
+    const learned = await this.steps.read(
+      await this.steps.load(first.storedLearned ?? { value: first.learned ?? [] }),
+    );
+    const steps = learned.map(({ at, saw, made, users }) => {
       const isDeleted = user !== undefined && users?.[user]?.deletedAt !== first.version?.deletedAt;
-      return { at, saw, operations: isDeleted ? [] : changes.filter((change) => change.user === user) };
+      return { at, saw, operations: isDeleted ? [] : made.filter((change) => change.user === user) };
     });
     const current = saved.copy(UNSAVED);
     applySteps(current, steps, Date.now());
-    return { saved, current, version: first.version };
+    return { saved, current, version: first.version, behind: first.behind };
   }
 
   /** Tasks of tests have no folder, and their saved knowledge does not change while they run. */
@@ -145,15 +161,4 @@ export class StepKnowledge implements KnowledgeSource {
       (await artifacts.recall(name)) ?? (await artifacts.record(name, toRecord(await read()))),
     );
   }
-}
-
-/** Returns `latest` with all steps before them, in the order of their completion. */
-async function listAllLearned(
-  artifacts: ArtifactStore,
-  latest: readonly LearnedStep[],
-): Promise<LearnedStep[]> {
-  const [last] = latest.toSorted((a, b) => b.saw - a.saw);
-  if (last === undefined || last.saw === 0) return [...latest];
-  const { earlier = [] } = await load<StepChanges>(artifacts, last.changes);
-  return [...earlier, ...latest];
 }

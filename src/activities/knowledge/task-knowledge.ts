@@ -1,20 +1,25 @@
-/** Collects what the steps of an ended task have learned, and saves the part that belongs to users. */
+/** Collects what the steps of an ended task have learned. */
 import type { Remember, RememberedDecision } from '../../core/agent/agent-messages';
 import type { Operation } from '../../core/crdt/replica';
 import { type StepOperations, selectRemaining } from '../../core/crdt/step-operations';
 import type { Completion, RememberRequest, RememberedStep } from '../../core/task/memory';
-import { type StepChanges, type UserVersion, isChangesReference } from '../../core/task/step-changes';
+import {
+  type Change,
+  type StepChanges,
+  type UserVersion,
+  isChangesReference,
+} from '../../core/task/step-changes';
 import type { ArtifactStore } from '../../storage/artifact-store';
-import { UserStore } from '../../storage/knowledge/user-store';
 import { load } from '../../storage/stored-values';
 import { mapConcurrently } from '../../util/map-concurrently';
-import { READS_AT_ONCE } from './step-knowledge';
+import { READS_AT_ONCE } from './learned-steps';
+import { toTeamDecision } from '../../core/decision';
 
 /** Decisions and new knowledge of one agent. */
 export type Learned = Pick<Remember, 'decisions' | 'operations'>;
 
 /** The changes of one step for one user. */
-type UserStep = StepOperations & UserVersion & Completion & { readonly user: string };
+export type UserStep = StepOperations & UserVersion & Completion & { readonly user: string };
 
 export interface TaskKnowledge {
   /** The team's part, by the name of the agent. */
@@ -34,15 +39,21 @@ interface LoadedStep extends StepOperations {
 /** The position of a step that no other one has seen. */
 const UNSEEN = Number.MAX_SAFE_INTEGER;
 
-/** Throws ArtifactMissing. */
+/** Throws ArtifactMissing. With `onUnreadable`, it leaves out the steps that cannot be read. */
 export async function loadTaskKnowledge(
-  { task, agents, completion }: RememberRequest,
+  { task, agents, completion, undone = [] }: RememberRequest,
   artifacts: ArtifactStore,
+  onUnreadable?: (error: unknown) => void,
 ): Promise<TaskKnowledge> {
   const all = agents.flatMap(({ agent, steps }) => steps.map((step) => ({ agent, step })));
-  const loaded = await mapConcurrently(all, READS_AT_ONCE, ({ agent, step }) =>
-    loadStep(agent, step, task, artifacts),
+  const read = await mapConcurrently(all, READS_AT_ONCE, ({ agent, step }) =>
+    loadStep(agent, step, { task, undone }, artifacts).catch((error: unknown) => {
+      if (onUnreadable === undefined) throw error;
+      onUnreadable(error);
+      return undefined;
+    }),
   );
+  const loaded = read.filter((step) => step !== undefined);
   const byPlan = loaded.sort((a, b) => a.index - b.index);
   const sharing = byPlan.filter(({ at }) => at !== UNSEEN).sort((a, b) => a.at - b.at);
   // The steps that share knowledge change places, so that they are in the order of their completion.
@@ -70,50 +81,37 @@ export async function loadTaskKnowledge(
 async function loadStep(
   agent: string,
   { step, index = 0, decisions: stored, knowledge, order, isDiscarded }: RememberedStep,
-  task: string,
+  { task, undone }: { readonly task: string; readonly undone: readonly string[] },
   artifacts: ArtifactStore,
 ): Promise<LoadedStep> {
-  const decisions = (stored ? await load(artifacts, stored) : []).map((one) => ({ ...one, task, step }));
+  const decisions = (stored ? await load(artifacts, stored) : []).map((one) => ({
+    ...toTeamDecision(one),
+    task,
+    step,
+  }));
+  const selectOf = (changes: readonly Change[], key: string | undefined): Operation[] =>
+    changes.flatMap(({ user, call = '', ...operation }) =>
+      user === key && !undone.includes(call) ? [operation] : [],
+    );
   if (!isChangesReference(knowledge)) {
-    const operations = knowledge ? await load<readonly Operation[]>(artifacts, knowledge) : [];
+    const operations = selectOf(knowledge ? await load(artifacts, knowledge) : [], undefined);
     return { agent, index, decisions, operations, at: UNSEEN, saw: 0, users: [] };
   }
   const { changes, users = {} } = await load<StepChanges>(artifacts, knowledge);
   const { isTeamSaved } = knowledge;
   // A step of an earlier execution comes before all others.
   const place = { at: isTeamSaved ? -1 : (order?.at ?? UNSEEN), saw: order?.saw ?? 0 };
-  const select = (key: string | undefined): Operation[] =>
-    changes.flatMap(({ user, ...operation }) => (user === key ? [operation] : []));
   return {
     agent,
     index,
     decisions,
     ...place,
-    operations: isTeamSaved ? [] : select(undefined),
+    operations: isTeamSaved ? [] : selectOf(changes, undefined),
     users: Object.entries(isDiscarded ? {} : users).map(([user, version]) => ({
       user,
       ...version,
       ...place,
-      operations: select(user),
+      operations: selectOf(changes, user),
     })),
   };
-}
-
-/**
- * Writes the changes of one or more tasks, once per `id`. Leaves out those of a task that was running when the
- * user's knowledge was deleted.
- */
-export async function saveForUsers(
-  artifacts: ArtifactStore,
-  id: string,
-  steps: readonly UserStep[],
-): Promise<void> {
-  await mapConcurrently([...new Set(steps.map(({ user }) => user))], READS_AT_ONCE, (key) => {
-    const select = (deletedAt: number | undefined): UserStep[] =>
-      // The version also catches a task whose clock is ahead of the one that deleted.
-      steps.filter(
-        (step) => step.user === key && step.deletedAt === deletedAt && step.startedAt > (deletedAt ?? 0),
-      );
-    return new UserStore(artifacts, key).write({ id, select });
-  });
 }

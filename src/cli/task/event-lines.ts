@@ -2,6 +2,7 @@ import type { PendingStep } from '../../client/task/task-description';
 import { LEADER_WORK } from '../../core/names';
 import { oneLine } from '../../core/one-line';
 import { answerCommand, isCodeChanged, resolveCommand } from '../../core/task/details';
+import { SAVE_STEP } from '../../core/task/saves';
 import type { LoggedTaskEvent } from '../../core/task/projection';
 import { EventFormatter, whoOf } from '../../format/event';
 import { type Output, duration } from '../output';
@@ -118,6 +119,7 @@ export class EventLines {
 /** Returns the command with which a person can react to `event`, if it asks for one. */
 function commandFor(id: string, event: LoggedTaskEvent): string | undefined {
   if (event.type === 'approvalRequested' || event.type === 'questionAsked') return answerCommand(id, event);
+  if (event.type === 'rememberFailed' && event.waits) return resolveCommand(id, SAVE_STEP);
   const parked = event.type === 'stepParked' || event.type === 'compensationFailed';
   return parked ? resolveCommand(id, event.step) : undefined;
 }

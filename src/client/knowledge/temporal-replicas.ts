@@ -7,7 +7,7 @@ import {
   type WorkflowHandle,
   type WorkflowStartOptions,
 } from '@temporalio/client';
-import { type Gossip, MESSAGE_VERSION, type Remember } from '../../core/agent/agent-messages';
+import { type Gossip, MESSAGE_VERSION, type Remember, encodeRemember } from '../../core/agent/agent-messages';
 import { AgentProjection } from '../../core/agent/agent-projection';
 import {
   type AgentReport,
@@ -18,14 +18,21 @@ import {
 } from '../../core/agent/agent-report';
 import type { WriterReport } from '../../core/agent/pauses';
 import type { NewAgent } from '../../core/agent/agent-start';
-import type { AgentState } from '../../core/agent/agent-state';
+import { type AgentState, type Applied, hasCounted, membersIn } from '../../core/agent/agent-state';
 import { type Member, readMember } from '../../core/agent/members';
-import { READ_WAIT_MAXIMUM, type ReadWait, type Replicas } from '../../core/agent/replicas';
+import {
+  READ_WAIT_MAXIMUM,
+  type ReadWait,
+  type Replicas,
+  type TeamKnowledge,
+} from '../../core/agent/replicas';
+import type { Dot } from '../../core/crdt/causal-context';
 import type { ContextJson, KnowledgeJson } from '../../core/crdt/knowledge-json';
 import { CadreError, isCadreError } from '../../core/failures';
 import {
   AGENT_WORKFLOW,
   GOSSIP_SIGNAL,
+  LAST_WRITE_MEMO,
   LEAVE_SIGNAL,
   LONG_WORKFLOW_TASK_TIMEOUT,
   MEMBER_MEMO,
@@ -33,12 +40,14 @@ import {
   agentId,
   taskQueue,
 } from '../../core/names';
-import { answers, isNotFound } from '../connection/grpc-status';
+import { answers, isNotFound, unlessNotFound } from '../connection/grpc-status';
 import { PRESENT_RUN, readFacts } from '../history/history-reader';
 import { listed, runningOf } from '../listing/listed';
 import { listRunning } from '../listing/list-running';
+import { FreshReads } from './fresh-reads';
+import { mapConcurrently } from '../../util/map-concurrently';
 import { PacedSignals } from './paced-signals';
-import { pollFor, pollUntil } from '../../util/waiting';
+import { pollFor } from '../../util/waiting';
 
 /**
  * Time in ms for which a read waits for a replica to process its messages, and the interval between two
@@ -51,10 +60,18 @@ const JOINING_TIME_LIMIT = 2000;
 const JOINING_INTERVAL = 20;
 /** Shortest pause in ms between two checks of a step that waits for its replica. */
 const STEP_INTERVAL = 100;
+/** Pauses in ms before the checks of a message. They are short, because the caller holds the slot of a workflow task. */
+const CONFIRMING_PAUSES = [15, 35, 70, 130, 250];
+const READS_AT_ONCE = 16;
+/** The sender of {@link TemporalReplicas.catchUp}. No member has this name, so the replica does not answer. */
+const CATCH_UP = '@worker';
 
 /** Reads the replicas of one cadre, and sends them messages. */
 export class TemporalReplicas implements Replicas {
   private readonly signals: PacedSignals;
+  /** Callers must not change these projections. */
+  private readonly projections = new FreshReads((member) => this.projectRun(member, PRESENT_RUN));
+  private readonly lastWrites = new FreshReads((member) => this.readLastWrite(member));
 
   /** `seeds`: replicas that a new replica asks for other replicas. */
   constructor(
@@ -66,10 +83,31 @@ export class TemporalReplicas implements Replicas {
   }
 
   async remember(member: Member, message: Remember): Promise<void> {
-    const options = { ...this.startOptions(member), signal: REMEMBER_SIGNAL, signalArgs: [message] };
+    const options = {
+      ...this.startOptions(member),
+      signal: REMEMBER_SIGNAL,
+      signalArgs: [encodeRemember(message)],
+    };
     await this.signals.send(options.workflowId, async () => {
       await this.client.workflow.signalWithStart(AGENT_WORKFLOW, options);
     });
+  }
+
+  async confirm(member: Member, id: string): Promise<Applied | 'waits' | undefined> {
+    for (const pause of CONFIRMING_PAUSES) {
+      await delay(pause);
+      const outcome = await this.findOutcome(member, id);
+      if (outcome !== 'waits') return outcome;
+    }
+    return 'waits';
+  }
+
+  async catchUp(member: Member): Promise<void> {
+    const found = toFound(await this.project(member)) ?? (await this.start(member));
+    const complete = await this.withOthers(found.state);
+    if (complete === found.state) return;
+    const { seen, delta } = knowledgePart(complete, knowledgePart(found.state).seen);
+    await this.signals.send(agentId(this.cadre, member), () => this.tell(member, CATCH_UP, seen, delta));
   }
 
   async ensure(member: Member): Promise<void> {
@@ -93,15 +131,13 @@ export class TemporalReplicas implements Replicas {
     }
   }
 
-  async read(member: Member, wait: ReadWait = {}): Promise<KnowledgePart> {
-    const found = toFound(await this.projectAfterEarlierMessages(member, wait));
+  async read(member: Member, wait: ReadWait = {}): Promise<TeamKnowledge> {
+    const { projection, isBehind } = await this.projectAfterEarlierMessages(member, wait);
+    const found = toFound(projection);
     // A replica that was started again by another one has no knowledge at first.
-    if (found !== undefined && !found.state.left && !found.run.searching) return knowledgePart(found.state);
-    await this.ensure(member);
-    await this.joined(member);
-    const read = await this.part(member);
-    if (read !== undefined) return read;
-    throw agentNotFound(member);
+    const isReady = found !== undefined && !found.state.left && !found.run.searching;
+    const { state } = isReady ? found : await this.start(member);
+    return { ...knowledgePart(await this.withOthers(state)), ...(isBehind && { isBehind }) };
   }
 
   async report(member: Member): Promise<AgentReport | undefined> {
@@ -167,12 +203,61 @@ export class TemporalReplicas implements Replicas {
   }
 
   /**
-   * Waits up to 2 s until `member` has received knowledge from another replica, or has found that there is no
-   * other.
+   * Starts `member` if it does not run. Waits up to 2 s until it has received knowledge from another replica, or has
+   * found that there is no other.
    */
-  private async joined(member: Member): Promise<void> {
-    const hasJoined = async (): Promise<boolean> => (await this.report(member))?.searching === false;
-    await pollUntil(hasJoined, { interval: JOINING_INTERVAL, timeLimit: JOINING_TIME_LIMIT });
+  private async start(member: Member): Promise<Found> {
+    await this.ensure(member);
+    const found = await pollFor(
+      () => this.look(member),
+      (one) => one?.run.searching === false,
+      { interval: JOINING_INTERVAL, timeLimit: JOINING_TIME_LIMIT },
+    );
+    if (found !== undefined) return found;
+    throw agentNotFound(member);
+  }
+
+  /** Returns `own` with the knowledge of all replicas whose last save it lacks. Returns `own` itself if there are none. */
+  private async withOthers(own: AgentState): Promise<AgentState> {
+    const known = membersIn(own);
+    // Gossip can bring a later write first, so only the writes before the first gap count.
+    const { versionVector } = own.replica;
+    const others = [...new Set([...this.seeds, ...known])].filter((member) => member !== own.member);
+    const ahead = await mapConcurrently(others, READS_AT_ONCE, async (member) => {
+      const last = await this.lastWrites.read(member);
+      if (last === 'absent') return undefined;
+      const isKnown = last === undefined ? known.includes(member) : (versionVector[last[0]] ?? 0) >= last[1];
+      return isKnown ? undefined : (await this.project(member))?.state;
+    });
+    if (ahead.every((state) => state === undefined)) return own;
+    const replica = own.replica.copy(own.replica.id);
+    // Those replicas have accepted their entries, so the entries are not checked again.
+    for (const state of ahead)
+      if (state !== undefined) replica.merge(state.replica.knowledge, Infinity, () => false);
+    return { ...own, replica };
+  }
+
+  /** Returns undefined if `member` has not saved anything since it began to show its last write. */
+  private async readLastWrite(member: Member): Promise<Dot | 'absent' | undefined> {
+    const found = await this.handle(member).describe().catch(unlessNotFound);
+    const runs = found?.status.name === 'RUNNING' || found?.status.name === 'CONTINUED_AS_NEW';
+    return runs ? (found.memo?.[LAST_WRITE_MEMO] as Dot | undefined) : 'absent';
+  }
+
+  /** Searches the runs of `member`, from the present one back to the one that has processed the message. */
+  private async findOutcome(member: Member, id: string): Promise<Applied | 'waits' | undefined> {
+    let projection = await this.project(member);
+    if (projection?.state === undefined) return undefined;
+    if (!hasCounted(projection.state, id))
+      return projection.hasEnded ? undefined : projection.fromTasks.get(id);
+    while (projection?.state !== undefined && hasCounted(projection.state, id)) {
+      const outcome = projection.fromTasks.get(id);
+      if (typeof outcome === 'object') return outcome;
+      const { earlierRun }: AgentProjection = projection;
+      projection = earlierRun ? await this.projectRun(member, earlierRun) : undefined;
+    }
+    // A worker of an earlier release has sent the message, or its run has expired.
+    return { id, reversals: [] };
   }
 
   private handle(member: Member): WorkflowHandle {
@@ -209,25 +294,29 @@ export class TemporalReplicas implements Replicas {
   private async projectAfterEarlierMessages(
     member: Member,
     { timeLimit = READ_WAIT_MAXIMUM, signal }: ReadWait,
-  ): Promise<AgentProjection | undefined> {
+  ): Promise<{ projection: AgentProjection | undefined; isBehind: boolean }> {
     const began = performance.now();
     let projection = await this.project(member);
     const lastTaskStart = projection?.lastTaskStart ?? 0;
     while (projection !== undefined && hasMessages(projection) && projection.takenAt <= lastTaskStart) {
       const waited = performance.now() - began;
-      if (waited >= timeLimit) break;
+      if (waited >= timeLimit) return { projection, isBehind: true };
       // The pauses grow, because each read of the history takes CPU from the worker that runs the replica.
       const pause = Math.min(Math.max(STEP_INTERVAL, waited / 2), timeLimit - waited);
       await delay(pause, undefined, { signal });
       projection = await this.project(member);
     }
-    return projection;
+    return { projection, isBehind: false };
   }
 
   /** Reads the current run, which starts with the state of the earlier runs. */
-  private async project(member: Member): Promise<AgentProjection | undefined> {
+  private project(member: Member): Promise<AgentProjection | undefined> {
+    return this.projections.read(member);
+  }
+
+  private async projectRun(member: Member, run: string): Promise<AgentProjection | undefined> {
     const projection = new AgentProjection();
-    const from = { firstRunId: PRESENT_RUN };
+    const from = { firstRunId: run, ...(run !== PRESENT_RUN && { lastRunId: run }) };
     try {
       for await (const fact of readFacts(this.client, agentId(this.cadre, member), from))
         projection.next(fact);

@@ -1,4 +1,7 @@
 /** Lists the work of an ended task that may have changed the outside world, and whether it can be undone. */
+import { isDiscarded } from '../../core/delegation/call-tree';
+import { memoryRecordName } from '../../core/facts';
+import { userOfTarget } from '../../core/task/saves';
 import { idempotencyKey } from '../../core/envelope';
 import { isRecord } from '../../core/json';
 import { PERSON } from '../../core/names';
@@ -54,15 +57,27 @@ async function listStaying(state: TaskState, step: Step, calls: CallStore): Prom
   const writes = journal.begun.filter(
     (entry) => entry.kind === 'tool' && !entry.name.includes(':') && (entry.use?.exclusive ?? !entry.use),
   );
+  const hasMemory = journal.begun.some((entry) => entry.name === memoryRecordName(name));
   const effects: Effect[] = [];
   for (const entry of new Map(writes.map((one) => [one.call, one])).values()) {
     const record = await journal.recall(entry.call);
-    const effect = { step: step.id, kind: 'tool', name: entry.name, fate: 'stays' } as const;
+    const fate = hasMemory ? fateOfMemoryCall(state, step, entry.name) : 'stays';
+    const effect = { step: step.id, kind: 'tool', name: entry.name, fate } as const;
     if (isRecord(record?.result) && 'output' in record.result) effects.push(effect);
-    else if (record === undefined && !(await journal.isMarkedUnpaid(entry)))
+    else if (record === undefined && fate === 'stays' && !(await journal.isMarkedUnpaid(entry)))
       effects.push({ ...effect, isInterrupted: true });
   }
   return effects;
+}
+
+/** The tools of a memory change only knowledge, which a task saves if it completes. An undo restores no forgotten fact. */
+function fateOfMemoryCall(state: TaskState, { id }: Step, tool: string): Effect['fate'] {
+  if (tool !== 'remember' && tool !== 'forget') return 'stays';
+  const hasFailed = ['failed', 'compensated', 'cancelled'].includes(state.phase.kind);
+  if (hasFailed || isDiscarded(state, id)) return 'undone';
+  if (tool === 'forget') return 'stays';
+  if (state.takenBack && state.savesUndone) return state.savesUndone === 'all' ? 'undone' : 'stays';
+  return state.saves?.some(({ target }) => userOfTarget(target) !== undefined) ? 'undoable' : 'stays';
 }
 
 /** Reads the entries of the calls that the step's current agent has begun. */

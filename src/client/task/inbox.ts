@@ -3,6 +3,7 @@ import type { Client } from '@temporalio/client';
 import { type Question, openQuestions } from '../../core/task/details';
 import type { TaskEvent, TaskEventType } from '../../core/task/event';
 import { TaskProjection } from '../../core/task/projection';
+import { SAVE_STEP } from '../../core/task/saves';
 import { actorOf, isOpen, planStep } from '../../core/task/state';
 import { isNotFound } from '../connection/grpc-status';
 import { readFacts } from '../history/history-reader';
@@ -64,6 +65,7 @@ async function itemsOf(client: Client, { id, goal }: ListedTask): Promise<InboxI
         began ??= event.time;
         if (event.type === 'stepRechecked') rechecked.add(event.step);
         if (event.type === 'stepSuspended') rechecked.delete(event.step);
+        if (event.type === 'rememberFailed') since.set(SAVE_STEP, event.time);
         if (asks(event) && !(rechecked.delete(event.step) && event.type === 'stepParked'))
           since.set(event.step, event.time);
       }

@@ -7,6 +7,7 @@ import { isNotFound } from '../connection/grpc-status';
 import { readFacts } from '../history/history-reader';
 import { type PendingStep, pendingSteps } from './pending-steps';
 import { isStepFailure } from '../../core/source/error-source';
+import { hasSaves } from '../../core/task/saves';
 import { isTurn } from '../../core/thread/turn-of-task';
 import { findUndo } from './undo-status';
 import type { UndoStatus } from '../../core/task/take-back';
@@ -72,7 +73,7 @@ export async function describeTask(client: Client, id: string): Promise<TaskDesc
   };
   const { phase, stack, takenBack } = described.state;
   const undo =
-    phase.kind === 'completed' && (stack || isTurn(id)) && !takenBack
+    phase.kind === 'completed' && (stack || hasSaves(described.state) || isTurn(id)) && !takenBack
       ? await findUndo(client, id)
       : undefined;
   if (undo !== undefined) return { ...described, resumedAs: resumeId(id), undo: undo.status };

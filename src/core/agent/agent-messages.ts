@@ -4,7 +4,15 @@
  */
 import type { CausalContext, ReplicaId } from '../crdt/causal-context';
 import type { Knowledge } from '../crdt/knowledge';
-import { type ContextJson, type KnowledgeJson, decodeContext, decodeKnowledge } from '../crdt/knowledge-json';
+import {
+  type ContextJson,
+  type KnowledgeJson,
+  decodeContext,
+  decodeKnowledge,
+  isSibling,
+} from '../crdt/knowledge-json';
+import type { Reversal } from '../crdt/reversal';
+import { isCrdtName } from '../crdt/types';
 import { MAX_ENTRIES_EXPECTED, type Operation, checkOperation, isMaxEntries } from '../crdt/replica';
 import type { Decision } from '../decision';
 import { inputInvalid, isCadreError } from '../failures';
@@ -12,6 +20,8 @@ import { isRecord } from '../json';
 import { omitUndefined } from '../omit-undefined';
 
 export const MESSAGE_VERSION = 1;
+/** The version of a message with `reversals`. An earlier build keeps such a message for a later one. */
+const REVERSAL_VERSION = 2;
 
 /** Message from a task to an agent when the task ends: what the agent remembers. */
 export interface Remember {
@@ -24,6 +34,10 @@ export interface Remember {
   readonly operations: readonly Operation[];
   /** Maximum number of entries per collection. Default 2,000. */
   readonly maxEntries?: number;
+  /** Present if the replica must apply all operations or none. Otherwise it leaves out those that do not fit. */
+  readonly whole?: true;
+  /** Takes back earlier operations. Even a full replica accepts them. */
+  readonly reversals?: readonly Reversal[];
 }
 
 export interface RememberedDecision extends Decision {
@@ -90,9 +104,15 @@ export type Read<Message> =
   | { readonly kind: 'unknown'; readonly version: unknown }
   | { readonly kind: 'malformed'; readonly why: string };
 
+/** Returns a message from a task as it is sent. */
+export function encodeRemember(message: Remember): unknown {
+  return message.reversals === undefined ? message : { ...message, version: REVERSAL_VERSION };
+}
+
 /** Reads a message from a task. Never throws. */
 export function readRemember(candidate: unknown): Read<Remember> {
-  return read(candidate, rememberOf);
+  const reverses = isRecord(candidate) && Array.isArray(candidate['reversals']);
+  return read(candidate, rememberOf, reverses ? REVERSAL_VERSION : MESSAGE_VERSION);
 }
 
 /** Reads a message from another replica. Never throws. */
@@ -100,19 +120,22 @@ export function readGossip(candidate: unknown): Read<ReceivedGossip> {
   return read(candidate, gossipOf);
 }
 
-function read<Message>(candidate: unknown, of: (message: Record<string, unknown>) => Message): Read<Message> {
+function read<Message>(
+  candidate: unknown,
+  of: (message: Record<string, unknown>) => Message,
+  known = MESSAGE_VERSION,
+): Read<Message> {
   try {
     if (!isRecord(candidate)) throw inputInvalid('the message', 'an object', candidate);
     const { version } = candidate;
-    return version === MESSAGE_VERSION
-      ? { kind: 'message', message: of(candidate) }
-      : { kind: 'unknown', version };
+    return version === known ? { kind: 'message', message: of(candidate) } : { kind: 'unknown', version };
   } catch (error) {
     return { kind: 'malformed', why: isCadreError(error) ? error.message : String(error) };
   }
 }
 
-function rememberOf({ id, task, decisions, operations, maxEntries }: Record<string, unknown>): Remember {
+function rememberOf(message: Record<string, unknown>): Remember {
+  const { id, task, decisions, operations, maxEntries, whole, reversals } = message;
   if (typeof id !== 'string' || id === '') throw inputInvalid('`id`', 'a text', id);
   if (typeof task !== 'string') throw inputInvalid('`task`', "a task's id", task);
   if (!Array.isArray(decisions)) throw inputInvalid('`decisions`', 'a list', decisions);
@@ -127,7 +150,19 @@ function rememberOf({ id, task, decisions, operations, maxEntries }: Record<stri
     decisions: decisions.map(decisionOf),
     operations: operations.map(checkOperation),
     ...omitUndefined({ maxEntries }),
+    ...(whole === true && { whole }),
+    ...(Array.isArray(reversals) && { reversals: reversals.map(reversalOf) }),
   };
+}
+
+function reversalOf(candidate: unknown): Reversal {
+  const { type, name, key, written, replaced, by } = isRecord(candidate) ? candidate : {};
+  if (type === 'pnCounter') return checkOperation({ type, name, by }) as Reversal;
+  const areSiblings = (list: unknown): boolean => Array.isArray(list) && list.every(isSibling);
+  const hasKey =
+    isCrdtName(type) && type !== 'gCounter' && typeof name === 'string' && typeof key === 'string';
+  if (hasKey && areSiblings(written) && areSiblings(replaced)) return candidate as Reversal;
+  throw inputInvalid('a reversal', 'to have `type`, `name`, `key`, `written` and `replaced`', candidate);
 }
 
 function decisionOf(candidate: unknown): RememberedDecision {

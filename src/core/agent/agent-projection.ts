@@ -4,10 +4,12 @@
  */
 import { type HistoryFact, isEnd } from '../history-facts';
 import { ENSURE_AGENT_ACTIVITY, GOSSIP_SIGNAL, LEAVE_SIGNAL, REMEMBER_SIGNAL, agentId } from '../names';
+import { isRecord } from '../json';
 import { agentBeginning } from './agent-start';
 import {
   type AgentEvent,
   type AgentState,
+  type Applied,
   evolveAgent,
   gossipEvent,
   membersIn,
@@ -23,6 +25,16 @@ import { type Member, readMember } from './members';
 type Pending = (at: number) => AgentEvent | 'reread';
 
 export class AgentProjection {
+  /**
+   * The messages from tasks in the facts so far, by id.
+   * @internal
+   */
+  readonly fromTasks = new Map<string, Applied | 'waits'>();
+  /**
+   * The run before the one of the last fact.
+   * @internal
+   */
+  earlierRun: string | undefined;
   private current: AgentState | undefined;
   /** Signals are kept apart from activity results, because a workflow task processes the signals first. */
   private messages: Pending[] = [];
@@ -88,10 +100,13 @@ export class AgentProjection {
     switch (fact.kind) {
       case 'workflowStarted':
         this.begin(fact);
+        this.earlierRun = fact.continuedFrom;
         return [];
       case 'signalled': {
         const event = eventOf(fact.name, fact.input[0]);
         if (event !== undefined) this.messages.push(event);
+        const id = fact.name === REMEMBER_SIGNAL && isRecord(fact.input[0]) ? fact.input[0]['id'] : undefined;
+        if (typeof id === 'string' && !this.fromTasks.has(id)) this.fromTasks.set(id, 'waits');
         return [];
       }
       case 'signalDelivered':
@@ -160,7 +175,9 @@ export class AgentProjection {
         this.current = rereadAgent(this.current, at).state;
       } else if (event.type !== 'left' || !this.current.left) {
         const before = this.current;
-        this.current = evolveAgent(before, event).state;
+        const { state, applied } = evolveAgent(before, event);
+        this.current = state;
+        if (applied !== undefined) this.fromTasks.set(applied.id, applied);
         if (this.current !== before) events.push(event);
       }
     }

@@ -10,9 +10,11 @@ import { sha256 } from '@noble/hashes/sha2';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils';
 import { exceeds } from '../crdt/causal-context';
 import { dotsAt } from '../crdt/handles';
-import { join, noKnowledge } from '../crdt/knowledge';
+import { type Knowledge, join, noKnowledge } from '../crdt/knowledge';
 import { type Operation, type ReplicaJson, ReplicaState } from '../crdt/replica';
-import { inputInvalid, isCadreError } from '../failures';
+import { type KeyReversal, type Reversal, applyReversals, trackKeys } from '../crdt/reversal';
+import { valueOf } from '../crdt/sibling';
+import { CadreError, type FailureInfo, inputInvalid, isCadreError } from '../failures';
 import { assertNever, isRecord, jsonBytes } from '../json';
 import {
   type Gossip,
@@ -137,6 +139,16 @@ export interface Evolved {
    * replicas lack it.
    */
   readonly caughtUp?: true;
+  /** Present if the event was a new message from a task. */
+  readonly applied?: Applied;
+}
+
+/** The outcome of a message from a task. */
+export interface Applied {
+  readonly id: string;
+  readonly reversals: readonly KeyReversal[];
+  /** Present if the replica has applied none of the operations. */
+  readonly refusal?: FailureInfo;
 }
 
 export function newAgent(cadre: string, member: Member, replicaId: string): AgentState {
@@ -217,18 +229,93 @@ export function rereadAgent(state: AgentState, at: number): Evolved {
 function remember(state: AgentState, { read, message, at }: AgentEvent & { type: 'remembered' }): Evolved {
   if (read.kind === 'unknown') return keepUnread(state, { at, kind: 'remember', message });
   if (read.kind === 'malformed') return refuse(state, { at, from: '', why: read.why });
-  const { id, task, decisions, operations, maxEntries } = read.message;
-  const hash = shortHash(id);
-  if (state.ids.includes(hash)) return { state };
+  const { id, task: from, decisions, operations, maxEntries, whole, reversals } = read.message;
+  if (hasCounted(state, id)) return { state };
+  const ids = [...state.ids, shortHash(id)].slice(-IDS_KEPT);
+  if (reversals !== undefined) return reverse({ ...state, ids }, id, reversals, { at, from });
   const counted: AgentState = {
     ...state,
-    ids: [...state.ids, hash].slice(-IDS_KEPT),
+    ids,
     remembered: state.remembered + 1,
     rememberedAt: at,
     decided: state.decided + decisions.length,
     decisions: [...state.decisions, ...decisions.map((one) => kept({ ...one, at }))].slice(-DECISIONS_KEPT),
   };
-  return write(counted, operations, at, { from: task, maxEntries });
+  if (!whole) return write(counted, operations, at, { from, maxEntries });
+  const error = findRefusal(state, read.message, at);
+  if (error !== undefined) return refuseWhole(counted, id, error, { at, from });
+  const listReversals = trackKeys(state.replica, operations);
+  const written = write(counted, operations, at, { from, maxEntries, limit: Infinity });
+  return { ...written, applied: { id, reversals: listReversals() } };
+}
+
+/** Returns true if the replica has received the message `id`, and still knows that. */
+export function hasCounted({ ids }: AgentState, id: string): boolean {
+  return ids.includes(shortHash(id));
+}
+
+/** Returns the reason why the replica cannot apply all operations. If that is in doubt, it tries them on a copy. */
+function findRefusal(state: AgentState, { operations, maxEntries }: Remember, at: number): unknown {
+  const { replica, member } = state;
+  const growth = growthOf(operations);
+  const bytes = measure(state, growth, REPLICA_MAXIMUM_BYTES);
+  if (bytes + growth <= REPLICA_MAXIMUM_BYTES && !mayOverflow(replica, operations)) return undefined;
+  const trial = replica.copy(replica.id);
+  try {
+    for (const operation of operations) trial.apply(operation, at, maxEntries);
+  } catch (error) {
+    return error;
+  }
+  const after = knowledgeBytes(trial.knowledge);
+  const fits = growth === 0 || after <= Math.max(bytes, REPLICA_MAXIMUM_BYTES);
+  return fits ? undefined : replicaFull(member, bytes, after - bytes);
+}
+
+/** Returns false if no counter can exceed its maximum. */
+function mayOverflow(replica: ReplicaState, operations: readonly Operation[]): boolean {
+  const numbers = operations.flatMap((one) =>
+    'by' in one ? [one.by, ...(replica.entries(one).get(replica.id) ?? []).flatMap(valueOf)] : [],
+  );
+  return !Number.isSafeInteger(numbers.reduce((sum: number, one) => sum + Math.abs(Number(one)), 0));
+}
+
+/** Returns the maximum number of bytes that `operations` can add to a replica. */
+export function growthOf(operations: readonly Operation[]): number {
+  return operations
+    .filter((operation) => !('remove' in operation))
+    .reduce((sum, operation) => sum + jsonBytes(operation) + OPERATION_OVERHEAD_BYTES, 0);
+}
+
+export function replicaFull(member: Member, bytes: number, growth: number): CadreError {
+  return new CadreError(
+    'KnowledgeFull',
+    `The replica "${member}" has ${bytes} of at most ${REPLICA_MAXIMUM_BYTES} bytes, and no room for ${growth} more: remove entries first`,
+  );
+}
+
+function refuseWhole(state: AgentState, id: string, error: unknown, sent: Omit<Refused, 'why'>): Evolved {
+  const { type, message } = isCadreError(error) ? error : { type: 'InputInvalid', message: String(error) };
+  return {
+    ...refuse(state, { ...sent, why: message }),
+    applied: { id, reversals: [], refusal: { type, message } },
+  };
+}
+
+function reverse(
+  state: AgentState,
+  id: string,
+  reversals: readonly Reversal[],
+  sent: Omit<Refused, 'why'>,
+): Evolved {
+  const pause = pauseBefore(state.replica, state.wroteAt, sent.at);
+  const replica = state.replica.copy(state.replica.id);
+  try {
+    const news = applyReversals(replica, reversals, sent.at);
+    const after = { ...state, replica, bytesBound: knowledgeBytes(replica.knowledge) };
+    return { ...withNews(after, news, pause, sent.at), applied: { id, reversals: [] } };
+  } catch (error) {
+    return refuseWhole(state, id, error, sent);
+  }
 }
 
 function receiveGossip(
@@ -304,12 +391,16 @@ function isMember({ replica, member }: AgentState): boolean {
   return replica.entries(MEMBERS).has(member);
 }
 
-/** Applies operations one by one. If the replica is full, only removals are accepted. */
+/** Applies operations one by one. If the replica has `limit` bytes, only removals are accepted. */
 function write(
   state: AgentState,
   operations: readonly Operation[],
   at: number,
-  { from = '', maxEntries }: { from?: string; maxEntries?: number | undefined } = {},
+  {
+    from = '',
+    maxEntries,
+    limit = REPLICA_MAXIMUM_BYTES,
+  }: { from?: string; maxEntries?: number | undefined; limit?: number } = {},
 ): Evolved {
   const news = noKnowledge('keys');
   let { bytesBound } = state;
@@ -322,7 +413,7 @@ function write(
     if (bytesBound + bytes > REPLICA_MAXIMUM_BYTES && (measures += 1) <= MEASURES_MAXIMUM) {
       bytesBound = knowledgeBytes(state.replica.knowledge);
     }
-    if (bytesBound + bytes > REPLICA_MAXIMUM_BYTES && !('remove' in operation)) {
+    if (bytesBound + bytes > limit && !('remove' in operation)) {
       full += 1;
       continue;
     }
@@ -338,15 +429,15 @@ function write(
   if (full > 0) {
     why = `${full} of ${operations.length} operations do not fit: the replica is full (${REPLICA_MAXIMUM_BYTES} bytes)`;
   }
-  const hasWritten = news.context.size > 0;
-  const after: AgentState = {
-    ...state,
-    bytesBound,
-    ...(hasWritten ? { wroteAt: at } : {}),
-    ...(hasWritten && pause !== undefined ? { pauses: withPause(state.pauses ?? [], pause) } : {}),
-  };
-  const refused = why === undefined ? after : refuse(after, { at, from, why }).state;
-  return { state: refused, ...(hasWritten ? { news: [{ delta: news }] } : {}) };
+  const after = { ...state, bytesBound };
+  return withNews(why === undefined ? after : refuse(after, { at, from, why }).state, news, pause, at);
+}
+
+/** Notes the time of the writes in `news`, and the pause that they end. */
+function withNews(state: AgentState, news: Knowledge, pause: Pause | undefined, at: number): Evolved {
+  if (news.context.size === 0) return { state };
+  const pauses = pause && { pauses: withPause(state.pauses ?? [], pause) };
+  return { state: { ...state, wroteAt: at, ...pauses }, news: [{ delta: news }] };
 }
 
 /**

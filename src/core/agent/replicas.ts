@@ -1,5 +1,6 @@
 import type { Remember } from './agent-messages';
 import type { AgentReport, KnowledgePart } from './agent-report';
+import type { Applied } from './agent-state';
 import type { Member } from './members';
 
 /**
@@ -16,6 +17,9 @@ export interface ReadWait {
   readonly signal?: AbortSignal | undefined;
 }
 
+/** The knowledge for a step. `isBehind`: the replica has not processed its earlier messages in time. */
+export type TeamKnowledge = KnowledgePart & { readonly isBehind?: true };
+
 /**
  * Access to the replicas of a cadre's agents, for programs that run agents. Each method rejects with
  * Temporal's errors.
@@ -23,15 +27,22 @@ export interface ReadWait {
 export interface Replicas {
   /** Sends a message to `member`. Starts `member` if it does not exist. */
   remember(member: Member, message: Remember): Promise<void>;
+  /**
+   * Returns the outcome of the message `id`, which has `whole` or `reversals`. Returns `waits` if `member` does not
+   * process it within half a second, and undefined if `member` has not received it.
+   */
+  confirm(member: Member, id: string): Promise<Applied | 'waits' | undefined>;
+  /** Sends `member` the saves that only other replicas have, so that its next operations can replace them. */
+  catchUp(member: Member): Promise<void>;
   /** Starts `member` if it does not exist. */
   ensure(member: Member): Promise<void>;
   /** Returns true if `member` has left the cadre and has received no message since. */
   hasLeft(member: Member): Promise<boolean>;
   /**
-   * Returns all knowledge of `member`. Starts `member` if it does not exist, and it then first asks the other
-   * replicas.
+   * Returns the knowledge of `member`, with the saves that gossip has not brought to it yet. Starts `member` if it
+   * does not exist.
    */
-  read(member: Member, wait?: ReadWait): Promise<KnowledgePart>;
+  read(member: Member, wait?: ReadWait): Promise<TeamKnowledge>;
   /** Returns the state of `member`, or undefined if it does not exist. */
   report(member: Member): Promise<AgentReport | undefined>;
 }

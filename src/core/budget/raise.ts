@@ -15,7 +15,7 @@ export function raisedState(state: TaskState, budget: TaskBudget, now: number): 
   if (phase.kind !== 'failed' || phase.failure.type !== 'BudgetReached') throw cannotContinue(state);
   // The task released its lock when it ended, and its time limits start again.
   const { locked: _locked, remembered, deadline: _deadline, planDecisions, learning, ...stopped } = state;
-  const { failures: _failures, cancellation: _cancellation, ...rest } = stopped;
+  const { failures: _failures, cancellation: _cancellation, saving: _saving, ...rest } = stopped;
   const told = remembered === true;
   const timeLimit = options?.timeLimit === undefined ? undefined : now + options.timeLimit;
   const ends = [timeLimit, budget.until].filter((end) => end !== undefined);

@@ -124,7 +124,7 @@ function decodeSiblings(json: unknown, context: CausalContext, what: string): re
   return siblings;
 }
 
-function isSibling(json: unknown): json is Sibling {
+export function isSibling(json: unknown): json is Sibling {
   if (!Array.isArray(json) || json.length < 5 || json.length > 6) return false;
   const [replica, counter, ms, logical, value, term = 0] = json as unknown[];
   return (

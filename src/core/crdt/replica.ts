@@ -115,13 +115,16 @@ export class ReplicaState {
     const entries = entriesAt(this.knowledge, { type, name }) ?? NO_ENTRIES;
     const effect = typeOf(type).effect(entries, operation, { dot, maxEntries });
     if (effect === undefined) return undefined;
+    return this.write({ type, name }, isConcurrent ? keeping(effect, isConcurrent) : effect, now);
+  }
+
+  /**
+   * Makes one write under the next dot, and returns its delta. `time`: the time of the written value. Default: now.
+   * @internal
+   */
+  write(place: Place, effect: Effect, now: number, time?: HybridTime): Knowledge {
     this.time = tick(this.time, now);
-    const delta = deltaOf(
-      { type, name },
-      isConcurrent ? keeping(effect, isConcurrent) : effect,
-      dot,
-      this.time,
-    );
+    const delta = deltaOf(place, effect, [this.id, nextCounter(this.context, this.id)], time ?? this.time);
     join(this.knowledge, delta);
     return delta;
   }

@@ -12,6 +12,7 @@ import type { BatchTotals } from '../rows';
 import type { Stored } from '../stored';
 import type { StepInputs } from '../task/activity-payloads';
 import type { StepOutcome } from '../task/compensation-stack';
+import type { Save } from '../task/save-state';
 import type { MapCall } from './types';
 
 export const MAP_ITEMS_MAXIMUM = 100_000;
@@ -50,6 +51,8 @@ export interface RowCounts {
   readonly spentOnUndo?: BatchTotals['usage'];
   /** Present if no row runs or has a step to undo. The task then has nothing to undo for this step. */
   readonly isSettled?: true;
+  /** The saves of the completed rows, which the task takes back if it fails. Absent if there are none. */
+  readonly saves?: Stored<readonly Save[]>;
 }
 
 /** The result of the workflow. It also returns after a failure or a cancellation, so that the cost is not lost. */

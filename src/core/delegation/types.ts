@@ -3,7 +3,7 @@
  * delegates. Histories store these types, so only add fields.
  */
 import type { FailureInfo } from '../failures';
-import type { Stored } from '../stored';
+import type { ArtifactReference, Stored } from '../stored';
 import type { StoredFolder } from '../stored-folder';
 
 /** Id of the step for the function `run` of a task. A task that it calls has the id of that call. */
@@ -28,6 +28,8 @@ export interface InternalStepFields {
   readonly conversation?: Stored<string>;
   /** The version of the caller's workspace when it made the call. */
   readonly workspace?: StoredFolder;
+  /** Present if the step is a tool that uses the knowledge of its caller: the caller's changes before the call. */
+  readonly callerChanges?: readonly ArtifactReference[];
 }
 
 export interface MapCall {

@@ -5,7 +5,7 @@ import type { FailureInfo } from '../failures';
 import type { HandedBack } from '../handed-back';
 import { omitUndefined } from '../omit-undefined';
 import { INLINE_MAXIMUM_BYTES } from '../stored';
-import type { ActRequest, CompensateRequest, UndoneStep } from '../task/activity-payloads';
+import type { ActRequest, CallerKnowledge, CompensateRequest, UndoneStep } from '../task/activity-payloads';
 import type { StackEntry, StepOutcome } from '../task/compensation-stack';
 import type { AgentStep, Step } from '../task/plan';
 import {
@@ -48,6 +48,8 @@ export function actRequest(
   const { logged: ofAnyAgent } = callerState(state, id) ?? {};
   const logged = ofAnyAgent?.agent === agent ? ofAnyAgent : undefined;
   const called = agentCallRecords(state, id, reassigns, logged?.count);
+  const knowledgeOf = callerKnowledge(state, step);
+  const learned = listLatestLearned(state, knowledgeOf?.step ?? id);
   return {
     ...stepInputs(state, step),
     inlineMaximum: chooseInlineMaximum(state, step, inlineMaximum),
@@ -55,7 +57,21 @@ export function actRequest(
     ...(isUndoable(state, { step: id, agent }) ? { undoable: true } : {}),
     ...resolutionsField(state, id),
     ...(answers.length === 0 ? {} : { answers }),
-    ...omitUndefined({ handedBack, logged, learned: listLatestLearned(state, id) }),
+    ...omitUndefined({ handedBack, logged, learned, knowledgeOf }),
+  };
+}
+
+function callerKnowledge(
+  state: TaskState,
+  { call, callerChanges: changes }: Step,
+): CallerKnowledge | undefined {
+  const caller = changes && call && planStep(state, call.by);
+  if (changes === undefined || caller === undefined) return undefined;
+  return {
+    root: rootOfStep(state, caller.id),
+    step: caller.id,
+    agent: agentOf(state, caller) ?? '',
+    changes,
   };
 }
 

@@ -420,6 +420,8 @@ const COUNTED = {
   compensationResolved: ['how'],
   remembered: undefined,
   rememberFailed: undefined,
+  saveResolved: ['how'],
+  savesUndone: [],
   cancelRequested: [],
   timeLimitReached: [],
   continuedAsNew: undefined,

@@ -165,7 +165,7 @@ function refuseOverridesOfCalls(state: TaskState, overrides: ForkOverrides): voi
   }
 }
 
-const INTERNAL_FIELDS: readonly string[] = ['call', 'run', 'map', 'storedInput'];
+const INTERNAL_FIELDS: readonly string[] = ['call', 'run', 'map', 'storedInput', 'callerChanges'];
 
 function refuseUnlessForkable(state: TaskState, beforeUndoing: number | undefined): void {
   if (state.own) {

@@ -14,10 +14,10 @@ import { MAP_WORKFLOW } from '../names';
  * effect stays in place, so its step is not included. A skipped map is included, because its other rows were undone.
  */
 export function undoneSteps(state: TaskState): ReadonlySet<string> {
-  const { stack = [], compensations = [], phase } = state;
+  const { stack = [], compensations = [], undoneMaps = [], phase } = state;
   // The task that resumes a terminated task undoes its steps.
   const unwinds = isUnwinding(state) || (phase.kind === 'terminated' && !mustComplete(state));
-  if (!unwinds) return new Set();
+  if (!unwinds) return new Set(undoneMaps);
   const skipped = compensations
     .filter(({ kind, agent }) => kind === 'skipped' && agent !== MAP_WORKFLOW)
     .map(({ step }) => step);
@@ -30,7 +30,10 @@ export function undoneSteps(state: TaskState): ReadonlySet<string> {
     endingOf(state).kind === 'completed' &&
     phase.kind !== 'compensated';
   const entries = completes ? stack.filter(({ step }) => isDiscarded(state, step)) : stack;
-  return new Set(entries.map(({ step }) => step).filter((step) => !skipped.includes(step)));
+  return new Set([
+    ...entries.map(({ step }) => step).filter((step) => !skipped.includes(step)),
+    ...undoneMaps,
+  ]);
 }
 
 /**

@@ -212,6 +212,8 @@ class Causes {
       case 'compensationFailed':
       case 'remembered':
       case 'rememberFailed':
+      case 'saveResolved':
+      case 'savesUndone':
       case 'cancelRequested':
       case 'timeLimitReached':
       case 'continuedAsNew':
@@ -330,6 +332,8 @@ const PASSING: readonly TaskEventType[] = [
   'compensationStarted',
   'remembered',
   'rememberFailed',
+  'saveResolved',
+  'savesUndone',
   'continuedAsNew',
 ];
 /** Event types that follow from their logged cause in addition to their specific causes. */

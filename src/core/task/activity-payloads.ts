@@ -9,7 +9,7 @@ import { oneLine } from '../one-line';
 import type { AgentStep, Step } from './plan';
 import type { PerCallLimits, ResolvedPolicy } from '../policy';
 import type { SagaOptions, StepOutcome } from './compensation-stack';
-import type { Stored } from '../stored';
+import type { ArtifactReference, Stored } from '../stored';
 import type { ModelUsage } from '../usage';
 import type { CallRecord, Delivery, Logged } from '../delegation/types';
 import type { StoredFolder } from '../stored-folder';
@@ -69,8 +69,18 @@ export interface ActRequest extends StepInputs {
   readonly logged?: Logged;
   /** Present if the task shares knowledge: the latest steps whose changes this one sees. */
   readonly learned?: readonly LearnedStep[];
+  /** Present if the step is a tool that uses the knowledge of its caller. `learned` is then the caller's. */
+  readonly knowledgeOf?: CallerKnowledge;
   /** The limits that start again with each call of a model or a tool. Default: none. */
   readonly perCall?: PerCallLimits;
+}
+
+/** The step that has called a tool with `compensate`, and its changes to knowledge before the call. */
+export interface CallerKnowledge {
+  readonly root: string;
+  readonly step: string;
+  readonly agent: string;
+  readonly changes: readonly ArtifactReference[];
 }
 
 /** The state of a caller that waits for its calls. */

@@ -29,6 +29,7 @@ import {
 } from '../delegation/call-format';
 import { formatProgress } from './progress';
 import { hasEnded } from '../delegation/call-tree';
+import { SAVE_STEP } from './saves';
 import { isTakenBack } from './take-back';
 
 const ROWS_MAXIMUM = 20;
@@ -97,10 +98,14 @@ export type Question =
       readonly failure: FailureInfo;
       readonly undoing: boolean;
       readonly answers: readonly Resolution[];
+      /** Present if the task's knowledge could not be saved or taken back. `step` is then `knowledge`. */
+      readonly isSave?: true;
     };
 
 /** Returns everything that waits for a person, in the order of the steps. */
 export function openQuestions(state: TaskState): Question[] {
+  if (state.parkedSave !== undefined)
+    return [{ kind: 'parked', step: SAVE_STEP, ...state.parkedSave, answers: ONWARD, isSave: true }];
   if (isUnwinding(state)) {
     return (state.compensations ?? []).flatMap((one): Question[] =>
       one.kind === 'failed'
@@ -149,7 +154,11 @@ export function formatQuestion(id: string, question: Question): { text: string; 
     const text = `${step} asks: ${oneLine(question.question, QUESTION_SHOWN)}${formatChoice(question.options)}`;
     return { text, command: answerCommand(id, question) };
   }
-  const what = question.undoing ? 'cannot be undone' : formatParked(question.failure);
+  const what = question.undoing
+    ? 'cannot be undone'
+    : question.isSave
+      ? 'cannot be saved'
+      : formatParked(question.failure);
   return {
     text: `${step} ${what}: ${question.failure.message}${formatChoice(question.answers)}`,
     command: resolveCommand(id, step),
@@ -217,7 +226,8 @@ export function formatStatus(state: TaskState): string {
   const { phase } = state;
   if (isTakenBack(state)) return 'undone';
   if (phase.kind !== 'needsAttention') return formatIdle(state) ?? formatPhase(phase);
-  return `needs attention: ${isUnwinding(state) ? `cannot undo ${phase.step}` : `${phase.step} ${formatParked(phase.failure)}`}`;
+  if (state.parkedSave?.undoing === false) return 'needs attention: cannot save its knowledge';
+  return `needs attention: ${state.parkedSave || isUnwinding(state) ? `cannot undo ${phase.step}` : `${phase.step} ${formatParked(phase.failure)}`}`;
 }
 
 /** Returns the phase as a short text for a table. */

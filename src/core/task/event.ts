@@ -18,6 +18,7 @@ import type { AgentStep, Plan } from './plan';
 import type { ResolvedPolicy } from '../policy';
 import type { ResumeOrigin } from '../resume';
 import type { Resolution, SagaOptions, StackEntry, StepOutcome } from './compensation-stack';
+import type { Save } from './save-state';
 import type { Stored } from '../stored';
 import type { PinOutcome, Suspension } from './activity-payloads';
 import type { HandedBack } from '../handed-back';
@@ -292,8 +293,20 @@ export type TaskEvent =
       readonly note: string;
     }
   /** The task's agents have stored their decisions and new knowledge. */
-  | { readonly type: 'remembered'; readonly agents: readonly string[] }
-  | { readonly type: 'rememberFailed'; readonly failure: FailureInfo }
+  | { readonly type: 'remembered'; readonly agents: readonly string[]; readonly saves?: readonly Save[] }
+  /** Some of that could not be saved, or with `undoing`, taken back. `waits`: a person has to decide. */
+  | {
+      readonly type: 'rememberFailed';
+      readonly failure: FailureInfo;
+      /** The agents and users whose changes were saved. */
+      readonly done?: readonly string[];
+      readonly saves?: readonly Save[];
+      readonly waits?: true;
+      readonly undoing?: true;
+    }
+  | { readonly type: 'saveResolved'; readonly how: Resolution; readonly note: string }
+  /** The task has taken back saved knowledge: its own, and that of the rows of these maps. */
+  | { readonly type: 'savesUndone'; readonly receipts: readonly string[]; readonly maps: readonly string[] }
   | { readonly type: 'cancelRequested' }
   | { readonly type: 'timeLimitReached' }
   | { readonly type: 'continuedAsNew' }

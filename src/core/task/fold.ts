@@ -1,6 +1,6 @@
 /**
  * Computes a task's state from its events. The folder `fold` has the changes by events of steps, votes,
- * questions and compensations.
+ * questions, compensations and saves.
  *
  * 1. `evolve` is pure, and a state survives JSON unchanged.
  * 2. At every workflow task boundary, the events that a workflow records and the events read from its history
@@ -13,6 +13,7 @@ import { type Changes, type Put, withStack, withStep, withTerm, withoutEnded } f
 import { COMPENSATION_CHANGES } from './fold/compensations';
 import { withFailure, withLeaderFailure } from './fold/failures';
 import { QUESTION_CHANGES } from './fold/questions';
+import { SAVE_CHANGES } from './fold/saves';
 import { STEP_CHANGES } from './fold/steps';
 import { VOTE_CHANGES } from './fold/votes';
 import { INITIAL_TASK_STATE, type TaskState, mayBeCancelled, planStep, stepState } from './state';
@@ -48,6 +49,7 @@ const CHANGES: Changes<TaskEventType> = {
   ...VOTE_CHANGES,
   ...QUESTION_CHANGES,
   ...COMPENSATION_CHANGES,
+  ...SAVE_CHANGES,
   taskStarted: (
     _before,
     { root, goal, generatedGoal, docs, options, deadline, budget, context, tenant, mapped },
@@ -89,7 +91,6 @@ const CHANGES: Changes<TaskEventType> = {
     ...withTerm(state, term),
     aggregated: { term, by, ...omitUndefined({ outputs, decisions }) },
   }),
-  remembered: (state) => ({ ...state, remembered: true }),
   cancelRequested: (state) => markCancelled(state, state.cancellation ?? 'requested'),
   timeLimitReached: (state) => markCancelled(state, 'timeLimit'),
   notAssigned: (state, { step }) => withFailure(state, { step, final: true }),
@@ -113,13 +114,14 @@ const CHANGES: Changes<TaskEventType> = {
   lockRequested: unchanged,
   planFailed: unchanged,
   planRequested: unchanged,
-  rememberFailed: unchanged,
   stepRetried: unchanged,
   stepStarted: unchanged,
 };
 
 function markCancelled(state: TaskState, cancellation: NonNullable<TaskState['cancellation']>): TaskState {
-  return mayBeCancelled(state) ? { ...state, cancellation, phase: { kind: 'cancelling' } } : state;
+  if (!mayBeCancelled(state) || state.parkedSave?.undoing) return state;
+  const { parkedSave: _withdrawn, ...rest } = state;
+  return { ...rest, cancellation, phase: { kind: 'cancelling' } };
 }
 
 /**

@@ -9,6 +9,7 @@ import { isRecord, jsonBytes } from '../json';
 import type { AgentStep } from './plan';
 import { RESOLUTIONS, type Resolution } from './compensation-stack';
 import type { TaskEvent } from './event';
+import { SAVE_STEP } from './saves';
 import { failureEvent } from './step-events';
 import { type TaskState, isUnwinding, planStep, stepState } from './state';
 import type { ModelUsage } from '../usage';
@@ -54,15 +55,18 @@ function readOr<Value>(read: (candidate: unknown) => Value, candidate: unknown):
   }
 }
 
-/** Returns true if `step`, or its compensation, waits for a person's decision. */
+/** Returns true if `step`, its compensation or the task's save waits for a person's decision. */
 export function isParked(state: TaskState, step: string): boolean {
+  if (state.parkedSave !== undefined) return step === SAVE_STEP;
   return isUnwinding(state)
     ? (state.compensations ?? []).some((one) => one.step === step && one.kind === 'failed')
     : stepState(state, step).kind === 'parked';
 }
 
-/** Returns the event of a person's decision about a parked step or a failed compensation. */
+/** Returns the event of a person's decision about a parked step, a failed compensation or a failed save. */
 export function resolvedEvent(state: TaskState, resolving: HumanDecision): TaskEvent {
+  if (state.parkedSave !== undefined)
+    return { type: 'saveResolved', how: resolving.how, note: resolving.note };
   return { type: isUnwinding(state) ? 'compensationResolved' : 'stepResolved', ...resolving };
 }
 

@@ -2,7 +2,7 @@
  * Decides which changes to knowledge a step sees.
  *
  * 1. In a task with `sharesKnowledge`, a step sees the steps that had completed when it was first scheduled.
- * 2. The stored changes of a step list the steps that it saw. So a request names only the latest steps that ran
+ * 2. The stored changes of a step lead to the steps that it saw. So a request names only the latest steps that ran
  *    in parallel, and not all before them.
  */
 import type { Stored } from '../stored';
@@ -45,7 +45,7 @@ export function withLearned(state: TaskState, step: string, knowledge: Stored | 
 }
 
 /**
- * Returns the latest steps that `step` sees. The one that saw most lists all others. Returns undefined if the task
+ * Returns the latest steps that `step` sees. The one that saw most leads to all others. Returns undefined if the task
  * does not share knowledge.
  */
 export function listLatestLearned(state: TaskState, step: string): LearnedStep[] | undefined {

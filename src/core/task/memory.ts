@@ -10,11 +10,15 @@ import type { Step } from './plan';
 import type { Stored } from '../stored';
 import { AGGREGATE_STEP, PLAN_STEP } from '../names';
 import type { TaskEvent } from './event';
-import { type TaskState, agentOf, stepState } from './state';
+import type { Save, Saving } from './save-state';
+import { type SaveSelection, isKnowledgeFull } from './saves';
+import type { FailureInfo } from '../failures';
+import { omitUndefined } from '../omit-undefined';
+import { type TaskState, agentOf, pivotPassed, stepState } from './state';
 import type { VoteOutcome } from './vote';
 import { orderOf } from './learned';
 import { type StepOrder, isChangesReference } from './step-changes';
-import { isDiscarded } from '../delegation/call-tree';
+import { callStep, isDiscarded } from '../delegation/call-tree';
 
 /** Argument of the local activity `remember`. */
 export interface RememberRequest {
@@ -24,6 +28,33 @@ export interface RememberRequest {
   readonly agents: readonly RememberedAgent[];
   /** Present if the task completes. Only then are the changes for users saved. */
   readonly completion?: Completion;
+  /** The tool calls that were undone. The steps that made them have their changes. */
+  readonly undone?: readonly string[];
+  /** Present after a failed try. */
+  readonly saving?: Saving;
+  /** Present if no person will be asked. The activity then saves as much as it can. */
+  readonly isLast?: true;
+  /** Number of earlier calls that ended with {@link Unfinished}. */
+  readonly checks?: number;
+}
+
+/** The other argument of the local activity `remember`. It takes back these saves. */
+export interface TakeBackRequest {
+  readonly task: string;
+  readonly saves: readonly Save[];
+  /** The saves of rows, by the id of the map's step. */
+  readonly rowSaves: Readonly<Record<string, Stored<readonly Save[]>>>;
+  /** Present if a person chose to leave the saves that cannot be taken back. */
+  readonly isLast?: true;
+  readonly checks?: number;
+  /** See {@link Unfinished}. */
+  readonly from?: number;
+}
+
+/** The activity has not finished, and must be called again. `from`: its progress. */
+export interface Unfinished {
+  readonly isUnfinished: true;
+  readonly from?: number;
 }
 
 export interface Completion {
@@ -52,7 +83,19 @@ export interface RememberedStep {
 /** Result of the local activity `remember`. */
 export interface RememberOutcome {
   readonly agents: readonly string[];
+  readonly saves?: readonly Save[];
+  /** Present if some changes were not saved. `done`: the targets that have theirs. */
+  readonly failed?: {
+    readonly failure: FailureInfo;
+    readonly done: readonly string[];
+    readonly isLast?: true;
+  };
 }
+
+/** Result of the local activity `remember` for a {@link TakeBackRequest}. */
+export type TakeBackOutcome =
+  | { readonly takenBack: { readonly receipts: readonly string[]; readonly maps: readonly string[] } }
+  | { readonly notTakenBack: FailureInfo };
 
 /** The map with the outcome and the term of each vote, by task and step. */
 export const VOTES = { type: 'lwwMap', name: 'votes' } as const;
@@ -73,11 +116,38 @@ export function rememberRequest(state: TaskState): RememberRequest | undefined {
     addStep(state, step, isOrdered ? index : undefined, add, task);
   add(aggregated?.by, { step: AGGREGATE_STEP, ...ifGiven('decisions', aggregated?.decisions) });
   const agents = [...byAgent].map(([agent, steps]) => ({ agent, steps }));
-  return agents.length === 0 ? undefined : { root: rootWithRevision(state), task, agents };
+  if (agents.length === 0) return undefined;
+  const undone = (state.compensations ?? []).flatMap(({ step }) =>
+    callStep(state, step)?.callerChanges ? [step] : [],
+  );
+  return {
+    root: rootWithRevision(state),
+    task,
+    agents,
+    ...(undone.length > 0 && { undone }),
+    ...omitUndefined({ saving: state.saving }),
+  };
 }
 
-export function savesForUsers({ agents, completion }: RememberRequest): boolean {
-  return completion !== undefined && agents.some(({ steps }) => steps.some(hasUsers));
+/** Returns undefined if nothing is selected. */
+export function takeBackRequest(
+  state: TaskState,
+  { saves, maps }: SaveSelection,
+): TakeBackRequest | undefined {
+  if (saves.length + maps.length === 0) return undefined;
+  const rowSaves = Object.entries(state.rowSaves ?? {}).filter(([step]) => maps.includes(step));
+  const isLast = state.savesUndone === 'skipped';
+  return {
+    task: taskOf(state.root),
+    saves,
+    rowSaves: Object.fromEntries(rowSaves),
+    ...(isLast && { isLast }),
+  };
+}
+
+/** Returns false if the request has only decisions. */
+export function savesKnowledge({ agents }: RememberRequest): boolean {
+  return agents.some(({ steps }) => steps.some(({ knowledge }) => knowledge !== undefined));
 }
 
 function hasUsers({ knowledge }: Pick<RememberedStep, 'knowledge'>): boolean {
@@ -92,13 +162,29 @@ function rootWithRevision({ root, budget }: TaskState): string {
   return budget === undefined || budget.revision === 0 ? root : `${root}~${budget.revision}`;
 }
 
-/** Returns the event of a finished local activity `remember`, or undefined if its result is invalid. */
+/** Returns the event of a finished local activity `remember`, or undefined if it has none. */
 export function rememberedEvent(
+  state: TaskState,
   fact: HistoryFact & { kind: 'localActivityCompleted' | 'localActivityFailed' },
 ): TaskEvent | undefined {
   if (fact.kind === 'localActivityFailed') return { type: 'rememberFailed', failure: fact.failure };
-  const agents = isRecord(fact.result) ? fact.result['agents'] : undefined;
-  return Array.isArray(agents) ? { type: 'remembered', agents: agents as string[] } : undefined;
+  const { result } = fact;
+  const isOutcome =
+    isRecord(result) &&
+    (Array.isArray(result['agents']) || isRecord(result['takenBack'] ?? result['notTakenBack']));
+  return isOutcome ? saveEvent(state, result as unknown as RememberOutcome | TakeBackOutcome) : undefined;
+}
+
+export function saveEvent(state: TaskState, outcome: RememberOutcome | TakeBackOutcome): TaskEvent {
+  if ('takenBack' in outcome) return { type: 'savesUndone', ...outcome.takenBack };
+  if ('notTakenBack' in outcome)
+    return { type: 'rememberFailed', failure: outcome.notTakenBack, waits: true, undoing: true };
+  const { agents, saves = [], failed } = outcome;
+  const saved = saves.length > 0 && { saves };
+  if (failed === undefined) return { type: 'remembered', agents, ...saved };
+  const { failure, done, isLast } = failed;
+  const waits = !isLast && (!isKnowledgeFull(failure) || pivotPassed(state));
+  return { type: 'rememberFailed', failure, done, ...saved, ...(waits && { waits }) };
 }
 
 function addStep(

@@ -467,7 +467,7 @@ export class TaskProjection {
       return;
     }
     if (fact.activityType === REMEMBER_ACTIVITY) {
-      const event = rememberedEvent(fact);
+      const event = rememberedEvent(this.current, fact);
       if (event !== undefined) yield { event, actor: 'task', cause: this.lastOutcome ?? this.begun };
       return;
     }
@@ -630,6 +630,8 @@ export class TaskProjection {
       case 'compensationStarted':
       case 'remembered':
       case 'rememberFailed':
+      case 'saveResolved':
+      case 'savesUndone':
       case 'taskCompleted':
       case 'taskFailed':
       case 'taskCancelled':

@@ -5,14 +5,14 @@ import type { StackEntry } from './compensation-stack';
 import { type TaskState, agentOf, mustComplete, planStep, policyOf, stepState } from './state';
 
 /**
- * Returns true if there are steps to undo, steps to finish after a pivot, or a lock or a queue's key that may still be held.
- * The undo of a completed task must always reach its end.
+ * Returns true if there are steps or saves to undo, steps to finish after a pivot, or a lock or a queue's key that may
+ * still be held. The undo of a completed task must always reach its end.
  */
 export function needsResume(state: TaskState): boolean {
   const { stack = [], compensations = [] } = state;
   const settled = compensations.filter(({ kind }) => kind === 'undone' || kind === 'skipped').length;
   if (state.takenBack || settled < stack.length || state.options?.lock !== undefined) return true;
-  if (state.queue?.held) return true;
+  if (state.queue?.held || state.rowSaves !== undefined || state.saving !== undefined) return true;
   return (
     mustComplete(state) &&
     state.plan?.steps.some(({ id }) => stepState(state, id).kind !== 'completed') === true

@@ -218,6 +218,8 @@ class TimelineBuilder {
       case 'aggregateFailed':
       case 'remembered':
       case 'rememberFailed':
+      case 'saveResolved':
+      case 'savesUndone':
       case 'cancelRequested':
       case 'timeLimitReached':
       case 'continuedAsNew':

@@ -17,6 +17,7 @@ import type { CastBallot, Undecided } from './vote';
 import type { CallsState, Mailbox, Mapped } from '../delegation/types';
 import type { TaskScope } from '../task-scope';
 import type { QueueState } from './queue';
+import type { SaveState } from './save-state';
 import type { LearningState } from './step-changes';
 
 /** The phase of a task. */
@@ -89,7 +90,7 @@ export type StepState =
   | { readonly kind: 'cancelled' };
 
 /** The state of a task after an event. The plan's limits keep it under 1 MiB of JSON. */
-export interface TaskState extends TaskScope {
+export interface TaskState extends TaskScope, SaveState {
   readonly version: 1;
   /** Present if workflow code adds the steps one by one. */
   readonly own?: true;

@@ -2,8 +2,17 @@
 import type { Operation } from '../crdt/replica';
 import { type ArtifactReference, type Stored, isArtifactReference } from '../stored';
 
-/** An operation on the team's knowledge, or on that of the user with the key `user`. */
-export type Change = Operation & { readonly user?: string };
+/**
+ * An operation on the team's knowledge, or on that of the user with the key `user`. `call`: the step of the tool with
+ * `compensate` that made it.
+ */
+export type Change = Operation & { readonly user?: string; readonly call?: string };
+
+/** A part of the changes that a model agent had made when it called a tool with `compensate`. */
+export interface ChangeChunk {
+  readonly changes: readonly Change[];
+  readonly previous?: ArtifactReference;
+}
 
 /** The point at which a step has read a user's knowledge. */
 export interface UserVersion {
@@ -17,8 +26,10 @@ export interface StepChanges {
   readonly changes: readonly Change[];
   /** The version that the step has read, by the key of each user in `changes`. */
   readonly users?: Readonly<Record<string, UserVersion>>;
-  /** All steps that this one saw. */
+  /** All steps that this one saw, as earlier releases list them. */
   readonly earlier?: readonly LearnedStep[];
+  /** The steps that this one saw, from the position `from` on. One of them lists steps before that. */
+  readonly recent?: { readonly from: number; readonly steps: Stored<readonly LearnedStep[]> };
 }
 
 /** Refers to {@link StepChanges}, in place of a list of operations. The values of users never enter a history. */

@@ -20,7 +20,12 @@ export const UNDO_REQUESTED: FailureInfo = {
 };
 
 /** Returns the state with which the undo of a completed task starts. The task has released its lock. */
-export function takenBackState({ locked: _locked, row: _row, ...state }: TaskState): TaskState {
+export function takenBackState({
+  locked: _locked,
+  row: _row,
+  savesUndone: _ofMaps,
+  ...state
+}: TaskState): TaskState {
   return { ...state, takenBack: true, compensations: state.compensations ?? [] };
 }
 
@@ -28,7 +33,7 @@ export function takenBackState({ locked: _locked, row: _row, ...state }: TaskSta
 export function countUndone(state: TaskState): UndoResult {
   const kinds = (state.compensations ?? []).filter(({ step }) => !isDiscarded(state, step));
   const count = (wanted: string): number => kinds.filter(({ kind }) => kind === wanted).length;
-  return { undone: count('undone'), skipped: count('skipped') };
+  return { undone: count('undone'), skipped: count('skipped') + (state.savesUndone === 'skipped' ? 1 : 0) };
 }
 
 export function completedEvent({ takenBack }: TaskState): TaskEvent {

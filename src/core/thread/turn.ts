@@ -10,6 +10,7 @@ import type { TaskInput } from '../task/input';
 import { isTurn } from './turn-of-task';
 import { omitUndefined } from '../omit-undefined';
 import { type SpanReference, readSpanReference } from '../task-trace';
+import type { SaveState } from '../task/save-state';
 import type { Compensation } from '../task/compensation-stack';
 
 /** Id of the step that answers in a turn. */
@@ -65,11 +66,12 @@ export type EndTurn = (turn: string) => Promise<number>;
 
 /**
  * Records in the thread that the undo of a completed turn has ended, or with `isStart` that it begins. History may not
- * have all `compensations` yet.
+ * have all `compensations` and `savesUndone` yet.
  */
 export type TurnUndone = (request: {
   readonly turn: string;
   readonly compensations: readonly Compensation[];
+  readonly savesUndone?: SaveState['savesUndone'];
   readonly isStart?: boolean;
 }) => Promise<void>;
 

@@ -9,7 +9,7 @@ import { z } from 'zod';
 import type { AgentContext } from '../../activities/agent-context';
 import { invalid } from '../../activities/agent-fields';
 import type { KnowledgeOf } from '../../core/crdt/handles';
-import { FACTS, UNTRUSTED_FACTS } from '../../core/facts';
+import { FACTS, UNTRUSTED_FACTS, memoryRecordName } from '../../core/facts';
 import { FIELD_EXPECTED, isContextField } from '../../storage/knowledge/user-key';
 import { digest } from '../../util/digest';
 import { untrusted } from '../../util/untrusted';
@@ -63,7 +63,7 @@ export function describeMemory(agent: string, per: string, context: AgentContext
   const knowledge = context.knowledge.per(per);
   return context.calls.run({
     kind: 'tool',
-    name: `${agent}: memory`,
+    name: memoryRecordName(agent),
     request: { per, tenant: context.tenant ?? null, user: valueAt(context.context, per.split('.')) },
     run: async () => describeFacts(await readFacts(knowledge)),
     unpaid: () => true,

@@ -45,6 +45,7 @@ import type { CallPromise } from '../../activities/delegation/call-promise';
 import type { AgentLike } from '../../activities/tasks/step';
 import type { ToolNames, Trust } from '../../storage/transcript/entries';
 import type { OpenStep, ToolSlot } from '../loop/open-step';
+import { load } from '../../storage/stored-values';
 import { ToolNamer } from './tool-names';
 import type {
   Ran,
@@ -367,7 +368,9 @@ export class ToolRun {
     try {
       // A step that a person has skipped has no output.
       const ran = (await this.callStep(agent, given, {}, slot).output) as ToolStepOutput | null;
-      return { ...record, output: null, ...ran };
+      const { storedKnowledge, ...result } = ran ?? {};
+      const knowledge = storedKnowledge && (await load(this.context.artifacts, storedKnowledge));
+      return { ...record, output: null, ...result, ...omitUndefined({ knowledge }) };
     } catch (error) {
       if (!isCadreError(error) || error.type !== 'StepFailed' || this.ended !== undefined) throw error;
       const message = valueAt(error.details, ['failed', 'failure', 'message']);

@@ -6,6 +6,7 @@ import type { Decision } from '../../core/decision';
 import type { SourceField } from '../../core/source/error-source';
 import type { StreamMark } from '../../core/streams/entry';
 import type { ToolApproval } from './tool-approval';
+import type { Stored } from '../../core/stored';
 import type { StoredFolder } from '../../core/stored-folder';
 import type { Change } from '../../core/task/step-changes';
 
@@ -75,7 +76,10 @@ export interface ToolStepInput {
   readonly files?: Ran['files'];
 }
 
-export type ToolStepOutput = Pick<Ran, 'output' | 'files'>;
+export type ToolStepOutput = Pick<Ran, 'output' | 'files'> & {
+  /** The tool's changes to the knowledge of its caller. */
+  readonly storedKnowledge?: Stored<readonly Change[]>;
+};
 
 /** Record of a tool call. */
 export interface Ran extends SourceField {

@@ -15,6 +15,7 @@
  */
 import { type KnowledgeJson, decodeKnowledge, encodeKnowledge } from '../../core/crdt/knowledge-json';
 import { type ReplicaJson, ReplicaState } from '../../core/crdt/replica';
+import { type KeyReversal, type Reversal, applyReversals, trackKeys } from '../../core/crdt/reversal';
 import { type StepOperations, applySteps } from '../../core/crdt/step-operations';
 import { type FailureType, CadreError, isCadreError } from '../../core/failures';
 import { jsonBytes } from '../../core/json';
@@ -53,6 +54,8 @@ interface Delta {
   readonly closes?: true;
 }
 
+type Made = Omit<Delta, 'id'> | undefined;
+
 interface Head {
   readonly generation: number;
   readonly replica: ReplicaState;
@@ -69,6 +72,10 @@ export interface UserWrite {
   readonly select: (deletedAt: number | undefined) => readonly StepOperations[];
   /** True if replaced values must leave the store at once, like removed ones. */
   readonly erasesReplaced?: boolean;
+  /** The id of another write that has the same operations. If that one was applied, this one is not. */
+  readonly includedIn?: string | undefined;
+  /** Runs before each try, with the version that the try changes. Only the last try takes effect. */
+  readonly onTry?: (version: UserVersion, reversals: KeyReversal[]) => Promise<void>;
 }
 
 export class UserStore {
@@ -83,19 +90,40 @@ export class UserStore {
 
   /** Throws ArtifactsUnavailable. */
   async read(): Promise<{ readonly replica: ReplicaState; readonly version: UserVersion }> {
-    const { replica, deletedAt } = await this.readHead(0);
-    return { replica, version: { lastWrite: replica.lastWrite, ...omitUndefined({ deletedAt }) } };
+    const head = await this.readHead(0);
+    return { replica: head.replica, version: versionOf(head) };
   }
 
-  /** Applies the operations once. They are durable when the promise resolves. Throws ArtifactsUnavailable. */
-  write({ id, select, erasesReplaced = false }: UserWrite): Promise<void> {
-    return this.append(id, ({ replica, deletedAt }) => {
-      const { delta, writes } = applySteps(replica.copy(REPLICA), select(deletedAt), Date.now());
+  /**
+   * Applies the operations once. They are durable when the promise resolves. Resolves to the id of the write that has
+   * them. Throws ArtifactsUnavailable.
+   */
+  async write({ id, select, erasesReplaced = false, includedIn, onTry }: UserWrite): Promise<string> {
+    let written = id;
+    await this.append(id, async (head) => {
+      if (includedIn !== undefined && head.ids.includes(hashId(includedIn)))
+        return void (written = includedIn);
+      const [replica, steps] = [head.replica.copy(REPLICA), select(head.deletedAt)];
+      const listReversals = trackKeys(
+        replica,
+        steps.flatMap(({ operations }) => operations),
+      );
+      const { delta, writes } = applySteps(replica, steps, Date.now());
+      await onTry?.(versionOf(head), listReversals());
       if (writes.size === 0) return undefined;
       const erases = erasesReplaced
         ? delta.replaced.size > 0
         : [...writes.keys()].some((one) => 'remove' in one);
       return { knowledge: encodeKnowledge(delta), ...(erases && { closes: true }) };
+    });
+    return written;
+  }
+
+  /** Applies reversals once. `select` gets the time of the last deletion. The values that they remove leave the store. */
+  takeBack(id: string, select: (deletedAt: number | undefined) => readonly Reversal[]): Promise<void> {
+    return this.append(id, ({ replica, deletedAt }) => {
+      const delta = applyReversals(replica.copy(REPLICA), select(deletedAt), Date.now());
+      return delta.context.size === 0 ? undefined : { knowledge: encodeKnowledge(delta), closes: true };
     });
   }
 
@@ -126,21 +154,19 @@ export class UserStore {
     try {
       await this.readHead(generation);
     } catch (error) {
-      const isDamaged =
-        error instanceof SyntaxError || (isCadreError(error) && UNREADABLE.includes(error.type));
-      if (!isDamaged) throw error;
+      if (!isCadreError(error) || !UNREADABLE.includes(error.type)) throw error;
       await this.beginNext(generation, { ...emptySnapshot(), deletedAt: Date.now() });
     }
   }
 
-  private async append(name: string, make: (head: Head) => Omit<Delta, 'id'> | undefined): Promise<void> {
-    const id = digest(name, 12);
+  private async append(name: string, make: (head: Head) => Promise<Made> | Made): Promise<void> {
+    const id = hashId(name);
     let head = await this.readHead(0);
     // A writer may have crashed between the start of this generation and the removal of the last.
     if (head.generation > 0 && head.deltas === 0) await this.remove(head.generation - 1);
     for (;;) {
       const written = head.generation + (head.isClosed ? 1 : 0);
-      const made = head.isClosed || head.ids.includes(id) ? undefined : make(head);
+      const made = head.isClosed || head.ids.includes(id) ? undefined : await make(head);
       if (made === undefined && !head.isClosed) return;
       let failure: { readonly error: unknown } | undefined;
       await (made
@@ -224,8 +250,17 @@ export class UserStore {
   }
 
   private async recall<Value>(generation: number, number: number): Promise<Value | undefined> {
-    const content = await this.artifacts.recall(this.dataName(generation, number));
-    return content && fromRecord<Value>(content);
+    const name = this.dataName(generation, number);
+    const content = await this.artifacts.recall(name);
+    try {
+      return content && fromRecord<Value>(content);
+    } catch {
+      // The parser's message would quote the user's values.
+      throw new CadreError(
+        'ArtifactMissing',
+        `The record ${name} of a user's memory is damaged. Restore it, or delete that memory`,
+      );
+    }
   }
 
   private generationName(generation: number): string {
@@ -235,6 +270,14 @@ export class UserStore {
   private dataName(generation: number, number: number): string {
     return `${this.folder}/data/${generation}/${number}`;
   }
+}
+
+function hashId(id: string): string {
+  return digest(id, 12);
+}
+
+function versionOf({ replica, deletedAt }: Head): UserVersion {
+  return { lastWrite: replica.lastWrite, ...omitUndefined({ deletedAt }) };
 }
 
 function toSnapshot({ replica, ids, deletedAt }: Head): Snapshot {

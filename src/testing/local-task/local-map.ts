@@ -15,6 +15,8 @@ import type { FailureInfo } from '../../core/failures';
 import type { MappedRow } from '../../core/mapped-rows';
 import { orAborted } from '../../core/or-aborted';
 import type { Stored } from '../../core/stored';
+import { rememberRequest, saveEvent } from '../../core/task/memory';
+import type { LocalSaves } from '../save-knowledge';
 import type { Step } from '../../core/task/plan';
 import { planStep } from '../../core/task/state';
 import { type BatchInput, addByAgent, batchRoot, idOfRow } from '../../features/batch/core/batch';
@@ -37,6 +39,7 @@ export interface LocalMapDependencies {
   readonly artifacts: ArtifactStore;
   /** Returns the record of a row, which is empty at first. `name`: the step and the row's number, as in `map.3`. */
   recordOf(name: string): RunRecord;
+  readonly saves: LocalSaves | undefined;
   makePlanner(batch: BatchInput, root: string): RowPlanner;
   makeRun(record: RunRecord, step: string, batch: BatchInput): LocalRun;
 }
@@ -93,6 +96,7 @@ class LocalRows {
         else if (!signal.aborted) this.ended.push({ ...base, kind: 'failed', failure });
       }
     });
+    await this.saveEnded();
     if (signal.aborted) return { ...this.report(true), cancelled: true };
     if (this.failure !== undefined)
       return { ...this.report(true), failure: { ...this.failure, began: true } };
@@ -110,6 +114,16 @@ class LocalRows {
       return this.execute(record);
     });
     return { ...this.report(false), ...omitUndefined({ failure: this.failure }) };
+  }
+
+  /** As in a batch, rows do not see each other's changes. */
+  private async saveEnded(): Promise<void> {
+    for (const { row, kind } of this.ended.toSorted((a, b) => a.row - b.row)) {
+      const record = this.records[row - 1] as RunRecord;
+      const request = rememberRequest(record.state);
+      const outcome = request && (await this.dependencies.saves?.save(request, kind === 'completed'));
+      if (outcome !== undefined) record.record({ events: [saveEvent(record.state, outcome)] });
+    }
   }
 
   /** Resolves to undefined if the row waits for a person. The map then waits too. */
@@ -130,9 +144,20 @@ class LocalRows {
     const failed = this.ended.filter(({ kind }) => kind === 'failed').length;
     const spent = states.reduce((sum, state) => addByAgent(sum, usageMemo(state) ?? {}), {});
     const settled = isStopped && !states.some(hasStepsToUndo) ? ({ isSettled: true } as const) : {};
+    const value = this.ended.flatMap(({ row, kind }) =>
+      kind === 'completed' ? (states[row - 1]?.saves ?? []) : [],
+    );
+    const saves = value.length > 0 && { saves: { value } };
     return {
       output: { value: null },
-      rows: { batch: this.map.id, completed: this.ended.length - failed, failed, spent, ...settled },
+      rows: {
+        batch: this.map.id,
+        completed: this.ended.length - failed,
+        failed,
+        spent,
+        ...settled,
+        ...saves,
+      },
     };
   }
 }

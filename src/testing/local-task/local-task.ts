@@ -33,10 +33,11 @@ import type { ArtifactStore } from '../../storage/artifact-store';
 import { storeFiles } from '../../storage/store-file';
 import { warnOfIgnored } from '../../util/warn-of-options';
 import { type LoadedConfig, importConfig, resolveConfig } from '../../assembly/config';
-import { type CallOptions, TEST_ROOT, answering, memoryOf } from '../call-agent';
+import { type CallOptions, TEST_ROOT, answering } from '../call-agent';
 import { MemoryRecord } from './memory-record';
 import type { AgentStores } from '../../activities/attempt/run-attempt';
 import { Isolation } from '../../activities/local-run/isolation';
+import { type LocalSaves, memoryOf } from '../save-knowledge';
 import { localMap } from './local-map';
 import { RowPlanner } from '../../features/batch/worker/row-planner';
 
@@ -67,6 +68,8 @@ export interface LocalWorker extends AgentStores {
   readonly functions: FunctionCache;
   /** Returns the record of a row of `map`. */
   readonly recordOfRow: (name: string) => RunRecord;
+  /** Saves the knowledge of a map's rows. Default: it is not saved. */
+  readonly saves?: LocalSaves;
   readonly wrapAgent?: (agent: AnyAgent) => AnyAgent;
   readonly wrapTeam?: (team: LocalTeam) => LocalTeam;
 }
@@ -162,6 +165,7 @@ export class LocalTask {
       log,
       artifacts,
       recordOf: worker.recordOfRow,
+      saves: worker.saves,
       makePlanner: (batch, root) => new RowPlanner(batch, root, agents, tasks, artifacts),
       makeRun: (record, step, { budget }) =>
         new LocalRun(record, {

@@ -60,6 +60,7 @@ const PARKED = 'parked';
 
 function keyOf(state: TaskState, question: Question): string {
   if (question.kind !== PARKED) return `${question.kind} ${question.step} ${question.hash}`;
+  if (question.isSave) return `${PARKED} save ${question.undoing} ${state.saving?.retries ?? 0}`;
   const step = question.undoing ? undoStep(question.step) : question.step;
   return `${PARKED} ${step} ${resolutionsOf(state, step)}`;
 }

@@ -18,6 +18,7 @@ import {
   makeContinueAsNewFunc,
   patched,
   proxyActivities,
+  upsertMemo,
   workflowInfo,
 } from '@temporalio/workflow';
 import { agentDetails } from '../../core/agent/agent-details';
@@ -43,8 +44,13 @@ import {
 import type { Member } from '../../core/agent/members';
 import { type OutgoingMessage, Outbox } from '../../core/agent/outbox';
 import { withApplicationFailure } from '../../core/failure-info';
-import { jsonBytes } from '../../core/json';
-import { ENSURE_AGENT_ACTIVITY, LONG_WORKFLOW_TASK_TIMEOUT, agentId } from '../../core/names';
+import { canonicalJson, jsonBytes } from '../../core/json';
+import {
+  ENSURE_AGENT_ACTIVITY,
+  LAST_WRITE_MEMO,
+  LONG_WORKFLOW_TASK_TIMEOUT,
+  agentId,
+} from '../../core/names';
 import type { Resume } from '../../core/resume';
 import { gossipSignal } from '../messages';
 import { showDetails } from '../show-details';
@@ -90,7 +96,16 @@ export class AgentRun {
   }
 
   remember(message: unknown): void {
-    this.record(rememberedEvent(message, Date.now()));
+    // One update covers all messages of this workflow task.
+    if (this.record(rememberedEvent(message, Date.now())).applied)
+      void Promise.resolve().then(() => this.showLastWrite());
+  }
+
+  private showLastWrite(): void {
+    const { id, lastWrite } = this.current.replica;
+    const shown = workflowInfo().memo?.[LAST_WRITE_MEMO] ?? null;
+    if (canonicalJson(shown) !== canonicalJson([id, lastWrite]) && patched('show-last-write'))
+      upsertMemo({ [LAST_WRITE_MEMO]: [id, lastWrite] });
   }
 
   hear(message: unknown): void {
@@ -228,7 +243,7 @@ export class AgentRun {
     await condition(allHandlersFinished);
     // The next run contacts these members again.
     for (const message of this.starting.values()) this.outbox.failed(message);
-    const { workflowId, runId } = workflowInfo();
+    const { workflowId, runId, memo } = workflowInfo();
     const resume: Resume<AgentHandover> = {
       snapshot: { agent: snapshotOf(this.current), outbox: this.outbox.toJSON() },
       origin: { kind: 'continuedAsNew', workflowId, runId },
@@ -237,11 +252,14 @@ export class AgentRun {
     // A replica that an earlier version has started would keep its shorter timeout.
     return makeContinueAsNewFunc<(start: AgentStart) => Promise<void>>({
       workflowTaskTimeout: LONG_WORKFLOW_TASK_TIMEOUT,
+      ...(memo && { memo }),
     })(resume);
   }
 
-  private record(event: AgentEvent): void {
-    this.take(evolveAgent(this.current, event, () => patched('refuse-conflicting-writes')));
+  private record(event: AgentEvent): Evolved {
+    const evolved = evolveAgent(this.current, event, () => patched('refuse-conflicting-writes'));
+    this.take(evolved);
+    return evolved;
   }
 
   private take(evolved: Evolved): void {

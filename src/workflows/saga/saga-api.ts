@@ -24,7 +24,7 @@ import { ObservedPromise } from '../observed-promise';
 import { timeLimitReached } from '../../core/engine/ending';
 import { endOf } from '../task/ending';
 import { pinPolicies } from '../task/pin';
-import { remember } from '../knowledge/remembering';
+import { saveCompleted, saveFailed, savesUnderLock } from '../knowledge/remembering';
 import { handleMessages } from '../task/task';
 import { TaskRecord } from '../task/task-record';
 import { startedAt, startTimeLimit } from '../task/time-limit';
@@ -271,8 +271,10 @@ export class Saga<Team = AnyTeam> {
       this.steps.compensationInput(step.id, undoes),
     );
     this.stopTimer();
-    await giveLockBack(this.task);
-    await remember(this.task, true);
+    const keepsLock = savesUnderLock(this.task.state);
+    if (!keepsLock) await giveLockBack(this.task);
+    await saveCompleted(this.task, this.humanInput);
+    if (keepsLock) await giveLockBack(this.task);
     this.task.record({ type: 'taskCompleted' });
   }
 
@@ -288,8 +290,10 @@ export class Saga<Team = AnyTeam> {
     await unwind(this.task, this.humanInput, failureInfo(reason), (step, undoes) =>
       this.steps.compensationInput(step.id, undoes),
     );
-    await giveLockBack(this.task);
-    await remember(this.task, false);
+    const keepsLock = savesUnderLock(this.task.state);
+    if (!keepsLock) await giveLockBack(this.task);
+    await saveFailed(this.task, this.humanInput, failureInfo(reason));
+    if (keepsLock) await giveLockBack(this.task);
     return endOf(this.task, reason, guard.whole?.consideredCancelled);
   }
 

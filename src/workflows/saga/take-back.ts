@@ -8,6 +8,8 @@ import type { TaskResult, TaskState } from '../../core/task/state';
 import { UNDO_REQUESTED, completedEvent, countUndone } from '../../core/task/take-back';
 import type { TurnUndone } from '../../core/thread/turn';
 import { isTurn } from '../../core/thread/turn-of-task';
+import { hasSaves, selectAll } from '../../core/task/saves';
+import { takeBackSaves } from '../knowledge/remembering';
 import type { HumanInput } from '../task/human-input';
 import type { QueuePlace } from '../task/queue-place';
 import type { TaskRecord } from '../task/task-record';
@@ -29,6 +31,7 @@ export function takeBack(
     await claimLock(task);
     if (queue.mustWait) await queue.waitForTurn();
     await unwind(task, humanInput, UNDO_REQUESTED);
+    if (hasSaves(task.state)) await takeBackSaves(task, humanInput, selectAll(task.state));
     await giveLockBack(task);
     if (task.state.queue) await queue.leave();
     await notifyThread(task.state);
@@ -44,7 +47,10 @@ export function waitForTerminated(resume: Resume<TaskState>): Promise<void> | un
   return wait > 0 ? CancellationScope.nonCancellable(() => sleep(wait, { summary })) : undefined;
 }
 
-async function notifyThread({ root, compensations = [] }: TaskState, isStart = false): Promise<void> {
+async function notifyThread(
+  { root, compensations = [], savesUndone }: TaskState,
+  isStart = false,
+): Promise<void> {
   const [turn = ''] = root.split('/');
   if (!isTurn(turn) || (isStart && !patched(ANNOUNCES_UNDO))) return;
   const { [TURN_UNDONE_ACTIVITY]: notify } = proxyLocalActivities<{ [TURN_UNDONE_ACTIVITY]: TurnUndone }>({
@@ -52,5 +58,5 @@ async function notifyThread({ root, compensations = [] }: TaskState, isStart = f
     retry: { initialInterval: 100, maximumInterval: '30 seconds' },
     localRetryThreshold: '1 second',
   });
-  await notify({ turn, compensations, isStart });
+  await notify({ turn, compensations, savesUndone, isStart });
 }

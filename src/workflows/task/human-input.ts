@@ -133,6 +133,9 @@ export class HumanInput {
           parked.length === 0 ? 'no step does' : `${parked.map((one) => one.step).join(', ')} does`;
         throw new CadreError('NotParked', `The step "${step}" does not wait for a person; ${others}`);
       }
+      if (state.parkedSave !== undefined && how === 'fail')
+        throw inputInvalid('`how`', 'retry or skip, since only the knowledge is left', how);
+      if (state.parkedSave !== undefined) return resolving;
       if (how === 'fail' && (isUnwinding(state) || pivotPassed(state))) {
         throw inputInvalid('`how`', 'retry or skip, since the task can no longer fail', how);
       }

@@ -51,7 +51,8 @@ import { resultEvents } from '../../core/task/local-decisions';
 import { endOf } from './ending';
 import { decidesLocally, onLeader } from './on-leader';
 import { pinPolicies } from './pin';
-import { remember } from '../knowledge/remembering';
+import { saveCompleted, saveFailed, savesUnderLock, takeBackSaves } from '../knowledge/remembering';
+import { selectGivenUp } from '../../core/task/saves';
 import { TaskRecord } from './task-record';
 import { startedAt, startTimeLimit } from './time-limit';
 import { undoGivenUp, unwind } from '../saga/unwinding';
@@ -103,24 +104,24 @@ export class TaskRun {
       stopTimer = startTimeLimit(this.task, () => this.timeIsOver());
       await this.forward.run(() => this.goForward(start, given));
     } catch (error) {
-      if (this.row?.returnsToBatch(error)) throw endOf(this.task, await this.row.returnToBatch());
-      const isOverdue = (this.isOverdue || this.state.cancellation === 'timeLimit') && isCancellation(error);
-      const reason = isOverdue ? timeLimitReached(this.state) : error;
-      await unwind(this.task, this.humanInput, failureInfo(reason));
-      if (this.state.locked) await giveLockBack(this.task);
-      await this.report(false);
-      if (this.state.queue) await this.queue.leave();
-      const failure = endOf(this.task, reason);
-      await this.endHook(() => outcomeOfError(failure));
-      throw failure;
+      throw await this.fail(error);
     } finally {
       stopTimer?.();
     }
     if (this.unfinished()) return this.continueAsNew();
     // Awaits nothing if there is nothing to do: each promise costs a workflow about 0.1 ms.
     if (this.state.stack !== undefined) await undoGivenUp(this.task, this.humanInput);
-    if (this.state.locked) await giveLockBack(this.task);
-    const reporting = this.report(true);
+    if (this.state.rowSaves) await takeBackSaves(this.task, this.humanInput, selectGivenUp(this.state));
+    const keepsLock = savesUnderLock(this.state);
+    if (this.state.locked && !keepsLock) await giveLockBack(this.task);
+    try {
+      const saving = this.savesItself() ? saveCompleted(this.task, this.humanInput) : undefined;
+      if (saving !== undefined) await saving;
+    } catch (error) {
+      throw await this.fail(error);
+    }
+    if (keepsLock) await giveLockBack(this.task);
+    const reporting = this.row?.reportEnd();
     if (reporting !== undefined) await reporting;
     // The next task may read what this one has saved.
     if (this.state.queue) await this.queue.leave();
@@ -137,9 +138,26 @@ export class TaskRun {
     return this.row === undefined ? startEndHook(this.state, outcome) : undefined;
   }
 
-  /** Sends the agents what they have learned. A row notifies its batch, which does that for all its rows. */
-  private report(completes: boolean): Promise<void> | undefined {
-    return this.row === undefined ? remember(this.task, completes) : this.row.reportEnd();
+  /** Undoes the task after `error`. Returns the failure with which the workflow ends. */
+  private async fail(error: unknown): Promise<unknown> {
+    if (this.row?.returnsToBatch(error)) return endOf(this.task, await this.row.returnToBatch());
+    const isOverdue = (this.isOverdue || this.state.cancellation === 'timeLimit') && isCancellation(error);
+    const reason = isOverdue ? timeLimitReached(this.state) : error;
+    await unwind(this.task, this.humanInput, failureInfo(reason));
+    const keepsLock = savesUnderLock(this.state);
+    if (this.state.locked && !keepsLock) await giveLockBack(this.task);
+    if (this.savesItself()) await saveFailed(this.task, this.humanInput, failureInfo(reason));
+    if (keepsLock) await giveLockBack(this.task);
+    await this.row?.reportEnd();
+    if (this.state.queue) await this.queue.leave();
+    const failure = endOf(this.task, reason);
+    await this.endHook(() => outcomeOfError(failure));
+    return failure;
+  }
+
+  /** A batch saves the knowledge of its rows. A row whose save has failed there tries again as a task. */
+  private savesItself(): boolean {
+    return this.row === undefined || this.state.saving !== undefined;
   }
 
   /** Records the start of the task. Returns the fields of its input from which the leader makes the plan. */

@@ -1,6 +1,7 @@
 // Tests the activities that send a task's knowledge to its agents and start replicas, with an artifact store
 // in a folder.
-import { ApplicationFailure } from '@temporalio/common';
+import { randomUUID } from 'node:crypto';
+import { join } from 'node:path';
 import { ensureAgentActivity, rememberActivity } from '../../../src/activities/knowledge/remember';
 import { readRemember } from '../../../src/core/agent/agent-messages';
 import { evolveAgent, newAgent, rememberedEvent } from '../../../src/core/agent/agent-state';
@@ -30,7 +31,7 @@ afterAll(() => folder.remove());
 
 function stage() {
   const replicas = new NotingReplicas();
-  const artifacts = new FileArtifactStore(folder.path);
+  const artifacts = new FileArtifactStore(join(folder.path, randomUUID()));
   return { replicas, artifacts, remember: rememberActivity(agents, artifacts, replicas) };
 }
 
@@ -55,6 +56,7 @@ describe('remember', () => {
           id: 'order-42/run',
           task: 'order-42',
           maxEntries: 50,
+          whole: true,
           decisions: [
             { ...decision('x'), task: 'order-42', step: 'a' },
             { ...decision('y'), task: 'order-42', step: 'c' },
@@ -76,14 +78,42 @@ describe('remember', () => {
     });
   });
 
-  test('fails as ArtifactMissing, which is retried, if a value is missing', async () => {
-    const { remember } = stage();
+  test('reports a missing value, and saves the other steps only in the last try', async () => {
+    const { replicas, remember } = stage();
     const lost = { artifact: `sha256:${'0'.repeat(64)}`, bytes: 3 };
-    const failure = await remember(request([{ step: 'a', knowledge: lost }])).catch(
-      (error: unknown) => error,
-    );
-    expect(failure).toBeInstanceOf(ApplicationFailure);
-    expect(failure).toMatchObject({ type: 'ArtifactMissing', nonRetryable: false });
+    const both = request([
+      { step: 'a', knowledge: lost },
+      { step: 'b', knowledge: { value: [counted(1)] } },
+    ]);
+    expect(await remember(both)).toMatchObject({
+      failed: { failure: { type: 'ArtifactMissing' }, done: [] },
+    });
+    expect(replicas.told).toEqual([]);
+    expect(await remember({ ...both, isLast: true })).toMatchObject({ failed: { done: ['research'] } });
+    expect(replicas.told.map(({ message }) => message.operations)).toEqual([[counted(1)]]);
+  });
+
+  test('does not finish while the replica has not processed the message, and sends it once', async () => {
+    const { replicas, remember } = stage();
+    const saving = request([{ step: 'a', knowledge: { value: [counted(1)] } }]);
+    const confirm = jest.spyOn(replicas, 'confirm').mockResolvedValue('waits');
+    for (const checks of [0, 1])
+      expect(await remember({ ...saving, checks })).toEqual({ isUnfinished: true });
+    expect(await remember({ ...saving, checks: 30 })).toMatchObject({
+      failed: { failure: { type: 'NoWorker' } },
+    });
+    confirm.mockRestore();
+    expect(await remember({ ...saving, checks: 2 })).toEqual({ agents: ['research'] });
+    expect(replicas.told).toHaveLength(1);
+  });
+
+  test("gives the agent no text of a user that Cadre's decisions quote", async () => {
+    const { replicas, remember } = stage();
+    const types = ['steered', 'toolRefused', 'personAnswered', 'mergeConflict', 'answerSentBack'];
+    const value = types.map((type) => ({ type, rationale: 'card 4111', evidence: { note: 'card 4111' } }));
+    await remember(request([{ step: 'a', decisions: { value } }]));
+    expect(replicas.told[0]?.message.decisions.map(({ type }) => type)).toEqual(types);
+    expect(JSON.stringify(replicas.told)).not.toContain('4111');
   });
 
   test('fails if a replica cannot be reached', async () => {

@@ -1,5 +1,6 @@
 import type { Remember } from '../../../src/core/agent/agent-messages';
 import type { AgentReport, KnowledgePart } from '../../../src/core/agent/agent-report';
+import type { Applied } from '../../../src/core/agent/agent-state';
 import type { Replicas } from '../../../src/core/agent/replicas';
 
 /** Replicas that record messages and behave as the test defines. */
@@ -16,6 +17,12 @@ export class NotingReplicas implements Replicas {
     if (this.fails !== undefined) throw this.fails;
     this.told.push({ member, message });
   }
+
+  async confirm(_member: string, id: string): Promise<Applied | 'waits' | undefined> {
+    return this.told.some(({ message }) => message.id === id) ? { id, reversals: [] } : undefined;
+  }
+
+  async catchUp(): Promise<void> {}
 
   async ensure(member: string): Promise<void> {
     this.ensured.push(member);

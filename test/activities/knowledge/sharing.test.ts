@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { type AgentContext, ApplicationFailure, defineConfig, defineTask, step } from '../../../src';
 import type { RunContext } from '../../../src/activities/run/run-context';
 import { Replica } from '../../../src/knowledge';
+import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { callTask } from '../../../src/testing';
 import { agent } from '../../support/agents';
 import { Gates } from '../../support/gates';
@@ -142,6 +143,46 @@ test('each step of ten rounds sees all earlier rounds once', async () => {
   }, team);
   expect(seen).toEqual(Array.from({ length: 10 }, (_, round) => agents.map(() => 3 * round + 1)));
   expect(team.knowledge.counter('n').value()).toBe(30);
+});
+
+test('four times the steps store and read about four times as much', async () => {
+  const count = move(
+    async ({ knowledge }) => (knowledge.counter('n').increment(), knowledge.counter('n').value()),
+  );
+  const measure = async (steps: number) => {
+    const [put, get] = [
+      jest.spyOn(FileArtifactStore.prototype, 'put'),
+      jest.spyOn(FileArtifactStore.prototype, 'get'),
+    ];
+    const last = await run(async ({ call }) => {
+      for (let done = 1; done < steps; done += 1) await call(first, count);
+      return call(second, count);
+    });
+    const used = {
+      bytes: put.mock.calls.reduce((sum, [content]) => sum + content.length, 0),
+      reads: get.mock.calls.length,
+    };
+    jest.restoreAllMocks();
+    expect(last).toBe(steps);
+    return used;
+  };
+  const [short, long] = [await measure(32), await measure(128)];
+  expect(Math.min(short.bytes, short.reads)).toBeGreaterThan(0);
+  expect(long.bytes / short.bytes).toBeLessThan(4.5);
+  expect(long.reads / short.reads).toBeLessThan(4.5);
+});
+
+test('a step sees all earlier ones if several run at a time, in any order', async () => {
+  const count = move(({ knowledge }) => knowledge.counter('n').increment());
+  const read = move(({ knowledge }) => knowledge.counter('n').value());
+  const total = await run(async ({ call }) => {
+    const lane = async (steps: number) => {
+      for (let done = 0; done < steps; done += 1) await call(first, count);
+    };
+    await Promise.all([lane(30), lane(9), lane(21), ...Array.from({ length: 45 }, () => lane(1))]);
+    return call(second, read);
+  });
+  expect(total).toBe(105);
 });
 
 test('the option is refused for a workflow, and if it is no boolean', () => {

@@ -4,6 +4,7 @@ import type { Plan } from '../../../src/core/task/plan';
 import type { TaskEvent } from '../../../src/core/task/event';
 import { foldTask } from '../../../src/core/task/fold';
 import { VOTES, type RememberRequest, rememberRequest, rememberedEvent } from '../../../src/core/task/memory';
+import { INITIAL_TASK_STATE } from '../../../src/core/task/state';
 import { step } from '../../support/agents';
 
 const failure = { type: 'Error', message: 'no answer' };
@@ -246,17 +247,23 @@ test('a resumed task has the same root, without the last part of its id', () => 
 
 test('the log contains the agents that got messages, or the reason why none did', () => {
   const fact = { kind: 'localActivityCompleted', result: { agents: ['research'] } } as unknown;
-  expect(rememberedEvent(fact as HistoryFact & { kind: 'localActivityCompleted' })).toEqual({
+  expect(
+    rememberedEvent(INITIAL_TASK_STATE, fact as HistoryFact & { kind: 'localActivityCompleted' }),
+  ).toEqual({
     type: 'remembered',
     agents: ['research'],
   });
   const failed = { kind: 'localActivityFailed', failure } as unknown;
-  expect(rememberedEvent(failed as HistoryFact & { kind: 'localActivityFailed' })).toEqual({
+  expect(
+    rememberedEvent(INITIAL_TASK_STATE, failed as HistoryFact & { kind: 'localActivityFailed' }),
+  ).toEqual({
     type: 'rememberFailed',
     failure,
   });
   for (const result of [undefined, null, 7, {}, { agents: 'research' }]) {
     const odd = { kind: 'localActivityCompleted', result } as unknown;
-    expect(rememberedEvent(odd as HistoryFact & { kind: 'localActivityCompleted' })).toBeUndefined();
+    expect(
+      rememberedEvent(INITIAL_TASK_STATE, odd as HistoryFact & { kind: 'localActivityCompleted' }),
+    ).toBeUndefined();
   }
 });

@@ -7,6 +7,7 @@ import type { Guarantee } from './guarantee';
 import { HOOKS } from './hooks';
 import { MAPS, MAP_CRASHES } from './maps';
 import { MEMORY, MEMORY_CRASHES } from './memory';
+import { UNDONE_SAVES, UNDONE_SAVES_CRASHES } from './undone-saves';
 import { PEOPLE } from './people';
 import { QUEUES, QUEUE_CRASHES } from './queues';
 import { REQUESTED_UNDO } from './requested-undo';
@@ -35,6 +36,7 @@ export const PLAIN_ROWS: readonly Guarantee[] = [
   ...WORKSPACES,
   ...SHARING,
   ...MEMORY,
+  ...UNDONE_SAVES,
   ...THROTTLES,
   ...MAPS,
   ...QUEUES,
@@ -46,6 +48,7 @@ export const CRASH_ROWS: readonly Guarantee[] = [
   ...WORKSPACE_CRASHES,
   ...SHARING_CRASHES,
   ...MEMORY_CRASHES,
+  ...UNDONE_SAVES_CRASHES,
   ...THROTTLE_CRASHES,
   ...MAP_CRASHES,
   ...QUEUE_CRASHES,

@@ -14,12 +14,15 @@ function countsOn(path: PathId): readonly [string, string, string, string] {
   return ['a saw 0', 'a saw 1', `b saw ${first}`, `b saw ${first + 1}`];
 }
 
-function asUser(id: string): RunOptions {
+export function asUser(id: string): RunOptions {
   return { context: { user: { id } } };
 }
 
 /** Checks that the store has the changes of these steps, and no others. It does not wait for them. */
-async function expectSaved({ client, cell }: ScenarioContext, steps: readonly string[]): Promise<void> {
+export async function expectMemory(
+  { client, cell }: ScenarioContext,
+  steps: readonly string[],
+): Promise<void> {
   const { crdts } = await client.knowledge.per('user.id', cell).read();
   // On some paths, a step's input is untrusted. Its fact is then in a second set.
   const facts = crdts.flatMap(({ type, value }) => (type === 'orSet' ? (value as string[]) : []));
@@ -36,7 +39,7 @@ export const savesAfterFault: Guarantee['scenario'] = async (context) => {
   await service.received(last);
   await fault();
   expect(await run.outcome()).toEqual({ result: 'written' });
-  await expectSaved(context, ['a', 'b']);
+  await expectMemory(context, ['a', 'b']);
   expect(service.counts).toEqual([...countsOn(context.path), last]);
 };
 
@@ -50,7 +53,7 @@ export const MEMORY: readonly Guarantee[] = [
       const { start, service, cell, path } = context;
       service.reply('b call 2', 'fail');
       expect(await (await start(STEPS, asUser(cell))).outcome()).toEqual({ result: 'written' });
-      await expectSaved(context, ['a', 'b']);
+      await expectMemory(context, ['a', 'b']);
       expect(service.counts).toEqual(countsOn(context.path));
       const readInstructions = async (id: string, options: RunOptions): Promise<string | undefined> => {
         const run = await start([step(id, 'assistant'), step('z')], options);
@@ -62,7 +65,7 @@ export const MEMORY: readonly Guarantee[] = [
       expect(await readInstructions('c', asUser(cell))).toContain(shown);
       expect(await readInstructions('d', asUser(`other-${cell}`))).not.toContain('fact of');
       expect(await readInstructions('e', { ...asUser(cell), tenant: 'other' })).not.toContain('fact of');
-      await expectSaved(context, ['a', 'b', 'c']);
+      await expectMemory(context, ['a', 'b', 'c']);
     },
   },
   {
@@ -74,7 +77,7 @@ export const MEMORY: readonly Guarantee[] = [
       service.reply('b call 3', 'refuse');
       expect(await (await start(STEPS, asUser(cell))).outcome()).toHaveProperty('failed');
       expect(service.counts).toEqual(countsOn(context.path));
-      await expectSaved(context, []);
+      await expectMemory(context, []);
     },
   },
   {
@@ -89,7 +92,7 @@ export const MEMORY: readonly Guarantee[] = [
       await service.received(last);
       await run.cancel();
       expect(await run.outcome()).toEqual({ stopped: 'Cancelled' });
-      await expectSaved(context, []);
+      await expectMemory(context, []);
     },
   },
   {
@@ -101,9 +104,9 @@ export const MEMORY: readonly Guarantee[] = [
       const { start, service, cell } = context;
       const run = await start(STEPS, { ...asUser(cell), budget: { calls: 4 } });
       expect(await run.outcome()).toEqual({ stopped: 'BudgetReached' });
-      await expectSaved(context, []);
+      await expectMemory(context, []);
       expect(await (await run.resume({ calls: 6 })).outcome()).toEqual({ result: 'written' });
-      await expectSaved(context, ['a', 'b']);
+      await expectMemory(context, ['a', 'b']);
       expect(service.counts).toEqual(countsOn(context.path));
     },
   },
@@ -117,7 +120,7 @@ export const MEMORY: readonly Guarantee[] = [
       const runs = [];
       for (const id of ids) runs.push(await start([step('a'), step(id, 'assistant')], asUser(cell)));
       for (const run of runs) expect(await run.outcome()).toEqual({ result: 'written' });
-      await expectSaved(context, ids);
+      await expectMemory(context, ids);
     },
   },
 ];
@@ -140,7 +143,7 @@ export const MEMORY_CRASHES: readonly Guarantee[] = [
       const before = await service.received('b call 2');
       await fault();
       expect(await run.outcome()).toEqual({ result: 'written' });
-      await expectSaved(context, ['a', 'b']);
+      await expectMemory(context, ['a', 'b']);
       expect(service.counts).toEqual(countsOn(context.path));
       expect((await service.received('b call 2', 2)).system).not.toBe(before.system);
     },

@@ -1,6 +1,5 @@
 /** Each call of the tool `count` reports the counter and increments it, so a lost or repeated change shows. */
 import { type Guarantee, NO_CRASH, NO_RESUME, type ScenarioContext, step } from './guarantee';
-import { pollServer } from '../stage/poll-server';
 
 const NO_SAGA = 'The steps of a saga share no knowledge. Use a task with `run` or `plan`.';
 export const NO_SHARING = { saga: NO_SAGA, code: NO_SAGA };
@@ -11,15 +10,11 @@ const STEPS = [step('a', 'collector'), step('b', 'collector')];
 const COUNTS = ['a saw 0', 'a saw 1', 'b saw 2', 'b saw 3'];
 
 /** Checks the value of the counter that a later task reads. */
-async function expectSaved(
-  { start, service, client, cell, path }: ScenarioContext,
+export async function expectSaved(
+  { start, service }: ScenarioContext,
   count: number,
   agent = 'collector',
 ): Promise<void> {
-  // A read lacks the changes until a worker has run the replica's workflow, which a killed or frozen one may hold.
-  const hasChanges = async (): Promise<boolean> =>
-    (await client.knowledge.read(agent)).crdts.some(({ name }) => name === cell);
-  if (path !== 'call') await pollServer(() => hasChanges().catch(() => false));
   const run = await start([step('y'), step('z', agent)]);
   expect(await run.outcome()).toEqual({ result: 'written' });
   expect(service.counts.slice(-2)).toEqual([`z saw ${count}`, `z saw ${count + 1}`]);

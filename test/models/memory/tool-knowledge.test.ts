@@ -1,7 +1,16 @@
 // Tools that read and write knowledge, and the options of memory. test/server/knowledge/users.test.ts has threads.
 import { z } from 'zod';
-import { type AnyAgent, type ToolContext, defineConfig, defineTask, modelAgent } from '../../../src';
-import { callAgent, crashTest } from '../../../src/testing';
+import {
+  type AnyAgent,
+  ApplicationFailure,
+  type ToolContext,
+  defineConfig,
+  defineTask,
+  defineTeam,
+  modelAgent,
+} from '../../../src';
+import { Replica } from '../../../src/knowledge';
+import { callAgent, callTask, crashTest } from '../../../src/testing';
 import { agent } from '../../support/agents';
 import { playing } from '../../support/folders';
 import { modelOfFile } from '../scripted';
@@ -85,6 +94,59 @@ test('after a crash at any point, and after a delegate, each change of a tool co
     check: (end) => void (end.outcome === 'completed' && seen.push(end.result)),
   });
   expect([seen.length > 10, new Set(seen)]).toEqual([true, new Set([3])]);
+});
+
+describe('a tool with compensate', () => {
+  const undoable = Object.fromEntries(
+    Object.entries(tools).map(([name, tool]) => [
+      `${name}Undoable`,
+      { ...tool, effect: 'write', compensate: () => undefined },
+    ]),
+  );
+  const writer = counter({ tools: { ...tools, ...undoable } });
+  const broken = agent('broken', () => Promise.reject(ApplicationFailure.nonRetryable('broken')));
+  async function run(names: string[], { fails = false, sharesKnowledge = true } = {}) {
+    model.becomes(playing({ counter: names.map((name) => use(name)) }));
+    const task = defineTask({
+      name: 'work',
+      description: 'Works',
+      input: z.null(),
+      sharesKnowledge,
+      run: async (_, { call }) => (await call(writer, 'go'), fails && call(broken, null)),
+    });
+    const team = Replica.create('team');
+    const config = defineTeam({ embedded: false, agents: [writer, broken], tasks: [task] });
+    await callTask('work', null, { config, knowledge: team, full: true }).catch(
+      (error) => fails || Promise.reject(error),
+    );
+    return [team.knowledge.counter('n').value(), team.knowledge.set('s').values()];
+  }
+
+  test.each([true, false])(
+    'reads and writes as other tools do, with sharesKnowledge %s',
+    async (sharesKnowledge) => {
+      const names = [
+        'count',
+        'countUndoable',
+        'failUndoable',
+        'count',
+        'add',
+        'dropUndoable',
+        'countUndoable',
+      ];
+      expect(await run(names, { sharesKnowledge })).toEqual([4, []]);
+      expect(results()).toEqual(['1', '2', expect.stringContaining('broken'), '3', 'null', 'null', '4']);
+    },
+  );
+
+  test('shares the limits of its caller', async () => {
+    await run(['big', 'bigUndoable']);
+    expect(results()?.at(-1)).toContain('64 KiB in total');
+  });
+
+  test('leaves no change if it is undone, but its caller keeps its own', async () => {
+    expect(await run(['count', 'countUndoable', 'addUndoable'], { fails: true })).toEqual([1, []]);
+  });
 });
 
 describe('memory', () => {

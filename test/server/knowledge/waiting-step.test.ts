@@ -37,7 +37,7 @@ beforeAll(async () => {
     }),
     agent('retried', async (_input, { knowledge, attempt, signal }) => {
       if (attempt > 1) await gates.pass('replica has caught up');
-      seen.push(await knowledge.set('facts').has('x'));
+      seen.push(await knowledge.set('notes').has('x'));
       if (attempt === 1) await until(() => signal.aborted);
       signal.throwIfAborted();
     }),
@@ -71,6 +71,10 @@ function readOf(name: string) {
 test.concurrent('a step waits for half of the time that it has left, and completes in its first attempt', async () => {
   const task = await start('late');
   expect(await task.result()).toEqual({ one: { attempt: 1, knows: false } });
+  const decisions = [];
+  for await (const event of task.events())
+    if (event.type === 'decisionsRecorded') decisions.push(event.decisions);
+  expect(decisions).toMatchObject([{ value: [{ type: 'knowledgeIncomplete' }] }]);
   // A timer can fire a millisecond early.
   expect(readOf('late').wait?.timeLimit).toBeLessThanOrEqual((START_TO_CLOSE - WORK) / 2 + 1);
 });
@@ -100,7 +104,7 @@ test.concurrent('in a task that shares knowledge, the next attempt uses the read
   await temporal.workflow.getHandle(agentId(team, 'retried')).terminate();
   const replicas = new TemporalReplicas(temporal, team);
   const laptop = Replica.create('laptop');
-  laptop.knowledge.set('facts').add('x');
+  laptop.knowledge.set('notes').add('x');
   await replicas.ensure('retried');
   await replicas.tell('retried', laptop.id, laptop.seen, laptop.delta());
   gates.open('replica has caught up');

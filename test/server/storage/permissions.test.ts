@@ -26,6 +26,9 @@ const booker = agent('booker', () => void effects.push('booked'), {
   compensate: () => void effects.push('cancelled'),
 });
 const payer = agent('payer', (_input, { once }) => once('pay', () => void effects.push('paid')));
+const visitor = agent('visitor', (_input, { knowledge }) =>
+  knowledge.per('user').counter('visits').increment(),
+);
 const reader = agent('reader', (text) => String(text).length);
 const writer = modelAgent({
   name: 'writer',
@@ -52,6 +55,7 @@ const trip = defineTask({
       forbidden = /s3:PutObject cadre\/effects\//;
       throw new Error('No seat');
     }
+    if (needs === 'memory') await call(visitor, null);
     if (needs === 'map') await map(row, [{}]);
     return 'done';
   },
@@ -77,7 +81,7 @@ beforeAll(async () => {
   const connection = await NativeConnection.connect({ address: server.address });
   const worker = await CadreWorker.create({
     connection,
-    agents: [booker, payer, reader, writer],
+    agents: [booker, payer, reader, visitor, writer],
     tasks: [row, trip],
     artifacts: openArtifacts({ ...variables, CADRE_ARTIFACTS }),
     ledger: openLedger({ ...variables, CADRE_ARTIFACTS }),
@@ -182,4 +186,20 @@ longTest('the step of a turn is parked', async () => {
   const turn = await client.thread('parked', { agent: 'writer' }).send('Hello');
   await grantAndRetry(turn, 'tasks');
   expect(await turn.result()).toBe('A text');
+});
+
+test("a user's eighth save waits for the permission to delete, and counts once", async () => {
+  const ada = client.knowledge.per('user', 'ada');
+  for (let saves = 0; saves < 7; saves += 1)
+    await ada.change((knowledge) => knowledge.set('days').add(saves));
+  forbidden = /s3:DeleteObject cadre\/knowledge\//;
+  const task = await client.start('trip', { needs: 'memory' }, { context: { user: 'ada' } as never });
+  const find = async () => (await client.inbox()).find((item) => item.task === task.id);
+  await until(async () => (await find()) !== undefined);
+  const message = expect.stringContaining('Grant s3:DeleteObject for cadre/knowledge/*');
+  expect(await find()).toMatchObject({ step: 'knowledge', failure: { message } });
+  forbidden = undefined;
+  await task.resolve('knowledge', 'retry');
+  expect([await task.result(), effects]).toEqual(['done', ['booked']]);
+  expect((await ada.read()).crdts).toMatchObject([{ name: 'days' }, { name: 'visits', value: 1 }]);
 });

@@ -77,7 +77,7 @@ function unsteady(seed: number, crashRate: number): { artifacts: Store; user: Us
   return { artifacts, user: new UserStore(artifacts, 'key') };
 }
 
-async function retrying(work: () => Promise<void>): Promise<void> {
+async function retrying(work: () => Promise<unknown>): Promise<void> {
   await work().catch((error: Error) => (error.message === 'crash' ? retrying(work) : Promise.reject(error)));
 }
 

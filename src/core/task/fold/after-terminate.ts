@@ -27,7 +27,7 @@ export function afterTerminate(state: TaskState): TaskState {
     const { step, agent, outcome } = one;
     return one.kind === 'running' || one.kind === 'failed' ? { step, agent, outcome, kind: 'retry' } : one;
   });
-  const { deadline: _over, approvals: _given, ...kept } = state;
+  const { deadline: _over, approvals: _given, parkedSave: _asked, ...kept } = state;
   const next: TaskState = {
     ...kept,
     phase: { kind: forward ? 'running' : 'compensating' },

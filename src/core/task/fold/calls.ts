@@ -32,12 +32,13 @@ export const CALL_CHANGES: Changes<
 };
 
 function withRows(state: TaskState, event: TaskEvent & { type: 'rowsCounted' }, put: Put): TaskState {
-  const { step, spent, spentOnUndo = {}, isSettled } = event;
+  const { step, spent, spentOnUndo = {}, isSettled, saves } = event;
   const reports = [
     ...Object.entries(spent).map(([agent, rows]) => [usageKey('act', agent, step), rows] as const),
     ...Object.entries(spentOnUndo).map(([agent, rows]) => [usageKey('undo', agent, step), rows] as const),
   ];
-  const next = reports.reduce((now, [key, rows]) => ({ ...now, usage: put(now.usage, key, rows) }), state);
+  const saved = saves === undefined ? state : { ...state, rowSaves: put(state.rowSaves, step, saves) };
+  const next = reports.reduce((now, [key, rows]) => ({ ...now, usage: put(now.usage, key, rows) }), saved);
   return isSettled ? withStack(next, dropEntry(state.stack ?? [], { step, agent: MAP_WORKFLOW })) : next;
 }
 

@@ -14,6 +14,7 @@ import {
   planStep,
   resolutionsOf,
 } from '../state';
+import { SAVE_STEP } from '../saves';
 import type { FailureInfo } from '../../failures';
 
 /**
@@ -63,6 +64,11 @@ export function offStack(state: TaskState, step: string): TaskState {
 
 /** Sets the phase according to what waits for a person. */
 export function withPhaseOfQuestions(state: TaskState): TaskState {
+  if (state.parkedSave !== undefined)
+    return {
+      ...state,
+      phase: { kind: 'needsAttention', step: SAVE_STEP, failure: state.parkedSave.failure },
+    };
   const failed = state.compensations?.find(({ kind }) => kind === 'failed');
   if (failed?.kind === 'failed') {
     const { step, failure } = failed;

@@ -4,6 +4,8 @@ import type { Client } from '@temporalio/client';
 import type { RowRecord } from '../core/batch';
 import { isBatchFault } from '../core/batch-fault';
 import { rowsIn } from '../core/row-revisions';
+import type { RowState } from '../core/row-state';
+import { rememberRequest, savesKnowledge } from '../../../core/task/memory';
 import { CadreError } from '../../../core/failures';
 import { orAborted } from '../../../core/or-aborted';
 import type { BatchReader, EndedRow, RangeRows } from './batch-reader';
@@ -73,6 +75,7 @@ export class RowFollower {
       const byRow = new Map(records.map((record) => [record.row, record]));
       for (const row of numbers.slice(next)) {
         const record = byRow.get(row);
+        if (record?.kind === 'completed' && !isStopped && awaitsSave(states.get(row))) break;
         const isFinal = record !== undefined && (isFinished || isStopped || !mayBeRequeued(record));
         const mayTakeLong = record ? record.task !== undefined || !isFinal : states.get(row)?.kind === 'task';
         if (postponed !== undefined && mayTakeLong) postponed.push(row);
@@ -140,6 +143,12 @@ export class RowFollower {
     if (name === 'RUNNING' || name === 'CONTINUED_AS_NEW') return undefined;
     return { error: await errorOfRun(this.temporal, this.id) };
   }
+}
+
+/** The result of a row is not final until its knowledge is saved. */
+function awaitsSave(row: RowState | undefined): boolean {
+  const request = row && rememberRequest(row.state);
+  return request !== undefined && savesKnowledge(request);
 }
 
 function mayBeRequeued(record: RowRecord): boolean {

@@ -7,7 +7,7 @@ import type { FailureInfo, FailureType } from '../../../core/failures';
 import { handedBackOf } from '../../../core/handed-back';
 import type { TaskEvent } from '../../../core/task/event';
 import { type Step, stepNeeds } from '../../../core/task/plan';
-import { type StepState, type TaskState, agentOf, stepState } from '../../../core/task/state';
+import { type StepState, type TaskState, agentOf, planStep, stepState } from '../../../core/task/state';
 import { readKey, usageKey } from '../../../core/task/usage';
 import { changedSteps, standingSteps } from './row-revisions';
 import type { RowChange, RowState } from './row-state';
@@ -122,6 +122,7 @@ export function restart(
     resolutions: pick(before.resolutions, () => true),
     usage: pick(before.usage, (key) => !isRenewedWork(key)),
     ...(stack.length === 0 ? {} : { stack }),
+    ...omitUndefined({ saves: before.saves }),
   };
   const spent = addByAgent(
     row.facts.spent ?? {},
@@ -178,8 +179,14 @@ function renewedSteps(before: TaskState, { plan }: TaskState, outdated: readonly
 /** Leaves out the decisions and the knowledge that were saved when the row ended. */
 function withoutSavedChanges(state: TaskState, hasCompleted: boolean): TaskState {
   if (!state.remembered) return state;
+  const unsaved = (id: string, step: StepState & { kind: 'completed' }): StepState => {
+    const planned = planStep(state, id);
+    const isRefused = planned && state.saving?.done.includes(agentOf(state, planned) ?? '') === false;
+    const { decisions: _decisions, ...withChanges } = step;
+    return isRefused && !hasCompleted ? withChanges : withoutSaved(step, hasCompleted);
+  };
   const steps = Object.entries(state.steps).map(
-    ([id, step]) => [id, step.kind === 'completed' ? withoutSaved(step, hasCompleted) : step] as const,
+    ([id, step]) => [id, step.kind === 'completed' ? unsaved(id, step) : step] as const,
   );
   return { ...state, steps: Object.fromEntries(steps) };
 }

@@ -27,9 +27,11 @@ import { Memory } from '../../../activities/knowledge/memory';
 import { type LocalTeam, type LocalTeamOptions, localTeam } from '../../../activities/local-run/local-team';
 import { StoreRetries } from '../../../activities/attempt/store-retries';
 import type { Task } from '../../../activities/tasks/define-task';
-import { shareKnowledge, withSharedReads } from './range-knowledge';
+import { withSharedReads } from './range-knowledge';
 import { type RangeRows, claimRows } from './range-rows';
 import { RangeRun } from './range-run';
+import { RangeSaves } from './range-saves';
+import type { RowRun } from './row-run';
 import { RangeStop } from './range-stop';
 import { RowPlanner } from './row-planner';
 import { type BatchTotals, NO_ROWS } from '../../../core/rows';
@@ -60,6 +62,7 @@ export function rangeActivity(given: RangeDependencies): RangeActivity {
   });
   return async (request) => {
     if (given.stopping.aborted) throw workerStops();
+    dependencies.replicas.refresh();
     const activity = Context.current();
     const attempt = new RangeAttempt(request, activity, team, dependencies);
     stops.add(attempt.stop);
@@ -179,7 +182,7 @@ class RangeAttempt {
     const written = await Promise.allSettled(logs.map((log) => log.durable()));
     const failed = [...written, ...closed].find((one) => one.status === 'rejected');
     if (failed !== undefined) throw failed.reason;
-    await shareKnowledge(logs, batchId, dependencies);
+    await this.saveKnowledge(rows.runs);
     const withTasks = request.retryFollows === true && stop.stopped === undefined;
     const results = [
       ...rows.kept,
@@ -190,6 +193,26 @@ class RangeAttempt {
     if (stop.stopped !== undefined) throw stop.stopped.reason;
     if (pause !== undefined && due.every((run) => run.result(withTasks))) return totalsOf(rows);
     return { ...totalsOf(rows), open: true };
+  }
+
+  /** A row whose save has failed continues as a task. That task saves the rest, unless the row is undone here. */
+  private async saveKnowledge(runs: readonly RowRun[]): Promise<void> {
+    const { batchId, dependencies, activity, request, stop } = this;
+    // The replica may need this worker, whose workflows stop first.
+    const saves = new RangeSaves(batchId, dependencies, () => {
+      if (dependencies.stopping.aborted) throw workerStops();
+      if (!activity.cancellationDetails?.cancelRequested) activity.cancellationSignal.throwIfAborted();
+    });
+    const logs = runs.map(({ log }) => log);
+    const opened = await saves.save(logs);
+    if (opened.length === 0) return;
+    await new RangeRun(
+      runs.filter(({ log }) => opened.includes(log)),
+      request,
+      stop,
+    ).execute();
+    await Promise.all(opened.map((log) => log.durable()));
+    await saves.save(opened);
   }
 
   /** A batch that was cancelled while no worker ran has not cancelled its activities yet. */

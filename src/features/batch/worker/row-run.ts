@@ -229,7 +229,9 @@ export class RowRun {
   private async settle(outcome: LocalOutcome): Promise<void> {
     const { log } = this;
     if (outcome.kind === 'cancelled') return this.settleUndone();
-    if (outcome.kind !== 'blocked') return this.end(outcomeOfRow(log.state, outcome));
+    const savesAsTask =
+      outcome.kind === 'completed' && log.state.saving !== undefined && !log.state.remembered;
+    if (outcome.kind !== 'blocked' && !savesAsTask) return this.end(outcomeOfRow(log.state, outcome));
     const [problem] = planProblems(declaredPlan(log.state.plan as Plan), undefined);
     if (problem === undefined) {
       await this.calls.moveToStore();

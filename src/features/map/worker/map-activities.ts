@@ -5,11 +5,13 @@ import { mapBatchId } from '../../../core/delegation/map';
 import { toApplicationFailure } from '../../../core/failure-info';
 import { resumeId } from '../../../core/names';
 import { toDeniedFailure } from '../../../core/store-outage';
+import type { Save } from '../../../core/task/save-state';
+import { toRecord } from '../../../storage/record-list';
 import { Copies } from '../../../storage/copies/copies';
 import { type BatchClient, BatchIndex, ownerOfBatch } from '../../batch/client/batch-index';
 import { BatchReader, type EndedRow } from '../../batch/client/batch-reader';
 import { batchRoot } from '../../batch/core/batch';
-import { readCompletedRows } from '../../undo/client/batch-undo';
+import { listRowSaves, readCompletedRows } from '../../undo/client/batch-undo';
 import { hasStepsToUndo } from '../../undo/client/task-undo';
 import { type MapActivities, type MapBatch, makeMapBatch } from '../core/map-batch';
 import { storeOutcomes } from '../storage/mapped-rows';
@@ -27,12 +29,16 @@ export function mapActivities(client: BatchClient): MapActivities {
     new BatchReader(temporal, artifacts, batchRoot(id, batch), batch);
   const describe = (id: string): Promise<WorkflowExecutionDescription | undefined> =>
     temporal.workflow.getHandle(id).describe().catch(unlessNotFound);
-  const hasEffects = async (map: MapBatch): Promise<boolean> => {
+  /** Returns what the task has to undo for the completed rows. */
+  const readEffects = async (map: MapBatch): Promise<{ hasSteps: boolean; saves: Save[] }> => {
+    let hasSteps = false;
+    const saves: Save[] = [];
     for (let range = 0; range < map.batch.rangeCount; range += 1) {
       const rows = await readCompletedRows(client, { ...map, range });
-      if (rows.some((row) => row.stays !== undefined || hasStepsToUndo(row.state))) return true;
+      hasSteps ||= rows.some((row) => row.stays !== undefined || hasStepsToUndo(row.state));
+      saves.push(...listRowSaves(rows));
     }
-    return (await readerOf(map).countOpen()) > 0;
+    return { hasSteps, saves };
   };
   const countSkipped = async (map: MapBatch): Promise<number> => {
     let skipped = 0;
@@ -59,8 +65,10 @@ export function mapActivities(client: BatchClient): MapActivities {
     cadreCountRows: withHeartbeats(
       async (map, isStopped) => {
         const { completed, failed, usage: spent } = await readerOf(map).totals();
-        const isSettled = isStopped && !(await hasEffects(map));
-        return { batch: map.id, completed, failed, spent, ...(isSettled ? { isSettled } : {}) };
+        const { hasSteps, saves } = await readEffects(map);
+        const isSettled = isStopped && !hasSteps && (await readerOf(map).countOpen()) === 0;
+        const stored = saves.length > 0 && { saves: await copiesOf(map.id).put(toRecord(saves)) };
+        return { batch: map.id, completed, failed, spent, ...(isSettled ? { isSettled } : {}), ...stored };
       },
       { parks: false },
     ),

@@ -64,17 +64,21 @@ export async function describeEffects(
   const remaining = (effects: readonly Effect[]): string[] =>
     task.takenBack && effects.some(({ fate }) => fate === 'undoable') ? found.pending : found.standing;
   const byCall = new Map<Step, Effect[]>();
-  const [ownTools, interrupted] = [new Set<string>(), new Set<string>()];
+  const [ownTools, interrupted] = [new Map<string, Effect>(), new Set<string>()];
   for (const effect of await listEffects(task, artifacts)) {
     const call = findDelegate(task, effect.step);
     if (call !== undefined) byCall.set(call, [...(byCall.get(call) ?? []), effect]);
     else if (effect.isInterrupted) interrupted.add(effect.name);
-    else if (effect.kind === 'tool') ownTools.add(effect.name);
+    else if (effect.kind === 'tool') ownTools.set(effect.name, effect);
     else (effect.fate === 'undone' ? found.undone : remaining([effect])).push(effect.name);
   }
-  for (const name of ownTools) {
+  for (const [name, effect] of ownTools) {
     const calls = tools.filter(({ tool, error }) => tool === name && error === undefined);
-    found.standing.push(...(calls.length === 0 ? [name] : calls.map(describeCall)));
+    const isUndone = effect.fate === 'undone';
+    (isUndone ? found.undone : remaining([effect])).push(
+      ...(calls.length === 0 ? [name] : calls.map(describeCall)),
+    );
+    if (isUndone) found.undoneCalls.push(...calls.map(({ toolCallId }) => toolCallId));
   }
   for (const name of interrupted) {
     const calls = tools.filter(({ tool, error }) => tool === name && error === UNFINISHED_TOOL);

@@ -10,7 +10,7 @@ import { continueRequest } from './undo-turns';
 
 export function turnUndoneActivity(dependencies: TurnDependencies): TurnUndone {
   const { temporal, artifacts } = dependencies;
-  return async ({ turn, compensations, isStart }) => {
+  return async ({ turn, compensations, savesUndone, isStart }) => {
     const records = new TurnRecords(artifacts, turn);
     const start = await records.start.read();
     if (start?.kind !== 'started') return;
@@ -24,7 +24,11 @@ export function turnUndoneActivity(dependencies: TurnDependencies): TurnUndone {
       return;
     }
     const undo = (await describeResumes(temporal, turn)).at(-1)?.workflowId ?? turn;
-    const state = { ...(await lastState(temporal, undo)), compensations };
+    const state = {
+      ...(await lastState(temporal, undo)),
+      compensations,
+      ...(savesUndone && { savesUndone, takenBack: true as const }),
+    };
     await records.undone.write(
       await describeEffects(state, await readAnswerParts(artifacts, turn), artifacts),
     );

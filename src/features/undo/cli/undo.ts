@@ -72,7 +72,9 @@ async function undo(
   if (code !== undefined) return code;
   const result = await task.result();
   const skipped = result.skipped === 0 ? '' : `, ${result.skipped} skipped by a person`;
-  output.line(`${output.paint('green', '✓')} ${id} is undone: ${count(result.undone, 'step')}${skipped}.`);
+  const hasSaves = found.undoes.some(({ subject }) => subject === 'knowledge' || subject === 'memory');
+  const undone = `${count(result.undone, 'step')}${hasSaves ? ' and the saved knowledge' : ''}`;
+  output.line(`${output.paint('green', '✓')} ${id} is undone: ${undone}${skipped}.`);
   output.value({ ...found, task: task.id, status: 'undone', ...result });
   return EXIT.done;
 }

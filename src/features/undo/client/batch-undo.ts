@@ -7,6 +7,7 @@ import { findUndo } from '../../../client/task/undo-status';
 import { countOf } from '../../../core/count-of';
 import { BATCH_MEMO, UNDO_BATCH_WORKFLOW, UNDO_MEMO, resumeId } from '../../../core/names';
 import { fairnessOf } from '../../../core/task-scope';
+import type { Save } from '../../../core/task/save-state';
 import { type TaskState, pivotPassed } from '../../../core/task/state';
 import { type CallStore, callStoreOfRow } from '../../../storage/call-places';
 import { mapConcurrently } from '../../../util/map-concurrently';
@@ -41,7 +42,7 @@ export async function previewBatch(
       id,
       isPastPivot
         ? 'its rows have passed their pivot, the point of no return'
-        : 'no completed row has a step with `compensate`',
+        : 'no completed row has a step with `compensate`, or saved knowledge that can be taken back',
     );
   }
   const isDone = (await findUndo(source.temporal, id))?.status === 'done';
@@ -63,7 +64,7 @@ export async function previewRows(source: TaskSource, input: UndoBatchInput): Pr
           stays.add([{ name: batch.task, count: 1, reason: row.stays }]);
           return;
         }
-        const preview = await previewState(row.state, row.calls);
+        const preview = await previewState(row.state, source.artifacts, row.calls);
         undoes.add(preview.undoes.map(ofAllRows));
         stays.add(preview.stays.map(ofAllRows));
       },
@@ -121,6 +122,11 @@ export async function readCompletedRows(
     return [{ row, state, calls: callStoreOfRow(run, artifacts) }];
   });
   return read.flat();
+}
+
+/** Returns the saves of the completed rows that can be undone. */
+export function listRowSaves(rows: readonly CompletedRow[]): Save[] {
+  return rows.flatMap((row) => (row.stays === undefined ? (row.state.saves ?? []) : []));
 }
 
 /** Throws UndoRefused if rows may still change. */

@@ -13,14 +13,17 @@ import { describeResumes, resumesEarlierRun, undoStatusOf } from '../../../clien
 import { sharedSteps } from '../../../client/saga/undone';
 import { executionStatus } from '../../../client/listing/execution-status';
 import type { TaskSource } from '../../../client/task/task-source';
-import { isDiscarded, callStep } from '../../../core/delegation/call-tree';
+import { callStep } from '../../../core/delegation/call-tree';
 import { originalId, resumeId } from '../../../core/names';
 import type { Resume } from '../../../core/resume';
 import { readResume } from '../../../core/task/resume';
-import { type TaskState, actorOf, pivotPassed, stepState, rootOfStep } from '../../../core/task/state';
+import { type TaskState, pivotPassed, rootOfStep } from '../../../core/task/state';
 import { takenBackState } from '../../../core/task/take-back';
 import type { CallStore } from '../../../storage/call-places';
 import { Tally, type UndoItem, type UndoPreview, type UndoEffects } from '../core/preview';
+import { hasSaves } from '../../../core/task/saves';
+import type { ArtifactStore } from '../../../storage/artifact-store';
+import { previewSaves } from './preview-saves';
 import { undoRefused } from './refusal';
 import { previewFiles } from './turn-files';
 import { mapBatchId } from '../../../core/delegation/map';
@@ -42,7 +45,7 @@ export async function previewTask(
     ? lastState(temporal, last.workflowId)
     : readUndoable({ temporal, artifacts }, id, last));
   const { undoes, stays } = await previewState(state, artifacts);
-  const undone = new Set(undoes.map(({ step }) => step));
+  const undone = new Set(undoes.flatMap(({ step }) => step ?? []));
   const forks: string[] = [];
   for (const fork of listForks(await readLineage(temporal, id), originalId(id)))
     if ([...(await sharedSteps(temporal, fork))].some((step) => undone.has(step))) forks.push(fork);
@@ -62,15 +65,21 @@ async function withRows(
   previewMap: (batch: string) => Promise<UndoEffects | undefined>,
 ): Promise<UndoEffects> {
   const maps = new Map<string | undefined, UndoEffects>();
-  for (const { step = '' } of [...undoes, ...stays]) {
+  const saving = Object.keys(state.rowSaves ?? {});
+  for (const step of new Set([...[...undoes, ...stays].map((item) => item.step ?? ''), ...saving])) {
     const map = callStep(state, step)?.map;
     const rows = map && (await previewMap(mapBatchId(map, { root: rootOfStep(state, step), step })));
     const inStep = <Item extends UndoItem>(item: Item): Item => ({ ...item, step });
     if (rows !== undefined)
       maps.set(step, { undoes: rows.undoes.map(inStep), stays: rows.stays.map(inStep) });
   }
+  const isSave = ({ subject }: UndoItem): boolean => subject !== undefined;
+  const saves = saving.flatMap((step) => maps.get(step)?.undoes.filter(isSave) ?? []);
   return {
-    undoes: undoes.flatMap((item) => maps.get(item.step)?.undoes ?? item),
+    undoes: [
+      ...undoes.flatMap((item) => maps.get(item.step)?.undoes.filter((one) => !isSave(one)) ?? item),
+      ...saves,
+    ],
     stays: [
       ...stays.filter(({ step }) => !maps.has(step)),
       ...[...maps.values()].flatMap((rows) => rows.stays),
@@ -112,26 +121,26 @@ export function hasStepsToUndo({ stack = [], compensations = [] }: TaskState): b
   return compensations.length < stack.length;
 }
 
-export async function previewState(state: TaskState, calls: CallStore): Promise<UndoEffects> {
+/** `calls`: the store with the calls of a row. */
+export async function previewState(
+  state: TaskState,
+  artifacts: ArtifactStore,
+  calls: CallStore = artifacts,
+): Promise<UndoEffects> {
   const effects = await listEffects(state, calls);
   const itemOf = ({ name, step }: Omit<UndoItem, 'count'>): UndoItem => ({
     name,
     count: 1,
     ...(step && { step }),
   });
-  const learning = (state.plan?.steps ?? []).filter(({ id }) => {
-    const step = stepState(state, id);
-    return step.kind === 'completed' && step.knowledge !== undefined && !isDiscarded(state, id);
-  });
-  const stays = new Tally<UndoPreview['stays'][number]>()
-    .add(effects.filter(({ fate }) => fate === 'stays').map((one) => ({ ...itemOf(one), reason: one.kind })))
-    .add(learning.map((step) => ({ name: actorOf(state, step), count: 1, reason: 'knowledge' })));
+  const steps = effects.filter(({ fate, kind }) => fate === 'undoable' && kind === 'step').map(itemOf);
+  const stays = effects
+    .filter(({ fate }) => fate === 'stays')
+    .map((one) => ({ ...itemOf(one), reason: one.kind }));
+  const saves = await previewSaves(state, artifacts);
   return {
-    undoes: effects
-      .filter(({ fate }) => fate === 'undoable')
-      .map(itemOf)
-      .toReversed(),
-    stays: stays.list(),
+    undoes: [...steps.toReversed(), ...saves.undoes],
+    stays: [...new Tally<UndoPreview['stays'][number]>().add(stays).list(), ...saves.stays],
   };
 }
 
@@ -181,11 +190,15 @@ async function readUndoable(
     const pivot = state.plan?.steps.find(({ kind }) => kind === 'pivot');
     throw undoRefused(id, `it has passed its pivot "${pivot?.id}", the point of no return`);
   }
-  if (!hasStepsToUndo(state)) {
+  if (!hasStepsToUndo(state) && !hasSaves(state)) {
     const files = countsFiles ? await previewFiles(source, state) : undefined;
     if (files?.stays.length)
       throw undoRefused(id, 'a later turn has changed files too. Undo that turn first');
-    if (!files?.undoes.length) throw undoRefused(id, 'none of its remaining steps has `compensate`');
+    if (!files?.undoes.length)
+      throw undoRefused(
+        id,
+        'none of its remaining steps has `compensate`, and it has saved no knowledge that can be taken back',
+      );
   }
   if (!fitsTask(state)) throw undoRefused(id, 'its history is not that of a task or saga');
   return state;

@@ -16,15 +16,18 @@ export interface UndoItem {
   /** Absent in a batch, whose items count the steps of all rows. */
   readonly step?: string;
   readonly count: number;
-  /** Present if the item is not a step. `files`: the changes of a turn in the workspace of its thread. */
-  readonly subject?: 'files';
+  /**
+   * Present if the item is not a step. `files`: the changes of a turn in the workspace of its thread. `knowledge`: what
+   * the agent `name` has saved for the team. `memory`: what was saved for users.
+   */
+  readonly subject?: 'files' | 'knowledge' | 'memory';
 }
 
 /**
  * - `step`, `tool`: it has no `compensate`, or a person has skipped that. Files stay as `tool` if a later turn has
  *   changed files too.
  * - `shared`: the task is a fork, and the step belongs to its original.
- * - `knowledge`: the agent has saved knowledge.
+ * - `knowledge`: the agent has changed a log or a grow-only type, has removed an entry, or saved with an earlier release.
  * - `pivot`, `tooLarge`, `expired`: the row has passed its pivot, is too large for a task, or its task has expired.
  */
 export type StayReason = 'step' | 'tool' | 'shared' | 'knowledge' | 'pivot' | 'tooLarge' | 'expired';
@@ -35,7 +38,7 @@ export class Tally<Item extends UndoItem & { readonly reason?: StayReason }> {
 
   add(items: Iterable<Item>): this {
     for (const item of items) {
-      const key = JSON.stringify([item.name, item.step, item.reason]);
+      const key = JSON.stringify([item.name, item.step, item.reason, item.subject]);
       this.items.set(key, { ...item, count: item.count + (this.items.get(key)?.count ?? 0) });
     }
     return this;

@@ -36,6 +36,9 @@ export function addUndone(a: UndoTotals, b: UndoTotals): Required<UndoTotals> {
 export interface UndoRangeOutcome extends UndoTotals {
   /** Rows whose undo waits for a person. They are not counted yet. */
   readonly waiting: readonly number[];
+  /** Present if rows have saved knowledge that must be taken back. */
+  readonly hasSaves?: true;
 }
 
 export type UndoRange = (request: UndoRangeRequest) => Promise<UndoRangeOutcome>;
+export type UndoSaves = (input: UndoBatchInput) => Promise<void>;

@@ -8,7 +8,8 @@ const STAYS: Readonly<Record<StayReason, (item: UndoItem) => string>> = {
   step: (item) => `${formatItem(item)}: it has no \`compensate\`, or a person has skipped it`,
   tool: ({ name, count }) => `${countOf(count, 'call')} of the tool ${name}: it has no \`compensate\``,
   shared: (item) => `${formatItem(item)}: it belongs to the task that was forked`,
-  knowledge: ({ name }) => `the knowledge that ${name} has saved`,
+  knowledge: ({ name }) =>
+    `some knowledge that ${name} has saved: logs, grow-only types, removals or saves of an earlier release`,
   pivot: ({ count }) => `${countOf(count, 'row')} past the pivot`,
   tooLarge: ({ count }) => `${countOf(count, 'row')} whose input is too large for a task`,
   expired: ({ count }) => `${countOf(count, 'row')} whose task has expired`,
@@ -16,6 +17,9 @@ const STAYS: Readonly<Record<StayReason, (item: UndoItem) => string>> = {
 
 export function formatItem({ name, step, count, subject }: UndoItem): string {
   if (subject === 'files') return FILES;
+  const ofRows = step === undefined ? '' : ` in the rows of ${step}`;
+  if (subject === 'knowledge') return `the knowledge that ${name} has saved${ofRows}`;
+  if (subject === 'memory') return `what was saved in the memory of users${ofRows}`;
   if (step === undefined) return `${countOf(count, 'step')} of ${name}`;
   return step === name ? step : `${step} (${name})`;
 }

@@ -14,7 +14,7 @@ import { rowTaskId } from '../../../core/rows';
 import type { TaskState } from '../../../core/task/state';
 import { countUndone } from '../../../core/task/take-back';
 import { mapConcurrently } from '../../../util/map-concurrently';
-import { readCompletedRows } from '../client/batch-undo';
+import { listRowSaves, readCompletedRows } from '../client/batch-undo';
 import { continueUndo, hasStepsToUndo, startUndo } from '../client/task-undo';
 import { type UndoRange, NOTHING_UNDONE, addUndone, type UndoTotals } from '../core/undo-range';
 import { usageMemo } from '../../../core/cost';
@@ -40,7 +40,7 @@ export function undoRangeActivity(source: TaskSource): UndoRange {
         if (result === undefined) waiting.push(one.row);
         else totals = addUndone(totals, result);
       });
-      return { ...totals, waiting };
+      return { ...totals, waiting, ...(listRowSaves(rows).length > 0 && { hasSaves: true }) };
     } finally {
       clearInterval(timer);
     }
@@ -51,7 +51,7 @@ export function undoRangeActivity(source: TaskSource): UndoRange {
 async function undoRow(
   temporal: Client,
   id: string,
-  { usage: _ofBatch, ...state }: TaskState,
+  { usage: _ofBatch, saves: _withAllRows, ...state }: TaskState,
   { info, cancellationSignal: signal }: Context,
 ): Promise<UndoTotals | undefined> {
   for (let checks = 1; ; checks += 1) {

@@ -143,9 +143,12 @@ function Decision({ task: id, question, onAnswer }: DecisionProps): JSX.Element 
   };
   const fix = fixFor(failure.type, { task: id, step });
   const problem = isCodeChanged(failure) ? 'waits for a rollback of its code' : 'has run out of attempts';
+  const title = question.isSave
+    ? `The task cannot ${undoing ? 'take back' : 'save'} its knowledge`
+    : `${step} ${undoing ? 'cannot be undone' : problem}`;
   return (
     <>
-      <h2>{undoing ? `${step} cannot be undone` : `${step} ${problem}`}</h2>
+      <h2>{title}</h2>
       <Failure failure={{ ...failure, fix }} />
       <label>
         Note, for the log

@@ -31,6 +31,7 @@ import { TaskTitle } from '../parts/task-title';
 import { TimeBar } from '../parts/time-bar';
 import { Badge, summaryLook, taskLook } from '../parts/tone';
 import { Trail } from '../parts/trail';
+import { hasSaves } from '../../../../core/task/saves';
 import { isTurn } from '../../../../core/thread/turn-of-task';
 import { UndoList } from '../parts/undo-list';
 import { openWaits } from '../../../../core/delegation/call-format';
@@ -172,7 +173,7 @@ function Head({ id, model, state, facts, at, selected, live }: HeadProps): JSX.E
   const isOfBatch = facts.row !== undefined || state.row !== undefined;
   const mayBeUndone =
     phase.kind === 'completed' &&
-    (state.stack || isTurn(id)) &&
+    (state.stack || hasSaves(state) || isTurn(id)) &&
     !state.takenBack &&
     !facts.undo &&
     !isOfBatch;

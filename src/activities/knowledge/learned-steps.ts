@@ -1,0 +1,126 @@
+/**
+ * Stores and reads the changes that the steps of one task pass on. Each step adds a bounded amount, and a worker reads
+ * each artifact once, so storage and reads grow linearly with the steps.
+ */
+import type { ArtifactReference, Stored } from '../../core/stored';
+import type { Change, ChangeChunk, LearnedStep, StepChanges } from '../../core/task/step-changes';
+import { referenceOf } from '../../storage/artifact-path';
+import type { ArtifactStore } from '../../storage/artifact-store';
+import { usesEarlierLayout } from '../../storage/owner-folder';
+import { load, store } from '../../storage/stored-values';
+import { mapConcurrently } from '../../util/map-concurrently';
+
+export const READS_AT_ONCE = 16;
+/** The steps that a step lists, and the changes in a chunk. A cold read needs one round trip for each such block. */
+const BLOCK = 16;
+/** A longer list is an artifact, which all steps of a parallel round share. */
+export const LIST_INLINE_BYTES = 4096;
+const CACHE_MAXIMUM_BYTES = 64 * 1024 * 1024;
+
+/** The artifacts that this process has read or written last, by task and hash. */
+const cache = new Map<string, { readonly value: unknown; readonly bytes: number }>();
+let cachedBytes = 0;
+
+export class LearnedSteps {
+  /** `root`: the task that owns the artifacts. */
+  constructor(
+    private readonly artifacts: ArtifactStore,
+    private readonly root: string,
+  ) {}
+
+  /** Returns `latest` and all steps before them with their changes, in the order of their completion. */
+  async read(
+    latest: readonly LearnedStep[],
+  ): Promise<(LearnedStep & Omit<StepChanges, 'changes'> & { made: readonly Change[] })[]> {
+    return mapConcurrently(await this.list(latest, 0), READS_AT_ONCE, async (step) => {
+      const { changes, ...stored } = await this.load<StepChanges>(step.changes);
+      return { ...stored, ...step, made: changes };
+    });
+  }
+
+  /** Returns the fields with which the changes of a step lead to the steps that it saw. */
+  async link(latest: readonly LearnedStep[]): Promise<Pick<StepChanges, 'earlier' | 'recent'>> {
+    if (usesEarlierLayout()) return { earlier: await this.list(latest, 0) };
+    const from = Math.floor(startOf(latest) / BLOCK) * BLOCK;
+    return {
+      recent: { from, steps: await store(this.artifacts, await this.list(latest, from), LIST_INLINE_BYTES) },
+    };
+  }
+
+  /** Stores the changes of a caller for its tools, as one chain of chunks for each owner. */
+  handOver(changes: readonly Change[]): Promise<ArtifactReference[]> {
+    const owners = [...new Set(changes.map(({ user }) => user))];
+    return mapConcurrently(owners, READS_AT_ONCE, async (owner) => {
+      const own = changes.filter(({ user }) => user === owner);
+      let previous: ArtifactReference | undefined;
+      for (let start = 0; start < own.length; start += BLOCK)
+        previous = await this.storeOnce({
+          changes: own.slice(start, start + BLOCK),
+          ...(previous && { previous }),
+        });
+      return previous as ArtifactReference;
+    });
+  }
+
+  /** Inverse of {@link handOver}. */
+  async receive(chains: readonly ArtifactReference[]): Promise<Change[]> {
+    const read = async (last: ArtifactReference | undefined): Promise<Change[]> => {
+      if (last === undefined) return [];
+      const { changes, previous } = await this.load<ChangeChunk>(last);
+      return [...(await read(previous)), ...changes];
+    };
+    return (await Promise.all(chains.map(read))).flat();
+  }
+
+  /** Returns the steps from the position `until` on. */
+  private async list(latest: readonly LearnedStep[], until: number): Promise<LearnedStep[]> {
+    const steps = new Map(latest.map((step) => [step.at, step]));
+    let listed = latest;
+    for (let known = startOf(latest); known > until; ) {
+      // The earliest step that saw everything before `known` reaches back furthest.
+      const [next] = listed.filter(({ saw }) => saw >= known).sort((a, b) => a.saw - b.saw);
+      if (next === undefined) break;
+      const { earlier = [], recent } = await this.load<StepChanges>(next.changes);
+      listed = recent === undefined ? earlier : await this.load(recent.steps);
+      for (const step of listed) steps.set(step.at, step);
+      known = recent?.from ?? 0;
+    }
+    return [...steps.values()].filter(({ at }) => at >= until).sort((a, b) => a.at - b.at);
+  }
+
+  async load<Value>(stored: Stored<Value>): Promise<Value> {
+    if ('value' in stored) return stored.value;
+    const value = cache.get(this.keyOf(stored))?.value ?? (await load(this.artifacts, stored));
+    this.keep(stored, value);
+    return value as Value;
+  }
+
+  private async storeOnce(chunk: ChangeChunk): Promise<ArtifactReference> {
+    const expected = await referenceOf(Buffer.from(JSON.stringify(chunk)));
+    const reference = cache.has(this.keyOf(expected))
+      ? expected
+      : ((await store(this.artifacts, chunk, 0)) as ArtifactReference);
+    this.keep(reference, chunk);
+    return reference;
+  }
+
+  private keep(reference: ArtifactReference, value: unknown): void {
+    const key = this.keyOf(reference);
+    if (!cache.delete(key)) cachedBytes += reference.bytes;
+    cache.set(key, { value, bytes: reference.bytes });
+    for (const [oldest, { bytes }] of cache) {
+      if (cachedBytes <= CACHE_MAXIMUM_BYTES) break;
+      cache.delete(oldest);
+      cachedBytes -= bytes;
+    }
+  }
+
+  private keyOf({ artifact }: ArtifactReference): string {
+    return `${this.root} ${artifact}`;
+  }
+}
+
+/** Returns the position from which `latest` has all steps. */
+function startOf(latest: readonly LearnedStep[]): number {
+  return Math.max(0, ...latest.map(({ saw }) => saw));
+}

@@ -1,0 +1,130 @@
+/**
+ * Takes back saved operations with new ones, so replicas converge as after any other write.
+ *
+ * 1. A counter gets the opposite change.
+ * 2. A key loses the saved write if nothing has replaced it. If that empties the key, the values before return.
+ * 3. A value that returns has a new dot, but its original time. So it loses against later writes, and the reversal
+ *    of the save that wrote it still recognises it.
+ * 4. Removals, logs and grow-only types are never reversed.
+ */
+import { elementKey, isRemoval } from './collection';
+import type { Effect } from './crdt-type';
+import type { HybridTime } from './hybrid-clock';
+import { type Knowledge, type Place, join, noKnowledge } from './knowledge';
+import type { Operation, ReplicaState } from './replica';
+import { type Sibling, isSameDot, valueOf } from './sibling';
+
+export type Reversal = CounterReversal | KeyReversal;
+
+type CounterReversal = Place & { readonly by: number };
+
+export interface KeyReversal extends Place {
+  readonly key: string;
+  /** The dots and times of the saved writes. Their values are null. */
+  readonly written: readonly Sibling[];
+  /** The values that these writes replaced. */
+  readonly replaced: readonly Sibling[];
+}
+
+/** Returns true if an undo takes the operation back. */
+export function isReversible(operation: Operation): boolean {
+  return operation.type === 'pnCounter' || (!isRemoval(operation) && keyOf(operation) !== undefined);
+}
+
+/** Returns one text for all operations on the same key. Undefined if the operation has no key to reverse. */
+export function addressOf(one: Operation | KeyReversal): string | undefined {
+  const key = 'written' in one ? one.key : keyOf(one);
+  return key === undefined ? undefined : JSON.stringify([one.type, one.name, key]);
+}
+
+function keyOf(operation: Operation): string | undefined {
+  if (isRemoval(operation)) return operation.remove;
+  if ('add' in operation) return operation.type === 'orSet' ? elementKey(operation.add) : undefined;
+  if ('set' in operation) return operation.set;
+  return 'assign' in operation ? '' : undefined;
+}
+
+/** Returns the reversal of each counter that `operations` change in total. */
+export function reverseCounters(operations: readonly Operation[]): Reversal[] {
+  const sums = new Map<string, number>();
+  for (const one of operations)
+    if (one.type === 'pnCounter' && 'by' in one) sums.set(one.name, (sums.get(one.name) ?? 0) - one.by);
+  return [...sums].flatMap(([name, by]) => (by === 0 ? [] : [{ type: 'pnCounter', name, by }]));
+}
+
+/** Call it before `operations` are applied to `replica`. The returned function then lists the reversals of their keys. */
+export function trackKeys(replica: ReplicaState, operations: readonly Operation[]): () => KeyReversal[] {
+  const keys = new Map<string, Place & { key: string; before: readonly Sibling[]; isForgotten: boolean }>();
+  for (const operation of operations) {
+    const [address, key] = [addressOf(operation), keyOf(operation)];
+    if (address === undefined || key === undefined) continue;
+    const { type, name } = operation;
+    const before = replica.entries(operation).get(key) ?? [];
+    const isForgotten = isRemoval(operation) || keys.get(address)?.isForgotten === true;
+    keys.set(address, { type, name, key, before, isForgotten });
+  }
+  return () =>
+    [...keys.values()].flatMap(({ before, isForgotten, ...at }) => {
+      const after = replica.entries(at).get(at.key) ?? [];
+      const written = without(after, before).map(withoutValue);
+      return written.length === 0
+        ? []
+        : [{ ...at, written, replaced: isForgotten ? [] : without(before, after) }];
+    });
+}
+
+/** Orders the reversals of several saves, so that the last write of each key is taken back first. */
+export function newestFirst<One extends Reversal>(reversals: readonly One[]): One[] {
+  const timeOf = (one: Reversal): HybridTime =>
+    'written' in one && one.written[0] !== undefined ? timeOfWrite(one.written[0]) : [0, 0];
+  return reversals.toSorted((a, b) => timeOf(b)[0] - timeOf(a)[0] || timeOf(b)[1] - timeOf(a)[1]);
+}
+
+/** Applies the reversals in order at `now` (ms since 1970), and returns their delta. */
+export function applyReversals(
+  replica: ReplicaState,
+  reversals: readonly Reversal[],
+  now: number,
+): Knowledge {
+  const delta = noKnowledge('keys');
+  for (const reversal of reversals) {
+    const { type, name } = reversal;
+    const deltas =
+      'written' in reversal
+        ? reverseKey(replica, reversal, now)
+        : [replica.apply({ type, name, by: reversal.by }, now)];
+    for (const one of deltas) if (one !== undefined) join(delta, one);
+  }
+  return delta;
+}
+
+function reverseKey(replica: ReplicaState, reversal: KeyReversal, now: number): Knowledge[] {
+  const { key, written, replaced } = reversal;
+  const present = replica.entries(reversal).get(key) ?? [];
+  const find = (one: Sibling): Sibling | undefined =>
+    present.find((other) => isSameDot(one, other)) ??
+    present.find((other) => one[2] === other[2] && one[3] === other[3]);
+  const own = written.map(find).filter((one) => one !== undefined);
+  if (own.length === 0) return [];
+  const removal = replica.write(reversal, { replaces: [[key, own]] }, now);
+  const restore = (one: Sibling): Knowledge => {
+    const term = one[5] === undefined ? {} : { term: one[5] };
+    const effect: Effect = { write: { key, value: valueOf(one), ...term }, replaces: [] };
+    return replica.write(reversal, effect, now, timeOfWrite(one));
+  };
+  // A concurrent write has replaced the earlier values too. In a set they are equal, and must outlast its undo.
+  const isReplaced = reversal.type !== 'orSet' && without(present, own).length > 0;
+  return isReplaced ? [removal] : [removal, ...replaced.map(restore)];
+}
+
+function without(siblings: readonly Sibling[], others: readonly Sibling[]): Sibling[] {
+  return siblings.filter((one) => !others.some((other) => isSameDot(one, other)));
+}
+
+function withoutValue([replica, counter, ms, logical]: Sibling): Sibling {
+  return [replica, counter, ms, logical, null];
+}
+
+function timeOfWrite([, , ms, logical]: Sibling): HybridTime {
+  return [ms, logical];
+}

@@ -1,0 +1,39 @@
+/**
+ * The receipts of saves: records in the folder of their task or batch, so they are encrypted and deleted with it.
+ * A receipt is a list of tries, and the last one counts.
+ */
+import type { Reversal } from '../../core/crdt/reversal';
+import type { FailureInfo } from '../../core/failures';
+import type { UserVersion } from '../../core/task/step-changes';
+import { digest } from '../../util/digest';
+import type { ArtifactStore } from '../artifact-store';
+import { idFolder, ownerFolder, ownerOfRoot } from '../owner-folder';
+import { RecordList } from '../record-list';
+
+export interface Receipt {
+  /** `rows`: the rows that made the change, if several share the receipt. */
+  readonly reversals: readonly (Reversal & { readonly rows?: readonly number[] })[];
+  /** Present if a replica has refused the save. */
+  readonly refusal?: FailureInfo;
+  /** The version of a user's knowledge before the save. */
+  readonly version?: UserVersion;
+}
+
+/** Returns the name of the receipt of the save `id` to `target`, in the folder of the task `root`. */
+export function receiptName(root: string, target: string, id: string): string {
+  const owner = ownerOfRoot(root);
+  return `${owner ? ownerFolder(owner) : idFolder(root)}/saves/${digest(`${target}\n${id}`, 32)}`;
+}
+
+export async function readReceipt(artifacts: ArtifactStore, name: string): Promise<Receipt | undefined> {
+  return (await new RecordList<Receipt>(artifacts, name).read()).at(-1);
+}
+
+/** Adds a try, unless the receipt has one from the same or a later version. */
+export async function writeReceipt(artifacts: ArtifactStore, name: string, receipt: Receipt): Promise<void> {
+  const lastWriteOf = ({ version }: Receipt): number => version?.lastWrite ?? 0;
+  await new RecordList<Receipt>(artifacts, name).add(
+    receipt,
+    (other) => lastWriteOf(other) >= lastWriteOf(receipt),
+  );
+}
