@@ -293,6 +293,9 @@ function keyed(state: TaskState): Record<string, unknown> {
     failures: _failures,
     cancellation: _why,
     calls: _calls,
+    // The names of receipts differ in each run.
+    saves: _saves,
+    rowSaves: _rowSaves,
     ...rest
   } = state;
   return {
