@@ -286,10 +286,10 @@ describe.each([['a folder', false], ...(HAS_REAL_S3 && hasRedis() ? [['a bucket 
     else {
       const task = await client.start('note', { text }, { id, context });
       await task.result();
-      expect((await task.previewUndo()).stays).toContainEqual({
-        name: 'noter',
+      expect((await task.previewUndo()).undoes).toContainEqual({
+        name: 'memory',
         count: 1,
-        reason: 'knowledge',
+        subject: 'memory',
       });
     }
     expect(await listReads()).not.toEqual(before);
