@@ -32,6 +32,7 @@ const TEAM_RATIONALES: ReadonlyMap<string, string> = new Map([
   ['modelFellBack', 'A fallback model answered'],
   ['personAnswered', 'A person answered'],
   ['steered', 'The caller sent a text while the step ran'],
+  ['summaryFailed', 'A summary of the conversation failed'],
   ['toolRefused', 'A call of a tool was refused'],
 ]);
 

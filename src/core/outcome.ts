@@ -120,11 +120,25 @@ const CREDIT: readonly string[] = [
   'organization_usage_limit_exceeded',
   'api_key_spend_limit_exceeded',
   'enforced_spend_limit_reached',
+  'exceeded_current_quota_error',
+  'budget_exceeded',
+  'blocked_api_access',
+  'arrearage',
 ];
 
-/** Google and Anthropic give these refusals the code of a rate limit or of an invalid request. */
+/** Words for a lack of credit that are certain even with the status of a rate limit. */
 const CREDIT_MESSAGE =
-  /exceeded its monthly spending cap|prepayment credits are depleted|credit balance is too low/i;
+  /spend(ing)? (cap|limit)|credits are depleted|credit balance is too low|insufficient (balance|credits?|funds)|out of credit/i;
+/** Further words for it. A rate limit uses them too, so they count only with the status of an invalid request. */
+const LIMIT_MESSAGE =
+  /usage limits?|(quota|budget) (has been |was )?(exceeded|exhausted)|exceeded (your |the )?(current )?(quota|budget)|billing (account|details|is)|enable billing|arrearage|overdue/i;
+/** Words for a key or an account that a provider does not accept. Some send them with the status 400. */
+const ACCESS_MESSAGE =
+  /\bapi.?key\b|(account|organi[sz]ation|project|workspace) .{0,20}(disabled|deactivated|suspended|archived)/i;
+/** The start of a message from `modelFailure`. Other refusals quote a model, so their words prove nothing. */
+const PROVIDER_MESSAGE = /^\S+ (?:answered (\d+)|gave no answer|was not asked)\b/;
+/** A refused key, missing credit, no access, an unknown model, and a rate limit that no wait lifts. */
+const ACCOUNT_STATUSES: readonly number[] = [401, 402, 403, 404, 429];
 
 const REFUSED: readonly string[] = [
   'content_filter',
@@ -156,7 +170,30 @@ export function isOutOfCredit(error: unknown): boolean {
 
 function lacksCredit({ status, codes, messages }: ErrorSigns): boolean {
   if (status === 402 || codes.some((code) => CREDIT.includes(code))) return true;
-  return (status === 400 || status === 429) && messages.some((message) => CREDIT_MESSAGE.test(message));
+  const has = (words: RegExp): boolean => messages.some((message) => words.test(message));
+  if (status === 400 || status === 403) return has(CREDIT_MESSAGE) || has(LIMIT_MESSAGE);
+  return status === 429 && has(CREDIT_MESSAGE);
+}
+
+/**
+ * Returns true if a provider has refused a call because of the account, its key or the model's name, so that it would
+ * refuse any other request too. It reads only the message, because a batch has nothing else of a row's failure.
+ */
+export function isAccountTrouble({
+  type,
+  message,
+}: {
+  readonly type: string;
+  readonly message: string;
+}): boolean {
+  const [start, status] = PROVIDER_MESSAGE.exec(message) ?? [];
+  if (type !== 'ModelRefused' || start === undefined) return false;
+  // OpenRouter refuses flagged content with the status 403.
+  if (/\b(moderation|flagged)\b/i.test(message)) return false;
+  return (
+    ACCOUNT_STATUSES.includes(Number(status)) ||
+    [CREDIT_MESSAGE, LIMIT_MESSAGE, ACCESS_MESSAGE].some((words) => words.test(message))
+  );
 }
 
 /** Code for errors that occur before a request is sent and have no other code. */

@@ -8,6 +8,7 @@ import type {
   LanguageModelV3GenerateResult,
   LanguageModelV3Message,
 } from '@ai-sdk/provider';
+import type { AgentLog } from '../activities/agent-log';
 import { isRecord, parseJson } from '../core/json';
 import { hashJson } from '../util/hash-json';
 import { type Ask, withAnswerTool } from './output/answer-tool';
@@ -26,13 +27,18 @@ import { withWholeSchemas } from './tools/tool-schema';
  * are streamed if the model supports it. With `ifRequired`, they are streamed if it supports nothing else. The
  * function throws the provider's error, and an error with `statusCode` 200 if the answer is incomplete.
  */
-export function createAsk(model: LanguageModelV3, name: string, onPiece?: OnPiece | 'ifRequired'): Ask {
+export function createAsk(
+  model: LanguageModelV3,
+  name: string,
+  onPiece?: OnPiece | 'ifRequired',
+  log?: Pick<AgentLog, 'warn'>,
+): Ask {
   const ask =
     onPiece === 'ifRequired'
       ? preferringWhole(model)
       : onPiece === undefined
         ? wholeAnswers(model)
-        : streaming(model, name, onPiece);
+        : streaming(model, name, onPiece, log);
   const complete: Ask = async (params) => {
     const readable = withToolsAsText({ ...params, prompt: wellFormed(params.prompt) }, model.provider);
     const request = withReasoning(withWholeSchemas(readable));
@@ -81,30 +87,57 @@ function readRefusal(error: unknown): LanguageModelV3GenerateResult | undefined 
   });
 }
 
-/**
- * Streaming support by model name: true if the model streams and reports its token usage. Models with false
- * get requests without streaming from this process.
- */
-const streams = new Map<string, boolean>();
+/** Time in ms for which a model gets requests for whole answers. It doubles with each failed stream in a row. */
+const STREAM_PAUSE = 60_000;
 
-/** Streams the answers of `model`, unless an earlier request showed that it does not support streaming. */
-function streaming(model: LanguageModelV3, name: string, onPiece: OnPiece): Ask {
+interface StreamHealth {
+  /** Number of answers in a row without token counts. */
+  uncounted: number;
+  pauses: number;
+  pausedUntil: number;
+}
+
+/** The models whose last stream has failed or lacked token counts, by name. */
+const unhealthy = new Map<string, StreamHealth>();
+
+/** Streams the answers of `model`, except for a while after it has shown that it does not support that. */
+function streaming(
+  model: LanguageModelV3,
+  name: string,
+  onPiece: OnPiece,
+  log?: Pick<AgentLog, 'warn'>,
+): Ask {
   const whole = wholeAnswers(model);
+  const readHealth = (): StreamHealth => {
+    const health = unhealthy.get(name) ?? { uncounted: 0, pauses: 0, pausedUntil: 0 };
+    unhealthy.set(name, health);
+    return health;
+  };
+  const isPaused = (): boolean => performance.now() < (unhealthy.get(name)?.pausedUntil ?? 0);
+  const pause = (reason: string): void => {
+    // Concurrent calls report the same trouble.
+    if (isPaused()) return;
+    const health = readHealth();
+    const time = STREAM_PAUSE * 2 ** health.pauses++;
+    health.pausedUntil = performance.now() + time;
+    log?.warn(
+      `Live output of ${name} is off for ${time / 60_000} min, because ${reason}. If it cannot stream, set \`stream: false\` on its agents`,
+    );
+  };
   return async (params) => {
-    if (streams.get(name) === false) return whole(params);
+    if (isPaused()) return whole(params);
     try {
       const answer = await streamed(model, params, onPiece);
-      // Without a token count, the maximum is charged. Some models report tokens only without streaming, so
-      // streaming is turned off for them. If a model has reported tokens before, this stream was cut off and
-      // streaming stays on.
-      const counted = answer.usage.outputTokens.total !== undefined;
-      if (counted || !streams.has(name)) streams.set(name, counted);
+      if (answer.usage.outputTokens.total !== undefined) unhealthy.delete(name);
+      // One stream may have been cut off. Some servers count tokens only in whole answers.
+      else if (++readHealth().uncounted > 1)
+        pause('its streams have no token counts, so each is charged at its maximum');
       return answer;
     } catch (error) {
-      if (isNotStreamed(error)) streams.set(name, false);
+      if (isNotStreamed(error)) pause('it sent JSON instead of a stream');
       if (!refusesToStream(error)) throw error;
       const answer = await whole(params);
-      streams.set(name, false);
+      pause('its provider refuses to stream');
       return answer;
     }
   };

@@ -12,8 +12,10 @@ import type { AgentContext } from '../activities/agent-context';
 import { omitUndefined } from '../core/omit-undefined';
 import { joinMessages } from '../storage/transcript/view';
 import { aiSdk } from './ai-sdk';
+import { ModelCalls } from './call/call-model';
+import { ModelOrder } from './call/choose-model';
 import { Compaction } from './loop/compaction';
-import { type PreferredModel, ConversationModels } from './loop/conversation-models';
+import { CALLS_TO_FINISH } from './loop/last-call';
 import {
   type Problem,
   REPAIRS_MAXIMUM,
@@ -23,40 +25,35 @@ import {
   repairText,
 } from './loop/read-answer';
 import { SdkLoop } from './loop/sdk-loop';
-import type { StepTranscript } from './loop/transcript';
+import type { SummaryRequest } from './loop/summary';
+import type { Conversing, StepTranscript } from './loop/transcript';
 import { toMessages } from './prompt';
 import { Steering } from './steering';
 import { wholeText, withoutOpenCalls } from './tools/provider-tools';
 import { ToolRun } from './tools/tool-run';
-import type { Answer, Conversation } from './loop/conversation-options';
+import type { Answer } from './loop/conversation-options';
 import { RefusedContent } from './thread/refused-content';
-
-/** A conversation with its transcript. */
-export type Conversing<Value> = Conversation<Value> & { readonly transcript: StepTranscript };
 
 const CONTINUE =
   'Your last answer was cut off by the limit of its length. Continue it exactly where it ended, and repeat nothing of it.';
 
 /**
  * Returns the value of the first usable answer. Throws ModelOutputInvalid after two repairs, or if the model
- * still calls tools when its steps are used up. Also throws the errors of `recordedModel` and errors of
+ * still calls tools when its steps are used up. Also throws the errors of models, and errors of
  * tools that end the attempt.
  */
 export async function converse<Value>(
   conversation: Conversing<Value>,
-  preferred?: PreferredModel,
+  order = new ModelOrder(),
 ): Promise<Value> {
   const { context, transcript, delegation, settings, read, turn } = conversation;
   const steering = new Steering(context);
-  const compaction: Compaction = new Compaction(transcript, conversation, (...request) =>
-    askForSummary(conversation, models, ...request),
-  );
-  const models = new ConversationModels(conversation, transcript, () => compaction.isPossible, preferred);
-  const refused = new RefusedContent(transcript, turn);
-  const loop = new SdkLoop(conversation, transcript, models, steering, compaction, refused);
+  const compaction = new Compaction(conversation, (request) => askForSummary(conversation, order, request));
+  const models = new ModelCalls(conversation, order, compaction);
+  const loop = new SdkLoop(conversation, models, steering, compaction, new RefusedContent(transcript, turn));
   readEarlierResults(conversation);
   if (!(await transcript.open(conversation, toMessages(conversation.prompt), steering))) {
-    await beginTurn(compaction, refused);
+    await compaction.beginTurn();
     await beginAsking(transcript, steering);
   } else if (
     transcript.state.unfinished === undefined &&
@@ -92,21 +89,12 @@ export async function converse<Value>(
   }
 }
 
-/** The request for a summary has the earlier turns too, so a provider may refuse it. */
-function beginTurn(compaction: Compaction, refused: RefusedContent): Promise<void> {
-  return compaction.beginTurn().catch(async (error: unknown) => {
-    if (!(await refused.hideNext(error))) throw error;
-    return beginTurn(compaction, refused);
-  });
-}
-
 /** Inserts the texts of `task.say`, and starts the counts for the next answer. */
 async function beginAsking(transcript: StepTranscript, steering: Steering): Promise<void> {
   const { state } = transcript;
   if (steering.isDue || (await steering.check())) {
     transcript.addText(steering.take(), transcript.lastRole === 'user', true);
-    // The model may call tools once, and then answer.
-    Object.assign(state, { left: Math.max(state.left, 2), repairs: 0, before: undefined });
+    Object.assign(state, { left: Math.max(state.left, CALLS_TO_FINISH), repairs: 0, before: undefined });
   }
   Object.assign(state, {
     askedAt: transcript.messages.length,
@@ -165,7 +153,7 @@ function readEarlierResults<Value>({ prompt, rights, tools, turn }: Conversing<V
   for (const { content } of turn?.isHanded ? [] : toMessages(prompt)) {
     for (const part of typeof content === 'string' ? [] : content) {
       if (part.type === 'tool-result' && rights(part.toolName).trusted !== true)
-        tools.reads('the result of a tool in its prompt');
+        tools.trust.reads('the result of a tool in its prompt');
     }
   }
 }
@@ -173,9 +161,8 @@ function readEarlierResults<Value>({ prompt, rights, tools, turn }: Conversing<V
 /** Asks the agent's models for a summary. Its calls do not count towards `maxSteps`. */
 function askForSummary<Value>(
   outer: Conversing<Value>,
-  { route: { model, providerOptions, headers }, preferred }: ConversationModels,
-  instructions: string,
-  prompt: string,
+  order: ModelOrder,
+  { route: { model, providerOptions, headers }, instructions, prompt }: SummaryRequest,
 ): Promise<string> {
   const { ToolLoopAgent } = aiSdk();
   // Without the other members of `calls`, texts from `task.say` wait for the agent's own conversation.
@@ -183,16 +170,17 @@ function askForSummary<Value>(
   const summary: Conversing<string> = {
     transcript: outer.transcript.forSummary(prompt, context),
     context,
-    tools: new ToolRun(context),
+    attempt: outer.attempt,
+    tools: new ToolRun(context, outer.attempt),
     rights: () => ({}),
     loop: (settings) => new ToolLoopAgent(settings),
     settings: { model, instructions, ...omitUndefined({ providerOptions, headers }) },
     ...omitUndefined({ fallbacks: outer.fallbacks }),
     system: [],
     prompt,
-    maxSteps: 3,
+    maxSteps: 1 + REPAIRS_MAXIMUM,
     stream: false,
     read: (_answer, value) => (value.trim() === '' ? { problem: 'it was empty' } : { value }),
   };
-  return converse(summary, preferred);
+  return converse(summary, order);
 }

@@ -11,6 +11,7 @@ import { structured } from './output/structured';
 import { ToolRun } from './tools/tool-run';
 import { omitUndefined } from '../core/omit-undefined';
 import { NO_MODELS } from '../activities/attempt/attempt-models';
+import { readAttemptState } from '../activities/attempt/attempt-state';
 import { refuseCall } from '../activities/delegation/agent-calls';
 import { scopeFields } from '../core/task-scope';
 import { StepTranscript } from './loop/transcript';
@@ -86,10 +87,12 @@ export async function generate<Value>(
   checkProviderOptions('`generate`', providerOptions);
   const { ToolLoopAgent } = aiSdk();
   const asked = structured(context, output, check);
+  const attempt = readAttemptState(context);
   return converse({
     transcript: new StepTranscript(context),
     context,
-    tools: new ToolRun(context),
+    attempt,
+    tools: new ToolRun(context, attempt),
     rights: () => ({}),
     loop: (settings) => new ToolLoopAgent(settings),
     settings: {

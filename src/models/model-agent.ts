@@ -1,41 +1,25 @@
-/**
- * Defines agents that use a model. `conversation.ts` runs them. The AI SDK is loaded when an agent first
- * acts.
- */
+/** Defines agents that use a model. `act.ts` runs them. The AI SDK is loaded when an agent first acts. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { ToolSet } from 'ai';
 import { ANYTHING, invalid, without } from '../activities/agent-fields';
 import { type Agent, defineAgent, type AnyAgent } from '../activities/define-agent';
 import { type JsonSchema, jsonSchemaOf } from '../activities/json-schema';
 import { CadreError } from '../core/failures';
-import { failureInfo } from '../core/failure-info';
 import { canonicalJson, isRecord } from '../core/json';
 import { warnOfIgnored } from '../util/warn-of-options';
-import { type Conversing, converse } from './conversation';
-import { withHandedFiles } from './handed-files';
+import { act } from './act';
 import type { AnyTools } from './tools/model-tools';
 import { modelName } from './providers/model-object';
 import { modelPolicy, perCallLimits } from './policy';
-import { buildPrompt } from './prompt';
-import { PromptFunctions } from './prompt-functions';
-import { structured } from './output/structured';
-import { ToolRun } from './tools/tool-run';
-import { omitUndefined } from '../core/omit-undefined';
 import { withModel } from './agent-model';
-import { Delegation } from './delegation/delegation';
 import { isAgent, readDelegates } from './delegation/delegates';
-import { markParsed } from '../activities/attempt/parsed-values';
 import type { OutputOf } from '../activities/tasks/step';
 import { markDefaultSandbox, markModelAgent, markWorkspace } from '../activities/model-agent-mark';
-import { Turn } from './thread/turn';
-import { holdsUntrusted } from '../util/untrusted';
-import { StepTranscript } from './loop/transcript';
 import { checkNumber, makeAgentLoop, makeModelLoop } from './loop/loop-factory';
-import type { Answer, LoopSettings, Model, Reading } from './loop/conversation-options';
+import type { Model } from './loop/conversation-options';
 import type { ModelAgentDefinition, WorkspaceField, WrappedAgentDefinition } from './model-definition';
 import type { ToolRights } from './tools/tool-types';
-import { type WithWorkspace, isWithWorkspace } from '../core/stored-folder';
-import { Workspace } from './workspace/workspace';
+import type { WithWorkspace } from '../core/stored-folder';
 import {
   NEVER_ASK,
   type WorkspaceSettings,
@@ -43,9 +27,7 @@ import {
   readWorkspace,
   withWorkspaceSchema,
 } from './workspace/options';
-import { ANSWER_STEP } from '../core/thread/turn';
-import { readMemoryField, describeMemory, makeMemoryTools } from './memory/user-memory';
-import { addTools } from './tools/add-tools';
+import { readMemoryField } from './memory/user-memory';
 import { markBuiltIn } from '../activities/built-in-mark';
 
 /** The result of an agent to which the conversation is handed. Its workspace becomes that of the step. */
@@ -173,8 +155,10 @@ export function modelAgent<Input, Output, Name extends string>(
     unknown,
     Output
   >;
-  const { toolSteps } = factory;
-  const agents = [...[...delegates.values()].map((one) => one.agent).filter(isAgent), ...toolSteps.values()];
+  const agents = [
+    ...[...delegates.values()].map((one) => one.agent).filter(isAgent),
+    ...factory.toolSteps.values(),
+  ];
   const agent = defineAgent<Input, Output, Name>({
     ...without(rest, OWN_FIELDS),
     name: definition.name,
@@ -197,62 +181,8 @@ export function modelAgent<Input, Output, Name extends string>(
       ...(per === undefined ? [] : [`memory: ${per}`]),
       ...(space ? [readWorkspaceSetting(space)] : []),
     ],
-    act: async (given, context) => {
-      const asked = output === undefined ? undefined : structured(context, output);
-      const facts = per === undefined ? [] : [await describeMemory(definition.name, per, context)];
-      const opened = await factory.open(context);
-      const turn = await Turn.of(definition, given, context);
-      const transcript = new StepTranscript(context, { name: definition.name, input: given });
-      const inherited = context.workspace ?? turn?.workspace;
-      const workspace =
-        space && (await Workspace.open(definition.name, space, given, transcript.context, inherited));
-      const tools = new ToolRun(transcript.context, definition.name, workspace);
-      const own = workspace?.addTools(opened) ?? opened;
-      const said = per === undefined ? own : addTools(own, makeMemoryTools(per, tools), 'the memory');
-      const delegation = new Delegation(definition.name, delegates, transcript.context, tools);
-      const instructions =
-        typeof definition.instructions === 'function'
-          ? await new PromptFunctions(definition.name, given, context).instructions(definition.instructions)
-          : undefined;
-      const conversation: Omit<Conversing<Output>, 'prompt'> = {
-        ...said,
-        transcript,
-        context: transcript.context,
-        tools,
-        toolSteps,
-        fixedInstructions:
-          instructions === undefined && typeof said.settings.instructions === 'string'
-            ? said.settings.instructions
-            : undefined,
-        settings: { ...said.settings, ...omitUndefined({ instructions, output: asked?.output }) },
-        system: [...(asked?.paragraphs ?? []), ...facts],
-        hasMarkedInstructions: holdsUntrusted(instructions ?? ''),
-        maxSteps,
-        ...omitUndefined({ stream, delegation }),
-        read:
-          asked === undefined ? makeAnswerReader<Output>(said.settings) : (_answer, text) => asked.read(text),
-      };
-      let answer: Output;
-      try {
-        answer = await (turn?.converse(conversation) ??
-          converse({
-            ...conversation,
-            prompt: await withHandedFiles(await buildPrompt(definition, given, context), context),
-          }));
-      } finally {
-        await workspace?.close();
-      }
-      const { handsOver } = delegation;
-      const whole = workspace?.addTo(answer, handsOver) ?? answer;
-      // A thread keeps its workspace itself, so the output of a turn is only the answer.
-      const isAnswer =
-        turn !== undefined && context.step === ANSWER_STEP && (workspace !== undefined || handsOver);
-      const value = (isAnswer && isWithWorkspace(whole) ? whole.result : whole) as Output;
-      // The conversation, or the schema of the other agent, has checked the answer.
-      if (workspace !== undefined || (output !== undefined && handsOver))
-        markParsed(context, returned, value);
-      return value;
-    },
+    act: (given, context) =>
+      act({ definition, factory, delegates, per, space, returned, maxSteps }, given, context),
   });
   const resolvedPolicy = { ...agent.resolvedPolicy, perCall: perCallLimits(policy) };
   // The model can come from CADRE_MODEL.
@@ -322,27 +252,6 @@ function readWorkspaceSetting(space: WorkspaceSettings): string {
 
 const STEPS = 20;
 const STEPS_RANGE = [1, 10_000] as const;
-
-/**
- * Returns the function that reads an answer if the definition has no `output`: with the agent's own output,
- * or as text.
- */
-function makeAnswerReader<Output>({
-  output,
-}: LoopSettings): (answer: Answer, text: string) => Promise<Reading<Output>> {
-  return async ({ response, usage, finishReason }, text) => {
-    if (output === undefined) {
-      return text.trim() === '' ? { problem: 'it was empty' } : { value: text as Output };
-    }
-    try {
-      return {
-        value: (await output.parseCompleteOutput({ text }, { response, usage, finishReason })) as Output,
-      };
-    } catch (error) {
-      return { problem: failureInfo(error).message };
-    }
-  };
-}
 
 /**
  * Throws ConfigInvalid if `output` is not the schema of an object, since some providers refuse other types.

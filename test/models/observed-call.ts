@@ -1,11 +1,33 @@
 import type { LanguageModelV3, LanguageModelV3CallOptions } from '@ai-sdk/provider';
-import type { Call } from '../../src/activities/calls/call';
+import type { Call, RecordedCalls } from '../../src/activities/calls/call';
 import type { ModelUsage } from '../../src/core/usage';
-import { outputTokensFor } from '../../src/models/cost/output-tokens';
-import { recordedModel } from '../../src/models/recorded-model';
+import { callForFramework } from '../../src/models/frameworks/framework-call';
+import { priceOf } from '../../src/models/prices';
 
 export interface ObservedCall extends Pick<Call<unknown>, 'request' | 'reserves'> {
   readonly usage: ModelUsage | undefined;
+}
+
+interface CallSettings {
+  readonly calls: RecordedCalls;
+  readonly stream?: boolean;
+  readonly outputTokens?: number;
+  readonly onText?: (text: string) => void;
+  readonly warn?: (message: string) => void;
+}
+
+const ignore = (): void => undefined;
+
+/** Prices and sends one call of `model`, through `calls`. */
+export function callThrough(
+  model: LanguageModelV3,
+  name: string,
+  options: LanguageModelV3CallOptions,
+  { calls, stream = false, outputTokens, onText = ignore, warn = ignore }: CallSettings,
+) {
+  const log = { debug: ignore, info: ignore, warn, error: ignore };
+  const context = { calls, signal: new AbortController().signal, stream: onText, decide: ignore, log };
+  return callForFramework({ model, name, listed: priceOf(name), stream }, options, context, outputTokens);
 }
 
 /** Makes one recorded call of `model`. Returns the request of its key, its reservation and its usage. */
@@ -23,10 +45,6 @@ export async function observedCall(
       return result;
     },
   };
-  const ignore = (): void => undefined;
-  const context = { calls, signal: new AbortController().signal, stream: ignore };
-  const hooks = { onCall: ignore, onMake: ignore, onAnswer: ignore };
-  const watch = { ...hooks, stream, maxOutputTokens: () => outputTokensFor(name) };
-  await (await recordedModel(model, name, context, watch)).doGenerate(options);
+  await callThrough(model, name, options, { calls, stream });
   return seen[0] as ObservedCall;
 }

@@ -9,7 +9,7 @@ import { z } from 'zod';
 import type { Call } from '../../src/activities/calls/call';
 import { modelAgent } from '../../src/models/model-agent';
 import { openModel } from '../../src/models/providers/providers';
-import { recordedModel } from '../../src/models/recorded-model';
+import { callThrough } from './observed-call';
 import { streamed } from '../../src/models/streamed';
 import { Cassette, type ScriptedReply } from '../../src/testing';
 import { TemporaryFolder } from '../support/temporary-folder';
@@ -28,6 +28,8 @@ const ignore = (): void => undefined;
 
 type Options = Partial<LanguageModelV3CallOptions>;
 
+const warnings: string[] = [];
+
 /** Returns the record of a call of `name` that gets `reply`, and the streamed text. */
 async function recordOf(name: string, reply: ScriptedReply, stream: boolean, options: Options = {}) {
   model.becomes(() => reply);
@@ -41,16 +43,18 @@ async function recordOf(name: string, reply: ScriptedReply, stream: boolean, opt
       return result;
     },
   };
-  const recorded = await recordedModel(
+  const returned = await callThrough(
     await openModel(name),
     name,
-    { calls, signal: new AbortController().signal, stream: (text) => void shown.push(text) },
-    { stream, maxOutputTokens: () => 1000, onCall: ignore, onMake: ignore, onAnswer: ignore },
+    { prompt: [{ role: 'user', content: [{ type: 'text', text: 'Hello?' }] }], ...options },
+    {
+      calls,
+      stream,
+      outputTokens: 1000,
+      onText: (text) => void shown.push(text),
+      warn: (text) => void warnings.push(text),
+    },
   );
-  const returned = await recorded.doGenerate({
-    prompt: [{ role: 'user', content: [{ type: 'text', text: 'Hello?' }] }],
-    ...options,
-  });
   return { record, returned, shown };
 }
 
@@ -255,13 +259,42 @@ describe('a server that cannot stream', () => {
     expect(model.calls.map(({ request }) => request.stream)).toEqual([false]);
   });
 
-  test('with usage gets requests for whole answers from then on', async () => {
-    const part = { choices: [{ index: 0, delta: { content: 'Good day.' }, finish_reason: 'stop' }] };
-    const body = `data: ${JSON.stringify(part)}\n\ndata: [DONE]\n\n`;
-    const reply = { kind: 'raw', body, contentType: 'text/event-stream' } as const;
-    expect((await recordOf('openai/tokenless', reply, true)).shown.join('')).toContain('Good day.');
-    await recordOf('openai/tokenless', { kind: 'answer', text: 'Good day.' }, true);
-    expect(model.calls.map(({ request }) => request.stream)).toEqual([false]);
+  const part = { choices: [{ index: 0, delta: { content: 'Good day.' }, finish_reason: 'stop' }] };
+  const body = `data: ${JSON.stringify(part)}\n\ndata: [DONE]\n\n`;
+  const UNCOUNTED = { kind: 'raw', body, contentType: 'text/event-stream' } as const;
+  const COUNTED = { kind: 'answer', text: 'Good day.' } as const;
+  const isShown = async (name: string, reply: ScriptedReply) =>
+    (await recordOf(name, reply, true)).shown.join('').includes('Good day.');
+
+  test('is not assumed after single answers without token counts', async () => {
+    for (const reply of [UNCOUNTED, COUNTED, UNCOUNTED, COUNTED])
+      expect(await isShown('openai/cut-off', reply)).toBe(true);
+    expect(warnings.join()).not.toContain('cut-off');
+  });
+
+  test('with token counts gets requests for whole answers for a while, with a warning', async () => {
+    const name = 'openai/tokenless';
+    const start = performance.now();
+    const clock = jest.spyOn(performance, 'now');
+    const after = (minutes: number, reply: ScriptedReply) => {
+      clock.mockReturnValue(start + minutes * 60_000);
+      return isShown(name, reply);
+    };
+    try {
+      expect([await after(0, UNCOUNTED), await after(0, UNCOUNTED), await after(0.9, COUNTED)]).toEqual([
+        true,
+        true,
+        false,
+      ]);
+      expect([await after(1.1, UNCOUNTED), await after(3, COUNTED)]).toEqual([true, false]);
+      expect([await after(3.2, COUNTED), await after(3.2, COUNTED)]).toEqual([true, true]);
+    } finally {
+      clock.mockRestore();
+    }
+    expect(warnings.filter((text) => text.includes(name))).toEqual([
+      expect.stringMatching(/is off for 1 min, because its streams have no token counts.*`stream: false`/),
+      expect.stringContaining('is off for 2 min'),
+    ]);
   });
 
   test('is not needed by an agent that turns streaming off', async () => {

@@ -1,6 +1,6 @@
 /**
- * Records the calls of an attempt, and reuses the results that earlier attempts recorded. `call-journal.ts`
- * reads and writes the records.
+ * Records the calls of an attempt. `run` recalls a result or reserves the cost, and `make` then begins, sends and records
+ * the call. `storage/call-journal.ts` reads and writes the records.
  *
  * 1. A call returns only when its result is stored durably.
  * 2. A recorded call is never repeated: not by a retry, by another worker, or by a resumed task.
@@ -98,8 +98,27 @@ export class AttemptCalls implements RecordedCalls {
     });
   }
 
-  run<Result>(call: Call<Result>): Promise<Result> {
-    return this.ask(call);
+  /** `payer`: the agent whose accounts pay, if it is not the attempt's own. */
+  async run<Result>(call: PlacedCall<Result>, payer?: string): Promise<Result> {
+    // The key is made before the first `await`, so that concurrent calls keep their order.
+    const key = call.placed?.key ?? this.keys.next(call);
+    for (;;) {
+      this.options.signal.throwIfAborted();
+      await this.open();
+      this.options.onOpen?.();
+      const tries = this.journal.countTries(key);
+      const known = tries === 0 ? undefined : await this.recall(key);
+      if (known !== undefined) return known.result as Result;
+      if (await this.mayBePaid(key, tries)) this.warn(key, call);
+      const entry = this.makeEntry(key, call, tries + 1, payer);
+      this.madeUnordered ||= entry.unordered === 'direct';
+      // Reserves the maximum cost, and waits if the call does not fit into a budget yet.
+      const made = await this.concurrent.run(entry, call.reservesLess, (reserved) =>
+        this.make(call, reserved),
+      );
+      if (made !== undefined) return made.result as Result;
+      // Another attempt has started the same call. Its result may be recorded by now.
+    }
   }
 
   /** Reads the journal for a conversation. The calls that its totals leave out are read and charged now. */
@@ -145,41 +164,25 @@ export class AttemptCalls implements RecordedCalls {
    */
   paidBy(agent: string, charge: Charge | undefined): RecordedCalls {
     this.charges.addPayer(agent, charge);
-    return { run: (call) => this.ask(call, agent) };
+    return { run: (call) => this.run(call, agent) };
   }
 
-  private ask<Result>(call: PlacedCall<Result>, payer?: string): Promise<Result> {
-    // The key is made before the first `await`, so that concurrent calls keep their order.
-    return this.recallOrPay(call.placed?.key ?? this.keys.next(call), call, payer);
-  }
-
-  private async recallOrPay<Result>(key: string, call: PlacedCall<Result>, payer?: string): Promise<Result> {
-    this.options.signal.throwIfAborted();
-    await this.open();
-    this.options.onOpen?.();
-    const tries = this.journal.countTries(key);
-    const known = tries === 0 ? undefined : await this.recall(key);
-    if (known !== undefined) return known.result as Result;
-    if (await this.mayBePaid(key, tries)) this.warn(key, call);
+  private makeEntry<Result>(
+    key: string,
+    call: PlacedCall<Result>,
+    number: number,
+    payer?: string,
+  ): CallEntry {
     const { kind, name } = call;
-    const reserves = readReserves(call);
     const unordered: CallEntry['unordered'] =
       call.unordered && (this.concurrent.isInsideCall ? 'nested' : 'direct');
-    this.madeUnordered ||= unordered === 'direct';
-    return this.pay(call, {
-      call: key,
-      kind,
-      name,
-      try: tries + 1,
-      by: this.by,
-      ...omitUndefined({ payer, reserves, unordered, place: call.placed?.place }),
+    const optional = omitUndefined({
+      payer,
+      reserves: readReserves(call),
+      unordered,
+      place: call.placed?.place,
     });
-  }
-
-  private async pay<Result>(call: Call<Result>, entry: CallEntry): Promise<Result> {
-    const made = await this.concurrent.run(entry, call.reservesLess, (reserved) => this.make(call, reserved));
-    // If another attempt has started the same call, its result may be recorded by now.
-    return made === undefined ? this.recallOrPay(entry.call, call, entry.payer) : (made.result as Result);
+    return { call: key, kind, name, try: number, by: this.by, ...optional };
   }
 
   /**

@@ -55,6 +55,16 @@ export interface History {
   readonly blocks: readonly HistoryBlock[];
 }
 
+/** The last of the failures in a row to summarise a conversation. */
+export interface FailedSummary {
+  readonly count: number;
+  /** Number of the turns, or of the model's answers in a step, that had ended then. */
+  readonly at: number;
+  readonly message: string;
+  /** Present if the model has answered, and was paid, but gave no summary. */
+  readonly wasAnswered?: true;
+}
+
 /** The state of a thread between two turns. */
 export interface ThreadState {
   /** Number of ended turns. */

@@ -15,7 +15,6 @@ import type { Delegate, Delegates } from './delegates';
 import { toolInput } from './tool-input';
 import { asText } from '../../storage/transcript/as-text';
 import { untrusted } from '../../util/untrusted';
-import { readAttemptState } from '../../activities/attempt/attempt-state';
 import { aiSdk } from '../ai-sdk';
 import type { ToolSlot } from '../loop/open-step';
 import type { AiTool } from '../tools/tool-types';
@@ -71,7 +70,7 @@ export class Delegation {
 
   /** Returns a tool that reads the result of the step that an earlier attempt has started in `slot`, if there is one. */
   makeResumed({ place, call }: ToolSlot): AiTool | undefined {
-    const { delegation } = readAttemptState(this.context).step ?? {};
+    const { delegation } = this.run.attempt.step ?? {};
     const called = delegation?.agentAt(place);
     const name = called ?? delegation?.agentAt(handoffPlace(place));
     if (name === undefined) return undefined;
@@ -152,7 +151,7 @@ export class Delegation {
   private shown({ name }: Delegate['agent'], isTrusted: boolean, text: string): string {
     const short = truncateBytes(text, RESULT_BYTES);
     if (isTrusted) return short;
-    this.run.readsAgent(`the output of the agent ${name}`);
+    this.run.trust.readsAgent(`the output of the agent ${name}`);
     return untrusted(`agent ${name}`, short);
   }
 }

@@ -7,12 +7,11 @@ import type { RecordedCalls } from '../../activities/calls/call';
 import type { ModelScope } from '../../activities/attempt/attempt-models';
 import type { LanguageModelOption } from '../../activities/model-access';
 import { CadreError } from '../../core/failures';
-import { logDroppedReasoning } from '../providers/bound-reasoning';
 import { MODEL_OBJECTS, isModelObject, modelName, openModelObject } from '../providers/model-object';
-import { outputTokensFor } from '../cost/output-tokens';
 import { checkModelName, openModel, requireModel } from '../providers/providers';
-import { recordedModel } from '../recorded-model';
+import { priceOf } from '../prices';
 import { answerStream } from './answer-stream';
+import { callForFramework } from './framework-call';
 import { guardedCalls, requestSignal } from './guarded-calls';
 import type { OpenCalls } from './open-calls';
 import { isRecord } from '../../core/json';
@@ -39,21 +38,8 @@ export function frameworkModel(
     const stable: RecordedCalls = {
       run: (call) => guarded.run({ ...call, request: stableRequest(call.request) }),
     };
-    // Each call gets its own wrapper, because a framework may use one model for several conversations.
-    const recorded = await recordedModel(
-      await opened,
-      name,
-      { ...context, calls: stable, signal },
-      {
-        stream,
-        maxOutputTokens: () => outputTokensFor(name),
-        onCall: () => signal.throwIfAborted(),
-        onMake: () => undefined,
-        onAnswer: (given) => logDroppedReasoning(given, context),
-        onShorten: (rationale) => context.decide({ type: 'promptShortened', rationale }),
-      },
-    );
-    return recorded.doGenerate({ ...options, abortSignal: signal });
+    const open = { name, model: await opened, listed: priceOf(name), stream };
+    return callForFramework(open, { ...options, abortSignal: signal }, { ...context, calls: stable, signal });
   };
   const answer: typeof request = (options, stream) =>
     calls.run(

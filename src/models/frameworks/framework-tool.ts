@@ -3,6 +3,7 @@ import type { RecordedToolOptions } from '../../activities/model-access';
 import { CadreError, isCadreError } from '../../core/failures';
 import { shownJson } from '../../core/json';
 import { warnOfUnknown } from '../../util/warn-of-options';
+import { callTool } from '../tools/call-tool';
 import { isInsideTool } from '../tools/tool-questions';
 import type { ToolRun } from '../tools/tool-run';
 import type { OpenCalls } from './open-calls';
@@ -32,7 +33,7 @@ export function frameworkTool<Input, Output>(
     const execute = async (): Promise<unknown> => {
       // An approval waits until the running tools have ended, and the outer tool would wait for this one.
       if (approval !== false && isInsideTool()) throw nestedApprovalError(name);
-      return tools.execute({
+      return callTool(tools, {
         toolCallId: '',
         name,
         // The framework builds the prompts, so Cadre can neither mark untrusted text nor tell who has read it.

@@ -1,4 +1,5 @@
 import type { ContextModels, ModelScope } from '../../activities/attempt/attempt-models';
+import { readAttemptState } from '../../activities/attempt/attempt-state';
 import { ToolRun } from '../tools/tool-run';
 import { frameworkEmbeddingModel } from './framework-embedding-model';
 import { frameworkModel } from './framework-model';
@@ -8,7 +9,7 @@ import { OpenCalls } from './open-calls';
 /** Returns `context.model`, `context.embeddingModel` and `context.tool` for one attempt. */
 export function openModelAccess(scope: ModelScope): ContextModels {
   const calls = new OpenCalls(scope);
-  const tools = new ToolRun(scope.context);
+  const tools = new ToolRun(scope.context, readAttemptState(scope.context));
   return {
     model: (model) => frameworkModel(model, scope, calls),
     embeddingModel: (model) => frameworkEmbeddingModel(model, scope, calls),

@@ -5,108 +5,161 @@
  * 2. The newest quarter stays, and so do the first messages and the texts from `task.say`.
  * 3. The cut is just before an answer, so it never separates a tool call from its result.
  * 4. In a thread, the earlier turns go first. The thread keeps their summary for its next turns.
+ * 5. If a summary fails, the conversation continues without it, and summaries pause. An overflow then shortens tool
+ *    results. Only if that is not enough is the summary tried again during the pause.
  */
 import type { ModelMessage } from 'ai';
 import { countOf } from '../../core/count-of';
+import { CadreError, type FailureType, isCadreError } from '../../core/failures';
 import { jsonBytes } from '../../core/json';
-import { filesIn } from '../../core/stored-file';
-import type { Exchange } from '../../core/thread/records';
+import type { Exchange, FailedSummary } from '../../core/thread/records';
 import { asText } from '../../storage/transcript/as-text';
-import type { TranscriptMessage } from '../../storage/transcript/entries';
 import { withoutReasoning } from '../../storage/transcript/reasoning';
 import { truncateBytes } from '../cut-bytes';
 import { modelFacts } from '../model-facts';
-import { type AskForSummary, STEP_INSTRUCTIONS, THREAD_INSTRUCTIONS, summarise } from './summary';
-import type { StepTranscript } from './transcript';
-import type { Conversation, TurnHooks } from './conversation-options';
+import { KEPT, type Older, findOlder, sizeOf } from './older-messages';
+import { isRefusedAnswer } from './read-answer';
+import {
+  type Route,
+  STEP_INSTRUCTIONS,
+  type SummaryRequest,
+  THREAD_INSTRUCTIONS,
+  summarise,
+} from './summary';
+import type { Conversing, StepTranscript } from './transcript';
 
 /** Share of the context window at which a conversation is compacted. */
 const FULL = 0.8;
 /** Share of the window that a compaction must free. Long instructions could otherwise cause one before each call. */
 const WORTH = 0.1;
-const KEPT = 1 / 4;
 const BYTES_PER_TOKEN = 4;
 /** Size from which earlier turns are summarised even if the model could read them. About 60,000 tokens. */
 const HISTORY_MAXIMUM_BYTES = 256 * 1024;
-/** Bytes of a file that count as one byte of text. */
-const FILE_RATIO = 32;
 const TASK_BYTES = 2048;
+/** The pause after the first, the second and each later failure in a row: a number of turns, or of answers in a step. */
+const PAUSES = [4, 16, 32] as const;
+/** The failures of a summary that leave the conversation usable. Others, such as a cancellation, end the attempt. */
+const SUMMARY_FAILURES: readonly FailureType[] = [
+  'ModelOutputInvalid',
+  'ModelRefused',
+  'ModelUnavailable',
+  'BudgetReached',
+];
 
-/** The messages before the index `until`, or only the earlier turns, and their size. */
-interface Older {
-  readonly until: number | 'turns';
-  readonly bytes: number;
-}
+type Cause = 'nearly filled' | 'exceeded';
 
 export class Compaction {
+  /** The model and the options for the provider, as the agent's `prepareCall` has set them. */
+  route: Route;
+  private readonly transcript: StepTranscript;
   private due: Older | undefined;
+  /** The error of a summary that has failed since the model's last answer. */
+  private error: CadreError | undefined;
 
+  /** `ask` returns the model's answer. The call is recorded, and counts in budgets. */
   constructor(
-    private readonly transcript: StepTranscript,
-    private readonly conversation: Pick<Conversation<unknown>, 'tools' | 'turn'>,
-    private readonly ask: AskForSummary,
-  ) {}
+    private readonly conversation: Conversing<unknown>,
+    private readonly ask: (request: SummaryRequest) => Promise<string>,
+  ) {
+    this.transcript = conversation.transcript;
+    this.route = conversation.settings;
+  }
 
   get isDue(): boolean {
     return this.due !== undefined;
   }
 
-  /** True if the conversation has older messages. */
+  /** True if an overflow leads to a summary, and not to shorter tool results. */
   get isPossible(): boolean {
-    return this.findOlder(true) !== undefined;
+    return !this.isPaused && findOlder(this.transcript, 'lastAnswer') !== undefined;
+  }
+
+  private get isPaused(): boolean {
+    return isPausedAfter(this.transcript.state.failedSummary, this.transcript.steps.length);
   }
 
   /** Summarises a thread that is too long at the start of a turn. */
   async beginTurn(): Promise<void> {
-    const { turn } = this.conversation;
-    const { exchanges, view, isImporting } = this.transcript;
-    if (turn === undefined || view.earlier === undefined || exchanges.length === 0) return;
-    const history = isImporting ? await turn.readSummarised() : undefined;
-    if (history !== undefined)
-      await this.transcript.setView({ ...view, earlier: { ...view.earlier, history, isSummarised: true } });
-    else if (turn.hasOverflowed || sizeOf(exchanges) > HISTORY_MAXIMUM_BYTES) await this.summariseTurns(turn);
+    const { exchanges, view } = this.transcript;
+    if (exchanges.length === 0 || view.earlier?.isSummarised) return;
+    if (this.conversation.turn?.hasOverflowed || sizeOf(exchanges) > HISTORY_MAXIMUM_BYTES)
+      await this.runUnlessPaused('turns', 'nearly filled');
   }
 
   /** Must run after each step. `tokens`: those of the call and its answer. `results`: the messages of its tools. */
   noteStep(model: string, tokens: number, results: readonly ModelMessage[]): void {
     const window = modelFacts(model)?.contextWindow ?? Infinity;
     const isFull = window < Infinity && tokens + jsonBytes(results) / BYTES_PER_TOKEN >= FULL * window;
-    const older = isFull && this.transcript.state.unfinished === undefined ? this.findOlder(true) : undefined;
+    const mayRun = this.transcript.state.unfinished === undefined && !this.isPaused;
+    const older = isFull && mayRun ? findOlder(this.transcript, 'lastAnswer') : undefined;
     this.due = older !== undefined && older.bytes / BYTES_PER_TOKEN >= WORTH * window ? older : undefined;
+    this.error = undefined;
   }
 
-  /** Compacts the conversation. Returns false if nothing is left to replace. */
-  async run(): Promise<boolean> {
-    const { turn } = this.conversation;
-    const why = this.isDue ? 'nearly filled' : 'exceeded';
-    const older = this.findOlder(true) ?? (this.isDue ? undefined : this.findOlder(false));
+  /** Returns true if a summary has replaced messages. */
+  async runIfDue(): Promise<boolean> {
+    const older = this.isDue ? findOlder(this.transcript, 'lastAnswer') : undefined;
     this.due = undefined;
-    if (older === undefined) return false;
-    if (older.until !== 'turns') await this.summariseUntil(older.until, why);
-    else if (turn !== undefined) await this.summariseTurns(turn);
-    return true;
+    return older !== undefined && this.runUnlessPaused(older.until, 'nearly filled');
   }
 
-  /** `keepsLast`: true if the last answer and its results must stay, whatever their size. */
-  private findOlder(keepsLast: boolean): Older | undefined {
-    const { messages, view, exchanges, isKept } = this.transcript;
-    if (!isKept) return undefined;
-    const start = view.summary?.until ?? view.opening;
-    const sizes = messages.slice(start).map(sizeOf);
-    const own = sizes.reduce((sum, size) => sum + size, 0);
-    const earlier = exchanges.length === 0 ? 0 : sizeOf(exchanges);
-    if (earlier > 0 && !view.earlier?.isSummarised && 2 * earlier >= own)
-      return { until: 'turns', bytes: earlier };
-    const isPaused = messages.at(-1)?.role === 'assistant' || this.transcript.state.unfinished !== undefined;
-    const cuts = keepsLast || isPaused ? listCuts(messages, start) : [];
-    const before = (cut: number): number => sizes.slice(0, cut - start).reduce((sum, size) => sum + size, 0);
-    const until =
-      cuts.find((cut) => own - before(cut) <= KEPT * (own + earlier)) ?? cuts.at(-1) ?? messages.length;
-    const hasAnswers = messages.slice(start, until).some(({ role }) => role === 'assistant');
-    return earlier > 0 || hasAnswers ? { until, bytes: earlier + before(until) } : undefined;
+  /**
+   * Handles an overflow, so that the call can be sent again. Returns true if a summary has replaced messages. After
+   * false, the call shortens its tool results. Throws if nothing is left to try.
+   */
+  async makeRoom(overflow: CadreError): Promise<boolean> {
+    const { transcript, error } = this;
+    const older = findOlder(transcript, 'lastAnswer') ?? findOlder(transcript, 'nothing');
+    if (older === undefined) throw overflow;
+    const failed = transcript.state.failedSummary;
+    if (failed === undefined || !this.isPaused) return this.runUnlessPaused(older.until, 'exceeded');
+    // Shorter results were not enough. A thread that fails in every turn must not pay for the summary each time.
+    const isHopeless = failed.wasAnswered && failed.count > 1 && this.conversation.turn?.hasOverflowed;
+    if (error === undefined && !isHopeless) return this.run(older.until, 'exceeded');
+    this.error = undefined;
+    throw explainOverflow(overflow, failed, error);
   }
 
-  private async summariseUntil(until: number, why: string): Promise<void> {
+  /** A turn takes over the pause of its thread. */
+  private async runUnlessPaused(until: Older['until'], cause: Cause): Promise<boolean> {
+    const { turn } = this.conversation;
+    const { state, steps } = this.transcript;
+    if (turn?.earlier !== undefined && state.failedSummary === undefined) {
+      const failed = await turn.summaries.readFailure(turn.earlier.history);
+      if (failed && isPausedAfter(failed, turn.ended)) state.failedSummary = { ...failed, at: steps.length };
+    }
+    return !this.isPaused && this.run(until, cause);
+  }
+
+  /** Returns false if the summary has failed. */
+  private async run(until: Older['until'], cause: Cause): Promise<boolean> {
+    try {
+      await (until === 'turns' ? this.summariseTurns() : this.summariseUntil(until, cause));
+      this.transcript.state.failedSummary = undefined;
+      return true;
+    } catch (error) {
+      if (!isCadreError(error) || !SUMMARY_FAILURES.some((type) => type === error.type)) throw error;
+      this.conversation.context.signal.throwIfAborted();
+      await this.pause(error);
+      return false;
+    }
+  }
+
+  private async pause(error: CadreError): Promise<void> {
+    const { turn, context } = this.conversation;
+    const { state, steps } = this.transcript;
+    const wasAnswered = error.type === 'ModelOutputInvalid' || isRefusedAnswer(error);
+    const failure = { message: error.message, ...(wasAnswered && { wasAnswered }) };
+    if (turn?.earlier !== undefined)
+      await turn.summaries.addFailure(turn.earlier.history, { ...failure, at: turn.ended });
+    this.error = error;
+    state.failedSummary = { ...failure, at: steps.length, count: (state.failedSummary?.count ?? 0) + 1 };
+    // The next call gets a new entry, which stores the pause.
+    this.transcript.moveOn();
+    context.decide({ type: 'summaryFailed', rationale: describeFailure(failure) });
+  }
+
+  private async summariseUntil(until: number, cause: Cause): Promise<void> {
     const { transcript } = this;
     const { messages, view, context } = transcript;
     const older = messages.slice(view.summary?.until ?? view.opening, until);
@@ -115,9 +168,9 @@ export class Compaction {
     const summary = {
       text: await summarise(
         { instructions: STEP_INSTRUCTIONS, task, earlier: view.summary?.text, text, length: text.length },
-        this.ask,
+        (instructions, prompt) => this.ask({ route: this.route, instructions, prompt }),
       ),
-      ...(this.conversation.tools.holdsUntrusted ? ({ untrusted: true } as const) : {}),
+      ...(this.conversation.tools.trust.willRead ? ({ untrusted: true } as const) : {}),
       corrections: [
         ...(view.summary?.corrections ?? []),
         ...older.filter(({ said }) => said).map(({ content }) => content as string),
@@ -128,14 +181,15 @@ export class Compaction {
     await transcript.setView({ opening: view.opening, summary });
     context.decide({
       type: 'conversationSummarised',
-      rationale: `The conversation ${why} the context window of the model, so a summary replaced ${countOf(older.length, 'message')}`,
+      rationale: `The conversation ${cause} the context window of the model, so a summary replaced ${countOf(older.length, 'message')}`,
     });
   }
 
-  private async summariseTurns(turn: TurnHooks): Promise<void> {
-    const { transcript } = this;
+  private async summariseTurns(): Promise<void> {
+    const { transcript, route } = this;
+    const { turn } = this.conversation;
     const { exchanges, view, context } = transcript;
-    if (view.earlier === undefined) return;
+    if (turn === undefined || view.earlier === undefined) return;
     const length = Math.min(sizeOf(exchanges), HISTORY_MAXIMUM_BYTES);
     let room = length * KEPT;
     const older = exchanges.findLastIndex((exchange) => (room -= sizeOf([exchange])) < 0) + 1;
@@ -145,7 +199,10 @@ export class Compaction {
       .map(({ agent, messages }) => asText(agent, messages as readonly ModelMessage[], true))
       .join('\n\n');
     const earlier = view.earlier.history.summary;
-    const summary = await summarise({ instructions: THREAD_INSTRUCTIONS, earlier, text, length }, this.ask);
+    const summary = await summarise(
+      { instructions: THREAD_INSTRUCTIONS, earlier, text, length },
+      (instructions, prompt) => turn.summaries.reuse(prompt, () => this.ask({ route, instructions, prompt })),
+    );
     const kept = await turn.storeTurns(exchanges.slice(older).map(withoutReasoningIn));
     const history = await turn.keepHistory({ summary, blocks: [kept] });
     await transcript.setView({ ...view, earlier: { ...view.earlier, history, isSummarised: true } });
@@ -163,21 +220,26 @@ function withoutReasoningIn(exchange: Exchange): Exchange {
   }));
 }
 
-/** Returns the indexes of the answers from `start` on, before which no call is open. The provider's may span answers. */
-function listCuts(messages: readonly TranscriptMessage[], start: number): number[] {
-  const cuts: number[] = [];
-  const open = new Set<string>();
-  for (const [offset, { role, content }] of messages.slice(start).entries()) {
-    const continues = offset > 0 && messages[start + offset - 1]?.role === 'assistant';
-    if (role === 'assistant' && !continues && open.size === 0) cuts.push(start + offset);
-    for (const part of typeof content === 'string' ? [] : content) {
-      if (part.type === 'tool-call') open.add(part.toolCallId);
-      if (part.type === 'tool-result') open.delete(part.toolCallId);
-    }
-  }
-  return cuts;
+/** `now`: the number of turns or answers, as in `failed.at`. */
+function isPausedAfter(failed: FailedSummary | undefined, now: number): boolean {
+  return failed !== undefined && now < failed.at + (PAUSES[failed.count - 1] ?? Math.max(...PAUSES));
 }
 
-function sizeOf(value: unknown): number {
-  return filesIn(value).reduce((sum, { bytes }) => sum + bytes / FILE_RATIO, jsonBytes(value));
+function describeFailure({ message }: Pick<FailedSummary, 'message'>): string {
+  return `The summary of the older messages failed: ${message}`;
+}
+
+/** A retry, more budget or hidden content may help a summary that got no answer. So its error keeps its type. */
+function explainOverflow(
+  overflow: CadreError,
+  failed: FailedSummary,
+  error: CadreError | undefined,
+): CadreError {
+  if (error !== undefined && !failed.wasAnswered)
+    return new CadreError(error.type, describeFailure(failed), {
+      details: error.details,
+      cause: error.cause,
+    });
+  const { type, message, details, cause } = overflow;
+  return new CadreError(type, `${message} ${describeFailure(failed)}`, { details, cause });
 }

@@ -1,5 +1,5 @@
 import type { AgentContext } from '../../activities/agent-context';
-import { readAttemptState } from '../../activities/attempt/attempt-state';
+import type { AttemptState } from '../../activities/attempt/attempt-state';
 import { digest } from '../../util/digest';
 import { asJson } from '../prompt-functions';
 
@@ -9,15 +9,14 @@ import { asJson } from '../prompt-functions';
  * so the id also contains the first messages.
  */
 export function identifyConversation(
-  context: AgentContext,
+  { context, attempt }: { readonly context: AgentContext; readonly attempt: AttemptState },
   { name, input }: { readonly name: string; readonly input: unknown },
   opening: unknown,
 ): { readonly id: string; readonly isOwn: boolean } {
-  const state = readAttemptState(context);
-  const ids = (state.conversations ??= new Set());
-  const isOwn = ids.size === 0 && state.step?.agent === name && state.input?.parsed === input;
+  const ids = (attempt.conversations ??= new Set());
+  const isOwn = ids.size === 0 && attempt.step?.agent === name && attempt.input?.parsed === input;
   // The retry of a row keeps its journal, although its input may have been corrected.
-  const subject = isOwn ? [state.input?.recorded, context.goal, context.instruction] : [input, opening];
+  const subject = isOwn ? [attempt.input?.recorded, context.goal, context.instruction] : [input, opening];
   const hash = digest(JSON.stringify([name, subject], asJson), 10);
   let id = hash;
   for (let number = 2; ids.has(id); number += 1) id = `${hash}-${number}`;

@@ -9,8 +9,10 @@ import type {
   ToolSet,
 } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
+import type { AttemptState } from '../../activities/attempt/attempt-state';
 import type { AgentLike } from '../../activities/tasks/step';
 import type { Exchange, History, HistoryBlock } from '../../core/thread/records';
+import type { ThreadSummaries } from '../../storage/thread/thread-summaries';
 import type { EarlierTurns } from '../../storage/transcript/entries';
 import type { Delegation } from '../delegation/delegation';
 import type { ModelObject } from '../providers/model-object';
@@ -40,6 +42,7 @@ export type Reading<Value> = { readonly value: Value } | { readonly problem: str
 export interface Conversation<Value> {
   /** The context of the transcript. */
   readonly context: AgentContext;
+  readonly attempt: AttemptState;
   readonly tools: ToolRun;
   /** Present if the model can call other agents. */
   readonly delegation?: Delegation;
@@ -79,6 +82,9 @@ export interface TurnHooks {
   readonly earlier?: EarlierTurns | undefined;
   /** The thread's folder in the artifact store. Absent in a fork. */
   readonly folder?: string | undefined;
+  /** Number of the thread's turns before this one, including replaced ones. */
+  readonly ended: number;
+  readonly summaries: ThreadSummaries;
   /** True if the last turn exceeded the context window. */
   readonly hasOverflowed: boolean;
   /** True if the prompt is a conversation that another agent has handed over. The thread already has it. */

@@ -13,51 +13,71 @@ import { readPrompts } from '../../core/sent-prompts';
 import { type CallEntry, callIndex } from '../../storage/call-journal';
 import { promptMessage } from '../../storage/transcript/prompt-messages';
 import { THREAD_INSTRUCTIONS } from './summary';
-import type { EarlierTools } from './open-step';
+import type { EarlierTurns } from '../../storage/transcript/entries';
+import type { TurnHooks } from './conversation-options';
+import { CALLS_TO_FINISH } from './last-call';
+import type { ImportedCall } from './open-step';
 
-export class EarlierRelease {
+/** All that a transcript needs from an import. The rest of the loop sees only `OpenStep.isImported`. */
+export interface ConversationImport {
+  /** Returns the key of the next recorded answer. If a changed prompt has led to several, the latest one counts. */
+  findNextAnswer(): Promise<string | undefined>;
+  /** Returns the records of the tools of an imported answer, as far as their order tells. */
+  findTools(answer: string, calls: readonly LanguageModelV3ToolCall[]): ImportedCall[] | undefined;
+  /** Returns the number of model calls that are left for a recorded step. A lower `maxSteps` does not end an import halfway. */
+  extendSteps(answer: string | undefined, left: number): number;
+  /** Returns the earlier turns as the model has read them. */
+  readEarlierTurns(turn: TurnHooks): Promise<EarlierTurns | undefined>;
+}
+
+/** Notes the model calls before the entry at `end` as made. The transcript has imported them. */
+export function skipImported({ journal, keys }: OpenedCalls, end: number): void {
+  for (const { kind, call, format } of journal.begun.slice(0, Math.max(0, end)))
+    if (kind === 'model' && format === undefined) keys.take(call, kind);
+}
+
+/**
+ * Returns undefined if no earlier release has called a model after the entry at `end`, where the transcript ends.
+ * During an upgrade, old and new workers take turns. `isOwn`: see `identifyConversation`.
+ */
+export function findImport(
+  calls: OpenedCalls,
+  isOwn: boolean,
+  task: string,
+  opening: readonly ModelMessage[],
+  end: number,
+): ConversationImport | undefined {
+  const entries = calls.journal.begun;
+  if (entries.findLastIndex(isEarlierAnswer) <= end) return undefined;
+  const prompts = readPrompts(entries);
+  const start = canonicalJson(opening.map(promptMessage));
+  const isRow = parseRowId(task) !== undefined;
+  const belongs = (prompt: readonly PromptMessage[] = []): boolean => {
+    const [first] = prompt[0]?.content ?? [];
+    if (first?.type === 'text' && first.text.startsWith(THREAD_INSTRUCTIONS)) return false;
+    // The input of a row may have been corrected since.
+    return (
+      !isRow ||
+      canonicalJson(prompt.filter(({ role }) => role !== 'system').slice(0, opening.length)) === start
+    );
+  };
+  const answers = entries.flatMap((entry, at) =>
+    isOwn && isEarlierAnswer(entry) && belongs(prompts[at]) ? [at] : [],
+  );
+  return new EarlierRelease(calls, answers, end);
+}
+
+class EarlierRelease implements ConversationImport {
   /**
    * `answers`: indexes of the entries that may be imported. Other calls are only found by their requests. `last`: index
    * of the entry of the last answer that the conversation has.
    */
-  private constructor(
+  constructor(
     private readonly calls: OpenedCalls,
     private answers: readonly number[],
     private last: number,
   ) {}
 
-  /**
-   * Returns undefined if no earlier release has called a model after the entry at `end`, where the transcript ends.
-   * During an upgrade, old and new workers take turns. `isOwn`: see `identifyConversation`.
-   */
-  static find(
-    calls: OpenedCalls,
-    isOwn: boolean,
-    task: string,
-    opening: readonly ModelMessage[],
-    end: number,
-  ): EarlierRelease | undefined {
-    const entries = calls.journal.begun;
-    if (entries.findLastIndex(isEarlierAnswer) <= end) return undefined;
-    const prompts = readPrompts(entries);
-    const start = canonicalJson(opening.map(promptMessage));
-    const isRow = parseRowId(task) !== undefined;
-    const belongs = (prompt: readonly PromptMessage[] = []): boolean => {
-      const [first] = prompt[0]?.content ?? [];
-      if (first?.type === 'text' && first.text.startsWith(THREAD_INSTRUCTIONS)) return false;
-      // The input of a row may have been corrected since.
-      return (
-        !isRow ||
-        canonicalJson(prompt.filter(({ role }) => role !== 'system').slice(0, opening.length)) === start
-      );
-    };
-    const answers = entries.flatMap((entry, at) =>
-      isOwn && isEarlierAnswer(entry) && belongs(prompts[at]) ? [at] : [],
-    );
-    return new EarlierRelease(calls, answers, end);
-  }
-
-  /** Returns the key of the next recorded answer. If a changed prompt has led to several, the latest one counts. */
   async findNextAnswer(): Promise<string | undefined> {
     const { journal, keys } = this.calls;
     const keyAt = (at: number): string => (journal.begun[at] as CallEntry).call;
@@ -75,25 +95,43 @@ export class EarlierRelease {
     return undefined;
   }
 
-  /** Returns the records of the tools of an imported answer, as far as their order tells. */
-  findTools(answer: string, calls: readonly LanguageModelV3ToolCall[]): EarlierTools | undefined {
-    const entries = this.calls.journal.begun;
-    if (entries[this.last]?.call !== answer) return undefined;
-    const later = entries.slice(this.last + 1);
-    const end = later.findIndex(
-      (entry) => isEarlierAnswer(entry) && callIndex(entry.call) > callIndex(answer),
-    );
-    const tools = later
-      .slice(0, end < 0 ? undefined : end)
-      .filter(({ kind, format }) => kind === 'tool' && !format);
-    const found = calls.map((call) => {
+  findTools(answer: string, calls: readonly LanguageModelV3ToolCall[]): ImportedCall[] | undefined {
+    const after = this.readAfter(answer);
+    if (after === undefined) return undefined;
+    const tools = after.entries.filter(({ kind, format }) => kind === 'tool' && !format);
+    return calls.map((call) => {
       const alike = calls.filter(({ toolName }) => toolName === call.toolName);
       const keys = [
         ...new Set(tools.filter(({ name }) => name === call.toolName).map((entry) => entry.call)),
       ];
-      return keys.length === alike.length ? keys[alike.indexOf(call)] : undefined;
+      return {
+        key: keys.length === alike.length ? keys[alike.indexOf(call)] : undefined,
+        // The model has read the results. A call without a record was rejected then, and must not run now.
+        refusal: after.hasNextAnswer ? `The tool ${call.toolName} was not run` : undefined,
+      };
     });
-    return { keys: found, isOver: end >= 0 };
+  }
+
+  extendSteps(answer: string | undefined, left: number): number {
+    return this.readAfter(answer)?.hasNextAnswer ? Math.max(left, CALLS_TO_FINISH) : left;
+  }
+
+  async readEarlierTurns({ earlier, readSummarised }: TurnHooks): Promise<EarlierTurns | undefined> {
+    const history = earlier?.history.blocks.length ? await readSummarised() : undefined;
+    return earlier && history ? { ...earlier, history, isSummarised: true } : earlier;
+  }
+
+  /** Returns the entries between an imported answer and the next one. Undefined if `answer` is not the last imported one. */
+  private readAfter(
+    answer: string | undefined,
+  ): { entries: CallEntry[]; hasNextAnswer: boolean } | undefined {
+    const { begun } = this.calls.journal;
+    if (answer === undefined || begun[this.last]?.call !== answer) return undefined;
+    const later = begun.slice(this.last + 1);
+    const end = later.findIndex(
+      (entry) => isEarlierAnswer(entry) && callIndex(entry.call) > callIndex(answer),
+    );
+    return { entries: end < 0 ? later : later.slice(0, end), hasNextAnswer: end >= 0 };
   }
 }
 

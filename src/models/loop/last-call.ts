@@ -8,6 +8,8 @@ import { REPAIRS_MAXIMUM } from './read-answer';
  * Number of steps in a row with the same tool calls and the same results, after which the model must answer.
  */
 const SAME_CALLS_MAXIMUM = 5;
+/** Number of model calls for one more round of tools and the answer. */
+export const CALLS_TO_FINISH = 2;
 
 /**
  * Returns the reason why the next model call must give the answer, so that the work so far is not lost. Returns

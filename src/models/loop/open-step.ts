@@ -5,12 +5,12 @@ import type { OpenedCalls, PlacedCall } from '../../activities/calls/placed-call
 import { parseJson } from '../../core/json';
 import type { BegunTool, FinishedDelegate, FinishedStep, ToolNames } from '../../storage/transcript/entries';
 
-/** The tool calls of an answer that an earlier release has recorded. */
-export interface EarlierTools {
-  /** The keys under which they were begun. */
-  readonly keys: readonly (string | undefined)[];
-  /** True if the model has read their results. A call without a record was rejected then, and must not run now. */
-  readonly isOver: boolean;
+/** A tool call in an answer that an earlier release has recorded. */
+export interface ImportedCall {
+  /** The key under which it was begun. */
+  readonly key: string | undefined;
+  /** The result for the model if the call has no record, and must not run any more. */
+  readonly refusal: string | undefined;
 }
 
 export class ToolSlot {
@@ -20,6 +20,7 @@ export class ToolSlot {
   names: ToolNames | undefined;
   /** Set when the call has run as a step. */
   delegate: FinishedDelegate | undefined;
+  readonly refusal: string | undefined;
   readonly keys: string[] = [];
   private readonly key: string | undefined;
 
@@ -27,12 +28,12 @@ export class ToolSlot {
     readonly place: string,
     readonly call: LanguageModelV3ToolCall,
     private readonly calls: OpenedCalls,
-    earlierKey: string | undefined,
-    readonly isOver: boolean,
+    imported: ImportedCall | undefined,
   ) {
     const entry = calls.journal.entryAt(place);
     this.begun = entry?.use;
-    this.key = entry?.call ?? earlierKey;
+    this.key = entry?.call ?? imported?.key;
+    this.refusal = imported?.refusal;
     for (const key of [this.key, this.approvalKey]) if (key !== undefined) calls.keys.take(key, 'tool');
   }
 
@@ -78,12 +79,18 @@ export class OpenStep {
     private readonly answer: string,
     toolCalls: readonly LanguageModelV3ToolCall[],
     calls: OpenedCalls,
-    readonly earlier: EarlierTools = { keys: [], isOver: false },
+    /** Present while an import runs. Empty if the transcript already has this answer. */
+    private readonly imported?: readonly ImportedCall[],
   ) {
     this.slots = toolCalls.map(
-      (call, index) => new ToolSlot(`${place}/${index}`, call, calls, earlier.keys[index], earlier.isOver),
+      (call, index) => new ToolSlot(`${place}/${index}`, call, calls, imported?.[index]),
     );
     this.free = new Set(this.slots);
+  }
+
+  /** True if the steps after this one may have records of an earlier release. Each of those is a separate run of the loop. */
+  get isImported(): boolean {
+    return this.imported !== undefined;
   }
 
   /** Returns the slot of a call that starts. Some servers give several calls one id, and a hook may repair a name. */

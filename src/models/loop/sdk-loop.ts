@@ -9,6 +9,7 @@
 import type { ModelMessage, OutputInterface as Output, StepResult, StopCondition, ToolSet } from 'ai';
 import { omitUndefined } from '../../core/omit-undefined';
 import { UNTRUSTED_RULE, holdsUntrusted } from '../../util/untrusted';
+import type { ModelCalls } from '../call/call-model';
 import { isOverflow } from '../context-overflow';
 import { toMessages } from '../prompt';
 import { mergeProviderOptions } from '../providers/provider-options';
@@ -17,13 +18,12 @@ import { isPaused, providerToolNames, readUnfinished } from '../tools/provider-t
 import { recordedTool } from '../tools/recorded-tool';
 import { SdkApprovals } from '../tools/sdk-approvals';
 import type { Compaction } from './compaction';
-import type { ConversationModels } from './conversation-models';
 import { readEarlierSteps } from './earlier-steps';
 import { countSame, lastCallReason } from './last-call';
 import type { OpenStep } from './open-step';
 import { type ResumedTools, resumeTools } from './resumed-tools';
-import type { StepTranscript } from './transcript';
-import { type Answer, type Conversation, type LoopSettings, readsSteps } from './conversation-options';
+import type { Conversing, StepTranscript } from './transcript';
+import { type Answer, type LoopSettings, readsSteps } from './conversation-options';
 import { isRecord } from '../../core/json';
 import { checkToolSteps } from '../tools/tool-step';
 import type { RefusedContent } from '../thread/refused-content';
@@ -66,39 +66,45 @@ interface Run {
 export class SdkLoop {
   /** All steps of the conversation. Undefined if no hook reads them. */
   private steps: Step[] | undefined;
+  private readonly transcript: StepTranscript;
 
   constructor(
-    private readonly conversation: Conversation<unknown>,
-    private readonly transcript: StepTranscript,
-    private readonly models: ConversationModels,
+    private readonly conversation: Conversing<unknown>,
+    private readonly models: ModelCalls,
     private readonly steering: Steering,
     private readonly compaction: Compaction,
     private readonly refused: RefusedContent,
-  ) {}
+  ) {
+    this.transcript = conversation.transcript;
+  }
 
   /** Returns the last answer, when the model has no more calls or the loop must stop. */
   async ask(): Promise<Answer> {
     const { conversation, transcript, compaction } = this;
     if (readsSteps(conversation.settings)) this.steps ??= await readEarlierSteps(transcript);
     for (;;) {
-      if (compaction.isDue) await this.compact();
+      if (await compaction.runIfDue()) this.models.forgetShortening();
       const recorded = await transcript.readRecordedStep();
-      // A lower `maxSteps` does not end an import halfway.
-      if (recorded?.earlier.isOver) transcript.state.left = Math.max(transcript.state.left, 2);
       const run: Run = { recorded, isVersion7: false, steps: 0, messages: 0, continues: false };
       try {
         const answer = await this.generate(run);
         if (!run.continues && !(isPaused(answer) && transcript.state.left > 0)) return answer;
       } catch (error) {
         conversation.context.signal.throwIfAborted();
-        if (!(await (isOverflow(error) ? this.compact() : this.refused.hideNext(error)))) throw error;
+        await this.recover(error);
       }
     }
   }
 
-  private compact(): Promise<boolean> {
-    this.models.forgetShortening();
-    return this.compaction.run();
+  /** Changes the prompt after the provider has refused it. Throws if no change is left to try. */
+  private async recover(error: unknown): Promise<void> {
+    try {
+      if (!isOverflow(error)) throw error;
+      if (await this.compaction.makeRoom(error)) this.models.forgetShortening();
+    } catch (refusal) {
+      // The request for a summary has the earlier turns too, so a provider may refuse it for their content.
+      if (!(await this.refused.hideNext(refusal))) throw refusal;
+    }
   }
 
   private async generate(run: Run): Promise<Answer> {
@@ -173,7 +179,7 @@ export class SdkLoop {
     const messages = await this.transcript.readView(isSame ? undefined : head);
     run.viewLength = isSame ? messages.length : undefined;
 
-    this.models.route = prepared;
+    this.compaction.route = prepared;
     checkToolSteps(toolSteps?.keys() ?? [], settings, prepared);
     const approvals = SdkApprovals.of(prepared);
     const record = ([name, tool]: [string, ToolSet[string]]): [string, ToolSet[string]] => [
@@ -200,7 +206,7 @@ export class SdkLoop {
       prompt: undefined,
       messages,
       maxRetries: 0,
-      model: await this.models.record(prepared.model),
+      model: await this.models.wrap(prepared.model),
       tools: hasTools || run.resumed?.hasRemoved ? { ...run.offered, ...run.resumed?.tools } : undefined,
       instructions: run.instructions,
       stopWhen: ({ steps }: { steps: Step[] }) => this.mustStop(run, steps, stops),
@@ -223,7 +229,7 @@ export class SdkLoop {
     if (isChanged && run.isVersion7) run.viewLength = undefined;
     models.viewLength = isChanged || run.viewLength === undefined ? undefined : run.viewLength + run.messages;
     const prepared =
-      said.model === undefined ? { ...said } : { ...said, model: await models.record(said.model) };
+      said.model === undefined ? { ...said } : { ...said, model: await models.wrap(said.model) };
     const { container } = transcript.state.unfinished ?? {};
     if (container !== undefined)
       prepared.providerOptions =
@@ -246,7 +252,7 @@ export class SdkLoop {
     const reason = lastCallReason(state, run.offered !== undefined);
     // The provider refuses an open call of a tool that the request does not have.
     const activeTools = state.unfinished === undefined ? [] : providerToolNames(run.offered);
-    if (run.recorded !== undefined && run.steps === 0 && !transcript.isImporting)
+    if (run.recorded !== undefined && run.steps === 0 && !run.recorded.isImported)
       return state.toolsEnded ? { activeTools } : {};
     if ((reason !== undefined) !== (state.toolsEnded === true)) {
       state.toolsEnded = reason === undefined ? undefined : true;
@@ -275,8 +281,7 @@ export class SdkLoop {
     if (isSteered || state.left <= 0 || isStopped.includes(true)) return true;
     const isLong =
       conversation.hasOwnLoop === true && run.steps >= STEPS_PER_RUN && state.unfinished === undefined;
-    const isResumed =
-      run.resumed?.hasRemoved === true || (run.recorded !== undefined && transcript.isImporting);
+    const isResumed = run.resumed?.hasRemoved === true || run.recorded?.isImported === true;
     return (run.continues = this.compaction.isDue || isResumed || isLong);
   }
 

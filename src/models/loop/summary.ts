@@ -2,9 +2,16 @@
 import { untrusted } from '../../util/untrusted';
 import { isOverflow } from '../context-overflow';
 import { firstCharacters } from '../../core/one-line';
+import type { LoopSettings } from './conversation-options';
 
-/** Returns the model's answer. The call is recorded, and counts in budgets. */
-export type AskForSummary = (instructions: string, prompt: string) => Promise<string>;
+/** The settings that decide where a request goes, and what its provider may keep. */
+export type Route = Pick<LoopSettings, 'model' | 'providerOptions' | 'headers'>;
+
+export interface SummaryRequest {
+  readonly route: Route;
+  readonly instructions: string;
+  readonly prompt: string;
+}
 
 /** Steps of format 3 have recorded calls with this text, so it must not change. */
 export const THREAD_INSTRUCTIONS = [
@@ -33,7 +40,7 @@ export interface Summarised {
 
 export async function summarise(
   { instructions, task, earlier = '', text, length: first }: Summarised,
-  ask: AskForSummary,
+  ask: (instructions: string, prompt: string) => Promise<string>,
 ): Promise<string> {
   let merged = earlier;
   let rest = text;

@@ -9,7 +9,6 @@
 import type { LanguageModelV3GenerateResult } from '@ai-sdk/provider';
 import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
-import { type StepAccess, readAttemptState } from '../../activities/attempt/attempt-state';
 import type { Call } from '../../activities/calls/call';
 import type { OpenedCalls, Placed } from '../../activities/calls/placed-call';
 import type { Decision } from '../../core/decision';
@@ -24,6 +23,7 @@ import {
   type TranscriptChange,
   type TranscriptFields,
   type TranscriptMessage,
+  type Trust,
   type View,
   conversationAt,
 } from '../../storage/transcript/entries';
@@ -33,13 +33,18 @@ import { viewMessages } from '../../storage/transcript/view';
 import { digest } from '../../util/digest';
 import { FileContents } from '../file-parts';
 import type { Steering } from '../steering';
+import type { ToolRun } from '../tools/tool-run';
 import { identifyConversation } from './conversation-id';
-import { EarlierRelease } from './earlier-release';
+import { type ConversationImport, findImport, skipImported } from './earlier-release';
 import { storeFixedInstructions } from './fixed-instructions';
+import { CALLS_TO_FINISH } from './last-call';
 import { OpenStep } from './open-step';
 import { canonicalJson } from '../../core/json';
 import { type Conversation, readsSteps } from './conversation-options';
 import type { StoredFolder } from '../../core/stored-folder';
+
+/** A conversation with its transcript. The loop gets all that it needs in this value. */
+export type Conversing<Value> = Conversation<Value> & { readonly transcript: StepTranscript };
 
 /** The call of the model that comes next, or whose tools are running. */
 interface Position {
@@ -66,7 +71,8 @@ export class StepTranscript {
   /** The latest answer. Undefined if the conversation is not stored. */
   step: OpenStep | undefined;
   private stored: Stored | undefined;
-  private earlierRelease: EarlierRelease | undefined;
+  /** Present while an earlier release has recorded calls that the transcript lacks. */
+  private imported: ConversationImport | undefined;
   /** False for a summary: its calls have places, but it always starts again. */
   private keepsChanges = true;
   private position: Position | undefined;
@@ -94,18 +100,9 @@ export class StepTranscript {
     this.context = speaker === undefined ? attemptContext : { ...attemptContext, decide };
   }
 
-  get access(): StepAccess | undefined {
-    return readAttemptState(this.attemptContext).step;
-  }
-
   /** True if the conversation continues from its transcript, and can therefore be compacted. */
   get isKept(): boolean {
     return this.stored !== undefined && this.keepsChanges;
-  }
-
-  /** True if an earlier release has recorded calls that the transcript does not have yet. */
-  get isImporting(): boolean {
-    return this.earlierRelease !== undefined;
   }
 
   /** Returns the transcript for the summary of `text`. Its calls count as those of this conversation. */
@@ -113,7 +110,7 @@ export class StepTranscript {
     const inner = new StepTranscript(context);
     inner.keepsChanges = false;
     inner.stored = this.stored && { ...this.stored, id: `${this.stored.id}/summary-${digest(text, 12)}` };
-    if (this.isImporting) inner.earlierRelease = this.earlierRelease;
+    inner.imported = this.imported;
     return inner;
   }
 
@@ -123,21 +120,22 @@ export class StepTranscript {
     opening: readonly ModelMessage[],
     steering: Steering,
   ): Promise<boolean> {
-    const { access, speaker } = this;
-    const { maxSteps, turn } = conversation;
+    const { speaker } = this;
+    const { maxSteps, turn, attempt } = conversation;
     this.parts = { conversation, steering };
     this.messages = this.files.toReferences(opening);
     this.state = { ...this.state, maxSteps, left: maxSteps };
-    if (access !== undefined && speaker !== undefined) {
-      const { id, isOwn } = identifyConversation(this.attemptContext, speaker, this.messages);
-      const opened = await access.attempt.calls.openForConversation();
+    if (attempt.step !== undefined && speaker !== undefined) {
+      const { id, isOwn } = identifyConversation(conversation, speaker, this.messages);
+      const opened = await attempt.step.attempt.calls.openForConversation();
       this.stored = { ...opened, id, reader: new TranscriptReader(opened.journal, this.context.artifacts) };
       const first = this.messages;
       const end = await this.restore(this.stored, conversation, steering);
-      this.earlierRelease = EarlierRelease.find(opened, isOwn, this.context.task, first, end);
+      this.imported = findImport(opened, isOwn, this.context.task, first, end);
       if (end >= 0) return true;
     }
-    await this.setView({ opening: opening.length, ...omitUndefined({ earlier: turn?.earlier }) });
+    const earlier = turn && this.imported ? await this.imported.readEarlierTurns(turn) : turn?.earlier;
+    await this.setView({ opening: opening.length, ...omitUndefined({ earlier }) });
     return false;
   }
 
@@ -210,11 +208,12 @@ export class StepTranscript {
   /** Returns the step of the next call, if an earlier attempt has recorded its answer. */
   async readRecordedStep(): Promise<OpenStep | undefined> {
     if (!this.isKept) return undefined;
-    const earlier =
-      this.position?.key === undefined ? await this.earlierRelease?.findNextAnswer() : undefined;
+    const earlier = this.position?.key === undefined ? await this.imported?.findNextAnswer() : undefined;
     if (earlier !== undefined) this.nextPosition().key = earlier;
     const answer = await this.readAnswer(this.position?.key);
-    return answer && this.openStep(answer);
+    if (answer === undefined) return undefined;
+    this.state.left = this.imported?.extendSteps(this.position?.key, this.state.left) ?? this.state.left;
+    return this.openStep(answer);
   }
 
   /** Returns the recorded result of a call, or undefined if it has none. */
@@ -242,8 +241,8 @@ export class StepTranscript {
     const place = `${stored.id}/${position.number}`;
     if (this.step?.place === place) return this.step;
     const calls = content.filter((part) => part.type === 'tool-call');
-    const earlier = this.earlierRelease?.findTools(position.key, calls);
-    return (this.step = new OpenStep(place, position.key, calls, stored, earlier));
+    const imported = this.imported && (this.imported.findTools(position.key, calls) ?? []);
+    return (this.step = new OpenStep(place, position.key, calls, stored, imported));
   }
 
   /**
@@ -259,7 +258,7 @@ export class StepTranscript {
     const position = this.nextPosition();
     const place = `${stored.id}/${position.number}`;
     // Earlier releases find a call by its request.
-    const isByRequest = this.isImporting || usesEarlierLayout();
+    const isByRequest = this.imported !== undefined || usesEarlierLayout();
     position.key ??=
       stored.journal.entryAt(place)?.call ??
       (isByRequest ? stored.keys.next(call) : stored.keys.nextAt(place));
@@ -285,7 +284,7 @@ export class StepTranscript {
       steps: this.steps.length,
       view: this.view,
     };
-    this.earlierRelease = undefined;
+    this.imported = undefined;
     this.savedWorkspace = change.workspace ?? this.savedWorkspace;
     this.savedLearned += change.knowledge?.length ?? 0;
     this.decisions = this.decisions.slice(change.decisions?.length ?? 0);
@@ -298,59 +297,73 @@ export class StepTranscript {
 
   /** Returns the index of the entry from which the conversation continues, or -1 if it starts from its beginning. */
   private async restore(
-    { id, journal, keys, reader }: Stored,
+    stored: Stored,
     conversation: Conversation<unknown>,
     steering: Steering,
   ): Promise<number> {
+    const { id, journal, reader } = stored;
+    const { attempt, turn, settings, maxSteps } = conversation;
+    this.skipBegun(stored);
     const all = listChanges(journal.begun, id);
+    if (all.length === 0) return -1;
     const delegates = all.map(({ steps = [] }) => steps.flatMap((step) => step.delegates ?? []));
-    const changes = all.slice(0, all.length === 0 ? 0 : this.access?.delegation?.skip(delegates));
+    const changes = all.slice(0, attempt.step?.delegation?.skip(delegates));
     const last = changes.at(-1);
-    const end =
-      last === undefined ? -1 : journal.begun.findLastIndex(({ transcript }) => transcript === last);
-    for (const [at, { place = '', transcript, kind, call, format }] of all.length === 0
-      ? []
-      : journal.begun.entries()) {
-      const isOurs = conversationAt(place) === id;
-      if (isOurs) this.highest = Math.max(this.highest, transcript?.position ?? -1);
-      if (kind === 'model' && (isOurs || (format === undefined && at < end))) keys.take(call, kind);
-    }
     if (last === undefined) return -1;
+    const end = journal.begun.findLastIndex(({ transcript }) => transcript === last);
+    skipImported(stored, end);
+
     const key = journal.entryAt(`${id}/${last.position}`)?.call;
     const view = changes.findLast((change) => change.view !== undefined)?.view as View;
-    const { turn, settings, maxSteps } = conversation;
     const needsAll = turn !== undefined || readsSteps(settings);
     const messages = await reader.readMessages(changes, needsAll ? undefined : view);
-    // Before the first answer, nothing has happened. So a deployment can correct a prompt that the provider refuses.
     const isAnswered = (await this.readAnswer(key)) !== undefined;
-    const hasAnswers = isAnswered || changes.some(({ steps }) => steps);
-    if (!hasAnswers && view.earlier?.hasHidden) return -1;
-    if (!hasAnswers && canonicalJson(messages.slice(0, view.opening)) !== canonicalJson(this.messages))
-      return -1;
+    // Before the first answer, nothing has happened. So a deployment can correct a prompt that the provider refuses.
+    if (!isAnswered && !changes.some(({ steps }) => steps) && !this.hasOpening(view, messages)) return -1;
 
     this.steps.push(...changes.flatMap(({ steps = [] }) => steps));
-    const finished = this.steps.flatMap(({ tools = [] }) => tools);
-    for (const one of finished.flatMap((tool) => tool.keys)) keys.take(one, 'tool');
-    this.savedFiles = new Map(changes.flatMap(({ files = {} }) => Object.entries(files)));
-    conversation.tools.restore(last.trust, finished, this.savedFiles);
-    this.savedWorkspace = changes.findLast(({ workspace }) => workspace)?.workspace;
-    if (this.savedWorkspace) conversation.tools.workspace?.restore(this.savedWorkspace, finished.length > 0);
-    conversation.tools.learn(changes.flatMap(({ knowledge = [] }) => knowledge));
-    this.savedLearned = conversation.tools.learned.length;
+    this.restoreTools(stored, conversation.tools, changes, last.trust);
     steering.restore(last.steering);
     for (const { decisions = [] } of changes) for (const one of decisions) this.attemptContext.decide(one);
-
     this.messages = messages;
     await this.setView(view);
     // A lower `maxSteps` leaves the model one call for its answer.
-    const left = Math.max(
-      last.state.left + maxSteps - last.state.maxSteps,
-      Math.min(last.state.left, isAnswered ? 2 : 1),
-    );
+    const least = Math.min(last.state.left, isAnswered ? CALLS_TO_FINISH : 1);
+    const left = Math.max(last.state.left + maxSteps - last.state.maxSteps, least);
     this.state = { ...last.state, maxSteps, left };
     this.saved = { position: last.position, length: last.length, steps: this.steps.length, view };
     this.position = { number: last.position, key };
     return end;
+  }
+
+  /** Lets new model calls get later positions and keys than those of earlier attempts. */
+  private skipBegun({ id, journal, keys }: Stored): void {
+    for (const { place = '', transcript, kind, call } of journal.begun) {
+      if (conversationAt(place) !== id) continue;
+      this.highest = Math.max(this.highest, transcript?.position ?? -1);
+      if (kind === 'model') keys.take(call, kind);
+    }
+  }
+
+  /** Returns true if a stored conversation began with the messages with which this attempt would begin it. */
+  private hasOpening({ earlier, opening }: View, messages: readonly TranscriptMessage[]): boolean {
+    return !earlier?.hasHidden && canonicalJson(messages.slice(0, opening)) === canonicalJson(this.messages);
+  }
+
+  private restoreTools(
+    { keys }: Stored,
+    tools: ToolRun,
+    changes: readonly TranscriptChange[],
+    trust: Trust,
+  ): void {
+    const finished = this.steps.flatMap((step) => step.tools ?? []);
+    for (const key of finished.flatMap((tool) => tool.keys)) keys.take(key, 'tool');
+    this.savedFiles = new Map(changes.flatMap(({ files = {} }) => Object.entries(files)));
+    tools.restore(trust, finished, this.savedFiles);
+    this.savedWorkspace = changes.findLast(({ workspace }) => workspace)?.workspace;
+    if (this.savedWorkspace) tools.workspace?.restore(this.savedWorkspace, finished.length > 0);
+    tools.learn(changes.flatMap(({ knowledge = [] }) => knowledge));
+    this.savedLearned = tools.learned.length;
   }
 
   private async makeChange(stored: Stored, position: number): Promise<TranscriptChange> {
@@ -382,7 +395,7 @@ export class StepTranscript {
         view: view === saved.view ? undefined : view,
       }),
       state: { ...this.state },
-      trust: { ...conversation.tools.trust },
+      trust: { ...conversation.tools.trust.state },
       steering: steering.state,
     };
   }
@@ -392,8 +405,7 @@ export class StepTranscript {
     const isSame = last?.texts.length === texts.length && texts.every((text, at) => text === last.texts[at]);
     const { hash } = (this.lastSystem = isSame ? last : { texts, hash: digest(texts.join('\0'), 12) });
     if (stored.journal.begun.findLast(({ system }) => system?.hash === hash)) return { hash };
-    const { fixedInstructions, turn } = (this.parts as NonNullable<typeof this.parts>).conversation;
-    const fixed = await storeFixedInstructions(this.context, fixedInstructions, turn?.folder);
+    const fixed = await storeFixedInstructions((this.parts as NonNullable<typeof this.parts>).conversation);
     const made = await this.readSources(
       stored,
       ['instructions', 'memory'].flatMap((field) => this.findResultsOf(field)),

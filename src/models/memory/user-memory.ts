@@ -80,7 +80,7 @@ export function makeMemoryTools(per: string, run: ToolRun): AnyTools {
     allowWritesAfterUntrusted: true,
     async run({ fact }, { knowledge }) {
       const [trusted, others] = [knowledge.per(per).set(FACTS), knowledge.per(per).set(UNTRUSTED_FACTS)];
-      if (!run.hasReadUntrusted) {
+      if (!run.trust.hasRead) {
         trusted.add(fact);
         await others.remove(fact);
       } else if (!(await trusted.has(fact))) others.add(fact);

@@ -9,7 +9,7 @@ import { billedUsage } from '../cost/billed-usage';
 import { modelFailure } from '../model-failure';
 import { openModel } from './providers';
 import type { Tokens } from '../prices';
-import { countTokens } from '../recorded-model';
+import { countTokens } from '../call/price-call';
 import { omitUndefined } from '../../core/omit-undefined';
 
 /** Time limit in ms. A local server may have to load the model first. */

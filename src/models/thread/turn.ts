@@ -14,13 +14,14 @@ import { isTurn, turnOfTask } from '../../core/thread/turn-of-task';
 import { userMessage } from '../../core/thread/user-message';
 import { writeBlock } from '../../storage/thread/history-blocks';
 import { TurnRecords, transcriptFolder } from '../../storage/thread/thread-store';
-import { type Conversing, converse } from '../conversation';
+import { ThreadSummaries } from '../../storage/thread/thread-summaries';
+import { converse } from '../conversation';
 import { withHandedFiles } from '../handed-files';
 import { buildPrompt, toMessages } from '../prompt';
 import { type PromptFunction, PromptFunctions } from '../prompt-functions';
-import type { ToolRun } from '../tools/tool-run';
+import type { Conversing } from '../loop/transcript';
+import type { ConversationTrust } from '../tools/trust';
 import { partsOf } from '../../storage/thread/earlier-turns';
-import { readAttemptState } from '../../activities/attempt/attempt-state';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { TurnHooks } from '../loop/conversation-options';
 import type { ToolRights } from '../tools/tool-types';
@@ -67,7 +68,7 @@ export class Turn<Input> {
     const { context, start, records } = this;
     const { tools } = given;
     const { history, overflowed = false, refused = 0, refusedReplaced = 0, untrusted } = start.state;
-    if (untrusted) tools.readsAgent(start.state.untrustedOrigin ?? 'text of an earlier turn');
+    if (untrusted) tools.trust.readsAgent(start.state.untrustedOrigin ?? 'text of an earlier turn');
     const isHanded = context.step !== ANSWER_STEP;
     const hasEarlier = !isHanded && (history.summary !== undefined || history.blocks.length > 0);
     const turn: TurnHooks = {
@@ -75,19 +76,21 @@ export class Turn<Input> {
         ? { reader: this.speaker.name, history, ...omitUndefined({ untrusted }) }
         : undefined,
       folder: isTurn(context.task) ? transcriptFolder(start.key) : undefined,
+      ended: start.state.ended,
+      summaries: new ThreadSummaries(context.artifacts, start.key),
       hasOverflowed: overflowed,
       isHanded,
       save: async (messages) => {
         // Includes the results of the last tools.
         tools.beforeCall();
-        const scheduledAt = readAttemptState(context).scope?.scheduledAt ?? Date.now();
+        const scheduledAt = given.attempt.scope?.scheduledAt ?? Date.now();
         const workspace = tools.workspace?.version;
         await adoptFiles(context.artifacts, workspace);
         const reply = {
           messages,
-          untrusted: tools.hasReadUntrusted,
+          untrusted: tools.trust.hasRead,
           scheduledAt,
-          ...omitUndefined({ workspace, untrustedOrigin: tools.cause }),
+          ...omitUndefined({ workspace, untrustedOrigin: tools.trust.cause }),
         };
         return records.addReply(context.idempotencyKey, this.speaker.name, reply);
       },
@@ -101,7 +104,12 @@ export class Turn<Input> {
     const prompt = isHanded
       ? toMessages(await withHandedFiles(await buildPrompt(this.speaker, this.input, context), context))
       : await this.newMessages();
-    return converse({ ...given, rights: (tool) => askingRights(given.rights(tool), tools), prompt, turn });
+    return converse({
+      ...given,
+      rights: (tool) => askingRights(given.rights(tool), tools.trust),
+      prompt,
+      turn,
+    });
   }
 
   /** Returns the user's message, or the result of `prompt` with the message's files. */
@@ -125,13 +133,13 @@ export class Turn<Input> {
 }
 
 /** Makes a write tool ask for approval when it would otherwise be refused. */
-function askingRights(rights: ToolRights, tools: ToolRun): ToolRights {
-  if (tools.asksBeforeWrites) return rights;
+function askingRights(rights: ToolRights, trust: ConversationTrust): ToolRights {
+  if (trust.asksBeforeWrites) return rights;
   if (rights.approval || rights.effect === 'read' || rights.allowWritesAfterUntrusted) return rights;
   return {
     ...rights,
     get approval() {
-      return tools.hasReadUntrusted;
+      return trust.hasRead;
     },
   };
 }

@@ -1,48 +1,94 @@
+/** Decides how a tool call runs. A call that an earlier attempt has begun keeps its names and its input, and asks as it did then. */
 import { canonicalJson } from '../../core/json';
 import { omitUndefined } from '../../core/omit-undefined';
+import type { StoredFolder } from '../../core/stored-folder';
 import type { BegunTool, ToolNames } from '../../storage/transcript/entries';
 import type { ToolSlot } from '../loop/open-step';
-import type { ToolApproval } from './tool-approval';
+import type { ToolApproval, ToolApprovalRequest } from './tool-approval';
 import { keepTypes } from './tool-names';
+import type { ToolRun } from './tool-run';
 import type { ToolCall } from './tool-types';
+import type { ConversationTrust } from './trust';
 
-interface PlannedCall {
-  readonly use: Omit<BegunTool, keyof ToolNames>;
+export interface PlannedCall {
+  readonly call: ToolCall;
+  /** The call as a person sees it, with the input that the tool gets. */
+  readonly request: ToolApprovalRequest;
+  /** The input as the model sent it. */
+  readonly sent: unknown;
+  /** The place in the transcript, if the conversation has one. */
+  readonly slot: ToolSlot | undefined;
+  /** Position among all tool calls of the conversation, from 1. */
+  readonly position: number;
+  /** The facts that are stored when the call begins. */
+  readonly use: BegunTool;
+  /** A person must approve the call if one of them applies. */
   readonly rules: readonly ToolApproval[];
-  readonly input: unknown;
+  readonly isAfterUntrusted: boolean;
+  /** The version of the workspace before the call. */
+  readonly workspace: StoredFolder | undefined;
+}
+
+/** `refusedAfter`: the origin of the untrusted text after which the tool must not run. */
+export function planCall(tools: ToolRun, call: ToolCall): PlannedCall | { readonly refusedAfter: string } {
+  const { toolCallId, name } = call;
+  const { trust } = tools;
+  const position = trust.countCall();
+  const slot = tools.takeSlot(toolCallId, name);
+  const begun = slot?.begun;
+  const input =
+    begun === undefined ? call.input : keepTypes('input' in begun ? begun.input : slot?.sent, call.input);
+  const { rules, terms, isRestricted } = planApproval(call, input, slot, trust);
+  const { known } = trust.state;
+  const canAsk = terms.hasApproval === true || terms.cause !== undefined;
+  if (isRestricted && !canAsk && known !== undefined && !slot?.hasBegun) return { refusedAfter: known };
+
+  const sent = tools.sentInputs.get(toolCallId) ?? input;
+  const { id, asker, first } = begun ?? tools.namer.next(tools.agent, name, input, sent, position);
+  if (slot !== undefined) slot.names = { id, asker, first };
+  return {
+    call,
+    request: { tool: name, toolCallId, input },
+    sent,
+    slot,
+    position,
+    use: { ...terms, id, asker, first },
+    rules,
+    isAfterUntrusted: trust.hasRead,
+    workspace: tools.workspace?.version,
+  };
+}
+
+interface PlannedApproval {
+  readonly terms: Omit<BegunTool, keyof ToolNames>;
+  readonly rules: readonly ToolApproval[];
   /** True if the tool may write, and the model has read untrusted text. */
   readonly isRestricted: boolean;
 }
 
-/**
- * Returns the input and the rules of a call. One that has begun keeps its input, and asks as it did then. `cause`: the
- * origin of the untrusted text, if the team asks before writes.
- */
-export function planCall(
-  { rights, approval = false, input: parsed }: ToolCall,
+function planApproval(
+  { rights, approval = false }: ToolCall,
+  input: unknown,
   slot: ToolSlot | undefined,
-  hasReadUntrusted: boolean,
-  cause?: string,
-): PlannedCall {
+  trust: ConversationTrust,
+): PlannedApproval {
   const { effect = 'write', allowWritesAfterUntrusted = false, trusted = false } = rights;
   const own = [rights.approval ?? false, approval].filter((rule) => rule !== false);
-  const isRestricted = effect === 'write' && !allowWritesAfterUntrusted && hasReadUntrusted;
+  const isRestricted = effect === 'write' && !allowWritesAfterUntrusted && trust.hasRead;
   const today = isRestricted ? [true] : own;
-  const { begun, sent } = slot ?? {};
-  const input = begun === undefined ? parsed : keepTypes('input' in begun ? begun.input : sent, parsed);
-  if (begun?.asks !== undefined) {
+  if (slot?.begun?.asks !== undefined) {
     // The function's first result is recorded. Without a record, a person decides.
-    const rules = begun.asks === 'always' ? [true] : own.length > 0 ? today : [() => true];
-    return { use: begun, rules, input, isRestricted };
+    const rules = slot.begun.asks === 'always' ? [true] : own.length > 0 ? today : [() => true];
+    return { terms: slot.begun, rules, isRestricted };
   }
   const flag = (value: boolean): true | undefined => value || undefined;
-  const use = omitUndefined({
-    input: slot === undefined || canonicalJson(input) === canonicalJson(sent) ? undefined : input,
+  const terms = omitUndefined({
+    input: slot === undefined || canonicalJson(input) === canonicalJson(slot.sent) ? undefined : input,
     asks: today.length === 0 ? undefined : today.includes(true) ? ('always' as const) : ('byRule' as const),
     hasApproval: flag(own.length > 0),
-    cause: isRestricted && !own.includes(true) ? cause : undefined,
+    cause: isRestricted && !own.includes(true) ? trust.cause : undefined,
     exclusive: flag(effect === 'write' || own.length > 0),
     trusted: flag(trusted),
   });
-  return { use, rules: today, input, isRestricted };
+  return { terms, rules: today, isRestricted };
 }

@@ -1,8 +1,9 @@
-/** Connects a tool of the AI SDK, 6 or 7, to a {@link ToolRun}. */
+/** Connects a tool of the AI SDK, 6 or 7, to {@link callTool}. */
 import type { AgentLike } from '../../activities/tasks/step';
 import { assertNever } from '../../core/json';
 import { untrusted } from '../../util/untrusted';
 import { RESULT_BYTES, truncateBytes } from '../cut-bytes';
+import { callTool } from './call-tool';
 import type { SdkApprovals } from './sdk-approvals';
 import type { ToolRun } from './tool-run';
 import type { AiTool, ToolRights } from './tool-types';
@@ -37,7 +38,7 @@ export function recordedTool(
         typeof needsApproval === 'function'
           ? (input: unknown) => needsApproval.call(tool, input, options)
           : needsApproval;
-      return tools.execute({
+      return callTool(tools, {
         toolCallId,
         name,
         rights,

@@ -13,15 +13,10 @@ import type { AgentContext } from '../../activities/agent-context';
 import type { Answer, Ask, Question } from '../../activities/ask';
 import { canonicalJson } from '../../core/json';
 import { linkToOwner, ownerOfAction } from '../../storage/owner-folder';
-import { type AttemptState, readAttemptState } from '../../activities/attempt/attempt-state';
+import type { AttemptState } from '../../activities/attempt/attempt-state';
 import { digest } from '../../util/digest';
 import { splitName } from './tool-names';
-import type { ToolNames } from '../../storage/transcript/entries';
-
-export interface AskingCall extends Pick<ToolNames, 'asker' | 'first'> {
-  /** True if equal calls must not share an answer. */
-  readonly exclusive: boolean;
-}
+import type { BegunTool } from '../../storage/transcript/entries';
 
 /** The tool call in which code runs. */
 const CURRENT = new AsyncLocalStorage<{ readonly holdsLock: () => boolean }>();
@@ -30,17 +25,17 @@ export function isInsideTool(): boolean {
   return CURRENT.getStore() !== undefined;
 }
 
-export function readQuestionState(context: AgentContext): NonNullable<AttemptState['toolQuestions']> {
-  return (readAttemptState(context).toolQuestions ??= { counts: new Map(), last: Promise.resolve() });
+export function readQuestionState(attempt: AttemptState): NonNullable<AttemptState['toolQuestions']> {
+  return (attempt.toolQuestions ??= { counts: new Map(), last: Promise.resolve() });
 }
 
 /** Runs one tool call with its `ask` function. `run` must include the recording of the call's result. */
 export async function withQuestions<Result>(
-  context: AgentContext,
-  { asker: call, first: place, exclusive }: AskingCall,
+  { context, attempt }: { readonly context: AgentContext; readonly attempt: AttemptState },
+  { asker: call, first: place, exclusive }: Pick<BegunTool, 'asker' | 'first' | 'exclusive'>,
   run: (ask: Ask) => Promise<Result>,
 ): Promise<Result> {
-  const state = readQuestionState(context);
+  const state = readQuestionState(attempt);
   const [, nth] = splitName(call);
   const prefix = exclusive && nth > 1 ? `${place}-${nth}` : `${place}`;
   let unlock: (() => void) | undefined;

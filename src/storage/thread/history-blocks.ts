@@ -10,8 +10,13 @@ import { transcriptFolder } from './thread-store';
 
 /** A block of this size gets no more turns. */
 const BLOCK_BYTES = 32 * 1024;
-/** Only a thread without a model agent reaches this limit, because it is never summarised. */
-const BLOCKS_MAXIMUM = 32;
+/**
+ * Size from which the oldest blocks are dropped. It is about a million tokens, so only a thread that no model summarises
+ * reaches it.
+ */
+const HISTORY_BYTES = 4 * 1024 * 1024;
+/** Number of blocks that stay, whatever their size. */
+const BLOCKS_MINIMUM = 32;
 
 export async function readExchanges(artifacts: ArtifactStore, { blocks }: History): Promise<Exchange[]> {
   return (await Promise.all(blocks.map((block) => readBlock(artifacts, block)))).flat();
@@ -53,5 +58,7 @@ export async function appendExchange(
   blocks.push(
     await writeBlock(artifacts, key, [...(await readExchanges(artifacts, { blocks: open })), exchange]),
   );
-  return { ...history, blocks: blocks.slice(-BLOCKS_MAXIMUM) };
+  const measure = (): number => blocks.reduce((sum, { bytes }) => sum + bytes, 0);
+  while (blocks.length > BLOCKS_MINIMUM && measure() > HISTORY_BYTES) blocks.shift();
+  return { ...history, blocks };
 }

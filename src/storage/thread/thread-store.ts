@@ -26,7 +26,7 @@ import { isTurn } from '../../core/thread/turn-of-task';
 import { mapConcurrently } from '../../util/map-concurrently';
 
 /** A record that contains JSON. */
-class JsonRecord<Value> {
+export class JsonRecord<Value> {
   constructor(
     private readonly artifacts: ArtifactStore,
     private readonly name: string,

@@ -8,7 +8,7 @@
  */
 import type { ModelMessage } from 'ai';
 import type { Decision } from '../../core/decision';
-import type { History } from '../../core/thread/records';
+import type { FailedSummary, History } from '../../core/thread/records';
 import type { Packed } from './packed';
 import type { StoredFolder } from '../../core/stored-folder';
 import type { Change } from '../../core/task/step-changes';
@@ -156,9 +156,11 @@ export interface LoopState {
   unfinished?: { readonly container?: string } | undefined;
   /** Present if the call offers no tools. */
   toolsEnded?: true | undefined;
+  /** Present if the last summary has failed. It counts the finished steps in `at`. */
+  failedSummary?: FailedSummary | undefined;
 }
 
-/** The untrusted text that a conversation has read. See `ToolRun`. */
+/** The untrusted text that a conversation has read. See `ConversationTrust`. */
 export interface Trust {
   /** Number of tool calls so far. */
   calls: number;

@@ -4,7 +4,7 @@ import { billedSearches } from '../../../src/models/cost/searches';
 import { reportedTier } from '../../../src/models/cost/service-tier';
 import { loadPrices, priceInTier, priceOf, usageOf } from '../../../src/models/prices';
 import { openModel } from '../../../src/models/providers/providers';
-import { recordedModel } from '../../../src/models/recorded-model';
+import { callThrough } from '../observed-call';
 import { type Billed, billingServerOfFile } from './billing-server';
 
 const server = billingServerOfFile();
@@ -28,14 +28,13 @@ async function cost(name: string, options: Options, billed: Billed, stream = fal
       return result;
     },
   };
-  const ignore = (): void => undefined;
-  const model = await recordedModel(
+  const prompt = [{ role: 'user' as const, content: [{ type: 'text' as const, text: 'Hi' }] }];
+  await callThrough(
     await openModel(name),
     name,
-    { calls, signal: new AbortController().signal, stream: ignore },
-    { stream, maxOutputTokens: () => 10_000, onCall: ignore, onMake: ignore, onAnswer: ignore },
+    { prompt, ...options },
+    { calls, stream, outputTokens: 10_000 },
   );
-  await model.doGenerate({ prompt: [{ role: 'user', content: [{ type: 'text', text: 'Hi' }] }], ...options });
   if (made === undefined) throw new Error('No call was made');
   return made;
 }

@@ -6,7 +6,7 @@ import { AttemptCalls } from '../../../src/activities/calls/recorded-calls';
 import { type AccountOperation, type Limits, exchange, newAccount } from '../../../src/core/budget/account';
 import { budgetReached } from '../../../src/core/budget/budget';
 import { moreOutputTokens, outputTokensFor } from '../../../src/models/cost/output-tokens';
-import { recordedModel } from '../../../src/models/recorded-model';
+import { callThrough } from '../observed-call';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { TemporaryFolder } from '../../support/temporary-folder';
 
@@ -80,19 +80,8 @@ describe('a budget', () => {
       log: { debug: ignore, info: ignore, warn: ignore, error: ignore },
       charge,
     });
-    const recorded = await recordedModel(
-      model,
-      name,
-      { calls, signal, stream: ignore },
-      {
-        stream: false,
-        maxOutputTokens: () => 32_000,
-        onCall: ignore,
-        onMake: ignore,
-        onAnswer: ignore,
-      },
-    );
-    await recorded.doGenerate({ prompt: [{ role: 'user', content: [{ type: 'text', text: 'hi' }] }] });
+    const prompt = [{ role: 'user' as const, content: [{ type: 'text' as const, text: 'hi' }] }];
+    await callThrough(model, name, { prompt }, { calls, outputTokens: 32_000 });
     return sent?.maxOutputTokens;
   }
 

@@ -10,7 +10,7 @@ import type { ModelUsage } from '../../../src/core/usage';
 import { modelAgent } from '../../../src/models/model-agent';
 import { withPromptCaching } from '../../../src/models/providers/prompt-caching';
 import { openModel } from '../../../src/models/providers/providers';
-import { countTokens } from '../../../src/models/recorded-model';
+import { countTokens } from '../../../src/models/call/price-call';
 import { billedUsage } from '../../../src/models/cost/billed-usage';
 import { PromptCache, checkBreakpoints } from '../../../src/testing/scripted-model/prompt-cache';
 import { type ObservedCall, observedCall } from '../observed-call';

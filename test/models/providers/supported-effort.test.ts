@@ -13,7 +13,7 @@ import {
   effortOptions,
 } from '../../../src/models/providers/reasoning-effort';
 import { withSupportedEffort } from '../../../src/models/providers/supported-effort';
-import { recordedModel } from '../../../src/models/recorded-model';
+import { callThrough } from '../observed-call';
 import { callScripted, modelOfFile } from '../scripted';
 
 const server = modelOfFile();
@@ -165,14 +165,8 @@ test('the key of a recorded call has the effort as it was asked for', async () =
       return Promise.resolve(call.run());
     },
   };
-  const ignore = (): void => undefined;
-  const model = await recordedModel(
-    await openModel(name),
-    name,
-    { calls, signal: new AbortController().signal, stream: ignore },
-    { stream: false, maxOutputTokens: () => 1000, onCall: ignore, onMake: ignore, onAnswer: ignore },
-  );
-  await model.doGenerate({ prompt, providerOptions: effortOptions(name, 'minimal', true) });
+  const options = { prompt, providerOptions: effortOptions(name, 'minimal', true) };
+  await callThrough(await openModel(name), name, options, { calls, outputTokens: 1000 });
   expect(sentEffort()).toBe('low');
   expect(requests).toEqual([
     { prompt, maxOutputTokens: 1000, providerOptions: { openai: { reasoningEffort: 'minimal' } } },

@@ -125,3 +125,69 @@ test('a task that is too long fails without a summary', async () => {
   await expect(step.run(reader(), () => TOO_LONG)).rejects.toThrow('exceeds the context window');
   expect(step.requests).toHaveLength(1);
 });
+
+describe('a summary that fails', () => {
+  const EMPTY: ScriptedReply = { kind: 'answer', reasoning: 'Hm.' };
+  const failing =
+    (reply: ScriptedReply, script: Script): Script =>
+    (request) =>
+      isSummary(request) && request.bytes <= 12_000 ? reply : script(request);
+  const countSummaries = (): number => step.requests.filter(isSummary).length;
+  /** Reports a nearly full window in each answer. */
+  const full =
+    (pages: number, reply: ScriptedReply): Script =>
+    (request) => {
+      if (isSummary(request)) return reply;
+      return keys.length < pages ? calling('page', {}, { usage: { inputTokens: 900_000 } }) : 'done';
+    };
+
+  test.each<[string, ScriptedReply]>([
+    ['empty', EMPTY],
+    ['filtered', { kind: 'answer', finish: 'content-filter' }],
+    ['refused', { kind: 'error', status: 400 }],
+    ['not answered', DOWN],
+  ])('because it is %s leads to shorter results', async (_why, reply) => {
+    const { output, decisions } = await step.run(reader({ length: 5000 }), failing(reply, reading(6)));
+    expect(output).toBe('done');
+    expect(types(decisions)).toEqual(expect.arrayContaining(['summaryFailed', 'promptShortened']));
+    expect(types(decisions)).not.toContain('conversationSummarised');
+    expect(keys).toHaveLength(6);
+  });
+
+  test('pauses, also in later attempts, and is tried again later', async () => {
+    const agent = reader({ length: 200_000 });
+    const script = full(9, EMPTY);
+    await expect(step.run(agent, (request) => (keys.length === 5 ? DOWN : script(request)))).rejects.toThrow(
+      '503',
+    );
+    expect(countSummaries()).toBe(3);
+    const { decisions } = await step.run(agent, full(8, 'Summary'));
+    expect(step.requests.map(isSummary)).toEqual([false, false, true, false, false]);
+    expect(types(decisions).filter((type) => /summar/i.test(type))).toEqual([
+      'summaryFailed',
+      'conversationSummarised',
+    ]);
+    expect(types(decisions)).not.toContain('callRepeated');
+  });
+
+  test('is named in the error if the conversation cannot fit', async () => {
+    const script = failing(EMPTY, reading(12, { note: 'n'.repeat(2000) }));
+    await expect(step.run(reader({ length: 10 }), script)).rejects.toMatchObject({
+      type: 'ModelRefused',
+      message: expect.stringMatching(
+        /exceeds the context window.*The summary of the older messages failed: .*it was empty/,
+      ),
+    });
+    expect(countSummaries()).toBe(3);
+  });
+
+  test('in an outage lets the step be retried if the conversation cannot fit', async () => {
+    const script = reading(12, { note: 'n'.repeat(2000) });
+    await expect(step.run(reader({ length: 10 }), failing(DOWN, script))).rejects.toMatchObject({
+      type: 'ModelUnavailable',
+      message: expect.stringMatching(/^The summary of the older messages failed: .*503/),
+    });
+    expect((await step.run(reader({ length: 10 }), script)).output).toBe('done');
+    expect(keys).toHaveLength(12);
+  });
+});

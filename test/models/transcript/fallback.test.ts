@@ -1,5 +1,8 @@
 // The next model of a list continues the conversation.
 import { z } from 'zod';
+import { failureInfo } from '../../../src/core/failure-info';
+import type { FailureInfo } from '../../../src/core/failures';
+import { isBatchFault } from '../../../src/features/batch/core/batch-fault';
 import { modelAgent } from '../../../src/models/model-agent';
 import { retiredModels } from '../../../src/models/retired-models';
 import type { ScriptedReply } from '../../../src/testing/scripted-model';
@@ -76,10 +79,51 @@ test('Gemini gets a placeholder for the signature of a foreign tool call', async
   expect(JSON.stringify(step.requests.at(-1)?.body)).toContain('skip_thought_signature_validator');
 });
 
-test('an invalid request does not fall back', async () => {
-  const refused = step.run(reader([CLAUDE, GPT]), inOrder({ kind: 'error', status: 400 }));
-  await expect(refused).rejects.toMatchObject({ type: 'ModelRefused' });
+test.each([
+  [
+    400,
+    'You have reached your specified API usage limits. You will regain access on 2031-05-01 at 00:00 UTC.',
+  ],
+  [400, 'You have reached your specified workspace API usage limits.'],
+  [400, 'This organization has been disabled.'],
+  [400, 'API key not valid. Please pass a valid API key.'],
+  [400, 'Budget has been exceeded! Current cost: 10.2, Max budget: 10'],
+  [401, 'invalid x-api-key'],
+  [402, 'Insufficient Balance'],
+  [403, 'Your team has either used all available credits or reached its monthly spending limit.'],
+  [404, 'model: claude-haiku-5-5'],
+  [429, 'Insufficient balance or no resource package.'],
+])('trouble with the account (%i, %s) falls back, and stops a batch', async (status, message) => {
+  const refusal = { kind: 'error', status, message } as const;
+  expect(await step.run(reader([CLAUDE, GPT]), inOrder(refusal, DOWN)).catch(() => asked())).toEqual([
+    'claude',
+    'gpt',
+  ]);
+  const failure = await step.run(reader([CLAUDE]), inOrder(refusal)).catch(failureInfo);
+  expect(failure).toMatchObject({ type: 'ModelRefused' });
+  expect(isBatchFault(failure as FailureInfo)).toBe(true);
+});
+
+test.each<[string, ScriptedReply]>([
+  ['an invalid request', { kind: 'error', status: 400 }],
+  [
+    'an invalid tool about billing',
+    { kind: 'error', status: 400, message: "Invalid schema for function 'billing'" },
+  ],
+  [
+    'flagged content',
+    { kind: 'error', status: 403, message: 'This model requires moderation. Your input was flagged' },
+  ],
+])('%s does not fall back, and fails only its row', async (_what, reply) => {
+  const failure = await step.run(reader([CLAUDE, GPT]), inOrder(reply)).catch(failureInfo);
+  expect(failure).toMatchObject({ type: 'ModelRefused' });
   expect(asked()).toEqual(['claude']);
+  expect(isBatchFault(failure as FailureInfo)).toBe(false);
+});
+
+test("a model's refusal that mentions an account fails only its row", () => {
+  const message = 'The model refused to answer: I cannot reveal an API key or a spending limit';
+  expect(isBatchFault({ type: 'ModelRefused', message })).toBe(false);
 });
 
 test('if one model is out of credit and the other is down, the step is retried', async () => {

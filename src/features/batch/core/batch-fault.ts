@@ -1,4 +1,5 @@
 import type { FailureInfo, FailureType } from '../../../core/failures';
+import { isAccountTrouble } from '../../../core/outcome';
 
 const SETUP_FAILURES: readonly FailureType[] = [
   'ConfigInvalid',
@@ -8,10 +9,7 @@ const SETUP_FAILURES: readonly FailureType[] = [
   'ToolsChanged',
 ];
 
-/** Refusals of a key, an account or a model's name. Some providers send these with the status 400. */
-const REFUSED_SETUP = /^\S+ answered (40[1-4]|429)\b|api.key|credit balance|billing/i;
-
 /** Returns true if the setup caused a row's failure, so that any other row would fail alike. */
-export function isBatchFault({ type, message }: FailureInfo): boolean {
-  return type === 'ModelRefused' ? REFUSED_SETUP.test(message) : SETUP_FAILURES.some((one) => one === type);
+export function isBatchFault(failure: FailureInfo): boolean {
+  return isAccountTrouble(failure) || SETUP_FAILURES.some((type) => type === failure.type);
 }

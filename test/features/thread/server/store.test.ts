@@ -34,6 +34,19 @@ test('turns share blocks and keep their order', async () => {
   expect(await readExchanges(open(), history)).toEqual(exchanges);
 });
 
+test('a history without a summary keeps its first turn until it exceeds 4 MiB', async () => {
+  let history: History = { blocks: [] };
+  const add = async (from: number, to: number): Promise<string | undefined> => {
+    for (let n = from; n < to; n += 1) {
+      const exchange = [{ agent: `${n}`, messages: [{ role: 'user', content: 'x'.repeat(100_000) }] }];
+      history = await appendExchange(open(), 'long', history, exchange);
+    }
+    return (await readExchanges(open(), history))[0]?.[0]?.agent;
+  };
+  expect(await add(0, 41)).toBe('0');
+  expect(await add(41, 43)).toBe('2');
+});
+
 test('a thread continues after blocks that are artifacts, and writes those only for earlier workers', async () => {
   const exchange = (agent: string): Exchange => [{ agent, messages: [] }];
   process.env['CADRE_FLAT_CALLS'] = '1';

@@ -490,10 +490,10 @@ longTest('a turn counts once if the worker fails after each write for the thread
   } finally {
     spy.mockRestore();
   }
-  // Each turn writes its start, reply, entry, end and at least one block. One also writes a summary.
+  // Each turn writes its start, reply, entry, end and at least one block. One also writes a summary, and its answer.
   const blocks = [...failed].filter((name) => name.includes('/blocks/'));
   expect(blocks.length).toBeGreaterThanOrEqual(3);
-  expect(failed.size - blocks.length).toBe(3 * 4 + 1);
+  expect(failed.size - blocks.length).toBe(3 * 4 + 2);
   expect(effects).toEqual(['paid']);
   expect((await texts(thread)).slice(1)).toEqual(['re: long', 'call pay', 'done', 'bye', 're: bye']);
   expect(await thread.cost()).toMatchObject({ turns: 3, total: { calls: 5 } });

@@ -1,7 +1,7 @@
 // Unit tests of the maximum cost and the actual cost of a model's call.
 import type { LanguageModelV3, LanguageModelV3CallOptions, LanguageModelV3Usage } from '@ai-sdk/provider';
 import type { Call } from '../../src/activities/calls/call';
-import { recordedModel } from '../../src/models/recorded-model';
+import { callThrough } from './observed-call';
 
 type Tokens = Partial<Record<'input' | 'cached' | 'output', unknown>>;
 
@@ -39,20 +39,8 @@ async function called(
       return result;
     },
   };
-  const ignore = (): void => undefined;
-  const context = { calls, signal: new AbortController().signal, stream: ignore };
-  const watch = {
-    stream: false,
-    maxOutputTokens: () => 1000,
-    onCall: ignore,
-    onMake: ignore,
-    onAnswer: ignore,
-  };
-  const recorded = await recordedModel(model, 'anthropic/test', context, watch);
-  await recorded.doGenerate({
-    prompt: [{ role: 'user', content: [{ type: 'text', text: 'hi' }] }],
-    ...options,
-  });
+  const prompt = [{ role: 'user' as const, content: [{ type: 'text' as const, text: 'hi' }] }];
+  await callThrough(model, 'anthropic/test', { prompt, ...options }, { calls, outputTokens: 1000 });
   return seen;
 }
 

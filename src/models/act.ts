@@ -1,0 +1,127 @@
+/** The `act` of a model agent. It opens the attempt, the transcript and the tools, and passes them to the conversation. */
+import type { StandardSchemaV1 } from '@standard-schema/spec';
+import type { AgentContext } from '../activities/agent-context';
+import { readAttemptState } from '../activities/attempt/attempt-state';
+import { markParsed } from '../activities/attempt/parsed-values';
+import { failureInfo } from '../core/failure-info';
+import { omitUndefined } from '../core/omit-undefined';
+import { isWithWorkspace } from '../core/stored-folder';
+import { ANSWER_STEP } from '../core/thread/turn';
+import { holdsUntrusted } from '../util/untrusted';
+import { converse } from './conversation';
+import type { Delegates } from './delegation/delegates';
+import { Delegation } from './delegation/delegation';
+import { withHandedFiles } from './handed-files';
+import type { Answer, LoopSettings, Reading } from './loop/conversation-options';
+import type { LoopFactory } from './loop/loop-factory';
+import { type Conversing, StepTranscript } from './loop/transcript';
+import { describeMemory, makeMemoryTools } from './memory/user-memory';
+import type { ModelAgentDefinition, WrappedAgentDefinition } from './model-definition';
+import { structured } from './output/structured';
+import { buildPrompt } from './prompt';
+import { PromptFunctions } from './prompt-functions';
+import { Turn } from './thread/turn';
+import { addTools } from './tools/add-tools';
+import { ToolRun } from './tools/tool-run';
+import type { WorkspaceSettings } from './workspace/options';
+import { Workspace } from './workspace/workspace';
+
+/** A model agent after the checks of its options. */
+interface CheckedAgent<Input, Output> {
+  readonly definition: ModelAgentDefinition<Input, Output, unknown> | WrappedAgentDefinition<Input, Output>;
+  readonly factory: LoopFactory;
+  readonly delegates: Delegates;
+  /** The field of the context that names the user, if the agent has a memory. */
+  readonly per: string | undefined;
+  readonly space: WorkspaceSettings | undefined;
+  /** The schema of the step's output. */
+  readonly returned: StandardSchemaV1<unknown, Output>;
+  readonly maxSteps: number;
+}
+
+export async function act<Input, Output>(
+  { definition, factory, delegates, per, space, returned, maxSteps }: CheckedAgent<Input, Output>,
+  input: Input,
+  context: AgentContext,
+): Promise<Output> {
+  const { name, output, stream } = definition;
+  const asked = output === undefined ? undefined : structured(context, output);
+  const facts = per === undefined ? [] : [await describeMemory(name, per, context)];
+  const opened = await factory.open(context);
+  const turn = await Turn.of(definition, input, context);
+
+  const attempt = readAttemptState(context);
+  const transcript = new StepTranscript(context, { name, input });
+  const inherited = context.workspace ?? turn?.workspace;
+  const workspace = space && (await Workspace.open(name, space, input, transcript.context, inherited));
+  const tools = new ToolRun(transcript.context, attempt, name, workspace);
+  const own = workspace?.addTools(opened) ?? opened;
+  const { settings, ...loop } =
+    per === undefined ? own : addTools(own, makeMemoryTools(per, tools), 'the memory');
+  const delegation = new Delegation(name, delegates, transcript.context, tools);
+  const instructions =
+    typeof definition.instructions === 'function'
+      ? await new PromptFunctions(name, input, context).instructions(definition.instructions)
+      : undefined;
+  const conversation: Omit<Conversing<Output>, 'prompt'> = {
+    ...loop,
+    attempt,
+    transcript,
+    context: transcript.context,
+    tools,
+    toolSteps: factory.toolSteps,
+    delegation,
+    fixedInstructions:
+      instructions === undefined && typeof settings.instructions === 'string'
+        ? settings.instructions
+        : undefined,
+    settings: { ...settings, ...omitUndefined({ instructions, output: asked?.output }) },
+    system: [...(asked?.paragraphs ?? []), ...facts],
+    hasMarkedInstructions: holdsUntrusted(instructions ?? ''),
+    maxSteps,
+    ...omitUndefined({ stream }),
+    read: asked === undefined ? makeAnswerReader<Output>(settings) : (_answer, text) => asked.read(text),
+  };
+
+  let answer: Output;
+  try {
+    answer = await (turn?.converse(conversation) ??
+      converse({
+        ...conversation,
+        prompt: await withHandedFiles(await buildPrompt(definition, input, context), context),
+      }));
+  } finally {
+    await workspace?.close();
+  }
+
+  const { handsOver } = delegation;
+  const whole = workspace?.addTo(answer, handsOver) ?? answer;
+  // A thread keeps its workspace itself, so the output of a turn is only the answer.
+  const isAnswer =
+    turn !== undefined && context.step === ANSWER_STEP && (workspace !== undefined || handsOver);
+  const value = (isAnswer && isWithWorkspace(whole) ? whole.result : whole) as Output;
+  // The conversation, or the schema of the other agent, has checked the answer.
+  if (workspace !== undefined || (output !== undefined && handsOver)) markParsed(context, returned, value);
+  return value;
+}
+
+/**
+ * Returns the function that reads an answer if the definition has no `output`: with the agent's own output,
+ * or as text.
+ */
+function makeAnswerReader<Output>({
+  output,
+}: LoopSettings): (answer: Answer, text: string) => Promise<Reading<Output>> {
+  return async ({ response, usage, finishReason }, text) => {
+    if (output === undefined) {
+      return text.trim() === '' ? { problem: 'it was empty' } : { value: text as Output };
+    }
+    try {
+      return {
+        value: (await output.parseCompleteOutput({ text }, { response, usage, finishReason })) as Output,
+      };
+    } catch (error) {
+      return { problem: failureInfo(error).message };
+    }
+  };
+}

@@ -1,0 +1,294 @@
+/**
+ * One call of a model in a conversation, from top to bottom:
+ *
+ * 1. Choose a model of the agent's list. The next one takes over if it is down or its account has trouble.
+ * 2. Fit the prompt. After an overflow, the loop summarises older messages, or this file shortens tool results.
+ * 3. Price the call, so that its maximum cost can be reserved.
+ * 4. Guard it with the model's breaker.
+ * 5. Record it: reserve the cost, write that the call begins, and store its answer. A recorded answer is returned at once.
+ * 6. Send it.
+ */
+import type {
+  LanguageModelV3,
+  LanguageModelV3CallOptions,
+  LanguageModelV3GenerateResult,
+} from '@ai-sdk/provider';
+import type { LanguageModel } from 'ai';
+import type { StepAccess } from '../../activities/attempt/attempt-state';
+import type { Call } from '../../activities/calls/call';
+import type { PlacedCall } from '../../activities/calls/placed-call';
+import { CadreError } from '../../core/failures';
+import { isUnpaid } from '../../core/outcome';
+import { parseRowId } from '../../core/rows';
+import { holdsUntrusted } from '../../util/untrusted';
+import { TIMER_MAXIMUM } from '../../util/waiting';
+import { PromptShortener, isOverflow } from '../context-overflow';
+import { outputTokensAfter } from '../cost/output-tokens';
+import { isUnsent } from '../frameworks/guarded-calls';
+import { showToolResults } from '../live-answers';
+import type { Compaction } from '../loop/compaction';
+import type { Candidate } from '../loop/conversation-options';
+import type { Conversing } from '../loop/transcript';
+import {
+  MODEL_OBJECTS,
+  isModelObject,
+  isOwnModel,
+  modelName,
+  openModelObject,
+} from '../providers/model-object';
+import { priceOf } from '../prices';
+import { openModel } from '../providers/providers';
+import {
+  type Choice,
+  type ModelOrder,
+  adaptRequest,
+  isDown,
+  isUnusable,
+  pickError,
+  withOrigin,
+} from './choose-model';
+import { priceCall } from './price-call';
+import { type OpenModel, receiveAnswer, sendCall } from './send-call';
+
+type Answer = LanguageModelV3GenerateResult;
+type Request = LanguageModelV3CallOptions;
+
+interface ConversationModel extends OpenModel {
+  readonly shortener: PromptShortener;
+}
+
+/** The try of one model to answer a call. */
+interface Try extends ConversationModel {
+  readonly choice: Choice;
+  /** The failure of the model before it. */
+  readonly because: unknown;
+  /** Ends the try, so that the next model gets the call. Absent if there is no other model. */
+  readonly abort: ((reason: Error) => void) | undefined;
+}
+
+/** Marks the models that this file makes. AI SDK 7 passes a proxy of them to its hooks. */
+const RECORDED = Symbol('recorded');
+/** Share of a call's time limit after which the next model gets the call. */
+const HANGS_AFTER = 0.9;
+/** Types of content that hold results of the provider's own tools, such as a web search. */
+const LOOKED_UP: readonly string[] = ['tool-result', 'source'];
+
+export class ModelCalls {
+  /** True after a call was sent, and not just read from its record. */
+  hasSent = false;
+  /** Name of the model that was called last. */
+  latest: string;
+  /** Number of messages that the next prompt must have. Undefined if a hook has changed them. */
+  viewLength: number | undefined;
+  private readonly opened = new Map<LanguageModel, Promise<ConversationModel>>();
+  /** The attempt of the step. Undefined outside a step, as in a decision of the leader. */
+  private readonly attempt: StepAccess['attempt'] | undefined;
+  private isCalling = false;
+
+  constructor(
+    private readonly conversation: Conversing<unknown>,
+    private readonly order: ModelOrder,
+    private readonly compaction: Pick<Compaction, 'isPossible'>,
+  ) {
+    this.latest = modelName(conversation.settings.model);
+    this.attempt = conversation.attempt.step?.attempt;
+  }
+
+  /** Returns the model that the AI SDK gets in place of `model`. */
+  async wrap(model: LanguageModel): Promise<LanguageModelV3> {
+    if (typeof model === 'object' && Reflect.get(model, RECORDED) === this) return model as LanguageModelV3;
+    const { settings, fallbacks = [] } = this.conversation;
+    const candidates = [{ model }, ...(model === settings.model ? fallbacks : [])];
+    const { model: raw } = await this.open(model);
+    const wrapper: LanguageModelV3 = {
+      specificationVersion: 'v3',
+      provider: raw.provider,
+      modelId: raw.modelId,
+      // Another model may be unable to fetch a URL, so the AI SDK must download it.
+      supportedUrls: candidates.length === 1 ? raw.supportedUrls : {},
+      // A hook may have wrapped this model in its own, whose call is already being recorded.
+      doGenerate: (request) => (this.isCalling ? raw.doGenerate(request) : this.choose(candidates, request)),
+      doStream: (request) => raw.doStream(request),
+    };
+    return Object.assign(wrapper, { [RECORDED]: this });
+  }
+
+  /** 1. Asks one model after the other, until one answers. */
+  private async choose(candidates: readonly Candidate[], request: Request): Promise<Answer> {
+    const { context } = this.conversation;
+    const errors: unknown[] = [];
+    for (const choice of this.order.list(candidates)) {
+      try {
+        const answer = await this.tryModel(choice, request, errors.at(-1));
+        if (errors.length > 0) this.order.prefer(choice);
+        return answer;
+      } catch (error) {
+        if (context.signal.aborted || !(isDown(error) || isUnusable(choice, error))) throw error;
+        if (isUnusable(choice, error)) context.log.warn('A model of the list cannot be used', { error });
+        errors.push(error);
+      }
+    }
+    const error = pickError(errors);
+    this.attempt?.guard.endIfRefused(error);
+    throw error;
+  }
+
+  /** Gives the call to one model. If there are others, it is aborted in time for them. */
+  private async tryModel(choice: Choice, given: Request, because: unknown): Promise<Answer> {
+    this.latest = choice.name;
+    const model = await this.open(choice.model);
+    const request = adaptRequest(choice, given);
+    const system = request.prompt.length === given.prompt.length ? this.readSystem(given) : undefined;
+    const limit = choice.isOnly ? undefined : this.limitTime(given.abortSignal);
+    this.isCalling = true;
+    try {
+      const limited = limit === undefined ? request : { ...request, abortSignal: limit.signal };
+      return await this.fit({ ...model, choice, because, abort: limit?.abort }, limited, system);
+    } finally {
+      this.isCalling = false;
+      clearTimeout(limit?.timer);
+    }
+  }
+
+  /** 2. Shortens tool results until the provider accepts the prompt. Throws an overflow that a summary can solve. */
+  private async fit(model: Try, request: Request, system: string[] | undefined): Promise<Answer> {
+    for (;;) {
+      const prompt = model.shortener.fit(request.prompt);
+      try {
+        return await this.call(model, { ...request, prompt }, prompt === request.prompt ? system : undefined);
+      } catch (error) {
+        if (isOverflow(error) && this.compaction.isPossible) throw error;
+        model.shortener.shrink(error, request.prompt);
+      }
+    }
+  }
+
+  /** `system`: the instructions, if the other messages are those of the transcript. */
+  private async call(model: Try, request: Request, system: string[] | undefined): Promise<Answer> {
+    const { context, tools } = this.conversation;
+    // 3. Price.
+    const priced = priceCall(model, request, this.outputTokens);
+    tools.beforeCall();
+    if (!tools.trust.hasRead && holdsUntrusted(priced.json))
+      tools.trust.holds('text of others in its prompt');
+    showToolResults(context, request.prompt);
+    // 6. Send. This runs only if the call has no record.
+    const run: Call<Answer>['run'] = async (reserved) => {
+      this.hasSent = true;
+      return withOrigin(await sendCall(model, priced.limitTo(reserved), context), model.name, model.because);
+    };
+    const answer = receiveAnswer(await this.guardAndRecord(model, { ...priced.call, run }, system), context);
+    this.noteAnswer(answer);
+    model.shortener.checkRead(model.name, request.prompt, answer.usage);
+    return answer;
+  }
+
+  /** 4 and 5. `context.calls` reserves, begins, runs and stores a call, or returns its record. */
+  private async guardAndRecord(
+    model: Try,
+    call: Call<Answer>,
+    system: string[] | undefined,
+  ): Promise<Answer> {
+    const { context, transcript } = this.conversation;
+    const fallback = model.choice.index === 0 ? undefined : model.name;
+    const guard = (run: () => Promise<Answer>): Promise<Answer> =>
+      this.attempt?.guard.run({ fallback, abort: model.abort, run }) ?? run();
+    const placed = transcript.place(call, system);
+    if (placed === undefined) {
+      // Without a transcript, only `calls` can tell whether the call has a record. So the guard runs inside it.
+      const unpaid = (error: unknown): boolean => isUnsent(error) || isUnpaid(error);
+      return context.calls.run({ ...call, run: (reserved) => guard(() => call.run(reserved)), unpaid });
+    }
+    // The entry needs no copy of a prompt that follows from the transcript.
+    const { messages: _prompt, ...withoutPrompt } = call;
+    const whole: PlacedCall<Answer> = { ...(system === undefined ? call : withoutPrompt), placed };
+    try {
+      if ((await transcript.readAnswer(placed.key)) !== undefined) return await context.calls.run(whole);
+      if (transcript.isKept) this.attempt?.handBackAfterProgress();
+      // A call that the breaker refuses writes nothing, and reserves nothing.
+      return await guard(() => context.calls.run(whole));
+    } finally {
+      transcript.noteSaved(placed);
+    }
+  }
+
+  /** Prepares the tools for the calls in an answer, whether it is new or recorded. */
+  private noteAnswer(answer: Answer): void {
+    const { context, transcript, tools } = this.conversation;
+    const rationale = answer.providerMetadata?.['cadre']?.['fellBack'];
+    if (typeof rationale === 'string') context.decide({ type: 'modelFellBack', rationale });
+    const calls = answer.content.filter((part) => part.type === 'tool-call');
+    tools.expectCalls(calls, transcript.openStep(answer));
+    if (answer.content.some(({ type }) => LOOKED_UP.includes(type)))
+      tools.trust.holds('what the provider looked up');
+    if (transcript.isKept && calls.length > 0) this.attempt?.handBackAfterProgress();
+  }
+
+  /** The limit of output tokens for the latest call. */
+  get outputTokens(): number {
+    const { settings, transcript } = this.conversation;
+    return settings.maxOutputTokens ?? outputTokensAfter(this.latest, transcript.state.doublings);
+  }
+
+  /** Lets the next prompts have whole results again. */
+  forgetShortening(): void {
+    this.opened.clear();
+  }
+
+  /** Returns the instructions of a prompt, or undefined if its other messages are not those of a stored transcript. */
+  private readSystem({ prompt }: Request): string[] | undefined {
+    if (!this.conversation.transcript.isKept) return undefined;
+    const system = prompt.flatMap(({ role, content }) => (role === 'system' ? [content] : []));
+    return prompt.length - system.length === this.viewLength ? system : undefined;
+  }
+
+  private limitTime(given: AbortSignal | undefined): {
+    readonly signal: AbortSignal;
+    readonly abort: (reason: Error) => void;
+    readonly timer: NodeJS.Timeout | undefined;
+  } {
+    const controller = new AbortController();
+    const abort = (reason: Error): void => controller.abort(reason);
+    this.attempt?.restartTime();
+    const limit = HANGS_AFTER * (this.attempt?.callLimit ?? Infinity);
+    const onHang = (): void => abort(new Error(`The call took longer than ${Math.round(limit / 1000)} s`));
+    const signal = given === undefined ? controller.signal : AbortSignal.any([given, controller.signal]);
+    return { signal, abort, timer: limit <= TIMER_MAXIMUM ? setTimeout(onHang, limit) : undefined };
+  }
+
+  private open(model: LanguageModel): Promise<ConversationModel> {
+    const opening = this.opened.get(model) ?? openForConversation(model, this.conversation);
+    this.opened.set(model, opening);
+    return opening;
+  }
+}
+
+async function openForConversation(
+  model: LanguageModel,
+  { context, stream }: Conversing<unknown>,
+): Promise<ConversationModel> {
+  const name = modelName(model);
+  return {
+    name,
+    model: await openLanguageModel(model),
+    listed: priceOf(name),
+    stream: stream ?? streamByDefault(model, context.task),
+    shortener: new PromptShortener((rationale) => context.decide({ type: 'promptShortened', rationale })),
+  };
+}
+
+function streamByDefault(model: LanguageModel, task: string): OpenModel['stream'] {
+  // The middleware of a user's model object may handle only whole answers.
+  if (!isOwnModel(model)) return false;
+  // No client can follow a batch row.
+  return parseRowId(task) === undefined ? true : 'ifRequired';
+}
+
+async function openLanguageModel(model: LanguageModel): Promise<LanguageModelV3> {
+  if (typeof model === 'string') return openModel(model);
+  if (isModelObject(model)) return openModelObject(model);
+  throw new CadreError(
+    'ModelUnknown',
+    `Expected ${MODEL_OBJECTS}, got specification version ${model.specificationVersion}`,
+  );
+}

@@ -1,0 +1,201 @@
+/** Computes the maximum cost of a model call before it is sent, and its actual cost afterwards. */
+import { Buffer } from 'node:buffer';
+import type { LanguageModelV3CallOptions, LanguageModelV3GenerateResult } from '@ai-sdk/provider';
+import type { Call } from '../../activities/calls/call';
+import type { MaximumCost, Shortfall } from '../../core/budget/account';
+import { isRecord } from '../../core/json';
+import { MICRO, type ModelUsage } from '../../core/usage';
+import { promptMessage } from '../../storage/transcript/prompt-messages';
+import { chatTrace } from '../chat-trace';
+import type { BilledUsage } from '../cost/billed-usage';
+import { limitInKey } from '../cost/output-tokens';
+import type { Price } from '../cost/price-file';
+import { billedSearches, reservedSearches } from '../cost/searches';
+import { type ServiceTier, reportedTier, requestedTier } from '../cost/service-tier';
+import { fileTokens } from '../file-tokens/file-tokens';
+import { type SplitPrompt, splitFiles } from '../file-tokens/split-files';
+import { type Tokens, dearestOutput, priceInTier, reserveFor, usageOf } from '../prices';
+import { cachesForAnHour } from '../providers/prompt-caching';
+
+export interface PricedModel {
+  /** The `provider/model` that is charged. */
+  readonly name: string;
+  /** Its price in the standard tier, if that is known. */
+  readonly listed: Price | undefined;
+}
+
+export interface PricedCall {
+  /** The call for `context.calls`, without the function that sends it. */
+  readonly call: Omit<Call<LanguageModelV3GenerateResult>, 'run'>;
+  /** All messages as JSON, without files. */
+  readonly json: string;
+  /** Returns the request to send. Its answer cannot cost more than `reserved`. */
+  readonly limitTo: (reserved: MaximumCost | undefined) => LanguageModelV3CallOptions;
+}
+
+/** `outputTokens`: the limit for a request that sets none. */
+export function priceCall(
+  { name, listed }: PricedModel,
+  options: LanguageModelV3CallOptions,
+  outputTokens: number,
+): PricedCall {
+  const limit = options.maxOutputTokens ?? outputTokens;
+  const params = { ...options, maxOutputTokens: limit };
+  const { text, files } = splitFiles(params.prompt);
+  const json = JSON.stringify(text);
+  const most = estimateMaximumCost(params, name, limit, { json, files });
+  const price = priceInTier(name, listed, most.tier);
+  const call: PricedCall['call'] = {
+    kind: 'model',
+    name,
+    request: {
+      ...describeRequest(params),
+      maxOutputTokens: options.maxOutputTokens ?? limitInKey(name, limit),
+    },
+    reserves: { ...reserveFor(most, price), ...(price === undefined ? { unpriced: true } : {}) },
+    reservesLess: (asked, short) => smallerReservation(asked, short, most, price),
+    usageOf: (answer) => priceAnswer(answer, params, name, most, listed),
+    trace: chatTrace(params),
+    messages: () => params.prompt.map(promptMessage),
+  };
+  return { call, json, limitTo: (reserved) => withReservedLimit(params, most, reserved) };
+}
+
+/** Returns the part of a request that identifies it. Headers are left out, since they contain secrets. */
+function describeRequest({
+  abortSignal: _signal,
+  headers: _headers,
+  ...request
+}: LanguageModelV3CallOptions) {
+  return request;
+}
+
+/** Maximum number of tokens that a provider adds around the messages and tools. */
+const TEMPLATE_TOKENS = 600;
+
+interface Maximum {
+  readonly inputTokens: number;
+  readonly outputTokens: number;
+  /** Thinking tokens, which are output but do not count towards the output limit of the request. */
+  readonly thought: number;
+  /** True if the call may write to the one-hour cache. */
+  readonly forAnHour: boolean;
+  readonly searches: number;
+  readonly tier: ServiceTier;
+}
+
+/** Returns the maximum number of tokens of a call. A token is at least one byte long. */
+function estimateMaximumCost(
+  params: LanguageModelV3CallOptions,
+  name: string,
+  limit: number,
+  { json, files }: { readonly json: string; readonly files: SplitPrompt['files'] },
+): Maximum {
+  const others = JSON.stringify(describeRequest({ ...params, prompt: [] }));
+  const bytes = Buffer.byteLength(json) + Buffer.byteLength(others) - '[]'.length;
+  const inputTokens = files.reduce((sum, file) => sum + fileTokens(name, file), bytes + TEMPLATE_TOKENS);
+  const thought = thinkingTokens(params);
+  return {
+    inputTokens,
+    outputTokens: limit + thought,
+    thought,
+    forAnHour: cachesForAnHour(params),
+    searches: reservedSearches(name, params),
+    tier: requestedTier(name, params.providerOptions),
+  };
+}
+
+/** Minimum output limit. An answer below it is not worth the cost of the input. */
+const OUTPUT_MINIMUM = 1000;
+/**
+ * A call accepts any output limit from this value on. Instead of accepting a lower one, it waits until other
+ * calls return their reservations.
+ */
+const OUTPUT_ENOUGH = 4096;
+
+/**
+ * Returns a smaller reservation, with the output limited to the rest of the budget. Returns undefined if too
+ * little is left.
+ */
+function smallerReservation(
+  asked: MaximumCost,
+  short: Shortfall,
+  most: Maximum,
+  price: Price | undefined,
+): MaximumCost | undefined {
+  const cost = { tokens: 1, money: dearestOutput(price) / MICRO }[short.limit as 'tokens' | 'money'];
+  if (!cost) return undefined;
+  const said = most.outputTokens - most.thought;
+  const now = asked.tokens - most.inputTokens - most.thought;
+  const over = (reserved: number): number =>
+    Math.ceil(Math.max(0, short.used + reserved + short.asked - short.allowed) / cost);
+  const fits = now - over(short.reserved);
+  const least = Math.min(OUTPUT_MINIMUM, said);
+  // `short.later` is only reliable if the requested amount fits once all other calls have returned their
+  // reservations. Otherwise a smaller amount is tried.
+  const alone = Math.min(OUTPUT_ENOUGH, now - over(0));
+  const output = fits >= OUTPUT_ENOUGH || (now <= alone && !short.later) ? fits : alone;
+  if (output >= now || output < least) return undefined;
+  return { ...asked, ...reserveFor({ ...most, outputTokens: output + most.thought }, price) };
+}
+
+/** Returns `params` with the output limit of the reservation, if that is lower. */
+function withReservedLimit(
+  params: LanguageModelV3CallOptions,
+  { inputTokens, outputTokens, thought }: Maximum,
+  reserved: MaximumCost | undefined,
+): LanguageModelV3CallOptions {
+  const output = reserved === undefined ? outputTokens : reserved.tokens - inputTokens;
+  return output >= outputTokens ? params : { ...params, maxOutputTokens: output - thought };
+}
+
+/**
+ * Returns the thinking tokens of Anthropic models, which do not count towards the output limit. The default
+ * of the AI SDK is 1,024.
+ */
+function thinkingTokens({ providerOptions }: LanguageModelV3CallOptions): number {
+  const thinking =
+    providerOptions?.['bedrock']?.['reasoningConfig'] ?? providerOptions?.['anthropic']?.['thinking'];
+  return isRecord(thinking) && thinking['type'] === 'enabled'
+    ? (validCount(thinking['budgetTokens']) ?? 1024)
+    : 0;
+}
+
+/** Returns the usage of an answer. Charges the maximum if the provider reports no tokens. */
+function priceAnswer(
+  answer: LanguageModelV3GenerateResult,
+  params: LanguageModelV3CallOptions,
+  name: string,
+  most: Maximum,
+  listed: Price | undefined,
+): ModelUsage {
+  const used = { ...countTokens(answer.usage, most), searches: billedSearches(name, params, answer) };
+  // A server that reports no tier may have ignored the request for one, so no discount is assumed.
+  const tier = reportedTier(answer.providerMetadata) ?? (most.tier === 'flex' ? 'standard' : most.tier);
+  return usageOf(name, used, priceInTier(name, listed, tier));
+}
+
+/** Returns the tokens that the provider reports, or `most` if it reports none. */
+export function countTokens(
+  { inputTokens, outputTokens, cacheWrite1h }: BilledUsage,
+  most: Pick<Maximum, 'inputTokens' | 'outputTokens'> & Partial<Pick<Maximum, 'forAnHour'>>,
+): Tokens {
+  const cacheWriteTokens = validCount(inputTokens.cacheWrite) ?? 0;
+  // OpenRouter does not report for how long tokens are cached.
+  const forAnHour = Math.min(cacheWriteTokens, cacheWrite1h ?? (most.forAnHour ? cacheWriteTokens : 0));
+  return {
+    inputTokens: validCount(inputTokens.total) ?? most.inputTokens,
+    cachedTokens: validCount(inputTokens.cacheRead) ?? 0,
+    cacheWriteTokens,
+    ...(forAnHour === 0 ? {} : { cacheWrite1hTokens: forAnHour }),
+    outputTokens: validCount(outputTokens.total) ?? most.outputTokens,
+  };
+}
+
+/**
+ * Returns a valid token count or undefined. Servers may send any value, and budgets accept only whole
+ * numbers.
+ */
+function validCount(value: unknown): number | undefined {
+  return Number.isSafeInteger(value) && Number(value) >= 0 ? Number(value) : undefined;
+}

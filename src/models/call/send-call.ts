@@ -1,0 +1,74 @@
+/** Sends a model call to its provider, and converts the answer to and from the form in which it is recorded. */
+import { Buffer } from 'node:buffer';
+import type {
+  LanguageModelV3,
+  LanguageModelV3CallOptions,
+  LanguageModelV3GenerateResult,
+} from '@ai-sdk/provider';
+import type { AgentContext } from '../../activities/agent-context';
+import { omitUndefined } from '../../core/omit-undefined';
+import { createAsk } from '../ask-model';
+import { billedUsage } from '../cost/billed-usage';
+import { showAnswer, showPieces } from '../live-answers';
+import { modelFailure } from '../model-failure';
+import { logDroppedReasoning } from '../providers/bound-reasoning';
+import { withSupportedEffort } from '../providers/supported-effort';
+import { withTextFiles } from '../providers/text-files';
+import type { OnPiece } from '../streamed';
+import type { PricedModel } from './price-call';
+
+type Answer = LanguageModelV3GenerateResult;
+export type SendContext = Pick<AgentContext, 'signal' | 'stream' | 'decide' | 'log'>;
+
+export interface OpenModel extends PricedModel {
+  readonly model: LanguageModelV3;
+  /** True: stream answers. Only streamed answers become parts of the task. `ifRequired`: see `createAsk`. */
+  readonly stream: boolean | 'ifRequired';
+}
+
+/** Returns the answer to record. Throws ModelRefused or ModelUnavailable. */
+export async function sendCall(
+  { name, model, stream }: OpenModel,
+  params: LanguageModelV3CallOptions,
+  context: SendContext,
+): Promise<Answer> {
+  const request = withSupportedEffort(withTextFiles(params, model.provider), name, model.provider);
+  const send = async (onPiece?: OnPiece | 'ifRequired'): Promise<Answer> => {
+    try {
+      return toRecord(await createAsk(model, name, onPiece, context.log)(request));
+    } catch (error) {
+      context.signal.throwIfAborted();
+      throw modelFailure(error, name);
+    }
+  };
+  return stream === true ? showPieces(context, send) : send(stream || undefined);
+}
+
+/** Shows a recorded answer to the task's readers, and returns it in the form of the AI SDK. */
+export function receiveAnswer(recorded: Answer, context: SendContext): Answer {
+  const answer = showAnswer(context, recorded);
+  logDroppedReasoning(answer, context);
+  const timestamp = answer.response?.timestamp;
+  if (timestamp === undefined) return answer;
+  return { ...answer, response: { ...answer.response, timestamp: new Date(timestamp) } };
+}
+
+/** Returns an answer without headers and bodies. */
+function toRecord({ content, finishReason, usage, providerMetadata, response }: Answer): Answer {
+  const { id, timestamp, modelId } = response ?? {};
+  const { raw: _raw, ...tokens } = billedUsage(usage);
+  return {
+    content: content.map(withoutBytes),
+    finishReason,
+    usage: tokens,
+    ...omitUndefined({ providerMetadata }),
+    response: omitUndefined({ id, timestamp, modelId }),
+    warnings: [],
+  };
+}
+
+function withoutBytes(part: Answer['content'][number]): Answer['content'][number] {
+  return part.type === 'file' && part.data instanceof Uint8Array
+    ? { ...part, data: Buffer.from(part.data).toString('base64') }
+    : part;
+}

@@ -1,0 +1,61 @@
+/** Finds the part of a conversation that a summary replaces. */
+import { jsonBytes } from '../../core/json';
+import { filesIn } from '../../core/stored-file';
+import type { TranscriptMessage } from '../../storage/transcript/entries';
+import type { StepTranscript } from './transcript';
+
+/** Share of the conversation that stays after a summary. */
+export const KEPT = 1 / 4;
+/** If the earlier turns are at least one of this many parts of the conversation, only they are summarised. */
+const TURNS_PARTS = 3;
+/** Bytes of a file that count as one byte of text. */
+const FILE_RATIO = 32;
+
+/** The messages before the index `until`, or only the earlier turns, and their size. */
+export interface Older {
+  readonly until: number | 'turns';
+  readonly bytes: number;
+}
+
+/** `keep`: whether the last answer and its results must stay, whatever their size. */
+export function findOlder(transcript: StepTranscript, keep: 'lastAnswer' | 'nothing'): Older | undefined {
+  const { messages, view, exchanges, state, isKept } = transcript;
+  if (!isKept) return undefined;
+  const start = view.summary?.until ?? view.opening;
+  const sizes = messages.slice(start).map(sizeOf);
+  const turns = exchanges.length === 0 ? 0 : sizeOf(exchanges);
+  const all = turns + sum(sizes);
+  if (turns > 0 && !view.earlier?.isSummarised && TURNS_PARTS * turns >= all)
+    return { until: 'turns', bytes: turns };
+
+  // The provider continues a paused answer, so that one stays in any case.
+  const isPaused = messages.at(-1)?.role === 'assistant' || state.unfinished !== undefined;
+  const cuts = keep === 'lastAnswer' || isPaused ? listCuts(messages, start) : [];
+  const keepsLittle = (cut: number): boolean => sum(sizes.slice(cut - start)) <= KEPT * all;
+  const until = cuts.find(keepsLittle) ?? cuts.at(-1) ?? messages.length;
+  const hasAnswers = messages.slice(start, until).some(({ role }) => role === 'assistant');
+  return turns > 0 || hasAnswers ? { until, bytes: turns + sum(sizes.slice(0, until - start)) } : undefined;
+}
+
+/** Returns the indexes of the answers from `start` on, before which no call is open. The provider's may span answers. */
+function listCuts(messages: readonly TranscriptMessage[], start: number): number[] {
+  const cuts: number[] = [];
+  const open = new Set<string>();
+  for (const [offset, { role, content }] of messages.slice(start).entries()) {
+    const continues = offset > 0 && messages[start + offset - 1]?.role === 'assistant';
+    if (role === 'assistant' && !continues && open.size === 0) cuts.push(start + offset);
+    for (const part of typeof content === 'string' ? [] : content) {
+      if (part.type === 'tool-call') open.add(part.toolCallId);
+      if (part.type === 'tool-result') open.delete(part.toolCallId);
+    }
+  }
+  return cuts;
+}
+
+export function sizeOf(value: unknown): number {
+  return filesIn(value).reduce((total, { bytes }) => total + bytes / FILE_RATIO, jsonBytes(value));
+}
+
+function sum(sizes: readonly number[]): number {
+  return sizes.reduce((total, size) => total + size, 0);
+}

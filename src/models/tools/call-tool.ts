@@ -1,0 +1,242 @@
+/**
+ * One call of a tool, from top to bottom:
+ *
+ * 1. Plan it: its name, its input, and whether it asks a person or is refused. This depends only on the model's answer
+ *    and on the prompt before it, so a retry decides the same.
+ * 2. Approve it. A question ends the attempt, so a call asks only when the calls that do not ask have ended.
+ * 3. Record its result or error, with its decisions and its changes to knowledge. A retry then skips the approval and the
+ *    tool. The call's place in the transcript identifies it, or otherwise its tool, its input and its number among equal calls.
+ * 4. Deliver the record to the step, to the task's readers and to the model.
+ */
+import { TemporalFailure } from '@temporalio/common';
+import type { AgentContext } from '../../activities/agent-context';
+import type { Ask } from '../../activities/ask';
+import type { Call } from '../../activities/calls/call';
+import { logThrown } from '../../activities/find-source';
+import type { Learning } from '../../activities/knowledge/learning';
+import { partWriterOf } from '../../activities/part-writer';
+import type { AgentLike } from '../../activities/tasks/step';
+import type { Decision } from '../../core/decision';
+import { failureInfo } from '../../core/failure-info';
+import { isCadreError } from '../../core/failures';
+import { canonicalJson, valueAt } from '../../core/json';
+import { omitUndefined } from '../../core/omit-undefined';
+import type { StoredFolder } from '../../core/stored-folder';
+import { isQuestionFailure } from '../../core/task/questions';
+import { load } from '../../storage/stored-values';
+import { untrusted } from '../../util/untrusted';
+import { RESULT_BYTES, truncateBytes } from '../cut-bytes';
+import { type PlannedCall, planCall } from './plan-call';
+import {
+  approveAfterUntrusted,
+  approveCall,
+  approveWrite,
+  needsApproval,
+  refusalByRule,
+} from './tool-approval';
+import { withQuestions } from './tool-questions';
+import type { ToolRun } from './tool-run';
+import { toolTrace } from './tool-trace';
+import type {
+  Ran,
+  ToolCall,
+  ToolContext,
+  ToolStepInput,
+  ToolStepOutput,
+  WorkspaceResult,
+} from './tool-types';
+
+interface RunningCall extends PlannedCall {
+  /** Resolves to true if a person must approve the call. */
+  readonly isApprovalNeeded: Promise<boolean>;
+  /** Tells calls that wait to ask a person that this one has ended, or asks too. */
+  readonly stopWorking: () => void;
+  /** The branch of the step's knowledge that the tool changes. */
+  readonly learning: Learning | undefined;
+}
+
+/** Returns the tool's result. Throws errors that the model can read. Concurrent calls are numbered as they start. */
+export function callTool(tools: ToolRun, call: ToolCall): Promise<unknown> {
+  return tools.inOrder(call.name, async () => {
+    const planned = planCall(tools, call);
+    if ('refusedAfter' in planned) throw refuse(tools.context, call.name, planned.refusedAfter);
+    const running = begin(tools, planned);
+    let ran: Ran;
+    try {
+      [ran] = await Promise.all([record(tools, running), running.isApprovalNeeded]);
+      if (ran.step) ran = await runAsStep(tools, running, ran);
+    } catch (error) {
+      tools.end(error);
+      throw error;
+    }
+    return deliver(tools, running, ran);
+  });
+}
+
+/** Logs the refusal of a write after untrusted text from `origin`. Returns the error for the model. */
+function refuse(context: AgentContext, name: string, origin: string): Error {
+  context.decide({
+    type: 'toolRefused',
+    rationale: `The tool ${name} was not run: it may write, and the model had read ${origin}`,
+  });
+  return new Error(
+    `The tool ${name} is not available any more, since ${origin} was read. Go on without it, and say so.`,
+  );
+}
+
+/** Starts the approval functions before the call itself, so that the records of equal calls keep their order. */
+function begin(tools: ToolRun, planned: PlannedCall): RunningCall {
+  const { request, rules, slot } = planned;
+  const run = <Result>(call: Call<Result>): Promise<Result> =>
+    tools.context.calls.run(slot?.placeApproval(call) ?? call);
+  return {
+    ...planned,
+    isApprovalNeeded: needsApproval({ calls: { run } }, request, rules),
+    stopWorking: tools.startWorking(),
+    learning: tools.attempt.learning?.branch(),
+  };
+}
+
+/** Asks a person if necessary. Returns the message for the model if the call must not run. */
+async function approve(
+  tools: ToolRun,
+  running: RunningCall,
+  context: ToolContext,
+): Promise<string | undefined> {
+  const { call, request, use, slot } = running;
+  if (slot?.refusal !== undefined) return slot.refusal;
+  const denial = await call.denial?.();
+  if (denial !== undefined) return refusalByRule(context, call.name, denial);
+  if (!(await running.isApprovalNeeded)) return undefined;
+  running.stopWorking();
+  await tools.waitForOthers();
+  if (use.cause !== undefined) return approveAfterUntrusted(context, request, use.cause);
+  if (use.hasApproval) return approveCall(context, request, running.isAfterUntrusted);
+  await approveWrite(context, call.name, running.sent);
+  return undefined;
+}
+
+/** Returns the record of an earlier attempt, or runs the call and records it. */
+function record(tools: ToolRun, running: RunningCall): Promise<Ran> {
+  const { context } = tools;
+  const { call, request, use, slot, workspace, stopWorking } = running;
+  const { toolCallId, input } = request;
+  const version = tools.workspace?.has(call.name) ? workspace : undefined;
+  return withQuestions(tools, use, (ask) => {
+    const recorded: Call<Ran> = {
+      kind: 'tool',
+      name: call.name,
+      // The same command has another result on another version.
+      request: { input, ...omitUndefined({ version }) },
+      trace: call.step === undefined && toolTrace(toolCallId, input),
+      run: async () => {
+        // An error of an approval function ends the attempt, and is not the result of the tool.
+        await running.isApprovalNeeded;
+        const streamed = partWriterOf(context)?.markOf(toolCallId);
+        const result = await approveAndRun(tools, running, (question) => (stopWorking(), ask(question)));
+        return {
+          ...(version === undefined ? result : withVersions(result, version)),
+          ...omitUndefined({ streamed: result.step ? undefined : streamed }),
+        };
+      },
+      unpaid: (error) => !context.signal.aborted || (isCadreError(error) && isQuestionFailure(error)),
+    };
+    return context.calls.run(slot?.placeCall(recorded, use) ?? recorded);
+  }).finally(stopWorking);
+}
+
+/** Returns the content of the call's record. A tool with `compensate` is only approved here, and then runs as a step. */
+async function approveAndRun(tools: ToolRun, running: RunningCall, ask: Ask): Promise<Ran> {
+  const { call, request, use, workspace, learning } = running;
+  const decisions: Decision[] = [];
+  const files = new Map(tools.files);
+  const readChanges = (): Pick<Ran, 'decisions' | 'files'> => {
+    const changed = [...files].filter(([path, version]) => tools.files.get(path) !== version);
+    return {
+      ...(decisions.length === 0 ? {} : { decisions }),
+      ...(changed.length === 0 ? {} : { files: Object.fromEntries(changed) }),
+    };
+  };
+  const decide = (decision: Decision): void => void decisions.push(decision);
+  const { knowledge } = learning ?? tools.context;
+  const context = { ...makeToolContext(tools.context, use.id), ask, decide, files, knowledge };
+  try {
+    const refusal = await approve(tools, running, context);
+    if (refusal !== undefined) return { refusal, ...readChanges() };
+    if (call.step !== undefined) return { step: true, ...readChanges() };
+    const output = (await call.run({ ...context, ...omitUndefined({ workspace }) }, request.input)) ?? null;
+    const learned = (await learning?.settle()) ?? [];
+    return { output, ...readChanges(), ...(learned.length > 0 && { knowledge: learned }) };
+  } catch (error) {
+    const endsAttempt =
+      tools.context.signal.aborted || isCadreError(error) || error instanceof TemporalFailure;
+    // The model can correct a value that is too large for the knowledge, or remove others.
+    if (endsAttempt && !learning?.hasRejected(error)) throw error;
+    return {
+      error: failureInfo(error).message,
+      ...logThrown(context.log, 'A tool threw', error, { tool: call.name }),
+      ...readChanges(),
+    };
+  }
+}
+
+/** Runs an approved call of a tool with `compensate`. The task records it, and its failure goes to the model. */
+async function runAsStep(tools: ToolRun, { call, request, slot }: PlannedCall, approved: Ran): Promise<Ran> {
+  const { toolCallId, input } = request;
+  const called = slot && tools.attempt.step?.delegation?.agentAt(slot.place);
+  const agent = called === undefined ? call.step : ({ name: called } as AgentLike);
+  if (agent === undefined)
+    return { ...approved, error: `The tool ${call.name} has changed, and did not run` };
+  const { sent = input } = slot ?? {};
+  const given: ToolStepInput = {
+    toolCallId,
+    input,
+    ...(canonicalJson(sent) === canonicalJson(input) ? {} : { sent }),
+    ...(tools.files.size === 0 ? {} : { files: Object.fromEntries(tools.files) }),
+  };
+  try {
+    // A step that a person has skipped has no output.
+    const ran = (await tools.callStep(agent, given, {}, slot).output) as ToolStepOutput | null;
+    const { storedKnowledge, ...result } = ran ?? {};
+    const knowledge = storedKnowledge && (await load(tools.context.artifacts, storedKnowledge));
+    return { ...approved, output: null, ...result, ...omitUndefined({ knowledge }) };
+  } catch (error) {
+    if (!isCadreError(error) || error.type !== 'StepFailed' || tools.hasEnded) throw error;
+    const message = valueAt(error.details, ['failed', 'failure', 'message']);
+    return { ...approved, error: typeof message === 'string' ? message : error.message };
+  }
+}
+
+/** Applies a record, whether it is new or not. Returns its output, or throws its error for the model. */
+function deliver(tools: ToolRun, { call, slot, position, learning }: RunningCall, ran: Ran): unknown {
+  const { toolCallId, name, rights } = call;
+  const { output, error, refusal, decisions = [], files = {}, knowledge = [] } = ran;
+  tools.workspace?.noteRecord(name, ran);
+  for (const [path, version] of Object.entries(files)) tools.files.set(path, version);
+  for (const decision of decisions) tools.context.decide(decision);
+  tools.learn(knowledge, learning);
+  partWriterOf(tools.context)?.toolResult(toolCallId, omitUndefined({ output, error: refusal ?? error }));
+  if (slot?.begun !== undefined && !slot.begun.trusted) tools.distrusted.add(toolCallId);
+  if (refusal !== undefined) throw new Error(refusal);
+  const isTrusted = tools.isTrusted(toolCallId, rights);
+  if (!isTrusted) tools.trust.reads(`the result of the tool ${name}`, position);
+  if (error === undefined) return output;
+  const shown = truncateBytes(error, rights.maxResultBytes ?? RESULT_BYTES);
+  throw new Error(isTrusted ? shown : untrusted(`tool ${name}`, shown));
+}
+
+/** Returns the record of a workspace tool, with the version after it. */
+function withVersions(result: Ran, before: StoredFolder): Ran {
+  const ran = result.output as WorkspaceResult | undefined;
+  const isChanged = ran !== undefined && ran.workspace.artifact !== before.artifact;
+  return { ...result, workspace: before, ...ran, ...(isChanged && { workspaceBefore: before }) };
+}
+
+function makeToolContext(context: AgentContext, id: string): ToolContext {
+  const { call: _call, calls: _calls, checkpoint: _set, lastCheckpoint: _last, ...rest } = context;
+  return {
+    ...rest,
+    idempotencyKey: `${context.idempotencyKey}/tool-${id}`,
+    once: (name, run, options) => context.once(`${id}.${name}`, run, options),
+  };
+}

@@ -1,0 +1,74 @@
+/**
+ * Tracks the untrusted text that a conversation has read. After such text, a tool that may write asks a person, unless
+ * its rights allow it. In a team of `defineConfig` it is refused instead, unless it has `approval` or the text came only
+ * from other agents.
+ *
+ * Text restricts the tools of an answer only if the model had it when it gave that answer. So a retry decides the same.
+ */
+import type { AgentContext } from '../../activities/agent-context';
+import { WORKFLOW_CODE } from '../../core/task/step-inputs';
+import type { Trust } from '../../storage/transcript/entries';
+
+export class ConversationTrust {
+  /** The form in which the transcript stores it. */
+  state: Trust = { calls: 0, nextFromAgents: false, fromAgents: false };
+
+  /** `asksBeforeWrites`: true in a team of `defineTeam`. */
+  constructor(
+    { inputFrom: [step], caller }: Pick<AgentContext, 'inputFrom' | 'caller'>,
+    readonly asksBeforeWrites: boolean,
+  ) {
+    if (step === undefined) return;
+    if (caller !== undefined) this.readsAgent(`text from the step ${step}`);
+    else
+      this.reads(step === WORKFLOW_CODE ? 'an input that workflow code made' : `the output of step ${step}`);
+  }
+
+  /** True if the model had read untrusted text when it gave the latest answer. */
+  get hasRead(): boolean {
+    return this.state.known !== undefined || this.state.fromAgents;
+  }
+
+  /** True if the next prompt has untrusted text. */
+  get willRead(): boolean {
+    return this.state.read !== undefined || this.state.nextFromAgents;
+  }
+
+  /** Origin of the untrusted text that makes write tools ask. Undefined if there is none, or if they are refused. */
+  get cause(): string | undefined {
+    if (!this.asksBeforeWrites || !this.hasRead) return undefined;
+    return this.state.known ?? this.state.agentOrigin ?? 'text from another step';
+  }
+
+  /** Notes that the model gets the next prompt. */
+  advance(): void {
+    this.state.known = this.state.read?.origin;
+    this.state.fromAgents = this.state.nextFromAgents;
+  }
+
+  /** Returns the position of a new tool call among all calls of the conversation, from 1. */
+  countCall(): number {
+    return (this.state.calls += 1);
+  }
+
+  /**
+   * Notes that the next prompts contain untrusted text. For concurrent calls, the first `place` counts, whichever ends
+   * first. The model sees the origin, so a retry must find the same one.
+   */
+  reads(origin: string, place = 0): void {
+    const { read } = this.state;
+    if (read === undefined || place < read.place) this.state.read = { place, origin };
+  }
+
+  /** Notes that the next prompts contain untrusted text from the caller or a delegate. */
+  readsAgent(origin: string): void {
+    this.state.nextFromAgents = true;
+    if (this.asksBeforeWrites) this.state.agentOrigin ??= origin;
+  }
+
+  /** Notes untrusted text in the current prompt or its answer. It already restricts the tools that this answer calls. */
+  holds(origin: string): void {
+    if (this.state.read === undefined) this.reads(origin);
+    this.state.known ??= origin;
+  }
+}

@@ -1,0 +1,98 @@
+// Summaries of a thread that fail, and those that a regeneration finds again.
+import { modelAgent } from '../../../../src';
+import type { Thread } from '../../../../src/features/thread/client/thread';
+import type { Script, ScriptedReply, ScriptedRequest } from '../../../../src/testing/scripted-model';
+import { modelOfFile } from '../../../models/scripted';
+import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
+
+const model = modelOfFile();
+const desk = modelAgent({
+  name: 'desk',
+  description: 'Helps',
+  model: 'openai/gpt-6-luna',
+  instructions: 'Help.',
+});
+const EMPTY: ScriptedReply = { kind: 'answer', reasoning: 'Hm.' };
+const TOO_LONG: ScriptedReply = {
+  kind: 'error',
+  status: 400,
+  message: 'The input exceeds the context window',
+};
+const isSummary = ({ system }: ScriptedRequest): boolean => system.startsWith('Summarise');
+
+let cadre: ServerCadre;
+beforeAll(async () => {
+  cadre = await startServerCadre([desk]);
+});
+afterAll(() => cadre.close());
+
+/** Answers with the door code, if the conversation still has it. */
+const script =
+  (summary: ScriptedReply, window = Infinity): Script =>
+  (request) => {
+    if (isSummary(request)) return summary;
+    if (request.bytes > window) return TOO_LONG;
+    return /code is \d{4}/.exec(request.messages.map(({ text }) => text).join())?.[0] ?? 'forgotten';
+  };
+
+/** Returns the answer or the error, and the number of requests for a summary. */
+async function say(thread: Thread, text: string, options = {}): Promise<[string, number]> {
+  model.calls.length = 0;
+  const turn = await thread.send(text, options);
+  const answer = await turn.result().catch(({ message }: Error) => message);
+  return [answer, model.calls.filter(({ request }) => isSummary(request)).length];
+}
+
+async function fill(id: string, turns: number): Promise<Thread> {
+  const thread = cadre.client.thread(id, { agent: 'desk' });
+  for (let n = 0; n < turns; n += 1)
+    await say(thread, `${n === 0 ? 'The code is 4471' : n} ${'x'.repeat(60_000)}`);
+  return thread;
+}
+
+test.each<[string, ScriptedReply, number]>([
+  ['empty', EMPTY, 3],
+  ['filtered', { kind: 'answer', finish: 'content-filter' }, 1],
+])(
+  'a chat that fits continues if its summary is %s, and pays for it only after a pause',
+  async (id, reply, calls) => {
+    model.becomes(script(reply));
+    const thread = await fill(id, 5);
+    expect(await say(thread, 'one', { id: 'm1' })).toEqual(['code is 4471', calls]);
+    expect(await say(thread, 'one', { replaces: 'm1' })).toEqual(['code is 4471', 0]);
+    model.becomes(script('The code is 4471'));
+    expect(await say(thread, 'two')).toEqual(['code is 4471', 0]);
+    expect(await say(thread, 'three')).toEqual(['code is 4471', 0]);
+    expect(await say(thread, 'four')).toEqual(['code is 4471', 1]);
+    expect(model.calls.at(-1)?.request.messages[0]?.text).toMatch(/^Summary/);
+  },
+);
+
+test('a chat that no longer fits names the summary, and stops paying for it', async () => {
+  model.becomes(script(EMPTY));
+  const thread = await fill('full', 2);
+  model.becomes(script(EMPTY, 100_000));
+  const named = expect.stringMatching(/context window.*The summary of the older messages failed: .*empty/);
+  expect(await say(thread, 'one')).toEqual([named, 3]);
+  expect(await say(thread, 'two')).toEqual([named, 3]);
+  expect(await say(thread, 'three')).toEqual([named, 0]);
+});
+
+test('a chat that no longer fits recovers in the next turn', async () => {
+  model.becomes(script(EMPTY));
+  const thread = await fill('once', 2);
+  model.becomes(script(EMPTY, 100_000));
+  expect((await say(thread, 'one'))[0]).toContain('summary');
+  model.becomes(script('The code is 4471', 100_000));
+  expect(await say(thread, 'two')).toEqual(['code is 4471', 1]);
+});
+
+test('a regeneration and an edit reuse the summary of the turns that stay', async () => {
+  model.becomes(script('The code is 4471'));
+  const thread = await fill('regenerated', 5);
+  expect(await say(thread, 'one', { id: 'm1' })).toEqual(['code is 4471', 1]);
+  expect(await say(thread, 'one', { replaces: 'm1', id: 'm2' })).toEqual(['code is 4471', 0]);
+  expect(await say(thread, 'other', { replaces: 'm2' })).toEqual(['code is 4471', 0]);
+  expect(model.calls.at(-1)?.request.messages[0]?.text).toMatch(/^Summary/);
+  expect((await thread.cost()).total.calls).toBe(9);
+});
