@@ -4,7 +4,6 @@ import {
   type WorkflowOutboundCallsInterceptor,
   isCancellation,
   log,
-  patched,
   sleep,
   workflowInfo,
 } from '@temporalio/workflow';
@@ -24,12 +23,12 @@ import { resolveTask } from './task/resolve-task';
 import { thisRun } from './this-run';
 import { scopeOf } from '../core/task-scope';
 import { HOOK_WORKFLOW } from '../core/hook-names';
+import { patched } from './patches';
 
 export const applySettings: WorkflowInboundCallsInterceptor = {
   execute(input, next) {
     const { args, settings } = splitSettings(input.args);
     guard.start = args[0];
-    // A worker of an earlier version may have begun this run without applying the settings.
     if (settings === undefined || !patched('workflow-settings')) return next(input);
     guard.settings = settings;
     restoreSignals(settings.signals ?? []);

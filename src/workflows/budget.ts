@@ -3,7 +3,6 @@ import {
   allHandlersFinished,
   condition,
   makeContinueAsNewFunc,
-  patched,
   proxyLocalActivities,
   setCurrentDetails,
   setHandler,
@@ -30,6 +29,7 @@ import { withApplicationFailure } from '../core/failure-info';
 import type { Resume } from '../core/resume';
 import { maybeGetActivator } from './sdk-activator';
 import { sleepOrUntil } from './sleep-or-until';
+import { patched } from './patches';
 
 /**
  * A budget account that all workers of a cadre share. Workers reserve an amount before a call and report the

@@ -4,7 +4,6 @@ import {
   allHandlersFinished,
   condition,
   continueAsNew,
-  patched,
   proxyActivities,
   setCurrentDetails,
   setHandler,
@@ -33,6 +32,7 @@ import { CadreError } from '../core/failures';
 import { LEAD_ACTIVITY, candidatesQueue } from '../core/names';
 import type { Resume } from '../core/resume';
 import { taskRoot } from '../core/task/start-events';
+import { patched } from './patches';
 
 /**
  * Grants the leadership of a cadre, one term after the other, forever. A term is an activity on the
@@ -57,8 +57,6 @@ export async function election(start?: ElectionStart): Promise<never> {
  * failover.
  */
 const HISTORY_MAXIMUM_EVENTS = 1000;
-
-const TERMS_FOLLOW_CLOCK = 'terms-follow-clock';
 
 type LeadActivities = { lead(envelope: Envelope): Promise<void> };
 
@@ -157,7 +155,7 @@ class ElectionRun {
   private nextTerm(): number {
     const successor = this.current.term + 1;
     const next = nextTerm(this.current, Date.now());
-    return next > successor && patched(TERMS_FOLLOW_CLOCK) ? next : successor;
+    return next > successor && patched('terms-follow-clock') ? next : successor;
   }
 
   private end(term: number, error?: unknown): void {

@@ -1,6 +1,7 @@
-import { patched, workflowInfo } from '@temporalio/workflow';
+import { workflowInfo } from '@temporalio/workflow';
 import { OPAQUE_IDS, opaqueActivityId } from '../core/opaque-names';
 import { maybeGetActivator } from './sdk-activator';
+import { patched } from './patches';
 
 /**
  * Returns true if ids must not contain user text, because a worker of this run encrypts. A patch marker

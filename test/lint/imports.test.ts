@@ -126,6 +126,7 @@ const planted = [...FORBIDDEN, ...ALLOWED].map(([layer, specifier], index) => ({
   specifier,
   file: join('src', layer, `planted-import-${index}.ts`),
 }));
+const patching = ['src/workflows/task/planted-patch.ts', 'src/features/batch/workflow/planted-patch.ts'];
 const circle = ['a', 'b'].map((name) => join('src', 'core', `planted-circle-${name}.ts`));
 // A change in the real src/ would make `npm start` in another test rebuild dist/, which all tests use.
 const project = new TemporaryFolder();
@@ -143,8 +144,10 @@ beforeAll(() => {
     const text = `import type { Other } from './planted-circle-${other}';\nexport type Other${index} = Other;\n`;
     project.write(file, text);
   }
+  for (const file of patching)
+    project.write(file, "import { patched } from '@temporalio/workflow';\npatched('id');\n");
   const oxlint = join(root, 'node_modules', '.bin', 'oxlint');
-  const files = [...planted.map(({ file }) => file), ...circle];
+  const files = [...planted.map(({ file }) => file), ...circle, ...patching];
   const { stdout } = spawnSync(oxlint, ['-f', 'unix', ...files], { cwd: project.path, encoding: 'utf8' });
   const filesWith = (rule: string): Set<string> =>
     new Set(
@@ -170,6 +173,10 @@ test.each(FORBIDDEN)('%s may not import %s', (layer, specifier) => {
 
 test.each(ALLOWED)('%s may import %s', (layer, specifier) => {
   expect(isRefused(layer, specifier)).toBe(false);
+});
+
+test.each(patching)('%s may not bypass the table of patches', (file) => {
+  expect(refused).toContain(file);
 });
 
 test('two files may not import types from each other', () => {

@@ -2,7 +2,6 @@ import {
   CancellationScope,
   ParentClosePolicy,
   log,
-  patched,
   startChild,
   uuid4,
   workflowInfo,
@@ -12,6 +11,7 @@ import { failureInfo } from '../../core/failure-info';
 import type { EndCall, HookRequest, QuestionCall } from '../../core/hook-request';
 import { HOOK_ACTIVITIES, HOOK_WORKFLOW, type HookName } from '../../core/hook-names';
 import { maybeGetActivator } from '../sdk-activator';
+import { patched } from '../patches';
 
 /**
  * Returns true if the worker has the hook. A patch marker records a positive answer, so a replay does not depend on

@@ -16,7 +16,6 @@ import {
   condition,
   getExternalWorkflowHandle,
   makeContinueAsNewFunc,
-  patched,
   proxyActivities,
   upsertMemo,
   workflowInfo,
@@ -55,6 +54,7 @@ import type { Resume } from '../../core/resume';
 import { gossipSignal } from '../messages';
 import { showDetails } from '../show-details';
 import { sleepOrUntil } from '../sleep-or-until';
+import { patched } from '../patches';
 
 /**
  * History length at which a run continues as new. Replaying 1,000 events takes 0.3 to 0.4 s, after every

@@ -1,6 +1,6 @@
 /** Saves the knowledge of a task that ends, and takes saves back. `core/task/saves.ts` has the rules. */
 import { CancelledFailure } from '@temporalio/common';
-import { CancellationScope, patched, proxyLocalActivities, sleep } from '@temporalio/workflow';
+import { CancellationScope, proxyLocalActivities, sleep } from '@temporalio/workflow';
 import { backoff } from '../../core/backoff';
 import { failureInfo } from '../../core/failure-info';
 import { CadreError, type FailureInfo } from '../../core/failures';
@@ -20,11 +20,9 @@ import { SAVE_STEP, type SaveSelection, selectAfterFailure } from '../../core/ta
 import type { TaskState } from '../../core/task/state';
 import type { HumanInput } from '../task/human-input';
 import type { TaskRecord } from '../task/task-record';
+import { patched } from '../patches';
 
 type RememberActivities = { [REMEMBER_ACTIVITY](request: object): Promise<object | Unfinished> };
-
-/** Patch for histories of 9ef85176, which released the lock before they saved. */
-const SAVES_UNDER_LOCK = 'saves-under-lock';
 
 const TEN_ATTEMPTS = { maximumAttempts: 10, maximumInterval: '1 second' } as const;
 const UNTIL_SAVED = { maximumInterval: '30 seconds' } as const;
@@ -37,7 +35,7 @@ const SUMMARY_MAXIMUM_LENGTH = 180;
 export function savesUnderLock(state: TaskState): boolean {
   const request = state.locked && rememberRequest(state);
   const isSaving = (request !== undefined && savesKnowledge(request)) || state.rowSaves !== undefined;
-  return state.locked === true && isSaving && patched(SAVES_UNDER_LOCK);
+  return state.locked === true && isSaving && patched('saves-under-lock');
 }
 
 /**

@@ -1,6 +1,6 @@
 /** The steps of a `Saga`: checks each one, runs it, and keeps its output. */
 import { CancelledFailure } from '@temporalio/common';
-import { CancellationScope, log, patched, proxyLocalActivities } from '@temporalio/workflow';
+import { CancellationScope, log, proxyLocalActivities } from '@temporalio/workflow';
 import { deepCopy } from '../../core/deep-copy';
 import { rootCause } from '../../core/engine/ending';
 import { toApplicationFailure } from '../../core/failure-info';
@@ -28,6 +28,7 @@ import { unknownOptions } from '../../core/ignored-options';
 import { StepScheduler } from '../task/step-scheduler';
 import { callsOf } from '../../core/delegation/call-tree';
 import { LOAD_ACTIVITY } from '../../core/names';
+import { patched } from '../patches';
 
 /** Larger outputs cannot enter a workflow: Temporal's limit is 2 MB. */
 const OUTPUT_MAXIMUM_BYTES = 1024 * 1024;
@@ -70,7 +71,7 @@ export class SagaSteps {
     if (this.isClosing()) throw tooLate(id);
     if (this.used.has(id)) throw refused(`Two steps have the id "${id}": give each a different id`);
     if (stepState(this.task.state, id).kind !== 'completed') this.checkPivotRunsAlone(id, given.kind);
-    // Earlier histories have approvals with the hash of an input that the code changed after this call.
+    // The code may change the input after this call, which must not change what a person approves.
     const step = given.approval === undefined || patched('copy-step') ? deepCopy(given) : given;
     this.used.add(id);
     this.open.set(id, given.kind);

@@ -1,5 +1,5 @@
 /** Undoes a task that had completed. Like any undo, it cannot be cancelled. */
-import { CancellationScope, patched, proxyLocalActivities, sleep } from '@temporalio/workflow';
+import { CancellationScope, proxyLocalActivities, sleep } from '@temporalio/workflow';
 import { TURN_UNDONE_ACTIVITY } from '../../core/names';
 import type { Resume } from '../../core/resume';
 import { resultEvents } from '../../core/task/local-decisions';
@@ -15,9 +15,7 @@ import type { QueuePlace } from '../task/queue-place';
 import type { TaskRecord } from '../task/task-record';
 import { claimLock, giveLockBack } from './claim';
 import { unwind } from './unwinding';
-
-/** Patch for histories in which the thread learns of the undo of a turn only at its end. */
-const ANNOUNCES_UNDO = 'announce-undo';
+import { patched } from '../patches';
 
 export function takeBack(
   task: TaskRecord,
@@ -52,7 +50,7 @@ async function notifyThread(
   isStart = false,
 ): Promise<void> {
   const [turn = ''] = root.split('/');
-  if (!isTurn(turn) || (isStart && !patched(ANNOUNCES_UNDO))) return;
+  if (!isTurn(turn) || (isStart && !patched('announce-undo'))) return;
   const { [TURN_UNDONE_ACTIVITY]: notify } = proxyLocalActivities<{ [TURN_UNDONE_ACTIVITY]: TurnUndone }>({
     startToCloseTimeout: '1 minute',
     retry: { initialInterval: 100, maximumInterval: '30 seconds' },

@@ -1,12 +1,10 @@
 /** Timers that end a caller at its `scheduleToClose` while its delegates work. */
-import { CancellationScope, patched, sleep } from '@temporalio/workflow';
+import { CancellationScope, sleep } from '@temporalio/workflow';
 import { type Driver, stepsOf } from '../../core/engine/ending';
 import { callerLimitTimer, timerEvents } from '../../core/task/human-input';
 import { mustComplete } from '../../core/task/state';
 import type { TaskRecord } from './task-record';
-
-/** Patch for histories of abab908d, in which the limit applied to each activity of a caller. */
-const LIMITS_DELEGATES = 'limit-includes-delegates';
+import { patched } from '../patches';
 
 /** Keeps the timers for the steps of `driver`. Calls `expired` after one has fired. The returned function stops them. */
 export function startCallerTimers(task: TaskRecord, driver: Driver, expired: () => void): () => void {
@@ -34,7 +32,7 @@ export function startCallerTimers(task: TaskRecord, driver: Driver, expired: () 
     for (const [id, timer] of timers) if (!deadlines.has(id) && timers.delete(id)) timer.cancel();
     for (const [id, deadline] of deadlines) {
       const isMissing = !timers.has(id) && stepsOf(state, driver).some((step) => step.id === id);
-      if (isMissing && patched(LIMITS_DELEGATES)) start(id, deadline);
+      if (isMissing && patched('limit-includes-delegates')) start(id, deadline);
     }
   };
   task.clockListeners.add(update);

@@ -25,6 +25,6 @@ const WORKS: readonly StepState['kind'][] = ['scheduled', 'voting'];
  * Returns true if open approvals and parked steps move to the next run. They stay while the outcome of a pivot is
  * open, because only this run knows of a cancellation that takes effect if the pivot fails.
  */
-export function carriesWaits({ state, areWaitsDetached }: TaskRecord): boolean {
-  return areWaitsDetached === true && (pivotPassed(state) || !mustComplete(state));
+export function carriesWaits({ state, waitRules }: TaskRecord): boolean {
+  return waitRules.movesToNextRun && (pivotPassed(state) || !mustComplete(state));
 }

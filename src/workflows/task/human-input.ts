@@ -108,7 +108,7 @@ export class HumanInput {
     } catch (error) {
       if (asking()) this.task.record(withdrawnEvent(this.task.state, step));
       // Lets the other cancelled steps withdraw their questions too, so that the memo is written once.
-      if (this.task.areWaitsDetached) await Promise.resolve();
+      if (this.task.waitRules.sharesMemoWrite) await Promise.resolve();
       throw error;
     } finally {
       this.waitsEnded += 1;
@@ -199,7 +199,7 @@ export class HumanInput {
 
   /** Updates the memo and the search attribute, and starts `onQuestion`, if the open questions have changed. */
   private show(): void {
-    if (this.deferred !== undefined && this.task.areWaitsDetached) {
+    if (this.deferred !== undefined && this.task.waitRules.sharesMemoWrite) {
       this.deferred.isDue = true;
       return;
     }

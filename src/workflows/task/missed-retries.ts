@@ -1,8 +1,8 @@
 import { ActivityFailure, RetryState, TimeoutFailure } from '@temporalio/common';
-import { patched } from '@temporalio/workflow';
 import { toApplicationFailure } from '../../core/failure-info';
 import { CadreError } from '../../core/failures';
 import { type CountedRequest, afterLastTimeout } from '../../core/missed-retries';
+import { patched } from '../patches';
 
 /**
  * Makes an activity fail as HandedBack instead of with a timeout, if it has attempts left that never began. Returns
@@ -17,7 +17,6 @@ export function handingBackMissed<Outcome>(
     if (!(error instanceof ActivityFailure) || !(error.cause instanceof TimeoutFailure)) return;
     if (error.retryState !== RetryState.MAXIMUM_ATTEMPTS_REACHED) return;
     const details = afterLastTimeout(request, error.cause.lastHeartbeatDetails);
-    // A worker of an earlier version may have let the step fail here.
     if (details === undefined || !patched('missed-retries')) return;
     const cause = new CadreError('HandedBack', 'Retries went to a worker that did not begin them', {
       details,

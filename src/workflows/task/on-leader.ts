@@ -6,7 +6,6 @@ import {
   ActivityCancellationType,
   CancellationScope,
   isCancellation,
-  patched,
   proxyActivities,
   proxyLocalActivities,
   sleep,
@@ -30,6 +29,7 @@ import type { TaskRecord } from './task-record';
 import { omitUndefined } from '../../core/omit-undefined';
 import { storedActivityId } from '../opaque-ids';
 import { inOrder } from '../local-order';
+import { patched } from '../patches';
 
 export interface LeaderCall<Request, Outcome> {
   readonly work: LeaderWork;

@@ -7,7 +7,6 @@ import {
   CancellationScope,
   type WorkflowInboundCallsInterceptor,
   makeContinueAsNewFunc,
-  patched,
   workflowInfo,
 } from '@temporalio/workflow';
 import { toApplicationFailure } from '../../core/failure-info';
@@ -19,6 +18,7 @@ import { withSettings } from '../../core/task/workflow-settings';
 import { takeSignals } from '../early-messages';
 import { resolveTask } from './resolve-task';
 import { thisRun } from '../this-run';
+import { patched } from '../patches';
 
 export const startByName: WorkflowInboundCallsInterceptor = {
   execute(input, runPlanned) {

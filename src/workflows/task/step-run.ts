@@ -52,11 +52,18 @@ export interface StepSlots {
   notify(): void;
 }
 
+interface Approval {
+  /** Hash of the approved input. */
+  readonly hash: string;
+  /** Time at which the approval expires, in ms since 1970. */
+  readonly until: number;
+}
+
 export class StepRun {
   /** The output, if the state has only a reference to it and the agent was asked to return the value too. */
   returned: unknown;
-  /** The last approval: hash of the approved input, and when the approval expires. */
-  private approved: { hash: string; until: number } | undefined;
+  /** The last approval. */
+  private approved: Approval | undefined;
   /** Data to pass to the next attempt, such as the checkpoint of a worker that stopped. */
   private handedBack: HandedBack | undefined;
   /** The last refusal for which the step has waited. */
@@ -99,8 +106,9 @@ export class StepRun {
       if (action === undefined || action.kind === 'pass') return undefined;
       if ('handedBack' in now) this.handedBack = now.handedBack;
       const waitsForPerson = action.kind === 'waitForResolution' || action.kind === 'waitForAnswer';
-      if (waitsForPerson && this.slots !== undefined && this.task.detachWaits()) {
-        await this.waitForPerson(this.slots, action);
+      const slots = waitsForPerson ? this.beginWait() : undefined;
+      if (slots !== undefined) {
+        await this.waitForPerson(slots, action);
         // The next run resumes here.
         if (this.leaves()) return undefined;
       } else if (action.kind === 'waitForResolution') {
@@ -114,7 +122,10 @@ export class StepRun {
         await this.uncancellable(() => this.hold(action.refusal));
         // The next run resumes here.
         if (this.continuesInNextRun()) return undefined;
-      } else if (this.step.approval === undefined || (await this.mayRun())) {
+      } else if (
+        this.step.approval === undefined ||
+        (await this.uncancellable(() => this.obtainApproval()))
+      ) {
         const slot = this.slots?.ofBatch();
         if (slot !== undefined) {
           // The approval may expire during the wait, so check it again.
@@ -122,7 +133,7 @@ export class StepRun {
           continue;
         }
         // A pass may have become due while the approval was checked.
-        if (this.task.areWaitsDetached && this.action() === undefined) return undefined;
+        if (this.task.waitRules.rechecksStart && this.action() === undefined) return undefined;
         // The attempt of a pivot ignores cancellations. So check here for one that arrived while another
         // agent was being assigned.
         if (this.isCancelled()) await CancellationScope.current().cancelRequested;
@@ -142,8 +153,18 @@ export class StepRun {
       this.task.state,
       this.step,
       this.reassign !== undefined,
-      this.task.areWaitsDetached !== false,
+      this.task.waitRules.pivotYields,
     );
+  }
+
+  /**
+   * Begins a wait for a person, and returns the slots if the step frees its slot meanwhile. Returns undefined for a
+   * step of workflow code, which has none, and under the rules of earlier releases.
+   */
+  private beginWait(): StepSlots | undefined {
+    return this.slots !== undefined && this.task.waitRules.beginWait() === 'freesSlot'
+      ? this.slots
+      : undefined;
   }
 
   /** Waits without a slot for an answer or a resolution, or until the task must continue as new. */
@@ -192,7 +213,7 @@ export class StepRun {
 
   /** Returns true if the next run must continue a step that waits, or has waited, for a person. */
   private leaves(): boolean {
-    if (!this.task.areWaitsDetached || !this.continuesInNextRun()) return false;
+    if (!this.task.waitRules.movesToNextRun || !this.continuesInNextRun()) return false;
     const now = this.now();
     if (now.kind === 'asking') return true;
     // The state lacks the checkpoint of a worker that has stopped.
@@ -219,10 +240,6 @@ export class StepRun {
   private shieldPastPivot<Result>(work: () => Promise<Result>): Promise<Result> {
     const forward = isShielded(this.task.state, this.step);
     return forward ? CancellationScope.nonCancellable(work) : work();
-  }
-
-  private mayRun(): Promise<boolean> {
-    return this.uncancellable(() => this.isApproved());
   }
 
   /** Runs `work` uncancellable once the pivot may have taken effect. */
@@ -274,34 +291,42 @@ export class StepRun {
     return this.inWorkflowCode === undefined && isDraining(this.task);
   }
 
-  /** Returns true if the state has a valid approval of the input. It may be from an earlier run. */
-  private hasRecordedApproval(hash: string, validFor: number): boolean {
-    const { state } = this.task;
-    const given = approvalOf(state, this.step.id);
-    if (given?.hash !== hash) return false;
-    // A caller renews its approval each time it continues, which the state does not show.
-    const isRenewed = this.approved === undefined && callsOf(state, this.step.id).length > 0;
-    this.approved = { hash, until: (isRenewed ? Date.now() : given.at) + validFor };
-    return Date.now() < this.approved.until;
-  }
-
-  /** Returns true if the step needs no approval or has a valid one. Otherwise asks for it. */
-  private async isApproved(): Promise<boolean> {
+  /** Asks for approval unless the step has a valid one. Resolves to true if the step may start now. */
+  private async obtainApproval(): Promise<boolean> {
     const { id, approval } = this.step;
     if (approval === undefined) return true;
     this.addToPlan();
     const hash = inputHash(approvalSubject(this.task.state, this.step));
-    if (this.approved?.hash === hash && Date.now() < this.approved.until) return true;
-    // A suspended caller has started with an approval, and only continues.
-    const continues = this.now().kind === 'suspended';
-    if (!continues && this.slots !== undefined && this.task.detachWaits()) {
-      if (this.hasRecordedApproval(hash, approval.validFor ?? APPROVAL_VALID_FOR)) return true;
-      await this.requestApproval(this.slots, hash);
-      return false;
+    if (this.isApproved(hash)) return true;
+    const validFor = approval.validFor ?? APPROVAL_VALID_FOR;
+    // A suspended caller has started with an approval, and only renews it.
+    if (this.now().kind !== 'suspended') {
+      const slots = this.beginWait();
+      if (slots !== undefined) {
+        this.approved = this.readApproval(hash, validFor) ?? this.approved;
+        if (this.isApproved(hash)) return true;
+        // The next round of `execute` reads the answer from the state.
+        await this.requestApproval(slots, hash);
+        return false;
+      }
+      if (!(await this.humanInput.approval(id, hash, approval.answerWithin))) return false;
     }
-    if (!continues && !(await this.humanInput.approval(id, hash, approval.answerWithin))) return false;
-    this.approved = { hash, until: Date.now() + (approval.validFor ?? APPROVAL_VALID_FOR) };
+    this.approved = { hash, until: Date.now() + validFor };
     return true;
+  }
+
+  private isApproved(hash: string): boolean {
+    return this.approved?.hash === hash && Date.now() < this.approved.until;
+  }
+
+  /** Returns the state's approval of the input with this `hash`. It may be from an earlier run, and may have expired. */
+  private readApproval(hash: string, validFor: number): Approval | undefined {
+    const { state } = this.task;
+    const given = approvalOf(state, this.step.id);
+    if (given?.hash !== hash) return undefined;
+    // A caller renews its approval each time it continues, which the state does not show.
+    const isRenewed = this.approved === undefined && callsOf(state, this.step.id).length > 0;
+    return { hash, until: (isRenewed ? Date.now() : given.at) + validFor };
   }
 
   private agent(): string {

@@ -6,7 +6,7 @@
  * 2. No step starts after a failure, after a cancellation, or before a continue-as-new. The
  *    task waits for the running steps. After a failure or cancellation it cancels them first.
  */
-import { ApplicationFailure, CancellationScope, isCancellation, patched } from '@temporalio/workflow';
+import { ApplicationFailure, CancellationScope, isCancellation } from '@temporalio/workflow';
 import { failureInfo } from '../../core/failure-info';
 import type { FailureInfo } from '../../core/failures';
 import { type Driver, type Ending, type Stop, stepFailure, stopOf } from '../../core/engine/ending';
@@ -41,12 +41,11 @@ import { Passes } from '../run/passes';
 import { runWait } from '../run/timers';
 import { startCallerTimers } from './caller-timers';
 import { isDraining } from './draining';
+import { patched } from '../patches';
 
 const STEPS_IN_FLIGHT = 100;
 /** A new question writes all open ones to the memo, so the size of a response grows with the square of this. */
 const QUESTIONS_WITHOUT_SLOT = 200;
-/** Patch for histories of f890a82, which ignored a step that was failed at the start of a run. */
-const STARTS_FAILED = 'starts-with-failed-step';
 
 export interface SchedulerOptions {
   /** True if the leader assigns failed steps to other agents. */
@@ -117,7 +116,7 @@ export class StepScheduler {
       reassigns: options.reassigns,
       within: options.within?.step,
       get pivotYields() {
-        return task.areWaitsDetached !== false;
+        return task.waitRules.pivotYields;
       },
     };
   }
@@ -183,7 +182,8 @@ export class StepScheduler {
     const failed = this.state.own
       ? []
       : steps.filter(({ id }) => stepState(this.state, id).kind === 'failed');
-    if (failed.length > 0 && !patched(STARTS_FAILED)) for (const { id } of failed) this.running.add(id);
+    if (failed.length > 0 && !patched('starts-with-failed-step'))
+      for (const { id } of failed) this.running.add(id);
     this.decide();
   }
 

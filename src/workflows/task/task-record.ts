@@ -1,4 +1,4 @@
-import { patched, upsertMemo, workflowInfo } from '@temporalio/workflow';
+import { upsertMemo, workflowInfo } from '@temporalio/workflow';
 import { usageMemo } from '../../core/cost';
 import { makeEnvelope } from '../../core/engine/requests';
 import { StepClocks } from '../../core/engine/step-clocks';
@@ -12,17 +12,11 @@ import { showDetails } from '../show-details';
 import { omitUndefined } from '../../core/omit-undefined';
 import { telemetrySink } from '../trace-sinks';
 import { withoutMappedUsage } from '../../core/task/usage';
-
-/**
- * Patch for histories of abab908d. In those, a step that waits for a person keeps its slot, an approval or a parked
- * step keeps its run open, and a pivot that waits for approval stops the task's function.
- */
-const DETACHED_WAITS = 'detached-waits';
+import { WaitRules } from './earlier-wait-rules';
 
 /** The state of a task in one run, computed from the events that the run records. */
 export class TaskRecord {
-  /** The result of {@link detachWaits}. Undefined until a step of this run waits for a person. */
-  areWaitsDetached: boolean | undefined;
+  readonly waitRules = new WaitRules();
   readonly clocks = new StepClocks();
   /** Called after each event while a step has a clock. */
   readonly clockListeners = new Set<() => void>();
@@ -67,11 +61,6 @@ export class TaskRecord {
   restore(step: string, before: TaskState): void {
     if (!Object.hasOwn(this.state.steps, step)) return;
     this.fold = new TaskFold(restoreStep(this.state, step, before));
-  }
-
-  /** Applies {@link DETACHED_WAITS} to the whole run. It may record a marker, so call it only when a wait begins. */
-  detachWaits(): boolean {
-    return (this.areWaitsDetached ??= patched(DETACHED_WAITS));
   }
 
   envelope(step: string, kind: Envelope['kind']): Envelope {

@@ -11,7 +11,6 @@ import {
   CancellationScope,
   isCancellation,
   makeContinueAsNewFunc,
-  patched,
   setHandler,
   workflowInfo,
 } from '@temporalio/workflow';
@@ -64,12 +63,10 @@ import { isClosed } from '../../core/delegation/call-tree';
 import { outcomeOfError, startEndHook } from '../hooks/end-hook';
 import type { StoredOutcome } from '../../core/hook-request';
 import { takeBack, waitForTerminated } from '../saga/take-back';
+import { patched } from '../patches';
 
 /** The fields of a task's input from which its plan is made. */
 type GivenPlan = Pick<TaskInput, 'plan' | 'task' | 'input'>;
-
-/** Patch for histories of f890a82, which could complete with a failed step, or one that had cancelled itself. */
-const ENDS_FAILED = 'ends-with-failed-step';
 
 export class TaskRun {
   private readonly task = new TaskRecord();
@@ -199,7 +196,7 @@ export class TaskRun {
     if (this.unfinished() && hook.isStarting()) await shieldPastPivot(this.state, () => hook.started());
     if (this.aggregates()) await shieldPastPivot(this.state, () => this.aggregate());
     const stop = this.finalStop();
-    if (stop !== undefined && patched(ENDS_FAILED)) throw errorOf(this.state, stop);
+    if (stop !== undefined && patched('ends-with-failed-step')) throw errorOf(this.state, stop);
   }
 
   /**

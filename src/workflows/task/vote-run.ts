@@ -1,11 +1,4 @@
-import {
-  CancellationScope,
-  condition,
-  isCancellation,
-  patched,
-  sleep,
-  workflowInfo,
-} from '@temporalio/workflow';
+import { CancellationScope, condition, isCancellation, sleep, workflowInfo } from '@temporalio/workflow';
 import { type Refusal, afterRefusal, isRefusal, readRefusal, refusalTimer } from '../../core/breaker/refusal';
 import { failureDetails, failureInfo } from '../../core/failure-info';
 import { type FailureInfo, isHandedBack } from '../../core/failures';
@@ -27,11 +20,10 @@ import { onLeader } from './on-leader';
 import type { TaskRecord } from './task-record';
 import { omitUndefined } from '../../core/omit-undefined';
 import { STORES } from '../../core/store-outage';
+import { patched } from '../patches';
 
 export type AskVoter = (agent: string, voter: number, handedBack?: HandedBack) => Promise<ActOutcome>;
 
-/** Patch for histories of abab908d, in which the default time limit ran through outages. */
-const LIMIT_RESTARTS = 'vote-limit-restarts';
 /** A vote cannot continue as new, so its limit no longer starts again in a history of this length. */
 const RESTART_EVENTS_MAXIMUM = 20_000;
 
@@ -63,7 +55,8 @@ export class VoteRun {
     const { historyLength } = workflowInfo();
     const poll = new CancellationScope();
     const ballots = poll.run(() => Promise.all(agents.map((agent, index) => this.ballot(agent, index + 1))));
-    if (this.step.vote.timeLimit === undefined && patched(LIMIT_RESTARTS)) this.startDefaultLimit(poll);
+    if (this.step.vote.timeLimit === undefined && patched('vote-limit-restarts'))
+      this.startDefaultLimit(poll);
     else void poll.run(() => this.limit());
     const open = (): boolean => this.kind() === 'voting' && this.closed < agents.length;
     await CancellationScope.nonCancellable(() => condition(() => !open()));

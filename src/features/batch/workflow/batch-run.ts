@@ -15,7 +15,6 @@ import {
   condition,
   continueAsNew,
   log,
-  patched,
   proxyActivities,
   sleep,
   upsertMemo,
@@ -38,6 +37,7 @@ import { PROGRESS_MEMO, RANGE_ACTIVITY, USAGE_MEMO } from '../../../core/names';
 import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../../core/policy';
 import type { RowAddress } from '../../../core/task/state';
 import { type BatchTotals, NO_ROWS } from '../../../core/rows';
+import { patched } from '../../../workflows/patches';
 
 type RangeActivities = { [RANGE_ACTIVITY](request: RangeRequest): Promise<RangeOutcome> };
 
@@ -47,8 +47,6 @@ const ACTIVITIES_MAXIMUM = 20;
 const CHECK_INTERVAL = 24 * 60 * 60 * 1000;
 /** Time in ms that a run which has undone its rows waits for the client's cancellation. */
 const CANCEL_WAIT = 10_000;
-/** Patch for histories of f890a82, in which the first range that stopped ended the batch. */
-const STOPS_ALL_RANGES = 'stops-all-ranges';
 
 const OPTIONS: ActivityOptions = {
   startToCloseTimeout: '30 days',
@@ -107,7 +105,7 @@ export class BatchRun {
         retryFollows: this.retryFollows,
       });
     }
-    if (patched(STOPS_ALL_RANGES)) await this.forOpenRanges((request) => this.stopRange(request));
+    if (patched('stops-all-ranges')) await this.forOpenRanges((request) => this.stopRange(request));
     throw this.stop.reason;
   }
 
@@ -178,7 +176,7 @@ export class BatchRun {
         const run = this.lanes().length > 1 ? shareRange : runRange;
         this.count(range, await run(changed === 'all' ? request : { ...request, changed }));
       } catch (reason) {
-        if (!patched(STOPS_ALL_RANGES)) throw reason;
+        if (!patched('stops-all-ranges')) throw reason;
         this.stop ??= { reason };
       } finally {
         this.running.delete(range);

@@ -1,0 +1,61 @@
+/**
+ * All patches of Cadre's workflows. A patch guards a change of commands, so that earlier histories still replay.
+ * Histories contain the ids, so never rename or remove one.
+ */
+// oxlint-disable-next-line no-restricted-imports -- The rule sends all other workflow code to this table.
+import { patched as temporalPatched } from '@temporalio/workflow';
+
+/** The folder of a release in `test/released`, or `unreleased`. */
+type Release = 'f890a82' | 'abab908d' | '9ef85176' | 'unreleased';
+
+/** The first release with each patch. Its comment says how a history without the patch behaves. */
+const PATCHES = {
+  /** Each term is the last one plus 1, so terms can repeat after a restored backup. */
+  'terms-follow-clock': 'f890a82',
+
+  /** The run does not call `onEnd`. Only workers with that hook record this patch. */
+  cadreOnEnd: 'abab908d',
+  /** The run does not call `onQuestion`. Only workers with that hook record this patch. */
+  cadreOnQuestion: 'abab908d',
+  /** Ids may contain user text. Only workers that encrypt record this patch. */
+  cadreOpaqueIds: 'abab908d',
+  /** The approval of a saga's step has the hash of an input that the code may have changed after the call. */
+  'copy-step': 'abab908d',
+  /** A task can complete with a step that has failed or has cancelled itself. */
+  'ends-with-failed-step': 'abab908d',
+  /** A task from `defineTask` sends all decisions to the leader's queue. */
+  'local-decisions': 'abab908d',
+  /** A start by name does not look for a task that is a workflow. */
+  'start-by-name': 'abab908d',
+  /** A run ignores a step that is already failed at its start. */
+  'starts-with-failed-step': 'abab908d',
+  /** The first range that stops ends its batch, without stopping the other ranges. */
+  'stops-all-ranges': 'abab908d',
+  /** Workflow code ignores the settings of its task, such as the budget. */
+  'workflow-settings': 'abab908d',
+
+  /** An idle account stays open, and does not store its state. */
+  'close-idle-accounts': '9ef85176',
+  /** A step that waits for a person keeps its slot and its run. See `task/earlier-wait-rules.ts`. */
+  'detached-waits': '9ef85176',
+  /** The time limit of a caller applies to each of its activities, and does not include its delegates. */
+  'limit-includes-delegates': '9ef85176',
+  /** A step fails when its last attempt times out, even if a frozen worker never began its retries. */
+  'missed-retries': '9ef85176',
+  /** A replica merges two different writes that have the same dot. */
+  'refuse-conflicting-writes': '9ef85176',
+  /** The default time limit of a vote continues during an outage. */
+  'vote-limit-restarts': '9ef85176',
+
+  /** A thread is notified of the undo of a turn only at its end. */
+  'announce-undo': 'unreleased',
+  /** A task releases its lock before it saves its knowledge. */
+  'saves-under-lock': 'unreleased',
+  /** The memo of a replica does not show its last write. */
+  'show-last-write': 'unreleased',
+} as const satisfies Record<string, Release>;
+
+/** Calls Temporal's `patched`. It records a marker and returns true, except in the replay of a history without one. */
+export function patched(id: keyof typeof PATCHES): boolean {
+  return temporalPatched(id);
+}
