@@ -8,6 +8,7 @@ import type { AccountState } from '../core/budget/account';
 import type { ClosedAccount } from '../core/budget/closed-account';
 import { digest } from '../util/digest';
 import type { ArtifactStore } from './artifact-store';
+import { findLastRecord } from './find-last-record';
 import { fromRecord, toRecord } from './record-list';
 
 export class ClosedAccounts {
@@ -40,17 +41,13 @@ export class ClosedAccounts {
     return true;
   }
 
-  /** Uses an exponential search, because the account of a thread may close after each turn. */
+  /** Most accounts have no record or one. The account of a thread may have one per turn. */
   private async findLast(account: string): Promise<{ count: number; last: ClosedAccount | undefined }> {
-    let count = 0;
-    let last: Uint8Array | undefined;
-    let missing = Infinity;
-    while (count + 1 < missing) {
-      const number = Math.min(Math.max(1, 2 * count), Math.floor((count + missing) / 2));
-      const found = await this.artifacts.recall(`${this.folderOf(account)}/${number}`);
-      if (found === undefined) missing = number;
-      else [count, last] = [number, found];
-    }
-    return { count, last: last && fromRecord<ClosedAccount>(last) };
+    const read = (number: number): Promise<Uint8Array | undefined> =>
+      this.artifacts.recall(`${this.folderOf(account)}/${number}`);
+    const first = await read(1);
+    if (first === undefined) return { count: 0, last: undefined };
+    const { number, value } = await findLastRecord({ number: 1, value: first }, read);
+    return { count: number, last: fromRecord<ClosedAccount>(value) };
   }
 }

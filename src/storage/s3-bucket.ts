@@ -176,7 +176,7 @@ export class S3Bucket {
 
   /** Returns the `headers` that the server ignores on writes. Several clients can run this check at once. */
   async ignoredConditions(headers: readonly ConditionHeader[]): Promise<ConditionHeader[]> {
-    const isWritten = async (header: ConditionHeader): Promise<boolean> => {
+    const tryWrite = async (header: ConditionHeader): Promise<boolean> => {
       const condition = { [header]: FALSE_CONDITIONS[header] };
       const request = { method: 'PUT', path: PROBE, content: new Uint8Array(1), headers: condition } as const;
       const { status } = await this.send(request, Math.min(this.patience, PROBE_PATIENCE));
@@ -184,9 +184,9 @@ export class S3Bucket {
       return status !== 412;
     };
     // Create the object if it is missing.
-    await isWritten('If-None-Match');
+    await tryWrite('If-None-Match');
     const ignored: ConditionHeader[] = [];
-    for (const header of headers) if (await isWritten(header)) ignored.push(header);
+    for (const header of headers) if (await tryWrite(header)) ignored.push(header);
     return ignored;
   }
 

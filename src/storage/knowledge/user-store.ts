@@ -23,6 +23,7 @@ import { omitUndefined } from '../../core/omit-undefined';
 import type { UserVersion } from '../../core/task/step-changes';
 import { digest } from '../../util/digest';
 import type { ArtifactStore } from '../artifact-store';
+import { findLastRecord } from '../find-last-record';
 import { canDelete } from '../owner-folder';
 import { fromRecord, toRecord } from '../record-list';
 
@@ -54,7 +55,11 @@ interface Delta {
   readonly closes?: true;
 }
 
-type Made = Omit<Delta, 'id'> | undefined;
+/** Undefined if the write changes nothing. */
+type Change = Omit<Delta, 'id'> | undefined;
+
+/** The end of a write into a generation. It is `late` if the next generation has begun, and `failedLate` if it also threw. */
+type WriteEnd = 'inTime' | 'late' | 'failedLate';
 
 interface Head {
   readonly generation: number;
@@ -159,36 +164,56 @@ export class UserStore {
     }
   }
 
-  private async append(name: string, make: (head: Head) => Promise<Made> | Made): Promise<void> {
+  /** Tries to add the change that `make` computes, until the current knowledge has the id of this write. */
+  private async append(name: string, make: (head: Head) => Promise<Change> | Change): Promise<void> {
     const id = hashId(name);
     let head = await this.readHead(0);
     // A writer may have crashed between the start of this generation and the removal of the last.
     if (head.generation > 0 && head.deltas === 0) await this.remove(head.generation - 1);
     for (;;) {
-      const written = head.generation + (head.isClosed ? 1 : 0);
-      const made = head.isClosed || head.ids.includes(id) ? undefined : await make(head);
-      if (made === undefined && !head.isClosed) return;
-      let failure: { readonly error: unknown } | undefined;
-      await (made
-        ? this.writeDelta(head, { id, ...made })
-        : this.beginNext(head.generation, toSnapshot(head))
-      ).catch((error: unknown) => (failure = { error }));
-      // A write into a folder fails if another process removes that generation at the same time.
-      const isOutdated = await this.hasGeneration(written + 1);
-      if (failure !== undefined && !isOutdated) throw failure.error;
-      if (made !== undefined && !isOutdated) continue;
-      head = await this.readHead(written);
-      if (head.generation > written) await this.remove(written);
-      // This write may have been the one that began the outdated generation.
-      if (failure !== undefined && written > 0) await this.remove(written - 1);
+      while (head.isClosed) head = await this.leaveClosed(head);
+      if (head.ids.includes(id)) return;
+      const change = await make(head);
+      if (change === undefined) return;
+      head = await this.tryDelta(head, { id, ...change });
     }
   }
 
-  /** Adds the delta that wins the next number to `head`. */
-  private async writeDelta(head: Head, delta: Delta): Promise<void> {
-    const number = head.deltas + 1;
+  /** Competes for the next number. Returns the current head, which has the delta that won. */
+  private async tryDelta(head: Head, delta: Delta): Promise<Head> {
+    const [generation, number] = [head.generation, head.deltas + 1];
     const content = toRecord({ ...delta, ...(number >= DELTAS_PER_GENERATION && { closes: true }) });
-    addDelta(head, fromRecord(await this.artifacts.record(this.dataName(head.generation, number), content)));
+    const end = await this.writeInto(generation, async () => {
+      addDelta(head, fromRecord(await this.artifacts.record(this.dataName(generation, number), content)));
+    });
+    return end === 'inTime' ? head : this.catchUp(generation, end);
+  }
+
+  /** Begins the generation after a closed one. Returns the current head. */
+  private async leaveClosed(head: Head): Promise<Head> {
+    const next = head.generation + 1;
+    const end = await this.writeInto(next, () => this.beginNext(head.generation, toSnapshot(head)));
+    return this.catchUp(next, end);
+  }
+
+  private async writeInto(generation: number, write: () => Promise<void>): Promise<WriteEnd> {
+    try {
+      await write();
+    } catch (error) {
+      // A write into a folder fails if another process removes that generation at the same time.
+      if (await this.hasGeneration(generation + 1)) return 'failedLate';
+      throw error;
+    }
+    return (await this.hasGeneration(generation + 1)) ? 'late' : 'inTime';
+  }
+
+  /** Returns the current head after a write into the generation `written`, and removes the data of a late write. */
+  private async catchUp(written: number, end: WriteEnd): Promise<Head> {
+    const head = await this.readHead(written);
+    if (head.generation > written) await this.remove(written);
+    // The write may have begun that generation, and failed before it removed the previous one.
+    if (end === 'failedLate' && written > 0) await this.remove(written - 1);
+    return head;
   }
 
   private async beginNext(generation: number, snapshot: Snapshot): Promise<void> {
@@ -230,13 +255,10 @@ export class UserStore {
     return head;
   }
 
-  /** Doubles the distance and then halves it, so a million generations cost 40 reads. */
   private async findGeneration(known: number): Promise<number> {
-    let [last, distance] = [known, 1];
-    for (; await this.hasGeneration(last + distance); distance *= 2) last += distance;
-    for (distance /= 2; distance >= 1; distance /= 2)
-      if (await this.hasGeneration(last + distance)) last += distance;
-    return last;
+    const read = async (number: number): Promise<true | undefined> =>
+      (await this.hasGeneration(number)) || undefined;
+    return (await findLastRecord({ number: known, value: true }, read)).number;
   }
 
   private async hasGeneration(generation: number): Promise<boolean> {

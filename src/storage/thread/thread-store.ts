@@ -21,6 +21,7 @@ import {
 } from '../../core/thread/records';
 import { hashOf } from '../../core/thread/turn';
 import type { ArtifactStore } from '../artifact-store';
+import { findLastRecord } from '../find-last-record';
 import { SaidTexts } from './said-texts';
 import { isTurn } from '../../core/thread/turn-of-task';
 import { mapConcurrently } from '../../util/map-concurrently';
@@ -159,15 +160,8 @@ export class Transcript {
   async state(hint: number): Promise<ThreadState> {
     const read = async (number: number): Promise<ThreadState | undefined> =>
       (await this.entry(number).read())?.state;
-    let last = (hint > 0 ? await read(hint) : undefined) ?? NEW_THREAD;
-    let missing = Infinity;
-    for (let stride = 1; last.ended + 1 < missing; stride *= 2) {
-      const number = Math.min(last.ended + stride, Math.floor((last.ended + missing) / 2));
-      const found = await read(number);
-      if (found === undefined) missing = number;
-      else last = found;
-    }
-    return last;
+    const known = (hint > 0 ? await read(hint) : undefined) ?? NEW_THREAD;
+    return (await findLastRecord({ number: known.ended, value: known }, read)).value;
   }
 }
 
