@@ -53,8 +53,8 @@ export class TemporalLocks implements Locks {
     const earlier = this.otherIds(key).filter((id) => isEncrypted || id === longLockId(this.cadre, key));
     await this.client.withDeadline(Date.now() + ACQUIRE_TIME_LIMIT, async () => {
       // A saga of version 0.1.0, or from before the encryption, may still hold the key under its old id.
-      for (const id of earlier) if (await this.isHeldBy(start, id)) return;
-      while (!(await this.start(start)) && !(await this.isHeldBy(start))) {
+      for (const id of earlier) if ((await this.freeIfStale(start, id)) === 'ours') return;
+      while (!(await this.start(start)) && (await this.freeIfStale(start)) === 'free') {
         // The lock is free now. Try to start it again: another task may be faster.
       }
     });
@@ -109,12 +109,15 @@ export class TemporalLocks implements Locks {
   }
 
   /**
-   * Returns false if the lock is free or if its holder has ended. Throws LockHeld if another holder has it
-   * and has not ended.
+   * Frees the lock if its holder has ended or has given it back, and returns its state. Throws LockHeld if
+   * another holder still has it.
    */
-  private async isHeldBy({ key, holder }: LockStart, workflowId = this.idOf(key)): Promise<boolean> {
+  private async freeIfStale(
+    { key, holder }: LockStart,
+    workflowId = this.idOf(key),
+  ): Promise<'ours' | 'free'> {
     const description = await describe(this.client, workflowId);
-    if (description === undefined || !isRunning(description)) return false;
+    if (description === undefined || !isRunning(description)) return 'free';
     const held = readLock(description);
     if (held === undefined) {
       throw new CadreError(
@@ -124,13 +127,13 @@ export class TemporalLocks implements Locks {
     }
     if (await isGivenBack(this.client, description, held)) {
       await free(this.client, description, `${held.holder.workflowId} gave it back`);
-      return false;
+      return 'free';
     }
-    if (held.holder.root === holder.root) return true;
+    if (held.holder.root === holder.root) return 'ours';
     const kind = await kindOf(this.client, held.holder);
     if (kind !== 'ended') throw lockHeld(held, kind, workflowId);
     await free(this.client, description, hasEnded(held));
-    return false;
+    return 'free';
   }
 }
 

@@ -13,7 +13,7 @@ import { untrusted } from '../../../util/untrusted';
 import { hasChangedFiles } from '../../workspace/client/turn-workspace';
 import type { TurnDependencies } from './dependencies';
 import { type EffectNews, readEffectNews } from './effect-news';
-import { undoReplaced } from './undo-turns';
+import { isWorthWaitingFor, undoReplaced } from './undo-turns';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 
 export interface Rewound {
@@ -37,7 +37,9 @@ export async function rewind(
   const after = await findLastKept(transcript, before, sent.replaces);
   const replaced = after === undefined ? [] : await transcript.readEntries(after, before.ended);
   const toUndo = sent.undo === 'all' ? replaced : sent.undo ? replaced.slice(-1) : [];
-  if (toUndo.length > 0 && (await undoReplaced({ key, turn }, toUndo, before, dependencies))) return 'waits';
+  const running =
+    toUndo.length === 0 ? undefined : await undoReplaced({ key, turn }, toUndo, before, dependencies);
+  if (running !== undefined && isWorthWaitingFor(running)) return 'waits';
   const restored = after === undefined ? before : await restore(transcript, before, after);
   const { news, state: informed } = await readEffectNews(transcript, restored, replaced, dependencies);
   const state = await dropUndoneFiles(informed, artifacts);

@@ -19,23 +19,26 @@ import type { TurnDependencies } from './dependencies';
 const UNDO_WAIT = 2 * 60_000;
 const READS_AT_ONCE = 8;
 
-/** Starts to undo `replaced`. Returns false once all undos have ended, or one waits for a person or takes too long. */
+/** Starts or continues to undo `replaced`. Returns the undo that runs, or undefined once all have ended. */
 export async function undoReplaced(
   { key, turn: edit }: { readonly key: string; readonly turn: string },
   replaced: readonly EndedTurn[],
   { undoRequestsSeen = 0 }: ThreadState,
   dependencies: TurnDependencies,
-): Promise<boolean> {
+): Promise<WorkflowExecutionDescription | undefined> {
   const transcript = new Transcript(dependencies.artifacts, key);
   let request = (await transcript.readUndoRequests(undoRequestsSeen)).find((one) => one.edit === edit);
   if (request === undefined) {
     request = { turns: await listUndoable(replaced.toReversed(), dependencies), edit };
-    if (request.turns.length === 0) return false;
+    if (request.turns.length === 0) return undefined;
     await transcript.addUndoRequest(request, undoRequestsSeen);
   }
-  const open = await continueRequest(request, dependencies);
-  if (open === undefined || open.memo?.[NEEDS_ATTENTION]) return false;
-  return Date.now() - open.startTime.getTime() < UNDO_WAIT;
+  return continueRequest(request, dependencies);
+}
+
+/** Returns false if the undo waits for a person or takes too long. */
+export function isWorthWaitingFor({ memo, startTime }: WorkflowExecutionDescription): boolean {
+  return !memo?.[NEEDS_ATTENTION] && Date.now() - startTime.getTime() < UNDO_WAIT;
 }
 
 /** Returns the first undo of the request that has not ended, and starts it if necessary. */
@@ -45,7 +48,7 @@ export async function continueRequest(
 ): Promise<WorkflowExecutionDescription | undefined> {
   for (const turn of await withoutUndone(turns, dependencies)) {
     // An undo can outlive the history of its turn, so a refusal does not mean that none runs.
-    await isAccepted(undo(dependencies, turn));
+    await tryRequest(undo(dependencies, turn));
     const last = (await describeResumes(dependencies.temporal, turn)).at(-1);
     if (last?.status.name === 'RUNNING' && undoStatusOf(last)) return last;
   }
@@ -61,7 +64,7 @@ async function listUndoable(
     dependencies,
   );
   const accepted = await mapConcurrently(turns, READS_AT_ONCE, (turn) =>
-    isAccepted(checkEffectsUndo(dependencies, turn)),
+    tryRequest(checkEffectsUndo(dependencies, turn)),
   );
   return turns.filter((_, index) => accepted[index]);
 }
@@ -73,7 +76,8 @@ async function withoutUndone(turns: readonly string[], { artifacts }: TurnDepend
   return turns.filter((_, index) => undone[index] === undefined);
 }
 
-async function isAccepted(request: Promise<unknown>): Promise<boolean> {
+/** Resolves to false if the request is refused. */
+async function tryRequest(request: Promise<unknown>): Promise<boolean> {
   try {
     await request;
     return true;

@@ -90,6 +90,8 @@ const RETRY_MINIMUM = 500;
 const RETRY_MAXIMUM = 30_000;
 /** A kept permit is unused until the oldest step returns. So none is kept for a step with at most this many refusals. */
 const REFUSALS_BEFORE_KEEPING = 4;
+/** A step is much newer than one that has over this many times its refusals, plus `REFUSALS_BEFORE_KEEPING`. */
+const MUCH_NEWER_FACTOR = 2;
 /** Time by which the oldest step may return late. */
 const LATENESS = 5000;
 
@@ -160,7 +162,8 @@ function grant(state: ThrottleState, now: number): ThrottleState {
   let { oldest } = state;
   for (const entry of lineOf(state)) {
     const { undoes, throttled = 0 } = entry;
-    const isMuchNewer = !undoes && (oldest?.throttled ?? 0) > 2 * throttled + REFUSALS_BEFORE_KEEPING;
+    const isMuchNewer =
+      !undoes && (oldest?.throttled ?? 0) > MUCH_NEWER_FACTOR * throttled + REFUSALS_BEFORE_KEEPING;
     const isLastPermit = free === 1 || perSecond < 1;
     if (free <= 0 || (isMuchNewer && isLastPermit)) break;
     const startAt = earliestStart({ entries, calls }, perSecond, now);
@@ -207,8 +210,13 @@ function earliestStart(
   now: number,
 ): number | undefined {
   if (perSecond === Infinity) return now;
-  const open = Math.ceil(perSecond) - entries.filter((entry) => hasPermit(entry) && !entry.called).length;
-  return open <= 0 ? undefined : Math.max(now, (calls.at(-open) ?? -Infinity) + windowOf(perSecond));
+  // A sliding window allows `perSecond` calls, rounded up. Each unused permit reserves one of them.
+  const reserved = entries.filter((entry) => hasPermit(entry) && !entry.called).length;
+  const allowed = Math.ceil(perSecond) - reserved;
+  if (allowed <= 0) return undefined;
+  // The latest `allowed` calls fill the window until the oldest of them leaves it.
+  const oldest = calls[calls.length - allowed];
+  return oldest === undefined ? now : Math.max(now, oldest + windowOf(perSecond));
 }
 
 /** Estimates the time between two permits. */
@@ -227,6 +235,7 @@ function limitsOf({ entries }: ThrottleState): { atOnce: number; perSecond: numb
   };
 }
 
+/** Returns the length of the sliding window: a second, or the time between two calls at a lower rate. */
 function windowOf(perSecond: number): number {
   return 1000 / Math.min(1, perSecond);
 }
