@@ -31,6 +31,7 @@ import { StartingSweep } from '../workers/sweep';
 import { omitUndefined } from '../core/omit-undefined';
 import { wholeTeam } from '../activities/delegation/whole-team';
 import { without } from '../activities/agent-fields';
+import { addDefaultLeadership } from '../activities/team/default-leadership';
 import { withAgentDefaults, withTaskDefaults } from '../activities/team/define-team';
 import { hasTeamDefaults } from '../activities/team/team-mark';
 import { WorkerTelemetry } from '../workers/telemetry/worker-telemetry';
@@ -234,13 +235,13 @@ export class CadreWorker {
   }
 }
 
-/** Adds the delegates. The options may be a copy of a team or of a loaded configuration, with further agents and tasks. */
+/** Adds the delegates, and the defaults of a team. The options may be a copy of a team or of a loaded configuration, with further agents and tasks. */
 function withWholeTeam(given: CadreWorkerOptions): CadreWorkerOptions {
   if (!hasTeamDefaults(given)) return { ...given, agents: wholeTeam(given.agents, given.tasks) };
   const tasks = given.tasks && withTaskDefaults(given.tasks);
-  return {
+  return addDefaultLeadership({
     ...(Reflect.get(given, 'embedded') === false ? without(given, ['embedded']) : given),
     agents: wholeTeam(withAgentDefaults(given.agents), tasks),
     ...omitUndefined({ tasks }),
-  };
+  });
 }

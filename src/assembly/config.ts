@@ -28,6 +28,7 @@ import type { TenantBudget } from '../activities/budget/tenant-budget';
 import type { Hooks } from '../activities/hooks';
 import { EXTENSION_FIELDS, type TemporalExtensions, extensionsIn } from '../storage/temporal-extensions';
 import { configExtensions } from '../workers/extensions/config-extensions';
+import { addDefaultLeadership } from '../activities/team/default-leadership';
 import { markBuiltIn } from '../activities/built-in-mark';
 
 export interface LoadedConfig extends Hooks, TemporalExtensions {
@@ -143,6 +144,9 @@ export function resolveConfig(loaded: unknown, folder: string, file?: string): L
     new CadreError('ConfigInvalid', `Expected ${file ?? 'the configuration'} to export ${expected}`);
   if (!isRecord(config) || typeof config['then'] === 'function')
     throw invalid('a configuration as its default export');
+  const isTeam = hasTeamDefaults(config);
+  // The copy of a team leaves out its default leadership.
+  const given: CadreConfig = isTeam ? { ...config } : config;
   const {
     cadre = DEFAULT_CADRE,
     agents = [],
@@ -157,7 +161,7 @@ export function resolveConfig(loaded: unknown, folder: string, file?: string): L
     onQuestion,
     onEnd,
     ...rest
-  } = config as CadreConfig;
+  } = given;
   const unknown = Object.keys(rest).filter((field) => !Object.hasOwn(EXTENSION_FIELDS, field));
   if (unknown.length > 0)
     throw invalid(
@@ -195,11 +199,10 @@ export function resolveConfig(loaded: unknown, folder: string, file?: string): L
   const own = agents as readonly AnyAgent[];
   const listed = embedded ? addMissing(own, embeddedTeam().agents) : own;
   // A copy of a team may have further agents and tasks.
-  const isTeam = hasTeamDefaults(config);
   const team = isTeam ? withAgentDefaults(listed) : listed;
   checkBreakers(team);
   let all: readonly AnyAgent[] | undefined;
-  return {
+  const resolved: LoadedConfig = {
     cadre: validName('cadre', cadre),
     // Loaded on first access, because most commands do not need the agents.
     get agents() {
@@ -212,6 +215,7 @@ export function resolveConfig(loaded: unknown, folder: string, file?: string): L
     ...omitUndefined({ onQuestion, onEnd }),
     ...configExtensions(rest, (path) => findModule(path, folder)),
   };
+  return isTeam ? addDefaultLeadership(resolved) : resolved;
 }
 
 /** Returns the options for `CadreWorker.create` that a configuration sets. */

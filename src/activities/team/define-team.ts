@@ -3,12 +3,12 @@ import { EXTENSION_FIELDS } from '../../storage/temporal-extensions';
 import { type AnyAgent, unknownAgentFields } from '../define-agent';
 import type { CadreConfig } from '../define-config';
 import { wholeTeam } from '../delegation/whole-team';
-import { LEADER_AGENTS } from '../leadership/roster';
 import { type Task, readTaskNotes } from '../tasks/define-task';
 import { isTask } from '../tasks/tasks-by-name';
+import { addDefaultLeadership } from './default-leadership';
 import { markTeam } from './team-mark';
 
-/** Marks a delegate that the configuration does not list. */
+/** Marks a delegate that the configuration does not list. The value is the original, or true in earlier releases. */
 const ADDED = Symbol.for('cadre.added-delegate');
 
 const TEAM_FIELDS = {
@@ -44,22 +44,31 @@ export function defineTeam(
 ): CadreConfig & { readonly agents: readonly AnyAgent[]; readonly tasks: readonly Task[] } {
   const unknown = Object.keys(config).filter((field) => !Object.hasOwn(TEAM_FIELDS, field));
   refuseFields('the team', unknown, `The options are ${Object.keys(TEAM_FIELDS).join(', ')}`);
-  const { embedded = false, lease } = config;
+  const { embedded = false } = config;
   const agents = withAgentDefaults(readList('agents', config.agents, 'defineAgent or modelAgent', isAgent));
   const tasks = withTaskDefaults(readList('tasks', config.tasks, 'defineTask', isTask));
-  const hasLeaderAgent = embedded || agents.some(({ name }) => LEADER_AGENTS.some((one) => one === name));
-  const leadership = config.leadership ?? (hasLeaderAgent || lease !== undefined ? undefined : 'server');
-  return markTeam({ ...config, agents, tasks, embedded, ...(leadership !== undefined && { leadership }) });
+  return addDefaultLeadership(markTeam({ ...config, agents, tasks, embedded }));
 }
 
 /** Returns the agents and their delegates as members of a team. Throws ConfigInvalid for an unknown option. */
 export function withAgentDefaults(agents: readonly AnyAgent[]): AnyAgent[] {
-  // In a copy of a team, a listed agent still replaces the delegate of its name.
-  const listed = new Set(agents.filter((agent) => !(ADDED in agent)).map(({ name }) => name));
-  const kept = agents.filter((agent) => !(ADDED in agent && listed.has(agent.name)));
+  const kept = dropReplacedDelegates(agents);
   return wholeTeam(kept).map((agent, index) => {
     refuseFields(`the agent "${agent.name}"`, unknownAgentFields(agent), CORRECT);
-    return markTeam(index < kept.length ? agent : { ...agent, [ADDED]: true });
+    return markTeam(index < kept.length ? agent : { ...agent, [ADDED]: agent });
+  });
+}
+
+/** A copy of a team has the delegates that were added to the original. A listed agent or a new delegate replaces them. */
+function dropReplacedDelegates(agents: readonly AnyAgent[]): AnyAgent[] {
+  const listed = agents.filter((agent) => !(ADDED in agent));
+  const delegates = wholeTeam(listed).slice(listed.length);
+  return agents.filter((agent) => {
+    if (!(ADDED in agent)) return true;
+    if (listed.some(({ name }) => name === agent.name)) return false;
+    const original = agent[ADDED];
+    const namesakes = delegates.filter(({ name }) => name === agent.name);
+    return original === true || namesakes.length === 0 || namesakes.some((one) => one === original);
   });
 }
 

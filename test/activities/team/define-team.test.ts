@@ -1,6 +1,14 @@
 import { z } from 'zod';
-import { defineAgent, defineConfig, defineTask, defineTeam, modelAgent, step } from '../../../src';
-import { resolveConfig } from '../../../src/assembly/config';
+import {
+  type CadreConfig,
+  defineAgent,
+  defineConfig,
+  defineTask,
+  defineTeam,
+  modelAgent,
+  step,
+} from '../../../src';
+import { resolveConfig, workerOptions } from '../../../src/assembly/config';
 import { checkGoalAllowed } from '../../../src/cli/task/plan-check';
 import { researchTeam } from '../../../src/research';
 import { callTask } from '../../../src/testing';
@@ -27,6 +35,25 @@ test.each([
   ['an election', { leadership: 'elected' as const }, 'elected'],
 ])('a team that asks for %s has the leadership %j', (_name, config, leadership) => {
   expect(resolveConfig(defineTeam(config), '.').leadership).toBe(leadership);
+});
+
+describe('the leadership of a copied team', () => {
+  const agents = [defineAgent({ ...plain, name: 'assigner' })];
+  const team = defineTeam({});
+
+  test.each<[string, CadreConfig, string | undefined]>([
+    ['stays without a change', { ...team }, 'server'],
+    ['follows a new leader agent', { ...team, agents }, undefined],
+    ['follows a new lease', { ...team, lease: 5000 }, undefined],
+    ['follows a removed leader agent', { ...defineTeam({ agents }), agents: [] }, 'server'],
+    ['follows a leader agent in a later copy', { ...defineTeam(team), agents }, undefined],
+    ['is explicit in the original', { ...defineTeam({ leadership: 'server' }), agents }, 'server'],
+    ['is explicit in the copy', { ...team, agents, leadership: 'server' }, 'server'],
+    ['was assigned', { ...Object.assign(defineTeam({}), { leadership: 'elected' as const }) }, 'elected'],
+  ])('%s', (_name, copy, leadership) => {
+    expect(defineTeam(copy).leadership).toBe(leadership);
+    expect(workerOptions(resolveConfig(copy, '.')).leadership).toBe(leadership);
+  });
 });
 
 describe('a misspelt option', () => {
@@ -62,6 +89,19 @@ test('a copy of a team can replace a delegate, and a task can be a copy', () => 
   const fake = defineAgent({ ...helper, description: 'Fake' });
   const { agents } = resolveConfig({ ...team, agents: [...team.agents, fake] }, '.');
   expect(agents.filter(({ name }) => name === 'helper')).toMatchObject([{ description: 'Fake' }]);
+});
+
+test('a copy of a team has the delegates of its current agents, and keeps changes to a delegate', () => {
+  const lead = (description: string) =>
+    defineAgent({ ...plain, name: 'lead', agents: [defineAgent({ ...plain, name: 'helper', description })] });
+  const helpers = (agents: CadreConfig['agents']) =>
+    resolveConfig({ ...team, agents }, '.').agents.filter(({ name }) => name === 'helper');
+  const team = defineTeam({ agents: [lead('Old')] });
+  const others = team.agents.filter(({ name }) => name !== 'lead');
+  expect(helpers([lead('New'), ...others])).toMatchObject([{ description: 'New' }]);
+  expect(helpers(others)).toMatchObject([{ description: 'Old' }]);
+  const changed = team.agents.map((agent) => ({ ...agent, description: 'Changed' }));
+  expect(helpers(changed)).toMatchObject([{ description: 'Changed' }]);
 });
 
 test('a list with another value than an agent or a task is refused', () => {
