@@ -57,8 +57,9 @@ export interface CadreConfig extends TemporalExtensions {
 }
 
 /**
- * Returns `config` unchanged, so the team has the defaults of version 0.1.0. Use `defineTeam` for a new team.
- * docs/upgrading.md lists the differences.
+ * Returns `config` unchanged, so the team has the defaults of version 0.1.0.
+ *
+ * @deprecated Use `defineTeam`. Its defaults differ, so read docs/upgrading.md before you change an existing team.
  */
 export function defineConfig(config: CadreConfig): CadreConfig {
   return config;

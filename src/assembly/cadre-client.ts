@@ -201,14 +201,24 @@ export class CadreClient extends DeprecatedMethods {
   }
 
   /**
-   * Starts a task. Without an `id`, the client derives one from the goal. Throws these errors before anything
-   * starts: InputInvalid, InputTooLarge, GoalEmpty, PlanInvalid, TaskExists.
-   */
-  start(input: TaskInput, options?: StartOptions): Promise<TaskHandle>;
-  /**
    * Starts a task from the configuration by its name:
    * `client.start<typeof article>('article', { topic: 'tides' })`. The types only need
    * `import type { article }`. The task fails with InputInvalid if the name is unknown or the input is wrong.
+   */
+  start<Task extends TypedTask>(
+    task: Task['name'],
+    input: InputOfTask<Task>,
+    options: StartOptions,
+  ): Promise<TaskHandle<ResultOfTask<Task>>>;
+  /**
+   * Starts a task from a goal or a plan. Without an `id`, the client derives one from the goal. Throws these errors
+   * before anything starts: InputInvalid, InputTooLarge, GoalEmpty, PlanInvalid, TaskExists.
+   */
+  start(input: TaskInput, options?: StartOptions): Promise<TaskHandle>;
+  // The first overload requires `options`. Otherwise it would take `start(input, options)` if `input` has the type `any`.
+  /**
+   * Starts a task from the configuration by its name, with or without options. The task fails with InputInvalid if
+   * the name is unknown or the input is wrong.
    */
   start<Task extends TypedTask>(
     task: Task['name'],
