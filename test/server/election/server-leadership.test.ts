@@ -1,6 +1,8 @@
 // Decisions that Temporal gives to any worker, without an election.
 import { ApplicationFailure } from '@temporalio/common';
 import { NativeConnection } from '@temporalio/worker';
+import { defineTeam } from '../../../src/activities/team/define-team';
+import { resolveConfig } from '../../../src/assembly/config';
 import { CadreClient } from '../../../src/assembly/cadre-client';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
 import type { LoggedTaskEvent } from '../../../src/core/task/projection';
@@ -125,4 +127,27 @@ test('a task continues when `leadership` changes, and when it changes back', asy
   expect([planned, first, second]).toEqual([planned, planned, planned]);
   expect(third).toBeGreaterThan(planned as number);
   expect([c, made]).toEqual([`mended in ${third}`, third]);
+});
+
+test('a worker with a copy of a team holds an election only if the copy has a leader agent', async () => {
+  const team = defineTeam({ cadre: 'copied', agents: AGENTS });
+  const { embedded: _embedded, ...loaded } = resolveConfig(team, '.');
+  const { lease: _lease, ...copy } = team;
+  const agents = [...AGENTS, agent('assigner', fails)];
+  const connection = await NativeConnection.connect({ address: server.address });
+  const stores = { connection, artifacts: client.artifacts, ledger: new MemoryLedger() };
+  try {
+    for (const [options, leadership] of [
+      [copy, 'server'],
+      [loaded, 'server'],
+      [{ ...copy, agents }, 'elected'],
+      [{ ...loaded, agents }, 'elected'],
+      [{ ...copy, agents, leadership: 'server' }, 'server'],
+    ] as const) {
+      const worker = await CadreWorker.create({ ...options, ...stores });
+      expect(await worker.runUntil(() => Promise.resolve(worker.leadership))).toBe(leadership);
+    }
+  } finally {
+    await connection.close();
+  }
 });
