@@ -9,6 +9,7 @@
  * 3. A connection without calls is closed after a minute. Server programs end with the process at the latest.
  * 4. Errors never contain secrets.
  * 5. At most 256 connections of users stay open without calls. The least recently used one is closed first.
+ * 6. A request is sent again only if the server has refused it because its session had ended.
  */
 import { optionalPackage } from '../../activities/optional-package';
 import { orAborted } from '../../core/or-aborted';
@@ -58,6 +59,9 @@ export interface McpUse {
   readonly secrets: Secrets;
 }
 
+/** The server has refused a request without running it, because it no longer knows the session. */
+class SessionEnded extends Error {}
+
 export class McpConnections {
   private readonly open = new Map<string, Connection>();
   /** Idle connections that have a scope, the least recently used first. */
@@ -86,6 +90,21 @@ export class McpConnections {
     signal: AbortSignal,
     work: (use: McpUse) => Promise<Result>,
   ): Promise<Result> {
+    try {
+      return await this.useOnce(name, server, scope, signal, work);
+    } catch (error) {
+      if (!(error instanceof SessionEnded)) throw error;
+      return this.useOnce(name, server, scope, signal, work);
+    }
+  }
+
+  private async useOnce<Result>(
+    name: string,
+    server: McpServer,
+    scope: TaskScope,
+    signal: AbortSignal,
+    work: (use: McpUse) => Promise<Result>,
+  ): Promise<Result> {
     signal.throwIfAborted();
     const connection = this.connectionTo(
       name,
@@ -100,7 +119,9 @@ export class McpConnections {
       return await work({ client, secrets: connection.secrets }).catch((error: unknown) => {
         signal.throwIfAborted();
         if (!isAnswer(error)) this.retire(connection);
-        throw connection.oauth?.failure(error, name) ?? new Error(explained(error, name, connection.secrets));
+        throw (
+          loginFailure(error, name, connection.oauth) ?? callFailure(error, name, client, connection.secrets)
+        );
       });
     } finally {
       connection.users -= 1;
@@ -129,7 +150,7 @@ export class McpConnections {
       scope,
       opening: opening.catch((error: unknown) => {
         this.retire(connection);
-        throw oauth?.failure(error, name) ?? unavailable(error, name, secrets, said.text);
+        throw loginFailure(error, name, oauth) ?? unavailable(error, name, secrets, said.text);
       }),
       secrets,
       oauth,
@@ -159,13 +180,13 @@ export class McpConnections {
     // All programs support the older handshake. Some exit if another message comes first.
     const era = 'url' in server ? ({ mode: 'auto' } as const) : ({ mode: 'legacy' } as const);
     const client = new Client({ name: 'cadre', version: '1' }, { versionNegotiation: era });
+    const provider =
+      'url' in server ? await loadAuthProvider(name, server, scope, OPENING_MILLISECONDS) : undefined;
     const transport =
       'url' in server
         ? new StreamableHTTPClientTransport(new URL(server.url), {
             fetch: fetchWith(server, scope, secrets, oauth),
-            ...omitUndefined({
-              authProvider: await loadAuthProvider(name, server, scope, OPENING_MILLISECONDS),
-            }),
+            ...omitUndefined({ authProvider: provider && oauth?.watchProvider(provider) }),
           })
         : await this.program(server, secrets, said);
     // oxlint-disable-next-line unicorn/prefer-add-event-listener -- the client has no such method.
@@ -348,7 +369,9 @@ function fetchWith(
       secrets.addParts(value, HIDDEN);
       headers.set(name, value);
     }
-    return send();
+    const response = await send();
+    oauth?.readStatus(response.status, headers);
+    return response;
   };
 }
 
@@ -374,11 +397,38 @@ function isAnswer(error: unknown): boolean {
   return typeof (error as { code?: unknown }).code === 'number';
 }
 
-function explained(error: unknown, name: string, secrets: Secrets): string {
-  const { message } = failureInfo(error);
-  const said = oneLine(secrets.hide(message), MESSAGE_MAXIMUM_LENGTH);
-  if (isAnswer(error)) return said;
-  return `The MCP server "${name}" did not answer: ${said}. It is not known whether the call had an effect.`;
+/** Returns the HTTP status with which the server has refused a request. */
+function refusingStatus(error: unknown): number | undefined {
+  const status = valueAt(error, ['data', 'status']);
+  // A gateway may report a timeout (408) or a closed connection (499) after the call has started.
+  const isRefusing = typeof status === 'number' && status >= 400 && status < 499 && status !== 408;
+  return isRefusing && !isAnswer(error) ? status : undefined;
+}
+
+/** Returns the failure of the step if the server refuses the credentials. */
+function loginFailure(error: unknown, name: string, oauth: OAuthWatch | undefined): CadreError | undefined {
+  if (oauth !== undefined) return oauth.failure(error, name);
+  if (refusingStatus(error) !== 401) return undefined;
+  return new CadreError(
+    'ConfigInvalid',
+    `The MCP server "${name}" refused the login (401). Give \`mcp.${name}\` valid credentials in \`headers\` or \`authProvider\`, and resume the task`,
+  );
+}
+
+/** Returns the error that the model gets. */
+function callFailure(error: unknown, name: string, { transport }: Client, secrets: Secrets): Error {
+  const said = oneLine(secrets.hide(failureInfo(error).message), MESSAGE_MAXIMUM_LENGTH);
+  if (isAnswer(error)) return new Error(said);
+  const status = refusingStatus(error);
+  if (status === undefined) {
+    return new Error(
+      `The MCP server "${name}" did not answer: ${said}. It is not known whether the call had an effect.`,
+    );
+  }
+  const refused = `The MCP server "${name}" refused the request with status ${status}: ${said}`;
+  // The specification requires 404 for an unknown session, but many servers send 400.
+  const isUnknown = status === 404 || (status === 400 && /session/i.test(said));
+  return isUnknown && transport?.sessionId !== undefined ? new SessionEnded(refused) : new Error(refused);
 }
 
 /** Creates the ToolsUnavailable error. Omits `cause`, which may contain the request with its secrets. */

@@ -1,10 +1,12 @@
 /** Watches the OAuth traffic of one MCP connection. The MCP client runs the protocol itself. */
 import { Buffer } from 'node:buffer';
+import type { AuthProvider, OAuthClientProvider, OAuthTokens } from '@modelcontextprotocol/client';
 import { CadreError } from '../../core/failures';
 import { failureInfo } from '../../core/failure-info';
-import { isRecord } from '../../core/json';
+import { isRecord, parseJson, valueAt } from '../../core/json';
 import { oneLine } from '../../core/one-line';
 import type { Secrets } from '../../core/secrets';
+import { SharedTokens } from './shared-tokens';
 
 /** Replacement text for secrets. */
 export const HIDDEN = '[hidden]';
@@ -29,6 +31,8 @@ const REFUSALS: readonly unknown[] = [
   'unauthorized_client',
   'access_denied',
 ];
+/** Errors for a refresh token that was already used. Only the first one is standard. */
+const REFUSED_REFRESH: readonly unknown[] = ['invalid_grant', 'invalid_request', 'bad_refresh_token'];
 const REASON_MAXIMUM_LENGTH = 200;
 
 interface TokenResponse {
@@ -44,12 +48,25 @@ export class OAuthWatch {
   private outage = false;
   /** Other token requests in progress, by their URL and form. Their forms can be equal for different users. */
   private readonly pending = new Map<string, Promise<TokenResponse>>();
+  private shared: SharedTokens | undefined;
 
   constructor(private readonly secrets: Secrets) {}
 
+  /** Returns the provider for the MCP client. Other workers may use the same tokens. */
+  watchProvider(provider: AuthProvider | OAuthClientProvider): AuthProvider | OAuthClientProvider {
+    if (!('tokens' in provider && 'clientInformation' in provider)) return provider;
+    this.shared = new SharedTokens(provider);
+    return this.shared.provider;
+  }
+
+  /** Must get the status of each response of the MCP server, with the headers of its request. */
+  readStatus(status: number, headers: Headers): void {
+    if (status === 401 || status === 403) this.shared?.noteRefused(credentialsIn(headers).value);
+  }
+
   /** Adds the credentials in `headers` to the secrets. */
   readHeaders(headers: Headers): void {
-    const [, scheme, value = ''] = /^(\S+) (.+)$/.exec(headers.get('authorization') ?? '') ?? [];
+    const { scheme, value } = credentialsIn(headers);
     this.secrets.add(value, HIDDEN);
     if (scheme === 'Basic')
       this.secrets.add(
@@ -60,12 +77,30 @@ export class OAuthWatch {
       );
   }
 
-  /**
-   * Sends a request to the token endpoint. Concurrent equal requests are sent once, since a server may accept
-   * each refresh token only once.
-   */
+  /** Sends a request to the token endpoint. Answers a refresh with the tokens of another worker, if it was faster. */
   async requestToken(url: string, form: URLSearchParams, send: () => Promise<Response>): Promise<Response> {
     this.readFields(Object.fromEntries(form));
+    const refreshToken = form.get('refresh_token');
+    if (!refreshToken || this.shared === undefined) return this.sendOnce(url, form, send);
+    const renewed = await this.shared.findRenewed();
+    if (renewed !== undefined) return this.answerWith(renewed);
+    const response = await this.sendOnce(url, form, send);
+    if (!REFUSED_REFRESH.includes(valueAt(parseJson(await response.clone().text()), ['error'])))
+      return response;
+    const successor = await this.shared.waitForSuccessor(refreshToken);
+    return successor === undefined ? response : this.answerWith(successor);
+  }
+
+  /** The client checks the response, but stores may keep fewer fields or other types. */
+  private answerWith({ access_token, refresh_token }: OAuthTokens): Response {
+    const tokens = { token_type: 'Bearer', access_token, refresh_token };
+    this.readFields(tokens);
+    this.outage = false;
+    return Response.json(tokens);
+  }
+
+  /** Concurrent equal requests are sent once, since a server may accept each refresh token only once. */
+  private sendOnce(url: string, form: URLSearchParams, send: () => Promise<Response>): Promise<Response> {
     const key = `${url} ${form.toString()}`;
     const pending = form.get('refresh_token') ? REFRESHES : this.pending;
     const request =
@@ -115,6 +150,11 @@ export class OAuthWatch {
       if (typeof value === 'string') this.secrets.add(value, HIDDEN);
     }
   }
+}
+
+function credentialsIn(headers: Headers): { readonly scheme: string; readonly value: string } {
+  const [, scheme = '', value = ''] = /^(\S+) (.+)$/.exec(headers.get('authorization') ?? '') ?? [];
+  return { scheme, value };
 }
 
 function isRefusal(error: unknown): boolean {

@@ -3,7 +3,7 @@
  *
  * 1. The list of tools is recorded once per step, so all attempts offer the same tools.
  * 2. If `pinned` is set, the tools are offered only if their descriptions match it.
- * 3. A call is never sent twice. If it fails, the model gets the error.
+ * 3. A call never runs twice. If it fails, the model gets the error.
  */
 import type { JSONSchema7 } from '@ai-sdk/provider';
 import type { CallToolResult, ContentBlock } from '@modelcontextprotocol/client';

@@ -62,6 +62,10 @@ beforeEach(async () => {
           ...(body.length === 0 ? {} : { body }),
         }),
       );
+      if (said.method === 'initialize') {
+        const sessions = asked.filter((one) => one.method === 'initialize').length;
+        response.setHeader('mcp-session-id', `session-${sessions}`);
+      }
       response.writeHead(answer.status, Object.fromEntries(answer.headers));
       response.end(Buffer.from(await answer.arrayBuffer()));
     })();
@@ -120,12 +124,58 @@ test('the headers are computed for each request', async () => {
   expect(new Set(numbers).size).toBe(numbers.length);
 });
 
-test('the failure of a server that refuses contains no secrets', async () => {
-  instead = () => ({ status: 401, text: `the key ${KEY} is wrong` });
+test.each([
+  ['server/discover', 0],
+  ['tools/list', 0],
+  ['tools/call', 1],
+])('a 401 for %s fails the step as a refused login, without secrets', async (refused, calls) => {
+  instead = (method) => (method === refused ? { status: 401, text: `the key ${KEY} is wrong` } : undefined);
   const failing = call(address());
-  await expect(failing).rejects.toMatchObject({ type: 'ToolsUnavailable', nonRetryable: false });
+  await expect(failing).rejects.toMatchObject({ type: 'ConfigInvalid', nonRetryable: true });
+  await expect(failing).rejects.toThrow('"search" refused the login');
   await expect(failing).rejects.not.toThrow(KEY);
-  expect(model.calls).toHaveLength(0);
+  expect(model.calls).toHaveLength(calls);
+});
+
+test.each([403, 404, 429])('the model reads that a call with status %i was refused', async (status) => {
+  instead = (method) => (method === 'tools/call' ? { status, text: `not for ${KEY}` } : undefined);
+  await call(address());
+  const result = model.calls[1]?.request.messages.at(-1)?.text;
+  expect(result).toContain(`refused the request with status ${status}`);
+  expect(result).not.toMatch(/is not known|canary/);
+  expect(asked.filter(({ method }) => method === 'tools/call')).toHaveLength(1);
+});
+
+describe('a server with sessions', () => {
+  const sessionsOf = (name: string): unknown[] =>
+    asked.filter(({ method }) => method === name).map((one) => one.headers['mcp-session-id']);
+  /** Only the older protocol has sessions. */
+  const endSessions = (at: string, times: number, status = 404): void => {
+    instead = (method) => {
+      if (method === 'server/discover') return { status: 405, text: '' };
+      return method === at && sessionsOf(at).length <= times
+        ? { status, text: 'Unknown session' }
+        : undefined;
+    };
+  };
+
+  test.each([
+    ['tools/list', 404],
+    ['tools/call', 404],
+    ['tools/call', 400],
+  ])('gets %s again in a new session after status %i', async (method, status) => {
+    endSessions(method, 1, status);
+    await call(address());
+    expect(sessionsOf(method)).toEqual(['session-1', 'session-2']);
+    expect(model.calls[1]?.request.messages.at(-1)?.text).toContain('found rain');
+  });
+
+  test('gets a call at most twice', async () => {
+    endSessions('tools/call', Infinity);
+    await call(address());
+    expect(sessionsOf('tools/call')).toHaveLength(2);
+    expect(model.calls[1]?.request.messages.at(-1)?.text).toContain('refused the request with status 404');
+  });
 });
 
 test('an invalid header is a failure without its value', async () => {

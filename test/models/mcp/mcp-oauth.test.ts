@@ -7,7 +7,7 @@ import {
   type OAuthTokens,
 } from '@modelcontextprotocol/client';
 import { Secrets } from '../../../src/core/secrets';
-import { closeMcpServers } from '../../../src/models/mcp/mcp-connections';
+import { type McpConnections, closeMcpServers } from '../../../src/models/mcp/mcp-connections';
 import { OAuthWatch } from '../../../src/models/mcp/mcp-oauth';
 import type { McpAddress } from '../../../src/models/mcp/mcp-server';
 import { modelAgent } from '../../../src/models/model-agent';
@@ -141,8 +141,10 @@ test('a function can return an OAuth provider, whose tokens are refreshed and hi
 
 test('a revoked login fails without a retry, before the model is called', async () => {
   server.refreshToken = undefined;
-  expect(await run({ authProvider: loggedIn() })).toMatchObject(LOGIN);
+  const authProvider = loggedIn();
+  expect(await run({ authProvider })).toMatchObject(LOGIN);
   expect(model.calls).toHaveLength(0);
+  expect(await authProvider.tokens()).toBeUndefined();
 });
 
 test('a login that is revoked during a step ends the step', async () => {
@@ -176,5 +178,78 @@ test('an invalid provider and a second Authorization header are refused', async 
   ).toMatchObject({
     type: 'ConfigInvalid',
     message: expect.stringContaining('no Authorization header'),
+  });
+});
+
+describe('workers that share the tokens of a user', () => {
+  const workers: McpConnections[] = [];
+  afterEach(() => Promise.all(workers.splice(0).map((worker) => worker.close())));
+
+  /** Lists the tools in a new copy of the modules, which shares no state with the others. */
+  function listInNewWorker(authProvider: OAuthClientProvider): Promise<string[]> {
+    let worker: McpConnections | undefined;
+    jest.isolateModules(() => {
+      worker = jest.requireActual<{ CONNECTIONS: McpConnections }>(
+        '../../../src/models/mcp/mcp-connections',
+      ).CONNECTIONS;
+    });
+    if (worker === undefined) throw new Error('The module was not loaded');
+    workers.push(worker);
+    const address = { url: server.url, tools: 'all', authProvider } as const;
+    return worker.use('search', address, {}, new AbortController().signal, async ({ client }) =>
+      (await client.listTools()).tools.map(({ name }) => name),
+    );
+  }
+
+  function gate(): { readonly opened: Promise<void>; open: () => void } {
+    let open = (): void => undefined;
+    return { opened: new Promise<void>((resolve) => (open = resolve)), open };
+  }
+
+  test.each([2, 3])('stay logged in if %i refresh at once, and the winner saves last', async (count) => {
+    const store = loggedIn();
+    const [allAsk, loserReads] = [gate(), gate()];
+    let asking = 0;
+    server.beforeToken = () => {
+      if ((asking += 1) === count) allAsk.open();
+      return allAsk.opened;
+    };
+    const slow: OAuthClientProvider = {
+      ...store,
+      tokens: () => {
+        if (server.grants.length === count) loserReads.open();
+        return store.tokens();
+      },
+      saveTokens: async (tokens) => {
+        if (tokens.access_token !== 'canary-expired') await loserReads.opened;
+        await store.saveTokens(tokens);
+      },
+    };
+    const lists = await Promise.all(Array.from({ length: count }, () => listInNewWorker(slow)));
+    expect(lists).toEqual(Array.from({ length: count }, () => ['find']));
+    expect(server.grants).toHaveLength(count);
+    expect(await store.tokens()).toMatchObject({ refresh_token: server.refreshToken });
+  });
+
+  test('do not refresh or overwrite tokens that another worker has just renewed', async () => {
+    const store = loggedIn();
+    const [hasRead, isRenewed] = [gate(), gate()];
+    const late: OAuthClientProvider = {
+      ...store,
+      // The client passes an argument when it reads the tokens for a refresh.
+      tokens: async (context) => {
+        const tokens = await store.tokens();
+        if (context !== undefined) hasRead.open();
+        if (context !== undefined) await isRenewed.opened;
+        return tokens;
+      },
+    };
+    const lateList = listInNewWorker(late);
+    await hasRead.opened;
+    await listInNewWorker(store);
+    isRenewed.open();
+    expect(await lateList).toEqual(['find']);
+    expect(server.grants).toEqual(['refresh_token']);
+    expect(await store.tokens()).toMatchObject({ refresh_token: server.refreshToken });
   });
 });

@@ -27,6 +27,8 @@ export class OAuthServer {
   accessToken: string | undefined;
   refreshToken: string | undefined = 'canary-refresh-0';
   isDown = false;
+  /** Runs before each request for a token is answered, and can hold it back. */
+  beforeToken: () => Promise<void> | void = () => undefined;
   private readonly mcp = serve((request) => this.answerMcp(request));
   private readonly issuer = serve((request) => this.answerIssuer(request));
 
@@ -59,6 +61,7 @@ export class OAuthServer {
 
   private async answerIssuer(request: Request): Promise<Response> {
     for (const name of request.headers.keys()) this.headers.add(name);
+    if (request.method === 'POST') await this.beforeToken();
     const issuer = addressOf(this.issuer);
     if (request.method === 'GET') {
       return Response.json({
