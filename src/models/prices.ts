@@ -17,7 +17,7 @@ export interface Tokens {
   readonly cachedTokens?: number;
   /** Input tokens that were written to the provider's cache. Default 0. */
   readonly cacheWriteTokens?: number;
-  /** The part of `cacheWriteTokens` that is cached for one hour. Default 0. */
+  /** The part of `cacheWriteTokens` that is in the long cache: 1 hour for Claude, 12 at OpenAI. Default 0. */
   readonly cacheWrite1hTokens?: number;
   /** All output tokens, including reasoning. */
   readonly outputTokens: number;
@@ -57,11 +57,23 @@ const UNLISTED_TIERS = { flex: 1, priority: 2, ultrafast: 6 };
 export function priceInTier(model: string, price: Price | undefined, tier: ServiceTier): Price | undefined {
   if (price === undefined) return undefined;
   const facts = modelFacts(model);
-  const withFee = { search: facts?.search ?? 0, ...price };
+  const withFee = { search: facts?.search ?? 0, ...withLongCache(model, price) };
   if (tier === 'standard') return withFee;
   const own = price.tiers?.[tier];
   const factor = own ?? facts?.tiers?.[tier] ?? UNLISTED_TIERS[tier];
   return multiply(withFee, factor, own ?? facts?.cachedTiers?.[tier] ?? factor);
+}
+
+/** Default price of a write to OpenAI's 12-hour cache, as a multiple of the input price. */
+const OPENAI_LONG_CACHE_FACTOR = 2.5;
+
+function withLongCache(model: string, price: Price): Price {
+  if (!/^(?:openai|azure)\//.test(baseModel(model).name)) return price;
+  const withDefault = <Given extends Rates>(rates: Given): Given => ({
+    cacheWrite1h: OPENAI_LONG_CACHE_FACTOR * rates.input,
+    ...rates,
+  });
+  return { ...withDefault(price), ...(price.long === undefined ? {} : { long: withDefault(price.long) }) };
 }
 
 /** Returns `price` with its token rates multiplied. */
@@ -105,7 +117,7 @@ export function usageOf(model: string, tokens: Tokens, price: Price | undefined)
 
 /**
  * Returns the maximum cost of a call with up to this number of tokens, whether or not its input is cached.
- * `forAnHour`: true if the call may write to the one-hour cache.
+ * `forAnHour`: true if the call may write to the long cache.
  */
 export function reserveFor(
   {

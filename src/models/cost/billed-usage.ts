@@ -1,8 +1,8 @@
 import type { LanguageModelV3Usage } from '@ai-sdk/provider';
-import { isRecord } from '../../core/json';
+import { isRecord, valueAt } from '../../core/json';
 import { omitUndefined } from '../../core/omit-undefined';
 
-/** Usage with the part of `cacheWrite` that is cached for one hour, if the provider reports it. */
+/** Usage with the part of `cacheWrite` that is in the long cache, if the provider reports it. */
 export interface BilledUsage extends LanguageModelV3Usage {
   readonly cacheWrite1h?: number;
 }
@@ -18,7 +18,7 @@ export function billedUsage(usage: LanguageModelV3Usage): BilledUsage {
   const completion = countIn(raw, 'completion_tokens');
   return {
     ...usage,
-    ...omitUndefined({ cacheWrite1h: writtenForAnHour(raw) }),
+    ...omitUndefined({ cacheWrite1h: writtenForAnHour(raw) ?? writtenFor12Hours(raw) }),
     inputTokens: cacheWrite === undefined ? inputTokens : { ...inputTokens, cacheWrite },
     outputTokens:
       completion === undefined
@@ -50,6 +50,12 @@ function writtenForAnHour({
     return countIn(created, 'ephemeral_1h_input_tokens');
   const hour: unknown = cacheDetails.find((detail) => isRecord(detail) && detail['ttl'] === '1h');
   return countIn(hour, 'inputTokens') ?? 0;
+}
+
+/** Reads the tokens of OpenAI's long cache, in the formats of its two APIs. */
+function writtenFor12Hours(raw: Record<string, unknown>): number | undefined {
+  const input = raw['input_tokens_details'] ?? raw['prompt_tokens_details'];
+  return countIn(valueAt(input, ['cache_write_tokens_details']), 'ttl_12h_tokens');
 }
 
 function countIn(counts: unknown, name: string): number | undefined {

@@ -10,7 +10,7 @@ export interface Rates {
   readonly cachedInput?: number;
   /** Price of input that is written to the provider's cache. Default: as `input`. */
   readonly cacheWrite?: number;
-  /** Price of input that is cached for one hour. Default: twice `input`, as at Anthropic. */
+  /** Price of input that is written to the long cache. Default: twice `input`, or 2.5 times for OpenAI's 12 hours. */
   readonly cacheWrite1h?: number;
   readonly output: number;
 }

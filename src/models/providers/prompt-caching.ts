@@ -16,6 +16,8 @@ type Request = LanguageModelV3CallOptions;
 const CACHES = /^anthropic\/claude-(?!instant|v?2|3)/;
 /** Names of the cache option in the packages of Anthropic, OpenRouter and Bedrock. */
 const OPTIONS = ['cacheControl', 'cache_control', 'cachePoint'] as const;
+/** Names of OpenAI's cache options. Compatible servers get them as they are written. */
+const OPENAI_OPTIONS = ['promptCacheOptions', 'promptCacheBreakpoint', 'prompt_cache_options'] as const;
 
 /**
  * Returns `request` with caching if a later call is likely to repeat its prompt. `provider` is the provider
@@ -43,9 +45,11 @@ export function withPromptCaching(request: Request, provider: string, name: stri
   return { ...plain, providerOptions };
 }
 
-/** Returns true if the request asks to cache anything for one hour, which has a higher price. */
+/** Returns true if the request asks for the long cache, which has a higher price: 1 hour for Claude, 12 at OpenAI. */
 export function cachesForAnHour(request: Request): boolean {
-  return cacheOptionsOf(request).some((option) => isRecord(option) && option['ttl'] === '1h');
+  return cacheOptionsOf(request, [...OPTIONS, ...OPENAI_OPTIONS]).some(
+    (option) => isRecord(option) && (option['ttl'] === '1h' || option['ttl'] === '12h'),
+  );
 }
 
 /** Returns true in a tool loop or a conversation. The last call of a tool loop may have no tools. */
@@ -55,7 +59,7 @@ function isContinued({ tools = [], prompt }: Request): boolean {
 }
 
 /** Returns the cache options of the request and of its tools, messages and parts. */
-function cacheOptionsOf(request: Request): unknown[] {
+function cacheOptionsOf(request: Request, names: readonly string[] = OPTIONS): unknown[] {
   const parts = request.prompt.flatMap(({ content }): readonly object[] =>
     typeof content === 'string' ? [] : content,
   );
@@ -65,7 +69,7 @@ function cacheOptionsOf(request: Request): unknown[] {
     .flatMap((holder: { providerOptions?: SharedV3ProviderOptions } | object) =>
       'providerOptions' in holder ? Object.values(holder.providerOptions ?? {}) : [],
     )
-    .flatMap((options) => OPTIONS.map((name) => options?.[name]))
+    .flatMap((options) => names.map((name) => options?.[name]))
     .filter((option) => option !== undefined);
 }
 

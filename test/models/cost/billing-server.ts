@@ -8,6 +8,8 @@ import { json } from 'node:stream/consumers';
 export interface Billed {
   /** `service_tier` of OpenAI's formats, or `speed` of Anthropic's. */
   readonly tier?: string;
+  /** Input tokens that OpenAI's formats report as written to the cache for 12 hours. 200 more are written for 30 minutes. */
+  readonly longWrites?: number;
   /** Actions of OpenAI's search tool. Anthropic's format reports the number of `search`. */
   readonly actions?: readonly ('search' | 'open_page')[];
 }
@@ -37,7 +39,13 @@ const messages: Format = ({ tier, actions = [] }) => {
   };
 };
 
-const responses: Format = ({ tier, actions = [] }) => {
+function inputDetails(longWrites: number | undefined): Event | undefined {
+  if (longWrites === undefined) return undefined;
+  const cache_write_tokens_details = { ttl_30m_tokens: 200, ttl_12h_tokens: longWrites };
+  return { cache_write_tokens: 200 + longWrites, cache_write_tokens_details };
+}
+
+const responses: Format = ({ tier, actions = [], longWrites }) => {
   const head = { id: 'resp_1', created_at: 1, model: 'gpt' };
   const searches = actions.map((type, index) => ({
     type: 'web_search_call',
@@ -47,7 +55,12 @@ const responses: Format = ({ tier, actions = [] }) => {
   }));
   const content = [{ type: 'output_text', text: 'Hello', annotations: [] }];
   const output = [...searches, { type: 'message', id: 'msg_1', role: 'assistant', content }];
-  const whole = { ...head, output, service_tier: tier, usage: { input_tokens: 1000, output_tokens: 100 } };
+  const whole = {
+    ...head,
+    output,
+    service_tier: tier,
+    usage: { input_tokens: 1000, output_tokens: 100, input_tokens_details: inputDetails(longWrites) },
+  };
   const items = output.flatMap((item, output_index) => [
     { type: 'response.output_item.added', output_index, item },
     ...(item.type === 'message'
@@ -59,9 +72,14 @@ const responses: Format = ({ tier, actions = [] }) => {
   return { whole, events: [created, ...items, { type: 'response.completed', response: whole }] };
 };
 
-const completions: Format = ({ tier }) => {
+const completions: Format = ({ tier, longWrites }) => {
   const head = { id: 'chat_1', created: 1, model: 'any', service_tier: tier };
-  const usage = { prompt_tokens: 1000, completion_tokens: 100, total_tokens: 1100 };
+  const usage = {
+    prompt_tokens: 1000,
+    completion_tokens: 100,
+    total_tokens: 1100,
+    prompt_tokens_details: inputDetails(longWrites),
+  };
   const message = { role: 'assistant', content: 'Hello' };
   return {
     whole: { ...head, choices: [{ index: 0, message, finish_reason: 'stop' }], usage },

@@ -166,3 +166,29 @@ test.each([
   const price = priceInTier(LUNA, { input: 1, output: 1, ...fields }, 'flex');
   expect(usageOf(LUNA, { inputTokens: 1000, outputTokens: 100, searches: 1 }, price).microUsd).toBe(charged);
 });
+
+describe("OpenAI's cache of 12 hours", () => {
+  const long = { providerOptions: { openai: { promptCacheOptions: { ttl: '12h' } } } };
+
+  test.each([
+    [LUNA, false],
+    [LUNA, true],
+    [`openrouter/${LUNA}`, false],
+    [`openrouter/${LUNA}`, true],
+  ])('costs 2.5 times the input price for %s (streamed: %s)', async (name, stream) => {
+    const { charged } = await cost(name, long, { longWrites: 600 }, stream);
+    expect(charged).toBe(200 * 0.1 + 200 * 0.125 + 600 * 0.25 + 100 * 0.5);
+  });
+
+  test('is reserved for the request, and for a single breakpoint', async () => {
+    const providerOptions = { openai: { promptCacheBreakpoint: { mode: 'explicit', ttl: '12h' } } };
+    const prompt = [
+      { role: 'user' as const, content: [{ type: 'text' as const, text: 'Hi', providerOptions }] },
+    ];
+    for (const options of [long, { prompt }]) {
+      const { reserved, call } = await cost(LUNA, options, {});
+      const input = (call.reserves?.tokens ?? 0) - 10_000;
+      expect(reserved).toBe(Math.ceil(input * 0.5 + 10_000 * 0.75));
+    }
+  });
+});
