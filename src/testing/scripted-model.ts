@@ -10,6 +10,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { buffer } from 'node:stream/consumers';
 import type { LanguageModelV3 } from '@ai-sdk/provider';
 import { assertNever, isRecord } from '../core/json';
+import { digest } from '../util/digest';
 import { addressOf, listen, writePiece } from './loopback';
 import { anthropicBody, anthropicError, anthropicEvents, parseAnthropic } from './scripted-model/anthropic';
 import { imitateModel } from './scripted-model/imitate';
@@ -33,6 +34,7 @@ import {
 } from './scripted-model/request';
 import type { BoundThinking } from './scripted-model/strict/bound-thinking';
 import { checkStrictly } from './scripted-model/strict/check-strictly';
+import { checkItems } from './scripted-model/strict/history-rules';
 
 export type {
   Cut,
@@ -59,8 +61,8 @@ export interface ScriptedModelOptions {
   readonly port?: number;
   /**
    * Also refuses what the provider of the requested model refuses, with its status and error body: a retired
-   * model, an unsupported effort, tool choice or input type, half of an emoji, and Claude's thinking blocks
-   * after the start of the conversation has changed. Default false.
+   * model, an unsupported effort, tool choice or input type, half of an emoji, and earlier answers whose
+   * reasoning or tool call ids the provider does not accept. Default false.
    */
   readonly strict?: boolean;
 }
@@ -85,7 +87,7 @@ interface Wire {
   readonly format: WireFormat;
   readonly path: string;
   readonly parse: (body: Readonly<Record<string, unknown>>) => ParsedRequest;
-  readonly body: (answer: WholeAnswer) => string;
+  readonly body: (answer: WholeAnswer, body: Readonly<Record<string, unknown>>) => string;
   readonly events: (answer: WholeAnswer, body: Readonly<Record<string, unknown>>) => string[];
   readonly error: (status: number, message: string) => string;
 }
@@ -131,6 +133,8 @@ export class ScriptedModel {
   /** Calls in order of arrival. Requests that were refused before the script ran are not included. */
   readonly calls: ScriptedCall[] = [];
   private readonly cache = new PromptCache();
+  /** Hashes of the API keys, by the number of the call. */
+  private readonly accounts = new Map<number, string>();
 
   private constructor(
     private readonly server: Server,
@@ -228,7 +232,10 @@ export class ScriptedModel {
       const parsed = parse(body);
       const turn = parsed.messages.filter(({ role }) => role === 'assistant').length + 1;
       const request = { call: this.calls.length + 1, turn, format, ...parsed, bytes: sent.length, body };
-      if (this.strict) return { request, thinking: checkStrictly(request, json, headers) };
+      if (this.strict) {
+        checkItems(body, (id) => this.isOfOtherAccount(id, headers));
+        return { request, thinking: checkStrictly(request, json, headers) };
+      }
       checkToolResults(request.messages);
       return { request, thinking: {} };
     } catch (error) {
@@ -236,6 +243,12 @@ export class ScriptedModel {
       if (error instanceof SyntaxError) return new BadRequest(error.message);
       throw error;
     }
+  }
+
+  private isOfOtherAccount(item: string, headers: IncomingHttpHeaders): boolean {
+    const [, call] = /_scripted_(\d+)/.exec(item) ?? [];
+    const account = this.accounts.get(Number(call));
+    return account !== undefined && account !== accountOf(headers);
   }
 
   private remember(
@@ -252,6 +265,7 @@ export class ScriptedModel {
       answered: false,
     };
     this.calls.push(call);
+    this.accounts.set(request.call, accountOf(headers));
     response.once('finish', () => (call.answered = true));
     response.once('close', () => (call.endedAt = Date.now()));
     return call;
@@ -277,6 +291,10 @@ export class ScriptedModel {
  */
 function keyOf({ authorization, 'x-api-key': key }: IncomingHttpHeaders): string | undefined {
   return typeof key === 'string' ? key : authorization?.replace(/^Bearer /, '');
+}
+
+function accountOf(headers: IncomingHttpHeaders): string {
+  return digest(keyOf(headers) ?? '');
 }
 
 async function send(
@@ -321,7 +339,7 @@ async function sendAnswer(
   const { latency = 0, pace = 0, cut } = answer;
   if (latency > 0) await wait(latency);
   const whole = complete(answer);
-  const pieces = request.stream ? wire.events(whole, request.body) : [wire.body(whole)];
+  const pieces = request.stream ? wire.events(whole, request.body) : [wire.body(whole, request.body)];
   response.writeHead(200, { 'content-type': request.stream ? 'text/event-stream' : 'application/json' });
   let left = cut?.after ?? Number.POSITIVE_INFINITY;
   for (const [index, piece] of pieces.entries()) {

@@ -1,11 +1,11 @@
 /**
- * Continues a conversation with Claude after its beginning has changed. Current models bind each thinking block
- * to the instructions, tools and messages before it, and refuse a request in which these differ.
+ * Continues a conversation whose earlier answers the provider refuses. For example, current Claude models bind each
+ * thinking block to the instructions, tools and messages before it, and refuse a request in which these differ.
  *
- * 1. A refused request is sent again without reasoning. The refusal is free, and this works on every host.
- *    Anthropic's `drop_block` does not: it needs a beta header, and has another name on Bedrock.
- * 2. The answer to that request is marked. Later requests leave out the reasoning before the last mark, so the
- *    newer blocks stay valid, and each change causes one refusal.
+ * 1. A refused request is repaired and sent again. The refusal is free, and this works on every host and under every
+ *    name of a model. A request that the provider accepts is never changed.
+ * 2. The answer to that request is marked. Later requests get the repair at once, so each cause leads to one refusal.
+ *    Reasoning from the mark on is valid, and stays.
  */
 import type {
   LanguageModelV3CallOptions,
@@ -16,43 +16,56 @@ import type {
 import type { AgentContext } from '../../activities/agent-context';
 import { isRecord, valueAt } from '../../core/json';
 import type { Ask } from '../output/answer-tool';
-import { withoutReasoning } from '../../storage/transcript/reasoning';
+import { DROP_REASONING, DROP_STORED_ITEMS, REPAIRS, type Repair } from './history-repairs';
 
 type Answer = LanguageModelV3GenerateResult;
 
-const MARK = 'reasoningDropped';
-const INVALID_SIGNATURE =
-  /invalid \W*signature\W* in \W*(redacted_)?thinking|bound to a different conversation/i;
-
-/** Wraps `ask`: leaves out reasoning that the provider no longer accepts. */
+/** Wraps `ask`: repairs earlier answers that the provider does not accept. */
 export function withValidReasoning(ask: Ask): Ask {
   return async (params) => {
-    const { prompt } = params;
-    const marked = prompt.findLastIndex(isMarked);
-    try {
-      return await ask(
-        marked === -1 ? params : { ...params, prompt: withoutReasoningBefore(prompt, marked) },
-      );
-    } catch (error) {
-      if (!refusesReasoning(error) || asksForError(params)) throw error;
-      return withMark(await ask({ ...params, prompt: withoutReasoningBefore(prompt, prompt.length) }));
+    const needed: Repair[] = [];
+    for (;;) {
+      try {
+        return needed.reduce(withMark, await ask({ ...params, prompt: repairPrompt(params.prompt, needed) }));
+      } catch (error) {
+        const repair = findRepair(error, params);
+        if (repair === undefined || needed.includes(repair)) throw error;
+        needed.push(repair);
+      }
     }
   };
 }
 
 /** Logs a decision if the model gave `answer` without its earlier reasoning. */
 export function logDroppedReasoning({ content }: Answer, context: Pick<AgentContext, 'decide'>): void {
-  if (!content.some(({ providerMetadata }) => providerMetadata?.['cadre']?.[MARK] === true)) return;
+  const marks = content.flatMap(({ providerMetadata }) => Object.keys(providerMetadata?.['cadre'] ?? {}));
+  if (![DROP_REASONING, DROP_STORED_ITEMS].some(({ mark }) => marks.includes(mark))) return;
   const rationale =
-    'The instructions, tools or earlier messages had changed, so the model continued without its earlier reasoning';
+    'The provider no longer accepted the earlier reasoning, so the model continued without it';
   context.decide({ type: 'reasoningDropped', rationale });
 }
 
-/** Gateways repeat the provider's message in the body, or in an error event of the stream. */
-function refusesReasoning(error: unknown): boolean {
-  if (!isRecord(error)) return false;
-  return INVALID_SIGNATURE.test(JSON.stringify([error['message'], error['responseBody'], error['data']]));
+/** Applies the repairs that this request has needed, and those of earlier answers. */
+function repairPrompt(prompt: LanguageModelV3Prompt, needed: readonly Repair[]): LanguageModelV3Prompt {
+  const used = REPAIRS.filter(
+    (repair) => needed.includes(repair) || prompt.some((message) => hasMark(message, repair)),
+  );
+  return used.reduce((messages, repair) => {
+    const marked = messages.findLastIndex((message) => hasMark(message, repair));
+    return repair.apply(messages, needed.includes(repair) ? messages.length : Math.max(0, marked));
+  }, prompt);
 }
+
+function findRepair(error: unknown, params: LanguageModelV3CallOptions): Repair | undefined {
+  if (!isRecord(error) || !params.prompt.some(({ role }) => role === 'assistant')) return undefined;
+  // Gateways repeat the provider's message in the body, or in an error event of the stream.
+  const text = JSON.stringify([error['message'], error['responseBody'], error['data']]);
+  const repair = REPAIRS.find(({ refusal }) => refusal.test(text.slice(0, ERROR_MAXIMUM_LENGTH)));
+  return repair === DROP_REASONING && asksForError(params) ? undefined : repair;
+}
+
+/** Some servers quote the whole request in an error. */
+const ERROR_MAXIMUM_LENGTH = 4000;
 
 function asksForError({ providerOptions }: LanguageModelV3CallOptions): boolean {
   return (
@@ -61,19 +74,15 @@ function asksForError({ providerOptions }: LanguageModelV3CallOptions): boolean 
 }
 
 /** Marks every part, since the AI SDK leaves some of them out of the next prompt. */
-function withMark(answer: Answer): Answer {
+function withMark(answer: Answer, { mark }: Repair): Answer {
   const content = answer.content.map((part) => {
-    const cadre = { ...part.providerMetadata?.['cadre'], [MARK]: true };
+    const cadre = { ...part.providerMetadata?.['cadre'], [mark]: true };
     return { ...part, providerMetadata: { ...part.providerMetadata, cadre } };
   });
   return { ...answer, content };
 }
 
-function isMarked(message: LanguageModelV3Message): boolean {
+function hasMark(message: LanguageModelV3Message, { mark }: Repair): boolean {
   if (message.role !== 'assistant') return false;
-  return message.content.some(({ providerOptions }) => providerOptions?.['cadre']?.[MARK] === true);
-}
-
-function withoutReasoningBefore(prompt: LanguageModelV3Prompt, end: number): LanguageModelV3Prompt {
-  return prompt.flatMap((message, index) => (index < end ? withoutReasoning(message) : [message]));
+  return message.content.some(({ providerOptions }) => providerOptions?.['cadre']?.[mark] === true);
 }

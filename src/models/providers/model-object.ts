@@ -7,7 +7,7 @@ import type {
   LanguageModelV3StreamPart,
 } from '@ai-sdk/provider';
 import { isRecord } from '../../core/json';
-import { withStrictSchemas } from './openai-model';
+import { hasStoredTools, withStrictSchemas, withoutStorage } from './openai-model';
 
 /** A model of `ai` 6 or 7. Its options and results differ between patch versions, so they have no types here. */
 export interface ModelObject {
@@ -45,9 +45,10 @@ export function languageModel<Name extends string>(model: Name | ModelObject): N
     : (model as Name | LanguageModelV3);
 }
 
-/** Returns `model` with JSON schemas converted to a form that its provider accepts. */
+/** Returns `model` with JSON schemas converted to a form that its provider accepts, and without stored answers. */
 export function openModelObject(model: ModelObject): LanguageModelV3 {
-  return withStrictSchemas(languageModel<never>(model));
+  const opened = withStrictSchemas(languageModel<never>(model));
+  return model.provider.endsWith('.responses') ? withoutStorage(opened, hasStoredTools) : opened;
 }
 
 function asVersion3(model: ModelObject): LanguageModelV3 {

@@ -10,18 +10,30 @@ import type {
 import { isRecord } from '../../core/json';
 import { strictSchema } from '../output/strict-schema';
 
-/**
- * Keeps the provider from storing responses. Reasoning then comes encrypted and is sent back with the tool
- * results.
- */
-const UNSTORED = { store: false } as const;
+/** Options with which the caller decides what OpenAI stores. */
+const STORAGE_OPTIONS = ['store', 'previousResponseId', 'conversation'] as const;
+/** OpenAI's tools whose results the AI SDK can send back only as references to stored answers. */
+const STORED_TOOLS = /^openai\.(?:mcp|code_interpreter|file_search|image_generation)$/;
 
 /**
- * Returns `model` of the Responses API with requests that do not depend on stored responses. So a step can
- * continue on any worker at any time.
+ * Returns `model` of the Responses API with requests that do not depend on stored answers, so that a conversation
+ * can continue at any time. Reasoning then comes encrypted, and is sent back with the tool results.
+ * `needsStorage`: returns true for a request that is left unchanged.
  */
-export function withoutStorage(model: LanguageModelV3): LanguageModelV3 {
-  return withRequests(model, (options) => withOptions(options, UNSTORED));
+export function withoutStorage(
+  model: LanguageModelV3,
+  needsStorage: (options: LanguageModelV3CallOptions) => boolean = () => false,
+): LanguageModelV3 {
+  const name = model.provider.includes('azure') ? 'azure' : 'openai';
+  return withRequests(model, (options) => {
+    const given = { ...options.providerOptions?.['openai'], ...options.providerOptions?.[name] };
+    const isDecided = STORAGE_OPTIONS.some((option) => (given[option] ?? undefined) !== undefined);
+    return isDecided || needsStorage(options) ? options : withOptions(options, { store: false }, name);
+  });
+}
+
+export function hasStoredTools({ tools = [] }: LanguageModelV3CallOptions): boolean {
+  return tools.some((tool) => tool.type === 'provider' && STORED_TOOLS.test(tool.id));
 }
 
 /**
@@ -59,10 +71,11 @@ type OpenaiOptions = Record<string, boolean>;
 function withOptions(
   options: LanguageModelV3CallOptions,
   defaults: OpenaiOptions,
-  name = 'openai',
+  name: string,
 ): LanguageModelV3CallOptions {
   const { providerOptions = {} } = options;
-  const names = [...new Set(['openai', name])];
+  // Azure's package reads the options for OpenAI only if it has none under its own name.
+  const names = name === 'azure' && providerOptions[name] === undefined ? ['openai'] : ['openai', name];
   const changed = names.map((one) => [one, { ...defaults, ...providerOptions[one] }]);
   return { ...options, providerOptions: { ...providerOptions, ...Object.fromEntries(changed) } };
 }

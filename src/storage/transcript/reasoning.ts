@@ -15,7 +15,7 @@ interface Message extends Holder {
 }
 
 /** Gemini refuses a tool call without a signature. Its documentation names this one for calls of other models. */
-const NO_SIGNATURE = { google: { thoughtSignature: 'skip_thought_signature_validator' } };
+export const NO_SIGNATURE = 'skip_thought_signature_validator';
 
 /** Returns the name without the model: `openai`, or `openrouter/anthropic`. */
 export function providerOf(model: string): string {
@@ -27,6 +27,25 @@ export function withoutReasoning<Given extends Message>(message: Given): Given[]
   if (message.role !== 'assistant' || typeof message.content === 'string') return [message];
   const content = message.content.filter(({ type }) => type !== 'reasoning').map(withoutDetails);
   return content.length === 0 ? [] : [withoutDetails({ ...message, content })];
+}
+
+/**
+ * Returns a message for use after a summary. Claude and OpenAI must not get their earlier reasoning there. Others,
+ * such as DeepSeek and Gemini, require the reasoning of their tool calls.
+ */
+export function afterSummary<Given extends Message>(message: Given): Given[] {
+  const parts = typeof message.content === 'string' ? [] : message.content;
+  const isNeeded = parts.some(({ type }) => type === 'tool-call') && ![message, ...parts].some(isBound);
+  return isNeeded ? [message] : withoutReasoning(message);
+}
+
+/** Returns true for reasoning of Claude or OpenAI, also through OpenRouter. */
+function isBound({ providerOptions = {} }: Holder): boolean {
+  return Object.values(providerOptions).some(
+    ({ signature, redactedData, itemId, reasoningDetails, reasoning_details }) =>
+      (signature ?? redactedData ?? itemId) !== undefined ||
+      /"format":"(?:anthropic|openai|azure)/.test(JSON.stringify([reasoningDetails, reasoning_details])),
+  );
 }
 
 /** Removes OpenRouter's reasoning details, and the ids with which OpenAI looks for the reasoning before an item. */
@@ -57,7 +76,7 @@ export function forProviderOf<Given extends Message>(model: string, messages: re
       )
       .map(({ providerOptions: _foreign, ...part }) =>
         part.type === 'tool-call' && provider === 'google'
-          ? { ...part, providerOptions: NO_SIGNATURE }
+          ? { ...part, providerOptions: { google: { thoughtSignature: NO_SIGNATURE } } }
           : part,
       );
     return kept.length === 0 ? [] : [{ role, content: kept } as unknown as Given];

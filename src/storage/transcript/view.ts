@@ -2,7 +2,7 @@
 import type { ModelMessage } from 'ai';
 import { untrusted } from '../../util/untrusted';
 import type { Summary, TranscriptMessage, View } from './entries';
-import { withoutReasoning } from './reasoning';
+import { afterSummary } from './reasoning';
 
 /** `earlier`: the messages of `view.earlier`. `messages` may lack those that the summary replaces. */
 export function viewMessages(
@@ -16,7 +16,7 @@ export function viewMessages(
   return joinMessages([
     ...task,
     { role: 'user', content: summaryText(summary), ...joins },
-    ...messages.slice(summary.until, summary.since).flatMap(withoutReasoning),
+    ...messages.slice(summary.until, summary.since).flatMap(afterSummary),
     ...messages.slice(summary.since),
   ]);
 }

@@ -14,6 +14,7 @@ import { wellFormed } from '../../models/providers/well-formed';
 import { unicodeText } from '../../storage/text-file';
 import { type Difference, firstDifference, likeness } from './difference';
 import { withTodaysEffort } from './earlier-effort';
+import { differInStorage, withoutStoredItems } from './earlier-history';
 import { type Exchange, type RecordedReply, type RecordedRequest, fileSchema } from './exchange';
 import { omitUndefined } from '../../core/omit-undefined';
 
@@ -140,10 +141,14 @@ export class Tape {
   }
 
   private same(request: RecordedRequest): Whole[] {
-    const key = canonicalJson(essentialOf(this.compared(request)));
+    const asked = essentialOf(this.compared(request));
+    const [whole, withoutItems] = [asked, withoutStoredItems(asked)].map((form) => canonicalJson(form));
     return this.whole().filter((one) =>
-      [one.request, withTodaysEffort(one.request)].some((form) => {
-        const recorded = canonicalJson(essentialOf(form));
+      [one.request, withTodaysEffort(one.request)].map(essentialOf).some((form) => {
+        const [comparable, key] = differInStorage(form, asked)
+          ? [withoutStoredItems(form), withoutItems]
+          : [form, whole];
+        const recorded = canonicalJson(comparable);
         return recorded === key || recorded.replace(GENERATED_GOAL, '"') === key;
       }),
     );
@@ -168,9 +173,9 @@ function exchangesOf(text: string, path: string): Exchange[] {
   }
 }
 
-/** Removes the output limit, cache breakpoints and lone surrogates, since they depend on budgets and on Cadre's version. */
+/** Removes the output limit, cache breakpoints, earlier reasoning and lone surrogates. They depend on budgets and on Cadre's version. */
 function essentialOf(request: RecordedRequest): RecordedRequest {
-  const body = [...LIMITS, ...BREAKPOINTS].reduce(
+  const body = [...LIMITS, ...BREAKPOINTS, ...REASONING].reduce(
     (of: unknown, field) => without(of, field.split('.')),
     request.body,
   );
@@ -179,6 +184,7 @@ function essentialOf(request: RecordedRequest): RecordedRequest {
 
 const LIMITS = ['max_tokens', 'max_completion_tokens', 'max_output_tokens'] as const;
 const BREAKPOINTS = ['cache_control', 'system.cache_control', 'messages.content.cache_control'] as const;
+const REASONING = ['messages.reasoning_content', 'messages.reasoning_details'] as const;
 
 /** Removes the field at `path`. Applies to every item if a list is on the path. */
 function without(value: unknown, path: readonly string[]): unknown {

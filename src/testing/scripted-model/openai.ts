@@ -28,6 +28,8 @@ const RESPONSES_ONLY = /^gpt-(5\.[6-9]|[6-9]|\d\d)/;
  * with tools.
  */
 const GEMINI = /^gemini/;
+/** Gemini models whose signatures OpenRouter carries in `reasoning_details`. */
+export const SIGNS_IN_DETAILS = /^google\/gemini-[3-9]/;
 
 export function parseOpenai(body: Readonly<Record<string, unknown>>): ParsedRequest {
   const sent = listOf(body['messages']).filter(isRecord);
@@ -70,6 +72,7 @@ export function openaiBody(answer: WholeAnswer): string {
     ...(refusal === '' ? {} : { refusal }),
     ...(reasoning === '' ? {} : { reasoning_content: reasoning }),
     ...(signature === undefined ? {} : reasoningDetails({ text: reasoning, signature })),
+    ...geminiDetails(answer)[0],
     ...(toolCalls.length === 0
       ? {}
       : { tool_calls: toolCalls.map((one) => ({ ...wireToolCall(one), ...signatureOf(model, one) })) }),
@@ -107,6 +110,7 @@ export function openaiEvents(
     ...toolCalls.flatMap((one, index) =>
       toolCallDeltas(one, index, signatureOf(model, one)).map((delta) => chunk(delta)),
     ),
+    ...geminiDetails(answer).map((details) => chunk(details)),
     chunk({}, FINISH[finish]),
     ...(isRecord(options) && options['include_usage'] === true
       ? [event({ ...head, choices: [], usage: usageOf(answer) })]
@@ -191,6 +195,13 @@ function reasoningDetails(piece: { readonly text: string; readonly signature?: s
   return {
     reasoning_details: [{ type: 'reasoning.text', ...piece, format: 'anthropic-claude-v1', index: 0 }],
   };
+}
+
+/** Returns Gemini's signature of the first tool call, as OpenRouter sends it. */
+function geminiDetails({ model, toolCalls: [first] }: WholeAnswer): object[] {
+  if (first === undefined || !SIGNS_IN_DETAILS.test(model)) return [];
+  const signature = { data: `signature of ${first.id}`, id: first.id, format: 'google-gemini-v1', index: 0 };
+  return [{ reasoning_details: [{ type: 'reasoning.encrypted', ...signature }] }];
 }
 
 function wireToolCall({ id, name, input }: WholeAnswer['toolCalls'][number]): object {

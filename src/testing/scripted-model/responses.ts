@@ -52,13 +52,13 @@ export function parseResponses(body: Fields): ParsedRequest {
   };
 }
 
-export function responsesBody(answer: WholeAnswer): string {
-  return JSON.stringify(responseOf(answer, outputOf(answer)));
+export function responsesBody(answer: WholeAnswer, body: Fields): string {
+  return JSON.stringify(responseOf(answer, outputOf(answer, body)));
 }
 
 /** Returns an answer as stream events. */
-export function responsesEvents(answer: WholeAnswer): string[] {
-  const output = outputOf(answer);
+export function responsesEvents(answer: WholeAnswer, body: Fields): string[] {
+  const output = outputOf(answer, body);
   const whole = responseOf(answer, output);
   let sequence = 0;
   const event = (type: string, data: Fields): string =>
@@ -89,7 +89,8 @@ function itemsOf(input: unknown, stored: boolean): readonly Fields[] {
     .map((item) => {
       if (item['type'] !== 'item_reference') return item;
       const kept = stored ? KEPT.get(textOf(item['id'])) : undefined;
-      if (kept === undefined) throw new BadRequest(`Item with id '${textOf(item['id'])}' not found`);
+      if (kept === undefined)
+        throw new BadRequest(`Item with id '${textOf(item['id'])}' not found`, { status: 404 });
       return kept;
     });
 }
@@ -204,7 +205,7 @@ function contentText(content: unknown): string {
 }
 
 /** Returns the output items of an answer, in order. */
-function outputOf({ id, text, refusal, reasoning, toolCalls }: WholeAnswer): readonly Fields[] {
+function outputOf({ id, text, refusal, reasoning, toolCalls }: WholeAnswer, body: Fields): readonly Fields[] {
   const encrypted = reasoning === '' ? undefined : `encrypted ${id}`;
   const said = [
     ...(text === '' ? [] : [{ type: 'output_text', text, annotations: [] }]),
@@ -234,7 +235,9 @@ function outputOf({ id, text, refusal, reasoning, toolCalls }: WholeAnswer): rea
     })),
   ];
   for (const item of items) KEPT.set(textOf(item['id']), { ...item, needs: encrypted });
-  return items;
+  const isEncrypted =
+    body['store'] === false || listOf(body['include']).includes('reasoning.encrypted_content');
+  return isEncrypted ? items : items.map(({ encrypted_content: _stored, ...item }) => item);
 }
 
 function responseOf({ id, model, finish, usage }: WholeAnswer, output: readonly Fields[]): Fields {

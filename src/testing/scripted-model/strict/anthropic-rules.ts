@@ -3,6 +3,7 @@ import { valueAt } from '../../../core/json';
 import type { ModelFacts } from '../../../models/model-facts';
 import { BadRequest, listOf, textOf } from '../request';
 import { checkBoundThinking } from './bound-thinking';
+import { checkClaudeIds } from './history-rules';
 import { type ProviderRules, lacks } from './provider-rules';
 
 /** Fable and Mythos since 5.1, Opus and Sonnet since 5.5. */
@@ -26,7 +27,9 @@ export const ANTHROPIC: ProviderRules = {
         : `messages.${index}: unexpected \`tool_use_id\` found in \`tool_result\` blocks: ${ids.join(', ')}. Each \`tool_result\` block must have a corresponding \`tool_use\` block in the previous message.`,
     );
   },
-  check: ({ model, body }, facts, betas) => {
+  check: (request, facts, betas) => {
+    const { model, body } = request;
+    checkClaudeIds(request);
     checkEffort(valueAt(body, ['output_config', 'effort']), facts);
     checkThinkingType(valueAt(body, ['thinking', 'type']), facts);
     checkToolChoice(model, valueAt(body, ['tool_choice', 'type']));

@@ -2,6 +2,7 @@
 import { valueAt } from '../../../core/json';
 import type { ModelFacts } from '../../../models/model-facts';
 import { type ScriptedRequest, partTypesOf, textOf } from '../request';
+import { checkToolCalls } from './history-rules';
 import { type ProviderRules, lacks } from './provider-rules';
 import { openaiRefusal } from './refusals';
 
@@ -44,6 +45,7 @@ export const OPENAI: ProviderRules = {
   },
   check: (request, facts) => {
     checkEffort(request, facts);
+    checkToolCalls(request);
     const type = partTypesOf(request.body).find((one) => lacks(facts.inputs, INPUTS[one]));
     if (type === undefined) return {};
     const message = `Invalid content type. ${type} is only supported by certain models.`;

@@ -1,13 +1,15 @@
 /** Requests that OpenRouter refuses. It translates them for the model's maker, and passes on the maker's errors. */
 import { isRecord, valueAt } from '../../../core/json';
 import { anthropicError } from '../anthropic';
-import { BadRequest, listOf, partTypesOf, textOf } from '../request';
+import { SIGNS_IN_DETAILS } from '../openai';
+import { BadRequest, type ScriptedRequest, listOf, partTypesOf, textOf } from '../request';
 import { ANTHROPIC, checkToolChoice } from './anthropic-rules';
 import { type BoundThinking, checkBoundThinking } from './bound-thinking';
 import { GOOGLE } from './google-rules';
+import { answersWithCalls, checkClaudeIds } from './history-rules';
 import { OPENAI } from './openai-rules';
 import { type ProviderRules, lacks } from './provider-rules';
-import { openrouterRefusal } from './refusals';
+import { googleRefusal, openrouterRefusal } from './refusals';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -24,7 +26,8 @@ export const OPENROUTER: ProviderRules = {
   loneSurrogate: (half, index, model) => passOn(model, makerOf(model).loneSurrogate(half, index, model)),
   unpairedTools: (unpaired, request) =>
     passOn(request.model, makerOf(request.model).unpairedTools(unpaired, request)),
-  check: ({ model, body }, { efforts = [], inputs }) => {
+  check: (request, { efforts = [], inputs }) => {
+    const { model, body } = request;
     // OpenRouter replaces other unsupported efforts by the nearest one.
     if (isReasoningOff(body) && efforts.length > 0 && !efforts.includes('none')) {
       throw openrouterRefusal('Reasoning is mandatory for this endpoint and cannot be disabled.');
@@ -33,7 +36,12 @@ export const OPENROUTER: ProviderRules = {
       .map((type) => INPUTS[type])
       .find((one) => lacks(inputs, one));
     if (input !== undefined) throw openrouterRefusal(`No endpoints found that support ${input} input`, 404);
-    return makerOf(model) === ANTHROPIC ? checkClaude(model, body) : {};
+    if (SIGNS_IN_DETAILS.test(model) && !answersWithCalls(body).every(isSigned))
+      throw passOn(
+        model,
+        googleRefusal('Function call is missing a thought_signature in functionCall parts.'),
+      );
+    return makerOf(model) === ANTHROPIC ? checkClaude(request) : {};
   },
 };
 
@@ -53,11 +61,17 @@ function isReasoningOff(body: Fields): boolean {
   return effort === 'none' || valueAt(body, ['reasoning', 'enabled']) === false;
 }
 
-/** Checks the tool choice and the `reasoning_details`. No setting drops thinking here. */
-function checkClaude(model: string, body: Fields): BoundThinking {
+function isSigned({ reasoning_details: details }: Fields): boolean {
+  return listOf(details).some((detail) => valueAt(detail, ['format']) === 'google-gemini-v1');
+}
+
+/** Checks the ids, the tool choice and the `reasoning_details`. No setting drops thinking here. */
+function checkClaude(request: ScriptedRequest): BoundThinking {
+  const { model, body } = request;
   const { tool_choice: choice } = body;
   const claude = model.replace('anthropic/', '').replaceAll('.', '-');
   try {
+    checkClaudeIds(request);
     checkToolChoice(claude, choice === 'required' || isRecord(choice) ? 'any' : choice);
     return checkBoundThinking({ model: claude, ...toAnthropic(body) }, []);
   } catch (error) {
