@@ -19,6 +19,7 @@ import { failureInfo } from '../../core/failure-info';
 import { lastCharacters, oneLine } from '../../core/one-line';
 import { Secrets } from '../../core/secrets';
 import { type TaskScope, scopeFields } from '../../core/task-scope';
+import type { ArtifactStore } from '../../storage/artifact-store';
 import { HIDDEN, OAuthWatch } from './mcp-oauth';
 import { dependsOnScope, loadAuthProvider, loadHeaders } from './mcp-scope';
 import type { McpAddress, McpProgram, McpServer } from './mcp-server';
@@ -53,6 +54,9 @@ interface Connection {
   timer?: NodeJS.Timeout;
 }
 
+/** The step that uses a connection. Workers agree through `artifacts` on who renews a token. */
+export type McpCaller = TaskScope & { readonly artifacts?: ArtifactStore };
+
 /** Passed to the function that uses a connection. */
 export interface McpUse {
   readonly client: Client;
@@ -86,7 +90,7 @@ export class McpConnections {
   async use<Result>(
     name: string,
     server: McpServer,
-    scope: TaskScope,
+    scope: McpCaller,
     signal: AbortSignal,
     work: (use: McpUse) => Promise<Result>,
   ): Promise<Result> {
@@ -101,7 +105,7 @@ export class McpConnections {
   private async useOnce<Result>(
     name: string,
     server: McpServer,
-    scope: TaskScope,
+    scope: McpCaller,
     signal: AbortSignal,
     work: (use: McpUse) => Promise<Result>,
   ): Promise<Result> {
@@ -110,6 +114,7 @@ export class McpConnections {
       name,
       server,
       dependsOnScope(server) ? scopeFields(scope) : undefined,
+      scope.artifacts,
     );
     connection.users += 1;
     this.idleScoped.delete(connection);
@@ -135,13 +140,19 @@ export class McpConnections {
     await Promise.all(this.closing);
   }
 
-  private connectionTo(name: string, server: McpServer, scope: TaskScope | undefined): Connection {
+  private connectionTo(
+    name: string,
+    server: McpServer,
+    scope: TaskScope | undefined,
+    locks: ArtifactStore | undefined,
+  ): Connection {
     const key = keyOf(server, scope);
     const standing = this.open.get(key);
     if (standing !== undefined) return standing;
     const secrets = secretsOf(server);
     const said = { text: '' };
-    const oauth = 'url' in server && server.authProvider !== undefined ? new OAuthWatch(secrets) : undefined;
+    const oauth =
+      'url' in server && server.authProvider !== undefined ? new OAuthWatch(secrets, locks) : undefined;
     const opening = this.connect(name, server, { scope, secrets, oauth }, said, () =>
       this.retire(connection),
     );

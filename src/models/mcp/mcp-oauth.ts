@@ -1,11 +1,12 @@
 /** Watches the OAuth traffic of one MCP connection. The MCP client runs the protocol itself. */
 import { Buffer } from 'node:buffer';
-import type { AuthProvider, OAuthClientProvider, OAuthTokens } from '@modelcontextprotocol/client';
+import type { AuthProvider, OAuthClientProvider } from '@modelcontextprotocol/client';
 import { CadreError } from '../../core/failures';
 import { failureInfo } from '../../core/failure-info';
-import { isRecord, parseJson, valueAt } from '../../core/json';
+import { isRecord } from '../../core/json';
 import { oneLine } from '../../core/one-line';
 import type { Secrets } from '../../core/secrets';
+import type { ArtifactStore } from '../../storage/artifact-store';
 import { SharedTokens } from './shared-tokens';
 
 /** Replacement text for secrets. */
@@ -31,8 +32,6 @@ const REFUSALS: readonly unknown[] = [
   'unauthorized_client',
   'access_denied',
 ];
-/** Errors for a refresh token that was already used. Only the first one is standard. */
-const REFUSED_REFRESH: readonly unknown[] = ['invalid_grant', 'invalid_request', 'bad_refresh_token'];
 const REASON_MAXIMUM_LENGTH = 200;
 
 interface TokenResponse {
@@ -50,12 +49,16 @@ export class OAuthWatch {
   private readonly pending = new Map<string, Promise<TokenResponse>>();
   private shared: SharedTokens | undefined;
 
-  constructor(private readonly secrets: Secrets) {}
+  /** `locks`: the store that all workers share. */
+  constructor(
+    private readonly secrets: Secrets,
+    private readonly locks?: ArtifactStore,
+  ) {}
 
   /** Returns the provider for the MCP client. Other workers may use the same tokens. */
   watchProvider(provider: AuthProvider | OAuthClientProvider): AuthProvider | OAuthClientProvider {
     if (!('tokens' in provider && 'clientInformation' in provider)) return provider;
-    this.shared = new SharedTokens(provider);
+    this.shared = new SharedTokens(provider, this.locks);
     return this.shared.provider;
   }
 
@@ -82,21 +85,19 @@ export class OAuthWatch {
     this.readFields(Object.fromEntries(form));
     const refreshToken = form.get('refresh_token');
     if (!refreshToken || this.shared === undefined) return this.sendOnce(url, form, send);
-    const renewed = await this.shared.findRenewed();
-    if (renewed !== undefined) return this.answerWith(renewed);
-    const response = await this.sendOnce(url, form, send);
-    if (!REFUSED_REFRESH.includes(valueAt(parseJson(await response.clone().text()), ['error'])))
-      return response;
-    const successor = await this.shared.waitForSuccessor(refreshToken);
-    return successor === undefined ? response : this.answerWith(successor);
+    const outcome = await this.shared
+      .refresh(refreshToken, () => this.sendOnce(url, form, send))
+      .catch((error: unknown) => this.noteOutage(error));
+    if (outcome instanceof Response) return outcome;
+    // The client checks the response, but stores may keep fewer fields or other types.
+    const { access_token, refresh_token } = outcome;
+    const response = Response.json({ token_type: 'Bearer', access_token, refresh_token });
+    return this.readResponse(response.text().then((text) => ({ response, text })));
   }
 
-  /** The client checks the response, but stores may keep fewer fields or other types. */
-  private answerWith({ access_token, refresh_token }: OAuthTokens): Response {
-    const tokens = { token_type: 'Bearer', access_token, refresh_token };
-    this.readFields(tokens);
-    this.outage = false;
-    return Response.json(tokens);
+  private noteOutage(error: unknown): never {
+    this.outage = true;
+    throw error;
   }
 
   /** Concurrent equal requests are sent once, since a server may accept each refresh token only once. */
@@ -119,7 +120,7 @@ export class OAuthWatch {
     if (this.outage) {
       return new CadreError(
         'ToolsUnavailable',
-        `The authorization server of the MCP server "${server}" is unavailable, so its token cannot be renewed`,
+        `The token for the MCP server "${server}" cannot be renewed, because its authorization server or a store is unavailable`,
       );
     }
     const reason = oneLine(this.secrets.hide(failureInfo(error).message), REASON_MAXIMUM_LENGTH);
@@ -130,10 +131,7 @@ export class OAuthWatch {
   }
 
   private async readResponse(request: Promise<TokenResponse>): Promise<Response> {
-    const { response, text } = await request.catch((error: unknown) => {
-      this.outage = true;
-      throw error;
-    });
+    const { response, text } = await request.catch((error: unknown) => this.noteOutage(error));
     this.outage = response.status >= 500 || response.status === 429;
     try {
       this.readFields(JSON.parse(text));

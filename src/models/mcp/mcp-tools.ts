@@ -11,10 +11,9 @@ import type { AgentContext } from '../../activities/agent-context';
 import { CadreError } from '../../core/failures';
 import { assertNever, canonicalJson, isRecord, jsonBytes } from '../../core/json';
 import { oneLine } from '../../core/one-line';
-import type { TaskScope } from '../../core/task-scope';
 import { aiSdk } from '../ai-sdk';
 import { truncateBytes } from '../cut-bytes';
-import { CONNECTIONS } from './mcp-connections';
+import { CONNECTIONS, type McpCaller } from './mcp-connections';
 import { type McpServer, type McpServers, resultBytesOf, timeoutOf } from './mcp-server';
 import { digest } from '../../util/digest';
 import type { AiTool, ToolOptions, ToolRights } from '../tools/tool-types';
@@ -222,7 +221,7 @@ function offeredDecision(server: string, list: readonly ToolDescription[]) {
 async function call(
   name: string,
   server: McpServer,
-  scope: TaskScope,
+  scope: McpCaller,
   tool: string,
   input: unknown,
   signal: AbortSignal,

@@ -1,4 +1,5 @@
 // Uses the real MCP client against an MCP server and an authorization server on loopback.
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
 import {
@@ -7,7 +8,11 @@ import {
   type OAuthTokens,
 } from '@modelcontextprotocol/client';
 import { Secrets } from '../../../src/core/secrets';
-import { type McpConnections, closeMcpServers } from '../../../src/models/mcp/mcp-connections';
+import {
+  type McpCaller,
+  type McpConnections,
+  closeMcpServers,
+} from '../../../src/models/mcp/mcp-connections';
 import { OAuthWatch } from '../../../src/models/mcp/mcp-oauth';
 import type { McpAddress } from '../../../src/models/mcp/mcp-server';
 import { modelAgent } from '../../../src/models/model-agent';
@@ -186,7 +191,7 @@ describe('workers that share the tokens of a user', () => {
   afterEach(() => Promise.all(workers.splice(0).map((worker) => worker.close())));
 
   /** Lists the tools in a new copy of the modules, which shares no state with the others. */
-  function listInNewWorker(authProvider: OAuthClientProvider): Promise<string[]> {
+  function listInNewWorker(authProvider: OAuthClientProvider, caller: McpCaller = {}): Promise<string[]> {
     let worker: McpConnections | undefined;
     jest.isolateModules(() => {
       worker = jest.requireActual<{ CONNECTIONS: McpConnections }>(
@@ -196,7 +201,7 @@ describe('workers that share the tokens of a user', () => {
     if (worker === undefined) throw new Error('The module was not loaded');
     workers.push(worker);
     const address = { url: server.url, tools: 'all', authProvider } as const;
-    return worker.use('search', address, {}, new AbortController().signal, async ({ client }) =>
+    return worker.use('search', address, caller, new AbortController().signal, async ({ client }) =>
       (await client.listTools()).tools.map(({ name }) => name),
     );
   }
@@ -206,29 +211,60 @@ describe('workers that share the tokens of a user', () => {
     return { opened: new Promise<void>((resolve) => (open = resolve)), open };
   }
 
-  test.each([2, 3])('stay logged in if %i refresh at once, and the winner saves last', async (count) => {
+  test.each([2, 3])(
+    'stay logged in if %i refresh at once without a common lock, and the winner saves last',
+    async (count) => {
+      const store = loggedIn();
+      const [allAsk, loserReads] = [gate(), gate()];
+      let asking = 0;
+      server.beforeToken = () => {
+        if ((asking += 1) === count) allAsk.open();
+        return allAsk.opened;
+      };
+      const slow: OAuthClientProvider = {
+        ...store,
+        tokens: () => {
+          if (server.grants.length === count) loserReads.open();
+          return store.tokens();
+        },
+        saveTokens: async (tokens) => {
+          if (tokens.access_token !== 'canary-expired') await loserReads.opened;
+          await store.saveTokens(tokens);
+        },
+      };
+      const lists = await Promise.all(Array.from({ length: count }, () => listInNewWorker(slow)));
+      expect(lists).toEqual(Array.from({ length: count }, () => ['find']));
+      expect(server.grants).toHaveLength(count);
+      expect(await store.tokens()).toMatchObject({ refresh_token: server.refreshToken });
+    },
+  );
+
+  test('send a refresh token once, since a server may revoke the login after its reuse', async () => {
     const store = loggedIn();
-    const [allAsk, loserReads] = [gate(), gate()];
-    let asking = 0;
-    server.beforeToken = () => {
-      if ((asking += 1) === count) allAsk.open();
-      return allAsk.opened;
-    };
-    const slow: OAuthClientProvider = {
-      ...store,
-      tokens: () => {
-        if (server.grants.length === count) loserReads.open();
-        return store.tokens();
-      },
-      saveTokens: async (tokens) => {
-        if (tokens.access_token !== 'canary-expired') await loserReads.opened;
-        await store.saveTokens(tokens);
-      },
-    };
-    const lists = await Promise.all(Array.from({ length: count }, () => listInNewWorker(slow)));
-    expect(lists).toEqual(Array.from({ length: count }, () => ['find']));
-    expect(server.grants).toHaveLength(count);
+    const artifacts = new FileArtifactStore(folder.path);
+    const allAsked = gate();
+    const holders = new Set<string>();
+    const record = artifacts.record.bind(artifacts);
+    jest.spyOn(artifacts, 'record').mockImplementation(async (name, holder) => {
+      const stored = await record(name, holder);
+      if (holders.add(String(holder)).size === 3) allAsked.open();
+      return stored;
+    });
+    server.beforeToken = () => allAsked.opened;
+    await Promise.all([1, 2, 3].map(() => listInNewWorker(store, { artifacts })));
+    expect(server.grants).toEqual(['refresh_token']);
     expect(await store.tokens()).toMatchObject({ refresh_token: server.refreshToken });
+    expect(
+      readdirSync(folder.path, { recursive: true, withFileTypes: true }).filter((one) => one.isFile()),
+    ).toEqual([]);
+  });
+
+  test('keep the tokens and retry if the lock cannot be stored', async () => {
+    const store = loggedIn();
+    const artifacts = new FileArtifactStore(folder.path);
+    jest.spyOn(artifacts, 'record').mockRejectedValue(new Error('down'));
+    await expect(listInNewWorker(store, { artifacts })).rejects.toMatchObject({ type: 'ToolsUnavailable' });
+    expect(await listInNewWorker(store)).toEqual(['find']);
   });
 
   test('do not refresh or overwrite tokens that another worker has just renewed', async () => {
