@@ -114,8 +114,8 @@ export class McpConnections {
       name,
       server,
       dependsOnScope(server) ? scopeFields(scope) : undefined,
-      scope.artifacts,
     );
+    if (connection.oauth !== undefined) connection.oauth.locks = scope.artifacts;
     connection.users += 1;
     this.idleScoped.delete(connection);
     clearTimeout(connection.timer);
@@ -140,19 +140,13 @@ export class McpConnections {
     await Promise.all(this.closing);
   }
 
-  private connectionTo(
-    name: string,
-    server: McpServer,
-    scope: TaskScope | undefined,
-    locks: ArtifactStore | undefined,
-  ): Connection {
+  private connectionTo(name: string, server: McpServer, scope: TaskScope | undefined): Connection {
     const key = keyOf(server, scope);
     const standing = this.open.get(key);
     if (standing !== undefined) return standing;
     const secrets = secretsOf(server);
     const said = { text: '' };
-    const oauth =
-      'url' in server && server.authProvider !== undefined ? new OAuthWatch(secrets, locks) : undefined;
+    const oauth = 'url' in server && server.authProvider !== undefined ? new OAuthWatch(secrets) : undefined;
     const opening = this.connect(name, server, { scope, secrets, oauth }, said, () =>
       this.retire(connection),
     );

@@ -48,18 +48,17 @@ export class OAuthWatch {
   /** Other token requests in progress, by their URL and form. Their forms can be equal for different users. */
   private readonly pending = new Map<string, Promise<TokenResponse>>();
   private shared: SharedTokens | undefined;
+  /** The artifact store of the latest step. It applies that step's time limits. */
+  locks: ArtifactStore | undefined;
 
-  /** `locks`: the store that all workers share. */
-  constructor(
-    private readonly secrets: Secrets,
-    private readonly locks?: ArtifactStore,
-  ) {}
+  constructor(private readonly secrets: Secrets) {}
 
   /** Returns the provider for the MCP client. Other workers may use the same tokens. */
-  watchProvider(provider: AuthProvider | OAuthClientProvider): AuthProvider | OAuthClientProvider {
+  watchProvider(provider: AuthProvider): AuthProvider {
     if (!('tokens' in provider && 'clientInformation' in provider)) return provider;
-    this.shared = new SharedTokens(provider, this.locks);
-    return this.shared.provider;
+    this.shared = new SharedTokens(provider as unknown as OAuthClientProvider);
+    // The client accepts both kinds, but its types for `import` and `require` differ in OAuthClientProvider.
+    return this.shared.provider as unknown as AuthProvider;
   }
 
   /** Must get the status of each response of the MCP server, with the headers of its request. */
@@ -86,7 +85,7 @@ export class OAuthWatch {
     const refreshToken = form.get('refresh_token');
     if (!refreshToken || this.shared === undefined) return this.sendOnce(url, form, send);
     const outcome = await this.shared
-      .refresh(refreshToken, () => this.sendOnce(url, form, send))
+      .refresh(refreshToken, this.locks, () => this.sendOnce(url, form, send))
       .catch((error: unknown) => this.noteOutage(error));
     if (outcome instanceof Response) return outcome;
     // The client checks the response, but stores may keep fewer fields or other types.

@@ -34,10 +34,7 @@ export class SharedTokens {
   private context: Parameters<OAuthClientProvider['tokens']>[0];
   private unlockAfterSave: Unlock | undefined;
 
-  constructor(
-    private readonly store: OAuthClientProvider,
-    private readonly locks: ArtifactStore | undefined,
-  ) {
+  constructor(private readonly store: OAuthClientProvider) {
     const own: Partial<OAuthClientProvider> = {
       tokens: (context) => {
         this.context = context ?? this.context;
@@ -63,8 +60,12 @@ export class SharedTokens {
   }
 
   /** Returns the response to `send`, or the tokens of a faster worker. */
-  async refresh(refreshToken: string, send: () => Promise<Response>): Promise<Response | OAuthTokens> {
-    const unlock = await this.lock();
+  async refresh(
+    refreshToken: string,
+    locks: ArtifactStore | undefined,
+    send: () => Promise<Response>,
+  ): Promise<Response | OAuthTokens> {
+    const unlock = await this.lock(locks);
     let outcome: Response | OAuthTokens | undefined;
     try {
       outcome = (await this.findRenewed()) ?? (await this.orSuccessor(await send(), refreshToken));
@@ -76,8 +77,7 @@ export class SharedTokens {
   }
 
   /** Waits for the lock of the stored tokens, or until they are renewed. */
-  private async lock(): Promise<Unlock> {
-    const { locks } = this;
+  private async lock(locks: ArtifactStore | undefined): Promise<Unlock> {
     const tokens = await this.read(this.context);
     if (locks === undefined || tokens === undefined) return () => Promise.resolve();
     const name = `mcp-refreshes/${digest(pairOf(tokens))}`;
