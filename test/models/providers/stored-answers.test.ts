@@ -1,4 +1,4 @@
-// Conversations do not depend on what OpenAI has stored. A new API key stands in for the expiry of stored answers.
+// Conversations do not depend on what OpenAI has stored. A new API key simulates the expiry of stored answers.
 import { join } from 'node:path';
 import { createOpenAI } from '@ai-sdk/openai';
 import type { SharedV3ProviderOptions } from '@ai-sdk/provider';
@@ -15,7 +15,7 @@ const folder = TemporaryFolder.ofEachTest();
 let server: ScriptedModel;
 beforeEach(async () => {
   server = await ScriptedModel.start(
-    ({ turn }) => ({ kind: 'answer', reasoning: `thought ${turn}`, text: `answer ${turn}` }),
+    ({ turn: number }) => ({ kind: 'answer', reasoning: `thought ${number}`, text: `answer ${number}` }),
     { strict: true },
   );
   Object.assign(process.env, { OPENAI_BASE_URL: server.url, OPENAI_API_KEY: 'first' });
@@ -147,7 +147,7 @@ describe('a cassette of an earlier version', () => {
     const cassette = await open('replay');
     const asked = turn(gpt('any', 'openai', cassette.openai), [{ role: 'user', content: 'other' }]);
     await expect(asked).rejects.toThrow('does not have this request');
-    await expect(cassette.close()).rejects.toThrow();
+    await expect(cassette.close()).rejects.toThrow('No reply');
   });
 
   test('without reasoning after a summary still replays', async () => {

@@ -41,6 +41,7 @@ const FORMATS = {
   'Claude at OpenRouter': named('openrouter/anthropic/claude-haiku-5.5', (page) => `toolu_vrtx_${page}`),
   Gemini: named('google/gemini-3-pro', (page) => `function-call-${page}`),
   'Gemini at OpenRouter': named('openrouter/google/gemini-3-pro', (page) => `tool_page_${page}`),
+  'Gemini at a gateway': named('compatible/gemini-3-flash', (page) => `gateway-call-${page}`),
   DeepSeek: named('compatible/deepseek-v4-pro', (page) => `call_00_${page}`),
   Kimi: named('compatible/kimi-k2', (page) => `functions.page:${page}`),
   Mistral: named('compatible/mistral-large-latest', (page) => `aB3dE6gH${page}`),
@@ -131,7 +132,7 @@ test.each<[Name, string]>([
 
 test('a replaced id causes one refusal, and stays the same in later requests', async () => {
   const { Kimi, Claude } = FORMATS;
-  const sent = jest.spyOn(globalThis, 'fetch');
+  const sent = jest.spyOn(globalThis, 'fetch').mockClear();
   await callScripted(
     server,
     reader(Kimi, Claude),
@@ -144,4 +145,20 @@ test('a replaced id causes one refusal, and stays the same in later requests', a
     .map(({ messages }) => messages.flatMap(({ answers }) => answers ?? []));
   const replaced = ids[0]?.[0];
   expect(ids).toEqual([[replaced], [replaced, 'toolu_2'], [replaced, 'toolu_2', 'toolu_3']]);
+});
+
+test.each<[Name, string, string]>([
+  ['Gemini', 'Corrupted thought signature.', 'skip_thought_signature_validator'],
+  ['Gemini at OpenRouter', 'Thought signature is not valid.', 'skip_thought_signature_validator'],
+  [
+    'Kimi',
+    "Value at 'messages.2.member.content.1.member.toolUse.toolUseId' failed to satisfy constraint",
+    'page 1',
+  ],
+])('%s continues after the refusal "%s"', async (name, message, sent) => {
+  const only = FORMATS[name];
+  const script = playing([only, 1], [only, { kind: 'error', status: 400, message }], [only, 'done']);
+  expect((await callScripted(server, reader(only), 'go', script)).output).toBe('done');
+  expect(JSON.stringify(requests().at(-1)?.body)).toContain(sent);
+  expect(JSON.stringify(requests().at(-1)?.body)).not.toMatch(/signature of|functions\.page/);
 });
