@@ -1,19 +1,14 @@
 /** Questions of agents to people. A step that waits for an answer does not occupy a worker. */
 import type { Duration } from '@temporalio/common';
 import { NAME_MAXIMUM_LENGTH } from '../core/task/approval';
-import {
-  ANSWERS_MAXIMUM_BYTES,
-  type QuestionFailure,
-  type GivenAnswer,
-  QUESTIONS_MAXIMUM,
-  questionHash,
-} from '../core/task/questions';
+import { type QuestionFailure, questionHash } from '../core/task/questions';
 import { CadreError, fieldError } from '../core/failures';
 import { isRecord, jsonBytes } from '../core/json';
 import type { HandedBack } from '../core/handed-back';
 import type { ArtifactStore } from '../storage/artifact-store';
 import { store } from '../storage/stored-values';
 import { durationMs } from './policy-fields';
+import type { StepAnswers } from './step-answers';
 import { omitUndefined } from '../core/omit-undefined';
 
 /** Question that an agent asks a person with {@link Ask}. */
@@ -57,7 +52,7 @@ export interface Answer {
  * question must therefore be safe to repeat, as recorded calls and `once` are.
  *
  * An answer is valid only for the question as it was asked. If any field except the time limit changes, the
- * person is asked again. A step can ask 50 questions and get answers of 64 KiB in total.
+ * person is asked again.
  *
  * Throws QuestionExpired if there is no answer in time, and QuestionInvalid for an invalid question. Only
  * agents that run a step can ask.
@@ -67,7 +62,7 @@ export type Ask = (question: Question) => Promise<Answer>;
 /** Dependencies of {@link makeAsk}. */
 export interface AskOptions {
   /** Answers to the step's questions so far. */
-  readonly answers: readonly GivenAnswer[];
+  readonly answers: StepAnswers;
   readonly artifacts: ArtifactStore;
   /** Returns the progress that the next attempt continues from. */
   readonly kept: () => HandedBack;
@@ -81,7 +76,8 @@ export function makeAsk({ answers, artifacts, kept, end }: AskOptions): Ask {
     const { about, answerWithin, ...question } = readQuestion(candidate);
     const hash = questionHash({ ...question, about });
     const { name } = question;
-    const given = answers.find((one) => one.name === name && one.hash === hash);
+    const given =
+      answers.findInState(name, hash) ?? (answers.hasStored ? await answers.findInStore(hash) : undefined);
     if (given?.kind === 'expired') {
       throw new CadreError('QuestionExpired', `Nobody answered the question "${name}" in time`);
     }
@@ -89,12 +85,12 @@ export function makeAsk({ answers, artifacts, kept, end }: AskOptions): Ask {
       const { answer, by, note, at } = given;
       return { answer, by, note, at };
     }
-    checkRoom(answers);
+    const storedAnswers = answers.areLarge ? await answers.store() : undefined;
     const details: QuestionFailure = {
       ...question,
       ...(about === undefined ? {} : { about: await store(artifacts, about, ABOUT_INLINE_BYTES) }),
       hash,
-      ...omitUndefined({ answerWithin }),
+      ...omitUndefined({ answerWithin, storedAnswers }),
       ...kept(),
     };
     const asked = new CadreError(
@@ -199,14 +195,6 @@ function aboutOf(given: Record<string, unknown>): unknown {
   if (json === undefined) throw invalid('about', 'JSON', given);
   if (Buffer.byteLength(json) > ABOUT_MAXIMUM_BYTES) throw invalid('about', 'JSON of at most 1 MiB', given);
   return JSON.parse(json) as unknown;
-}
-
-function checkRoom(answers: readonly GivenAnswer[]): void {
-  if (answers.length < QUESTIONS_MAXIMUM && jsonBytes(answers) < ANSWERS_MAXIMUM_BYTES) return;
-  throw new CadreError(
-    'QuestionInvalid',
-    `The step has reached its limit of ${QUESTIONS_MAXIMUM} questions or ${ANSWERS_MAXIMUM_BYTES} bytes of answers`,
-  );
 }
 
 function invalid(field: string, expected: string, given: Record<string, unknown>): CadreError {

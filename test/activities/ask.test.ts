@@ -147,14 +147,26 @@ test('a large `about` goes to the artifact store', async () => {
   expect(hash).toBe(questionHash({ ...question, about }));
 });
 
-test('a step can ask fifty questions', async () => {
-  const asker = agent('asker', (_input, { ask }) => ask(question));
-  const others = (count: number): GivenAnswer[] =>
-    Array.from({ length: count }, (_none, index) => answer({ ...question, name: `q${index}` }));
-  await asked(attempt(asker, { answers: others(49) }));
-  await expect(attempt(asker, { answers: others(50) })).rejects.toMatchObject({ type: 'QuestionInvalid' });
-  const long = [answer({ ...question, name: 'long' }, 'x'.repeat(70_000))];
-  await expect(attempt(asker, { answers: long })).rejects.toMatchObject({ type: 'QuestionInvalid' });
+test('large answers move to the store, and an expiry there counts until a person retries the step', async () => {
+  const [long, late] = [
+    { ...question, name: 'long' },
+    { ...question, name: 'late' },
+  ];
+  const text = 'x'.repeat(10_000);
+  const asker = agent('asker', async (_input, { ask }) => {
+    const first = await ask(long);
+    const second = await ask(late).catch(({ type }: { type: string }) => type);
+    return [first.answer, second, (await ask(question)).answer];
+  });
+  const expired = { kind: 'expired', name: 'late', hash: answer(late).hash } as const;
+  const { storedAnswers = '' } = await asked(attempt(asker, { answers: [answer(long, text), expired] }));
+  const answers = [answer(question)];
+
+  expect(await attempt(asker, { answers, storedAnswers })).toEqual([text, 'QuestionExpired', 'yes']);
+  expect(await asked(attempt(asker, { answers, storedAnswers, resolutions: 1 }))).toMatchObject({
+    name: 'late',
+  });
+  expect(await asked(attempt(asker, { answers }))).toMatchObject({ name: 'long' });
 });
 
 test.each<[string, Partial<ActRequest>, 'act' | 'undo']>([

@@ -21,6 +21,7 @@ import type { ActRequest, StepInputs } from '../../core/task/activity-payloads';
 import type { HandedBack } from '../../core/handed-back';
 import type { AgentContext } from '../agent-context';
 import { type Ask, makeAsk, refuseQuestion } from '../ask';
+import { StepAnswers } from '../step-answers';
 import { deferForBudget, nextRetryDelay } from '../budget/waiting';
 import { deferForKey, deferForStore, deferUndo } from './defer';
 import type { StoreRetries } from './store-retries';
@@ -75,6 +76,7 @@ export interface AttemptStart extends TaskGoal {
   readonly signal?: AbortSignal;
   /** Answers to the step's questions so far. Absent: the agent cannot ask. */
   readonly answers?: readonly GivenAnswer[] | undefined;
+  readonly storedAnswers?: ActRequest['storedAnswers'];
   /** See `AttemptState`. */
   readonly asksBeforeWrites?: boolean;
   /** Knowledge of the agent. Absent: the agent has none and cannot write any. */
@@ -474,9 +476,15 @@ export class Attempt {
   }
 
   private makeAsk(): Ask {
-    const { answers, artifacts } = this.start;
+    const { answers, storedAnswers, resolutions, artifacts } = this.start;
     if (answers === undefined) return refuseQuestion;
-    return makeAsk({ answers, artifacts, kept: () => this.kept(), end: (asked) => this.end(asked) });
+    const { root, step } = this.envelope;
+    return makeAsk({
+      answers: new StepAnswers({ artifacts, root, step, answers, storedAnswers, resolutions }),
+      artifacts,
+      kept: () => this.kept(),
+      end: (asked) => this.end(asked),
+    });
   }
 }
 

@@ -17,6 +17,7 @@ import {
   resolutionsOf,
   rootOfStep,
   stepState,
+  storedAnswersTo,
   undoStep,
 } from '../task/state';
 import { stepInputs } from '../task/step-inputs';
@@ -57,7 +58,7 @@ export function actRequest(
     ...(isUndoable(state, { step: id, agent }) ? { undoable: true } : {}),
     ...resolutionsField(state, id),
     ...(answers.length === 0 ? {} : { answers }),
-    ...omitUndefined({ handedBack, logged, learned, knowledgeOf }),
+    ...omitUndefined({ handedBack, logged, learned, knowledgeOf, storedAnswers: storedAnswersTo(state, id) }),
   };
 }
 

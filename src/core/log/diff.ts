@@ -293,7 +293,8 @@ function keyed(state: TaskState): Record<string, unknown> {
     failures: _failures,
     cancellation: _why,
     calls: _calls,
-    // The names of receipts differ in each run.
+    // The names of receipts and of stored answers differ in each run.
+    storedAnswers: _storedAnswers,
     saves: _saves,
     rowSaves: _rowSaves,
     ...rest

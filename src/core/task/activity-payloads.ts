@@ -63,6 +63,8 @@ export interface ActRequest extends StepInputs {
   readonly resolutions?: number;
   /** People's answers to the questions of earlier attempts. Default: none. */
   readonly answers?: readonly GivenAnswer[];
+  /** The id of further answers in the artifact store. */
+  readonly storedAnswers?: string;
   /** Calls of other agents by earlier attempts. Default: none. */
   readonly called?: readonly CallRecord[];
   /** The calls before those in `called`. Default: none. */

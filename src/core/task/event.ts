@@ -121,6 +121,8 @@ export type TaskEvent =
       readonly agent: string;
       readonly until?: number;
       readonly usage?: Usage;
+      /** Present if the step's answers so far have moved from the state to the artifact store, under this id. */
+      readonly storedAnswers?: string;
     } & AskedQuestion &
       HandedBack)
   /** A person answered. The step runs again with the answer. */

@@ -30,6 +30,8 @@ export interface AskedQuestion {
 export interface QuestionFailure extends AskedQuestion, HandedBack {
   /** Time to answer, in ms. Default: no limit. */
   readonly answerWithin?: number;
+  /** Present if the attempt has stored the step's answers under this id. */
+  readonly storedAnswers?: string;
 }
 
 /** The answer to a question, or its expiry, for later attempts. */
@@ -47,9 +49,6 @@ export type GivenAnswer = { readonly name: string; readonly hash: string } & (
   | { readonly kind: 'expired' }
 );
 
-/** Maximum number of questions per step. The task's state stores the answers. */
-export const QUESTIONS_MAXIMUM = 50;
-export const ANSWERS_MAXIMUM_BYTES = 64 * 1024;
 /** Maximum bytes of the answers to all steps together. A state over 2 MB cannot be passed to a new run. */
 export const TASK_ANSWERS_MAXIMUM_BYTES = 512 * 1024;
 

@@ -145,6 +145,8 @@ export interface TaskState extends TaskScope, SaveState {
   readonly resolutions?: Readonly<Record<string, number>>;
   /** People's answers for the next attempts of a step, by step id. Removed when the step completes. */
   readonly answers?: Readonly<Record<string, readonly GivenAnswer[]>>;
+  /** The id of the earlier answers that a step has moved to the artifact store, by step id. */
+  readonly storedAnswers?: Readonly<Record<string, string>>;
   /** The last approval of each unfinished step, by step id. `at`: in ms since 1970. */
   readonly approvals?: Readonly<Record<string, { readonly hash: string; readonly at: number }>>;
   /** Time in ms that callers had used of their `scheduleToClose` when a driver last stored it, by step id. */
@@ -271,6 +273,11 @@ export function rootOfStep({ root, reruns }: Pick<TaskState, 'root' | 'reruns'>,
 /** Returns people's answers to `step`. */
 export function answersTo({ answers = {} }: TaskState, step: string): readonly GivenAnswer[] {
   return Object.hasOwn(answers, step) ? (answers[step] ?? []) : [];
+}
+
+/** Returns the id of the answers to `step` that have left the state, if any. */
+export function storedAnswersTo({ storedAnswers = {} }: TaskState, step: string): string | undefined {
+  return Object.hasOwn(storedAnswers, step) ? storedAnswers[step] : undefined;
 }
 
 /** Returns the last approval of `step`, which may have expired. */

@@ -8,6 +8,7 @@ import {
   type TaskState,
   agentOf,
   answersTo,
+  storedAnswersTo,
   isUnfinished,
   isUnwinding,
   keepsTime,
@@ -98,6 +99,14 @@ export function withoutEnded(state: TaskState): TaskState {
     ...(approved.length === 0 ? {} : { approvals: Object.fromEntries(approved) }),
     ...(timed.length === 0 ? {} : { timeUsed: Object.fromEntries(timed) }),
   };
+}
+
+/** Returns the state without any answers to `step`, including stored ones. */
+export function withoutAnswers(state: TaskState, step: string): TaskState {
+  const next = withAnswers(state, step, () => false);
+  if (storedAnswersTo(next, step) === undefined) return next;
+  const { storedAnswers: { [step]: _id, ...others } = {}, ...rest } = next;
+  return Object.keys(others).length === 0 ? rest : { ...rest, storedAnswers: others };
 }
 
 /** Returns the state with only those answers to `step` that `isLeft` accepts. */

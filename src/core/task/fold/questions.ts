@@ -5,7 +5,7 @@ import { type TaskState, answersTo, stepState } from '../state';
 import { afterRefusal } from '../../breaker/refusal';
 import { handedBackOf } from '../../handed-back';
 import { omitUndefined } from '../../omit-undefined';
-import { type Changes, type Put, withPhaseOfQuestions, withAttempt, withStep } from './changes';
+import { type Changes, type Put, withAnswers, withPhaseOfQuestions, withAttempt, withStep } from './changes';
 
 export const QUESTION_CHANGES: Changes<
   | 'approvalRequested'
@@ -68,7 +68,10 @@ function asked(state: TaskState, event: TaskEvent & { type: 'questionAsked' }, p
     ...omitUndefined({ until }),
     ...handedBackOf(event),
   };
-  return withPhaseOfQuestions(withStep(withAttempt(state, step, put), step, asking, put));
+  const next = withPhaseOfQuestions(withStep(withAttempt(state, step, put), step, asking, put));
+  if (event.storedAnswers === undefined) return next;
+  const storedAnswers = put(next.storedAnswers, step, event.storedAnswers);
+  return withAnswers({ ...next, storedAnswers }, step, () => false);
 }
 
 /**

@@ -21,6 +21,7 @@ import {
   offStack,
   resolvedOnceMore,
   withAnswers,
+  withoutAnswers,
   withAttempt,
   withStack,
   withStep,
@@ -138,11 +139,7 @@ function completed(
   end: StepState & { kind: 'completed' },
   put: Put,
 ): TaskState {
-  const next = withAnswers(
-    withStep(withLearned(state, step, end.knowledge), step, end, put),
-    step,
-    () => false,
-  );
+  const next = withoutAnswers(withStep(withLearned(state, step, end.knowledge), step, end, put), step);
   if (planStep(state, step)?.kind !== 'pivot') return next;
   const phase: TaskPhase = next.phase.kind === 'cancelling' ? { kind: 'running' } : next.phase;
   const givenUp = (next.stack ?? []).filter((entry) => isDiscarded(next, entry.step));
