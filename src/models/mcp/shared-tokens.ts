@@ -82,8 +82,10 @@ export class SharedTokens {
     if (locks === undefined || tokens === undefined) return () => Promise.resolve();
     const name = `mcp-refreshes/${digest(pairOf(tokens))}`;
     const holder = Buffer.from(randomUUID());
+    const claim = (): Promise<Uint8Array> => locks.record(name, holder);
+    // A claim fails if the holder removes the lock between the store's write and its read, so it gets a second try.
     const mayContinue = async (): Promise<boolean> =>
-      (await this.findRenewed()) !== undefined || holder.equals(await locks.record(name, holder));
+      (await this.findRenewed()) !== undefined || holder.equals(await claim().catch(claim));
     await pollUntil(mayContinue, LOCK_WAIT);
     // A record that stays does no harm, because the next tokens have another lock.
     return async () => locks.removeRecord?.(name).catch(() => undefined);

@@ -15,6 +15,7 @@ import {
 } from '../../../src/models/mcp/mcp-connections';
 import { OAuthWatch } from '../../../src/models/mcp/mcp-oauth';
 import type { McpAddress } from '../../../src/models/mcp/mcp-server';
+import { SharedTokens } from '../../../src/models/mcp/shared-tokens';
 import { modelAgent } from '../../../src/models/model-agent';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { TemporaryFolder } from '../../support/temporary-folder';
@@ -108,6 +109,14 @@ test('client credentials get a token after a 401, and the authorization server g
   );
   expect(server.grants).toEqual(['client_credentials']);
   expect(server.headers).not.toContain('x-team');
+});
+
+test('a refresh continues if the lock disappears while it is claimed', async () => {
+  const locks = new FileArtifactStore(folder.path);
+  jest.spyOn(locks, 'record').mockRejectedValueOnce(new Error('ENOENT'));
+  const response = Response.json({});
+  const shared = new SharedTokens(loggedIn());
+  expect(await shared.refresh('canary-refresh-0', locks, () => Promise.resolve(response))).toBe(response);
 });
 
 test('a token that expires during a step is refreshed for parallel calls', async () => {
