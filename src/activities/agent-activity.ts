@@ -62,6 +62,7 @@ export function runStep(
       () => inputSteps(request)[0],
       { agents, tasks, artifacts },
       request.logged ?? { agent: agent.name, count: 0 },
+      request.room,
     );
   const work: AttemptWork<unknown, ActOutcome> = {
     agent,
@@ -105,7 +106,12 @@ async function suspend(
   attempt.keepInCache();
   const waiting = await delegation.suspension();
   const suspension = { ...waiting, calls: await knowledge.passOn(waiting.calls), handedBack: attempt.kept() };
-  return { output: { value: null }, suspension, ...usageField(await attempt.report()) };
+  return {
+    output: { value: null },
+    suspension,
+    ...(delegation.isRefusable && { refusable: true }),
+    ...usageField(await attempt.report()),
+  };
 }
 
 /** True if the request runs a step. False if it undoes a step or asks for a vote. */

@@ -9,9 +9,10 @@
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { callError } from '../../core/delegation/call-results';
-import type { CallRecord, Logged } from '../../core/delegation/types';
+import type { CallLimit, CallRecord, CallRoom, Logged } from '../../core/delegation/types';
 import { CadreError } from '../../core/failures';
 import type { Suspension } from '../../core/task/activity-payloads';
+import type { Step } from '../../core/task/plan';
 import { load } from '../../storage/stored-values';
 import type { CallAgent } from './call';
 import { CallMatcher } from './call-matcher';
@@ -41,6 +42,8 @@ export class AgentCalls {
   private madeMatcher: CallMatcher | undefined;
   private readonly skipped = new Set<string>();
   private readonly finished = new Map<string, FinishedDelegate>();
+  /** The places of a model's new calls, and whether each is expected to fit into the task. */
+  private readonly reserved = new Map<string | undefined, boolean>();
   private waits = false;
   private busy = 0;
   private suspend: () => void = () => undefined;
@@ -52,6 +55,7 @@ export class AgentCalls {
     private readonly dependencies: CallDependencies,
     /** The agent, and its calls before `recorded`. */
     private readonly logged: Logged = { agent: '', count: 0 },
+    private readonly room: CallRoom = Infinity,
   ) {}
 
   private get matcher(): CallMatcher {
@@ -113,6 +117,32 @@ export class AgentCalls {
     return this.finished.get(place);
   }
 
+  /** Returns the limit at which the task refuses the call at a place. The model must not make that call. */
+  limitAt(place: string): CallLimit | undefined {
+    return typeof this.room === 'string' && this.agentAt(place) === undefined ? this.room : undefined;
+  }
+
+  /**
+   * Counts the call at a place, and returns the limit that it is expected to exceed. The task decides later, because
+   * parallel steps use the same room.
+   */
+  reserve(place: string): CallLimit | undefined {
+    const { room, reserved } = this;
+    if (typeof room === 'string' || this.agentAt(place) !== undefined) return this.limitAt(place);
+    if (!reserved.has(place)) reserved.set(place, reserved.size < room);
+    return reserved.get(place) ? undefined : 'size';
+  }
+
+  /** True if the task may leave out new calls. Workers of earlier versions could not replay that. */
+  get isRefusable(): boolean {
+    return this.reserved.size > 0 && !usesEarlierLayout();
+  }
+
+  /** Frees the room of a call that does not run. */
+  release(place: string): void {
+    this.reserved.delete(place);
+  }
+
   private countSkippedLogged(): number {
     return this.skipped.size - this.recorded.filter(({ id }) => this.skipped.has(id)).length;
   }
@@ -158,8 +188,11 @@ export class AgentCalls {
 
   async suspension(): Promise<Suspension> {
     const at = Date.now();
+    // The task keeps the first calls, so one without room must not displace an approved one.
+    const rank = ({ call }: Step): number => (this.reserved.get(call?.place) === false ? 1 : 0);
+    const added = this.matcher.added.toSorted((a, b) => rank(a) - rank(b));
     return {
-      ...(await prepareCalls([...this.matcher.added], this.dependencies, () => INLINE_BYTES)),
+      ...(await prepareCalls(added, this.dependencies, () => INLINE_BYTES)),
       since: at,
       delivered: this.recorded
         .filter(({ result }) => result !== undefined)

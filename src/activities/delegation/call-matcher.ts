@@ -156,7 +156,11 @@ export class CallMatcher {
     const key = hashText(canonicalJson(identity));
     const record = this.unmatched.get(key)?.shift();
     if (record !== undefined && !record.spare) return { id: record.id, record };
-    const id = record?.id ?? this.correctId(name) ?? this.findFreeId(name);
+    const known = record?.id ?? this.correctId(name);
+    // The task leaves out the calls of a model that do not fit.
+    if (known === undefined && origin.place === undefined && this.count >= CALLS_MAXIMUM)
+      throw tooManyCalls();
+    const id = known ?? this.findFreeId(name);
     const call = { by: this.caller, key, after: this.results, ...omitUndefined({ untrusted }), ...origin };
     this.added.push({ ...make(id), call });
     return { id };
@@ -175,7 +179,6 @@ export class CallMatcher {
 
   /** Takes the first free one of `name`, `name-2`, `name-3` and so on. */
   private findFreeId(name: string): string {
-    if (this.count >= CALLS_MAXIMUM) throw tooManyCalls();
     for (let number = this.numbers.get(name) ?? 1; ; number += 1) {
       const whole = `${this.prefix}${name}${number === 1 ? '' : `-${number}`}`;
       const id =

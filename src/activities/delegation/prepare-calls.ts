@@ -1,5 +1,5 @@
 /** Prepares new calls for history: checks them, stores large inputs, and adds the policies of their agents. */
-import { STEPS_MAXIMUM_BYTES, callsTooLarge } from '../../core/delegation/call-limits';
+import { STEPS_MAXIMUM_BYTES, callsTooLarge, isModelCall } from '../../core/delegation/call-limits';
 import { CadreError } from '../../core/failures';
 import { isDeeperThan, jsonBytes } from '../../core/json';
 import type { Suspension } from '../../core/task/activity-payloads';
@@ -61,7 +61,8 @@ export async function prepareCalls(
     });
     calls.push(...(await Promise.all(some)));
   }
-  const bytes = jsonBytes(calls);
+  // The task leaves out the calls of a model that do not fit.
+  const bytes = jsonBytes(calls.filter((step) => !isModelCall(step)));
   if (bytes > STEPS_MAXIMUM_BYTES) throw callsTooLarge(bytes);
   return { calls, policies };
 }

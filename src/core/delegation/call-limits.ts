@@ -3,14 +3,27 @@ import { CadreError } from '../failures';
 import { jsonBytes } from '../json';
 import { INLINE_MINIMUM_BYTES, PLAN_MAXIMUM_STEPS, type Step } from '../task/plan';
 import { type TaskState, pivotPassed, stepState } from '../task/state';
-import { callStep, callersOf, isClosed, isMainFunction } from './call-tree';
+import { callStep, callerState, callersOf, callsOf, isClosed, isMainFunction } from './call-tree';
 import { isRowRoot } from '../rows';
+import type { CallLimit, CallRoom } from './types';
 
 export const CALLS_MAXIMUM = PLAN_MAXIMUM_STEPS;
 /** Maximum number of agents and called tasks above a delegate. */
 const DEPTH_MAXIMUM = 5;
 export const STEPS_MAXIMUM_BYTES = 640 * 1024;
 const FIRST_INLINE_BYTES = 16 * 1024;
+/** Room that models leave, so that code can still make calls after they have answered. */
+const RESERVED_CALLS = 20;
+const RESERVED_BYTES = 20 * 1024;
+/** Size of a step with a large inline input. */
+const ESTIMATED_STEP_BYTES = 1024;
+/** Requests do not report room for more calls than this. */
+const REPORTED_ROOM_MAXIMUM = 200;
+
+export const LIMIT_REASONS: Readonly<Record<CallLimit, string>> = {
+  size: 'the task has no room for more steps',
+  depth: 'the task allows no more levels of delegation',
+};
 
 /** Returns the size in bytes up to which the values of the step at `position` stay in history. */
 export function inlineBytesAt(position: number): number {
@@ -40,13 +53,13 @@ export function callsProblem(
   if (added.length === 0) return undefined;
   const fresh = added.filter(({ id }) => callStep(state, id)?.call?.by !== caller);
   const all = [...(state.plan?.steps ?? []), ...fresh];
-  if (all.length - (all[0]?.run ? 1 : 0) > CALLS_MAXIMUM) return tooManyCalls();
-  const bytes = all.reduce((sum, step) => sum + bytesOf(step), 0);
+  if (countCalls(all) > CALLS_MAXIMUM) return tooManyCalls();
+  const bytes = sumBytes(all);
   if (bytes > STEPS_MAXIMUM_BYTES) return callsTooLarge(bytes);
   const taken = fresh.find(({ id }) => Object.hasOwn(state.steps, id));
   if (taken !== undefined)
     return invalid(`Two steps have the id "${taken.id}": give the call another \`id\``);
-  const depth = callersOf(state, caller).filter((step) => !isMainFunction(step)).length + 1;
+  const depth = measureDepth(state, caller);
   if (depth > DEPTH_MAXIMUM)
     return invalid(
       `Expected at most ${DEPTH_MAXIMUM} levels of delegation, got ${depth} at step "${caller}"`,
@@ -61,6 +74,54 @@ export function callsProblem(
       `Step "${pivot.id}" is a pivot in a called task, so the steps of its caller could not be undone: call the pivot from the outermost task`,
     );
   return pivotProblem(state, added);
+}
+
+/** Returns `added` without the calls of a model that do not fit. Calls of code are always kept. */
+export function selectFittingCalls(state: TaskState, caller: string, added: readonly Step[]): Step[] {
+  let { calls, bytes } = measureRoom(state);
+  return added.filter((step) => {
+    // A spare call is already in the plan.
+    if (callStep(state, step.id)?.call?.by === caller) return true;
+    calls -= 1;
+    bytes -= bytesOf(step);
+    return !isModelCall(step) || (calls >= 0 && bytes >= 0);
+  });
+}
+
+/** Returns the room for calls of the model of `caller`, or undefined if no limit is near. */
+export function estimateRoom(state: TaskState, caller: string): CallRoom | undefined {
+  if (measureDepth(state, caller) > DEPTH_MAXIMUM) return 'depth';
+  if (callerState(state, caller)?.full) return 'size';
+  const { calls, bytes } = measureRoom(state);
+  const own = callsOf(state, caller);
+  const stepBytes = Math.max(ESTIMATED_STEP_BYTES, sumBytes(own.slice(-1)));
+  const spare = own.filter(({ call }) => call?.spare).length;
+  const room = spare + Math.max(0, Math.min(calls, Math.floor(bytes / stepBytes)));
+  return room > REPORTED_ROOM_MAXIMUM ? undefined : room;
+}
+
+export function isModelCall({ call }: Step): boolean {
+  return call?.place !== undefined;
+}
+
+function measureRoom({ plan }: TaskState): { calls: number; bytes: number } {
+  const steps = plan?.steps ?? [];
+  return {
+    calls: CALLS_MAXIMUM - RESERVED_CALLS - countCalls(steps),
+    bytes: STEPS_MAXIMUM_BYTES - RESERVED_BYTES - sumBytes(steps),
+  };
+}
+
+function measureDepth(state: TaskState, caller: string): number {
+  return callersOf(state, caller).filter((step) => !isMainFunction(step)).length + 1;
+}
+
+function countCalls(steps: readonly Step[]): number {
+  return steps.length - (steps[0]?.run ? 1 : 0);
+}
+
+function sumBytes(steps: readonly Step[]): number {
+  return steps.reduce((sum, step) => sum + bytesOf(step), 0);
 }
 
 export function pivotInRow({ id }: Step): CadreError {

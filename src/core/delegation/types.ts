@@ -90,7 +90,15 @@ export interface CallerState {
   /** Calls that had no result when the function returned. They are undone, also if they complete later. */
   readonly unfinished?: readonly string[];
   readonly logged?: Logged;
+  /** Present if a call of the caller's model did not fit into the task. Its later calls are refused too. */
+  readonly full?: true;
 }
+
+/** A limit at which a model's call is refused: the number or bytes of a task's steps, or the levels of delegation. */
+export type CallLimit = 'size' | 'depth';
+
+/** The limit that refuses all new calls of a model, or an estimate of the number of calls that still fit. */
+export type CallRoom = CallLimit | number;
 
 /** The first calls of a model agent, whose results are in its transcript. Its attempts do not get them again. */
 export interface Logged {

@@ -22,7 +22,7 @@ import {
 } from '../task/state';
 import { stepInputs } from '../task/step-inputs';
 import { agentCallRecords } from '../delegation/call-results';
-import { inlineBytesAt } from '../delegation/call-limits';
+import { estimateRoom, inlineBytesAt } from '../delegation/call-limits';
 import { scopeOf } from '../task-scope';
 import { callerState } from '../delegation/call-tree';
 import { listLatestLearned } from '../task/learned';
@@ -58,7 +58,8 @@ export function actRequest(
     ...(isUndoable(state, { step: id, agent }) ? { undoable: true } : {}),
     ...resolutionsField(state, id),
     ...(answers.length === 0 ? {} : { answers }),
-    ...omitUndefined({ handedBack, logged, learned, knowledgeOf, storedAnswers: storedAnswersTo(state, id) }),
+    ...omitUndefined({ handedBack, logged, learned, knowledgeOf }),
+    ...omitUndefined({ storedAnswers: storedAnswersTo(state, id), room: estimateRoom(state, id) }),
   };
 }
 

@@ -11,7 +11,7 @@ import type { PerCallLimits, ResolvedPolicy } from '../policy';
 import type { SagaOptions, StepOutcome } from './compensation-stack';
 import type { ArtifactReference, Stored } from '../stored';
 import type { ModelUsage } from '../usage';
-import type { CallRecord, Delivery, Logged } from '../delegation/types';
+import type { CallRecord, CallRoom, Delivery, Logged } from '../delegation/types';
 import type { StoredFolder } from '../stored-folder';
 import type { LearnedStep } from './step-changes';
 
@@ -69,6 +69,8 @@ export interface ActRequest extends StepInputs {
   readonly called?: readonly CallRecord[];
   /** The calls before those in `called`. Default: none. */
   readonly logged?: Logged;
+  /** Present if the calls of a model are at or near a limit. */
+  readonly room?: CallRoom;
   /** Present if the task shares knowledge: the latest steps whose changes this one sees. */
   readonly learned?: readonly LearnedStep[];
   /** Present if the step is a tool that uses the knowledge of its caller. `learned` is then the caller's. */
@@ -102,6 +104,8 @@ export interface Suspension {
   readonly since: number;
   readonly handedBack?: HandedBack;
   readonly logged?: Logged;
+  /** Present if calls of a model were left out, because they did not fit into the task. */
+  readonly full?: true;
 }
 
 /** The data about a step that another agent has to undo. */
@@ -133,6 +137,8 @@ export interface ActOutcome {
   readonly output: Stored;
   /** Present if the agent waits for other agents. `output` is then null. */
   readonly suspension?: Suspension;
+  /** Present if the task may leave out calls of a model. In histories without it, the step fails at a limit. */
+  readonly refusable?: true;
   /** The value that a reference in `output` points to. See {@link ActRequest.returnMaximum}. */
   readonly returned?: unknown;
   /** Absent if the agent made no decisions. */

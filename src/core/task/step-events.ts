@@ -12,7 +12,7 @@ import { usageField } from '../usage';
 import { omitUndefined } from '../omit-undefined';
 import { PERSON } from '../names';
 import { callStep, callersOf, callsOf } from '../delegation/call-tree';
-import { callsProblem } from '../delegation/call-limits';
+import { callsProblem, selectFittingCalls } from '../delegation/call-limits';
 import type { MapOutcome } from '../delegation/map';
 import { countOf } from '../count-of';
 
@@ -20,9 +20,11 @@ import { countOf } from '../count-of';
 export function outcomeEvents(state: TaskState, step: string, outcome: ActOutcome): TaskEvent[] {
   if (isMapOutcome(outcome)) return [rowsEvent(step, outcome), endOfMap(state, step, outcome)];
   const { suspension } = outcome;
-  return suspension === undefined
-    ? actEvents(step, outcome)
-    : [suspensionEvent(state, step, suspension, usageField(outcome))];
+  if (suspension === undefined) return actEvents(step, outcome);
+  const calls = outcome.refusable ? selectFittingCalls(state, step, suspension.calls) : suspension.calls;
+  const fitting: Suspension =
+    calls.length < suspension.calls.length ? { ...suspension, calls, full: true } : suspension;
+  return [suspensionEvent(state, step, fitting, usageField(outcome))];
 }
 
 /** Returns the event of a step that waits for its calls. The step fails if they exceed a limit. */

@@ -99,7 +99,12 @@ export class Delegation {
   }
 
   private choose(agent: Delegate['agent'], readInput: () => unknown, slot: ToolSlot | undefined): string {
-    this.handoff ??= { agent, readInput, place: slot && handoffPlace(slot.place) };
+    if (this.handoff === undefined) {
+      const place = slot && handoffPlace(slot.place);
+      const limit = place && this.run.attempt.step?.delegation?.reserve(place);
+      if (limit) throw new Error(this.run.refuseAtLimit(agent.name, limit));
+      this.handoff = { agent, readInput, place };
+    }
     return `${this.handoff.agent.name} continues the conversation.`;
   }
 
@@ -108,6 +113,10 @@ export class Delegation {
     input: unknown,
     slot: ToolSlot | undefined,
   ): Promise<string> {
+    const { delegation } = this.run.attempt.step ?? {};
+    const limit = slot && delegation?.limitAt(slot.place);
+    if (limit !== undefined) throw new Error(this.run.refuseAtLimit(agent.name, limit));
+    if (slot !== undefined) delegation?.reserve(slot.place);
     let isTrusted = false;
     let output: unknown;
     let merging: Promise<string | undefined> | undefined;

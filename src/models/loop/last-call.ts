@@ -1,4 +1,5 @@
 import type { StepResult, ToolSet } from 'ai';
+import { LIMIT_REASONS } from '../../core/delegation/call-limits';
 import { canonicalJson } from '../../core/json';
 import type { LoopState } from '../../storage/transcript/entries';
 import { digest } from '../../util/digest';
@@ -16,9 +17,10 @@ export const CALLS_TO_FINISH = 2;
  * undefined if the model may still call tools.
  */
 export function lastCallReason(
-  { answers, left, same, repairs }: LoopState,
+  { answers, left, same, repairs, isTaskFull }: LoopState,
   hasTools: boolean,
 ): string | undefined {
+  if (isTaskFull) return LIMIT_REASONS.size;
   if (answers > 0 && left <= 1) return 'all calls but one are used up (`maxSteps`)';
   if ((same?.[1] ?? 0) >= SAME_CALLS_MAXIMUM)
     return `the last ${SAME_CALLS_MAXIMUM} calls asked the same and got the same`;

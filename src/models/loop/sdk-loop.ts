@@ -299,6 +299,7 @@ export class SdkLoop {
       state.same = countSame(state.same, step);
       state.unfinished = readUnfinished(step);
       state.toolsEnded = undefined;
+      if (this.conversation.tools.isTaskFull) state.isTaskFull = true;
       transcript.finishStep(messages);
       const { inputTokens = 0, outputTokens = 0 } = step.usage;
       this.compaction.noteStep(this.models.latest, inputTokens + outputTokens, messages.slice(1));

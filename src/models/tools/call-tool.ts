@@ -17,6 +17,7 @@ import type { Learning } from '../../activities/knowledge/learning';
 import { partWriterOf } from '../../activities/part-writer';
 import type { AgentLike } from '../../activities/tasks/step';
 import type { Decision } from '../../core/decision';
+import type { CallLimit } from '../../core/delegation/types';
 import { failureInfo } from '../../core/failure-info';
 import { isCadreError } from '../../core/failures';
 import { canonicalJson, valueAt } from '../../core/json';
@@ -53,6 +54,8 @@ interface RunningCall extends PlannedCall {
   readonly stopWorking: () => void;
   /** The branch of the step's knowledge that the tool changes. */
   readonly learning: Learning | undefined;
+  /** The limit of the task that the call's step is expected to exceed. */
+  readonly limit: CallLimit | undefined;
 }
 
 /** Returns the tool's result. Throws errors that the model can read. Concurrent calls are numbered as they start. */
@@ -65,6 +68,7 @@ export function callTool(tools: ToolRun, call: ToolCall): Promise<unknown> {
     try {
       [ran] = await Promise.all([record(tools, running), running.isApprovalNeeded]);
       if (ran.step) ran = await runAsStep(tools, running, ran);
+      else if (running.slot) tools.attempt.step?.delegation?.release(running.slot.place);
     } catch (error) {
       tools.end(error);
       throw error;
@@ -94,6 +98,7 @@ function begin(tools: ToolRun, planned: PlannedCall): RunningCall {
     isApprovalNeeded: needsApproval({ calls: { run } }, request, rules),
     stopWorking: tools.startWorking(),
     learning: tools.attempt.learning?.branch(),
+    limit: planned.call.step && slot && tools.attempt.step?.delegation?.reserve(slot.place),
   };
 }
 
@@ -147,7 +152,9 @@ function record(tools: ToolRun, running: RunningCall): Promise<Ran> {
 
 /** Returns the content of the call's record. A tool with `compensate` is only approved here, and then runs as a step. */
 async function approveAndRun(tools: ToolRun, running: RunningCall, ask: Ask): Promise<Ran> {
-  const { call, request, use, workspace, learning } = running;
+  const { call, request, use, workspace, learning, limit } = running;
+  // No person is asked about a call that cannot run.
+  if (limit !== undefined && (await running.isApprovalNeeded)) return { limit };
   const decisions: Decision[] = [];
   const files = new Map(tools.files);
   const readChanges = (): Pick<Ran, 'decisions' | 'files'> => {
@@ -187,6 +194,8 @@ async function runAsStep(tools: ToolRun, { call, request, slot }: PlannedCall, a
   const agent = called === undefined ? call.step : ({ name: called } as AgentLike);
   if (agent === undefined)
     return { ...approved, error: `The tool ${call.name} has changed, and did not run` };
+  const limit = slot && tools.attempt.step?.delegation?.limitAt(slot.place);
+  if (limit !== undefined) return { ...approved, limit };
   const { sent = input } = slot ?? {};
   const given: ToolStepInput = {
     toolCallId,
@@ -210,10 +219,11 @@ async function runAsStep(tools: ToolRun, { call, request, slot }: PlannedCall, a
 /** Applies a record, whether it is new or not. Returns its output, or throws its error for the model. */
 function deliver(tools: ToolRun, { call, slot, position, learning }: RunningCall, ran: Ran): unknown {
   const { toolCallId, name, rights } = call;
-  const { output, error, refusal, decisions = [], files = {}, knowledge = [] } = ran;
+  const { output, error, limit, decisions = [], files = {}, knowledge = [] } = ran;
   tools.workspace?.noteRecord(name, ran);
   for (const [path, version] of Object.entries(files)) tools.files.set(path, version);
   for (const decision of decisions) tools.context.decide(decision);
+  const refusal = limit === undefined ? ran.refusal : tools.refuseAtLimit(name, limit);
   tools.learn(knowledge, learning);
   partWriterOf(tools.context)?.toolResult(toolCallId, omitUndefined({ output, error: refusal ?? error }));
   if (slot?.begun !== undefined && !slot.begun.trusted) tools.distrusted.add(toolCallId);

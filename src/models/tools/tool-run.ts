@@ -12,6 +12,8 @@ import type { HandoffOptions } from '../../activities/delegation/call';
 import type { CallPromise } from '../../activities/delegation/call-promise';
 import type { Learning } from '../../activities/knowledge/learning';
 import type { AgentLike } from '../../activities/tasks/step';
+import { LIMIT_REASONS } from '../../core/delegation/call-limits';
+import type { CallLimit } from '../../core/delegation/types';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { Change } from '../../core/task/step-changes';
 import { turnOfTask } from '../../core/thread/turn-of-task';
@@ -38,6 +40,8 @@ export class ToolRun {
   readonly namer: ToolNamer;
   /** Unparsed inputs of the calls in the model's latest answer, by the provider's id. */
   sentInputs = new Map<string, string>();
+  /** True once a call was refused because the task has no room for more steps. */
+  isTaskFull = false;
   private step: OpenStep | undefined;
   /** One promise per call. It resolves when the call has ended or is about to ask a person. */
   private working: Promise<void>[] = [];
@@ -144,6 +148,14 @@ export class ToolRun {
         .catch(reject);
     });
     return { output, isTrusted };
+  }
+
+  /** Logs that a call does not run because of a limit of the task. Returns the message for the model. */
+  refuseAtLimit(name: string, limit: CallLimit): string {
+    this.isTaskFull ||= limit === 'size';
+    const rationale = `The call of ${name} did not run, because ${LIMIT_REASONS[limit]}`;
+    this.context.decide({ type: 'toolRefused', rationale });
+    return `${rationale}. Finish without it, and say what is missing.`;
   }
 
   /** Ends the conversation with the failure of a step, without waiting for the other steps. */

@@ -2,6 +2,7 @@
 import type { ToolSet } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
 import type { AgentLike } from '../../activities/tasks/step';
+import type { CallLimit } from '../../core/delegation/types';
 import type { Decision } from '../../core/decision';
 import type { SourceField } from '../../core/source/error-source';
 import type { StreamMark } from '../../core/streams/entry';
@@ -90,6 +91,8 @@ export interface Ran extends SourceField {
   readonly refusal?: string;
   /** Present if the call may run, and does so as a step. */
   readonly step?: true;
+  /** Present if the call does not run, because its step would exceed a limit of the task. */
+  readonly limit?: CallLimit;
   readonly decisions?: readonly Decision[];
   /** Versions of the files that the tool changed in {@link ToolContext}. */
   readonly files?: Readonly<Record<string, string>>;

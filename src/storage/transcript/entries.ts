@@ -154,6 +154,8 @@ export interface LoopState {
   same?: readonly [hash: string, count: number] | undefined;
   /** Present if the provider continues its own tools in this call. */
   unfinished?: { readonly container?: string } | undefined;
+  /** Present if a call was refused because the task has no room for more steps. */
+  isTaskFull?: true | undefined;
   /** Present if the call offers no tools. */
   toolsEnded?: true | undefined;
   /** Present if the last summary has failed. It counts the finished steps in `at`. */

@@ -76,7 +76,7 @@ function suspended(state: TaskState, event: TaskEvent & { type: 'stepSuspended' 
       callers: put(callers, caller, {
         since: before.since,
         delivered: [...before.delivered, ...delivered],
-        ...omitUndefined({ lost, postponed, unfinished, logged }),
+        ...omitUndefined({ lost, postponed, unfinished, logged, full: event.full ?? before.full }),
       }),
       ended: ended.filter((id) => !delivered.some(({ step }) => step === id)),
     },
