@@ -131,12 +131,12 @@ const CREDIT_MESSAGE =
   /spend(ing)? (cap|limit)|credits are depleted|credit balance is too low|insufficient (balance|credits?|funds)|out of credit/i;
 /** Further words for it. A rate limit uses them too, so they count only with the status of an invalid request. */
 const LIMIT_MESSAGE =
-  /usage limits?|(quota|budget) (has been |was )?(exceeded|exhausted)|exceeded (your |the )?(current )?(quota|budget)|billing (account|details|is)|enable billing|arrearage|overdue/i;
+  /usage limits?|(quota|budget) (has been |was )?(exceeded|exhausted)|exceeded (your |the )?(current )?(quota|budget)|billing (account|details|is)|enable billing|arrearage|account .{0,20}overdue/i;
 /** Words for a key or an account that a provider does not accept. Some send them with the status 400. */
 const ACCESS_MESSAGE =
   /\bapi.?key\b|(account|organi[sz]ation|project|workspace) .{0,20}(disabled|deactivated|suspended|archived)/i;
-/** The start of a message from `modelFailure`. Other refusals quote a model, so their words prove nothing. */
-const PROVIDER_MESSAGE = /^\S+ (?:answered (\d+)|gave no answer|was not asked)\b/;
+/** The start of a message from `modelFailure`, also for a summary. Other refusals quote a model, so their words prove nothing. */
+const PROVIDER_MESSAGE = /^(?:The summary [^:]+: )?\S+ (?:answered (\d+)|gave no answer|was not asked)\b/;
 /** A refused key, missing credit, no access, an unknown model, and a rate limit that no wait lifts. */
 const ACCOUNT_STATUSES: readonly number[] = [401, 402, 403, 404, 429];
 

@@ -6,7 +6,7 @@
 import { isCadreError } from '../../core/failures';
 import { valueAt } from '../../core/json';
 import { oneLine } from '../../core/one-line';
-import { isOutOfCredit } from '../../core/outcome';
+import { isAccountTrouble } from '../../core/outcome';
 import { type StoredFile, filesIn, isStoredFile } from '../../core/stored-file';
 import type { ChatMessage, Exchange } from '../../core/thread/records';
 import type { View } from '../../storage/transcript/entries';
@@ -54,7 +54,9 @@ export class RefusedContent {
 
 function isRefusedRequest(error: unknown): boolean {
   if (!isCadreError(error) || error.type !== 'ModelRefused') return false;
-  return REFUSING.includes(valueAt(error.details, ['status'])) && !isOutOfCredit(error) && !isOverflow(error);
+  return (
+    REFUSING.includes(valueAt(error.details, ['status'])) && !isAccountTrouble(error) && !isOverflow(error)
+  );
 }
 
 /**

@@ -1,5 +1,8 @@
 // A conversation outgrows the context window of a strict model.
 import { z } from 'zod';
+import { failureInfo } from '../../../src/core/failure-info';
+import type { FailureInfo } from '../../../src/core/failures';
+import { isBatchFault } from '../../../src/features/batch/core/batch-fault';
 import { modelAgent } from '../../../src/models/model-agent';
 import { StepInbox } from '../../../src/storage/step-inbox';
 import type { Script, ScriptedReply, ScriptedRequest } from '../../../src/testing/scripted-model';
@@ -179,6 +182,13 @@ describe('a summary that fails', () => {
       ),
     });
     expect(countSummaries()).toBe(3);
+  });
+
+  test('for lack of credit stops a batch if the conversation cannot fit', async () => {
+    const script = failing({ kind: 'error', status: 402 }, reading(12, { note: 'n'.repeat(2000) }));
+    const failure = (await step.run(reader({ length: 10 }), script).catch(failureInfo)) as FailureInfo;
+    expect(failure.message).toMatch(/^The summary of the older messages failed: .*402/);
+    expect(isBatchFault(failure)).toBe(true);
   });
 
   test('in an outage lets the step be retried if the conversation cannot fit', async () => {

@@ -88,6 +88,7 @@ test.each([
   [400, 'This organization has been disabled.'],
   [400, 'API key not valid. Please pass a valid API key.'],
   [400, 'Budget has been exceeded! Current cost: 10.2, Max budget: 10'],
+  [400, 'The request failed because your account has an overdue balance.'],
   [401, 'invalid x-api-key'],
   [402, 'Insufficient Balance'],
   [403, 'Your team has either used all available credits or reached its monthly spending limit.'],
@@ -109,6 +110,10 @@ test.each<[string, ScriptedReply]>([
   [
     'an invalid tool about billing',
     { kind: 'error', status: 400, message: "Invalid schema for function 'billing'" },
+  ],
+  [
+    'an invalid tool about overdue invoices',
+    { kind: 'error', status: 400, message: "Invalid schema for function 'listOverdueInvoices'" },
   ],
   [
     'flagged content',

@@ -7,12 +7,17 @@ import { type ServerCadre, startServerCadre } from '../../../support/server-cadr
 
 let key = 'first';
 let isDown = false;
+let keyRefusals = 0;
 let model: ScriptedModel;
 let cadre: ServerCadre;
 
 beforeAll(async () => {
   model = await ScriptedModel.start(
     ({ model: name, messages, call }) => {
+      if (keyRefusals > 0) {
+        keyRefusals -= 1;
+        return { kind: 'error', status: 400, message: 'API key not valid. Please pass a valid API key.' };
+      }
       const isFallback = name === 'kimi-k2';
       if (isDown && !isFallback) return { kind: 'error', status: 503 };
       if (messages.at(-1)?.role === 'tool') return { kind: 'answer', reasoning: 'I know.', text: name };
@@ -34,6 +39,7 @@ beforeAll(async () => {
   const { agents } = defineTeam({
     agents: [
       modelAgent({ ...options, name: 'gpt', model: gpt }),
+      modelAgent({ ...options, name: 'locked', model: gpt }),
       modelAgent({ ...options, name: 'storing', model: gpt, providerOptions: { openai: { store: true } } }),
       modelAgent({ ...options, name: 'claude', model: ['anthropic/claude-haiku-5-5', 'compatible/kimi-k2'] }),
     ],
@@ -59,5 +65,12 @@ test('a thread keeps its history when Claude returns after Kimi', async () => {
   expect(await say('claude', 'one')).toBe('kimi-k2');
   isDown = false;
   for (const text of ['two', 'three']) expect(await say('claude', text)).toBe('claude-haiku-5-5');
+  expect(lastQuestions()).toEqual(['one', 'two', 'three']);
+});
+
+test('a thread hides no message because of a refused key', async () => {
+  keyRefusals = 2;
+  for (const text of ['one', 'two']) await expect(say('locked', text)).rejects.toThrow('API key not valid');
+  await say('locked', 'three');
   expect(lastQuestions()).toEqual(['one', 'two', 'three']);
 });
