@@ -7,6 +7,7 @@
  * 4. In a thread, the earlier turns go first. The thread keeps their summary for its next turns.
  * 5. If a summary fails, the conversation continues without it, and summaries pause. An overflow then shortens tool
  *    results. Only if that is not enough is the summary tried again during the pause.
+ * 6. If the model writes no summary then, a turn leaves out the oldest turns. The thread keeps them for a later summary.
  */
 import type { ModelMessage } from 'ai';
 import { countOf } from '../../core/count-of';
@@ -45,6 +46,8 @@ const SUMMARY_FAILURES: readonly FailureType[] = [
   'ModelUnavailable',
   'BudgetReached',
 ];
+
+const LEFT_OUT = '[Some earlier turns are left out here, because the conversation is too long.]';
 
 type Cause = 'nearly filled' | 'exceeded';
 
@@ -104,7 +107,7 @@ export class Compaction {
   }
 
   /**
-   * Handles an overflow, so that the call can be sent again. Returns true if a summary has replaced messages. After
+   * Handles an overflow, so that the call can be sent again. Returns true if it has fewer messages now. After
    * false, the call shortens its tool results. Throws if nothing is left to try.
    */
   async makeRoom(overflow: CadreError): Promise<boolean> {
@@ -113,11 +116,33 @@ export class Compaction {
     if (older === undefined) throw overflow;
     const failed = transcript.state.failedSummary;
     if (failed === undefined || !this.isPaused) return this.runUnlessPaused(older.until, 'exceeded');
-    // Shorter results were not enough. A thread that fails in every turn must not pay for the summary each time.
-    const isHopeless = failed.wasAnswered && failed.count > 1 && this.conversation.turn?.hasOverflowed;
-    if (error === undefined && !isHopeless) return this.run(older.until, 'exceeded');
+    // Shorter results were not enough. A thread must not pay for a failing summary in every turn.
+    const canLeaveOut = failed.wasAnswered === true && transcript.exchanges.length > 0;
+    const keepsPause = canLeaveOut && failed.count > 1;
+    if (error === undefined && !keepsPause) return this.run(older.until, 'exceeded');
+    if (canLeaveOut) {
+      await this.leaveOutOlderTurns();
+      return true;
+    }
     this.error = undefined;
     throw explainOverflow(overflow, failed, error);
+  }
+
+  /** Removes the older half of the earlier turns from the view of this turn. */
+  private async leaveOutOlderTurns(): Promise<void> {
+    const { turn } = this.conversation;
+    const { exchanges, view, context } = this.transcript;
+    if (turn === undefined || view.earlier === undefined) throw new Error('Only a turn has earlier turns');
+    const { summary = '', blocks } = view.earlier.history;
+    const isNoted = summary.endsWith(LEFT_OUT);
+    const history = {
+      summary: isNoted ? summary : `${summary}\n\n${LEFT_OUT}`.trimStart(),
+      blocks: blocks.length > 1 ? takeNewerHalf(blocks) : [await turn.storeTurns(takeNewerHalf(exchanges))],
+    };
+    await this.transcript.setView({ ...view, earlier: { ...view.earlier, history, isSummarised: true } });
+    const rationale =
+      'The conversation exceeded the context window and its summary failed, so the oldest turns were left out';
+    if (!isNoted) context.decide({ type: 'promptShortened', rationale });
   }
 
   /** A turn takes over the pause of its thread. */
@@ -211,6 +236,10 @@ export class Compaction {
       rationale: `Earlier turns were summarised: ${older} of ${exchanges.length}`,
     });
   }
+}
+
+function takeNewerHalf<Item>(items: readonly Item[]): Item[] {
+  return items.slice(Math.ceil(items.length / 2));
 }
 
 function withoutReasoningIn(exchange: Exchange): Exchange {

@@ -71,7 +71,7 @@ export interface EarlierTurns {
   readonly reader: string;
   readonly history: History;
   readonly untrusted?: true;
-  /** Present if this turn has summarised them. */
+  /** Present if this turn has summarised them, or left some out because their summary failed. */
   readonly isSummarised?: true;
   /** Present if this turn has hidden content that the provider refuses. */
   readonly hasHidden?: true;

@@ -68,23 +68,39 @@ test.each<[string, ScriptedReply, number]>([
   },
 );
 
-test('a chat that no longer fits names the summary, and stops paying for it', async () => {
-  model.becomes(script(EMPTY));
-  const thread = await fill('full', 2);
-  model.becomes(script(EMPTY, 100_000));
-  const named = expect.stringMatching(/context window.*The summary of the older messages failed: .*empty/);
-  expect(await say(thread, 'one')).toEqual([named, 3]);
-  expect(await say(thread, 'two')).toEqual([named, 3]);
-  expect(await say(thread, 'three')).toEqual([named, 0]);
+test.each<[string, ScriptedReply, number]>([
+  ['empty', EMPTY, 3],
+  ['filtered', { kind: 'answer', finish: 'content-filter' }, 1],
+])(
+  'a chat that no longer fits continues with its newest turns if its summary is %s, and stops paying for it',
+  async (id, reply, calls) => {
+    model.becomes(script(reply));
+    const thread = await fill(`full-${id}`, 3);
+    model.becomes(script(reply, 50_000));
+    expect(await say(thread, 'The new code is 1234')).toEqual(['code is 1234', calls]);
+    expect(await say(thread, 'two')).toEqual(['code is 1234', calls]);
+    expect(await say(thread, 'three')).toEqual(['code is 1234', 0]);
+    expect(model.calls.at(-1)?.request.messages[0]?.text.match(/turns are left out/g)).toHaveLength(1);
+  },
+);
+
+test('a small context window gets the newest turns of a single block', async () => {
+  model.becomes(script(EMPTY, 12_000));
+  const thread = cadre.client.thread('small', { agent: 'desk' });
+  await say(thread, 'x'.repeat(8000));
+  await say(thread, 'The code is 1234');
+  expect(await say(thread, 'y'.repeat(8000))).toEqual(['code is 1234', 3]);
 });
 
-test('a chat that no longer fits recovers in the next turn', async () => {
+test('a chat that no longer fits gets its oldest turns back with the next summary', async () => {
   model.becomes(script(EMPTY));
   const thread = await fill('once', 2);
   model.becomes(script(EMPTY, 100_000));
-  expect((await say(thread, 'one'))[0]).toContain('summary');
+  expect(await say(thread, 'one')).toEqual(['code is 4471', 3]);
+  expect(JSON.stringify(model.calls.at(-1)?.request.body)).not.toContain('The code is');
   model.becomes(script('The code is 4471', 100_000));
   expect(await say(thread, 'two')).toEqual(['code is 4471', 1]);
+  expect(JSON.stringify(model.calls.find(({ request }) => isSummary(request)))).toContain('The code is');
 });
 
 test('a regeneration and an edit reuse the summary of the turns that stay', async () => {
