@@ -134,12 +134,11 @@ export async function bundles(
 
 function workflowOptions(
   code: WorkflowBundleOption,
-  { lifetime, workflowsPath }: Pick<CadreWorkerOptions, 'lifetime' | 'workflowsPath'>,
+  { lifetime }: Pick<CadreWorkerOptions, 'lifetime'>,
 ): Partial<WorkerOptions> {
   return {
     workflowBundle: code,
-    // An endless loop in the project's own workflows must not block all others for long.
-    ...(workflowsPath === undefined ? freezeAllowance() : {}),
+    ...freezeAllowance(),
     // After a worker has died, its cached workflows wait this long for it. The default of 10 s would be most
     // of a failover.
     stickyQueueScheduleToStartTimeout: 1000,
