@@ -1,19 +1,25 @@
 // Installs the package with each package manager and with the lowest and the newest Temporal SDK. Needs the npm registry.
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { ROOT } from '../support/cli';
 import { type DevServer, startDevServer } from '../support/dev-server';
 import { InstalledProject, packRepository } from '../support/installed-project';
+import { findNode24 } from '../support/node-24';
 
 const SDK = ['worker', 'workflow', 'activity', 'client', 'common', 'proto', 'testing'];
 const MINUTES = 60_000;
 
 /** Commands that add packages to a project. npm and pnpm install peer dependencies automatically. */
 const MANAGERS: Readonly<Record<string, readonly string[]>> = {
-  npm: ['npm', 'install', '--ignore-scripts', '--no-audit', '--no-fund'],
-  pnpm: ['npx', '--yes', 'pnpm@12', 'add', '--ignore-scripts'],
-  yarn: ['npx', '--yes', 'yarn@1', 'add', '--ignore-scripts', 'protobufjs@8'],
+  npm: ['npm', 'install', '--no-audit', '--no-fund'],
+  'npm 12': ['npx', '--yes', 'npm@12', 'install', '--no-audit', '--no-fund'],
+  pnpm: ['npx', '--yes', 'pnpm@12', 'add'],
+  yarn: ['npx', '--yes', 'yarn@1', 'add', 'protobufjs@8'],
 };
+
+const GUIDE = readFileSync(join(ROOT, 'docs', 'getting-started.md'), 'utf8');
+const [PNPM_SETTINGS = ''] = /^ *allowBuilds:[^`]+/m.exec(GUIDE) ?? [];
+const [GIT_OPTION = ''] = /--allow-git\S+/.exec(GUIDE) ?? [];
 
 const CONFIG = `import { defineAgent, defineConfig } from 'cadre';
 import { z } from 'zod';
@@ -67,8 +73,13 @@ afterEach(() => {
   for (const project of projects.splice(0)) project.remove();
 });
 
-function newProject(manifest = {}): InstalledProject {
-  const project = new InstalledProject(manifest, { TEMPORAL_ADDRESS: server.address });
+function newProject(manager: string, manifest = {}): InstalledProject {
+  const project = new InstalledProject(manifest, {
+    TEMPORAL_ADDRESS: server.address,
+    // npm 12 does not run on Node 20.
+    ...(manager === 'npm 12' && { PATH: `${dirname(findNode24())}${delimiter}${process.env['PATH']}` }),
+  });
+  if (manager === 'pnpm') project.folder.write('pnpm-workspace.yaml', PNPM_SETTINGS);
   projects.push(project);
   return project;
 }
@@ -90,6 +101,7 @@ async function runOwnAgent(project: InstalledProject): Promise<void> {
 describe.each([
   ['npm', 'commonjs', undefined],
   ['npm', 'module', '1.24.0'],
+  ['npm 12', 'module', undefined],
   ['pnpm', 'module', undefined],
   ['pnpm', 'commonjs', '1.24.0'],
   ['yarn', 'commonjs', '1'],
@@ -98,7 +110,7 @@ describe.each([
   test(
     'runs the main job and an own agent, and replays all recorded histories',
     async () => {
-      const project = newProject({ type });
+      const project = newProject(manager, { type });
       await install(project, manager, sdk);
       expect(JSON.parse(await project.cadre('run', '--json'))).toMatchObject({ status: 'completed' });
       await runOwnAgent(project);
@@ -119,14 +131,12 @@ describe.each([
   );
 });
 
-test(
-  'a git URL is built while it is installed',
-  async () => {
-    const project = newProject();
-    const [command = '', ...args] = MANAGERS['npm'] ?? [];
-    // Scripts must run, because npm builds the package in a clone.
-    const withScripts = args.filter((arg) => arg !== '--ignore-scripts');
-    await project.install(command, ...withScripts, `git+file://${ROOT}`, 'zod@4');
+test.each(['npm', 'npm 12'])(
+  '%s builds a git URL while it is installed',
+  async (manager) => {
+    const project = newProject(manager);
+    const [command = '', ...args] = MANAGERS[manager] ?? [];
+    await project.install(command, ...args, GIT_OPTION, `git+file://${ROOT}`, 'zod@4');
     expect(JSON.parse(await project.cadre('run', '--json'))).toMatchObject({ status: 'completed' });
   },
   10 * MINUTES,
@@ -135,7 +145,7 @@ test(
 test(
   'a connection of another copy of the SDK is refused with both places',
   async () => {
-    const project = newProject();
+    const project = newProject('npm');
     await install(project, 'npm', '1.24.0');
     await project.install(
       'npm',
