@@ -163,20 +163,15 @@ export class ModelCalls {
     }
   }
 
-  /** `system`: the instructions, if the other messages are those of the transcript. */
+  /** 3. Prices the call and passes it on. `system`: the instructions, if the other messages are those of the transcript. */
   private async call(model: Try, request: Request, system: string[] | undefined): Promise<Answer> {
     const { context, tools } = this.conversation;
-    // 3. Price.
     const priced = priceCall(model, request, this.outputTokens);
     tools.beforeCall();
     if (!tools.trust.hasRead && holdsUntrusted(priced.json))
       tools.trust.holds('text of others in its prompt');
     showToolResults(context, request.prompt);
-    // 6. Send. This runs only if the call has no record.
-    const run: Call<Answer>['run'] = async (reserved) => {
-      this.hasSent = true;
-      return withOrigin(await sendCall(model, priced.limitTo(reserved), context), model.name, model.because);
-    };
+    const run: Call<Answer>['run'] = async (reserved) => this.send(model, priced.limitTo(reserved));
     const answer = receiveAnswer(await this.guardAndRecord(model, { ...priced.call, run }, system), context);
     this.noteAnswer(answer);
     model.shortener.checkRead(model.name, request.prompt, answer.usage);
@@ -210,6 +205,12 @@ export class ModelCalls {
     } finally {
       transcript.noteSaved(placed);
     }
+  }
+
+  /** 6. Sends the request. This runs only if the call has no record. */
+  private async send(model: Try, request: Request): Promise<Answer> {
+    this.hasSent = true;
+    return withOrigin(await sendCall(model, request, this.conversation.context), model.name, model.because);
   }
 
   /** Prepares the tools for the calls in an answer, whether it is new or recorded. */
