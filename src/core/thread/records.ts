@@ -61,8 +61,8 @@ export interface FailedSummary {
   /** Number of the turns, or of the model's answers in a step, that had ended then. */
   readonly at: number;
   readonly message: string;
-  /** Present if the model has answered, and was paid, but gave no summary. */
-  readonly wasAnswered?: true;
+  /** Present if the model gave no summary, or its provider refused the request's content. */
+  readonly wasDeclined?: true;
 }
 
 /** The state of a thread between two turns. */

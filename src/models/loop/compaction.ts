@@ -7,7 +7,7 @@
  * 4. In a thread, the earlier turns go first. The thread keeps their summary for its next turns.
  * 5. If a summary fails, the conversation continues without it, and summaries pause. An overflow then shortens tool
  *    results. Only if that is not enough is the summary tried again during the pause.
- * 6. If the model writes no summary then, a turn leaves out the oldest turns. The thread keeps them for a later summary.
+ * 6. If that one is empty or refused, a turn leaves out the oldest turns. The thread keeps them for a later summary.
  */
 import type { ModelMessage } from 'ai';
 import { countOf } from '../../core/count-of';
@@ -18,6 +18,7 @@ import { asText } from '../../storage/transcript/as-text';
 import { withoutReasoning } from '../../storage/transcript/reasoning';
 import { truncateBytes } from '../cut-bytes';
 import { modelFacts } from '../model-facts';
+import { isRefusedRequest } from '../thread/refused-content';
 import { KEPT, type Older, findOlder, sizeOf } from './older-messages';
 import { isRefusedAnswer } from './read-answer';
 import {
@@ -117,7 +118,7 @@ export class Compaction {
     const failed = transcript.state.failedSummary;
     if (failed === undefined || !this.isPaused) return this.runUnlessPaused(older.until, 'exceeded');
     // Shorter results were not enough. A thread must not pay for a failing summary in every turn.
-    const canLeaveOut = failed.wasAnswered === true && transcript.exchanges.length > 0;
+    const canLeaveOut = failed.wasDeclined === true && transcript.exchanges.length > 0;
     const keepsPause = canLeaveOut && failed.count > 1;
     if (error === undefined && !keepsPause) return this.run(older.until, 'exceeded');
     if (canLeaveOut) {
@@ -173,8 +174,9 @@ export class Compaction {
   private async pause(error: CadreError): Promise<void> {
     const { turn, context } = this.conversation;
     const { state, steps } = this.transcript;
-    const wasAnswered = error.type === 'ModelOutputInvalid' || isRefusedAnswer(error);
-    const failure = { message: error.message, ...(wasAnswered && { wasAnswered }) };
+    const wasDeclined =
+      error.type === 'ModelOutputInvalid' || isRefusedAnswer(error) || isRefusedRequest(error);
+    const failure = { message: error.message, ...(wasDeclined && { wasDeclined }) };
     if (turn?.earlier !== undefined)
       await turn.summaries.addFailure(turn.earlier.history, { ...failure, at: turn.ended });
     this.error = error;
@@ -258,13 +260,13 @@ function describeFailure({ message }: Pick<FailedSummary, 'message'>): string {
   return `The summary of the older messages failed: ${message}`;
 }
 
-/** A retry, more budget or hidden content may help a summary that got no answer. So its error keeps its type. */
+/** A retry or more budget may help a summary that was not declined. So its error keeps its type. */
 function explainOverflow(
   overflow: CadreError,
   failed: FailedSummary,
   error: CadreError | undefined,
 ): CadreError {
-  if (error !== undefined && !failed.wasAnswered)
+  if (error !== undefined && !failed.wasDeclined)
     return new CadreError(error.type, describeFailure(failed), {
       details: error.details,
       cause: error.cause,

@@ -98,13 +98,9 @@ export class SdkLoop {
 
   /** Changes the prompt after the provider has refused it. Throws if no change is left to try. */
   private async recover(error: unknown): Promise<void> {
-    try {
-      if (!isOverflow(error)) throw error;
+    if (isOverflow(error)) {
       if (await this.compaction.makeRoom(error)) this.models.forgetShortening();
-    } catch (refusal) {
-      // The request for a summary has the earlier turns too, so a provider may refuse it for their content.
-      if (!(await this.refused.hideNext(refusal))) throw refusal;
-    }
+    } else if (!(await this.refused.hideNext(error))) throw error;
   }
 
   private async generate(run: Run): Promise<Answer> {

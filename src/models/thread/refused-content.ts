@@ -52,7 +52,8 @@ export class RefusedContent {
   }
 }
 
-function isRefusedRequest(error: unknown): boolean {
+/** Returns true if the provider may have refused a request for its content. */
+export function isRefusedRequest(error: unknown): boolean {
   if (!isCadreError(error) || error.type !== 'ModelRefused') return false;
   return (
     REFUSING.includes(valueAt(error.details, ['status'])) && !isAccountTrouble(error) && !isOverflow(error)

@@ -71,6 +71,7 @@ test.each<[string, ScriptedReply, number]>([
 test.each<[string, ScriptedReply, number]>([
   ['empty', EMPTY, 3],
   ['filtered', { kind: 'answer', finish: 'content-filter' }, 1],
+  ['refused', { kind: 'error', status: 400, message: 'Invalid prompt' }, 1],
 ])(
   'a chat that no longer fits continues with its newest turns if its summary is %s, and stops paying for it',
   async (id, reply, calls) => {
