@@ -89,6 +89,7 @@ function readRefusal(error: unknown): LanguageModelV3GenerateResult | undefined 
 
 /** Time in ms for which a model gets requests for whole answers. It doubles with each failed stream in a row. */
 const STREAM_PAUSE = 60_000;
+const STREAM_PAUSE_MAXIMUM = 30 * 60_000;
 
 interface StreamHealth {
   /** Number of answers in a row without token counts. */
@@ -118,7 +119,7 @@ function streaming(
     // Concurrent calls report the same trouble.
     if (isPaused()) return;
     const health = readHealth();
-    const time = STREAM_PAUSE * 2 ** health.pauses++;
+    const time = Math.min(STREAM_PAUSE * 2 ** health.pauses++, STREAM_PAUSE_MAXIMUM);
     health.pausedUntil = performance.now() + time;
     log?.warn(
       `Live output of ${name} is off for ${time / 60_000} min, because ${reason}. If it cannot stream, set \`stream: false\` on its agents`,

@@ -297,6 +297,19 @@ describe('a server that cannot stream', () => {
     ]);
   });
 
+  test('is tried again after at most 30 minutes', async () => {
+    const start = performance.now();
+    const clock = jest.spyOn(performance, 'now');
+    try {
+      for (let round = 0; round < 8; round += 1) {
+        clock.mockReturnValue(start + round * 31 * 60_000);
+        expect(await isShown('openai/never-counted', UNCOUNTED)).toBe(true);
+      }
+    } finally {
+      clock.mockRestore();
+    }
+  });
+
   test('is not needed by an agent that turns streaming off', async () => {
     const agent = modelAgent({ name: 'asker', model: OPENAI, ...described, stream: false });
     expect((await callScripted(model, agent, {}, () => 'Good day.')).output).toBe('Good day.');
