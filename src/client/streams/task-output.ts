@@ -7,6 +7,7 @@ import type { StreamEntry } from '../../core/streams/entry';
 import type { StepPart } from '../../core/streams/part';
 import { TaskFold } from '../../core/task/fold';
 import type { LoggedTaskEvent } from '../../core/task/projection';
+import type { AskedQuestion } from '../../core/task/questions';
 import { agentOf, mustComplete, planStep } from '../../core/task/state';
 import { type ModelUsage, totalOf } from '../../core/usage';
 import type { ArtifactStore } from '../../storage/artifact-store';
@@ -27,7 +28,7 @@ export interface SourcedPart {
   readonly body: PartBody;
 }
 
-type Question = Extract<LoggedTaskEvent, { readonly type: 'questionAsked' }>;
+type Question = AskedQuestion & { readonly step: string };
 
 /** The calls of a step are read each time that it waits. All readers of a process share this limit of memory. */
 const RECORDS = new RecordCache();
@@ -65,6 +66,7 @@ export class TaskOutput {
 
   /** Throws the errors of the artifact store. */
   async addEvent(event: LoggedTaskEvent): Promise<SourcedPart[]> {
+    const isFirst = this.startedAt === 0;
     this.startedAt ||= event.time;
     this.time = Math.max(this.time, event.time);
     this.fold.next(event);
@@ -83,14 +85,10 @@ export class TaskOutput {
           ...(await this.endActivity(event.step, event.usage !== undefined)),
           ...(await this.ask(event)),
         ];
-      case 'approvalRequested': {
-        const question = `May the step ${event.step} run?`;
-        const { by: caller, toolCallId } = planStep(this.fold.passing, event.step)?.call ?? {};
-        const call = omitUndefined({ toolCallId, caller: caller === RUN_STEP ? undefined : caller });
-        return this.of(event.step, [
-          { type: 'question', question, options: ['yes', 'no'], hash: event.hash, ...call },
-        ]);
-      }
+      case 'approvalRequested':
+        return this.askApproval(event.step, event.hash);
+      case 'taskResumed':
+        return isFirst ? this.listOpenQuestions() : [];
       case 'stepCompleted':
         return this.complete(event.step, event.output, event.usage);
       case 'voteDecided':
@@ -152,6 +150,23 @@ export class TaskOutput {
 
   private async callsOf(step: string, hasCalls: boolean): Promise<StepCall[]> {
     return hasCalls ? readMarkedCalls(this.fold.passing, step, this.artifacts, { cache: RECORDS }) : [];
+  }
+
+  /** Returns the questions that were asked before the log began, as in a row that continues as a task. */
+  private async listOpenQuestions(): Promise<SourcedPart[]> {
+    const parts: SourcedPart[] = [];
+    for (const [step, state] of Object.entries(this.fold.passing.steps)) {
+      if (state.kind === 'asking') parts.push(...(await this.ask({ ...state, step })));
+      if (state.kind === 'awaitingApproval') parts.push(...this.askApproval(step, state.hash));
+    }
+    return parts;
+  }
+
+  private askApproval(step: string, hash: string): SourcedPart[] {
+    const question = `May the step ${step} run?`;
+    const { by: caller, toolCallId } = planStep(this.fold.passing, step)?.call ?? {};
+    const call = omitUndefined({ toolCallId, caller: caller === RUN_STEP ? undefined : caller });
+    return this.of(step, [{ type: 'question', question, options: ['yes', 'no'], hash, ...call }]);
   }
 
   private async ask({ step, name, question, options, hash, about }: Question): Promise<SourcedPart[]> {

@@ -157,6 +157,9 @@ test('a row whose agent asks a person continues as a task, and its result comes 
     { row: 1, usage: [], kind: 'completed', output: 'complaint' },
   ]);
   expect(runs).toEqual([]);
+  const questions: string[] = [];
+  for await (const part of task.parts()) if (part.type === 'question') questions.push(part.hash);
+  expect(questions).toEqual([hash]);
 });
 
 test('a batch is refused before it starts if its id, rows or number at once are wrong', async () => {
