@@ -11,6 +11,7 @@ import { openModelAccess } from '../models/frameworks/open-model-access';
 import { TemporalLocks } from '../client/saga/locks';
 import {
   DECIDE_ACTIVITY,
+  CHECK_HOLDER_ACTIVITY,
   JOIN_QUEUE_ACTIVITY,
   MAIN,
   PASS_ACTIVITY,
@@ -22,6 +23,7 @@ import {
 } from '../core/names';
 import { ownActivities } from '../workers/own-activities';
 import { decideLocallyActivity } from '../activities/leadership/decide-locally';
+import { checkHolderActivity } from '../features/queue/worker/check-holder';
 import { joinQueueActivity } from '../features/queue/worker/join-queue';
 import { turnActivities } from '../features/thread/worker/turn-activities';
 import { sweep } from '../workers/sweep';
@@ -84,6 +86,7 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
       agents: team.agents,
       replicas,
     }),
+    [CHECK_HOLDER_ACTIVITY]: checkHolderActivity(options.client),
     [JOIN_QUEUE_ACTIVITY]: joinQueueActivity(options.client, cadre),
     ...mapActivities({ temporal: options.client, cadre, artifacts }),
     [SWEEP_WORKFLOW]: () => sweep(options.client, cadre),

@@ -44,6 +44,8 @@ export const THROTTLE_WORKFLOW = 'cadreThrottle';
 export const QUEUE_WORKFLOW = 'cadreQueue';
 export const JOIN_QUEUE_ACTIVITY = 'cadreJoinQueue';
 export const JOIN_SIGNAL = 'join';
+/** Activity with which a queue checks whether its holder has ended. */
+export const CHECK_HOLDER_ACTIVITY = 'cadreCheckHolder';
 /** Signal with which a queue tells a task its place. */
 export const QUEUE_SIGNAL = 'cadreQueueNotice';
 

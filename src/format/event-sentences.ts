@@ -88,6 +88,8 @@ function statementOf(event: LoggedTaskEvent): string {
       return `The step read the message "${event.name}" with the id ${event.id}`;
     case 'messageRejected':
       return `The step rejected a message and still waits: ${event.problem}`;
+    case 'queueRequested':
+      return 'The task joins the queue of a task that it calls';
     case 'queued':
       return `The task waits in its queue for the task ${event.behind}`;
     case 'dequeued':

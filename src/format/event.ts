@@ -172,6 +172,8 @@ export class EventFormatter {
         return this.every ? `read the message "${event.name}" (id ${event.id})` : undefined;
       case 'messageRejected':
         return this.paint('yellow', `still waits: ${oneLine(event.problem, LINE_MAXIMUM_LENGTH)}`);
+      case 'queueRequested':
+        return 'joins the queue of a called task';
       case 'queued':
         return this.paint('yellow', `waits in its queue for ${event.behind}`);
       case 'dequeued':

@@ -13,7 +13,7 @@ import { executeRun } from './local-task/execute-run';
 import { LocalTask, type LocalTaskOptions, type ResultOrAny } from './local-task/local-task';
 import { memoryAccounts } from './local-task/memory-accounts';
 import { outcomeError } from './local-task/outcome-error';
-import { runInTurn } from './local-task/run-in-turn';
+import { QueueTurn } from './local-task/queue-turn';
 import { LocalSaves } from './save-knowledge';
 
 /** Options of {@link callTask}. All fields are optional. */
@@ -64,7 +64,9 @@ export async function callTask<Task extends TypedTask>(
   const local = await LocalTask.prepare('callTask', task, given, stores.artifacts, options);
   const log = local.newRecord(options.onEvent);
   const saves = new LocalSaves(local.knowledge, stores.artifacts);
+  const turn = new QueueTurn(signal);
   const run = local.newRun(log, {
+    takeKey: () => turn.take(log.state),
     saves,
     ...stores,
     full,
@@ -74,8 +76,10 @@ export async function callTask<Task extends TypedTask>(
   });
   let outcome: LocalOutcome | undefined;
   try {
-    outcome = await runInTurn(log.state, signal, () => executeRun(run, log.state, full, signal));
+    await turn.take(log.state);
+    outcome = await executeRun(run, log.state, full, signal);
   } finally {
+    turn.release();
     // The rows of maps have saved already.
     await saves.takeBack(log.state, (outcome?.kind === 'completed' ? selectGivenUp : selectAll)(log.state));
   }

@@ -49,6 +49,8 @@ const PATCHES = {
 
   /** A thread is notified of the undo of a turn only at its end. */
   'announce-undo': 'unreleased',
+  /** A queue keeps the order of the joins, and does not check its holder. */
+  'queue-timers': 'unreleased',
   /** A task releases its lock before it saves its knowledge. */
   'saves-under-lock': 'unreleased',
   /** The memo of a replica does not show its last write. */

@@ -43,6 +43,8 @@ import { outageOf } from '../../core/store-outage';
 import { telemetry } from '../telemetry/telemetry';
 
 export interface LocalRunOptions {
+  /** Waits for the key that a called task has added to the state. Absent for a row, which cannot take one. */
+  readonly takeKey?: () => Promise<void>;
   readonly host: HostActivity;
   readonly team: LocalTeam;
   /** The id that agents see as `context.task`. */
@@ -165,8 +167,14 @@ export class LocalActions {
     if (step.call && isAbandoned(this.state, step.id)) return;
     const { tokens, reassigns } = this;
     const token = tokens.get(step.id);
-    const { team, host, calls } = this.options;
-    const request = passRequest(this.state, step as AgentStep, { now: Date.now(), token, reassigns });
+    const { team, host, calls, takeKey } = this.options;
+    const canQueue = takeKey !== undefined && this.state.queue === undefined;
+    const request = passRequest(this.state, step as AgentStep, {
+      now: Date.now(),
+      token,
+      reassigns,
+      canQueue,
+    });
     let outcome: PassOutcome;
     try {
       outcome = await team.pass(request, host.log);
@@ -179,6 +187,7 @@ export class LocalActions {
     }
     tokens.set(step.id, outcome.token);
     if (!outcome.missed) this.record(...passEvents(this.state, step.id, outcome));
+    if (outcome.needsKey !== undefined) await takeKey?.();
   }
 
   /** Returns the error that the agent of a failed step threw. Only kept if `retries` is `never`. */

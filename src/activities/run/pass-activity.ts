@@ -9,6 +9,7 @@ import { INLINE_MAXIMUM_BYTES } from '../../core/stored';
 import { store } from '../../storage/stored-values';
 import { type CallDependencies, prepareCalls } from '../delegation/prepare-calls';
 import type { Task } from '../tasks/define-task';
+import { KeyNeeded } from '../tasks/queue-key';
 import { Deliveries } from './deliveries';
 import { FunctionCache } from './function-cache';
 import { replay } from './replay';
@@ -46,6 +47,7 @@ export function passActivity({
       const { receipts } = deliveries;
       return { ...outcome, ...omitUndefined({ token }), ...(receipts.length === 0 ? {} : { receipts }) };
     } catch (error) {
+      if (error instanceof KeyNeeded) return { needsKey: error.key };
       const denied = toDeniedFailure(error);
       if (denied !== undefined) return toFailedPass(denied, { needsPerson: true });
       if (!isCadreError(error) || error.retryable) throw toApplicationFailure(error);

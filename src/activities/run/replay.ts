@@ -37,7 +37,7 @@ export async function replay(
   // The invalid input of a called task fails its step.
   const parse = past.called && past.calls.length === 0 ? checkedTaskInput : parseAgain;
   const input = past.parses ? await parse(task, given) : given;
-  if (past.called && past.calls.length === 0) checkCalledKey(task, input, past.queue);
+  if (past.called && past.calls.length === 0) checkCalledKey(task, input, past);
   await running.start((context) => run(input, { ...context, ...scopeFields(past) }));
   const open = new Map(past.calls.filter(({ spare }) => !spare).map((record) => [record.id, record]));
   for (const { step, at } of past.delivered) {

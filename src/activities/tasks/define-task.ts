@@ -35,8 +35,8 @@ interface SharingOption {
 
 interface QueueOption<Schema extends StandardSchemaV1> {
   /**
-   * Returns a key for the input. Tasks with the same key and tenant run one at a time, in the order in which they
-   * joined the queue, even if they have different names. Default: tasks do not wait for each other.
+   * Returns a key for the input. Tasks with the same key and tenant run one at a time, in the order of their
+   * starts, even if they have different names. Default: tasks do not wait for each other.
    *
    * @example
    * queue: ({ customer }) => customer

@@ -1,4 +1,5 @@
 import { inputOfCall } from '../../core/delegation/call-results';
+import type { Replay } from '../../core/delegation/pass';
 import { CadreError, fieldError } from '../../core/failures';
 import { opaqueName } from '../../core/opaque-names';
 import type { Plan } from '../../core/task/plan';
@@ -39,13 +40,26 @@ export async function queueField(
   return queue === undefined ? {} : { queue };
 }
 
-/** Throws CallInvalid unless a called task has no key, or has the key `held` of its caller. */
-export function checkCalledKey(task: Task, input: unknown, held: string | undefined): void {
+/** Stops the first pass of a called task, whose caller must first wait for the hashed `key`. */
+export class KeyNeeded extends Error {
+  constructor(readonly key: string) {
+    super('The caller does not hold the key of the called task yet');
+  }
+}
+
+/** Throws KeyNeeded if the caller must wait for the key of a called task, and CallInvalid if it cannot get it. */
+export function checkCalledKey(task: Task, input: unknown, { queue, canQueue }: Replay): void {
   const key = queueKey(task, input);
-  if (key === undefined || key === held) return;
+  if (key === undefined) return;
+  if (canQueue && (queue ?? key) === key) throw new KeyNeeded(key);
+  if (key === queue) return;
+  const problem =
+    queue === undefined
+      ? 'rows and workflow code cannot wait for a key. Call it from a task with `run` or from a thread'
+      : 'it holds another one. Use one key per task or turn';
   throw new CadreError(
     'CallInvalid',
-    `The task "${task.name}" has \`queue\`, so its caller must hold the same key, but it holds ${held === undefined ? 'none' : 'another one'}. Give the caller a \`queue\` with that key, or start "${task.name}" as a separate task`,
+    `The task "${task.name}" has \`queue\`, so its caller must hold the same key, but ${problem}, or start "${task.name}" as a separate task`,
   );
 }
 

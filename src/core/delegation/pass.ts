@@ -33,8 +33,10 @@ export interface Replay extends CallerState, TaskScope {
   readonly task: string;
   /** Present for a called task: its step, and the first step whose untrusted output may be in its input. */
   readonly called?: { readonly step: string; readonly untrusted?: string };
-  /** Present for a called task if the workflow holds the key of a queue: its hash. */
+  /** Present for a called task if the workflow has the key of a queue: its hash. */
   readonly queue?: string;
+  /** True if the workflow holds no key yet, and can wait for one. */
+  readonly canQueue?: boolean;
   /** Present for a row of `map` whose item may contain untrusted text. */
   readonly untrusted?: string;
   readonly input?: Stored;
@@ -49,6 +51,8 @@ export type Receipt = { readonly id: string; readonly step: string; readonly pro
 export interface PassOutcome extends SourceField {
   /** Present if the worker does not know the token. The pass has done nothing. */
   readonly missed?: true;
+  /** Hash of the key that a called task needs before it starts. The pass has done nothing. */
+  readonly needsKey?: string;
   readonly receipts?: readonly Receipt[];
   readonly suspension?: Suspension;
   readonly token?: string;
@@ -65,7 +69,13 @@ export function passRequest(
     now,
     token,
     reassigns,
-  }: { readonly now: number; readonly token: string | undefined; readonly reassigns: boolean },
+    canQueue,
+  }: {
+    readonly now: number;
+    readonly token: string | undefined;
+    readonly reassigns: boolean;
+    readonly canQueue?: boolean;
+  },
 ): PassRequest {
   const open = openCalls(state, step.id);
   const order = new Map(state.calls?.ended.map((id, position) => [id, position]));
@@ -87,7 +97,7 @@ export function passRequest(
         ...scopeOf(state),
         seed: step.call ? `${seed}/${step.id}` : seed,
         ...(step.call && { called: { step: step.id, ...omitUndefined({ untrusted: step.call.untrusted }) } }),
-        ...(step.call && omitUndefined({ queue: state.queue?.key })),
+        ...(step.call && omitUndefined({ queue: state.queue?.key, canQueue })),
         ...(callerState(state, step.id) ?? { since: now, delivered: [] }),
         calls: callsOf(state, step.id).map((call) => callRecord(state, call, reassigns)),
       };
@@ -104,9 +114,10 @@ export function isAbandoned(state: TaskState, step: string): boolean {
 export function passEvents(
   state: TaskState,
   step: string,
-  { receipts = [], suspension, output, failure, ...thrown }: PassOutcome,
+  { receipts = [], suspension, output, failure, needsKey, ...thrown }: PassOutcome,
 ): TaskEvent[] {
   if (step !== RUN_STEP && isAbandoned(state, step)) return [];
+  if (needsKey !== undefined) return state.queue ? [] : [{ type: 'queueRequested', key: needsKey }];
   const events = receipts.flatMap((receipt) => receiptEvents(state, receipt));
   if (suspension !== undefined) {
     const event = suspensionEvent(state, step, suspension);

@@ -374,6 +374,7 @@ const COUNTED = {
   messageIgnored: undefined,
   messageRead: undefined,
   messageRejected: ['problem'],
+  queueRequested: undefined,
   queued: undefined,
   dequeued: undefined,
   rowsCounted: ['completed', 'failed'],

@@ -182,6 +182,7 @@ class Causes {
       case 'messageArrived':
       case 'messageIgnored':
       case 'stepAdded':
+      case 'queueRequested':
       case 'queued':
       case 'dequeued':
       case 'lockRequested':

@@ -96,6 +96,8 @@ export type TaskEvent =
       readonly name: string;
       readonly problem: string;
     }
+  /** The task has no key, and takes that of a task that it calls. `key`: its hash. */
+  | { readonly type: 'queueRequested'; readonly key: string }
   | QueueEvent
   | { readonly type: 'lockRequested'; readonly key: string }
   | { readonly type: 'lockAcquired'; readonly key: string }

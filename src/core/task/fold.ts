@@ -73,6 +73,7 @@ const CHANGES: Changes<TaskEventType> = {
     ...omitUndefined({ options, deadline }),
   }),
   lockAcquired: (state) => ({ ...state, locked: true }),
+  queueRequested: (state, { key }) => ({ ...state, queue: { key } }),
   queued: (state, { behind }) => ({ ...state, queue: { key: state.queue?.key ?? '', behind } }),
   dequeued: (state) => ({ ...state, queue: { key: state.queue?.key ?? '', held: true } }),
   planned: (state, { plan, policies, by, defined, queue, term, decisions }) => ({

@@ -599,6 +599,7 @@ export class TaskProjection {
       case 'messageIgnored':
       case 'messageRejected':
       case 'stepAdded':
+      case 'queueRequested':
       case 'queued':
       case 'dequeued':
       case 'lockRequested':

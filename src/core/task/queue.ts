@@ -15,7 +15,7 @@ export interface QueueState {
 /** The task that holds a key. */
 export interface QueueHolder {
   readonly id: string;
-  /** True if it was terminated or timed out, and blocks the queue until it is resumed. */
+  /** True if it was terminated or timed out, and still holds the key. A resume frees it. */
   readonly needsResume: boolean;
 }
 
@@ -32,7 +32,12 @@ export interface QueueEntry extends QueueMember {
   readonly runId: string;
   /** Default: `runId`. */
   readonly firstRunId?: string;
+  /** Start of the task, or of the call that needs the key, in ms since 1970. Absent in earlier releases. */
+  readonly startedAt?: number;
 }
+
+/** Checks the holder of the queue with this workflow id. Returns a time in ms if the key can be freed after it. */
+export type CheckHolder = (queue: string) => Promise<number | undefined>;
 
 /** Argument of the activity that joins a queue. */
 export interface JoinRequest {

@@ -192,6 +192,7 @@ class TimelineBuilder {
       case 'messageRejected':
       case 'rowsCounted':
       case 'stepAdded':
+      case 'queueRequested':
       case 'queued':
       case 'dequeued':
       case 'lockRequested':

@@ -106,7 +106,7 @@ export interface TaskState extends TaskScope, SaveState {
   readonly budget?: TaskBudget;
   /** Present if the task holds the lock in its options. */
   readonly locked?: true;
-  /** Present if the task's definition has `queue`. */
+  /** Present if the task's definition has `queue`, or if it has called such a task. */
   readonly queue?: QueueState;
   readonly phase: TaskPhase;
   /** The highest leader term seen. */

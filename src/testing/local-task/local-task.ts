@@ -70,6 +70,8 @@ export interface LocalWorker extends AgentStores {
   readonly recordOfRow: (name: string) => RunRecord;
   /** Saves the knowledge of a map's rows. Default: it is not saved. */
   readonly saves?: LocalSaves;
+  /** Waits for the key of a called task. Default: it is free. */
+  readonly takeKey?: () => Promise<void>;
   readonly wrapAgent?: (agent: AnyAgent) => AnyAgent;
   readonly wrapTeam?: (team: LocalTeam) => LocalTeam;
 }
@@ -179,6 +181,7 @@ export class LocalTask {
       ...common,
       team: { ...team, agents: new Map([...team.agents, [MAP_WORKFLOW, map]]) },
       approves,
+      takeKey: worker.takeKey ?? (() => Promise.resolve()),
     });
     return run;
   }

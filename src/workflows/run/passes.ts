@@ -15,6 +15,7 @@ import { failureInfo } from '../../core/failure-info';
 import { PASS_ACTIVITY } from '../../core/names';
 import type { AgentStep } from '../../core/task/plan';
 import { inOrder } from '../local-order';
+import type { QueuePlace } from '../task/queue-place';
 import type { TaskRecord } from '../task/task-record';
 
 type Activities = { [PASS_ACTIVITY](request: PassRequest): Promise<PassOutcome> };
@@ -28,6 +29,7 @@ export class Passes {
   constructor(
     private readonly task: TaskRecord,
     private readonly reassigns: boolean,
+    private readonly queue: QueuePlace | undefined,
   ) {}
 
   /** Runs one pass and records its events. After a cache miss the state is the same, and the next pass replays. */
@@ -35,6 +37,7 @@ export class Passes {
     const { task, reassigns, last } = this;
     let end = (): void => undefined;
     const turn = (this.last = new Promise((resolve) => (end = resolve)));
+    let needsKey = false;
     try {
       if (last !== undefined) {
         await last;
@@ -44,8 +47,10 @@ export class Passes {
         now: Date.now(),
         token: this.tokens.get(step.id),
         reassigns,
+        canQueue: this.queue?.canQueue ?? false,
       });
       const outcome = await CancellationScope.nonCancellable(() => inOrder(startPass(step, request)));
+      needsKey = outcome.needsKey !== undefined && !isAbandoned(task.state, step.id);
       this.tokens.set(step.id, outcome.token);
       for (const event of passEvents(task.state, step.id, outcome)) task.record(event);
     } catch (error) {
@@ -54,6 +59,8 @@ export class Passes {
       if (this.last === turn) this.last = undefined;
       end();
     }
+    // Other passes continue during the wait. Afterwards, this one is due again.
+    if (needsKey) await this.queue?.waitForCall();
   }
 }
 

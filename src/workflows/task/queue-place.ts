@@ -4,10 +4,12 @@
  * 1. A task joins with an activity, not a local one, so its plan and its key are in history before any notice.
  * 2. Each execution joins and waits for a notice, except after a continue-as-new. A resumed holder gets it at once.
  * 3. Joining again is harmless. A waiting task does so at growing intervals, in case the queue has lost it.
+ * 4. A task without a key takes that of the first task that it calls, and keeps it until its own end.
  */
 import {
   ActivityCancellationType,
   CancellationScope,
+  condition,
   defineSignal,
   getExternalWorkflowHandle,
   proxyActivities,
@@ -28,7 +30,9 @@ import {
 } from '../../core/task/queue';
 import { mustComplete } from '../../core/task/state';
 import { sleepOrUntil } from '../sleep-or-until';
+import { isDraining } from './draining';
 import type { TaskRecord } from './task-record';
+import { startedAt } from './time-limit';
 
 /** First and longest time in ms between two joins of a waiting task. */
 const REJOIN_INTERVALS = [5 * 60_000, 6 * 60 * 60_000] as const;
@@ -38,12 +42,14 @@ const noticeSignal = defineSignal<[QueueNotice | undefined]>(QUEUE_SIGNAL);
 export class QueuePlace {
   private hasTurn = false;
   private isRefused = false;
+  /** The wait that all calls share. It outlasts a cancelled call. */
+  private shared: { readonly scope: CancellationScope; readonly ended: Promise<void> } | undefined;
 
   constructor(private readonly task: TaskRecord) {}
 
-  /** Starts to record notices. `continues`: true after a continue-as-new, which only a holder does. */
+  /** Starts to record notices. `continues`: true after a continue-as-new. */
   listen(continues: boolean): void {
-    this.hasTurn = continues;
+    this.hasTurn = continues && this.task.state.queue?.held === true;
     setHandler(noticeSignal, (notice) => this.receive(notice), {
       description: 'Tells the task its place in the queue of its key',
     });
@@ -65,8 +71,29 @@ export class QueuePlace {
     return this.hasEffects ? CancellationScope.nonCancellable(() => this.wait()) : this.wait();
   }
 
+  /** True if the task holds no key, and can wait for one. A row cannot, because the task of its map may hold it. */
+  get canQueue(): boolean {
+    const { row, mapped } = this.task.state;
+    return !this.hasTurn && row === undefined && mapped === undefined;
+  }
+
+  /** Resolves when the task holds the key of a called task, or must continue as new. Throws the cancellation. */
+  waitForCall(): Promise<void> {
+    if (this.shared === undefined) {
+      const parent = new CancellationScope({ cancellable: false });
+      const scope = new CancellationScope({ cancellable: true, parent });
+      // Joins are retried without a limit, so only `leave` makes the wait reject.
+      this.shared = { scope, ended: scope.run(() => this.wait(Date.now())).catch(() => undefined) };
+    }
+    return condition(() => this.hasTurn || isDraining(this.task));
+  }
+
   /** Gives up the place or the turn. Never rejects. */
   async leave(): Promise<void> {
+    if (this.shared !== undefined) {
+      this.shared.scope.cancel();
+      await this.shared.ended;
+    }
     const queue = getExternalWorkflowHandle(this.queueId());
     await CancellationScope.nonCancellable(() => queue.signal(LEAVE_SIGNAL, this.member())).catch(
       () => undefined,
@@ -76,13 +103,13 @@ export class QueuePlace {
   private receive(notice: QueueNotice | undefined): void {
     for (const event of noticeEvents(this.task.state.queue, notice)) this.task.record(event);
     this.hasTurn ||= notice?.type === 'dequeued';
-    this.isRefused = notice?.type === 'full' && !this.hasEffects;
+    this.isRefused = notice?.type === 'full' && !this.hasEffects && this.shared === undefined;
   }
 
-  private async wait(): Promise<void> {
+  private async wait(since = startedAt()): Promise<void> {
     const isAnswered = (): boolean => this.hasTurn || this.isRefused;
     for (let joins = 1; !isAnswered(); joins += 1) {
-      await this.join(joins > 1);
+      await this.join(joins > 1, since);
       if (!isAnswered())
         await sleepOrUntil(backoff(joins, ...REJOIN_INTERVALS), 'wait in the queue', isAnswered);
     }
@@ -90,7 +117,7 @@ export class QueuePlace {
     throw new CadreError('QueueFull', `The queue of the task's key already has ${QUEUE_MAXIMUM_TASKS} tasks`);
   }
 
-  private join(checksHolder: boolean): Promise<void> {
+  private join(checksHolder: boolean, since: number): Promise<void> {
     const { runId, firstExecutionRunId: firstRunId } = workflowInfo();
     const { [JOIN_QUEUE_ACTIVITY]: join } = proxyActivities<{
       [JOIN_QUEUE_ACTIVITY](request: JoinRequest): Promise<void>;
@@ -102,7 +129,12 @@ export class QueuePlace {
       activityId: JOIN_QUEUE_ACTIVITY,
       summary: 'join the queue',
     });
-    const entry = { ...this.member(), runId, ...(firstRunId === runId ? {} : { firstRunId }) };
+    const entry = {
+      ...this.member(),
+      runId,
+      startedAt: since,
+      ...(firstRunId === runId ? {} : { firstRunId }),
+    };
     return join({ queue: this.queueId(), entry, checksHolder });
   }
 

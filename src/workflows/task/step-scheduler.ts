@@ -25,6 +25,7 @@ import { stepInputs } from '../../core/task/step-inputs';
 import { type TaskState, mustComplete, pivotPassed, stepState } from '../../core/task/state';
 import { ballotStep } from '../../core/task/vote';
 import { callAgent } from './agent-call';
+import type { QueuePlace } from './queue-place';
 import type { RowTask } from './row-task';
 import type { HumanInput } from './human-input';
 import { localWork } from '../../core/task/local-decisions';
@@ -52,6 +53,8 @@ export interface SchedulerOptions {
   readonly reassigns: boolean;
   /** Present if the task continues a row of a batch. */
   readonly row?: RowTask | undefined;
+  /** Absent for workflow code, which cannot take the key of a called task. */
+  readonly queue?: QueuePlace;
   /** Present for a step of workflow code that has called agents. Only this step and its calls run. */
   readonly within?: { readonly step: Step; readonly run: StepRun };
 }
@@ -110,7 +113,7 @@ export class StepScheduler {
     private readonly humanInput: HumanInput,
     private readonly options: SchedulerOptions,
   ) {
-    this.passes = new Passes(task, options.reassigns);
+    this.passes = new Passes(task, options.reassigns, options.queue);
     this.driver = {
       running: this.running,
       reassigns: options.reassigns,

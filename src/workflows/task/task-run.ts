@@ -188,8 +188,13 @@ export class TaskRun {
     if (this.state.options?.lock !== undefined) await claimLock(this.task);
     if (!this.led || resume?.origin.kind === 'forked') await this.pin();
     else if (this.state.plan === undefined) await this.makePlan(given);
-    if (this.queue.mustWait) await this.queue.waitForTurn();
-    this.scheduler = new StepScheduler(this.task, this.humanInput, { reassigns: this.led, row: this.row });
+    // After a continue-as-new, only the calls that need the key wait for it.
+    if (this.queue.mustWait && resume?.origin.kind !== 'continuedAsNew') await this.queue.waitForTurn();
+    this.scheduler = new StepScheduler(this.task, this.humanInput, {
+      reassigns: this.led,
+      row: this.row,
+      queue: this.queue,
+    });
     if (this.state.plan !== undefined) await this.scheduler.runSteps(this.state.plan);
     // The next run takes the open questions as reported.
     const { hook } = this.humanInput;

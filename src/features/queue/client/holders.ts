@@ -66,7 +66,7 @@ export async function describeHolder(
   return last;
 }
 
-function isCutOff({ status }: WorkflowExecutionDescription): boolean {
+export function isCutOff({ status }: WorkflowExecutionDescription): boolean {
   return status.name === 'TERMINATED' || status.name === 'TIMED_OUT';
 }
 

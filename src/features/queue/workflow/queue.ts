@@ -11,8 +11,11 @@ import {
 } from '@temporalio/workflow';
 import { JOIN_SIGNAL, LEAVE_SIGNAL, QUEUE_SIGNAL } from '../../../core/names';
 import type { QueueEntry, QueueNotice } from '../../../core/task/queue';
+import { patched } from '../../../workflows/patches';
+import { sleepOrUntil } from '../../../workflows/sleep-or-until';
 import { followCurrentVersion } from '../../../workflows/versions';
 import { HOLDER_MEMO, Line, type Place } from '../core/line';
+import { watchHolder } from './watch-holder';
 
 /** History length at which a busy queue continues as new. */
 const HISTORY_MAXIMUM_EVENTS = 500;
@@ -22,26 +25,39 @@ const joinSignal = defineSignal<[unknown]>(JOIN_SIGNAL);
 const leaveSignal = defineSignal<[unknown]>(LEAVE_SIGNAL);
 
 /**
- * Gives the tasks of one key their turns. It has no timer, and ends as soon as it is empty. The next task starts it
+ * Gives the tasks of one key their turns. It ends as soon as it is empty. The next task starts it
  * again. A cancellation has no effect, because the tasks still need their turns.
  */
 export function cadreQueue(places: unknown[] = []): Promise<void> {
-  const line = new Line(places as Place[]);
-  setHandler(joinSignal, (entry) => line.join(entry), { description: 'Adds a task to the queue' });
+  const hasTimers = patched('queue-timers');
+  const line = new Line(places as Place[], hasTimers);
+  setHandler(joinSignal, (entry) => line.join(entry, Date.now()), {
+    description: 'Adds a task to the queue',
+  });
   setHandler(leaveSignal, (member) => line.leave(member), { description: 'Removes a task from the queue' });
-  return CancellationScope.nonCancellable(() => serve(line));
+  return CancellationScope.nonCancellable(() =>
+    hasTimers ? Promise.race([serve(line), watchHolder(line)]) : serve(line),
+  );
 }
 
 async function serve(line: Line): Promise<void> {
   const isLong = (): boolean => workflowInfo().historyLength >= HISTORY_MAXIMUM_EVENTS;
-  const hasWork = (): boolean => line.places.length === 0 || line.places.some(({ isTold }) => !isTold);
+  const hasWork = (): boolean => line.places.length === 0 || line.hasNotices(Date.now());
+  const hasDelay = (): boolean => line.delayAt(Date.now()) > 0;
   let shown: QueueEntry | undefined;
   for (;;) {
     // A round ends before the next one begins, so each task gets its notices in order.
-    await Promise.all(line.takeNotices(NOTICES_AT_ONCE).map(([place, notice]) => send(line, place, notice)));
+    await Promise.all(
+      line.takeNotices(NOTICES_AT_ONCE, Date.now()).map(([place, notice]) => send(line, place, notice)),
+    );
     const { holder } = line;
     if (holder !== undefined && holder !== shown) upsertMemo({ [HOLDER_MEMO]: (shown = holder) });
-    await condition(() => allHandlersFinished() && (hasWork() || isLong()));
+    const [first] = line.places;
+    const delay = line.delayAt(Date.now());
+    // A new first task may need a timer, although no notice is due.
+    const hasChanged = (): boolean => hasWork() || isLong() || (hasDelay() && line.places[0] !== first);
+    if (delay > 0) await sleepOrUntil(delay, 'wait for older tasks', hasChanged);
+    else await condition(() => allHandlersFinished() && hasChanged());
     if (line.places.length === 0) return;
     if (isLong()) await continueAsNew<typeof cadreQueue>(line.places);
   }

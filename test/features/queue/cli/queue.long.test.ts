@@ -11,17 +11,18 @@ import { CliStage } from '../../../support/cli-stage';
 import { NEW_KEY, withBase64 } from '../../../support/encryption';
 
 const SOURCE = `
-const { defineConfig, defineTask } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineConfig, defineTask } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const { z } = require(${JSON.stringify(join(ROOT, 'node_modules', 'zod'))});
+const write = defineAgent({ name: 'write', description: 'Writes', input: z.null(), output: z.null(), act: () => null, compensate() {} });
 const sync = defineTask({
   name: 'sync',
   description: 'Syncs a customer',
   input: z.object({ customer: z.string() }),
   queue: ({ customer }) => customer,
   schedule: { cron: '@yearly', input: { customer: 'secret-customer' } },
-  run: (_input, { receive }) => receive('go'),
+  run: (_input, { call, receive }) => call(write, null).then(() => receive('go')),
 });
-module.exports = defineConfig({ embedded: false, tasks: [sync], encryptionKeys: () => ${JSON.stringify(NEW_KEY)} });`;
+module.exports = defineConfig({ embedded: false, agents: [write], tasks: [sync], encryptionKeys: () => ${JSON.stringify(NEW_KEY)} });`;
 
 let cli: CliStage;
 let client: CadreClient;
@@ -41,6 +42,7 @@ beforeAll(async () => {
     await client.start('sync', { customer: 'secret-customer' }, { id, tenant: 'secret-tenant' });
     await until(async () => Object.keys((await stateOf(id)).queue ?? {}).length > 1);
   }
+  await until(async () => (await stateOf('sync-1')).steps['receive'] !== undefined);
   await client.temporal.workflow.getHandle('sync-1').terminate();
   await until(async () => (await client.inbox()).length === 1);
 });

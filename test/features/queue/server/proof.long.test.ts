@@ -51,7 +51,10 @@ beforeAll(async () => void (stage = await CliStage.start()));
 afterAll(() => stage.close());
 
 /** Returns the tasks in the order in which the server received their first joins, and the number of the queue's runs. */
-async function readJoins({ temporal }: CadreClient, key: string): Promise<{ joins: string[]; runs: number }> {
+async function readJoins(
+  { temporal }: CadreClient,
+  key: string,
+): Promise<{ joins: QueueEntry[]; runs: number }> {
   const id = queueId('cadre', opaqueName(key), undefined);
   await temporal.workflow.getHandle(id).result();
   const { runId: last } = await temporal.workflow.getHandle(id).describe();
@@ -61,13 +64,15 @@ async function readJoins({ temporal }: CadreClient, key: string): Promise<{ join
       starts.set(run.runId, run.startTime.getTime());
     return starts.has(last);
   });
-  const joins = new Set<string>();
+  const joins = new Map<string, QueueEntry>();
   for (const [firstRunId] of [...starts].sort((a, b) => a[1] - b[1]))
     for await (const fact of readFacts(temporal, id, { firstRunId })) {
       if (fact.runId !== firstRunId) break;
-      if (fact.kind === 'signalled' && fact.name === 'join') joins.add((fact.input[0] as QueueEntry).id);
+      if (fact.kind !== 'signalled' || fact.name !== 'join') continue;
+      const entry = fact.input[0] as QueueEntry;
+      joins.set(entry.id, entry);
     }
-  return { joins: [...joins], runs: starts.size };
+  return { joins: [...joins.values()], runs: starts.size };
 }
 
 /** A retry after the kill may repeat an effect. */
@@ -105,7 +110,14 @@ test(
       const queue = await readJoins(client, key);
       runs += queue.runs;
       expect(queue.joins).toHaveLength(numbers.filter((n) => n % KEYS.length === index).length);
-      const expected = queue.joins.flatMap((id) =>
+      const order = [...new Set(effects.filter((one) => one.key === key).map(({ task }) => task))];
+      expect(order).toHaveLength(queue.joins.length);
+      // A task may only be overtaken by one that started or joined before it.
+      for (const [at, { id, startedAt = 0 }] of queue.joins.entries()) {
+        const later = queue.joins.slice(at + 1).filter((one) => (one.startedAt ?? 0) >= startedAt);
+        expect(later.filter((one) => order.indexOf(one.id) < order.indexOf(id))).toEqual([]);
+      }
+      const expected = order.flatMap((id) =>
         [
           'first',
           'second',

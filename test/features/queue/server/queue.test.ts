@@ -63,12 +63,24 @@ const keyless = defineTask({
   input,
   run: (given, { call }) => call(sync, given),
 });
+const caller = defineTask({
+  name: 'caller',
+  description: 'Calls tasks with keys',
+  input,
+  async run({ key: own, name, steps, fails }, { call, receive }) {
+    const calls = Promise.all([1, 2].map(() => call(sync, { key: own, name })));
+    for (let count = 0; count < steps; count += 1) await call(echo, count);
+    await Promise.all([calls, receive('go')]);
+    if (fails) await call(sync, { key: 'other', name: 'other' });
+  },
+});
+const idle = defineTask({ ...common, name: 'idle', run: (_given, { receive }) => receive('go') });
 const wrong = defineTask({ ...common, name: 'wrong', queue: () => undefined as never, run: () => 1 });
 
 let cadre: ServerCadre;
 beforeAll(async () => {
   cadre = await startServerCadre([write, echo, broken], {
-    tasks: [sync, planned, outer, keyless, wrong],
+    tasks: [sync, planned, outer, keyless, caller, idle, wrong],
     settings: [{ key: 'limit.historyCount.suggestContinueAsNew', value: 40 }],
   });
 });
@@ -131,7 +143,6 @@ test('tasks of one key run in order, and the queue ends with the last one', asyn
     { type: 'dequeued' },
   ]);
   await queueOf().result();
-  expect(JSON.stringify(await queueOf().fetchHistory())).not.toContain('timerStarted');
   expect(await end(await join('d'))).toBe('d');
 });
 
@@ -236,8 +247,49 @@ test("a called task runs with its caller's key, and is refused with another one"
   expect(await end(await join('same', {}, {}, 'outer'))).toBe('same');
   const message = (held: string) => ({ message: expect.stringContaining(`same key, but it holds ${held}`) });
   expect(await end(await join('differs', {}, {}, 'outer'))).toMatchObject(message('another one'));
-  expect(await end(await cadre.client.start('keyless', { key, name: 'x' }))).toMatchObject(message('none'));
   expect(log).toEqual(['same']);
+});
+
+test('a caller without a key waits for that of its calls across runs, and keeps it until it is undone', async () => {
+  const a = await hold('a');
+  const b = await join('b', { steps: 8, fails: true }, {}, 'caller');
+  await until(async () => (await stateOf(b)).steps['receive']?.kind === 'suspended');
+  expect((await eventsOf(b)).map(({ type }) => type)).toContain('continuedAsNew');
+  expect(log).toEqual(['a']);
+  await a.send('go', null);
+  await until(() => log.length === 3);
+  const c = await join('c', {}, {}, 'keyless');
+  await waitsFor(c, b);
+  await b.send('go', null);
+  expect(await end(b)).toMatchObject({ message: expect.stringContaining('it holds another one') });
+  expect(await end(c)).toBe('c');
+  expect(log.slice(-2)).toEqual(['undone b', 'c']);
+});
+
+test('a caller that is cancelled while it waits for a key leaves the queue', async () => {
+  const a = await hold('a');
+  const b = await join('b', {}, {}, 'keyless');
+  const c = await join('c');
+  await b.cancel();
+  await end(b);
+  expect((await stateOf(b)).phase.kind).toBe('cancelled');
+  await waitsFor(c, a);
+  await a.send('go', null);
+  await end(c);
+  expect(log).toEqual(['a', 'c']);
+});
+
+test('a row cannot take the key of a task that it calls', async () => {
+  const batch = await cadre.client.batch({ task: 'keyless', rows: [{ key, name: 'a' }] });
+  expect(JSON.stringify(await batch.results().next())).toContain('cannot wait for a key');
+  expect(log).toEqual([]);
+});
+
+test('a terminated holder with nothing to undo frees its key', async () => {
+  const a = await join('a', {}, {}, 'idle');
+  const b = await join('b');
+  await workflowOf(a).terminate();
+  expect(await end(b)).toBe('b');
 });
 
 test('a task without a valid key fails before its first step', async () => {

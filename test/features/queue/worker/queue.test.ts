@@ -33,7 +33,13 @@ const nap = defineTask({
     return call(write, name);
   },
 });
-const config = defineConfig({ agents: [write], tasks: [sync, outer] });
+const keyless = defineTask({
+  name: 'keyless',
+  description: 'Calls',
+  input: common.input,
+  run: (input, { call }) => call(sync, input),
+});
+const config = defineConfig({ agents: [write], tasks: [sync, outer, keyless] });
 
 test('`queue` must be a function, and needs `run` or `plan`', () => {
   expect(() => defineTask({ ...common, name: 'a', queue: 'key' as never, run: () => 1 })).toThrow(
@@ -71,6 +77,18 @@ test('calls of callTask with one key wait for each other, unless they are aborte
   gates.open('slow');
   await Promise.all([first, second]);
   expect(log).toEqual(['slow', 'other', 'second']);
+});
+
+test('in callTask and crashTest, a caller without a key takes that of its call', async () => {
+  const run = (key: string, name: string) => callTask('keyless', { key, name }, { config });
+  const first = run('k', 'slow');
+  await until(() => log.length === 1);
+  const second = run('k', 'second');
+  await run('other', 'other');
+  gates.open('slow');
+  await Promise.all([first, second]);
+  expect(log).toEqual(['slow', 'other', 'second']);
+  await crashTest('keyless', { key: 'k', name: 'a' }, { config, check: () => true });
 });
 
 test('crashTest runs a task that calls another one with its key', async () => {

@@ -1,0 +1,34 @@
+import { condition, proxyActivities, workflowInfo } from '@temporalio/workflow';
+import { backoff } from '../../../core/backoff';
+import { CHECK_HOLDER_ACTIVITY } from '../../../core/names';
+import type { CheckHolder } from '../../../core/task/queue';
+import { sleepOrUntil } from '../../../workflows/sleep-or-until';
+import type { Line } from '../core/line';
+
+/** First and longest time in ms between two checks of a holder. */
+const CHECK_INTERVALS = [10_000, 6 * 60 * 60_000] as const;
+
+/** Checks whether the holder has ended without leaving. The intervals grow while the same tasks wait for it. */
+export async function watchHolder(line: Line): Promise<never> {
+  const { [CHECK_HOLDER_ACTIVITY]: check } = proxyActivities<{ [CHECK_HOLDER_ACTIVITY]: CheckHolder }>({
+    startToCloseTimeout: '1 minute',
+    retry: { maximumAttempts: 3 },
+    summary: 'check the holder',
+  });
+  const isContended = (): boolean => line.holder !== undefined && line.places.length > 1;
+  for (;;) {
+    await condition(isContended);
+    const { holder } = line;
+    const last = line.places.at(-1);
+    const hasChanged = (): boolean => line.holder !== holder || line.places.at(-1) !== last;
+    let retryAfter: number | undefined;
+    for (let checks = 1; checks === 1 || !hasChanged(); checks += 1) {
+      // The first interval is never restarted, so frequent joins cannot postpone the check.
+      const isOver = (): boolean => checks > 1 && hasChanged();
+      await sleepOrUntil(retryAfter ?? backoff(checks, ...CHECK_INTERVALS), 'wait for the holder', isOver);
+      if (isOver() || line.holder !== holder || !isContended()) break;
+      // A failed check must not end the queue. The next one tries again.
+      retryAfter = await check(workflowInfo().workflowId).catch(() => undefined);
+    }
+  }
+}
