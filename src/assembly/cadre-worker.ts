@@ -13,6 +13,7 @@ import { CadreError } from '../core/failures';
 import { DEFAULT_CADRE, breakersQueue, validName } from '../core/names';
 import { reportToThrottle } from '../features/throttle/client/report-to-throttle';
 import { WorkerThrottles } from '../features/throttle/worker/worker-throttles';
+import { findUncallableTasks } from '../models/delegation/uncallable-tasks';
 import { retiredModels } from '../models/retired-models';
 import { ClosedAccounts } from '../storage/closed-accounts';
 import { warnOfBuckets } from '../storage/s3-check';
@@ -137,6 +138,8 @@ export class CadreWorker {
     for (const { message, fix } of retiredModels(options.agents)) {
       Runtime.instance().logger.warn(`${message}. ${fix}`, { cadre });
     }
+    for (const warning of findUncallableTasks(options.agents, options.tasks))
+      Runtime.instance().logger.warn(warning, { cadre });
     if (cloud) warnOfElectionPrice(settled);
     const bundled = roles.includes('workflows') ? await bundles(options.workflowsPath, extensions) : {};
     const serve = roles.includes('agents') ? servedPools(options.agents, options.serve) : [];

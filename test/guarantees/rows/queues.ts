@@ -36,8 +36,7 @@ export const keepsOrder: Guarantee['scenario'] = async (context) => {
 export const QUEUES: readonly Guarantee[] = [
   {
     name: 'Queue',
-    claim:
-      'The tasks of one key run one at a time, in the order in which they joined. Other keys do not wait.',
+    claim: 'The tasks of one key run one at a time, in the order of their starts. Other keys do not wait.',
     except,
     async scenario(context) {
       const { start, service } = context;
