@@ -7,7 +7,7 @@
  * - Plans, sagas and settings ({@link readTextFile}, {@link unicodeText}): UTF-8 or UTF-16. Other encodings
  *   are refused, because a wrongly detected encoding could change a name that is then acted on.
  *
- * Line ends become `\n`, and a byte-order mark is removed.
+ * Line ends become `\n`, and a byte-order mark is removed. To edit a file, use `encoded-text.ts`, which keeps both.
  */
 import { readFileSync } from 'node:fs';
 import { TextDecoder } from 'node:util';

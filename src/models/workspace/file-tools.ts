@@ -2,12 +2,14 @@
 import { z } from 'zod';
 import { CadreError } from '../../core/failures';
 import { truncate } from '../../core/one-line';
+import { type EncodedText, openText } from '../../storage/encoded-text';
 import { type Entry, checkPath } from '../../storage/folder/entries';
-import { decodeUtf8, findFile, followLinks } from '../../storage/folder/open-folder';
+import { findFile, followLinks } from '../../storage/folder/open-folder';
 import { sortByPack } from '../../storage/folder/packs';
 import type { FolderVersion } from '../../storage/folder/version';
 import type { ToolRights } from '../tools/tool-types';
 import { Pauses } from '../../util/pauses';
+import { editText, rewriteText, splitLines } from './edit-text';
 
 /** The result of a workspace tool, and the version after it. */
 export interface ToolEffect {
@@ -45,17 +47,23 @@ export const FILE_TOOLS: Readonly<Record<string, VersionTool>> = {
     input: z.object({ path: PATH, line: z.int().min(1).optional().describe('First line. Default 1') }),
     rights: READS,
     async run({ path, line = 1 }, version) {
-      const lines = (await readText(version, await findPath(version, path))).split('\n');
-      if (line > lines.length) throw refusal(`${path} has only ${lines.length} lines`);
+      const { text, encoding } = requireText(
+        path,
+        await version.read(findFile(version, await findPath(version, path))),
+      );
       const shown: string[] = [];
-      for (let length = 0, at = line - 1; at < lines.length; at += 1) {
-        if (shown.length === LINES_MAXIMUM || length > TEXT_MAXIMUM_LENGTH) {
-          shown.push(`[The file has ${lines.length} lines. Continue at line ${at + 1}.]`);
-          break;
-        }
-        shown.push(truncate(lines[at] as string, LINE_MAXIMUM_LENGTH));
+      let [lines, length] = [0, 0];
+      for (const one of splitLines(text)) {
+        lines += 1;
+        if (lines < line || shown.length === LINES_MAXIMUM || length > TEXT_MAXIMUM_LENGTH) continue;
+        shown.push(formatLine(one, LINE_MAXIMUM_LENGTH));
         length += (shown.at(-1) as string).length;
       }
+      if (line > lines) throw refusal(`${path} has only ${lines} lines`);
+      const next = line + shown.length;
+      if (next <= lines) shown.push(`[The file has ${lines} lines. Continue at line ${next}.]`);
+      if (encoding !== 'UTF-8')
+        shown.push(`[Read as ${encoding}. edit_file and write_file keep this encoding.]`);
       return { version, text: shown.join('\n') || '[The file is empty.]' };
     },
   }),
@@ -65,8 +73,10 @@ export const FILE_TOOLS: Readonly<Record<string, VersionTool>> = {
     input: z.object({ path: PATH, content: z.string() }),
     rights: CHANGES,
     async run({ path, content }, version) {
+      const found = await findPath(version, path);
+      const old = version.entries.has(found) && openText(await version.read(findFile(version, found)));
       return {
-        version: await writeText(version, await findPath(version, path), content),
+        version: await writeFile(version, found, old ? rewriteText(old, content) : Buffer.from(content)),
         text: `Wrote ${path}`,
       };
     },
@@ -77,22 +87,11 @@ export const FILE_TOOLS: Readonly<Record<string, VersionTool>> = {
       'Replaces a text in a file of the workspace. The text must occur exactly once, unless `all` is true.',
     input: z.object({ path: PATH, old: z.string().min(1), new: z.string(), all: z.boolean().optional() }),
     rights: CHANGES,
-    async run({ path, old, new: replacement, all = false }, version) {
-      const found = await findPath(version, path);
-      const text = await readText(version, found);
-      // Models write line ends as LF.
-      const usesCrLf = text.includes('\r\n') && !/(^|[^\r])\n/.test(text);
-      const fit = (given: string): string => (usesCrLf ? given.replace(/\r?\n/g, '\r\n') : given);
-      const parts = text.split(fit(old));
-      if (parts.length === 1) throw refusal(`${path} does not contain the text in \`old\``);
-      if (parts.length > 2 && !all)
-        throw refusal(
-          `${path} contains the text in \`old\` ${parts.length - 1} times. Add the lines around it, or set \`all\``,
-        );
-      return {
-        version: await writeText(version, found, parts.join(fit(replacement))),
-        text: `Edited ${path}`,
-      };
+    async run(edit, version) {
+      const found = await findPath(version, edit.path);
+      const content = await version.read(findFile(version, found));
+      const edited = await editText(requireText(edit.path, content), content, edit);
+      return { version: await writeFile(version, found, edited), text: `Edited ${edit.path}` };
     },
   }),
 
@@ -129,17 +128,24 @@ export const FILE_TOOLS: Readonly<Record<string, VersionTool>> = {
       );
       const searched = files.filter(([, { size }]) => size <= SEARCHED_MAXIMUM_BYTES);
       const [wanted, found, pauses] = [text.toLowerCase(), [] as string[], new Pauses()];
+      let hasBinary = false;
       for (const [file, entry] of sortByPack(searched, ([, one]) => one)) {
-        const content = decodeUtf8(await version.read(entry)) ?? '';
-        for (const [at, line] of content.toLowerCase().includes(wanted) ? content.split('\n').entries() : [])
-          if (found.length <= RESULTS_MAXIMUM && line.toLowerCase().includes(wanted))
-            found.push(`${file}:${at + 1}: ${truncate(line.trimEnd(), 300)}`);
+        const content = openText(await version.read(entry))?.text;
+        hasBinary ||= content === undefined;
+        let number = 0;
+        for (const line of content?.toLowerCase().includes(wanted) ? splitLines(content) : []) {
+          number += 1;
+          if (line.toLowerCase().includes(wanted))
+            found.push(`${file}:${number}: ${formatLine(line.trimEnd(), 300)}`);
+          if (found.length > RESULTS_MAXIMUM) break;
+        }
         if (found.length > RESULTS_MAXIMUM) break;
         await pauses.pause();
       }
       if (found.length > RESULTS_MAXIMUM)
         found[RESULTS_MAXIMUM] = '[There are more. Search a folder to see them.]';
-      if (found.length === 0) found.push('[No line contains the text.]');
+      if (found.length === 0)
+        found.push(`[No line contains the text.${hasBinary ? ' Binary files were not searched.' : ''}]`);
       if (searched.length < files.length) found.push('[Files over 4 MiB were not searched.]');
       return { version, text: found.join('\n') };
     },
@@ -168,15 +174,18 @@ async function listBelow(version: FolderVersion, given: string): Promise<[string
   return [...version.entries].filter(isBelow).sort(([one], [other]) => (one < other ? -1 : 1));
 }
 
-async function readText(version: FolderVersion, path: string): Promise<string> {
-  const text = decodeUtf8(await version.read(findFile(version, path)));
-  if (text === undefined) throw refusal(`${path} is not a text in UTF-8`);
-  return text;
+function requireText(path: string, content: Uint8Array): EncodedText {
+  const file = openText(content);
+  if (file === undefined) throw refusal(`${path} is not a text file`);
+  return file;
 }
 
-function writeText(version: FolderVersion, path: string, text: string): Promise<FolderVersion> {
+/** Providers refuse lone surrogates, which represent invalid bytes. */
+function formatLine(line: string, maximum: number): string {
+  return truncate(line, maximum).replace(/\p{Surrogate}/gu, '\ufffd');
+}
+
+function writeFile(version: FolderVersion, path: string, content: Buffer): Promise<FolderVersion> {
   const old = path === '' || version.entries.has(path) ? findFile(version, path) : undefined;
-  return version.commit([
-    { path, kind: old?.kind === 'executable' ? 'executable' : 'file', content: Buffer.from(text) },
-  ]);
+  return version.commit([{ path, kind: old?.kind === 'executable' ? 'executable' : 'file', content }]);
 }
