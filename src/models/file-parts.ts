@@ -3,6 +3,8 @@ import type { FilePart, ModelMessage } from 'ai';
 import { type StoredFile, isStoredFile } from '../core/stored-file';
 import { isRecord } from '../core/json';
 import type { ArtifactStore } from '../storage/artifact-store';
+import { readOfficeText } from '../storage/office/office-text';
+import { warnOnce } from '../util/warn-of-options';
 
 /** A user message that may contain stored files. */
 export interface MessageWithFiles {
@@ -65,8 +67,7 @@ export class FileContents {
     if (!isStoredFile(part)) return Promise.resolve(part);
     const key = JSON.stringify(part);
     const reading =
-      this.parts.get(key) ??
-      this.artifacts.get(part).then((bytes) => filePart(part, Buffer.from(bytes).toString('base64')));
+      this.parts.get(key) ?? this.artifacts.get(part).then((bytes) => convertFile(part, Buffer.from(bytes)));
     this.parts.set(key, reading);
     return reading;
   }
@@ -83,8 +84,22 @@ export function withEmptyFiles(message: unknown): unknown {
   return { ...message, content };
 }
 
-function filePart(file: StoredFile, data: string): FilePart {
-  const part: FilePart = { type: 'file', filename: file.name, mediaType: file.mediaType, data };
+/** Converts office documents before the call is priced, so that a budget counts their text. */
+async function convertFile(file: StoredFile, content: Buffer): Promise<FilePart> {
+  // Some providers read these formats themselves. The others refuse the call.
+  const text = await readOfficeText(content).catch(({ message }: Error) => {
+    warnOnce(
+      `A document is sent to the model as a file instead of text. ${message}`,
+      'CADRE_UNREADABLE_DOCUMENT',
+    );
+    return undefined;
+  });
+  if (text === undefined) return filePart(file, content.toString('base64'));
+  return filePart(file, Buffer.from(text).toString('base64'), 'text/plain');
+}
+
+function filePart(file: StoredFile, data: string, mediaType = file.mediaType): FilePart {
+  const part: FilePart = { type: 'file', filename: file.name, mediaType, data };
   ORIGINS.set(part, file);
   return part;
 }

@@ -1,4 +1,6 @@
 import { extname } from 'node:path';
+import { openText } from './encoded-text';
+import { findOfficeFormat } from './office/office-parts';
 
 /** The first bytes of the formats that models read, as Latin-1 text. */
 const SIGNATURES: readonly (readonly [string, RegExp])[] = [
@@ -10,6 +12,8 @@ const SIGNATURES: readonly (readonly [string, RegExp])[] = [
   ['application/pdf', /^(?:\xef\xbb\xbf)?\s*%PDF-/],
 ];
 const SIGNATURE_BYTES = 64;
+const TEXT_SAMPLE_BYTES = 64 * 1024;
+const UNKNOWN = 'application/octet-stream';
 
 const BY_EXTENSION: Readonly<Record<string, string>> = {
   '.txt': 'text/plain',
@@ -34,5 +38,9 @@ export function mediaTypeOf(content: Buffer, name: string, declared: string): st
   const [found] = SIGNATURES.find(([, signature]) => signature.test(start)) ?? [];
   if (found !== undefined) return found;
   const type = BY_EXTENSION[extname(name).toLowerCase()] ?? declared.replace(/\s*;.*/s, '');
-  return type === '' || SIGNATURES.some(([known]) => known === type) ? 'application/octet-stream' : type;
+  const isUnknown = type === '' || type === UNKNOWN || SIGNATURES.some(([known]) => known === type);
+  if (isUnknown) return BY_EXTENSION[findOfficeFormat(content) ?? ''] ?? UNKNOWN;
+  // Browsers derive the type from the name, so they declare TypeScript as video/mp2t.
+  const isMedia = /^(audio|video|image)\/(?!svg)/.test(type);
+  return isMedia && openText(content.subarray(0, TEXT_SAMPLE_BYTES)) ? 'text/plain' : type;
 }

@@ -9,6 +9,7 @@ import { type ModelFacts, modelFacts } from '../../../models/model-facts';
 import { inputKindOf } from '../../../models/providers/text-files';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { unlessMissing } from '../../../storage/copies/find-copy';
+import { readOfficeText } from '../../../storage/office/office-text';
 import { decodeText } from '../../../storage/text-file';
 
 type Inputs = NonNullable<ModelFacts['inputs']>;
@@ -42,13 +43,19 @@ export async function refuseFiles(
   if (modelOf(first) === undefined && TAKES_MORE.test(model)) return undefined;
   const inputs = modelFacts(model)?.inputs ?? ALL_INPUTS;
   for (const file of files) {
+    const content = Buffer.from(await artifacts.get(file));
+    try {
+      if ((await readOfficeText(content)) !== undefined) continue;
+    } catch (error) {
+      return refusal(file, `cannot be read. ${(error as Error).message}`);
+    }
     const kind = inputKindOf(file.mediaType);
     const isReadable =
       kind === undefined
-        ? decodeText(await artifacts.get(file)).kind === 'text'
+        ? decodeText(content).kind === 'text'
         : inputs.includes(kind) && (kind !== 'image' || IMAGE_TYPES.test(file.mediaType));
     if (isReadable) continue;
-    const expected = ['text', ...inputs.map((one) => NAMES[one])].join(', ');
+    const expected = ['text', ...inputs.map((one) => NAMES[one]), 'XLSX', 'DOCX'].join(', ');
     return refusal(file, `cannot be read. Send one of these types: ${expected}`);
   }
   return undefined;

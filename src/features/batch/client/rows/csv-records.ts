@@ -1,5 +1,6 @@
+import { firstFew } from '../../../../util/first-few';
 import { NO_SEPARATOR, RecordSplitter } from './record-splitter';
-import { ROW_TEXT_MAXIMUM, type Source, firstFew } from './source';
+import { ROW_TEXT_MAXIMUM, type Source } from './source';
 import { type Line, linesOf } from './source-text';
 import { SAMPLE_RECORDS, type TableRecord, headerIndex, isValue } from './table-header';
 

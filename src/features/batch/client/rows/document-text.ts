@@ -1,8 +1,10 @@
 import { extname } from 'node:path';
-import { codeOf } from '../../../../core/error-code';
 import { CadreError, isCadreError } from '../../../../core/failures';
-import { officeParts } from './office-parts';
-import { MEGABYTE, type Source, firstFew, readWhole, reasonOf, rowTooLarge } from './source';
+import { readDocxText } from '../../../../storage/office/docx-text';
+import { officeParts } from '../../../../storage/office/office-parts';
+import { notInstalled } from '../../../../util/not-installed';
+import { firstFew } from '../../../../util/first-few';
+import { MEGABYTE, type Source, readWhole, reasonOf, rowTooLarge } from './source';
 import { textOf } from './source-text';
 
 const FORMATS = new Map([
@@ -62,27 +64,8 @@ async function pdfText(bytes: Buffer, { name, warn }: Source): Promise<string> {
   }
 }
 
-/** Converts through HTML, because mammoth's plain text lacks footnotes and line breaks. */
 async function docxText(buffer: Buffer, { name }: Source): Promise<string> {
   // Refuses an archive that would exhaust the memory.
   officeParts(buffer, name);
-  const mammoth = await import(/* turbopackOptional: true */ 'mammoth').catch(notInstalled('mammoth', name));
-  const { DomUtils, parseDocument } = await import('htmlparser2');
-  const convertImage = mammoth.images.imgElement(() => Promise.resolve({ src: '' }));
-  const { value } = await mammoth.convertToHtml({ buffer }, { convertImage });
-  const html = value
-    .replace(/(?:<\/p>)?<\/t[dh]>(<\/tr>)?/g, (_, rowEnd?: string) => (rowEnd === undefined ? '\t' : '\n'))
-    .replace(/<\/(?:p|h\d|li)>|<[ou]l>/g, '$&\n')
-    .replaceAll('<br />', '\n');
-  return DomUtils.textContent(parseDocument(html));
-}
-
-/** Handles a missing optional package. Bundlers accept one only if `catch` follows its `import()` directly. */
-function notInstalled(library: string, name: string): (cause: unknown) => never {
-  return (cause) => {
-    if (!codeOf(cause).endsWith('MODULE_NOT_FOUND')) throw cause;
-    throw new CadreError('InputInvalid', `${name} requires the package ${library}: npm install ${library}`, {
-      cause,
-    });
-  };
+  return readDocxText(buffer, name);
 }

@@ -43,8 +43,3 @@ export async function readWhole(
 export function reasonOf(cause: unknown): string {
   return cause instanceof Error ? cause.message : String(cause);
 }
-
-/** Lists the first five items, and counts the others. */
-export function firstFew(items: readonly (string | number)[]): string {
-  return items.slice(0, 5).join(', ') + (items.length > 5 ? ` and ${items.length - 5} more` : '');
-}

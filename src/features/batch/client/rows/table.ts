@@ -2,7 +2,8 @@ import { CadreError } from '../../../../core/failures';
 import { oneLine } from '../../../../core/one-line';
 import { type DateOrder, readDate } from '../../../../core/typed-date';
 import { type DecimalSeparator, readNumber } from '../../../../core/typed-number';
-import { type PlacedRow, type Source, firstFew } from './source';
+import { firstFew } from '../../../../util/first-few';
+import { type PlacedRow, type Source } from './source';
 import { SAMPLE_RECORDS, type TableRecord, headerIndex, isFilled, isValue } from './table-header';
 
 const SHOWN_LENGTH = 40;

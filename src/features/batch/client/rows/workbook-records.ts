@@ -1,25 +1,9 @@
-import type * as fflate from 'fflate';
-import type readWorkbook from 'read-excel-file/node' with { 'resolution-mode': 'import' };
 import { CadreError, isCadreError } from '../../../../core/failures';
-import { officeParts } from './office-parts';
-import { type Source, firstFew, readWhole, reasonOf } from './source';
+import { firstFew } from '../../../../util/first-few';
+import { officeParts } from '../../../../storage/office/office-parts';
+import { type Sheet, cellText, readSheets } from '../../../../storage/office/read-sheets';
+import { type Source, readWhole, reasonOf } from './source';
 import { type TableRecord, isFilled } from './table-header';
-
-interface Sheet {
-  readonly sheet: string;
-  readonly data: readonly (readonly unknown[])[];
-}
-
-/** Features of a workbook that make its stored values differ from those on the screen. */
-const DIFFERENCES: readonly (readonly [xml: RegExp, warning: string])[] = [
-  [/<(?:\w+:)?row\s[^<>]*hidden="(?:1|true)"/, 'hidden or filtered rows, which are read too'],
-  [/<(?:\w+:)?mergeCell\s/, 'merged cells; only the first cell of each has the value'],
-  [/formatCode="00[-\\ 0]*"/, 'numbers formatted with leading zeros, which are read without them'],
-];
-const ERROR_CELL = /(<(?:\w+:)?c\s[^<>]*\bt=)"e"/g;
-const UNCALCULATED = /<c r="(\w+)"(?![^<>]*t="str")[^<>]*><f\b[^<]*(?:<\/f>)?(?:<v ?\/>|<v><\/v>)?<\/c>/g;
-/** Number of significant digits that Excel shows. */
-const PRECISION = 15;
 
 /** Reads the first visible sheet of an XLSX file that is not empty. */
 export async function* workbookRecords(source: Source): AsyncGenerator<TableRecord> {
@@ -37,46 +21,11 @@ export async function* workbookRecords(source: Source): AsyncGenerator<TableReco
 
 async function firstSheet({ name, bytes, warn }: Source): Promise<Sheet | undefined> {
   const parts = officeParts(Buffer.concat(await readWhole(bytes(), name, 'save it as CSV')), name);
-  const files: Record<string, Uint8Array> = {};
-  for (const [path, xml] of parts) {
-    for (const [pattern, warning] of DIFFERENCES) if (pattern.test(xml)) warn(`${name} has ${warning}`);
-    const formulas = Array.from(xml.matchAll(UNCALCULATED), ([, cell = '']) => cell);
-    if (formulas.length > 0) {
-      warn(
-        `${name} has formulas without a value (${firstFew(formulas)}), which are read as empty: open and save it in a spreadsheet program`,
-      );
-    }
-    // The library reads errors such as #N/A as empty cells. Mark them as texts to keep them.
-    files[path] = Buffer.from(xml.replace(ERROR_CELL, '$1"str"'));
-  }
-  const { zipSync } = require('fflate') as typeof fflate;
-  const read = require('read-excel-file/node') as typeof readWorkbook;
-  const sheets: Sheet[] = await read(Buffer.from(zipSync(files, { level: 0 })), { trim: false, parseNumber });
-  const tags = parts.get('xl/workbook.xml')?.match(/<(?:\w+:)?sheet\s[^<]*/g) ?? [];
-  const first = sheets.find(
-    ({ data }, index) => data.length > 0 && !/state="\w*hidden"/i.test(tags[index] ?? ''),
-  );
+  const sheets = await readSheets(parts, name, warn);
+  const first = sheets.find(({ data, isHidden }) => data.length > 0 && !isHidden);
   const others = sheets
     .filter((one) => one !== first && one.data.length > 0)
     .map(({ sheet }) => `"${sheet}"`);
   if (others.length > 0) warn(`Only the first visible sheet of ${name} is read, not ${firstFew(others)}`);
   return first;
-}
-
-/** Keeps all digits of an integer, and removes the binary rounding error of a fraction. */
-function parseNumber(text: string): number | string {
-  return /^-?\d+$/.test(text) ? text : Number(Number(text).toPrecision(PRECISION));
-}
-
-function cellText(value: unknown): string {
-  if (typeof value === 'string') return value;
-  if (!(value instanceof Date)) return value === null ? '' : JSON.stringify(value);
-  // Excel shows the same for a date that is out of range.
-  if (Number.isNaN(value.getTime())) return '########';
-  const [date = '', time = ''] = new Date(Math.round(value.getTime() / 1000) * 1000)
-    .toISOString()
-    .split(/[T.]/);
-  // A time of day is stored as a time on day 0.
-  if (date === '1899-12-30') return time;
-  return time === '00:00:00' ? date : `${date}T${time}`;
 }
