@@ -38,7 +38,9 @@ export class IgnoreRules {
     const rules = new IgnoreRules({ prefix: prefixOf(root), patterns: [] });
     for (const file of findExcludeFiles(top)) rules.addFile(realpathSync(file), '');
     for (const folder of folders.slice(0, -1)) rules.addFile(join(folder, '.gitignore'), prefixOf(folder));
-    return root !== top && rules.matcher.ignores(rules.prefix) ? new IgnoreRules() : rules;
+    return root !== top && rules.matcher.ignores(rules.prefix)
+      ? new IgnoreRules({ prefix: rules.prefix, patterns: [] })
+      : rules;
   }
 
   get list(): IgnoreList {

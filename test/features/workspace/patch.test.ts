@@ -6,6 +6,10 @@ import { formatHunks } from '../../../src/features/workspace/storage/format-hunk
 import { quotePath } from '../../../src/features/workspace/core/quote-path';
 import { writeDisk } from '../../../src/storage/folder/disk';
 import type { FileChange } from '../../../src/storage/folder/entries';
+import { openTaskFiles } from '../../../src/features/workspace/client/task-files';
+import { storeFolder } from '../../../src/storage/folder/store-folder';
+import { FolderVersion } from '../../../src/storage/folder/version';
+import { MemoryArtifacts } from '../../../src/testing/memory-artifacts';
 import { changesOf } from '../../support/folders';
 import { rounds } from '../../support/long';
 import { Random } from '../../support/random';
@@ -133,4 +137,20 @@ test('quotes paths that could mislead a reader', () => {
     '"a\\u{202e}b"',
     '" a"',
   ]);
+});
+
+test.each([
+  ['.', ''],
+  ['apps/shop', ''],
+  ['apps/shop', 'apps'],
+])('git applies the patch of a subfolder in %j, with the ignore rule %j', async (cwd, rule) => {
+  execFileSync('git', ['init'], { cwd: disk.path, stdio: 'pipe' });
+  disk.write('.gitignore', rule);
+  disk.write('apps/shop/a', '1');
+  const [artifacts, shop] = [new MemoryArtifacts(), join(disk.path, 'apps/shop')];
+  const base = await FolderVersion.open(artifacts, await storeFolder(artifacts, shop));
+  const { reference } = await base.commit(changesOf({ a: '2', b: '3' }));
+  const input = await (await openTaskFiles(artifacts, reference, [])).patch();
+  execFileSync('git', ['apply'], { cwd: join(disk.path, cwd), input, stdio: 'pipe' });
+  expect(await snapshot(shop)).toEqual({ a: 'file 2', b: 'file 3' });
 });

@@ -25,12 +25,14 @@ const LENGTH_LETTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
 /** Yields the patch of each changed file. Git has no empty folders, so they are left out. Throws ArtifactMissing. */
 export async function* formatPatch(base: FolderVersion, version: FolderVersion): AsyncGenerator<string> {
   const pauses = new Pauses();
+  // Git reads paths from the top of the repository, and silently skips those outside the current folder.
+  const { prefix } = base.rules.list;
   for (const path of listDifferences(base.entries, version.entries)) {
     const [old, now] = [await readBlob(base, path), await readBlob(version, path)];
     if (old && now && (old.mode === MODES.link) !== (now.mode === MODES.link)) {
-      yield await formatFile(path, old, undefined);
-      yield await formatFile(path, undefined, now);
-    } else if (old ?? now) yield await formatFile(path, old, now);
+      yield await formatFile(prefix + path, old, undefined);
+      yield await formatFile(prefix + path, undefined, now);
+    } else if (old ?? now) yield await formatFile(prefix + path, old, now);
     await pauses.pause();
   }
 }
