@@ -161,6 +161,13 @@ export interface EndedTurn {
   readonly untrusted?: true;
 }
 
+/** A version of the workspace that a user has applied before its turn ended. */
+export interface AppliedDraft {
+  readonly version: StoredFolder;
+  /** Number of ended turns at that time. */
+  readonly ended: number;
+}
+
 /** A request to undo completed turns of a thread. */
 export interface UndoRequest {
   /** Newest first. The undo of a turn starts when the undos before it have ended. */

@@ -8,6 +8,7 @@
  * 5. A turn is in an undo request before its first compensation, and in the list of undone turns after its last.
  */
 import {
+  type AppliedDraft,
   type EndedTurn,
   type History,
   type Reply,
@@ -125,6 +126,18 @@ export class Transcript {
     return next === undefined ? [] : [next, ...(await this.readUndoRequests(seen + 1))];
   }
 
+  /** Adds `draft` unless it is in the list. */
+  async addAppliedDraft(draft: AppliedDraft): Promise<void> {
+    const { artifact } = draft.version;
+    for (let number = 1; (await this.appliedDraft(number).write(draft)).version.artifact !== artifact; )
+      number += 1;
+  }
+
+  async readAppliedDrafts(seen = 0): Promise<AppliedDraft[]> {
+    const next = await this.appliedDraft(seen + 1).read();
+    return next === undefined ? [] : [next, ...(await this.readAppliedDrafts(seen + 1))];
+  }
+
   /** Returns the entries after `after` up to `last`, including replaced ones. */
   async readEntries(after: number, last: number): Promise<NumberedEntry[]> {
     const numbers = Array.from({ length: last - after }, (_, index) => after + index + 1);
@@ -146,6 +159,10 @@ export class Transcript {
       }
       next = Math.min(next, before);
     }
+  }
+
+  private appliedDraft(number: number): JsonRecord<AppliedDraft> {
+    return new JsonRecord(this.artifacts, `${transcriptFolder(this.key)}/applied-drafts/${number}`);
   }
 
   private undone(number: number): JsonRecord<string> {

@@ -13,6 +13,8 @@ import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { warnOfUnknown } from '../../../util/warn-of-options';
 import { reportLostServer } from '../../../client/connection/lost-server';
 import type { TaskHandle } from '../../../assembly/task-handle';
+import type { TaskFiles } from '../../workspace/client/task-files';
+import { readThreadFiles } from '../../workspace/client/thread-files';
 import { ThreadQueue } from './thread-queue';
 import { TurnHandle } from './turn-handle';
 import { Conversation } from './conversation';
@@ -179,6 +181,17 @@ export class Thread<Answer = string> {
   async openTurns(): Promise<TaskHandle<Answer>[]> {
     const { turns } = await this.queue.read();
     return (await this.conversation.openOf(turns)).map((turn) => this.handleOf(turn));
+  }
+
+  /**
+   * Returns the changes in the latest version of the workspace. It includes the work so far of an unfinished turn, but
+   * not that of a failed one. Needs no worker. Throws FolderNotFound if no turn has used a workspace, and ArtifactMissing.
+   */
+  async files(): Promise<TaskFiles> {
+    const { turns, ended } = await this.queue.read();
+    const [running] = await this.conversation.openOf(turns);
+    const state = await this.transcript.state(ended);
+    return readThreadFiles(this.client, this.transcript, { id: this.id, state, running });
   }
 
   /** Returns the cost of all ended turns. Needs no worker. */

@@ -11,6 +11,7 @@ import { quotePath } from '../core/quote-path';
 
 interface FilesFlags extends CommonFlags {
   readonly step?: string;
+  readonly thread?: boolean;
   readonly patch?: boolean;
   readonly apply?: string;
 }
@@ -22,6 +23,9 @@ export function filesCommand(program: Command, execute: Execute): void {
       .description('list, print or apply the changes that a task has made to a folder')
       .argument('<id>', 'id of the task, turn or row')
       .option('--step <step>', "use this step's output (default: the task's result)")
+      .addOption(
+        new Option('--thread', 'the id is that of a thread: use its latest version').conflicts('step'),
+      )
       .addOption(new Option('--patch', 'print the changes as a patch for git apply').conflicts('apply'))
       .option(
         '--apply <folder>',
@@ -49,16 +53,28 @@ class Notes extends Output {
 async function showFiles(id: string, flags: FilesFlags, output: Output): Promise<number> {
   const session = await openSessionWithServer(flags, output);
   try {
-    const files = await session.client.task(id).files(omitUndefined({ step: flags.step }));
+    const files = flags.thread
+      ? await session.client.thread(id).files()
+      : await session.client.task(id).files(omitUndefined({ step: flags.step }));
+    const warnings: string[] = [];
     const patch = flags.patch ? await files.patch() : undefined;
-    if (flags.apply !== undefined) await files.apply(flags.apply);
+    if (flags.apply !== undefined) await files.apply(flags.apply, { onWarning: (one) => warnings.push(one) });
     if (patch === undefined) writeChanges(files, flags.apply, output);
     else {
       if (!flags.json) writePatch(patch);
       writePatchNotes(files, output);
     }
+    for (const warning of warnings) output.line(`${output.paint('yellow', '!')} ${warning}`);
+    const applied = flags.apply === undefined ? {} : { applied: flags.apply, warnings };
     const { base, version, changes } = files;
-    output.value({ task: id, base, version, changes, ...omitUndefined({ patch, applied: flags.apply }) });
+    output.value({
+      [flags.thread ? 'thread' : 'task']: id,
+      base,
+      version,
+      changes,
+      ...omitUndefined({ patch }),
+      ...applied,
+    });
     return EXIT.done;
   } finally {
     await session.close();
@@ -67,7 +83,12 @@ async function showFiles(id: string, flags: FilesFlags, output: Output): Promise
 }
 
 function writeChanges({ changes }: TaskFiles, applied: string | undefined, output: Output): void {
-  if (changes.length === 0) return output.line('No files have changed.');
+  if (changes.length === 0)
+    return output.line(
+      applied === undefined
+        ? 'No files have changed.'
+        : `${output.paint('green', '✓')} ${applied} is up to date. This version equals the upload.`,
+    );
   const rows = changes.map(({ path, change, kind, size: bytes }) => [
     change,
     kind,

@@ -13,6 +13,7 @@ import { load, loadAll } from '../../../storage/stored-values';
 import { readRow } from '../../batch/client/read-row';
 import { readTaskInput } from '../../batch/client/read-task-input';
 import { type TaskFiles, openTaskFiles } from './task-files';
+import { listVersionsBefore } from './thread-files';
 import { readEndedTurn, readTurnWorkspace } from './turn-workspace';
 
 /** The parts of a task handle that are needed here. */
@@ -32,7 +33,7 @@ export async function readFiles(source: FilesSource, step: string | undefined): 
   // The records of a thread outlive the history of its turns.
   const ended =
     step === undefined && undo === undefined && isTurn(id) && (await readEndedTurn(artifacts, id));
-  if (ended) return openTaskFiles(artifacts, ended, []);
+  if (ended) return openTaskFiles(artifacts, ended, [], () => listVersionsBefore(artifacts, id));
 
   const [state, row] = await Promise.all([source.readState(), readRow(source, id)]);
   // The state of a row does not have its end.
@@ -59,7 +60,10 @@ export async function readFiles(source: FilesSource, step: string | undefined): 
       `${subject} has ${folder === undefined ? 'none' : `${folders.length} different folders`}`,
     );
   }
-  return openTaskFiles(artifacts, folder, turnOfTask(id) ? [] : listFolders(await readInput(source, state)));
+  const turn = turnOfTask(id);
+  if (turn !== undefined)
+    return openTaskFiles(artifacts, folder, [], () => listVersionsBefore(artifacts, turn));
+  return openTaskFiles(artifacts, folder, listFolders(await readInput(source, state)));
 }
 
 function explainTask(

@@ -4,6 +4,10 @@ import { CadreError, isCadreError } from '../../../core/failures';
 import type { StoredFolder } from '../../../core/stored-folder';
 import type { FolderStore } from '../../../storage/folder/packs';
 import { FolderVersion } from '../../../storage/folder/version';
+import { unlessMissing } from '../../../storage/copies/find-copy';
+import { warnOfUnknown } from '../../../util/warn-of-options';
+import { quotePath } from '../core/quote-path';
+import { listMarkedFiles } from '../storage/conflict-markers';
 import { applyChanges } from '../storage/apply-changes';
 import { formatPatch } from '../storage/format-patch';
 import { type ChangedFile, listChanges } from '../storage/list-changes';
@@ -20,15 +24,21 @@ export interface TaskFiles {
   /**
    * Writes the changes to a local folder. Throws ApplyConflict and writes nothing if one of their paths has other
    * changes there. Paths that already have their new state are skipped. Also throws ArtifactMissing and InputInvalid.
+   * In a thread, a path may also have its state from any earlier version. `onWarning` is called for each file with new
+   * conflict markers. Default: a process warning.
    */
-  apply(folder: string): Promise<void>;
+  apply(folder: string, options?: { readonly onWarning?: (message: string) => void }): Promise<void>;
 }
 
-/** `given`: the folders in the task's input. Throws ArtifactMissing and InputInvalid. */
+/**
+ * `given`: the folders in the task's input. `prepareApply` returns the earlier versions that a local folder may have.
+ * Throws ArtifactMissing and InputInvalid.
+ */
 export async function openTaskFiles(
   artifacts: FolderStore,
   folder: StoredFolder,
   given: readonly StoredFolder[],
+  prepareApply?: () => Promise<readonly StoredFolder[]>,
 ): Promise<TaskFiles> {
   const version = await FolderVersion.open(artifacts, folder);
   const base = await findBase(version, given);
@@ -48,8 +58,28 @@ export async function openTaskFiles(
       }
       return patch;
     },
-    apply: (path) => applyChanges(base, version, path),
+    async apply(path, options = {}) {
+      warnOfUnknown('files.apply', options, { onWarning: true });
+      const { onWarning = (message) => process.emitWarning(message, { code: 'CADRE_CONFLICT_MARKERS' }) } =
+        options;
+      await applyChanges(openEarlier(base, (await prepareApply?.()) ?? []), version, path);
+      for (const marked of await listMarkedFiles(base, version))
+        onWarning(`${quotePath(marked)} has conflict markers. Edit the lines between <<<<<<< and >>>>>>>.`);
+    },
   };
+}
+
+/** Yields `base`, and those of `folders` that descend from the same upload and were not deleted. */
+async function* openEarlier(
+  base: FolderVersion,
+  folders: readonly StoredFolder[],
+): AsyncGenerator<FolderVersion> {
+  let last = base;
+  yield base;
+  for (const folder of new Map(folders.map((one) => [one.artifact, one])).values()) {
+    const other = await last.openOther(folder).catch(unlessMissing);
+    if (other?.origin.artifact === base.origin.artifact) yield (last = other);
+  }
 }
 
 async function findBase(version: FolderVersion, given: readonly StoredFolder[]): Promise<FolderVersion> {

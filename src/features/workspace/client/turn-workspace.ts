@@ -1,9 +1,12 @@
 /** Reads the workspace after a turn from the records of its thread. */
 import { idempotencyKey } from '../../../core/envelope';
-import type { StoredFolder } from '../../../core/stored-folder';
+import { valueAt } from '../../../core/json';
+import { type StoredFolder, isStoredFolder } from '../../../core/stored-folder';
+import type { Step } from '../../../core/task/plan';
 import { type TaskState, actorOf, rootOfStep, stepState } from '../../../core/task/state';
 import { ANSWER_STEP } from '../../../core/thread/turn';
 import type { ArtifactStore } from '../../../storage/artifact-store';
+import { CallJournal } from '../../../storage/call-journal';
 import { FolderVersion } from '../../../storage/folder/version';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 
@@ -36,13 +39,39 @@ export async function readTurnWorkspace(
   state: TaskState,
 ): Promise<StoredFolder | undefined> {
   const records = new TurnRecords(artifacts, turn);
-  for (const step of state.plan?.steps.toReversed() ?? []) {
-    const speaks = step.id === ANSWER_STEP || (step.conversation !== undefined && !step.call?.spare);
-    if (!speaks || stepState(state, step.id).kind !== 'completed') continue;
+  for (const step of listSpeakers(state)) {
+    if (stepState(state, step.id).kind !== 'completed') continue;
     const action = idempotencyKey({ root: rootOfStep(state, step.id), step: step.id, kind: 'act' });
     const reply = await records.lastReply(action, actorOf(state, step));
     if (reply?.workspace !== undefined) return reply.workspace;
   }
   const start = await records.start.read();
   return start?.kind === 'started' ? start.state.workspace?.version : undefined;
+}
+
+/** Returns the last version that the answering agent has recorded. It lacks the changes of unfinished delegates. */
+export async function readWorkingVersion(
+  artifacts: ArtifactStore,
+  state: TaskState,
+): Promise<StoredFolder | undefined> {
+  for (const step of listSpeakers(state)) {
+    const action = idempotencyKey({ root: rootOfStep(state, step.id), step: step.id, kind: 'act' });
+    const journal = new CallJournal(artifacts, action, actorOf(state, step));
+    await journal.open();
+    for (const { kind, call, transcript } of journal.begun.toReversed()) {
+      const version =
+        kind === 'tool'
+          ? valueAt(await journal.recall(call), ['result', 'workspace'])
+          : transcript?.workspace;
+      if (isStoredFolder(version)) return version;
+    }
+  }
+  return undefined;
+}
+
+/** Returns the steps that answer the user, the latest first. */
+function listSpeakers({ plan }: TaskState): Step[] {
+  const speaks = (step: Step): boolean =>
+    step.id === ANSWER_STEP || (step.conversation !== undefined && !step.call?.spare);
+  return plan?.steps.filter(speaks).toReversed() ?? [];
 }

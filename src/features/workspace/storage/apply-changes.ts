@@ -1,10 +1,10 @@
 /**
- * Writes the difference between two versions to a user's folder.
+ * Brings a user's folder from earlier versions to a new one.
  *
  * 1. Nothing changes until all paths are checked, and all contents are in a staging folder.
  * 2. Each file is replaced by a rename, so it has its old or its new content. Repeating an interrupted call completes it.
  * 3. Each operation first checks that all parents are real folders, so none follows a link.
- * 4. Only empty folders are removed, so files that the base does not have stay.
+ * 4. Only empty folders are removed, so files that no version has stay.
  */
 import {
   type Stats,
@@ -22,25 +22,33 @@ import { countOf } from '../../../core/count-of';
 import { codeOf } from '../../../core/error-code';
 import { CadreError, inputInvalid } from '../../../core/failures';
 import { createEntry } from '../../../storage/folder/disk';
-import { type Entries, isInGit, listDifferences, parentOf } from '../../../storage/folder/entries';
+import {
+  type Entries,
+  type Entry,
+  isInGit,
+  isSame,
+  listDifferences,
+  parentOf,
+} from '../../../storage/folder/entries';
 import { findFolder } from '../../../storage/folder/store-folder';
 import type { FolderVersion } from '../../../storage/folder/version';
 import { quotePath } from '../core/quote-path';
-import { planApply } from './plan-apply';
+import { type EarlierStates, planApply } from './plan-apply';
 import { Pauses } from '../../../util/pauses';
 
 const PATHS_SHOWN = 20;
 
 /** Throws ApplyConflict, ArtifactMissing, InputInvalid, and the errors of the file system. */
 export async function applyChanges(
-  base: FolderVersion,
+  bases: AsyncIterable<FolderVersion>,
   version: FolderVersion,
   folder: string,
 ): Promise<void> {
   const root = await findFolder(folder);
   if (isInGit(root)) throw inputInvalid('the folder', 'outside .git', folder);
+  const earlier = await collectStates(bases, version.entries);
   const check = (): readonly string[] => {
-    const { pending, conflicts } = planApply(root, base.entries, version.entries);
+    const { pending, conflicts } = planApply(root, earlier, version.entries);
     if (conflicts.length > 0) throw conflict(`${folder} has other changes in`, conflicts);
     for (const parent of new Set(pending.map(parentOf)))
       if (findLocal(root, parent)?.isDirectory()) accessSync(`${root}/${parent}`, constants.W_OK);
@@ -52,12 +60,22 @@ export async function applyChanges(
   try {
     // Git and uploads ignore the folder if a killed process leaves it.
     await writeFile(`${staging}/.gitignore`, '*\n');
-    await stage(`${staging}/files`, version, listDifferences(base.entries, version.entries));
+    await stage(`${staging}/files`, version, [...earlier.keys()].sort());
     // A person may have saved a file during the download.
     moveInto(root, `${staging}/files`, version.entries, check());
   } finally {
     await rm(staging, { recursive: true, force: true });
   }
+}
+
+async function collectStates(bases: AsyncIterable<FolderVersion>, target: Entries): Promise<EarlierStates> {
+  const states = new Map<string, (Entry | undefined)[]>();
+  for await (const { entries } of bases)
+    for (const path of listDifferences(entries, target)) {
+      const [known, entry] = [states.get(path) ?? [], entries.get(path)];
+      if (!known.some((one) => isSame(one, entry))) states.set(path, [...known, entry]);
+    }
+  return states;
 }
 
 function conflict(problem: string, paths: readonly string[]): CadreError {

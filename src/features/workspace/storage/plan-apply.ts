@@ -1,20 +1,16 @@
-/** Compares a local folder with two versions. It follows no link inside that folder. */
+/** Compares a local folder with a version and its earlier states. It follows no link inside that folder. */
 import { type Stats, lstatSync, readdirSync } from 'node:fs';
 import { posix } from 'node:path';
 import { kindOf, readDisk } from '../../../storage/folder/disk';
-import {
-  type Entries,
-  type Entry,
-  checkPath,
-  hashContent,
-  listDifferences,
-  parentOf,
-} from '../../../storage/folder/entries';
+import { type Entries, type Entry, checkPath, hashContent, parentOf } from '../../../storage/folder/entries';
+
+/** The earlier states of each path that has differed from the target. Undefined means that it did not exist. */
+export type EarlierStates = ReadonlyMap<string, readonly (Entry | undefined)[]>;
 
 export interface ApplyPlan {
   /** The paths that do not have their new state yet, sorted. */
   readonly pending: readonly string[];
-  /** The paths that have neither their old nor their new state, sorted. */
+  /** The paths that have neither an earlier nor their new state, sorted. */
   readonly conflicts: readonly string[];
 }
 
@@ -25,9 +21,8 @@ interface Found {
 }
 
 /** Throws InputInvalid, and the errors of the file system. */
-export function planApply(root: string, base: Entries, target: Entries): ApplyPlan {
-  const paths = listDifferences(base, target);
-  const changed = new Set(paths);
+export function planApply(root: string, earlier: EarlierStates, target: Entries): ApplyPlan {
+  const paths = [...earlier.keys()].sort();
   const local = new LocalTree(root);
   const [pending, conflicts] = [[] as string[], new Set<string>()];
   const removed = new Map<number, string>();
@@ -37,22 +32,23 @@ export function planApply(root: string, base: Entries, target: Entries): ApplyPl
     if (found?.isAlias === false && !target.has(path)) removed.set(found.stats.ino, path);
   }
   for (const path of paths) {
-    const [old, now, found] = [base.get(path), target.get(path), local.find(path)];
+    const [old, now, found] = [earlier.get(path) ?? [], target.get(path), local.find(path)];
     // A changed parent has its own check.
     const obstacle = local.findObstacle(path);
-    if (obstacle !== undefined && !changed.has(obstacle)) conflicts.add(obstacle);
+    if (obstacle !== undefined && !earlier.has(obstacle)) conflicts.add(obstacle);
     else if (found?.isAlias && now !== undefined) {
       // This is a rename to another spelling, if the version removes the local entry.
       const renamed = removed.get(found.stats.ino);
-      if (renamed !== undefined && local.hasOnly(renamed, base)) pending.push(path);
+      if (renamed !== undefined && local.hasOnly(renamed, earlier)) pending.push(path);
       else conflicts.add(path);
     } else if (local.matches(path, now)) continue;
-    else if (local.matches(path, old)) {
-      if (now === undefined || local.hasOnly(path, base)) pending.push(path);
+    else if (old.some((entry) => local.matches(path, entry))) {
+      if (now === undefined || local.hasOnly(path, earlier)) pending.push(path);
       else conflicts.add(path);
     }
     // A folder cannot replace a file in one operation, nor a file a folder. An interruption leaves neither.
-    else if (found === undefined && (old?.kind === 'folder' || now?.kind === 'folder')) pending.push(path);
+    else if (found === undefined && [...old, now].some((entry) => entry?.kind === 'folder'))
+      pending.push(path);
     else conflicts.add(path);
   }
   return { pending, conflicts: [...conflicts].sort() };
@@ -94,11 +90,11 @@ class LocalTree {
     );
   }
 
-  /** Returns false if `path` is a folder with anything that `entries` does not have. */
-  hasOnly(path: string, entries: Entries): boolean {
+  /** Returns false if `path` is a folder with anything that no earlier version has. */
+  hasOnly(path: string, earlier: EarlierStates): boolean {
     if (!this.isFolder(path)) return true;
     return [...this.list(path)].every(
-      (name) => entries.has(`${path}/${name}`) && this.hasOnly(`${path}/${name}`, entries),
+      (name) => earlier.get(`${path}/${name}`)?.some(Boolean) && this.hasOnly(`${path}/${name}`, earlier),
     );
   }
 
