@@ -78,7 +78,7 @@ test('has the work of a waiting turn, and drops it when that turn is cancelled',
   for (const before of [{}, ADDED]) {
     if (before === ADDED) await say('add');
     const turn = await thread.send('wait');
-    for await (const { type } of turn.events()) if (type === 'questionAsked') break;
+    for await (const { type } of turn.events({ follow: true })) if (type === 'questionAsked') break;
     expect(await apply()).toEqual({ ...before, a: 'file draft', b: 'file draft' });
     await turn.cancel();
     await turn.result().catch(() => undefined);
