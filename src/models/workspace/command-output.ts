@@ -4,6 +4,11 @@ import { lastCharacters, truncate } from '../../core/one-line';
 const KEPT = 16_000;
 const STOPS_AT = 16 * 1024 * 1024;
 
+/** Cuts the middle out of output that is over the limit, so that it is not copied between threads. */
+export function limitOutput(text: string): string {
+  return text.length > STOPS_AT + KEPT ? text.slice(0, STOPS_AT) + text.slice(-KEPT) : text;
+}
+
 /** The output of a command, without its middle if it is long. */
 export class CommandOutput {
   private start = '';

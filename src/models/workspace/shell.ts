@@ -14,6 +14,8 @@ import { type FileChange, SizeCheck, listDifferences } from '../../storage/folde
 import { PACK_BYTES } from '../../storage/folder/packs';
 import type { FolderVersion } from '../../storage/folder/version';
 import { CommandOutput } from './command-output';
+import { formatBaselineCommand } from './git-baseline';
+import { LocalSession } from './sandboxes/local-session';
 import type { WorkspaceSettings } from './options';
 import type { Sandbox, SandboxSession } from './sandboxes/sandbox';
 import { lastCharacters } from '../../core/one-line';
@@ -24,8 +26,11 @@ interface Ended {
   readonly output: string;
   /** The limit at which the command was stopped. */
   readonly limit: string | undefined;
+  /** The reason for which the sandbox has refused the changes of the command. */
+  readonly refusal?: CadreError;
 }
 
+const BASELINE_MILLISECONDS = 60_000;
 const FILES_AT_ONCE = 1000;
 /** After more changes than this, listing the sandbox again is cheaper than reading them back. */
 const READ_BACK_MAXIMUM = 100;
@@ -50,9 +55,12 @@ export class Shell {
     try {
       const notes = this.session === undefined ? await this.open(version) : [];
       await this.restore(version);
-      const { exitCode, output, limit } = await this.execute(command, this.settings.network === true);
+      const { exitCode, output, limit, refusal } = await this.execute(
+        command,
+        this.settings.network === true,
+      );
       const end = limit === undefined ? `Exit code ${exitCode}` : `Stopped at ${limit}`;
-      const recorded = await this.record(version);
+      const recorded = await (refusal === undefined ? this.record(version) : this.drop(version, refusal));
       return {
         version: recorded.version,
         text: [...notes, end, recorded.text, output].filter(Boolean).join('\n'),
@@ -80,20 +88,44 @@ export class Shell {
 
   /** Returns the notes for the model. */
   private async open(version: FolderVersion): Promise<string[]> {
-    const { sandbox, setup, network } = this.settings;
-    const { signal, log } = this.context;
-    this.session = await sandbox({ signal });
-    const lost = this.hasLostSandbox ? ['[This is a new sandbox. Ignored files and /tmp were lost.]'] : [];
-    if (setup === undefined) return lost;
+    const { sandbox, setup } = this.settings;
+    this.session = await sandbox({ signal: this.context.signal });
+    const hasGit = this.session instanceof LocalSession && this.session.hasPrograms;
+    const notes = this.hasLostSandbox ? ['[This is a new sandbox. Ignored files and /tmp were lost.]'] : [];
+    if (hasGit && this.hasLostSandbox)
+      notes.push('[Any git commits were lost too. Their changes are still in the files.]');
+    if (setup === undefined && !hasGit) return notes;
     const origin = await version.openOther(version.origin);
     await this.restore(origin);
+    if (setup !== undefined) notes.push(...(await this.runSetup(setup, origin)));
+    // `git clone URL .` needs an empty folder to stay empty.
+    if (hasGit && origin.entries.size > 0) notes.push(...(await this.commitBaseline(origin)));
+    return notes;
+  }
+
+  /** Returns the notes for the model. */
+  private async commitBaseline(origin: FolderVersion): Promise<string[]> {
+    const { exitCode, output, limit } = await this.execute(
+      formatBaselineCommand(origin),
+      false,
+      BASELINE_MILLISECONDS,
+    );
+    if (exitCode === 0) return [];
+    await this.sandbox.write([{ path: '.git', kind: 'removed' }]);
+    return [`[The git repository could not be created: ${limit ?? lastCharacters(output, 500)}]`];
+  }
+
+  /** Returns the notes for the model. */
+  private async runSetup(setup: string, origin: FolderVersion): Promise<string[]> {
+    const { network } = this.settings;
+    const { log } = this.context;
     if (this.stamps.size === 0) await this.scan(origin);
-    const { exitCode, output, limit } = await this.execute(setup, network !== false);
+    const { exitCode, output, limit, refusal } = await this.execute(setup, network !== false);
     if (exitCode !== 0 || limit !== undefined) {
       const end = limit === undefined ? `ended with exit code ${exitCode}` : `was stopped at ${limit}`;
       throw new CadreError(
         'SandboxFailed',
-        `The command in \`workspace.setup\` ${end}: ${lastCharacters(output, 2000)}`,
+        `The command in \`workspace.setup\` ${end}: ${refusal?.message ?? lastCharacters(output, 2000)}`,
       );
     }
     const { removed, touched } = await this.scan(origin).catch((cause: unknown) => {
@@ -111,9 +143,8 @@ export class Shell {
     const folders = touched.filter(({ path, kind }) => kind === 'folder' && !origin.entries.has(path));
     this.setupFolders = new Set(folders.map(({ path }) => path));
     const reset = touched.filter(({ path }) => !this.setupFolders.has(path));
-    await this.restore(version, [...removed, ...reset.map(({ path }) => path)]);
+    await this.restore(origin, [...removed, ...reset.map(({ path }) => path)]);
     return [
-      ...lost,
       '[The setup command has built the ignored files from the original files, without your changes.]',
       ...(added.length === 0 ? [] : [`[Its other files were removed, such as ${added[0]?.path}.]`]),
     ];
@@ -129,8 +160,11 @@ export class Shell {
     else for (const path of paths) this.stamps.delete(path);
   }
 
-  private async execute(command: string, network: boolean): Promise<Ended> {
-    const { timeLimit } = this.settings;
+  private async execute(
+    command: string,
+    network: boolean,
+    timeLimit = this.settings.timeLimit,
+  ): Promise<Ended> {
     const { sandbox } = this;
     const [output, stop] = [new CommandOutput(), new AbortController()];
     let limit: string | undefined;
@@ -146,6 +180,10 @@ export class Shell {
       const exitCode = await sandbox.run({ command, network, signal: stop.signal, onOutput });
       this.context.signal.throwIfAborted();
       return { exitCode, output: output.text, limit };
+    } catch (error) {
+      this.context.signal.throwIfAborted();
+      if (!isRefusal(error)) throw error;
+      return { exitCode: 1, output: output.text, limit, refusal: error };
     } finally {
       clearTimeout(timer);
       this.context.signal.removeEventListener('abort', onAbort);
@@ -159,9 +197,13 @@ export class Shell {
       return { version: this.held, text: '' };
     } catch (error) {
       if (!isRefusal(error)) throw error;
-      await this.close();
-      return { version, text: `[All changes of this command were dropped. ${error.message}.]` };
+      return this.drop(version, error);
     }
+  }
+
+  private async drop(version: FolderVersion, reason: CadreError): Promise<ToolEffect> {
+    await this.close();
+    return { version, text: `[All changes of this command were dropped. ${reason.message}.]` };
   }
 
   /** Lists the sandbox, and returns the paths that may differ from `version`. */

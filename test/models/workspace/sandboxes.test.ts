@@ -100,6 +100,46 @@ describe.each<[string, WorkspaceOptions, typeof test]>([
   });
 });
 
+describe.each<[string, WorkspaceOptions, typeof test]>([
+  ['just-bash', {}, test],
+  ['bubblewrap', { sandbox: real }, bubblewrapTest],
+])('a command in %s', (_name, options, it) => {
+  it('keeps its output and its changes until the time limit', async () => {
+    const command = 'echo 1 > f; echo before; for i in a b; do echo $i; rm f$(sleep 1000); done; echo after';
+    const { seen, tree } = await work(
+      coder('a', { ...options, timeLimit: '4s' }),
+      {},
+      { a: [bash(command)] },
+    );
+    expect(seen).toEqual([expect.stringMatching(/time limit of 4 s\nbefore\na\n(?![^]*(after|bash:))/)]);
+    expect(tree).toEqual({ f: '1\n' });
+  });
+
+  it('waits for a background job only if it asks to', async () => {
+    const commands = {
+      '(sleep 1000; touch late) & echo started': 'started',
+      'while true; do :; done & echo started': 'started',
+      'sleep 1000 & kill -9 $!; wait 2>/dev/null; echo killed': 'killed',
+      'a=(1 2); f() { until [ -e /tmp/go ]; do sleep 0.01; done; echo $1 ${a[1]}; return 3; }; f x & touch /tmp/go; wait $!; echo $?':
+        'x 2\n3',
+      'for i in {1..9}; do (sleep 0.01; echo $i > /tmp/$i) & done; wait; cat /tmp/[12]': '1\n2',
+      'read name; cat; echo no input': 'no input',
+    };
+    const { seen, tree } = await work(coder('a', options), {}, { a: [Object.keys(commands).map(bash)] });
+    expect(seen).toEqual(
+      Object.values(commands).map((output) =>
+        expect.stringMatching(`Exit code 0\n(.*Killed.*\n)?${output}\n`),
+      ),
+    );
+    expect(tree).toEqual({});
+  });
+});
+
+test('jq in the default sandbox reads a file with a byte order mark', async () => {
+  const { seen } = await work(coder('a'), { f: '\ufeff{"a":1}' }, { a: [bash('jq .a f; jq .a < f')] });
+  expect(seen).toEqual([has('Exit code 0\n1\n1\n')]);
+});
+
 test('an interrupted command runs again on the version before it, and the model reads of the new sandbox', async () => {
   host.state.failsAfter = 'echo 2 >> log';
   const agent = coder('a', { sandbox: hosted, setup: 'true' });
@@ -168,6 +208,36 @@ describe('bubblewrap', () => {
     expect(seen[5]).toContain('All changes of this command were dropped. The file large has');
     expect(seen[7]).toMatch(/agent \S+ localhost[^]*No such file/);
     expect(seen[6]).not.toMatch(/small|sleep/);
+  });
+
+  test.each(['/tmp', '/tmp/node', '/opt/../tmp/a/', '/workspace/a', '/dev/shm/a', '/'])(
+    'refuses %s in `programs`',
+    (path) => {
+      expect(() => bubblewrap({ programs: [path] })).toThrow('commands write there');
+    },
+  );
+
+  bubblewrapTest('git shows the changes since the upload, and its state stays in the sandbox', async () => {
+    await upload({ '.git/planted': '', '.gitignore': '*.log\n/app/built\n/new', 'app/f': 'old\n' });
+    const repo = await storeFolder(artifacts, join(disk.path, 'repo/app'));
+    const commands = [
+      'touch new a.log; git status --porcelain; git diff',
+      'git add -A && git commit -qm own',
+      'git log --format=%s; ls .git',
+    ];
+    const agent = coder('a', { sandbox: real, setup: 'touch built stray' });
+    const { seen, tree } = await work(agent, repo, { a: [write('f', 'edited\n'), ...commands.map(bash)] });
+    expect(seen[1]).toMatch(/Exit code 0\n M f\n\?\? new\ndiff [^]*-old\n\+edited/);
+    expect(seen[3]).toContain('own\nUploaded files\n');
+    expect(seen[3]).not.toContain('planted');
+    expect(tree).toEqual({ f: 'edited\n', new: '' });
+  });
+
+  const it = existsSync('/etc/java-17-openjdk') && existsSync('/usr/bin/javac') ? bubblewrapTest : test.skip;
+  it("runs the system's Java", async () => {
+    const source =
+      'class A { public static void main(String[] a) { System.out.println(java.util.UUID.randomUUID().version()); } }';
+    expect((await run([`echo '${source}' > A.java; java A.java`])).seen).toEqual([has('Exit code 0\n4')]);
   });
 
   bubblewrapTest('has a network only if the option allows it, and bash is then a write tool', async () => {

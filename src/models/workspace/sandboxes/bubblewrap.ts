@@ -7,7 +7,7 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, lstatSync, readlinkSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync, readlinkSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { basename, delimiter, isAbsolute, join, resolve } from 'node:path';
 import type { Readable } from 'node:stream';
@@ -34,6 +34,10 @@ const SYSTEM_FOLDERS = [
   ...['libexec', 'include', 'share', 'local'].map((name) => `/usr/${name}`),
 ];
 const SYSTEM_FILES = ['/etc/alternatives', '/etc/ld.so.cache'];
+/** Debian links parts of Java and Maven to /etc. Maven's settings.xml and Java's `management` can hold passwords. */
+const JAVA_FILES = ['/etc/maven/m2.conf', '/etc/maven/logging', '/etc/ssl/certs/java'];
+/** A command could put a link in the place of a mount point here, and bubblewrap before 0.12 would follow it. */
+const WRITABLE_FOLDERS = ['/tmp', '/workspace', '/dev/shm'];
 const NETWORK_FILES = ['/etc/resolv.conf', '/etc/hosts', '/etc/nsswitch.conf', '/etc/ssl/certs'];
 const MADE_FILES = { '/etc/passwd': 'agent:x:1000:1000::/tmp:/bin/bash\n', '/etc/group': 'agent:x:1000:\n' };
 const HOSTS = '127.0.0.1 localhost sandbox\n';
@@ -55,6 +59,13 @@ export function bubblewrap(options: BubblewrapOptions = {}): Sandbox {
     throw invalid('the options', 'programs, memoryMiB and processes', name);
   if (!Array.isArray(programs) || !programs.every((path) => typeof path === 'string' && isAbsolute(path)))
     throw invalid('`programs`', 'a list of absolute paths', programs);
+  for (const path of programs)
+    if (WRITABLE_FOLDERS.some((folder) => isWithin(path, folder) || isWithin(folder, path)))
+      throw invalid(
+        '`programs`',
+        `paths that neither contain nor are in ${WRITABLE_FOLDERS.join(', ')}, because commands write there (move the installation, for example to /opt)`,
+        path,
+      );
   for (const [field, value] of Object.entries({ memoryMiB, processes }))
     if (!Number.isInteger(value) || value < 16)
       throw invalid(`\`${field}\``, 'a whole number from 16', value);
@@ -62,8 +73,9 @@ export function bubblewrap(options: BubblewrapOptions = {}): Sandbox {
   const limits = `--data=${memoryMiB * 1024 ** 2} --nproc=${processes} --fsize=${FILE_MAXIMUM_BYTES} --core=0`;
   const sandbox: Sandbox = async ({ signal }) => {
     const program = findProgram();
-    const session = await LocalSession.open((folders, command) =>
-      run({ program, programs, limits }, folders, command),
+    const session = await LocalSession.open(
+      (folders, command) => run({ program, programs, limits }, folders, command),
+      { hasPrograms: true },
     );
     let output = '';
     const onOutput = (text: string): void => void (output += text);
@@ -73,6 +85,17 @@ export function bubblewrap(options: BubblewrapOptions = {}): Sandbox {
     throw cannotRun(`${output.trim()}. It needs user namespaces, which most containers and functions lack`);
   };
   return markBuiltIn(sandbox, 'bubblewrap', options);
+}
+
+function isWithin(path: string, folder: string): boolean {
+  return join(path, '/').startsWith(join(folder, '/'));
+}
+
+function listJavaFiles(): string[] {
+  const own = readdirSync('/etc', { withFileTypes: true })
+    .filter((found) => found.isDirectory() && /^java-\d+-openjdk$/.test(found.name))
+    .flatMap(({ name }) => readdirSync(`/etc/${name}`).map((file) => `/etc/${name}/${file}`));
+  return [...JAVA_FILES, ...own.filter((path) => basename(path) !== 'management')];
 }
 
 function findProgram(): string {
@@ -114,10 +137,14 @@ async function run(
     SYSTEM_FOLDERS.filter(existsSync).flatMap((path) =>
       lstatSync(path).isSymbolicLink() ? ['--symlink', readlinkSync(path), path] : ['--ro-bind', path, path],
     ),
-    [...SYSTEM_FILES, ...(network ? NETWORK_FILES : [])].flatMap((path) => ['--ro-bind-try', path, path]),
+    [...SYSTEM_FILES, ...listJavaFiles(), ...(network ? NETWORK_FILES : [])].flatMap((path) => [
+      '--ro-bind-try',
+      path,
+      path,
+    ]),
     made.flatMap(([path]) => ['--ro-bind', join(root, basename(path)), path]),
     ['--proc', '/proc', '--dev', '/dev', '--bind', files, '/workspace', '--bind', home, '/tmp'],
-    programs.flatMap((path) => (resolve(path) === '/usr' ? [] : ['--ro-bind', path, path])),
+    programs.flatMap((path) => (resolve(path) === '/usr' ? [] : ['--ro-bind', path, resolve(path)])),
     // The root and /dev are in memory, so writing there would get around the limit.
     ['--bind', home, '/dev/shm', '--remount-ro', '/dev', '--remount-ro', '/'],
     ['--chdir', '/workspace', 'bash', '--norc', '-c', makeFirstProcess(limits)],

@@ -18,6 +18,8 @@ const ENTRY =
 const THREADS_MAXIMUM = 16;
 const HEAP_MAXIMUM_MIB = 1024;
 const IDLE_MILLISECONDS = 30_000;
+/** Time that a stopped command gets to return its output, before its thread is killed. */
+const GRACE_MILLISECONDS = 3000;
 /** The exit code of a command after SIGKILL. */
 const KILLED = 137;
 
@@ -35,6 +37,7 @@ export function checkJustBash(agent: string): void {
   }
 }
 
+/** Throws InputInvalid or InputTooLarge if the changes of the command must be dropped. */
 async function run(
   { files, home }: LocalFolders,
   { command, signal, onOutput }: SandboxCommand,
@@ -49,14 +52,35 @@ async function run(
     env: {},
     resourceLimits: { maxOldGenerationSizeMb: HEAP_MAXIMUM_MIB },
   });
+  if (signal.aborted) return KILLED;
+  const [stop, kill] = [new Uint8Array(new SharedArrayBuffer(1)), new AbortController()];
+  let timer: NodeJS.Timeout | undefined;
+  const onAbort = (): void => {
+    Atomics.store(stop, 0, 1);
+    timer = setTimeout(() => kill.abort(), GRACE_MILLISECONDS);
+  };
+  signal.addEventListener('abort', onAbort);
   try {
-    const { exitCode, output } = await pool.run({ files, home, command }, { name: 'runShell', signal });
+    const request = { files, home, command, stop };
+    const { exitCode, output, damaged } = await pool.run(request, { name: 'runShell', signal: kill.signal });
+    if (damaged !== undefined)
+      throw new CadreError(
+        'InputInvalid',
+        `This shell may have changed the encoding of the text for ${damaged}. Use edit_file, or give the file's name to sed, awk or grep, without a pipe and in a separate command`,
+      );
     onOutput(output);
     return exitCode;
   } catch (error) {
-    if (codeOf(error) === 'ERR_WORKER_OUT_OF_MEMORY') onOutput('Out of memory\n');
-    else if (!signal.aborted) throw error;
-    return KILLED;
+    const isOutOfMemory = codeOf(error) === 'ERR_WORKER_OUT_OF_MEMORY';
+    if (!isOutOfMemory && !kill.signal.aborted) throw error;
+    // A killed thread cannot report damage, so its changes are refused too.
+    const reason = isOutOfMemory ? 'Out of memory' : 'The shell had to be killed';
+    throw new CadreError('InputTooLarge', `${reason}, so the output is lost too. Work on less data at once`, {
+      cause: error,
+    });
+  } finally {
+    clearTimeout(timer);
+    signal.removeEventListener('abort', onAbort);
   }
 }
 

@@ -28,15 +28,17 @@ export class LocalSession implements SandboxSession {
   private constructor(
     private readonly folders: LocalFolders,
     private readonly runCommand: Run,
+    /** True if commands can start real programs, such as git. */
+    readonly hasPrograms: boolean,
   ) {}
 
-  static async open(run: Run): Promise<LocalSession> {
+  static async open(run: Run, { hasPrograms = false } = {}): Promise<LocalSession> {
     const prefix = `cadre-sandbox-${digest(hostname(), 8)}-`;
     await (swept ??= removeAbandoned(prefix).catch(() => undefined));
     const root = await mkdtemp(join(tmpdir(), `${prefix}${process.pid}-`));
     const folders = { root, files: join(root, 'workspace'), home: join(root, 'home') };
     await Promise.all([mkdir(folders.files), mkdir(folders.home)]);
-    return new LocalSession(folders, run);
+    return new LocalSession(folders, run, hasPrograms);
   }
 
   write(changes: readonly FileChange[]): Promise<void> {
