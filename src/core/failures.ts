@@ -128,7 +128,7 @@ export const FAILURES = {
   },
   BatchStopped: {
     retryable: false,
-    fix: 'Run the `cadre batch` command again to continue the row, or undo it with `cadre cancel BATCH --undo`.',
+    fix: 'Run the `cadre batch` command again to continue the row, or undo it with `cadre cancel BATCH --undo`. If the batch is a map, resume or fork its task instead.',
   },
   BreakerOpen: {
     retryable: false,

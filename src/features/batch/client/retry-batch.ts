@@ -6,11 +6,17 @@ import { startFound } from './start-batch';
 
 /**
  * Runs the failed rows of a batch again, from its stored rows and with its last budget and `atOnce`. A stopped or
- * paused batch also continues. Throws TaskNotFound, and InputInvalid if the batch still runs.
+ * paused batch also continues. Throws TaskNotFound, and InputInvalid if the batch still runs or is a map.
  */
 export async function retryBatch(client: BatchClient, id: string): Promise<void> {
   const known = await new BatchIndex(client).byId(id);
   if (known === undefined) throw new CadreError('TaskNotFound', `There is no batch "${id}"`);
+  const by = known.input.mapped?.by;
+  if (by !== undefined)
+    throw new CadreError(
+      'InputInvalid',
+      `The rows of ${id} cannot be retried: it is a step of the task ${by}. Fork that task`,
+    );
   if (known.state === 'running' || known.state === 'stopping')
     throw new CadreError('InputInvalid', `The batch ${id} still runs: wait for its end, or cancel it`);
   const { input } = known;

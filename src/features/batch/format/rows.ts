@@ -31,8 +31,10 @@ export function needsUndo({ undoable, pastPivot }: HalfDoneRow): boolean {
   return undoable.length > 0 || pastPivot;
 }
 
-/** Returns advice on how to continue a batch that has stopped. */
-export function continueAdvice(failure: FailureInfo | undefined): string {
+/** Returns advice on how to continue a batch that has stopped. `mappedBy`: its task, if it is a map. */
+export function continueAdvice(failure: FailureInfo | undefined, mappedBy?: string): string {
+  if (mappedBy !== undefined)
+    return `Only its task can continue or undo this batch. Run \`cadre show ${mappedBy}\` for the next step.`;
   const kept = 'Finished rows are kept and not paid again.';
   if (failure?.type === 'BudgetReached')
     return `To continue, run \`cadre batch\` with a larger --budget. ${kept}`;

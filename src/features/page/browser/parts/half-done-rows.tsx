@@ -18,9 +18,11 @@ const ROWS_SHOWN = 100;
 export function HalfDoneRows({
   id,
   stopped,
+  canUndo,
 }: {
   readonly id: string;
   readonly stopped: boolean;
+  readonly canUndo: boolean;
 }): JSX.Element {
   const [asks, setAsks] = useState(false);
   const [undos, setUndos] = useState(0);
@@ -41,7 +43,7 @@ export function HalfDoneRows({
       {rows.length > 0 && (
         <>
           <h2>Half-done rows</h2>
-          {rows.some(needsUndo) && (
+          {canUndo && rows.some(needsUndo) && (
             <p>
               <button type="button" class="danger" onClick={() => setAsks(true)}>
                 Undo…

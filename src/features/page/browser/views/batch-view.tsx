@@ -11,11 +11,13 @@ import { RetryButton } from '../batch/retry-button';
 import { RowTable } from '../batch/row-table';
 import { Scores } from '../batch/scores';
 import { call } from '../data/call';
+import { taskPath } from '../data/route';
 import { usePolled } from '../data/use-polled';
 import { CancelButton } from '../parts/cancel-button';
 import { Commands } from '../parts/commands';
 import { Failure } from '../parts/failure';
 import { HalfDoneRows } from '../parts/half-done-rows';
+import { Link } from '../parts/link';
 import { TaskList } from '../parts/task-list';
 import { Badge, summaryLook } from '../parts/tone';
 import { Trail } from '../parts/trail';
@@ -34,7 +36,9 @@ interface BatchViewProps {
 
 export function BatchView({ id, facts, onChange }: BatchViewProps): JSX.Element {
   const { batch, webUi } = facts;
-  const { rows, completed, failed, tasks, status, paused, changes, undo } = batch;
+  const { rows, completed, failed, tasks, status, paused, changes, undo, mappedBy } = batch;
+  // Only its task continues or undoes the batch of a map.
+  const isMap = mappedBy !== undefined;
   const ended = completed + failed;
   const stopped = status !== 'running' && status !== 'completed';
   const { tokens, microUsd } = totalOf(Object.values(batch.usage).flat());
@@ -53,6 +57,7 @@ export function BatchView({ id, facts, onChange }: BatchViewProps): JSX.Element 
           <span class="faint">
             {evaluation ? 'evaluation' : 'batch'} of {rows.toLocaleString('en')} {rows === 1 ? 'row' : 'rows'}
           </span>
+          {isMap && <Link to={taskPath(mappedBy)}>Map of the task {mappedBy}</Link>}
           {webUi !== undefined && (
             <a href={webUi} target="_blank" rel="noreferrer">
               Open in Temporal
@@ -60,17 +65,21 @@ export function BatchView({ id, facts, onChange }: BatchViewProps): JSX.Element 
           )}
         </p>
         <div class="actions">
-          {status !== 'running' && failed > 0 && !undo && (
+          {status !== 'running' && failed > 0 && !undo && !isMap && (
             <RetryButton id={id} batch={batch} onStart={onChange} />
           )}
           {ended > 0 && <DownloadButtons id={id} />}
-          {status !== 'running' && completed > 0 && !undo && (
+          {status !== 'running' && completed > 0 && !undo && !isMap && (
             <UndoButton id={id} label="Undo completed rows…" onStart={onChange} />
           )}
           {status === 'running' && (
             <CancelButton
               id={id}
-              effect="Rows that have ended are kept. Afterwards you can undo the half-done rows, or continue the batch."
+              effect={
+                isMap
+                  ? `The map fails in the task ${mappedBy}, which undoes its rows.`
+                  : 'Rows that have ended are kept. Afterwards you can undo the half-done rows, or continue the batch.'
+              }
             />
           )}
         </div>
@@ -82,7 +91,7 @@ export function BatchView({ id, facts, onChange }: BatchViewProps): JSX.Element 
       {changes && <p>Last update: {formatChanges(changes)}.</p>}
       {stopped && (
         <p>
-          <Commands text={paused ? PAUSE_ADVICE : continueAdvice(batch.failure)} />
+          <Commands text={paused ? PAUSE_ADVICE : continueAdvice(batch.failure, mappedBy)} />
         </p>
       )}
       {error !== undefined && <Failure failure={error} />}
@@ -95,7 +104,7 @@ export function BatchView({ id, facts, onChange }: BatchViewProps): JSX.Element 
         <Fact name="Tokens" value={tokens.toLocaleString('en')} />
         <Fact name="Cost" value={dollars(microUsd)} />
       </dl>
-      <HalfDoneRows id={id} stopped={stopped} />
+      <HalfDoneRows id={id} stopped={stopped} canUndo={!isMap} />
       {tasks > 0 && <RowTasks id={id} />}
       <RowTable id={id} batch={batch} evaluation={evaluation ?? undefined} />
     </main>
