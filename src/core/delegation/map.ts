@@ -36,6 +36,8 @@ export const MAP_LOST: FailureInfo = {
 export interface MapRequest extends MapCall, Pick<StepInputs, 'input' | 'storedInput' | 'untrusted'> {
   /** The limits of the task, for messages. The envelope has its accounts. */
   readonly budget?: Budget;
+  /** In a fork, the id of the original's batch. */
+  readonly forkOf?: string;
   /** Present if the rows are undone. */
   readonly outcome?: StepOutcome;
 }

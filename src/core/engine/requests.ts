@@ -82,7 +82,14 @@ export function mapRequest(state: TaskState, step: Step, map: MapCall, outcome?:
   const { input, storedInput, untrusted } = stepInputs(state, step);
   return {
     ...map,
-    ...omitUndefined({ input, storedInput, untrusted, budget: state.budget?.given, outcome }),
+    ...omitUndefined({
+      input,
+      storedInput,
+      untrusted,
+      budget: state.budget?.given,
+      outcome,
+      forkOf: state.forkedMaps?.[step.id],
+    }),
   };
 }
 

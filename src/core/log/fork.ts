@@ -9,6 +9,7 @@ import {
   isUnwinding,
   pivotPassed,
   policyOf,
+  rootOfStep,
   stepState,
   planStep,
 } from '../task/state';
@@ -16,6 +17,7 @@ import { withoutUndone } from './undone';
 import { omitUndefined } from '../omit-undefined';
 import { rewindCalls } from '../delegation/rewind';
 import { isClosed } from '../delegation/call-tree';
+import { mapBatchId } from '../delegation/map';
 import { scopeOf } from '../task-scope';
 
 /**
@@ -104,6 +106,7 @@ export function forkOf(
     ...omitUndefined({
       assignments: changed.assignments,
       calls: changed.calls,
+      forkedMaps: findForkedMaps(original, changed),
       mailbox: forkedMailbox(changed),
     }),
   };
@@ -121,6 +124,16 @@ export function forkOf(
   };
 }
 
+/** Returns the batches of the maps that had started and run again. */
+function findForkedMaps(original: TaskState, fork: TaskState): TaskState['forkedMaps'] {
+  const batches = (fork.plan?.steps ?? []).flatMap(({ id, map }): [string, string][] =>
+    map !== undefined && hasStarted(original, id) && stepState(fork, id).kind !== 'completed'
+      ? [[id, mapBatchId(map, { root: rootOfStep(original, id), step: id })]]
+      : [],
+  );
+  return batches.length === 0 ? undefined : Object.fromEntries(batches);
+}
+
 /** Returns true if an agent may have worked on the step. */
 export function hasStarted(state: TaskState, id: string): boolean {
   const started = ['scheduled', 'completed', 'failed', 'parked', 'cancelled', 'voting', 'arbitrating'];
@@ -128,7 +141,7 @@ export function hasStarted(state: TaskState, id: string): boolean {
 }
 
 /** Leaves out decisions and knowledge, because the agents already remember them from the original. */
-function forkedStep(state: TaskState, id: string): TaskState['steps'][string] {
+export function forkedStep(state: TaskState, id: string): TaskState['steps'][string] {
   const step = stepState(state, id);
   if (step.kind === 'scheduled' && isClosed(state, id)) return { kind: 'cancelled' };
   if (step.kind !== 'completed') return isClosed(state, id) ? step : { kind: 'waiting' };

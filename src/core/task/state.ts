@@ -139,6 +139,8 @@ export interface TaskState extends TaskScope, SaveState {
   readonly row?: RowAddress;
   /** Present if the task is a row of `map`. */
   readonly mapped?: Mapped;
+  /** In a fork, the batches of the original task whose completed rows it reuses, by step. */
+  readonly forkedMaps?: Readonly<Record<string, string>>;
   /** Steps that may have had an effect: an attempt started and ended without an output. By step id. */
   readonly attempted?: Readonly<Record<string, true>>;
   /** Number of times that a person chose to retry, by step id or {@link undoStep}. */

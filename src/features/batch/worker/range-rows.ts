@@ -8,6 +8,7 @@ import { rememberRequest } from '../../../core/task/memory';
 import { readHistory } from '../storage/range-history';
 import type { StoredRange } from '../storage/stored-range';
 import { abandonedBlocks } from './abandoned-blocks';
+import { readForkedRows } from './forked-rows';
 import { RowJournal } from './row-journal';
 import { type RowDependencies, RowRun } from './row-run';
 
@@ -35,6 +36,7 @@ export async function claimRows(
   await dependencies.blocks?.recover(
     await abandonedBlocks(stored, claimed, [...history.entries.values()].flat()),
   );
+  const forked = await readForkedRows(dependencies.artifacts, dependencies.request, inputs, range.first);
   const kept: RowRecord[] = [];
   const removed: RowRecord[] = [];
   const runs: RowRun[] = [];
@@ -66,7 +68,9 @@ export async function claimRows(
     }
     const earlier = start.kind === 'runs' ? start.earlier : undefined;
     const unplanned = entries.length > 0 && !hasBegun ? entries.flatMap(({ events }) => events) : undefined;
-    runs.push(new RowRun(log, input, { earlier, revision, unplanned }, dependencies));
+    runs.push(
+      new RowRun(log, input, { earlier, revision, unplanned, forked: forked.get(row) }, dependencies),
+    );
   }
   return { kept, removed, runs, lines };
 }

@@ -35,6 +35,7 @@ import type { RangeBlocks } from './range-blocks';
 import { type LocalOutcome, LocalRun } from '../../../activities/local-run/local-run';
 import type { LocalTeam } from '../../../activities/local-run/local-team';
 import type { HostActivity } from '../../../activities/local-run/work';
+import type { ForkedRow } from './forked-rows';
 import type { RangeStop } from './range-stop';
 import { RowCalls, inheritedCalls } from './row-calls';
 import type { RowJournal } from './row-journal';
@@ -68,6 +69,8 @@ export interface RowPast {
   readonly revision?: number | undefined;
   /** The row before a retry or an update started it again. */
   readonly earlier?: RowState | undefined;
+  /** The work that the row reuses, if its map belongs to a fork. */
+  readonly forked?: ForkedRow | undefined;
   /** Events that f890a82 recorded. It recorded neither the start of a row nor its hand-over. */
   readonly unplanned?: readonly TaskEvent[] | undefined;
 }
@@ -203,6 +206,10 @@ export class RowRun {
     if (earlier?.state.plan !== undefined) {
       const { events, facts } = restart(earlier, log.snapshot(), earlier.facts.revision !== revision);
       log.record({ events, facts: { ...facts, counted: earlier.usage } });
+    }
+    if (past.forked !== undefined) {
+      const policies = { ...past.forked.policies, ...log.state.policies };
+      log.record({ events: [resumedEvent({ ...log.snapshot(), ...past.forked, policies })] });
     }
     // The journal has these events already. Readers put the start before them.
     if (past.unplanned === undefined) return;

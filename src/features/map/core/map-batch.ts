@@ -34,7 +34,7 @@ export function makeMapBatch(
   envelope: Envelope,
   request: MapRequest,
   by: string,
-  rows: Pick<BatchInput, 'ranges' | 'rangeCount' | 'rowCount'>,
+  rows: Pick<BatchInput, 'ranges' | 'rangeCount' | 'rowCount' | 'original'>,
 ): MapBatch {
   const { task, atOnce, untrusted, budget: given = {} } = request;
   const budget = envelope.budget && { ...envelope.budget, given };

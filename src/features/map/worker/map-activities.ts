@@ -1,7 +1,7 @@
 /** The activities of the workflow of a `map`. They keep no state, and the batch owns what they store. */
 import { Context } from '@temporalio/activity';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
-import { mapBatchId } from '../../../core/delegation/map';
+import { type MapRequest, mapBatchId } from '../../../core/delegation/map';
 import { toApplicationFailure } from '../../../core/failure-info';
 import { resumeId } from '../../../core/names';
 import { toDeniedFailure } from '../../../core/store-outage';
@@ -10,7 +10,7 @@ import { toRecord } from '../../../storage/record-list';
 import { Copies } from '../../../storage/copies/copies';
 import { type BatchClient, BatchIndex, ownerOfBatch } from '../../batch/client/batch-index';
 import { BatchReader, type EndedRow } from '../../batch/client/batch-reader';
-import { batchRoot } from '../../batch/core/batch';
+import { type BatchInput, batchRoot } from '../../batch/core/batch';
 import { listRowSaves, readCompletedRows } from '../../undo/client/batch-undo';
 import { hasStepsToUndo } from '../../undo/client/task-undo';
 import { type MapActivities, type MapBatch, makeMapBatch } from '../core/map-batch';
@@ -49,6 +49,11 @@ export function mapActivities(client: BatchClient): MapActivities {
     }
     return skipped;
   };
+  const findOriginal = async ({ forkOf, task }: MapRequest): Promise<Pick<BatchInput, 'original'>> => {
+    const known = forkOf === undefined ? undefined : await new BatchIndex(client).byId(forkOf);
+    if (known?.input.task !== task) return {};
+    return { original: { root: batchRoot(known.id, known.input), ranges: known.input.ranges } };
+  };
   async function* readEnded(map: MapBatch): AsyncGenerator<readonly EndedRow[]> {
     const reader = readerOf(map);
     for (let range = 0; range < map.batch.rangeCount; range += 1)
@@ -58,7 +63,7 @@ export function mapActivities(client: BatchClient): MapActivities {
     cadrePrepareMap: withHeartbeats(async (envelope, request, by) => {
       const items = await loadItems(artifacts, request);
       const rows = await storeItems(copiesOf(mapBatchId(request, envelope)), items);
-      const map = makeMapBatch(envelope, request, by, rows);
+      const map = makeMapBatch(envelope, request, by, { ...rows, ...(await findOriginal(request)) });
       await new BatchIndex(client).add(map.id, map.batch, []);
       return map;
     }),

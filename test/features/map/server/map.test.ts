@@ -5,6 +5,9 @@ import { type CadreError, defineTask } from '../../../../src';
 import type { TaskHandle } from '../../../../src/assembly/task-handle';
 import { modelOfFile } from '../../../models/scripted';
 import { book, broken, echo, hang, lead, mail, origin, stepIs, useStage, world } from '../../../run/stage';
+import { type PageServer, servePage } from '../../../../src/features/page/server/serve-page';
+import { TeamApi } from '../../../../src/features/page/server/team-api';
+import { browserTest, useBrowser } from '../../../support/browser';
 import { longTest } from '../../../support/long';
 import {
   booking,
@@ -317,6 +320,54 @@ longTest('rows that continue after their batch was terminated are undone', async
   expect(
     numbered(5).filter((item) => world.log.includes(item) && !world.log.includes(`undo ${item}`)),
   ).toEqual([]);
+});
+
+test('a fork pays for no completed row again, and repeats only the undone steps', async () => {
+  const before = model.calls.length;
+  eachRow.run = async (item, { call }) => {
+    await call(writer, String(item));
+    if (item === '2') await call(book, item);
+    return item;
+  };
+  const task = await start(async ({ map, call }) => {
+    const { rows } = await map(each, numbered(3));
+    await call(broken, 'c');
+    return call(reader, { rows });
+  });
+  await end(task);
+  const failing = client().task((await client().fork(task.id)).id);
+  await end(failing);
+  world.isBroken = false;
+  const fork = client().task((await client().fork(failing.id)).id);
+  expect(await end(fork)).toMatchObject([numbered(3).map((output) => ({ output }))]);
+  expect(world.log.filter((line) => line.endsWith('2'))).toEqual(['2', 'undo 2', '2', 'undo 2', '2']);
+  expect([model.calls.length - before, (await fork.cost()).total.calls]).toEqual([3, 0]);
+});
+
+describe('the page of the batch of a map', () => {
+  const open = useBrowser();
+  let server: PageServer | undefined;
+  afterAll(() => server?.close());
+
+  browserTest('links to its task, and offers neither a retry nor an undo', async () => {
+    eachRow.run = async (item, { call }) => call(writer, String(await call(picky, item)));
+    const task = await start(({ map }) => map(each, ['bad', 'a', 'b'], { atOnce: 1 }), {
+      budget: { calls: 1 },
+    });
+    await end(task);
+    const api = new TeamApi(client(), {
+      info: { version: '1', user: 'ada' },
+      tasks: [],
+      agents: () => [],
+      checkGoal: () => Promise.resolve(),
+      webUi: (id) => `https://temporal.example/${id}`,
+    });
+    server = await servePage(api, { port: 0 });
+    const page = await open(server.link(await batchOf(task)));
+    await page.getByRole('link', { name: `Map of the task ${task.id}` }).waitFor();
+    expect(await page.getByRole('button', { name: /Retry|Undo/ }).count()).toBe(0);
+    expect(await page.locator('main').innerText()).not.toContain('cadre batch');
+  });
 });
 
 longTest('a fork runs a map again, although the compensation of one row was skipped', async () => {
