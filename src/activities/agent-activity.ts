@@ -68,7 +68,7 @@ export function runStep(
     agent,
     envelope,
     start: { ...request, learning, answers, delegation },
-    async act(attempt) {
+    async act(attempt, onStart) {
       limits.attempt = attempt;
       if (request.knowledgeOf !== undefined) await knowledge.inherit();
       const stored = attempt.context.artifacts;
@@ -79,6 +79,7 @@ export function runStep(
       const checked = await (undoes === undefined ? checkInput : parseRecordedInput)(agent, input);
       readAttemptState(attempt.context).input = { parsed: checked, recorded: input };
       const acting = actOn(agent, checked, attempt);
+      onStart();
       return delegation?.untilSuspended(acting) ?? acting;
     },
     async store(attempt, output) {
@@ -170,11 +171,16 @@ export function runCompensation(
     agent,
     envelope,
     start: { ...request, learning },
-    async act(attempt) {
+    async act(attempt, onStart) {
       limits.attempt = attempt;
       const { context } = attempt;
       const input = await parseRecordedInput(agent, await loadInput(request, context.artifacts));
-      await agent.compensate?.(await loadUndo(envelope, input, request, context.artifacts), context);
+      const undoing = agent.compensate?.(
+        await loadUndo(envelope, input, request, context.artifacts),
+        context,
+      );
+      onStart();
+      await undoing;
     },
     async store(attempt) {
       const made = await reportCalls(attempt, INLINE_MAXIMUM_BYTES);

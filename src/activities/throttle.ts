@@ -50,6 +50,8 @@ export interface ThrottlePermit {
   readonly lost: Error | undefined;
   /** Call it just before the agent runs. Throws {@link lost}. */
   begin(): void;
+  /** Call it when the agent's function has been called. `perSecond` counts this moment. */
+  reportStart(): void;
   release(): void;
 }
 

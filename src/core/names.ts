@@ -39,6 +39,8 @@ export const BREAKER_WORKFLOW = 'breaker';
 
 /** Workflow type of a throttle. There is one workflow per key. */
 export const THROTTLE_WORKFLOW = 'cadreThrottle';
+/** Signal with which a throttle ends the wait of a step. */
+export const WAKE_STEP_SIGNAL = 'cadreWakeStep';
 
 /** Workflow type of the queue of one key, and the activity and the signal with which a task joins it. */
 export const QUEUE_WORKFLOW = 'cadreQueue';

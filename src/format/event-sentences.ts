@@ -1,5 +1,5 @@
 /** Describes the events of a task in full sentences, for the page and `cadre log`. `EventFormatter` has a shorter form. */
-import { REFUSAL_WORDS, waitsFor, whyWaiting } from '../core/breaker/refusal';
+import { REFUSAL_WORDS, formatWaits, waitsFor, whyWaiting } from '../core/breaker/refusal';
 import { countOf } from '../core/count-of';
 import { someOf, formatWait } from '../core/delegation/call-format';
 import { assertNever } from '../core/json';
@@ -69,7 +69,7 @@ function statementOf(event: LoggedTaskEvent): string {
       return 'The step was cancelled';
     case 'stepRefused':
     case 'ballotRefused':
-      return `The agent ${event.agent} waits ${duration(event.retryAfter)} for ${waitsFor(event)}: ${whyWaiting(event)}`;
+      return `The agent ${event.agent} ${formatWaits(event)} ${duration(event.retryAfter)} for ${waitsFor(event)}: ${whyWaiting(event)}`;
     case 'stepFellBack':
       return `The step went to ${event.agent}, because the breaker ${event.breaker} refused ${event.from}: ${REFUSAL_WORDS[event.why]}`;
     case 'stepHandedBack':

@@ -1,5 +1,5 @@
 /** Describes the events of a task in one line each, for the command line. */
-import { REFUSAL_WORDS, waitsFor, whyWaiting } from '../core/breaker/refusal';
+import { REFUSAL_WORDS, formatWaits, waitsFor, whyWaiting } from '../core/breaker/refusal';
 import { countOf } from '../core/count-of';
 import { CALL_REPEATED, type Decision, FELL_BACK, TIME_EXPECTED } from '../core/decision';
 import type { FailureInfo } from '../core/failures';
@@ -109,7 +109,7 @@ export class EventFormatter {
       case 'ballotRefused': {
         const who = event.type === 'ballotRefused' ? `${event.agent} ` : '';
         const { retryAfter } = event;
-        const text = `${who}waits ${duration(retryAfter)} for ${waitsFor(event)}: ${whyWaiting(event)}`;
+        const text = `${who}${formatWaits(event)} ${duration(retryAfter)} for ${waitsFor(event)}: ${whyWaiting(event)}`;
         return this.paint('yellow', text);
       }
       case 'stepFellBack':

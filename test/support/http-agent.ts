@@ -20,6 +20,8 @@ export interface AgentCall {
   readonly worker: number;
   readonly attempt: number;
   readonly at: number;
+  /** Time at which `act` started, if the agent sends it. */
+  readonly startedAt?: number;
   /** Behaviour of the service when the call arrived. */
   readonly met: Behaviour['kind'];
   /** Behaviour with which the service answered. Absent without an answer. */
@@ -81,6 +83,7 @@ export class HttpAgent {
       key: String(headers['idempotency-key']),
       worker: Number(headers['x-worker']),
       attempt: Number(headers['x-attempt']),
+      ...('x-started' in headers && { startedAt: Number(headers['x-started']) }),
       at: Date.now(),
       met: this.behaviour.kind,
     };

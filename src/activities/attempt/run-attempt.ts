@@ -66,8 +66,8 @@ export interface AttemptWork<Output, Result> {
   readonly agent: AnyAgent;
   readonly envelope: Envelope;
   readonly start: Omit<AttemptStart, 'artifacts'> & Pick<ActRequest, 'undoable'>;
-  /** Loads the input, and runs the agent's `act` or `compensate`. */
-  act(attempt: Attempt): Promise<Output>;
+  /** Loads the input, and runs the agent's `act` or `compensate`. Calls `onStart` just after it has called that function. */
+  act(attempt: Attempt, onStart: () => void): Promise<Output>;
   /** Stores the output, and returns the result of the activity. */
   store(attempt: Attempt, output: Output): Promise<Result>;
 }
@@ -89,7 +89,7 @@ async function runAttempt<Output, Result>(
   let permit: ThrottlePermit | undefined;
   const actAndStore = async (): Promise<Result> => {
     permit?.begin();
-    return work.store(attempt, await attempt.withinCallLimit(work.act(attempt)));
+    return work.store(attempt, await attempt.withinCallLimit(work.act(attempt, () => permit?.reportStart())));
   };
   // A function is killed at its time limit. An agent that ignores its signal must not keep it running until then.
   const run = (): Promise<Result> =>

@@ -5,7 +5,7 @@ import type { PendingStep, TaskDescription } from '../../client/task/task-descri
 import type { TaskHandle } from '../../assembly/task-handle';
 import { CadreError, fixFor } from '../../core/failures';
 import { assertNever } from '../../core/json';
-import { waitsFor, whyWaiting } from '../../core/breaker/refusal';
+import { formatWaits, waitsFor, whyWaiting } from '../../core/breaker/refusal';
 import { oneLine, truncate } from '../../core/one-line';
 import { shortHash, formatStatus } from '../../core/task/details';
 import { type StepState, type TaskState, isOpen, isUnwinding, stepState } from '../../core/task/state';
@@ -225,7 +225,8 @@ function formatHolder({ id, needsResume }: QueueHolder): string {
 }
 
 /** Returns advice on how to continue a failed task. Steps of your own workflows cannot be forked. */
-function forkFix(task: string, { own, row }: TaskState): string | undefined {
+function forkFix(task: string, { own, row, mapped }: TaskState): string | undefined {
+  if (mapped !== undefined) return `This row belongs to a map. See its task: \`cadre show ${mapped.by}\`.`;
   if (row !== undefined)
     return 'Fix the cause, then run the `cadre batch` command again with --retry-failed.';
   // A fork of a turn adds no answer to the thread.
@@ -303,7 +304,7 @@ function formatStep(step: StepState, id: string, waiting: ReadonlyMap<string, Pe
 /** Returns why the breaker refuses the step, and how long the step waits. */
 function formatRefused(refused: StepState & { kind: 'refused' }, until = Date.now()): string {
   const left = duration(Math.max(0, until - Date.now()));
-  return `waits ${left} for ${waitsFor(refused)}: ${whyWaiting(refused)}`;
+  return `${formatWaits(refused)} ${left} for ${waitsFor(refused)}: ${whyWaiting(refused)}`;
 }
 
 /** Returns who does a piece of the leader's work, or that it waits for a leader. */

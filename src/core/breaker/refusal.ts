@@ -41,6 +41,19 @@ function isThrottle({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): boolean
   return (why === 'paced' || why === 'failing') && breaker.startsWith(THROTTLE);
 }
 
+/** Longest wait in ms of a step that its throttle does not wake. Released versions recorded no longer one. */
+export const THROTTLE_POLL_MAXIMUM = 30_000;
+
+/** Returns true if a throttle may end the wait before `retryAfter`. */
+export function isWakeable(refusal: Pick<Refusal, 'breaker' | 'why' | 'retryAfter'>): boolean {
+  return isThrottle(refusal) && refusal.retryAfter > THROTTLE_POLL_MAXIMUM;
+}
+
+/** Returns the words before the length of a wait. */
+export function formatWaits(refusal: Pick<Refusal, 'breaker' | 'why' | 'retryAfter'>): string {
+  return isWakeable(refusal) ? 'waits up to' : 'waits';
+}
+
 /** Returns true if the failure only means that the call must wait. */
 export function isRefusal({ type }: Pick<FailureInfo, 'type'>): boolean {
   return REFUSALS.some((one) => one === type);

@@ -1,6 +1,6 @@
 import { ANSWERS } from './approval';
 import type { AskedQuestion } from './questions';
-import { waitsFor } from '../breaker/refusal';
+import { formatWaits, waitsFor } from '../breaker/refusal';
 import { countOf } from '../count-of';
 import { WEB_UI_END, escaped } from '../details-text';
 import type { FailureInfo, FailureType } from '../failures';
@@ -272,7 +272,7 @@ function formatStep(step: StepState): string {
     case 'asking':
       return `asks: ${cell(step.question)}`;
     case 'refused':
-      return `waits ${Math.ceil(step.retryAfter / 1000)} s for ${cell(waitsFor(step))}`;
+      return `${formatWaits(step)} ${Math.ceil(step.retryAfter / 1000)} s for ${cell(waitsFor(step))}`;
     case 'scheduled':
       return 'running';
     case 'voting':

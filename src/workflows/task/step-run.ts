@@ -3,12 +3,12 @@
  * agent asks a question or the step is parked. Every change is recorded as an event, at the point where
  * history records the same fact.
  */
-import { CancellationScope, condition, isCancellation, sleep, workflowInfo } from '@temporalio/workflow';
+import { CancellationScope, condition, isCancellation, workflowInfo } from '@temporalio/workflow';
 import { APPROVAL_VALID_FOR, inputHash } from '../../core/task/approval';
 import { isQuestionFailure, readQuestionFailure } from '../../core/task/questions';
 import { actRequest } from '../../core/engine/requests';
 import { type StepAction, stepAction, isShielded } from '../../core/engine/step-action';
-import { type Refusal, afterRefusal, isRefusal, refusalTimer } from '../../core/breaker/refusal';
+import { type Refusal, afterRefusal, isRefusal, isWakeable } from '../../core/breaker/refusal';
 import { failureDetails, failureInfo } from '../../core/failure-info';
 import { type FailureInfo, isHandedBack, type FailureType } from '../../core/failures';
 import type { AgentStep } from '../../core/task/plan';
@@ -27,6 +27,7 @@ import {
 import { usageField } from '../../core/usage';
 import { callAgent } from './agent-call';
 import type { HumanInput } from './human-input';
+import { sleepAfterRefusal } from './sleep-after-refusal';
 import type { TaskRecord } from './task-record';
 import { withRecheck } from '../run/timers';
 import { carriesWaits, isDraining } from './draining';
@@ -86,9 +87,10 @@ export class StepRun {
     private readonly reassign?: (failure: FailureInfo) => Promise<boolean>,
   ) {
     // A refusal from an earlier run: try again at once, because the breaker knows how much of the wait is
-    // left.
+    // left. A throttle wakes the step instead, unless the task has resumed under another id.
     const now = this.now();
-    if (now.kind === 'refused') this.heldUntilNow(now);
+    const hasSameId = workflowInfo().continuedFromExecutionRunId !== undefined;
+    if (now.kind === 'refused' && !(isWakeable(now) && hasSameId)) this.heldUntilNow(now);
   }
 
   /**
@@ -259,10 +261,9 @@ export class StepRun {
     slots?.free();
     let entered = false;
     const timer = new CancellationScope();
-    const summary = refusalTimer(this.step.id, refused);
     try {
       await timer.run(() =>
-        Promise.race([sleep(refused.retryAfter, { summary }), condition(() => this.continuesInNextRun())]),
+        Promise.race([sleepAfterRefusal(this.step.id, refused), condition(() => this.continuesInNextRun())]),
       );
       timer.cancel();
       if (slots !== undefined && !this.continuesInNextRun()) {

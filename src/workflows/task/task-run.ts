@@ -56,6 +56,7 @@ import { TaskRecord } from './task-record';
 import { startedAt, startTimeLimit } from './time-limit';
 import { undoGivenUp, unwind } from '../saga/unwinding';
 import { omitUndefined } from '../../core/omit-undefined';
+import { withRemainingSleep } from './sleep-after-refusal';
 import { StepScheduler, errorOf, shieldPastPivot } from './step-scheduler';
 import { messageSignal } from '../messages';
 import { messageEvent } from '../../core/delegation/waits';
@@ -298,7 +299,10 @@ export class TaskRun {
     const { workflowId, runId } = workflowInfo();
     this.task.record({ type: 'continuedAsNew' });
     const resume: Resume<TaskState> = {
-      snapshot: { ...this.task.snapshot(), ...this.task.clocks.timeUsed(this.state, Date.now()) },
+      snapshot: {
+        ...withRemainingSleep(this.task.snapshot()),
+        ...this.task.clocks.timeUsed(this.state, Date.now()),
+      },
       origin: { kind: 'continuedAsNew', workflowId, runId, startedAt: this.task.startedAt },
       overrides: {},
     };

@@ -1,5 +1,5 @@
 import { CancellationScope, condition, isCancellation, sleep, workflowInfo } from '@temporalio/workflow';
-import { type Refusal, afterRefusal, isRefusal, readRefusal, refusalTimer } from '../../core/breaker/refusal';
+import { type Refusal, afterRefusal, isRefusal, readRefusal } from '../../core/breaker/refusal';
 import { failureDetails, failureInfo } from '../../core/failure-info';
 import { type FailureInfo, isHandedBack } from '../../core/failures';
 import {
@@ -17,6 +17,7 @@ import { policyOf, stepState } from '../../core/task/state';
 import { VOTE_TIME_LIMIT, ballotStep, verdictOf, voteTimer } from '../../core/task/vote';
 import { localWork } from '../../core/task/local-decisions';
 import { onLeader } from './on-leader';
+import { sleepAfterRefusal } from './sleep-after-refusal';
 import type { TaskRecord } from './task-record';
 import { omitUndefined } from '../../core/omit-undefined';
 import { STORES } from '../../core/store-outage';
@@ -119,15 +120,14 @@ export class VoteRun {
    * Asks the fallback agent if there is one. Otherwise waits for the breaker and asks the same agent again.
    */
   private async heldBallot(agent: string, voter: number, refusal: Refusal): Promise<void> {
-    const { why, retryAfter } = refusal;
+    const { why } = refusal;
     const onOpen = chooseOnOpen(this.task.state, agent, { why });
     const open = (): boolean => this.kind() === 'voting' && !CancellationScope.current().consideredCancelled;
     if (typeof onOpen === 'object' && policyOf(this.task.state, onOpen.fallback) !== undefined) {
       if (open()) return this.ballot(onOpen.fallback, voter);
     } else {
       if (Object.values<string>(STORES).includes(refusal.breaker)) this.restartLimit?.();
-      const summary = refusalTimer(ballotStep(this.step.id, voter), refusal);
-      await sleep(retryAfter, { summary }).catch(() => undefined);
+      await sleepAfterRefusal(ballotStep(this.step.id, voter), refusal).catch(() => undefined);
       if (open()) return this.ballot(agent, voter, afterRefusal(refusal));
     }
     this.closed += 1;

@@ -3,16 +3,26 @@
  *
  * 1. A report lists all claims of its worker, so a lost or repeated report does no harm. An overtaken one is ignored.
  * 2. A permit counts towards `atOnce` from its grant until its worker omits it, or has not reported for {@link LEASE}.
- * 3. A permit counts towards `perSecond` from its grant until a second after its call. The delay of a message can
+ * 3. A permit counts towards `perSecond` from its grant until a second after its agent starts. The delay of a message can
  *    therefore lower the rate, but never raise it.
  * 4. In the line, compensations go first, and then the steps that were refused most often. Equal claims keep the order
  *    of their arrival.
  * 5. While the step with the most refusals waits on its timer, much newer steps cannot take the last free permit.
  * 6. The lowest limits of all claims apply.
+ * 7. Steps with a long wait sleep in the backlog. They are woken in order, and newer steps cannot pass them.
  */
+import { THROTTLE_POLL_MAXIMUM } from '../../../core/breaker/refusal';
 import { inputInvalid } from '../../../core/failures';
 import { isRecord } from '../../../core/json';
 import { omitUndefined } from '../../../core/omit-undefined';
+import {
+  BACKLOG_MAXIMUM,
+  type Sleeper,
+  type StepAddress,
+  addSleeper,
+  countRefusals,
+  isSameStep,
+} from './backlog';
 
 /** Time without a report after which the permits of a worker return. */
 export const LEASE = 20_000;
@@ -26,9 +36,11 @@ export interface Claim {
   readonly undoes?: true;
   /** Number of times that the step was refused before. Default 0. */
   readonly throttled?: number;
+  /** Absent if no signal can wake the step, as in a batch row. */
+  readonly address?: StepAddress;
   /** Time for which the attempt can still wait. Absent if it has its permit. */
   readonly patience?: number;
-  /** Time since the attempt has made its call. Absent if the call may be yet to come. */
+  /** Time since the start of the agent, or since the end of an attempt that never started it. */
   readonly calledAgo?: number;
   readonly ended?: true;
   /** Time for which the agent has run. Absent before its start. */
@@ -50,7 +62,7 @@ export interface ThrottleReply {
   readonly refused: Readonly<Record<string, number>>;
 }
 
-interface Entry extends Pick<Claim, 'id' | 'atOnce' | 'perSecond' | 'undoes' | 'throttled'> {
+interface Entry extends Pick<Claim, 'id' | 'atOnce' | 'perSecond' | 'undoes' | 'throttled' | 'address'> {
   readonly worker: string;
   /** Latest start that the attempt can wait for. */
   readonly until: number;
@@ -74,6 +86,13 @@ export interface ThrottleState {
   readonly next: number;
   /** The step on a timer that was refused most often, and the time until which the throttle expects it back. */
   readonly oldest?: { readonly throttled: number; readonly until: number } | undefined;
+  readonly backlog?: readonly Sleeper[];
+  /** The limits at the last refusal. They apply to the backlog while there are no claims. */
+  readonly limits?: Pick<Claim, 'atOnce' | 'perSecond'> | undefined;
+  /** Time at which a step last went to sleep. */
+  readonly sleptAt?: number | undefined;
+  /** Number of woken steps in a row that did not return. As many more are woken, to get past cancelled steps quickly. */
+  readonly missed?: number;
 }
 
 export const IDLE_THROTTLE: ThrottleState = { workers: {}, entries: [], calls: [], duration: 200, next: 0 };
@@ -87,12 +106,19 @@ const SPACING_MINIMUM = 20;
 const LINE = 1000;
 const LINE_CLOSED = 4000;
 const RETRY_MINIMUM = 500;
-const RETRY_MAXIMUM = 30_000;
+/** A step sleeps after this many refusals, even if its turn seems near. */
+const REFUSALS_BEFORE_SLEEP = 3;
+/** A sleeper asks again within this time, in case the throttle has lost its state. */
+const SLEEP_MAXIMUM = 30 * 60_000;
+/** Longest time between two checks of the backlog. Each check is a billed timer. */
+const CHECK_INTERVAL = 120_000;
+/** A worker that is silent for this long has missed a renewal. */
+const OVERDUE = 6000;
 /** A kept permit is unused until the oldest step returns. So none is kept for a step with at most this many refusals. */
 const REFUSALS_BEFORE_KEEPING = 4;
 /** A step is much newer than one that has over this many times its refusals, plus `REFUSALS_BEFORE_KEEPING`. */
 const MUCH_NEWER_FACTOR = 2;
-/** Time by which the oldest step may return late. */
+/** Time by which the oldest step, or a woken one, may return late. */
 const LATENESS = 5000;
 
 /** Returns the state after `report`, and the reply. `random` returns a number from 0 to 1. */
@@ -111,6 +137,55 @@ export function answerReport(
   return [state, { granted: Object.fromEntries(granted), refused }];
 }
 
+/** Returns the sleepers to wake now, the state after that, and the time of the next check. */
+export function wakeSleepers(
+  before: ThrottleState,
+  now: number,
+): { state: ThrottleState; woken: Sleeper[]; checkAt: number } {
+  const { backlog: all = [], entries, workers } = before;
+  if (all.length === 0) return { state: before, woken: [], checkAt: Infinity };
+  const heardAt = ({ worker }: Entry): number => workers[worker]?.at ?? -Infinity;
+  const alive = entries.filter((entry) => now < heardAt(entry) + LEASE);
+  const line = alive.filter((entry) => !hasPermit(entry));
+  const isAway = (sleeper: Sleeper): boolean => !line.some(({ address }) => isSameStep(sleeper, address));
+  const kept = all.filter((one) => now < (one.wokenAt ?? now) + LATENESS || !isAway(one));
+  const missed = kept.length === 0 ? 0 : (before.missed ?? 0) + all.length - kept.length;
+  const coming = kept.filter((one) => one.wokenAt !== undefined && isAway(one)).length;
+  const { places, changesAt } = countPlaces({ ...before, entries: alive, backlog: kept }, now);
+  const wanted = places > line.length ? places - line.length + missed - coming : 0;
+  const woken = kept.filter((one) => one.wokenAt === undefined && isAway(one)).slice(0, Math.max(0, wanted));
+  const backlog = kept.map((one) => (woken.includes(one) ? { ...one, wokenAt: now } : one));
+  // The retry of a dead worker's step is refused before that worker is overdue.
+  const mayBeDead = (at: number): boolean => now > at + OVERDUE || at < (before.sleptAt ?? 0);
+  const times = [
+    ...changesAt,
+    ...backlog.map(({ wokenAt = Infinity }) => wokenAt + LATENESS),
+    ...alive.map(heardAt).map((at) => (mayBeDead(at) ? at + LEASE : Infinity)),
+  ];
+  const checkAt = Math.min(now + CHECK_INTERVAL, ...times.filter((at) => at > now));
+  return { state: { ...before, backlog, missed }, woken, checkAt };
+}
+
+/** Removes the sleepers of a workflow that has ended. */
+export function removeSleepers(state: ThrottleState, workflowId: string): ThrottleState {
+  const backlog = (state.backlog ?? []).filter((one) => one.workflowId !== workflowId);
+  return { ...state, backlog, missed: backlog.length === 0 ? 0 : (state.missed ?? 0) + 1 };
+}
+
+/** Counts the steps that could start within about {@link LINE}. `changesAt`: times at which that changes without a report. */
+function countPlaces(state: ThrottleState, now: number): { places: number; changesAt: number[] } {
+  const { atOnce, perSecond } = limitsOf(state);
+  const { oldest, entries, backlog: [first] = [] } = state;
+  const permits = entries.filter(hasPermit);
+  const rateAllows = (earliestStart(state, perSecond, now) ?? Infinity) - LINE;
+  const byRate = rateAllows > now ? 0 : Math.ceil(perSecond) - permits.filter(({ called }) => !called).length;
+  const free = atOnce - permits.length;
+  const keptUntil = oldest && first && isMuchNewer(countRefusals(first, now), oldest) ? oldest.until : 0;
+  const isKept = now < keptUntil && (free <= 1 || perSecond < 1);
+  const places = isKept ? 0 : Math.min(free, byRate) + Math.floor(LINE / spacingOf(state));
+  return { places, changesAt: perSecond < 1 ? [rateAllows, keptUntil] : [keptUntil] };
+}
+
 /** Replaces the claims of the report's worker, and removes those of silent workers. */
 function record(state: ThrottleState, { worker, turn, claims }: ThrottleReport, now: number): ThrottleState {
   const alive = Object.entries(state.workers).filter(([, { at }]) => now < at + LEASE);
@@ -119,14 +194,11 @@ function record(state: ThrottleState, { worker, turn, claims }: ThrottleReport, 
   const known = new Set(state.entries.flatMap((entry) => (entry.worker === worker ? [entry.id] : [])));
   const added = claims
     .filter(({ id, ended }) => !known.has(id) && !ended)
-    .map(
-      ({ id, atOnce, perSecond, undoes, throttled }): Entry => ({
-        id,
-        worker,
-        until: now,
-        ...omitUndefined({ atOnce, perSecond, undoes, throttled }),
-      }),
-    );
+    .map(({ id, atOnce, perSecond, undoes, address, throttled: refusals }): Entry => {
+      const sleeper = findSleeper(state, address);
+      const throttled = sleeper === undefined ? refusals : countRefusals(sleeper, now);
+      return { id, worker, until: now, ...omitUndefined({ atOnce, perSecond, undoes, throttled, address }) };
+    });
   const entries: Entry[] = [];
   const calls = [...state.calls];
   let { duration } = state;
@@ -151,7 +223,7 @@ function record(state: ThrottleState, { worker, turn, claims }: ThrottleReport, 
   }
   const next = state.entries.length === 0 ? 0 : state.next;
   const oldest = now < (state.oldest?.until ?? 0) ? state.oldest : undefined;
-  return { workers, entries, calls: calls.sort((a, b) => a - b), duration, next, oldest };
+  return { ...state, workers, entries, calls: calls.sort((a, b) => a - b), duration, next, oldest };
 }
 
 function grant(state: ThrottleState, now: number): ThrottleState {
@@ -159,21 +231,42 @@ function grant(state: ThrottleState, now: number): ThrottleState {
   const calls = state.calls.filter((at) => perSecond === Infinity || now < at + windowOf(perSecond));
   const entries = [...state.entries];
   let free = atOnce - entries.filter(hasPermit).length;
-  let { oldest } = state;
+  let { oldest, backlog = [], missed = 0 } = state;
   for (const entry of lineOf(state)) {
     const { undoes, throttled = 0 } = entry;
-    const isMuchNewer =
-      !undoes && (oldest?.throttled ?? 0) > MUCH_NEWER_FACTOR * throttled + REFUSALS_BEFORE_KEEPING;
+    if (isBehindBacklog(state, entry, now)) continue;
     const isLastPermit = free === 1 || perSecond < 1;
-    if (free <= 0 || (isMuchNewer && isLastPermit)) break;
+    if (free <= 0 || (!undoes && isMuchNewer(throttled, oldest) && isLastPermit)) break;
     const startAt = earliestStart({ entries, calls }, perSecond, now);
     if (startAt === undefined) break;
     if (startAt > entry.until) continue;
-    entries[entries.indexOf(entry)] = { ...entry, startAt };
+    const { address, ...permit } = entry;
+    entries[entries.indexOf(entry)] = { ...permit, startAt };
+    backlog = backlog.filter((one) => !isSameStep(one, address));
+    missed = 0;
     free -= 1;
     if (throttled >= (oldest?.throttled ?? 0)) oldest = undefined;
   }
-  return { ...state, entries, calls, oldest };
+  return { ...state, entries, calls, oldest, backlog, missed };
+}
+
+function isMuchNewer(throttled: number, oldest: ThrottleState['oldest']): boolean {
+  return (oldest?.throttled ?? 0) > MUCH_NEWER_FACTOR * throttled + REFUSALS_BEFORE_KEEPING;
+}
+
+function findSleeper({ backlog }: ThrottleState, address: StepAddress | undefined): Sleeper | undefined {
+  return address && backlog?.find((one) => isSameStep(one, address));
+}
+
+/** Returns true if the claim must leave the permits to older steps in the backlog. */
+function isBehindBacklog(
+  state: ThrottleState,
+  { undoes, address, throttled = 0 }: Entry,
+  now: number,
+): boolean {
+  const first = state.backlog?.[0];
+  if (first === undefined || undoes || isSameStep(first, address)) return false;
+  return findSleeper(state, address)?.wokenAt === undefined && throttled < countRefusals(first, now);
 }
 
 /** Removes the claims of `worker` whose turn is too far away. Returns when each should ask again. */
@@ -186,21 +279,36 @@ function refuse(
   const spacing = spacingOf(state);
   const room = spacing > LINE_CLOSED ? 0 : Math.ceil(LINE / spacing);
   const leaving = lineOf(state).filter(
-    (entry, place) => entry.worker === worker && (entry.until <= now || (place >= room && !entry.undoes)),
+    (entry, place) =>
+      entry.worker === worker &&
+      (entry.until <= now || (place >= room && !entry.undoes) || isBehindBacklog(state, entry, now)),
   );
   const rateAllows = earliestStart(state, limitsOf(state).perSecond, now) ?? now;
-  let { next, oldest } = state;
-  const refused = leaving.map(({ id, undoes, throttled = 0 }): [string, number] => {
-    const at = Math.max(next, rateAllows - LINE, now + RETRY_MINIMUM);
-    const isTooFar = at > now + RETRY_MAXIMUM;
-    const wait = Math.ceil(isTooFar ? (RETRY_MAXIMUM * (1 + random())) / 2 : at - now);
-    if (!isTooFar) next = at + spacing;
-    if (!undoes && throttled >= (oldest?.throttled ?? 0))
-      oldest = { throttled: throttled + 1, until: now + wait + LATENESS };
-    return [id, wait];
-  });
+  let { next, oldest, limits, sleptAt, backlog = [] } = state;
+  const jitter = (maximum: number): number => Math.ceil((maximum * (1 + random())) / 2);
+  const refused = leaving.map(
+    ({ id, undoes, address, atOnce, perSecond, throttled = 0 }): [string, number] => {
+      const at = Math.max(next, rateAllows - LINE, now + RETRY_MINIMUM);
+      const isTooFar = at > now + THROTTLE_POLL_MAXIMUM;
+      if (address !== undefined && (isTooFar || backlog.length > 0 || throttled >= REFUSALS_BEFORE_SLEEP)) {
+        const longer = addSleeper(backlog, address, throttled, now);
+        // A step that does not fit asks again before the backlog is empty, and then less often.
+        if (longer === undefined)
+          return [id, jitter(Math.min(SLEEP_MAXIMUM, BACKLOG_MAXIMUM * spacing * (throttled + 1)))];
+        backlog = longer;
+        sleptAt = now;
+        limits = omitUndefined({ atOnce, perSecond });
+        return [id, jitter(SLEEP_MAXIMUM)];
+      }
+      const wait = isTooFar ? jitter(THROTTLE_POLL_MAXIMUM) : Math.ceil(at - now);
+      if (!isTooFar) next = at + spacing;
+      if (!undoes && throttled >= (oldest?.throttled ?? 0))
+        oldest = { throttled: throttled + 1, until: now + wait + LATENESS };
+      return [id, wait];
+    },
+  );
   const entries = state.entries.filter((entry) => !leaving.includes(entry));
-  return [{ ...state, entries, next, oldest }, Object.fromEntries(refused)];
+  return [{ ...state, entries, next, oldest, backlog, limits, sleptAt }, Object.fromEntries(refused)];
 }
 
 /** Returns when the rate allows another call. Undefined if that depends on calls that are yet to come. */
@@ -228,10 +336,11 @@ function spacingOf(state: ThrottleState): number {
   return Math.max(SPACING_MINIMUM, EAGERNESS * Math.max(duration / atOnce, 1000 / perSecond));
 }
 
-function limitsOf({ entries }: ThrottleState): { atOnce: number; perSecond: number } {
+function limitsOf({ entries, limits = {} }: ThrottleState): { atOnce: number; perSecond: number } {
+  const all = entries.length > 0 ? entries : [limits];
   return {
-    atOnce: Math.min(...entries.map(({ atOnce = Infinity }) => atOnce)),
-    perSecond: Math.min(...entries.map(({ perSecond = Infinity }) => perSecond)),
+    atOnce: Math.min(...all.map(({ atOnce = Infinity }) => atOnce)),
+    perSecond: Math.min(...all.map(({ perSecond = Infinity }) => perSecond)),
   };
 }
 
@@ -266,9 +375,17 @@ function isClaim(claim: unknown): boolean {
     patience = 0,
     calledAgo = 0,
     ran = 0,
+    address,
   } = isRecord(claim) ? claim : {};
+  if (address !== undefined && !isAddress(address)) return false;
   const areLimits = [atOnce, perSecond].every((limit) => isAmount(limit) && limit !== 0);
   return typeof id === 'string' && areLimits && [throttled, patience, calledAgo, ran].every(isAmount);
+}
+
+function isAddress(value: unknown): boolean {
+  return (
+    isRecord(value) && [value['workflowId'], value['step']].every((id) => typeof id === 'string' && id !== '')
+  );
 }
 
 function isAmount(value: unknown): boolean {

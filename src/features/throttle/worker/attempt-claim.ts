@@ -5,7 +5,13 @@
  * 2. The lease counts from the sending of a report, so the attempt is aborted before the throttle reuses its permit.
  */
 import type { ThrottlePermit, ThrottledAttempt } from '../../../activities/throttle';
-import { type Refusal, throttleRefusal, waitsFor, whyWaiting } from '../../../core/breaker/refusal';
+import {
+  type Refusal,
+  isWakeable,
+  throttleRefusal,
+  waitsFor,
+  whyWaiting,
+} from '../../../core/breaker/refusal';
 import { CadreError } from '../../../core/failures';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { type Claim, LEASE, type ThrottleReply } from '../core/throttle';
@@ -18,8 +24,6 @@ const SHARE = 0.25;
 const ANSWER_TIME = 5000;
 /** Time before the end of the lease in which an aborted agent can end its call. */
 const ABORT_TIME = 2000;
-/** An agent is assumed to have made its call after this time, or at its end. On a busy machine, 250 ms were too short. */
-const CALL_TIME = 1000;
 
 export class AttemptClaim implements ThrottlePermit {
   lost: Error | undefined;
@@ -32,13 +36,13 @@ export class AttemptClaim implements ThrottlePermit {
   private calledAt: number | undefined;
   private validUntil = 0;
   private readonly patience: number;
-  private readonly timers = new Map<'admission' | 'lease' | 'call' | 'abort', NodeJS.Timeout>();
+  private readonly timers = new Map<'admission' | 'lease' | 'abort', NodeJS.Timeout>();
   private settle!: { resolve(): void; reject(error: unknown): void };
 
   /** `changed` is called if the throttle needs a new report. */
   constructor(
     private readonly key: string,
-    private readonly fields: Pick<Claim, 'id' | 'atOnce' | 'perSecond' | 'undoes' | 'throttled'>,
+    private readonly fields: Pick<Claim, 'id' | 'atOnce' | 'perSecond' | 'undoes' | 'throttled' | 'address'>,
     private readonly attempt: ThrottledAttempt,
     private readonly changed: () => void,
   ) {
@@ -81,11 +85,12 @@ export class AttemptClaim implements ThrottlePermit {
     if (performance.now() >= this.validUntil) this.lose();
     if (this.lost !== undefined) throw this.lost;
     this.beganAt = performance.now();
-    if (this.fields.perSecond === undefined) return;
-    this.after('call', CALL_TIME, () => {
-      this.calledAt = performance.now();
-      this.changed();
-    });
+  }
+
+  reportStart(): void {
+    if (this.fields.perSecond === undefined || this.calledAt !== undefined) return;
+    this.calledAt = performance.now();
+    this.changed();
   }
 
   release(): void {
@@ -133,12 +138,13 @@ export class AttemptClaim implements ThrottlePermit {
       this.attempt.context.log.warn(message);
       return new CadreError('HandedBack', message, { details: kept });
     }
-    return new CadreError('Paced', `The step ${reason}; next try in ${Math.ceil(retryAfter / 1000)} s`, {
+    const when = isWakeable(details) ? 'within' : 'in';
+    return new CadreError('Paced', `The step ${reason}; next try ${when} ${Math.ceil(retryAfter / 1000)} s`, {
       details,
     });
   }
 
-  private after(name: 'admission' | 'lease' | 'call' | 'abort', ms: number, work: () => void): void {
+  private after(name: 'admission' | 'lease' | 'abort', ms: number, work: () => void): void {
     clearTimeout(this.timers.get(name));
     this.timers.set(name, setTimeout(work, Math.max(0, ms)));
   }

@@ -5,10 +5,14 @@
  * 2. A key without claims has no timer and sends nothing.
  */
 import { randomUUID } from 'node:crypto';
+import { asyncLocalStorage } from '@temporalio/activity';
 import type { AnyAgent } from '../../../activities/define-agent';
 import type { ThrottlePermit, Throttles } from '../../../activities/throttle';
+import type { Envelope } from '../../../core/envelope';
+import { BATCH_WORKFLOW } from '../../../core/names';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { within } from '../../../util/waiting';
+import type { StepAddress } from '../core/backlog';
 import { LEASE, type ThrottleReply, type ThrottleReport } from '../core/throttle';
 import { AttemptClaim } from './attempt-claim';
 import { checkThrottles, throttleKey } from './throttle-keys';
@@ -59,7 +63,10 @@ export class WorkerThrottles implements Throttles {
     const undoes = envelope.kind === 'undo' ? (true as const) : undefined;
     const { throttled } = attempt;
     const id = String((this.count += 1));
-    const fields = { id, ...omitUndefined({ atOnce, perSecond, undoes, throttled }) };
+    const fields = {
+      id,
+      ...omitUndefined({ atOnce, perSecond, undoes, throttled, address: findAddress(envelope) }),
+    };
     const claim = new AttemptClaim(key, fields, attempt, changed);
     claims.all.add(claim);
     changed();
@@ -108,6 +115,14 @@ export class WorkerThrottles implements Throttles {
     }
     this.byKey.delete(key);
   }
+}
+
+/** Returns the address of a step that is an activity. The steps of batch rows run within the activity of their range. */
+function findAddress({ kind, step }: Envelope): StepAddress | undefined {
+  const info = asyncLocalStorage.getStore()?.info;
+  const workflowId = info?.workflowExecution?.workflowId;
+  if (workflowId === undefined || info?.workflowType === BATCH_WORKFLOW) return undefined;
+  return kind === 'act' ? { workflowId, step } : undefined;
 }
 
 /** Resolves when a claim has changed, or the next report is due. */

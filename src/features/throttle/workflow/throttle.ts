@@ -1,6 +1,13 @@
-import { continueAsNew, defineUpdate, setHandler, workflowInfo } from '@temporalio/workflow';
+import {
+  condition,
+  continueAsNew,
+  defineUpdate,
+  getExternalWorkflowHandle,
+  setHandler,
+  workflowInfo,
+} from '@temporalio/workflow';
 import { withApplicationFailure } from '../../../core/failure-info';
-import { REPORT_UPDATE } from '../../../core/names';
+import { REPORT_UPDATE, WAKE_STEP_SIGNAL } from '../../../core/names';
 import { sleepOrUntil } from '../../../workflows/sleep-or-until';
 import { followCurrentVersion } from '../../../workflows/versions';
 import {
@@ -10,6 +17,8 @@ import {
   type ThrottleState,
   answerReport,
   checkReport,
+  removeSleepers,
+  wakeSleepers,
 } from '../core/throttle';
 
 /** After a crash, a busy worker must replay the history within the 2 s of one workflow task. */
@@ -22,12 +31,33 @@ const reportUpdate = defineUpdate<ThrottleReply, [ThrottleReport]>(REPORT_UPDATE
 /** The permits of one key for all workers of a team. It ends when it is idle, and the next report starts it again. */
 export async function cadreThrottle(state: ThrottleState = IDLE_THROTTLE): Promise<void> {
   let heard = Date.now();
+  let checkAt = Infinity;
+  let signalsUnderWay = 0;
+  const isLong = (): boolean =>
+    workflowInfo().historyLength >= HISTORY_MAXIMUM_EVENTS || workflowInfo().continueAsNewSuggested;
+  const wake = (): void => {
+    // The next run wakes them.
+    if (isLong()) return;
+    const result = wakeSleepers(state, Date.now());
+    ({ state, checkAt } = result);
+    for (const { workflowId, step } of result.woken) {
+      signalsUnderWay += 1;
+      void getExternalWorkflowHandle(workflowId)
+        .signal(WAKE_STEP_SIGNAL, step)
+        .catch(() => {
+          state = removeSleepers(state, workflowId);
+          wake();
+        })
+        .finally(() => (signalsUnderWay -= 1));
+    }
+  };
   setHandler(
     reportUpdate,
     (report) => {
       heard = Date.now();
       const [after, reply] = answerReport(state, report, heard, Math.random);
       state = after;
+      wake();
       return reply;
     },
     {
@@ -35,11 +65,16 @@ export async function cadreThrottle(state: ThrottleState = IDLE_THROTTLE): Promi
       description: 'The attempts of a worker that have a permit or wait for one',
     },
   );
-  const isLong = (): boolean =>
-    workflowInfo().historyLength >= HISTORY_MAXIMUM_EVENTS || workflowInfo().continueAsNewSuggested;
-  while (Date.now() < heard + QUIET) {
-    await sleepOrUntil(heard + QUIET - Date.now(), 'ends if idle', isLong);
-    if (isLong()) await continueAsNew<typeof cadreThrottle>(state);
+  const hasBacklog = (): boolean => (state.backlog ?? []).length > 0;
+  wake();
+  while (hasBacklog() || Date.now() < heard + QUIET) {
+    const due = hasBacklog() ? checkAt : heard + QUIET;
+    const summary = hasBacklog() ? 'checks the backlog' : 'ends if idle';
+    await sleepOrUntil(due - Date.now(), summary, () => isLong() || checkAt < due);
+    wake();
+    if (!isLong()) continue;
+    if (signalsUnderWay > 0) await condition(() => signalsUnderWay === 0);
+    await continueAsNew<typeof cadreThrottle>(state);
   }
 }
 

@@ -40,7 +40,7 @@ const crm = defineAgent({
   throttle: { key: 'crm', atOnce: 3, perSecond: 5 },
   policy: { startToClose: '5 minutes' },
   async act(_input, { signal, task }) {
-    const headers = { 'x-task': task, 'x-worker': String(process.pid) };
+    const headers = { 'x-task': task, 'x-worker': String(process.pid), 'x-started': String(Date.now()) };
     return (await fetch(${JSON.stringify(crm.url)}, { signal, headers })).text();
   },
 });
@@ -90,7 +90,7 @@ async function interrupt(signal: NodeJS.Signals, among: CliProcess[]): Promise<C
 
 /** Prints the figures of `calls`, and returns true if they keep both limits. */
 function keepLimits(what: string, calls: readonly AgentCall[]): boolean {
-  const times = calls.map(({ at }) => at);
+  const times = calls.map(({ at, startedAt = at }) => startedAt).sort((a, b) => a - b);
   const perSecond = Math.max(
     ...times.map((from) => times.filter((at) => at >= from && at < from + 1000).length),
   );

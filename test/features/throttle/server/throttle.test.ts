@@ -14,6 +14,7 @@ import { modelOfFile } from '../../../models/scripted';
 import { browserTest, useBrowser } from '../../../support/browser';
 import { Cli, until } from '../../../support/cli';
 import { Gates } from '../../../support/gates';
+import { longTest } from '../../../support/long';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 
@@ -207,6 +208,23 @@ test('a model agent waits, and the steps of its tools have its throttle', async 
   await release();
   expect(await writing.result()).toBe('Hi');
   expect(writer.agents).toMatchObject([{ throttle }]);
+});
+
+longTest('a sleeping step is woken when a permit is free, also behind a cancelled one', async () => {
+  const release = await hold('sleep');
+  const startSleeper = async (name: string): Promise<TaskHandle<unknown>> => {
+    const handle = await start('sleep', name);
+    for await (const event of handle.events({ follow: true }))
+      if (event.type === 'stepRefused' && event.retryAfter >= 15 * 60_000) break;
+    return handle;
+  };
+  const cancelled = await startSleeper('sleeper 1');
+  const others = [await startSleeper('sleeper 2'), await startSleeper('sleeper 3')];
+  await cancelled.cancel();
+  await cancelled.result().catch(() => undefined);
+  await release();
+  await Promise.all(others.map((one) => one.result()));
+  expect(seen.filter((name) => name.startsWith('sleeper')).sort()).toEqual(['sleeper 2', 'sleeper 3']);
 });
 
 describe('a waiting step', () => {

@@ -89,6 +89,17 @@ describe('an attempt', () => {
     return { server, ask, run };
   }
 
+  test('counts towards the rate for a second after its start, however long it runs', async () => {
+    const { ask, run } = open({ perSecond: 1 });
+    (await run()).permit.reportStart();
+    const admitted = jest.fn();
+    void ask().permit.then(admitted);
+    await jest.advanceTimersByTimeAsync(999);
+    expect(admitted).not.toHaveBeenCalled();
+    await jest.advanceTimersByTimeAsync(10);
+    expect(admitted).toHaveBeenCalled();
+  });
+
   test('keeps its permit for 90 s, and the worker sends nothing afterwards', async () => {
     const { server, ask, run } = open();
     const { controller, permit } = await run();
