@@ -104,7 +104,7 @@ function simulate({ steps, limits, duration, cancels }: Scenario) {
   return { cost: actions / (waited / MINUTE), minutes: busyUntil / MINUTE, idle, started };
 }
 
-function checkBacklog(scenario: Scenario, idealMinutes: number): void {
+function expectCheapAndBusy(scenario: Scenario, idealMinutes: number): void {
   const { cost, minutes, started } = simulate(scenario);
   expect(started).toHaveLength(scenario.steps);
   expect(cost).toBeLessThan(0.5);
@@ -114,17 +114,17 @@ function checkBacklog(scenario: Scenario, idealMinutes: number): void {
 const limits = { atOnce: 1 };
 
 test('a small backlog of slow calls waits cheaply, and uses its permit', () =>
-  checkBacklog({ steps: 10, limits, duration: () => 20 * MINUTE }, 200));
+  expectCheapAndBusy({ steps: 10, limits, duration: () => 20 * MINUTE }, 200));
 
 test('a backlog behind a low rate waits cheaply, and uses the rate', () =>
-  checkBacklog({ steps: 100, limits: { perSecond: 0.01 }, duration: () => 100 }, 165));
+  expectCheapAndBusy({ steps: 100, limits: { perSecond: 0.01 }, duration: () => 100 }, 165));
 
 longTest('1,000 steps wait cheaply', () =>
-  checkBacklog({ steps: 1000, limits, duration: () => 15_000 }, 250),
+  expectCheapAndBusy({ steps: 1000, limits, duration: () => 15_000 }, 250),
 );
 
 longTest('more steps than the backlog holds wait cheaply', () =>
-  checkBacklog({ steps: 1500, limits: { atOnce: 3 }, duration: () => 15_000 }, 125),
+  expectCheapAndBusy({ steps: 1500, limits: { atOnce: 3 }, duration: () => 15_000 }, 125),
 );
 
 test('the throttle is not idle when calls suddenly get faster', () => {
