@@ -7,7 +7,7 @@ import {
   removeSleepers,
   wakeSleepers,
 } from '../../../../src/features/throttle/core/throttle';
-import { longTest } from '../../../support/long';
+import { LONG } from '../../../support/long';
 
 const MINUTE = 60_000;
 /** Time from a signal or a timer to the claim of the step. */
@@ -104,27 +104,24 @@ function simulate({ steps, limits, duration, cancels }: Scenario) {
   return { cost: actions / (waited / MINUTE), minutes: busyUntil / MINUTE, idle, started };
 }
 
-function expectCheapAndBusy(scenario: Scenario, idealMinutes: number): void {
-  const { cost, minutes, started } = simulate(scenario);
-  expect(started).toHaveLength(scenario.steps);
-  expect(cost).toBeLessThan(0.5);
-  expect(minutes).toBeLessThan(1.1 * idealMinutes);
-}
-
 const limits = { atOnce: 1 };
 
-test('a small backlog of slow calls waits cheaply, and uses its permit', () =>
-  expectCheapAndBusy({ steps: 10, limits, duration: () => 20 * MINUTE }, 200));
+/** Each with its ideal duration in minutes. */
+const BACKLOGS: (Scenario & { ideal: number })[] = [
+  { steps: 10, limits, duration: () => 20 * MINUTE, ideal: 200 },
+  { steps: 100, limits: { perSecond: 0.01 }, duration: () => 100, ideal: 165 },
+  { steps: 1000, limits, duration: () => 15_000, ideal: 250 },
+  { steps: 1500, limits: { atOnce: 3 }, duration: () => 15_000, ideal: 125 },
+];
 
-test('a backlog behind a low rate waits cheaply, and uses the rate', () =>
-  expectCheapAndBusy({ steps: 100, limits: { perSecond: 0.01 }, duration: () => 100 }, 165));
-
-longTest('1,000 steps wait cheaply', () =>
-  expectCheapAndBusy({ steps: 1000, limits, duration: () => 15_000 }, 250),
-);
-
-longTest('more steps than the backlog holds wait cheaply', () =>
-  expectCheapAndBusy({ steps: 1500, limits: { atOnce: 3 }, duration: () => 15_000 }, 125),
+test.each(BACKLOGS.filter(({ steps }) => LONG || steps < 1000))(
+  '$steps steps behind $limits wait cheaply, and use the permits',
+  (scenario) => {
+    const { cost, minutes, started } = simulate(scenario);
+    expect(started).toHaveLength(scenario.steps);
+    expect(cost).toBeLessThan(0.5);
+    expect(minutes).toBeLessThan(1.1 * scenario.ideal);
+  },
 );
 
 test('the throttle is not idle when calls suddenly get faster', () => {
