@@ -37,7 +37,9 @@ export function mediaTypeOf(content: Buffer, name: string, declared: string): st
   const start = content.toString('latin1', 0, SIGNATURE_BYTES);
   const [found] = SIGNATURES.find(([, signature]) => signature.test(start)) ?? [];
   if (found !== undefined) return found;
-  const type = BY_EXTENSION[extname(name).toLowerCase()] ?? declared.replace(/\s*;.*/s, '');
+  const named = BY_EXTENSION[extname(name).toLowerCase()];
+  if (named !== undefined) return named;
+  const type = declared.replace(/\s*;.*/s, '');
   const isUnknown = type === '' || type === UNKNOWN || SIGNATURES.some(([known]) => known === type);
   if (isUnknown) return BY_EXTENSION[findOfficeFormat(content) ?? ''] ?? UNKNOWN;
   // Browsers derive the type from the name, so they declare TypeScript as video/mp2t.

@@ -74,7 +74,7 @@ test.each([
 
 test.each([
   ['a path', 'scan.png', 'scan: Expected a file: pass a File or Blob'],
-  ['another type', new File(['\0\0\0\x18ftypheic'], 'a.heic'), 'application/pdf, got "image/heic"'],
+  ['another type', new File(['x'], 'a.heic'), 'application/pdf, got "image/heic"'],
   ['an empty file', new File([], 'a.png'), 'The file is empty'],
 ])('%s is refused with the cause', async (_title, scan, cause) => {
   await expect(callTask('read', { scan }, { config })).rejects.toThrow(cause);
