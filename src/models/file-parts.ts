@@ -1,4 +1,5 @@
 /** Turns stored files into parts of a prompt. */
+import type { LanguageModelV3CallOptions, LanguageModelV3Message } from '@ai-sdk/provider';
 import type { FilePart, ModelMessage } from 'ai';
 import { type StoredFile, isStoredFile } from '../core/stored-file';
 import { isRecord } from '../core/json';
@@ -12,6 +13,10 @@ export interface MessageWithFiles {
   readonly content: readonly (Exclude<UserPart, string> | StoredFile)[];
 }
 type UserPart = Extract<ModelMessage, { role: 'user' }>['content'][number];
+type RequestPart = Extract<LanguageModelV3Message, { role: 'user' }>['content'][number];
+
+/** Key of the provider option with the stored file of a converted document. */
+const CONVERTED_FROM = 'cadreDocument';
 
 /** The stored file from which a part was made. */
 const ORIGINS = new WeakMap<object, StoredFile>();
@@ -95,7 +100,33 @@ async function convertFile(file: StoredFile, content: Buffer): Promise<FilePart>
     return undefined;
   });
   if (text === undefined) return filePart(file, content.toString('base64'));
-  return filePart(file, Buffer.from(text).toString('base64'), 'text/plain');
+  const part = filePart(file, Buffer.from(text).toString('base64'), 'text/plain');
+  // The AI SDK copies parts, so ORIGINS does not have those of a request.
+  return Object.assign(part, { providerOptions: { [CONVERTED_FROM]: { ...file } } });
+}
+
+/** Replaces the text of office documents by their files, if `provider` reads those itself. Throws ArtifactMissing. */
+export async function withNativeDocuments(
+  request: LanguageModelV3CallOptions,
+  provider: string,
+  artifacts: ArtifactStore,
+): Promise<LanguageModelV3CallOptions> {
+  const adaptPart = async (part: RequestPart): Promise<RequestPart> => {
+    const { providerOptions: { [CONVERTED_FROM]: file, ...others } = {}, ...rest } = part;
+    if (rest.type !== 'file' || !isStoredFile(file)) return part;
+    const text = { ...rest, ...(Object.keys(others).length > 0 && { providerOptions: others }) };
+    if (provider !== 'amazon-bedrock' || !file.mediaType.includes('officedocument')) return text;
+    return {
+      ...text,
+      mediaType: file.mediaType,
+      data: Buffer.from(await artifacts.get(file)).toString('base64'),
+    };
+  };
+  const prompt = [...request.prompt];
+  for (const [index, message] of prompt.entries())
+    if (message.role === 'user' && message.content.some((part) => part.providerOptions?.[CONVERTED_FROM]))
+      prompt[index] = { ...message, content: await Promise.all(message.content.map(adaptPart)) };
+  return { ...request, prompt };
 }
 
 function filePart(file: StoredFile, data: string, mediaType = file.mediaType): FilePart {

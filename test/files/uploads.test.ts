@@ -1,5 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { APICallError } from 'ai';
+import { MockLanguageModelV3 } from 'ai/test';
 import { unzipSync, zipSync } from 'fflate';
 import { z } from 'zod';
 import { defineTask, file, modelAgent } from '../../src';
@@ -46,6 +48,35 @@ test.each([
   expect(
     await callTask('read', { upload }, { config: { agents: [desk], tasks: [task], embedded: false } }),
   ).toContain(text);
+});
+
+test('Bedrock gets the document itself, and the next model of the list gets its text', async () => {
+  const bedrock = new MockLanguageModelV3({
+    provider: 'amazon-bedrock',
+    doGenerate: () =>
+      Promise.reject(new APICallError({ message: 'Down', url: '', requestBodyValues: {}, statusCode: 503 })),
+  });
+  const content = fixture('lease.docx');
+  const upload = new File([content], 'lease.docx');
+  const { mediaType } = await storeFile(artifacts, upload);
+  const input = z.object({ upload: file({ accept: [mediaType] }) });
+  const desk = modelAgent({ ...common, model: [bedrock, common.model], input });
+  const task = defineTask({
+    name: 'read',
+    description: 'Reads',
+    input,
+    run: (one, { call }) => call(desk, one),
+  });
+  model.becomes(({ messages }) => messages[0]?.text ?? '');
+  expect(
+    await callTask('read', { upload }, { config: { agents: [desk], tasks: [task], embedded: false } }),
+  ).toContain('The rent is 900 a month.');
+  expect(bedrock.doGenerateCalls[0]?.prompt.at(-1)?.content.at(-1)).toEqual({
+    type: 'file',
+    filename: 'lease.docx',
+    mediaType,
+    data: content.toString('base64'),
+  });
 });
 
 test('a video keeps its type', async () => {

@@ -24,6 +24,7 @@ import { holdsUntrusted } from '../../util/untrusted';
 import { TIMER_MAXIMUM } from '../../util/waiting';
 import { PromptShortener, isOverflow } from '../context-overflow';
 import { outputTokensAfter } from '../cost/output-tokens';
+import { withNativeDocuments } from '../file-parts';
 import { isUnsent } from '../frameworks/guarded-calls';
 import { showToolResults } from '../live-answers';
 import type { Compaction } from '../loop/compaction';
@@ -137,7 +138,8 @@ export class ModelCalls {
   private async tryModel(choice: Choice, given: Request, because: unknown): Promise<Answer> {
     this.latest = choice.name;
     const model = await this.open(choice.model);
-    const request = adaptRequest(choice, given);
+    const { artifacts } = this.conversation.context;
+    const request = await withNativeDocuments(adaptRequest(choice, given), model.model.provider, artifacts);
     const system = request.prompt.length === given.prompt.length ? this.readSystem(given) : undefined;
     const limit = choice.isOnly ? undefined : this.limitTime(given.abortSignal);
     this.isCalling = true;
