@@ -12,7 +12,7 @@ const SOURCE = `import { defineTeam, modelAgent } from ${JSON.stringify(join(ROO
 import { z } from ${JSON.stringify(join(ROOT, 'node_modules', 'zod'))};
 
 const deploy = { description: 'Deploys', input: z.object({}), approval: true, run: async () => 'deployed' };
-const pair = modelAgent({ name: 'pair', description: 'Codes', model: 'openai/gpt-6-luna', instructions: 'Code.', workspace: true, tools: { deploy } });
+const pair = modelAgent({ name: 'pair', description: 'Codes', model: 'openai/gpt-6-luna', instructions: 'Code.', workspace: true, maxSteps: 3, tools: { deploy } });
 export default defineTeam({ agents: [pair] });
 `;
 
@@ -26,6 +26,7 @@ beforeAll(async () => {
       add: [[write('a', '1'), write('debug/log', 'x')]],
       change: [[write('a', '2'), bash('rm -r debug')]],
       mark: [write('a', '<<<<<<< workspace\n1\n=======\n2\n>>>>>>> coder\n')],
+      loop: ['1', '2', '3', '4', '5'].map((text) => write('b', text)),
       wait: [[write('a', 'draft'), write('b', 'draft'), { name: 'deploy', input: {} }]],
     }),
   );
@@ -71,6 +72,15 @@ test("applies after each turn and after an undo, and keeps the user's changes", 
   });
   writeFileSync(join(folder, 'debug/log'), 'mine');
   await expect(apply(await say('change'))).rejects.toMatchObject({ details: { paths: ['debug/log'] } });
+});
+
+test('has the version before a failed turn', async () => {
+  const { say, apply } = open('failed');
+  for (const before of [{}, ADDED]) {
+    if (before === ADDED) await say('add');
+    await expect(say('loop')).rejects.toMatchObject({ type: 'StepFailed' });
+    expect(await apply()).toEqual(before);
+  }
 });
 
 test('has the work of a waiting turn, and drops it when that turn is cancelled', async () => {
