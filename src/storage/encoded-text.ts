@@ -1,6 +1,7 @@
 /** Decodes a file for editing. Unlike `decodeText`, it keeps the byte order mark, the line ends and invalid bytes. */
 import { isUtf8 } from 'node:buffer';
 import { CadreError } from '../core/failures';
+import { decodeLosslessly, encodeLosslessly } from '../util/lossless-utf8';
 import { decodeLabelled, decodeText } from './text-file';
 
 export interface EncodedText {
@@ -13,7 +14,6 @@ export interface EncodedText {
 }
 
 const SAMPLE_BYTES = 64 * 1024;
-const INVALID_BYTE_BASE = 0xdc00;
 /** The one or two bytes of each character, by encoding. 0 for a missing character. */
 const CODE_TABLES = new Map<string, Uint16Array>();
 
@@ -26,7 +26,7 @@ export function openText(content: Uint8Array): EncodedText | undefined {
   const detected = decodeText(takeSample(bytes));
   if (detected.kind === 'binary' || detected.encoding === 'UTF-16') return undefined;
   const { encoding } = detected;
-  if (encoding === 'UTF-8') return openDamagedUtf8(bytes);
+  if (encoding === 'UTF-8') return { text: decodeLosslessly(bytes), encoding, encode: encodeLosslessly };
   return { text: decodeLabelled(bytes, encoding), encoding, encode: (text) => encodeLegacy(text, encoding) };
 }
 
@@ -50,29 +50,6 @@ function openUtf16(bytes: Buffer): EncodedText | undefined {
     return { text: order(bytes).toString('utf16le'), encoding: 'UTF-16', encode };
   }
   return undefined;
-}
-
-function openDamagedUtf8(bytes: Buffer): EncodedText {
-  let [text, done] = ['', 0];
-  for (let at = 0; at < bytes.length; ) {
-    const byte = bytes[at] as number;
-    const length = byte < 0xc0 ? 1 : byte < 0xe0 ? 2 : byte < 0xf0 ? 3 : 4;
-    if (byte < 0x80 || isUtf8(bytes.subarray(at, at + length))) at += length;
-    else {
-      text += bytes.toString('utf8', done, at) + String.fromCharCode(INVALID_BYTE_BASE + byte);
-      done = at += 1;
-    }
-  }
-  return { text: text + bytes.toString('utf8', done), encoding: 'UTF-8', encode: encodeDamagedUtf8 };
-}
-
-function encodeDamagedUtf8(text: string): Buffer {
-  const parts = text.split(/([\udc80-\udcff])/u);
-  return Buffer.concat(
-    parts.map((part, at) =>
-      at % 2 === 0 ? Buffer.from(part) : Buffer.of(part.charCodeAt(0) - INVALID_BYTE_BASE),
-    ),
-  );
 }
 
 function encodeLegacy(text: string, encoding: string): Buffer {

@@ -5,10 +5,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { readWorkspace } from '../../../src/models/workspace/options';
 import { justBash } from '../../../src/models/workspace/sandboxes/just-bash';
-import {
-  decodeLosslessly,
-  encodeLosslessly,
-} from '../../../src/models/workspace/sandboxes/just-bash-encoding';
+import { decodeLosslessly, encodeLosslessly } from '../../../src/util/lossless-utf8';
 import { Shell } from '../../../src/models/workspace/shell';
 import type { Entry } from '../../../src/storage/folder/entries';
 import { FolderVersion } from '../../../src/storage/folder/version';
@@ -38,7 +35,16 @@ const COPIES = [
 ];
 const BY_NAME = [
   "sed -i 's/\\r$//' f",
+  "sed -i '1s/^\\xEF\\xBB\\xBF//' f",
+  "sed -i '1s/^/\\xef\\xbb\\xbf/' f",
+  "sed -i 's/\\xc2\\xa0/ /g' f",
+  "sed -i 's/\\xe8/\\xe9/g' f",
   ...['awk 1 f', "awk '{NF=NF; $1=$1} 1' f", 'grep -v x f'].map(replace),
+];
+const IN_BACKGROUND = [
+  'cat <<END > f &\nnew\nEND\nwait',
+  'show() {\ncat <<END\nnew\nEND\n}\nshow > f & wait',
+  'for i in 1 2; do { bash -c "echo $i" >> f & wait; } & wait; done',
 ];
 const BY_PIPE = [
   'sort f',
@@ -67,6 +73,7 @@ async function compare(command: string, content: Buffer): Promise<string> {
   ['the same as in bash', COPIES, { ...UTF8, ...OTHERS, ...UTF16 }],
   ['the same as in bash', BY_NAME, { ...UTF8, ...OTHERS }],
   ['the same as in bash', BY_PIPE, UTF8],
+  ['the same as in bash', IN_BACKGROUND, UTF16],
   ['dropped', BY_PIPE, { ...OTHERS, ...UTF16 }],
   ['dropped', [replace('while read -r line; do echo "$line"; done < f')], UTF8],
 ])('the change is %s', (expected, commands, files) => {

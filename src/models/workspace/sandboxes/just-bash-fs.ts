@@ -10,7 +10,8 @@ import {
   unsafeBytesFromLatin1,
 } from 'just-bash';
 import { ENTRY_MAXIMUM_BYTES } from '../../../storage/folder/entries';
-import { DamageCheck, decodeLosslessly, encodeLosslessly } from './just-bash-encoding';
+import { decodeLosslessly, encodeLosslessly } from '../../../util/lossless-utf8';
+import { DamageCheck } from './just-bash-encoding';
 
 type Write = Parameters<IFileSystem['writeFile']>;
 type ReadOptions = Parameters<IFileSystem['readFile']>[1];

@@ -1,6 +1,7 @@
 /** Corrects just-bash by changing the built-in functions that it calls. Only the shell's own threads may load this. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { type Command, type ExecResult, defineCommand } from 'just-bash';
+import { decodeLosslessly } from '../../../util/lossless-utf8';
 
 /** Commands that cannot parse a byte order mark. */
 const PARSERS = ['jq', 'yq', 'xan'];
@@ -11,12 +12,27 @@ const running = new AsyncLocalStorage<string>();
 export function patchGlobals(): Command[] {
   keepByteOrderMarks();
   splitFieldsAtBlanks();
-  return [...PARSERS, 'awk'].map((name) =>
+  const tracked = [...PARSERS, 'awk'].map((name) =>
     defineCommand(
       name,
       (args, { origCommand }) => running.run(name, () => origCommand?.(args) as Promise<ExecResult>),
       { trusted: false },
     ),
+  );
+  const sed = defineCommand(
+    'sed',
+    (args, { origCommand }) => origCommand?.(args.map(decodeByteEscapes)) as Promise<ExecResult>,
+    { trusted: false },
+  );
+  return [...tracked, sed];
+}
+
+/** `sed` would take `\xEF\xBB\xBF` for three characters instead of three bytes. Ranges stay as they are. */
+function decodeByteEscapes(script: string): string {
+  return script.replace(
+    /\\x\w\w-\\x\w\w|((?:\\x[89a-fA-F][\da-fA-F])+)(?!-\\x)|\\./g,
+    (all, bytes?: string) =>
+      bytes === undefined ? all : decodeLosslessly(Buffer.from(bytes.replaceAll('\\x', ''), 'hex')),
   );
 }
 

@@ -17,7 +17,6 @@ import {
   type WordNode,
   defineCommand,
   parse,
-  serialize,
 } from 'just-bash';
 
 type SyntaxNode = ScriptNode | StatementNode | CommandNode | WordNode['parts'][number];
@@ -46,8 +45,9 @@ export class ShellProcess {
     private readonly onYield?: () => void,
   ) {}
 
-  async run(script: string): Promise<ExecResult> {
-    const own = await this.createInterpreter()
+  /** Runs `script` and then `statements`. They stay a syntax tree, because the library misprints here-documents. */
+  async run(script: string, statements: readonly StatementNode[] = []): Promise<ExecResult> {
+    const own = await this.createInterpreter(structuredClone([...statements]))
       .exec(script, { rawScript: true })
       // The interpreter throws some errors of the file system, such as those of a redirection.
       .catch((error: unknown) => fail(error instanceof Error ? error.message : String(error)));
@@ -63,7 +63,7 @@ export class ShellProcess {
     };
   }
 
-  private createInterpreter(): Bash {
+  private createInterpreter(statements: StatementNode[]): Bash {
     const bash = new Bash({
       ...this.options,
       sleep: (milliseconds) => this.sleep(milliseconds),
@@ -89,7 +89,15 @@ export class ShellProcess {
       return this.isStopped() ? 0 : maxCommandCount;
     };
     Object.defineProperty(limits, 'maxCommandCount', { get });
-    bash.registerTransformPlugin({ name: 'jobs', transform: ({ ast }) => (this.rewrite(ast), { ast }) });
+    bash.registerTransformPlugin({
+      name: 'jobs',
+      transform: ({ ast }) => {
+        // Nested scripts, such as those of `bash -c`, pass here too.
+        ast.statements.push(...statements.splice(0));
+        this.rewrite(ast);
+        return { ast };
+      },
+    });
     return bash;
   }
 
@@ -112,13 +120,16 @@ export class ShellProcess {
 
   private async startJob([index, state]: string[], { env, cwd }: CommandContext): Promise<ExecResult> {
     const statements = [...this.functions, this.backgroundStatements[Number(index)] as StatementNode];
-    const script = `{ ${state}\n} 2>/dev/null\n${serialize({ type: 'Script', statements })}`;
+    const script = `{ ${state}\n} 2>/dev/null`;
     const pid = String(this.nextPid++);
     let isKilled = false;
     const stop = (): void => void (isKilled = true);
     const result = await new Promise<ExecResult | void>((resolve, reject) => {
       const options = { ...this.options, cwd, env: Object.fromEntries(env) };
-      const ended = new ShellProcess(options, () => isKilled || this.isStopped(), resolve).run(script);
+      const ended = new ShellProcess(options, () => isKilled || this.isStopped(), resolve).run(
+        script,
+        statements,
+      );
       this.jobs.set(pid, { ended, stop });
       ended.then(resolve, reject);
     });
