@@ -31,7 +31,7 @@ const COPIES = [
   'sed -i s/4/5/ f',
   'sed -i s/none/5/ f',
   'echo é >> f',
-  ...['cat f', 'head -n 2 f'].map(replace),
+  ...['cat f', 'head -n 2 f', 'tail -c +4 f', 'cat f | tail -c+4', 'tail --lines=+3 f'].map(replace),
 ];
 const BY_NAME = [
   "sed -i 's/\\r$//' f",
@@ -89,4 +89,8 @@ test('all bytes survive decoding and encoding', () => {
       expect([...encodeLosslessly(decodeLosslessly(Buffer.from(bytes)))]).toEqual([...bytes]),
     ),
   );
+});
+
+test('head refuses a count with a unit', async () => {
+  expect(await compare('head -c 1K f', UTF8.CRLF)).toContain("expected a number without a unit, got '1K'");
 });

@@ -1,6 +1,7 @@
 /** The entry of the threads of `just-bash.ts`. */
 import { type CommandName, getCommandNames } from 'just-bash';
 import { limitOutput } from '../command-output';
+import { COUNTING_COMMANDS } from './just-bash-counts';
 import { patchGlobals } from './just-bash-globals';
 import { SandboxFs } from './just-bash-fs';
 import { ShellProcess } from './just-bash-process';
@@ -22,7 +23,7 @@ export interface ShellResult {
 
 /** `sqlite3` needs the package's build for ES modules. */
 const COMMANDS = getCommandNames().filter((name) => name !== 'sqlite3') as CommandName[];
-const customCommands = patchGlobals();
+const customCommands = [...patchGlobals(), ...COUNTING_COMMANDS];
 
 export async function runShell({ files, home, command, stop }: ShellRequest): Promise<ShellResult> {
   const fs = new SandboxFs(files, home);
