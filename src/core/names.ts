@@ -70,7 +70,14 @@ export const AGENT_WORKFLOW = 'agent';
 /** Workflow that searches for terminated tasks, and its activity. No agent can have this name. */
 export const SWEEP_WORKFLOW = 'cadreSweep';
 
-/** Workflow type of a thread, its memo, and its local activities. */
+/** Memos of a turn's task: its place in the thread, and the store's error while a permission is missing. */
+export const TURN_MEMO = 'cadreTurn';
+export const DENIED_MEMO = 'denied';
+/** The workflow type that starts the waiting turns of a thread, and its signal. */
+export const NEXT_TURN_WORKFLOW = 'cadreNextTurn';
+export const THREAD_CHANGED_SIGNAL = 'threadChanged';
+
+/** Workflow type of a thread in earlier releases, its memo, and its local activities. */
 export const THREAD_WORKFLOW = 'cadreThread';
 export const THREAD_MEMO = 'thread';
 export const BEGIN_TURN_ACTIVITY = 'cadreBeginTurn';
@@ -104,6 +111,7 @@ export const SERVICE_WORKFLOWS: readonly string[] = [
   LOCK_WORKFLOW,
   QUEUE_WORKFLOW,
   MAP_WORKFLOW,
+  NEXT_TURN_WORKFLOW,
   SWEEP_WORKFLOW,
   THREAD_WORKFLOW,
   THROTTLE_WORKFLOW,

@@ -14,7 +14,7 @@ import {
 import { failureInfo } from '../core/failure-info';
 import { HOOK_WORKFLOW } from '../core/hook-names';
 import { isRecord } from '../core/json';
-import { BATCH_WORKFLOW, SERVICE_WORKFLOWS, TASK_WORKFLOW } from '../core/names';
+import { BATCH_WORKFLOW, SERVICE_WORKFLOWS, TASK_WORKFLOW, TURN_MEMO } from '../core/names';
 import { truncate } from '../core/one-line';
 import { readHeader } from '../core/trace-headers';
 import {
@@ -27,6 +27,8 @@ import {
   spanOfTask,
   traceMemo,
 } from '../core/task-trace';
+import { threadWorkflowId } from '../core/thread/turn';
+import type { TurnPlace } from '../core/thread/turn-task';
 import { isTurn } from '../core/thread/turn-of-task';
 import { failureOf } from './failure-of';
 import { thisRun } from './this-run';
@@ -74,7 +76,7 @@ export const interceptors: WorkflowInterceptorsFactory = () => {
 function traceOf(headers: Headers, start: unknown): TaskTrace {
   const continued = readTaskTrace(readHeader(headers, TRACE_HEADER));
   if (continued !== undefined) return continued;
-  const { memo, parent, workflowId, workflowType } = workflowInfo();
+  const { memo, workflowType } = workflowInfo();
   const caller =
     readSpanReference(memo?.[TRACE_MEMO]) ?? readTraceparent(readHeader(headers, TEMPORAL_HEADER));
   const { root, at } = thisRun();
@@ -84,8 +86,15 @@ function traceOf(headers: Headers, start: unknown): TaskTrace {
     ...spanOfTask(root, caller),
     name: typeof name === 'string' ? truncate(name, NAME_MAXIMUM) : workflowType,
     startedAt: at,
-    ...(parent !== undefined && isTurn(workflowId) ? { thread: parent.workflowId } : {}),
+    ...findThread(),
   };
+}
+
+function findThread(): Pick<TaskTrace, 'thread'> {
+  const { memo, parent, workflowId, taskQueue } = workflowInfo();
+  const place = memo?.[TURN_MEMO] as TurnPlace | undefined;
+  if (place !== undefined) return { thread: threadWorkflowId(taskQueue, place.key) };
+  return parent !== undefined && isTurn(workflowId) ? { thread: parent.workflowId } : {};
 }
 
 function passTrace(trace: () => TaskTrace | undefined): WorkflowOutboundCallsInterceptor {

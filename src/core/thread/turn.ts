@@ -19,6 +19,9 @@ export const ANSWER_STEP = 'answer';
 /** Maximum number of unfinished turns per thread. */
 export const QUEUE_MAXIMUM = 100;
 
+/** First and longest time in ms between two checks of the undo that an edit waits for. */
+export const UNDO_CHECK_INTERVALS = [200, 3000] as const;
+
 /** A message in the queue of a thread. Its text and files are in the artifact store. */
 export interface QueuedTurn extends TaskScope {
   /** Id of the task that runs the turn. */
@@ -57,9 +60,9 @@ export type BeginTurnRequest = QueuedTurn & Pick<ThreadStart, 'key' | 'ended'>;
 
 /**
  * Returns the input of the turn's task, or null if the turn was withdrawn or has ended. Returns `waits` while a turn
- * that it replaces is being undone.
+ * that it replaces is being undone, and `queued` while other turns are ahead of it.
  */
-export type BeginTurn = (request: BeginTurnRequest) => Promise<TaskInput | null | 'waits'>;
+export type BeginTurn = (request: BeginTurnRequest) => Promise<TaskInput | null | 'waits' | 'queued'>;
 
 /** Adds the turn to the transcript, and returns the number of ended turns. */
 export type EndTurn = (turn: string) => Promise<number>;
@@ -84,6 +87,10 @@ export function threadWorkflowId(cadre: string, key: string): string {
   return `${cadre}.thread.${key}`;
 }
 
+export function nextTurnWorkflowId(cadre: string, key: string): string {
+  return `${cadre}.next-turn.${key}`;
+}
+
 /** Returns the id of the task that answers a message. Each edit or retry under the same id is a new revision. */
 export function turnId(key: string, messageId: string, revision = 0): string {
   return `turn-${hashOf(revision === 0 ? [key, messageId] : [key, messageId, String(revision)])}`;
@@ -91,6 +98,13 @@ export function turnId(key: string, messageId: string, revision = 0): string {
 
 export function threadIsBusy(): CadreError {
   return new CadreError('MessageRefused', 'The last answer is not finished. Wait for it, or stop it');
+}
+
+export function threadIsFull(): CadreError {
+  return new CadreError(
+    'MessageRefused',
+    `The thread already has ${QUEUE_MAXIMUM} unfinished turns. Wait for their end, or cancel some`,
+  );
 }
 
 export function hashOf(parts: readonly string[]): string {

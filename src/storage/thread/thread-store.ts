@@ -20,6 +20,8 @@ import {
   type UndoRequest,
   NEW_THREAD,
 } from '../../core/thread/records';
+import type { FailureInfo } from '../../core/failures';
+import { omitUndefined } from '../../core/omit-undefined';
 import { hashOf } from '../../core/thread/turn';
 import type { ArtifactStore } from '../artifact-store';
 import { findLastRecord } from '../find-last-record';
@@ -82,7 +84,11 @@ export class Transcript {
 
   /** Lists `turn` as one of the thread with this `id`. */
   async addTurn(turn: string, id: string): Promise<void> {
-    await new JsonRecord(this.artifacts, `${transcriptFolder(this.key)}/turns/${turn}`).write(id);
+    await this.listing(turn).write(id);
+  }
+
+  async hasTurn(turn: string): Promise<boolean> {
+    return (await this.listing(turn).read()) !== undefined;
   }
 
   /** Yields the turns of all messages that were sent, in any order. Earlier releases did not list them. */
@@ -98,8 +104,7 @@ export class Transcript {
     const first = await this.entry(1).read();
     if (first !== undefined)
       return (await new TurnRecords(this.artifacts, first.turn).message.read())?.thread;
-    for await (const turn of this.listTurns())
-      return new JsonRecord<string>(this.artifacts, `${transcriptFolder(this.key)}/turns/${turn}`).read();
+    for await (const turn of this.listTurns()) return this.listing(turn).read();
     return undefined;
   }
 
@@ -165,6 +170,10 @@ export class Transcript {
     return new JsonRecord(this.artifacts, `${transcriptFolder(this.key)}/applied-drafts/${number}`);
   }
 
+  private listing(turn: string): JsonRecord<string> {
+    return new JsonRecord(this.artifacts, `${transcriptFolder(this.key)}/turns/${turn}`);
+  }
+
   private undone(number: number): JsonRecord<string> {
     return new JsonRecord(this.artifacts, `${transcriptFolder(this.key)}/undone/${number}`);
   }
@@ -177,7 +186,9 @@ export class Transcript {
   async state(hint: number): Promise<ThreadState> {
     const read = async (number: number): Promise<ThreadState | undefined> =>
       (await this.entry(number).read())?.state;
-    const known = (hint > 0 ? await read(hint) : undefined) ?? NEW_THREAD;
+    const [hinted, next] = await Promise.all([hint > 0 ? read(hint) : NEW_THREAD, read(hint + 1)]);
+    if (hinted !== undefined && next === undefined) return hinted;
+    const known = next ?? NEW_THREAD;
     return (await findLastRecord({ number: known.ended, value: known }, read)).value;
   }
 }
@@ -206,9 +217,24 @@ export class TurnRecords {
 
   /** Returns false if the turn has ended or was withdrawn. */
   async isOpen(): Promise<boolean> {
-    const start = await this.start.read();
-    // Only a started turn gets an end.
-    return start === undefined || (start.kind !== 'withdrawn' && (await this.end.read()) === undefined);
+    return (await this.readProgress()).isOpen;
+  }
+
+  /** `ended`: a lower bound for the number of the thread's ended turns. */
+  async readProgress(): Promise<{
+    readonly isOpen: boolean;
+    readonly hasBegun: boolean;
+    readonly ended: number;
+  }> {
+    const [start, end] = await Promise.all([this.start.read(), this.end.read()]);
+    const isOpen = end === undefined && start?.kind !== 'withdrawn';
+    const hasBegun = start?.kind === 'started';
+    return { isOpen, hasBegun, ended: hasBegun ? start.state.ended + (isOpen ? 0 : 1) : 0 };
+  }
+
+  /** Removes the turn from its thread, unless it has begun. Returns the record that decides. */
+  withdraw(refusal?: FailureInfo): Promise<TurnStart> {
+    return this.start.write({ kind: 'withdrawn', ...omitUndefined({ refusal }) });
   }
 
   /** Adds a version of an agent's reply. A later attempt may end with other messages. `action`: its idempotency key. */

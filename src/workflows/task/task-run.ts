@@ -44,6 +44,8 @@ import { startEvents, taskRoot } from '../../core/task/start-events';
 import { readResume } from '../../core/task/resume';
 import { QueuePlace } from './queue-place';
 import { RowTask } from './row-task';
+import { TurnTask } from './turn-task';
+import type { TurnInput } from '../../core/thread/turn-task';
 import { HumanInput } from './human-input';
 import { claimLock, giveLockBack } from '../saga/claim';
 import { resultEvents } from '../../core/task/local-decisions';
@@ -73,6 +75,8 @@ export class TaskRun {
   private readonly task = new TaskRecord();
   readonly humanInput = new HumanInput(this.task);
   private readonly queue = new QueuePlace(this.task);
+  /** Present if the task is a turn of a thread. */
+  private readonly turn = TurnTask.of(this.task);
   /** Scope of all work except the compensations. */
   private readonly forward = new CancellationScope();
   /** Present if the task continues a row of a batch. */
@@ -102,7 +106,8 @@ export class TaskRun {
       stopTimer = startTimeLimit(this.task, () => this.timeIsOver());
       await this.forward.run(() => this.goForward(start, given));
     } catch (error) {
-      throw await this.fail(error);
+      const isAnswered = this.turn !== undefined && (await this.turn.isCancelledTooLate());
+      if (!isAnswered) throw await this.fail(error);
     } finally {
       stopTimer?.();
     }
@@ -128,12 +133,13 @@ export class TaskRun {
     const result = resultOf(this.state);
     const starting = this.endHook(() => ({ kind: 'completed', ...result }));
     if (starting !== undefined) await starting;
+    if (this.turn !== undefined) await this.turn.close();
     return result;
   }
 
   /** Starts `onEnd`. A batch does that once for all its rows. */
   private endHook(outcome: () => StoredOutcome): Promise<void> | undefined {
-    return this.row === undefined ? startEndHook(this.state, outcome) : undefined;
+    return this.row === undefined && !this.turn?.isWithdrawn ? startEndHook(this.state, outcome) : undefined;
   }
 
   /** Undoes the task after `error`. Returns the failure with which the workflow ends. */
@@ -150,6 +156,7 @@ export class TaskRun {
     if (this.state.queue) await this.queue.leave();
     const failure = endOf(this.task, reason);
     await this.endHook(() => outcomeOfError(failure));
+    if (this.turn !== undefined) await this.turn.close();
     return failure;
   }
 
@@ -172,7 +179,7 @@ export class TaskRun {
     this.queue.listen(resume?.origin.kind === 'continuedAsNew');
     const { row } = this.state;
     if (row !== undefined) this.row = new RowTask(row, this.task, this.humanInput, this.forward);
-    if (resume !== undefined) return {};
+    if (resume !== undefined || this.turn !== undefined) return {};
     if (this.led) return parseTaskInput(start);
     parseSagaInput(start);
     return {};
@@ -188,7 +195,8 @@ export class TaskRun {
     if (resume?.origin.kind === 'terminated') await this.afterTerminate(resume);
     if (this.state.options?.lock !== undefined) await claimLock(this.task);
     if (!this.led || resume?.origin.kind === 'forked') await this.pin();
-    else if (this.state.plan === undefined) await this.makePlan(given);
+    else if (this.state.plan === undefined)
+      await this.makePlan(this.turn === undefined ? given : await this.turn.open(start as TurnInput));
     // After a continue-as-new, only the calls that need the key wait for it.
     if (this.queue.mustWait && resume?.origin.kind !== 'continuedAsNew') await this.queue.waitForTurn();
     this.scheduler = new StepScheduler(this.task, this.humanInput, {

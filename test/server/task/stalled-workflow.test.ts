@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { defineAgent } from '../../../src';
 import { CadreClient } from '../../../src/assembly/cadre-client';
 import { CadreWorker } from '../../../src/assembly/cadre-worker';
-import { threadKey, threadWorkflowId } from '../../../src/core/thread/turn';
+import { nextTurnWorkflowId, threadKey } from '../../../src/core/thread/turn';
 import { until } from '../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 
@@ -47,7 +47,7 @@ function team(cadre: string) {
         const task = await temporal.withDeadline(Date.now() + 70_000, () =>
           service.pollWorkflowTaskQueue(poll),
         );
-        if (task.workflowExecution?.workflowId === id) taken += 1;
+        if (task.workflowExecution?.workflowId === id && !task.query) taken += 1;
       }
       await until(async () => (await attemptOf(id)) >= 3);
     },
@@ -72,10 +72,14 @@ test('an answer waits until a workflow recovers from timeouts', async () => {
 test('a message waits until its thread recovers from timeouts', async () => {
   const { client, service, serve, stall } = team('messages');
   const thread = client.thread('one', { agent: 'echo' });
-  const first = thread.send('first');
-  first.catch(() => undefined);
-  await stall(threadWorkflowId('messages', threadKey(client.temporal.options.namespace, 'messages', 'one')));
-  const sent = jest.spyOn(service, 'executeMultiOperation');
+  const sendUnawaited = (text: string) => void thread.send(text).catch(() => undefined);
+  sendUnawaited('running');
+  await until(async () => (await thread.openTurns()).length === 1);
+  sendUnawaited('first');
+  await stall(
+    nextTurnWorkflowId('messages', threadKey(client.temporal.options.namespace, 'messages', 'one')),
+  );
+  const sent = jest.spyOn(service, 'queryWorkflow');
   const second = thread.send('second');
   await Promise.race([second, until(() => sent.mock.calls.length >= 2)]);
   expect(await serve(async () => (await second).result())).toBe('second');

@@ -4,6 +4,7 @@ import { Transcript } from '../../../storage/thread/thread-store';
 import { warnOfUnknown } from '../../../util/warn-of-options';
 import type { BatchClient } from '../../batch/client/batch-index';
 import { judgeBatches } from '../../evaluation/client/judge-batches';
+import { ThreadQueue } from '../../thread/client/thread-queue';
 import { describeRun } from './catalog';
 import { reasonOfRefusal } from './refusal';
 import { Removal } from './remove';
@@ -36,6 +37,8 @@ export async function deleteById(client: BatchClient, id: string, options: Delet
       'InputInvalid',
       `"${id}" is a thread and a task. Choose one with --kind (\`kind\` in code)`,
     );
+  // A terminated turn counts as unfinished until a worker has added it to the transcript.
+  if (isThread) await new ThreadQueue(client, key).readAndRepair();
   const inventory = await surveyor.survey(isThread ? { id, threadKey: key } : { id });
   if (inventory === undefined) {
     const place = `the team "${cadre}" in namespace "${temporal.options.namespace}"`;

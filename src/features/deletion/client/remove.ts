@@ -12,6 +12,7 @@ import { CadreError } from '../../../core/failures';
 import type { EffectLedger } from '../../../storage/effect-ledger';
 import { type DeletingStore, canDelete, ownerFolder, teamNote } from '../../../storage/owner-folder';
 import { toRecord } from '../../../storage/record-list';
+import { Claims } from '../../../storage/thread/claims';
 import { StepInbox, nameSaidIdRecord } from '../../../storage/step-inbox';
 import { RecordStreamStore } from '../../../storage/streams/record-stream-store';
 import { streamName } from '../../../storage/streams/stream-name';
@@ -180,6 +181,10 @@ export class Removal {
   }
 
   private async refuseNewRelatives(): Promise<void> {
+    const { claimed } = this.inventory;
+    const last = claimed && (await new Claims(this.client.artifacts, claimed.key).readLast());
+    if (last?.epoch !== claimed?.last?.epoch || last?.number !== claimed?.last?.number)
+      throw refusal(`${this.inventory.id} has started again`);
     await mapConcurrently(this.inventory.absent, AT_ONCE, async (id) => {
       if (await describeRun(this.temporal, id)) throw refusal(`${id} has started`);
     });

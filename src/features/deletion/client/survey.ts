@@ -16,7 +16,9 @@ import {
   resumeId,
   taskQueue,
 } from '../../../core/names';
-import { threadWorkflowId } from '../../../core/thread/turn';
+import { nextTurnWorkflowId, threadWorkflowId } from '../../../core/thread/turn';
+import type { ClaimId } from '../../../core/thread/turn-task';
+import { ThreadQueue } from '../../thread/client/thread-queue';
 import { isTurn } from '../../../core/thread/turn-of-task';
 import { ClosedAccounts } from '../../../storage/closed-accounts';
 import { type OwnerNote, canDelete, idFolder, ownerOfRoot, teamNote } from '../../../storage/owner-folder';
@@ -67,6 +69,7 @@ export interface Anchors {
 export interface Inventory extends Pick<Deletion, 'id' | 'kind'> {
   /** The family of the target first. Each other family comes after the one that started it. */
   readonly families: Family[];
+  /** Runs of budget accounts and of `cadreNextTurn`. They are removed even while they are open. */
   readonly accounts: { readonly id: string; readonly runId: string }[];
   /** Folders with the stored usage of the accounts. */
   readonly accountFolders: string[];
@@ -78,6 +81,8 @@ export interface Inventory extends Pick<Deletion, 'id' | 'kind'> {
   readonly turnFolders: string[];
   /** The record that lists a thread for its owner. */
   listing?: string | undefined;
+  /** The last claim of a thread. It must still be the last one when the deletion begins. */
+  claimed?: { readonly key: string; readonly last: ClaimId | undefined };
   readonly copies: StoredCopies[];
   /** Records to write, with which copies stay for other teams that have the batch. */
   readonly leftCopies: string[];
@@ -138,6 +143,11 @@ export function isStartedTask({ id, type }: Run): boolean {
   return baseId(id) === id && !isTurn(id) && type !== BATCH_WORKFLOW && !SERVICE_WORKFLOWS.includes(type);
 }
 
+async function waitUntilListed(run: Run | undefined): Promise<void> {
+  const age = Date.now() - (run?.endedAt ?? 0);
+  if (age < LIST_DELAY) await delay(Math.min(LIST_DELAY, LIST_DELAY - age));
+}
+
 class Survey {
   private readonly client: BatchClient;
   private readonly workflowId: string;
@@ -176,8 +186,7 @@ class Survey {
     const { id, threadKey } = this.target;
     const latest = await describeRun(this.client.temporal, this.workflowId);
     if (threadKey === undefined) await this.refuseParts(latest);
-    const age = Date.now() - (latest?.endedAt ?? 0);
-    if (age < LIST_DELAY) await delay(Math.min(LIST_DELAY, LIST_DELAY - age));
+    await waitUntilListed(latest);
     const top = await this.read(this.workflowId);
     if (top.latest !== undefined && isHold(top.latest, this.client.cadre))
       this.interrupted = await readHoldMemo(this.client.temporal, top.latest);
@@ -342,9 +351,22 @@ class Survey {
     return [...tasks];
   }
 
+  /** Refuses a thread with an unfinished turn. A queued turn has no task that would show it. */
+  private async checkClaims(key: string): Promise<void> {
+    const { turns, last } = await new ThreadQueue(this.client, key).read();
+    if (turns.length > 0) throw refusal(`${turns[0]} has not ended`);
+    this.found.claimed = { key, last };
+    const turn = last?.items.at(-1)?.turn;
+    const run = turn === undefined ? undefined : await describeRun(this.client.temporal, turn);
+    // A task ends just after its turn.
+    await waitUntilListed(run && { endedAt: Date.now(), ...run });
+  }
+
   /** Returns the ids of the turns. */
   private async addThread(top: Family, key: string): Promise<string[]> {
     const { artifacts } = this.client;
+    // An interrupted deletion may have removed the ends of turns. No turn has started under its hold.
+    if (this.interrupted === undefined || top.latest?.endedAt !== undefined) await this.checkClaims(key);
     const transcript = new Transcript(artifacts, key);
     const entries = await transcript.readEntries(0, (await transcript.state(0)).ended);
     this.hasEndedTurns = entries.length > 0;
@@ -442,18 +464,23 @@ class Survey {
       ...this.found.owners.flatMap((owner) => [...owner.roots]),
       ...this.batchRoots.keys(),
     ]);
-    if (this.target.threadKey !== undefined) roots.add(this.workflowId);
+    const { threadKey } = this.target;
+    if (threadKey !== undefined) roots.add(this.workflowId);
     await mapConcurrently([...roots], READS_AT_ONCE, async (root) => {
       const account = taskAccount(root);
-      const id = budgetId(cadre, account);
-      const runIds = (await findRuns(temporal, id).catch(unlessNotFound)) ?? [];
       // An interrupted deletion may have left only later records, which a read does not find.
       this.found.accountFolders.push(closed.folderOf(account));
-      if (runIds.length === 0 && !this.interrupted) return;
-      // The history of a reopened account does not name its earlier runs.
-      const listed = (await this.surveyor.catalog.relatives(id)).map(({ runId }) => runId);
-      for (const runId of new Set([...listed, ...runIds])) this.found.accounts.push({ id, runId });
+      await this.addServiceRuns(budgetId(cadre, account));
     });
+    if (threadKey !== undefined) await this.addServiceRuns(nextTurnWorkflowId(cadre, threadKey));
+  }
+
+  private async addServiceRuns(id: string): Promise<void> {
+    const runIds = (await findRuns(this.client.temporal, id).catch(unlessNotFound)) ?? [];
+    if (runIds.length === 0 && !this.interrupted) return;
+    // The history of a workflow that has started again does not name its earlier runs.
+    const listed = (await this.surveyor.catalog.relatives(id)).map(({ runId }) => runId);
+    for (const runId of new Set([...listed, ...runIds])) this.found.accounts.push({ id, runId });
   }
 
   private noteActivity(time: number): void {

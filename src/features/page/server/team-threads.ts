@@ -6,15 +6,16 @@ import { mapConcurrently } from '../../../util/map-concurrently';
 import { ThreadQueue } from '../../thread/client/thread-queue';
 import { addCosts, totalCost } from '../../../core/cost';
 import { CadreError } from '../../../core/failures';
-import { NEEDS_ATTENTION, THREAD_WORKFLOW, taskQueue } from '../../../core/names';
+import { NEEDS_ATTENTION, THREAD_WORKFLOW, TURN_MEMO, taskQueue } from '../../../core/names';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { threadKey, threadWorkflowId } from '../../../core/thread/turn';
+import type { TurnPlace } from '../../../core/thread/turn-task';
 import { turnOfTask } from '../../../core/thread/turn-of-task';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { cellOf } from '../../../format/field';
 import type { ThreadChat, ThreadName, ThreadPage, ThreadSummary } from '../api';
 
-/** Maximum number of workflow runs that the list reads. A thread has up to one run per turn. */
+/** Maximum number of workflow runs that the list reads. Each turn is one of them. */
 const RUNS_MAXIMUM = 5000;
 const READS_AT_ONCE = 8;
 
@@ -60,12 +61,18 @@ export class TeamThreads {
   /** Returns the keys of up to `limit` threads, with the time of their last activity. */
   private async recent(limit: number): Promise<Map<string, number>> {
     const { temporal, cadre } = this.client;
-    const query = `WorkflowType = "${THREAD_WORKFLOW}" AND TaskQueue = "${taskQueue(cadre)}"`;
+    const query = `(WorkflowId STARTS_WITH "turn-" OR WorkflowType = "${THREAD_WORKFLOW}") AND TaskQueue = "${taskQueue(cadre)}"`;
     const times = new Map<string, number>();
     let runs = 0;
-    for await (const { workflowId, startTime, closeTime } of listed(temporal, { query, pageSize: 200 })) {
-      const key = workflowId.slice(threadWorkflowId(cadre, '').length);
-      if (!times.has(key)) times.set(key, (closeTime ?? startTime).getTime());
+    for await (const { workflowId, type, memo, startTime, closeTime } of listed(temporal, {
+      query,
+      pageSize: 200,
+    })) {
+      const key =
+        type === THREAD_WORKFLOW
+          ? workflowId.slice(threadWorkflowId(cadre, '').length)
+          : (memo?.[TURN_MEMO] as TurnPlace | undefined)?.key;
+      if (key !== undefined && !times.has(key)) times.set(key, (closeTime ?? startTime).getTime());
       if (times.size >= limit || ++runs >= RUNS_MAXIMUM) break;
     }
     return times;
@@ -73,8 +80,8 @@ export class TeamThreads {
 
   /** Returns undefined for a thread without messages, and for one of another team that shares the store. */
   private async summary(key: string): Promise<ThreadSummary | undefined> {
-    const { temporal, cadre, artifacts } = this.client;
-    const queue = await new ThreadQueue(temporal, cadre, key).read();
+    const { artifacts } = this.client;
+    const queue = await new ThreadQueue(this.client, key).readAndRepair();
     const transcript = new Transcript(artifacts, key);
     const { ended, usage } = await transcript.state(queue.ended);
     const entry = ended === 0 ? undefined : await transcript.entry(ended).read();

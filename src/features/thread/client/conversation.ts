@@ -42,12 +42,6 @@ export class Conversation {
     return undefined;
   }
 
-  /** Returns those of `turns` that have neither ended nor been withdrawn. */
-  async openOf(turns: readonly string[]): Promise<string[]> {
-    const isOpen = await mapConcurrently(turns, READS_AT_ONCE, (turn) => this.recordsOf(turn).isOpen());
-    return turns.filter((_, index) => isOpen[index]);
-  }
-
   /** Yields the newest turn first. An unfinished turn already hides those that it will replace. */
   private async *turns(queued: ThreadMemo, ahead: number): AsyncGenerator<Turn> {
     let replaced: string | undefined;
@@ -66,8 +60,8 @@ export class Conversation {
   }
 
   private async *turnsWithReplaced(queued: ThreadMemo, ahead: number): AsyncGenerator<Turn> {
-    // The queue is read first. A turn that ends meanwhile is then in both lists, instead of in neither.
-    const open = await this.openOf(queued.turns);
+    // The queue was read first. A turn that ends meanwhile is then in both lists, instead of in neither.
+    const open = queued.turns;
     const { ended } = await this.transcript.state(queued.ended);
     const latest = await this.transcript.readEntries(Math.max(0, ended - open.length), ended);
     const unanswered = open.filter((turn) => latest.every((entry) => entry.turn !== turn));

@@ -52,7 +52,7 @@ async function readThread(
   const key = name.slice(name.lastIndexOf('/') + 1);
   const [record, queued] = await Promise.all([
     artifacts.recall(name),
-    new ThreadQueue(temporal, cadre, key).read(),
+    new ThreadQueue({ temporal, cadre, artifacts }, key).read(),
   ]);
   if (record === undefined) return undefined;
   const transcript = new Transcript(artifacts, key);

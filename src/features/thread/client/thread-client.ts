@@ -1,4 +1,4 @@
-import type { Client } from '@temporalio/client';
+import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
 import { inputInvalid } from '../../../core/failures';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 
@@ -13,4 +13,9 @@ const ID_MAXIMUM_LENGTH = 1000;
 export function validId(what: string, id: unknown): string {
   if (typeof id === 'string' && id !== '' && id.length <= ID_MAXIMUM_LENGTH) return id;
   throw inputInvalid(what, `a text of 1 to ${ID_MAXIMUM_LENGTH} characters`, id);
+}
+
+/** A run may continue as new while the server describes it. */
+export function isRunning({ status }: WorkflowExecutionDescription): boolean {
+  return status.name === 'RUNNING' || status.name === 'CONTINUED_AS_NEW';
 }

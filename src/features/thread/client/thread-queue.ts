@@ -1,112 +1,138 @@
-/** The client's calls to the workflow of a thread. */
-import { type Client, WithStartWorkflowOperation, WorkflowUpdateFailedError } from '@temporalio/client';
-import { failureInfo } from '../../../core/failure-info';
-import { DEQUEUE_SIGNAL, ENQUEUE_UPDATE, THREAD_MEMO, THREAD_WORKFLOW, taskQueue } from '../../../core/names';
-import { type NewTurn, type ThreadMemo, type ThreadStart, threadWorkflowId } from '../../../core/thread/turn';
-import {
-  GRPC_STATUS,
-  hasStatus,
-  isNotFound,
-  isRefusedForNow,
-  unlessNotFound,
-} from '../../../client/connection/grpc-status';
-import { WORKER_TIME_LIMIT, noAnswerError } from '../../../client/deployment/no-worker';
-import { refusedUpdate } from '../../../client/task/refused-update';
+/**
+ * The unfinished turns of a thread, from its claims and from the workflow that earlier releases start.
+ *
+ * 1. Only the first unfinished turn has a task. Its sender starts it if the thread is idle, and `cadreNextTurn` otherwise.
+ * 2. A sender may die, and a task may be terminated. So any client that finds the first turn without a running task
+ *    wakes `cadreNextTurn`, which starts or ends it.
+ */
+import { unlessNotFound } from '../../../client/connection/grpc-status';
+import { WORKER_TIME_LIMIT } from '../../../client/deployment/no-worker';
+import { CadreError } from '../../../core/failures';
+import { DENIED_MEMO, NEXT_TURN_WORKFLOW, THREAD_CHANGED_SIGNAL, taskQueue } from '../../../core/names';
 import { omitUndefined } from '../../../core/omit-undefined';
-import { callerSpan } from '../../../client/caller-span';
-import { pause, pollFor } from '../../../util/waiting';
-import type { ArtifactStore } from '../../../storage/artifact-store';
+import { type ThreadMemo, nextTurnWorkflowId } from '../../../core/thread/turn';
+import { DROPPED } from '../../../core/thread/turn-task';
+import { type ClaimedQueue, Claims, type QueueItem } from '../../../storage/thread/claims';
+import { TurnRecords } from '../../../storage/thread/thread-store';
+import { mapConcurrently } from '../../../util/map-concurrently';
+import { pollFor, pollUntil } from '../../../util/waiting';
 import { endFinishedHold } from '../../deletion/client/hold';
+import { EarlierQueue } from './earlier-queue';
+import { type ThreadClient, isRunning } from './thread-client';
 
-const TRIES_MAXIMUM = 5;
-/** Time in ms until a message is sent again, after workflow tasks of the thread have timed out. */
-const RETRY_INTERVAL = 1000;
-const DELETION_CHECK_INTERVAL = 250;
+export interface QueueState extends ThreadMemo {
+  /** The same turns as in `turns`. */
+  readonly items: readonly QueueItem[];
+  readonly last: ClaimedQueue | undefined;
+  /** All turns in the workflow of earlier releases, including ended and withdrawn ones. */
+  readonly earlierTurns: readonly string[];
+  /** True while a deletion holds the thread. */
+  readonly isHeld: boolean;
+}
+
+const READS_AT_ONCE = 8;
+const DELETION_WAIT = { interval: 250, timeLimit: WORKER_TIME_LIMIT };
+/** Wait for a worker to end a terminated turn. Without a worker, that turn counts as unfinished. */
+const REPAIR_WAIT = { interval: 50, timeLimit: 3000 };
 
 export class ThreadQueue {
+  readonly claims: Claims;
+  readonly earlier: EarlierQueue;
+  /** Id of the workflow `cadreNextTurn`. */
   readonly workflowId: string;
 
   constructor(
-    private readonly client: Client,
-    private readonly cadre: string,
-    private readonly key: string,
+    private readonly client: ThreadClient,
+    readonly key: string,
   ) {
-    this.workflowId = threadWorkflowId(cadre, key);
+    this.claims = new Claims(client.artifacts, key);
+    this.earlier = new EarlierQueue(client.temporal, client.cadre, key);
+    this.workflowId = nextTurnWorkflowId(client.cadre, key);
   }
 
-  /** Returns the queued turns, including withdrawn and repeated ones. `isHeld`: by a deletion. Needs no worker. */
-  async read(): Promise<ThreadMemo & { readonly isHeld: boolean }> {
-    const found = await this.client.workflow.getHandle(this.workflowId).describe().catch(unlessNotFound);
-    const { ended = 0, turns = [], denied } = (found?.memo?.[THREAD_MEMO] ?? {}) as Partial<ThreadMemo>;
-    // The run may continue as new while the server describes it.
-    const isOpen = found?.status.name === 'RUNNING' || found?.status.name === 'CONTINUED_AS_NEW';
-    if (!isOpen) return { ended, turns: [], isHeld: false };
-    return { ended, turns, ...omitUndefined({ denied }), isHeld: found.type !== THREAD_WORKFLOW };
+  /** Needs no worker, and changes nothing. */
+  async read(): Promise<QueueState> {
+    // The claims are read first. The earlier workflow then lacks one of its claimed turns only if that turn has left it.
+    const last = await this.claims.readLast();
+    const earlier = await this.earlier.read();
+    const claimed = (last?.items ?? []).filter(
+      ({ turn, claim }) => claim !== undefined || earlier.turns.includes(turn),
+    );
+    const unclaimed = earlier.turns.filter((turn) => claimed.every((item) => item.turn !== turn));
+    const all = [...claimed, ...unclaimed.map((turn) => ({ turn }))];
+    const progress = await mapConcurrently(all, READS_AT_ONCE, ({ turn }) =>
+      this.recordsOf(turn).readProgress(),
+    );
+    const items = all.filter((_, index) => progress[index]?.isOpen);
+    return {
+      ...earlier,
+      ended: Math.max(earlier.ended, last?.ended ?? 0, ...progress.map(({ ended }) => ended)),
+      turns: items.map(({ turn }) => turn),
+      items,
+      last,
+      earlierTurns: earlier.turns,
+    };
   }
 
-  /** Like {@link read}, but first waits up to 30 s for a deletion, which would remove the files of a new message. */
-  readAfterDeletion(artifacts: ArtifactStore): Promise<ThreadMemo> {
-    const options = { interval: DELETION_CHECK_INTERVAL, timeLimit: WORKER_TIME_LIMIT };
-    return pollFor(
-      async () => {
-        const queued = await this.read();
-        if (queued.isHeld) await endFinishedHold(this.client, this.cadre, artifacts, this.workflowId);
-        return queued;
-      },
-      ({ isHeld }) => !isHeld,
-      options,
+  /** Like {@link read}, and lets the thread continue if its first turn has no running task. Leaves `own` to its sender. */
+  async readAndRepair(own?: string): Promise<QueueState> {
+    const state = await this.read();
+    const [first] = state.items;
+    if (first?.claim === undefined || first.turn === own || state.isHeld) return state;
+    const task = await this.client.temporal.workflow.getHandle(first.turn).describe().catch(unlessNotFound);
+    if (task !== undefined && isRunning(task))
+      return { ...state, ...omitUndefined({ denied: task.memo?.[DENIED_MEMO] as string | undefined }) };
+    await this.repair(first.turn, task !== undefined);
+    return this.read();
+  }
+
+  /** Like {@link readAndRepair}, but first waits up to 30 s for a deletion. Throws DeletionUnfinished. */
+  async readAfterDeletion(own: string): Promise<QueueState> {
+    const { temporal, cadre, artifacts } = this.client;
+    const read = async (): Promise<QueueState> => {
+      const found = await this.readAndRepair(own);
+      if (found.isHeld) await endFinishedHold(temporal, cadre, artifacts, this.earlier.workflowId);
+      return found;
+    };
+    const state = await pollFor(read, ({ isHeld }) => !isHeld, DELETION_WAIT);
+    if (!state.isHeld) return state;
+    throw new CadreError(
+      'DeletionUnfinished',
+      'The thread is being deleted. Wait for the deletion, or repeat it if it was interrupted',
     );
   }
 
-  /** Adds a turn, and starts the workflow if the thread is idle. Throws MessageRefused, NoWorker. */
-  async add(turn: NewTurn, ended: number): Promise<void> {
-    const message = { ...turn, ...omitUndefined({ caller: callerSpan() }) };
-    const deadline = Date.now() + WORKER_TIME_LIMIT;
-    for (let ends = 0; ; ) {
-      try {
-        return await this.client.withDeadline(deadline, () => this.updateWithStart(message, ended));
-      } catch (error) {
-        if (hasJustEnded(error) && (ends += 1) < TRIES_MAXIMUM) continue;
-        if (isRefusedForNow(error) && Date.now() < deadline) {
-          await pause(RETRY_INTERVAL, undefined);
-          continue;
-        }
-        if (Date.now() < deadline && !hasStatus(error, GRPC_STATUS.deadlineExceeded))
-          throw refusedUpdate(error) ?? error;
-        const hint =
-          '. The turn may still run when a worker starts, so repeat the message only with the same `id`';
-        throw await noAnswerError(error, this.client, 'the thread', hint);
-      }
-    }
+  /** Lets a worker check if the next turn can start. */
+  async wake(): Promise<void> {
+    await this.client.temporal.workflow.signalWithStart(NEXT_TURN_WORKFLOW, {
+      workflowId: this.workflowId,
+      taskQueue: taskQueue(this.client.cadre),
+      args: [this.key],
+      signal: THREAD_CHANGED_SIGNAL,
+      workflowTaskTimeout: '3s',
+    });
   }
 
   /** Frees the place of a withdrawn turn. */
   async remove(turn: string): Promise<void> {
-    await this.client.workflow.getHandle(this.workflowId).signal(DEQUEUE_SIGNAL, turn).catch(unlessNotFound);
+    const waiting = this.client.temporal.workflow.getHandle(this.workflowId);
+    await Promise.all([
+      this.earlier.remove(turn),
+      waiting.signal(THREAD_CHANGED_SIGNAL).catch(unlessNotFound),
+    ]);
   }
 
-  private updateWithStart(message: NewTurn, ended: number): Promise<void> {
-    const { onlyAfter: _others, ...queued } = message;
-    // A new run has the message in its input, so it cannot end before the update arrives.
-    const start = new WithStartWorkflowOperation(THREAD_WORKFLOW, {
-      workflowId: this.workflowId,
-      taskQueue: taskQueue(this.cadre),
-      args: [{ key: this.key, ended, queue: [queued] } satisfies ThreadStart],
-      workflowIdConflictPolicy: 'USE_EXISTING',
-      workflowIdReusePolicy: 'ALLOW_DUPLICATE',
-      workflowTaskTimeout: '3s',
-      memo: { [THREAD_MEMO]: { ended, turns: [message.turn] } satisfies ThreadMemo },
-    });
-    return this.client.workflow.executeUpdateWithStart<never, void, [NewTurn]>(ENQUEUE_UPDATE, {
-      args: [message],
-      startWorkflowOperation: start as WithStartWorkflowOperation<never>,
-    });
+  private async repair(turn: string, hasEndedTask: boolean): Promise<void> {
+    const records = this.recordsOf(turn);
+    const { isOpen, hasBegun } = await records.readProgress();
+    if (!isOpen) return;
+    // The workers may use another store, so only this client can remove the turn from its queue.
+    if (hasEndedTask && !hasBegun) await records.withdraw(DROPPED);
+    await this.wake();
+    if (hasBegun) await pollUntil(async () => !(await records.isOpen()), REPAIR_WAIT);
   }
-}
 
-/** Returns true if the run ended between the arrival of the update and its delivery. */
-function hasJustEnded(error: unknown): boolean {
-  return error instanceof WorkflowUpdateFailedError
-    ? failureInfo(error.cause).type === 'AcceptedUpdateCompletedWorkflow'
-    : isNotFound(error);
+  private recordsOf(turn: string): TurnRecords {
+    return new TurnRecords(this.client.artifacts, turn);
+  }
 }

@@ -15,6 +15,8 @@ import { reportLostServer } from '../../../client/connection/lost-server';
 import type { TaskHandle } from '../../../assembly/task-handle';
 import type { TaskFiles } from '../../workspace/client/task-files';
 import { readThreadFiles } from '../../workspace/client/thread-files';
+import { usesEarlierLayout } from '../../../storage/owner-folder';
+import { queueTurn } from './queue-turn';
 import { ThreadQueue } from './thread-queue';
 import { TurnHandle } from './turn-handle';
 import { Conversation } from './conversation';
@@ -113,7 +115,7 @@ export class Thread<Answer = string> {
       ...readScope(options),
     };
     this.key = threadKey(temporal.options.namespace, cadre, validId("the thread's id", id));
-    this.queue = new ThreadQueue(temporal, cadre, this.key);
+    this.queue = new ThreadQueue(client, this.key);
     this.transcript = new Transcript(artifacts, this.key);
     this.conversation = new Conversation(artifacts, this.key);
   }
@@ -132,35 +134,45 @@ export class Thread<Answer = string> {
 
   /** @internal */
   async submit(given: Submission): Promise<TurnHandle<Answer>> {
+    const id = given.id === undefined ? randomUUID() : given.id;
+    for (;;) {
+      const handle = await this.trySubmit(given, id);
+      if (handle !== 'again') return handle;
+    }
+  }
+
+  /** Returns `again` if another sender or a deletion came in between. All writes are safe to repeat. */
+  private async trySubmit(given: Submission, id: string): Promise<TurnHandle<Answer> | 'again'> {
     const { owner: _owner, agent, ...settings } = this.options;
     if (agent === undefined) throw inputInvalid('`agent` of `client.thread`', "an agent's name", agent);
-    const upload = new Upload(this.client.artifacts);
-    const sent = await this.makeMessage(given, upload);
-    const { replaces } = sent;
-    const { despite, keptFiles = [] } = given;
-    for (;;) {
-      const queued = await this.queue.readAfterDeletion(this.client.artifacts);
-      const thread = { artifacts: this.client.artifacts, key: this.key, queued };
-      const { turn, message } =
-        replaces === undefined
-          ? { turn: turnId(this.key, sent.id), message: sent }
-          : await chooseReplacement(thread, { ...sent, replaces }, keptFiles);
-      const handle = this.handleOf(turn);
-      // A random id cannot repeat an earlier message.
-      const isNew = given.id === undefined && replaces === undefined;
-      if (!isNew && !(await this.recordsOf(turn).isOpen())) return handle;
-      const open = despite || message.files.length > 0 ? await this.conversation.openOf(queued.turns) : [];
-      if (!open.includes(turn) && open.some((one) => despite?.includes(one) === false)) throw threadIsBusy();
-      const first = await this.record(turn, message, upload);
-      // Another edit has taken this revision.
-      if (sent.id === replaces && !hasSameContent(first, message)) continue;
-      await this.queue.add(
-        { ...settings, agent, turn, ...(despite && { onlyAfter: queued.turns }) },
-        queued.ended,
-      );
-      if (first.files.length > 0 && open.length === 0 && !first.undo) await handle.accepted();
-      return handle;
-    }
+    const { artifacts } = this.client;
+    const upload = new Upload(artifacts);
+    const made = await this.makeMessage({ ...given, id }, upload);
+    const { despite, keptFiles = [], replaces } = given;
+    const queued = await this.queue.readAfterDeletion(turnId(this.key, id));
+    const { turn, message } =
+      replaces === undefined
+        ? { turn: turnId(this.key, id), message: made }
+        : await chooseReplacement({ artifacts, key: this.key, queued }, { ...made, replaces }, keptFiles);
+    // A random id cannot repeat an earlier message.
+    const isNew = given.id === undefined && replaces === undefined;
+    if (!isNew && !(await this.recordsOf(turn).isOpen())) return this.handleOf(turn);
+    const { turns } = queued;
+    if (!turns.includes(turn) && turns.some((one) => despite?.includes(one) === false)) throw threadIsBusy();
+    const sent = await this.record(turn, message, upload);
+    // Another edit has taken this revision.
+    if (id === replaces && !hasSameContent(sent, message)) return 'again';
+    const request = { ...settings, agent, turn };
+    const outcome = usesEarlierLayout()
+      ? await this.queue.earlier.add(
+          { ...request, ...(despite && { onlyAfter: queued.earlierTurns }) },
+          queued.ended,
+        )
+      : await queueTurn(this.client, this.queue, { request, sent, queued });
+    if (outcome === 'again') return outcome;
+    const handle = this.handleOf(turn, outcome?.runId);
+    if (sent.files.length > 0 && turns.length === 0 && !sent.undo) await handle.accepted();
+    return handle;
   }
 
   /**
@@ -172,15 +184,14 @@ export class Thread<Answer = string> {
     const { limit = Infinity } = options;
     if (limit !== Infinity && !(Number.isInteger(limit) && limit > 0))
       throw inputInvalid('`limit`', 'a whole number from 1', limit);
-    const queued = await this.queue.read();
+    const queued = await this.queue.readAndRepair();
     const messages = await this.conversation.messages(queued, limit);
     return markUndoneCalls(this.client, this.transcript, queued.ended, messages);
   }
 
   /** Returns the handles of the unfinished turns, the running one first. Needs no worker. */
   async openTurns(): Promise<TaskHandle<Answer>[]> {
-    const { turns } = await this.queue.read();
-    return (await this.conversation.openOf(turns)).map((turn) => this.handleOf(turn));
+    return (await this.queue.readAndRepair()).turns.map((turn) => this.handleOf(turn));
   }
 
   /**
@@ -188,15 +199,15 @@ export class Thread<Answer = string> {
    * not that of a failed one. Needs no worker. Throws FolderNotFound if no turn has used a workspace, and ArtifactMissing.
    */
   async files(): Promise<TaskFiles> {
-    const { turns, ended } = await this.queue.read();
-    const [running] = await this.conversation.openOf(turns);
+    const { turns, ended } = await this.queue.readAndRepair();
+    const [running] = turns;
     const state = await this.transcript.state(ended);
     return readThreadFiles(this.client, this.transcript, { id: this.id, state, running });
   }
 
   /** Returns the cost of all ended turns. Needs no worker. */
   async cost(): Promise<ThreadCost> {
-    const { ended, usage } = await this.transcript.state((await this.queue.read()).ended);
+    const { ended, usage } = await this.transcript.state((await this.queue.readAndRepair()).ended);
     const all = [{ task: '', day: '', usage: new Map(Object.entries(usage)) }];
     const models = addCosts(all, 'model');
     return { turns: ended, agents: addCosts(all, 'agent'), models, total: totalCost(models) };
@@ -222,8 +233,8 @@ export class Thread<Answer = string> {
   }
 
   /** Throws InputInvalid and InputTooLarge. */
-  private async makeMessage(given: Submission, upload: Upload): Promise<SentText> {
-    const { id = randomUUID(), text, files = [], replaces, undo = false, request, keptFiles = [] } = given;
+  private async makeMessage(given: Submission & { readonly id: string }, upload: Upload): Promise<SentText> {
+    const { id, text, files = [], replaces, undo = false, request, keptFiles = [] } = given;
     validId("the message's `id`", id);
     if (replaces !== undefined) validId('`replaces`', replaces);
     if ((typeof undo !== 'boolean' && undo !== 'all') || (undo && replaces === undefined))
@@ -252,7 +263,7 @@ export class Thread<Answer = string> {
         details: { field: 'owner' },
       });
     await Promise.all([
-      upload.commit({ ...team, id: this.queue.workflowId }),
+      upload.commit({ ...team, id: this.queue.earlier.workflowId }),
       owner && artifacts.record(ownedThreadRecord(team, owner, this.key), toRecord(this.id)),
     ]);
     return this.recordsOf(turn).message.write(message);
@@ -262,8 +273,8 @@ export class Thread<Answer = string> {
     return new TurnRecords(this.client.artifacts, turn);
   }
 
-  private handleOf(turn: string): TurnHandle<Answer> {
-    return new TurnHandle(this.client.temporal, this.client.artifacts, this.queue, turn);
+  private handleOf(turn: string, runId?: string): TurnHandle<Answer> {
+    return new TurnHandle(this.client.temporal, this.client.artifacts, this.queue, turn, runId);
   }
 }
 

@@ -1,6 +1,9 @@
 /** The handle of a turn. Its task does not exist while the turn is queued, and after Temporal's retention. */
 import type { Client } from '@temporalio/client';
-import { type FailureInfo, CadreError, isCadreError } from '../../../core/failures';
+import { CadreError, isCadreError } from '../../../core/failures';
+import type { HistoryFact } from '../../../core/history-facts';
+import { DENIED_MEMO } from '../../../core/names';
+import { DROPPED, WITHDRAWN } from '../../../core/thread/turn-task';
 import { isRecord } from '../../../core/json';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { accessDenied } from '../../../core/store-outage';
@@ -14,12 +17,10 @@ import { TaskHandle } from '../../../assembly/task-handle';
 import type { ThreadQueue } from './thread-queue';
 import { pause } from '../../../util/waiting';
 
-const POLL_MINIMUM = 10;
+const POLL_MINIMUM = 25;
 const POLL_MAXIMUM = 1000;
-/** Time in ms for which a wait asks only the queue, which costs no read of the store. */
-const QUEUE_ONLY = 1000;
 
-/** Methods of {@link TaskHandle} that wait for the start of the task. `facts` is the source of the log. */
+/** Methods of {@link TaskHandle} that wait for the start of the task. */
 const CALLS = [
   'describe',
   'cost',
@@ -34,19 +35,27 @@ const CALLS = [
   'previewUndo',
   'undo',
 ];
-const READERS = ['facts', 'stream', 'parts'];
-
-const WITHDRAWN: FailureInfo = { type: 'Cancelled', message: 'The turn was cancelled before it started' };
+const ENDS: readonly HistoryFact['kind'][] = [
+  'workflowCompleted',
+  'workflowFailed',
+  'workflowCancelled',
+  'workflowTerminated',
+];
 
 export class TurnHandle<Answer> extends TaskHandle<Answer> {
   readonly #temporal: Client;
   readonly #artifacts: ArtifactStore;
   readonly #queue: ThreadQueue;
   readonly #records: TurnRecords;
-  #hasStarted = false;
+  #hasTask: boolean;
+  #hasBegun = false;
+  /** True once the log has shown the end of the task. */
+  #hasEnded = false;
 
-  constructor(temporal: Client, artifacts: ArtifactStore, queue: ThreadQueue, id: string) {
-    super(temporal, artifacts, id);
+  /** `runId`: the first run of the task, if the sender has started it. */
+  constructor(temporal: Client, artifacts: ArtifactStore, queue: ThreadQueue, id: string, runId?: string) {
+    super(temporal, artifacts, id, runId);
+    this.#hasTask = runId !== undefined;
     this.#temporal = temporal;
     this.#artifacts = artifacts;
     this.#queue = queue;
@@ -55,15 +64,12 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
 
   /** Resolves or rejects only after the transcript has the answer. */
   override async result(): Promise<Answer> {
-    await withNoWorkerWarning(this.#temporal, this.#queue.workflowId, () => this.#waitForStart());
+    await withNoWorkerWarning(this.#temporal, this.#hasTask ? this.id : this.#queue.workflowId, () =>
+      this.#waitForEnd(),
+    );
     const [own] = await Promise.allSettled([super.result()]);
-    const isGone =
-      own.status === 'rejected' && isCadreError(own.reason) && own.reason.type === 'TaskNotFound';
-    if (!isGone) {
-      if (own.status === 'fulfilled' || own.reason instanceof TaskFailedError) await this.#waitForEntry();
-      if (own.status === 'fulfilled') return own.value;
-      throw own.reason;
-    }
+    if (own.status === 'fulfilled') return own.value;
+    if (!isTaskNotFound(own.reason)) throw own.reason;
     const start = await this.#records.start.read();
     const outcome =
       start?.kind === 'withdrawn' ? { failure: start.refusal ?? WITHDRAWN } : await this.#records.end.read();
@@ -74,8 +80,7 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
 
   /** Removes a queued turn and its message from the thread. Cancels a running turn. */
   override async cancel(): Promise<void> {
-    const { kind } = await this.#records.start.write({ kind: 'withdrawn' });
-    if (kind === 'withdrawn') return this.#queue.remove(this.id);
+    if ((await this.#records.withdraw()).kind === 'withdrawn') return this.#queue.remove(this.id);
     await this.#waitForStart();
     await super.cancel();
   }
@@ -84,56 +89,78 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
   async accepted(signal?: AbortSignal): Promise<void> {
     await this.#waitForStart(signal);
     const start = await this.#records.start.read();
-    if (start?.kind === 'withdrawn' && start.refusal !== undefined)
+    if (start?.kind === 'withdrawn' && start.refusal?.type === 'InputInvalid')
       throw new CadreError('InputInvalid', start.refusal.message, { details: { field: 'files' } });
-  }
-
-  async #status(): Promise<string | undefined> {
-    return (await this.#temporal.workflow.getHandle(this.id).describe().catch(unlessNotFound))?.status.name;
   }
 
   async #isWithdrawn(): Promise<boolean> {
     return (await this.#records.start.read())?.kind === 'withdrawn';
   }
 
-  /** Waits until the task exists, or the turn has left the queue. Throws TaskNotFound if it was dropped. */
+  /** Waits until the turn has begun in its task, or has left the queue. Throws TaskNotFound if it was dropped. */
   async #waitForStart(signal?: AbortSignal): Promise<void> {
-    await poll(signal, async (waited) => {
-      this.#hasStarted ||= (await this.#status()) !== undefined;
-      return this.#hasStarted || !(await this.#isQueued(waited));
-    });
-    if (this.#hasStarted || signal?.aborted || (await this.#records.start.read()) !== undefined) return;
-    throw new CadreError(
-      'TaskNotFound',
-      `The thread dropped ${this.id} before its start. Check that clients and workers use the same artifact store and that the thread's workflow was not stopped. Then send the message again`,
-    );
+    await poll(signal, async () => (await this.#checkStart()) || !(await this.#isQueued()));
+    if (!this.#hasBegun && !signal?.aborted) await this.#refuseIfDropped();
   }
 
+  async #checkStart(): Promise<boolean> {
+    this.#hasTask ||=
+      (await this.#temporal.workflow.getHandle(this.id).describe().catch(unlessNotFound)) !== undefined;
+    return (this.#hasBegun ||= this.#hasTask && (await this.#records.start.read())?.kind === 'started');
+  }
+
+  async #refuseIfDropped(): Promise<void> {
+    const start = await this.#records.start.read();
+    if (start === undefined || (start.kind === 'withdrawn' && start.refusal?.type === DROPPED.type))
+      throw new CadreError('TaskNotFound', `${this.id}: ${DROPPED.message}`);
+  }
+
+  async #waitForEnd(): Promise<void> {
+    try {
+      if (!this.#hasEnded) for await (const _event of this.events({ follow: true }));
+    } catch (error) {
+      // The records have the outcome after the history has expired.
+      if (!isTaskNotFound(error)) throw error;
+    }
+    await this.#waitForEntry();
+  }
+
+  /** A task writes its entry before it ends. So this waits only after a termination, and for turns of earlier releases. */
   async #waitForEntry(signal?: AbortSignal): Promise<void> {
-    await poll(signal, async (waited) => !(await this.#isQueued(waited)));
+    if ((await this.#records.end.read()) !== undefined) return;
+    await poll(signal, async () => !(await this.#isQueued()));
+    if (!this.#hasBegun && !signal?.aborted) await this.#refuseIfDropped();
   }
 
-  /** The queue may still have an ended or withdrawn turn, for example while no worker runs. Throws ArtifactsUnavailable. */
-  async #isQueued(waited: number): Promise<boolean> {
-    const { turns, denied } = await this.#queue.read();
+  /** Throws ArtifactsUnavailable while a refused permission holds up the turn. */
+  async #isQueued(): Promise<boolean> {
+    const { turns, denied } = await this.#queue.readAndRepair();
     if (!turns.includes(this.id)) return false;
-    if (denied === undefined) return waited < QUEUE_ONLY || this.#records.isOpen();
-    if (!(await this.#records.isOpen())) return false;
+    if (denied === undefined) return true;
     throw accessDenied(
       'ArtifactsUnavailable',
       `${this.id} stays in its thread, and continues when the workers have a permission. ${denied}`,
     );
   }
 
+  /** Yields `items` once the task exists. A turn that was withdrawn before that has none. */
+  async *#afterStart<Item>(
+    items: AsyncIterable<Item>,
+    signal: AbortSignal | undefined,
+  ): AsyncGenerator<Item> {
+    if (!this.#hasTask) await this.#waitForStart(signal);
+    if (this.#hasTask || !(signal?.aborted || (await this.#isWithdrawn()))) yield* items;
+  }
+
   static {
     type Method<Result> = (this: TurnHandle<unknown>, ...args: unknown[]) => Result;
     const wrap = <Result>(
       names: readonly string[],
-      around: (base: Method<Result>, name: string) => Method<Result>,
+      around: (base: Method<Result>) => Method<Result>,
     ): void => {
       for (const name of names) {
         const base = Reflect.get(TaskHandle.prototype, name) as Method<Result> | undefined;
-        if (base !== undefined) Reflect.set(TurnHandle.prototype, name, around(base, name));
+        if (base !== undefined) Reflect.set(TurnHandle.prototype, name, around(base));
       }
     };
     wrap<Promise<unknown>>(
@@ -144,16 +171,27 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
           return base.apply(this, args);
         },
     );
-    wrap<AsyncGenerator>(
-      READERS,
-      (base, name) =>
+    // `facts` is the source of the log, and so of all readers.
+    wrap<AsyncGenerator<HistoryFact>>(
+      ['facts'],
+      (base) =>
         async function* (...args) {
-          const { signal }: { signal?: AbortSignal } = isRecord(args[0]) ? args[0] : {};
-          await this.#waitForStart(signal);
-          if (!this.#hasStarted && (signal?.aborted || (await this.#isWithdrawn()))) return;
-          yield* base.apply(this, args);
+          const { signal, follow } = readOptions(args);
+          for await (const fact of this.#afterStart(base.apply(this, args), signal)) {
+            if (follow && fact.kind === 'memoUpserted' && fact.memo[DENIED_MEMO]) await this.#isQueued();
+            this.#hasEnded ||= ENDS.includes(fact.kind);
+            yield fact;
+          }
+        },
+    );
+    wrap<AsyncGenerator>(
+      ['stream', 'parts'],
+      (base) =>
+        async function* (...args) {
+          const { signal } = readOptions(args);
+          yield* this.#afterStart(base.apply(this, args), signal);
           // A stream also ends when a cancellation is requested. Its reader does not wait for the undo.
-          if (name !== 'facts' && (await this.#status()) !== 'RUNNING') await this.#waitForEntry(signal);
+          if (this.#hasEnded) await this.#waitForEntry(signal);
         },
     );
   }
@@ -161,14 +199,22 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
 
 reportLostServer(TurnHandle);
 
+function readOptions([options]: readonly unknown[]): {
+  readonly signal?: AbortSignal;
+  readonly follow?: boolean;
+} {
+  return isRecord(options) ? options : {};
+}
+
+function isTaskNotFound(error: unknown): boolean {
+  return isCadreError(error) && error.type === 'TaskNotFound';
+}
+
 /** Waits until `isDone` or an abort. The interval is a fifth of the time waited so far. */
-async function poll(
-  signal: AbortSignal | undefined,
-  isDone: (waited: number) => Promise<boolean>,
-): Promise<void> {
+async function poll(signal: AbortSignal | undefined, isDone: () => Promise<boolean>): Promise<void> {
   const began = performance.now();
   for (;;) {
-    if (signal?.aborted || (await isDone(performance.now() - began))) return;
+    if (signal?.aborted || (await isDone())) return;
     const interval = Math.min(Math.max((performance.now() - began) / 5, POLL_MINIMUM), POLL_MAXIMUM);
     await pause(interval, signal);
   }

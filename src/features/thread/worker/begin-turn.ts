@@ -1,89 +1,62 @@
-/** Makes the task of a turn: one step of the agent that answers. */
+/** Records the start of a turn, with the plan of its task: one step of the agent that answers. */
 import { log } from '@temporalio/activity';
 import { checkInput } from '../../../activities/agent-activity';
 import type { AnyAgent } from '../../../activities/define-agent';
-import { unlessNotFound } from '../../../client/connection/grpc-status';
-import { type Spent, amountTowardsLimit, newAccount } from '../../../core/budget/account';
-import { type Budget, limitsOf, taskAccount } from '../../../core/budget/budget';
-import { scopeOf } from '../../../core/task-scope';
-import { budgetId } from '../../../core/names';
-import { omitUndefined } from '../../../core/omit-undefined';
-import { oneLine } from '../../../core/one-line';
-import type { TaskInput } from '../../../core/task/input';
-import type { SentText, ThreadState, TurnStart } from '../../../core/thread/records';
-import {
-  type BeginTurn,
-  type BeginTurnRequest,
-  ANSWER_STEP,
-  threadWorkflowId,
-} from '../../../core/thread/turn';
-import { totalOf } from '../../../core/usage';
 import { isModelAgent } from '../../../activities/model-agent-mark';
 import { hasTeamDefaults } from '../../../activities/team/team-mark';
-import { ClosedAccounts } from '../../../storage/closed-accounts';
+import { omitUndefined } from '../../../core/omit-undefined';
+import type { Plan } from '../../../core/task/plan';
+import type { SentText, ThreadState, TurnStart } from '../../../core/thread/records';
+import { ANSWER_STEP } from '../../../core/thread/turn';
+import { DROPPED, type TurnInput, type TurnPlace } from '../../../core/thread/turn-task';
 import { load } from '../../../storage/stored-values';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import type { TurnDependencies } from './dependencies';
-import { rewind } from './rewind';
 import { refuseFiles } from './refuse-files';
+import { rewind } from './rewind';
 
-const GOAL_MAXIMUM_LENGTH = 200;
-
+/** Returns `waits` while a turn that this one replaces is ending or being undone. */
 export async function beginTurn(
-  request: BeginTurnRequest,
+  { key, turn }: Pick<TurnPlace, 'key' | 'turn'>,
+  { turn: settings, ...task }: TurnInput,
   dependencies: TurnDependencies,
-): ReturnType<BeginTurn> {
-  const { artifacts } = dependencies;
-  const { key, turn } = request;
+): Promise<TurnStart | 'waits'> {
+  const { artifacts, agents } = dependencies;
+  const { agent: named, budget, beforeAccount } = settings;
   const records = new TurnRecords(artifacts, turn);
-  const [isOpen, sent, ended] = await Promise.all([
-    records.isOpen(),
+  const [start, sent, ended] = await Promise.all([
+    records.start.read(),
     records.message.read(),
-    new Transcript(artifacts, key).state(request.ended),
+    new Transcript(artifacts, key).state(settings.ended),
   ]);
-  if (!isOpen) return null;
+  if (start !== undefined) return start;
   if (sent === undefined) {
     log.error(
       `The message of ${turn} is not in this worker's artifact store. Clients and workers must use the same store`,
     );
-    return null;
+    return { kind: 'withdrawn', refusal: DROPPED };
   }
   // The files are checked first, so that a refused message undoes nothing.
-  const reader =
-    sent.files.length === 0 ? undefined : await chooseAgent(request.agent, sent, ended, dependencies);
-  const refusal = reader && (await refuseFiles(dependencies.agents.get(reader.agent), sent.files, artifacts));
-  if (refusal !== undefined) return taskOf(await records.start.write({ kind: 'withdrawn', refusal }));
-  const rewound = await rewind(request, sent, ended, dependencies);
+  const reader = sent.files.length === 0 ? undefined : await chooseAgent(named, sent, ended, dependencies);
+  const refusal = reader && (await refuseFiles(agents.get(reader.agent), sent.files, artifacts));
+  if (refusal !== undefined) return records.withdraw(refusal);
+  const rewound = await rewind({ key, turn, agent: named }, sent, ended, dependencies);
   if (rewound === 'waits') return rewound;
   const { state: before, after } = rewound;
-  const { agent, input, keepsInput } = await chooseAgent(request.agent, sent, before, dependencies);
-  const budget = request.budget ?? before.budget;
-  const limited = budget && (await applyBudget(key, budget, before, dependencies));
-  const task: TaskInput = {
-    goal: oneLine(sent.text, GOAL_MAXIMUM_LENGTH) || 'A message without text',
-    generatedGoal: true,
-    plan: {
-      steps: [{ id: ANSWER_STEP, agent, instruction: 'Answer the message', input }],
-      result: ANSWER_STEP,
-      ...(hasTeamDefaults(dependencies.agents.get(agent)) && { sharesKnowledge: true }),
-    },
-    ...limited?.task,
-    ...scopeOf(request),
+  const { agent, input, keepsInput } = await chooseAgent(named, sent, before, dependencies);
+  const plan: Plan = {
+    steps: [{ id: ANSWER_STEP, agent, instruction: 'Answer the message', input }],
+    result: ANSWER_STEP,
+    ...(hasTeamDefaults(agents.get(agent)) && { sharesKnowledge: true }),
   };
-  const state = { ...before, ...omitUndefined({ budget, beforeAccount: limited?.beforeAccount }) };
-  const start = await records.start.write({
+  return records.start.write({
     kind: 'started',
     key,
-    agent: request.agent,
-    state,
-    task,
+    agent: named,
+    state: { ...before, ...omitUndefined({ budget, beforeAccount }) },
+    task: { ...task, plan },
     ...omitUndefined({ keepsInput, after }),
   });
-  return taskOf(start);
-}
-
-function taskOf(start: TurnStart): TaskInput | null {
-  return start.kind === 'started' ? start.task : null;
 }
 
 /** Follows an earlier handoff, unless its agent has left the team or cannot read the message. */
@@ -111,50 +84,4 @@ function accepts(agent: AnyAgent, input: unknown): Promise<boolean> {
     () => true,
     () => false,
   );
-}
-
-/**
- * All turns and their child tasks share one account. Its limits exclude the usage that it has not seen.
- */
-async function applyBudget(
-  key: string,
-  budget: Budget,
-  state: ThreadState,
-  dependencies: TurnDependencies,
-): Promise<{ readonly task: Pick<TaskInput, 'budget' | 'parent'>; readonly beforeAccount: Spent }> {
-  const thread = threadWorkflowId(dependencies.cadre, key);
-  const account = taskAccount(thread);
-  const beforeAccount = await findUnseenUsage(account, state, dependencies);
-  const limits = Object.fromEntries(
-    Object.entries(limitsOf(budget)).map(([unit, limit]) => [
-      unit,
-      Math.max(0, limit - beforeAccount[unit as keyof Spent]),
-    ]),
-  );
-  const own = omitUndefined({ wallTime: budget.wallTime, depth: budget.depth });
-  const parent = { task: thread, lines: [{ account, limits, revision: state.ended }] };
-  return { task: { parent, ...(Object.keys(own).length === 0 ? {} : { budget: own }) }, beforeAccount };
-}
-
-/** Returns the usage in the transcript from before the account, or from a run that ended without storing it. */
-async function findUnseenUsage(
-  account: string,
-  { usage, steps, beforeAccount }: ThreadState,
-  { temporal, cadre, artifacts }: TurnDependencies,
-): Promise<Spent> {
-  const recorded = { ...totalOf(Object.values(usage).flat()), steps };
-  if (beforeAccount === undefined) return recorded;
-  const found = await temporal.workflow.getHandle(budgetId(cadre, account)).describe().catch(unlessNotFound);
-  if (found?.status.name === 'RUNNING') return beforeAccount;
-  const stored = await new ClosedAccounts(artifacts, temporal.options.namespace, cadre).read(account);
-  // The transcript also counts refused steps, so it is only used if usage may have been lost.
-  if (found?.status.name === 'COMPLETED' && stored !== undefined) return beforeAccount;
-  const unseen = (unit: keyof Spent): number =>
-    Math.max(beforeAccount[unit], recorded[unit] - amountTowardsLimit(stored ?? newAccount(account), unit));
-  return {
-    tokens: unseen('tokens'),
-    microUsd: unseen('microUsd'),
-    calls: unseen('calls'),
-    steps: unseen('steps'),
-  };
 }

@@ -5,7 +5,7 @@
  * 2. Meanwhile each new turn reads the progress of the undo, and reports only the calls whose fate has changed.
  */
 import { omitUndefined } from '../../../core/omit-undefined';
-import type { EndedTurn, ThreadState, TurnEffects } from '../../../core/thread/records';
+import type { EndedTurn, ThreadState, TurnEffects, UndoRequest } from '../../../core/thread/records';
 import { hashOf } from '../../../core/thread/turn';
 import type { Transcript } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';
@@ -27,9 +27,10 @@ export async function readEffectNews(
   dependencies: TurnDependencies,
 ): Promise<{ readonly news: EffectNews; readonly state: ThreadState }> {
   const { undosSeen = 0, undoRequestsSeen = 0 } = state;
-  // The ends are read first, so that no end is seen before its request.
-  const ended = await transcript.readUndone(undosSeen);
-  const requests = await transcript.readUndoRequests(undoRequestsSeen);
+  const readRequests = (): Promise<UndoRequest[]> => transcript.readUndoRequests(undoRequestsSeen);
+  const [ended, early] = await Promise.all([transcript.readUndone(undosSeen), readRequests()]);
+  // No end may be seen without its request, so the requests are read again after one.
+  const requests = ended.length === 0 ? early : await readRequests();
   const requested = new Set([...Object.keys(mentioned), ...requests.flatMap(({ turns }) => turns)]);
   const answers = new Map(replaced.map(({ turn, messages }) => [turn, messages.at(-1)?.parts ?? []]));
   const kept = [...new Set([...ended, ...requested])].filter((turn) => !answers.has(turn));

@@ -1,4 +1,4 @@
-/** Adds an ended turn to the transcript. The history of its task decides the outcome. */
+/** Adds an ended turn to the transcript. */
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { knownUsage } from '../../../client/task/task-cost';
 import { describeTask } from '../../../client/task/task-description';
@@ -16,18 +16,24 @@ import { type TurnReport, reportAnswer } from './turn-report';
 import { reportFailure } from './failure-report';
 import { ANSWER_STEP } from '../../../core/thread/turn';
 
-export async function endTurn(turn: string, dependencies: TurnDependencies): Promise<number> {
+/** `known`: the final state of its task. Default: the history decides. Returns the thread and its number of entries. */
+export async function endTurn(
+  turn: string,
+  dependencies: TurnDependencies,
+  known?: TaskState,
+): Promise<{ readonly key: string; readonly ended: number }> {
   const { artifacts } = dependencies;
   const records = new TurnRecords(artifacts, turn);
-  const [start, sent, summarised, task] = await Promise.all([
+  const final = known ?? (await readFinalState(turn, dependencies));
+  const [start, sent, summarised, said, { state: task }] = await Promise.all([
     records.start.read(),
     records.message.read(),
     records.summarised.read(),
-    finalState(turn, dependencies),
+    records.said.close(),
+    knownUsage({ state: final }, artifacts),
   ]);
   if (start?.kind !== 'started' || sent === undefined)
     throw new CadreError('ArtifactMissing', `The records of ${turn} are not in this worker's artifact store`);
-  const said = await records.said.close();
   const ended = { turn, start, sent, said, task, records };
   const step = stepState(task, ANSWER_STEP);
   const report = await (task.phase.kind === 'completed' && step.kind === 'completed'
@@ -46,21 +52,21 @@ export async function endTurn(turn: string, dependencies: TurnDependencies): Pro
       .write({ turn, messages, outcome, state, at: Date.now(), ...omitUndefined({ after, untrusted }) });
     if (entry.turn === turn) {
       await records.end.write(entry.outcome);
-      return state.ended;
+      return { key: start.key, ended: state.ended };
     }
-    // The thread's workflow was terminated during this turn, and other turns have ended since.
+    // The workflow `cadreThread` was terminated during this turn, and other turns have ended since.
     before = entry.state;
     after = undefined;
     earlier = before.history;
   }
 }
 
-async function finalState(turn: string, { temporal, artifacts }: TurnDependencies): Promise<TaskState> {
+async function readFinalState(turn: string, { temporal }: TurnDependencies): Promise<TaskState> {
   const described = await describeTask(temporal, turn).catch(unlessNotFound);
   if (described === undefined)
     return { ...INITIAL_TASK_STATE, phase: { kind: 'terminated', how: 'terminated' } };
   if (isOpen(described.state.phase)) throw new Error(`${turn} has not ended yet`);
-  return (await knownUsage({ state: described.state }, artifacts)).state;
+  return described.state;
 }
 
 function nextState(

@@ -5,6 +5,7 @@
  * 2. Budget, usage and the mark of untrusted text stay.
  * 3. A note in the history names the calls whose effects remain, those that were undone, and those that will be.
  */
+import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { NEW_THREAD, type SentText, type ThreadState } from '../../../core/thread/records';
 import { appendExchange } from '../../../storage/thread/history-blocks';
@@ -25,7 +26,7 @@ export interface Rewound {
 const READS_AT_ONCE = 8;
 const UNDONE_FILES = 'the changes that the undone turns made in the workspace';
 
-/** Returns `waits` while a replaced turn is being undone. */
+/** Returns `waits` while a replaced turn is ending or being undone. */
 export async function rewind(
   { key, turn, agent }: { readonly key: string; readonly turn: string; readonly agent: string },
   sent: SentText,
@@ -36,6 +37,7 @@ export async function rewind(
   const transcript = new Transcript(artifacts, key);
   const after = await findLastKept(transcript, before, sent.replaces);
   const replaced = after === undefined ? [] : await transcript.readEntries(after, before.ended);
+  if (await isEnding(replaced.at(-1)?.turn, dependencies)) return 'waits';
   const toUndo = sent.undo === 'all' ? replaced : sent.undo ? replaced.slice(-1) : [];
   const running =
     toUndo.length === 0 ? undefined : await undoReplaced({ key, turn }, toUndo, before, dependencies);
@@ -62,6 +64,13 @@ export async function rewind(
     state: { ...state, history, ...omitUndefined({ untrusted: isUntrusted }) },
     ...omitUndefined({ after }),
   };
+}
+
+/** A turn is in the transcript just before its task ends. Until then, its undo would be refused. */
+async function isEnding(turn: string | undefined, { temporal }: TurnDependencies): Promise<boolean> {
+  const task =
+    turn === undefined ? undefined : await temporal.workflow.getHandle(turn).describe().catch(unlessNotFound);
+  return task?.status.name === 'RUNNING';
 }
 
 /** Returns undefined if the conversation does not have the message, because its turn was withdrawn or replaced. */

@@ -1,25 +1,84 @@
-/** The local activities of a thread's workflow, and of the undo of a turn. All are safe to repeat. */
+/** The local activities of turns, and of their undo. All are safe to repeat. */
+import { readFacts } from '../../../client/history/history-reader';
+import { TaskLog } from '../../../client/history/task-log';
 import { BEGIN_TURN_ACTIVITY, END_TURN_ACTIVITY, TURN_UNDONE_ACTIVITY } from '../../../core/names';
+import { omitUndefined } from '../../../core/omit-undefined';
 import { toDeniedFailure } from '../../../core/store-outage';
-import type { BeginTurn, EndTurn, TurnUndone } from '../../../core/thread/turn';
+import type { TaskState } from '../../../core/task/state';
+import { ANSWER_STEP, type BeginTurn, type EndTurn, type TurnUndone } from '../../../core/thread/turn';
+import {
+  type NextTurnActivities,
+  type TurnInput,
+  type TurnOpening,
+  type TurnPlace,
+  type TurnTaskActivities,
+  WITHDRAWN,
+} from '../../../core/thread/turn-task';
+import { TurnRecords } from '../../../storage/thread/thread-store';
+import { ThreadQueue } from '../client/thread-queue';
+import { advanceThread } from './advance-thread';
 import { beginTurn } from './begin-turn';
 import type { TurnDependencies } from './dependencies';
+import { beginEarlierTurn, endEarlierTurn } from './earlier-thread';
 import { endTurn } from './end-turn';
 import { turnUndoneActivity } from './turn-undone';
 
-export function turnActivities(dependencies: TurnDependencies): {
+interface TurnActivities extends TurnTaskActivities, NextTurnActivities {
   [BEGIN_TURN_ACTIVITY]: BeginTurn;
   [END_TURN_ACTIVITY]: EndTurn;
   [TURN_UNDONE_ACTIVITY]: TurnUndone;
-} {
+}
+
+export function turnActivities(dependencies: TurnDependencies): TurnActivities {
   return {
-    [BEGIN_TURN_ACTIVITY]: (request) => beginTurn(request, dependencies).catch(rethrow),
-    [END_TURN_ACTIVITY]: (turn) => endTurn(turn, dependencies).catch(rethrow),
+    cadreOpenTurn: (place, input) => openTurn(place, input, dependencies).catch(rethrow),
+    cadreCheckAnswer: ({ turn }) => isAnsweredFirst(turn, dependencies),
+    cadreCloseTurn: (place, state) => closeTurn(place, state, dependencies).catch(rethrow),
+    cadreAdvanceThread: (key) => advanceThread(key, dependencies),
+    [BEGIN_TURN_ACTIVITY]: (request) => beginEarlierTurn(request, dependencies).catch(rethrow),
+    [END_TURN_ACTIVITY]: (turn) => endEarlierTurn(turn, dependencies).catch(rethrow),
     [TURN_UNDONE_ACTIVITY]: turnUndoneActivity(dependencies),
   };
 }
 
-/** A refused permission ends Temporal's retries, so that the thread can report it. */
+async function openTurn(
+  place: TurnPlace,
+  input: TurnInput,
+  dependencies: TurnDependencies,
+): Promise<TurnOpening> {
+  const start = await beginTurn(place, input, dependencies);
+  if (start === 'waits') return start;
+  return start.kind === 'started'
+    ? omitUndefined({ plan: start.task.plan })
+    : { refusal: start.refusal ?? WITHDRAWN };
+}
+
+async function isAnsweredFirst(id: string, { temporal }: TurnDependencies): Promise<boolean> {
+  for await (const event of new TaskLog({
+    id,
+    facts: (options) => readFacts(temporal, id, options),
+  }).events()) {
+    if (event.type === 'stepCompleted' && event.step === ANSWER_STEP) return true;
+    if (event.type === 'cancelRequested' || event.type === 'timeLimitReached') break;
+  }
+  return false;
+}
+
+async function closeTurn(place: TurnPlace, state: TaskState, dependencies: TurnDependencies): Promise<void> {
+  const { key, turn } = place;
+  const records = new TurnRecords(dependencies.artifacts, turn);
+  if (state.plan === undefined) {
+    // Without the message, the thread is deleted or in another store.
+    if ((await records.message.read()) === undefined) return;
+    await records.withdraw('failure' in state.phase ? state.phase.failure : undefined);
+  }
+  if (state.plan !== undefined || (await records.isOpen())) await endTurn(turn, dependencies, state);
+  // A sender who claims a number after this read wakes the queue itself.
+  const queue = new ThreadQueue(dependencies, key);
+  if ((await queue.claims.readNext(place))?.items.some((item) => item.turn === turn)) await queue.wake();
+}
+
+/** A refused permission ends Temporal's retries, so that the turn can report it. */
 function rethrow(error: unknown): never {
   throw toDeniedFailure(error) ?? error;
 }

@@ -13,7 +13,7 @@ test.each([
   [1000, 1000, 2],
   [1000, 0, 20],
   [1000, 990, 9],
-  [3, 1000, 6],
+  [3, 1000, 7],
 ])('the last of %i entries is found from the hint %i with at most %i reads', async (count, hint, reads) => {
   const artifacts = open();
   const recall = jest.spyOn(artifacts, 'recall').mockImplementation(async (name) => {

@@ -1,3 +1,4 @@
+import { asyncLocalStorage } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import { z } from 'zod';
 import { type EndEvent, type QuestionEvent, defineAgent, modelAgent } from '../../../../src';
@@ -8,7 +9,7 @@ import type { Thread, ThreadOptions } from '../../../../src/features/thread/clie
 import { taskAccount } from '../../../../src/core/budget/budget';
 import { shortfallFix } from '../../../../src/core/budget/format';
 import { budgetId } from '../../../../src/core/names';
-import { threadKey, threadWorkflowId } from '../../../../src/core/thread/turn';
+import { nextTurnWorkflowId, threadKey, threadWorkflowId } from '../../../../src/core/thread/turn';
 import { FileArtifactStore } from '../../../../src/storage/artifact-store';
 import type { ScriptedReply, ScriptedRequest } from '../../../../src/testing/scripted-model';
 import { modelOfFile } from '../../../models/scripted';
@@ -132,6 +133,8 @@ const lastPrompt = (): string[] =>
   model.calls.at(-1)?.request.messages.map(({ role, text }) => `${role}: ${text}`) ?? [];
 const workflowOf = ({ id }: Thread): string =>
   threadWorkflowId('cadre', threadKey(cadre.server.namespace, 'cadre', id));
+const starterOf = ({ id }: Thread): string =>
+  nextTurnWorkflowId('cadre', threadKey(cadre.server.namespace, 'cadre', id));
 const statusOf = (id: string): Promise<string> =>
   cadre.client.temporal.workflow
     .getHandle(id)
@@ -149,7 +152,7 @@ async function approve(turn: TaskHandle<unknown>): Promise<void> {
   await turn.answer('answer', 'yes', { hash: (await asked(turn)).hash });
 }
 
-test('the model gets earlier turns as messages, and the workflow ends when the thread is idle', async () => {
+test('the model gets earlier turns as messages, and an idle thread needs no other workflow', async () => {
   const thread = open('support');
   const first = await thread.send('call search', { id: 'm1' });
   expect(await first.result()).toBe('done');
@@ -180,7 +183,7 @@ test('the model gets earlier turns as messages, and the workflow ends when the t
       ],
     },
   ]);
-  await until(async () => (await statusOf(workflowOf(thread))) === 'COMPLETED');
+  expect(await Promise.all([workflowOf(thread), starterOf(thread)].map(statusOf))).toEqual(['GONE', 'GONE']);
   expect(await thread.openTurns()).toEqual([]);
 
   expect(await say(thread, 'thanks')).toBe('re: thanks');
@@ -324,13 +327,8 @@ longTest('message ids, answers and the budget outlive the workflows', async () =
   const thread = open('support', { budget: { calls: 2 } });
   const first = await thread.send('one', { id: 'm1' });
   await first.result();
-  await until(async () => (await statusOf(workflowOf(thread))) === 'COMPLETED');
   const { temporal } = cadre.client;
-  for (const workflowId of [
-    first.id,
-    workflowOf(thread),
-    budgetId('cadre', taskAccount(workflowOf(thread))),
-  ]) {
+  for (const workflowId of [first.id, budgetId('cadre', taskAccount(workflowOf(thread)))]) {
     await temporal.workflowService.deleteWorkflowExecution({
       namespace: cadre.server.namespace,
       workflowExecution: { workflowId },
@@ -395,14 +393,14 @@ test('later turns read a text from `say` that came before the first call after a
   const turn = thread.send('call transfer_to_refunds');
   // The agent that takes over reads the start of the turn before its inbox.
   const spy = jest.spyOn(artifacts, 'recall').mockImplementation(async (name) => {
-    if (name.endsWith('/start') && saying === undefined) {
+    if (name.endsWith('/start') && saying === undefined && asyncLocalStorage.getStore()) {
       const { state } = await cadre.client
         .task(name.split('/')[1] ?? '')
         .describe()
         .catch(() => ({ state: undefined }));
       const handoff = state?.plan?.steps.find(({ conversation }) => conversation !== undefined);
       if (handoff !== undefined) {
-        saying = (await turn).say('in cash', { step: handoff.id });
+        saying = turn.then((handle) => handle.say('in cash', { step: handoff.id }));
         await until(async () => (await texts(thread)).includes('in cash'));
       }
     }
@@ -473,7 +471,9 @@ longTest('a turn counts once if the worker fails after each write for the thread
   const failed = new Set<string>();
   const spy = jest.spyOn(artifacts, 'record').mockImplementation(async (name, content) => {
     const first = await record(name, content);
-    const kind = /^threads\/[^/]+\/(?!turns\/).*|^turns\/.*\/(start|summarised|end|reply)/.exec(name)?.[0];
+    const kind = /^threads\/[^/]+\/(?!turns\/|claims\/).*|^turns\/.*\/(start|summarised|end|reply)/.exec(
+      name,
+    )?.[0];
     if (kind === undefined || failed.has(kind)) return first;
     failed.add(kind);
     throw new Error('lost');
@@ -505,7 +505,7 @@ test('invalid messages are refused before anything starts', async () => {
   await expect(thread.send('ü'.repeat(40_000))).rejects.toMatchObject({ type: 'InputTooLarge' });
   await expect(thread.send('hi', { files: ['a.pdf' as never] })).rejects.toThrow('`files[0]`');
   await expect(cadre.client.thread('any').send('hi')).rejects.toThrow('`agent`');
-  expect(await statusOf(workflowOf(thread))).toBe('GONE');
+  expect(await thread.messages()).toEqual([]);
 });
 
 longTest('long turns are summarised before the provider refuses them, and the newest one stays', async () => {
@@ -544,7 +544,7 @@ longTest(
     await approve(turns[0] as TaskHandle<string>);
     await last.result();
     expect(effects).toEqual(['wait', '1', '2', '3', '4', 'last']);
-    const { events } = await cadre.client.temporal.workflow.getHandle(workflowOf(thread)).fetchHistory();
+    const { events } = await cadre.client.temporal.workflow.getHandle(starterOf(thread)).fetchHistory();
     expect(events?.[0]?.workflowExecutionStartedEventAttributes?.continuedExecutionRunId).toBeTruthy();
   },
 );

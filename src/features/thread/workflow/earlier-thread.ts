@@ -1,5 +1,5 @@
 /**
- * The workflow of a thread. It holds only the queue; everything else is in the artifact store.
+ * The workflow of a thread that clients of earlier releases start. It holds only the queue; everything else is in the artifact store.
  *
  * 1. One turn runs at a time, as a child task. It is in the transcript before the next one starts.
  * 2. The workflow ends as soon as the queue is empty, without a timer. The next message starts it again.
@@ -23,8 +23,7 @@ import {
   workflowInfo,
 } from '@temporalio/workflow';
 import { fairnessOf } from '../../../core/task-scope';
-import { failureInfo, withApplicationFailure } from '../../../core/failure-info';
-import { CadreError } from '../../../core/failures';
+import { withApplicationFailure } from '../../../core/failure-info';
 import {
   BEGIN_TURN_ACTIVITY,
   DEQUEUE_SIGNAL,
@@ -44,18 +43,18 @@ import {
   QUEUE_MAXIMUM,
   readQueuedTurn,
   threadIsBusy,
+  threadIsFull,
+  UNDO_CHECK_INTERVALS,
 } from '../../../core/thread/turn';
-import { inOrder } from '../../../workflows/local-order';
+import { UNTIL_STORED, untilPermitted } from '../../../workflows/until-permitted';
 import { traceMemo } from '../../../core/task-trace';
 import { followCurrentVersion } from '../../../workflows/versions';
 import { backoff } from '../../../core/backoff';
 
 /** History length at which a busy thread continues as new. */
 const HISTORY_MAXIMUM_EVENTS = 500;
-/** First and longest time in ms between two checks of an undo. */
-const UNDO_CHECK_INTERVALS = [200, 3000] as const;
-/** First and longest time in ms between two tries after the store has refused a permission. */
-const DENIED_INTERVALS = [1000, 60_000] as const;
+/** First and longest time in ms between two checks of the turns that newer clients have sent before. */
+const QUEUE_CHECK_INTERVALS = [200, 30_000] as const;
 
 const enqueueUpdate = defineUpdate<void, [NewTurn]>(ENQUEUE_UPDATE);
 const dequeueSignal = defineSignal<[string]>(DEQUEUE_SIGNAL);
@@ -63,11 +62,7 @@ const dequeueSignal = defineSignal<[string]>(DEQUEUE_SIGNAL);
 const { [BEGIN_TURN_ACTIVITY]: beginTurn, [END_TURN_ACTIVITY]: endTurn } = proxyLocalActivities<{
   [BEGIN_TURN_ACTIVITY]: BeginTurn;
   [END_TURN_ACTIVITY]: EndTurn;
-}>({
-  startToCloseTimeout: '1 minute',
-  retry: { initialInterval: 100, maximumInterval: '30 seconds' },
-  localRetryThreshold: '1 second',
-});
+}>(UNTIL_STORED);
 
 /** Runs the turns of a thread in order. A cancellation cancels the running turn and drops the others. */
 export async function thread(start: ThreadStart): Promise<void> {
@@ -94,11 +89,7 @@ export async function thread(start: ThreadStart): Promise<void> {
   const check = (message: NewTurn): void => {
     if (!isNew(readQueuedTurn(message))) return;
     if (queue.some(({ turn }) => message.onlyAfter?.includes(turn) === false)) throw threadIsBusy();
-    if (queue.length < QUEUE_MAXIMUM) return;
-    throw new CadreError(
-      'MessageRefused',
-      `The thread already has ${QUEUE_MAXIMUM} unfinished turns. Wait for their end, or cancel some`,
-    );
+    if (queue.length >= QUEUE_MAXIMUM) throw threadIsFull();
   };
   setHandler(enqueueUpdate, enqueue, {
     validator: (message) => withApplicationFailure(() => check(message)),
@@ -106,6 +97,7 @@ export async function thread(start: ThreadStart): Promise<void> {
   });
   setHandler(dequeueSignal, remove, { description: 'Removes a withdrawn turn from the queue' });
 
+  let queueChecks = 0;
   for (let [next] = queue; next !== undefined; [next] = queue) {
     if (workflowInfo().historyLength >= HISTORY_MAXIMUM_EVENTS)
       await makeContinueAsNewFunc<typeof thread>({ memo: memo() })({ key, ended, queue });
@@ -117,31 +109,17 @@ export async function thread(start: ThreadStart): Promise<void> {
       await sleep(backoff(checks, ...UNDO_CHECK_INTERVALS), { summary: 'undo of the replaced turn' });
       input = await begin();
     }
+    queueChecks = input === 'queued' ? queueChecks + 1 : 0;
+    if (input === 'queued') {
+      await sleep(backoff(queueChecks, ...QUEUE_CHECK_INTERVALS), { summary: 'wait for earlier turns' });
+      continue;
+    }
     if (input !== null) {
       await runTurn(next, input);
       ended = await CancellationScope.nonCancellable(() => untilPermitted(() => endTurn(turn), setDenied));
     }
     remove(turn);
     await condition(allHandlersFinished);
-  }
-}
-
-/** Repeats `activity` while the store refuses a permission. No task runs that could be parked, so `report` gets the cause. */
-async function untilPermitted<Result>(
-  activity: () => Promise<Result>,
-  report: (cause: string | undefined) => void,
-): Promise<Result> {
-  for (let tries = 1; ; tries += 1) {
-    try {
-      const result = await inOrder(activity());
-      report(undefined);
-      return result;
-    } catch (error) {
-      const { needsPerson, message } = failureInfo(error);
-      if (!needsPerson) throw error;
-      report(message);
-    }
-    await sleep(backoff(tries, ...DENIED_INTERVALS), { summary: 'wait for a permission of the store' });
   }
 }
 

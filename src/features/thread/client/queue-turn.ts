@@ -1,0 +1,88 @@
+/**
+ * Adds a stored message to the queue of its thread: claim, check for a deletion, start.
+ *
+ * A sender checks the hold of a deletion after its claim, and a deletion checks the claims after its hold. So at least
+ * one of them sees the other.
+ */
+import { callerSpan } from '../../../client/caller-span';
+import { readRun } from '../../../client/history/history-reader';
+import { omitUndefined } from '../../../core/omit-undefined';
+import type { SentText } from '../../../core/thread/records';
+import { type QueuedTurn, QUEUE_MAXIMUM, threadIsFull } from '../../../core/thread/turn';
+import type { ClaimId } from '../../../core/thread/turn-task';
+import { Transcript } from '../../../storage/thread/thread-store';
+import { startTurn } from './start-turn';
+import type { ThreadClient } from './thread-client';
+import type { QueueState, ThreadQueue } from './thread-queue';
+import { waitForWorker } from './wait-for-worker';
+
+export interface SentTurn {
+  readonly request: QueuedTurn;
+  readonly sent: SentText;
+  /** The queue from before the message was stored. */
+  readonly queued: QueueState;
+}
+
+/**
+ * Returns `again` if another sender or a deletion came in between. `runId` is present if this call has started the
+ * task. Throws MessageRefused and NoWorker.
+ */
+export async function queueTurn(
+  client: ThreadClient,
+  queue: ThreadQueue,
+  { request, sent, queued }: SentTurn,
+): Promise<{ readonly runId?: string | undefined } | 'again'> {
+  const { turn } = request;
+  if (queued.turns.includes(turn)) return leaveToWorker(client, queue);
+  if (queued.turns.length >= QUEUE_MAXIMUM) throw threadIsFull();
+  const claim = await queue.claims.add(queued.last, (number) => ({
+    items: [...queued.items, { turn, claim: number }],
+    ended: queued.ended,
+    request: { ...request, ...omitUndefined({ caller: callerSpan() }) },
+  }));
+  if (claim.request?.turn !== turn) return 'again';
+
+  const transcript = new Transcript(client.artifacts, queue.key);
+  const [isIntact, state] = await Promise.all([
+    hasSurvivedDeletions(queue, transcript, claim, turn),
+    claim.items.length === 1 ? transcript.state(claim.ended) : undefined,
+  ]);
+  if (!isIntact) {
+    await queue.readAfterDeletion(turn);
+    // The next try may refuse the message. A later deletion must still find its record.
+    await transcript.addTurn(turn, sent.thread ?? '');
+    return 'again';
+  }
+  if (state === undefined) return leaveToWorker(client, queue);
+
+  const runId = await startTurn(client, { key: queue.key, claim, request: claim.request, sent, state });
+  await waitForWorker(client.temporal, async () => {
+    for await (const event of readRun(
+      client.temporal,
+      { workflowId: turn, runId: runId ?? '' },
+      { follow: true },
+    ))
+      if (event.workflowTaskCompletedEventAttributes) return;
+  });
+  return { runId };
+}
+
+/** Returns false if a deletion runs, or if a whole one has passed since the sender read the queue. */
+async function hasSurvivedDeletions(
+  queue: ThreadQueue,
+  transcript: Transcript,
+  { epoch }: ClaimId,
+  turn: string,
+): Promise<boolean> {
+  if ((await queue.earlier.read()).isHeld) return false;
+  const [first, isListed] = await Promise.all([queue.claims.readFirst(), transcript.hasTurn(turn)]);
+  return isListed && first?.epoch === epoch;
+}
+
+async function leaveToWorker({ temporal }: ThreadClient, queue: ThreadQueue): Promise<object> {
+  await queue.wake();
+  await waitForWorker(temporal, () =>
+    temporal.workflow.getHandle(queue.workflowId).query('__temporal_workflow_metadata'),
+  );
+  return {};
+}

@@ -1,0 +1,50 @@
+/** Starts the first unfinished turn of a thread, and ends the turns whose tasks could not do that themselves. */
+import { unlessNotFound } from '../../../client/connection/grpc-status';
+import { type ClaimId, DROPPED } from '../../../core/thread/turn-task';
+import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
+import { isRunning } from '../client/thread-client';
+import { startTurn } from '../client/start-turn';
+import { ThreadQueue } from '../client/thread-queue';
+import type { TurnDependencies } from './dependencies';
+import { endTurn } from './end-turn';
+
+/** Returns true if turns still wait. */
+export async function advanceThread(key: string, dependencies: TurnDependencies): Promise<boolean> {
+  const queue = new ThreadQueue(dependencies, key);
+  for (;;) {
+    const { items, last, ended, isHeld } = await queue.read();
+    const [first, ...later] = items;
+    if (first === undefined || last === undefined) return false;
+    if (isHeld) return true;
+    const claim = first.claim === undefined ? undefined : { epoch: last.epoch, number: first.claim };
+    const fate = claim && (await advanceTurn(queue, { turn: first.turn, claim, ended }, dependencies));
+    if (fate !== 'ended') return later.some((item) => item.claim !== undefined);
+  }
+}
+
+async function advanceTurn(
+  { key, claims }: ThreadQueue,
+  { turn, claim, ended }: { readonly turn: string; readonly claim: ClaimId; readonly ended: number },
+  dependencies: TurnDependencies,
+): Promise<'running' | 'ended'> {
+  const { temporal, artifacts } = dependencies;
+  const records = new TurnRecords(artifacts, turn);
+  // The start is read first. If the turn has begun and has no task after that, its history has expired.
+  const start = await records.start.read();
+  const task = await temporal.workflow.getHandle(turn).describe().catch(unlessNotFound);
+  if (task !== undefined && isRunning(task)) return 'running';
+  if (task === undefined && start === undefined) {
+    const [{ request } = {}, sent, state] = await Promise.all([
+      claims.read(claim),
+      records.message.read(),
+      new Transcript(artifacts, key).state(ended),
+    ]);
+    if (request !== undefined && sent !== undefined) {
+      await startTurn(dependencies, { key, claim, request, sent, state });
+      return 'running';
+    }
+  }
+  await records.withdraw(DROPPED);
+  if (await records.isOpen()) await endTurn(turn, dependencies);
+  return 'ended';
+}

@@ -1,0 +1,90 @@
+/**
+ * The queue of a thread. A sender claims the next number, and the first write wins.
+ *
+ * 1. Claims are numbered from 1 without gaps.
+ * 2. A claim lists all turns that were unfinished when it was made, so the last claim has the whole queue.
+ * 3. The names of later claims contain the epoch of the first one. A write that arrives after the thread's deletion
+ *    therefore never joins the queue of a new thread with the same id.
+ */
+import { randomUUID } from 'node:crypto';
+import type { QueuedTurn } from '../../core/thread/turn';
+import type { ClaimId } from '../../core/thread/turn-task';
+import type { ArtifactStore } from '../artifact-store';
+import { findLastRecord } from '../find-last-record';
+import { JsonRecord, transcriptFolder } from './thread-store';
+
+export interface QueueItem {
+  readonly turn: string;
+  /** Number of the claim with its request. Absent if the workflow `cadreThread` runs the turn. */
+  readonly claim?: number;
+}
+
+/** The queue at the time of a claim. */
+export interface ClaimedQueue extends ClaimId {
+  /** Oldest first. */
+  readonly items: readonly QueueItem[];
+  /** Lower bound for the number of ended turns. */
+  readonly ended: number;
+}
+
+export interface Claim extends ClaimedQueue {
+  readonly request?: QueuedTurn;
+}
+
+/** The last claim that this process has seen, by the thread's key. It only shortens the search. */
+const lastSeen = new Map<string, ClaimedQueue>();
+const THREADS_REMEMBERED = 10_000;
+
+export class Claims {
+  constructor(
+    private readonly artifacts: ArtifactStore,
+    private readonly key: string,
+  ) {}
+
+  read(id: ClaimId): Promise<Claim | undefined> {
+    return this.record(id).read();
+  }
+
+  readFirst(): Promise<Claim | undefined> {
+    return this.read({ epoch: '', number: 1 });
+  }
+
+  readNext({ epoch, number }: ClaimId): Promise<Claim | undefined> {
+    return this.read({ epoch, number: number + 1 });
+  }
+
+  async readLast(): Promise<ClaimedQueue | undefined> {
+    const seen = lastSeen.get(this.key);
+    const [first, next] = await Promise.all([this.readFirst(), seen && this.readNext(seen)]);
+    if (first === undefined) return undefined;
+    const { epoch } = first;
+    const from = seen?.epoch === epoch ? next : first;
+    if (from === undefined) return seen;
+    const last = await findLastRecord({ number: from.number, value: from }, (number) =>
+      this.read({ epoch, number }),
+    );
+    return this.remember(last.value);
+  }
+
+  /** Writes the claim after `last`. Returns the claim that has won, which may be that of another sender. */
+  async add(last: ClaimId | undefined, make: (number: number) => Omit<Claim, keyof ClaimId>): Promise<Claim> {
+    const id = { epoch: last?.epoch ?? randomUUID(), number: (last?.number ?? 0) + 1 };
+    const claim = await this.record(id).write({ ...id, ...make(id.number) });
+    this.remember(claim);
+    return claim;
+  }
+
+  /** Keeps no request, because it has the user's context. */
+  private remember({ request: _request, ...queue }: Claim): ClaimedQueue {
+    lastSeen.delete(this.key);
+    lastSeen.set(this.key, queue);
+    const [oldest = ''] = lastSeen.keys();
+    if (lastSeen.size > THREADS_REMEMBERED) lastSeen.delete(oldest);
+    return queue;
+  }
+
+  private record({ epoch, number }: ClaimId): JsonRecord<Claim> {
+    const name = number === 1 ? 'first' : `${epoch}-${number}`;
+    return new JsonRecord(this.artifacts, `${transcriptFolder(this.key)}/claims/${name}`);
+  }
+}

@@ -1,0 +1,33 @@
+import { sleep } from '@temporalio/workflow';
+import { backoff } from '../core/backoff';
+import { failureInfo } from '../core/failure-info';
+import { inOrder } from './local-order';
+
+/** Options of local activities that wait through an outage of the store. */
+export const UNTIL_STORED = {
+  startToCloseTimeout: '1 minute',
+  retry: { initialInterval: 100, maximumInterval: '30 seconds' },
+  localRetryThreshold: '1 second',
+} as const;
+
+/** First and longest time in ms between two tries after the store has refused a permission. */
+const DENIED_INTERVALS = [1000, 60_000] as const;
+
+/** Repeats `activity` while the store refuses a permission. No step runs that could be parked, so `report` gets the cause. */
+export async function untilPermitted<Result>(
+  activity: () => Promise<Result>,
+  report: (cause: string | undefined) => void,
+): Promise<Result> {
+  for (let tries = 1; ; tries += 1) {
+    try {
+      const result = await inOrder(activity());
+      report(undefined);
+      return result;
+    } catch (error) {
+      const { needsPerson, message } = failureInfo(error);
+      if (!needsPerson) throw error;
+      report(message);
+    }
+    await sleep(backoff(tries, ...DENIED_INTERVALS), { summary: 'wait for a permission of the store' });
+  }
+}

@@ -1,0 +1,172 @@
+// Faults between the claim of a turn and its entry in the transcript, and turns of earlier clients.
+import { z } from 'zod';
+import { defineAgent, defineTeam } from '../../../../src';
+import { CadreClient } from '../../../../src/assembly/cadre-client';
+import type { TaskHandle } from '../../../../src/assembly/task-handle';
+import { unlessNotFound } from '../../../../src/client/connection/grpc-status';
+import type { Thread } from '../../../../src/features/thread/client/thread';
+import { until } from '../../../support/cli';
+import { longTest } from '../../../support/long';
+import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
+
+const effects: string[] = [];
+const echo = defineAgent({
+  name: 'echo',
+  description: 'Repeats the text',
+  input: z.string(),
+  output: z.string(),
+  async act(text, { ask, task }) {
+    for (const [index] of (text.match(/wait/g) ?? []).entries())
+      await ask({ name: `go${index}`, question: 'Continue?' });
+    if (text === 'stop') await cadre.client.task(task).cancel();
+    effects.push(text);
+    return `${text}!`;
+  },
+  compensate: ({ input }) => void effects.push(`undo ${input}`),
+});
+
+let cadre: ServerCadre;
+beforeAll(async () => {
+  cadre = await startServerCadre(defineTeam({ cadre: 'cadre', agents: [echo] }).agents ?? [], {
+    leadership: 'server',
+    settings: [
+      { key: 'history.transferProcessorEnsureCloseBeforeDelete', value: false },
+      { key: 'history.transferProcessorUpdateAckInterval', value: '1s' },
+      { key: 'limit.historyCount.suggestContinueAsNew', value: 50 },
+    ],
+  });
+});
+afterAll(() => cadre.close());
+afterEach(() => {
+  jest.restoreAllMocks();
+  effects.length = 0;
+});
+
+const open = (): Thread => cadre.client.thread(expect.getState().currentTestName ?? '', { agent: 'echo' });
+const read = async (thread: Thread) =>
+  (await thread.messages()).map(({ text, failure }) => failure?.type ?? text);
+const workflowOf = ({ id }: { id: string }) => cadre.client.temporal.workflow.getHandle(id);
+const asked = (turn: TaskHandle<unknown>) =>
+  until(async () => (await turn.describe()).state.phase.kind === 'awaitingAnswer');
+
+async function approve(turn: TaskHandle<unknown>): Promise<void> {
+  await asked(turn);
+  await turn.answer('answer', 'yes', { hash: (await turn.question('answer')).hash });
+}
+
+/** Sends through the workflow `cadreThread`, as clients of earlier releases do. */
+function sendAsEarlier(thread: Thread, text: string): Promise<TaskHandle<string>> {
+  process.env['CADRE_FLAT_CALLS'] = '1';
+  return thread.send(text, { id: text }).finally(() => delete process.env['CADRE_FLAT_CALLS']);
+}
+
+test.each([
+  ['a reader', (thread: Thread) => thread.messages()],
+  ['the same message', (thread: Thread) => thread.send('one', { id: 'one' })],
+  ['the next message', (thread: Thread) => thread.send('two', { id: 'two' })],
+])('after a sender has died between its claim and the start, %s starts the turn', async (_name, touch) => {
+  const thread = open();
+  jest.spyOn(cadre.client.temporal.workflow, 'start').mockRejectedValueOnce(new Error('died'));
+  await expect(thread.send('one', { id: 'one' })).rejects.toThrow('died');
+  await touch(thread);
+  await until(() => effects.includes('one'));
+  await (await thread.send('two', { id: 'two' })).result();
+  expect([await read(thread), effects]).toEqual([
+    ['one', 'one!', 'two', 'two!'],
+    ['one', 'two'],
+  ]);
+});
+
+test('a terminated turn enters the transcript', async () => {
+  const thread = open();
+  const turn = await thread.send('wait');
+  await asked(turn);
+  await workflowOf(turn).terminate();
+  await expect(turn.result()).rejects.toMatchObject({ type: 'Terminated' });
+  expect([await read(thread), await thread.openTurns()]).toEqual([['wait', 'Terminated'], []]);
+});
+
+test('the turn behind a terminated one starts without any client', async () => {
+  const thread = open();
+  const turn = await thread.send('wait');
+  await thread.send('next');
+  await workflowOf(turn).terminate();
+  await until(() => effects.includes('next'));
+  expect((await read(thread)).slice(0, 3)).toEqual(['wait', 'Terminated', 'next']);
+});
+
+test('a turn whose history is gone does not run again', async () => {
+  const thread = open();
+  const turn = await thread.send('wait');
+  await asked(turn);
+  const request = { namespace: cadre.server.namespace, workflowExecution: { workflowId: turn.id } };
+  await cadre.client.temporal.workflowService.deleteWorkflowExecution(request);
+  await until(async () => (await workflowOf(turn).describe().catch(unlessNotFound)) === undefined);
+  await (await thread.send('next')).result();
+  expect(await read(thread)).toEqual(['wait', 'Terminated', 'next', 'next!']);
+});
+
+test('a cancellation during the end of a turn undoes nothing that the transcript has', async () => {
+  const { artifacts } = cadre.client;
+  const record = artifacts.record.bind(artifacts);
+  jest.spyOn(artifacts, 'record').mockImplementation(async (name, content) => {
+    const [, id] = /^turns\/(.+)\/end$/.exec(name) ?? [];
+    if (id !== undefined) await workflowOf({ id }).cancel();
+    return record(name, content);
+  });
+  const thread = open();
+  expect(await (await thread.send('one')).result()).toBe('one!');
+  expect([await read(thread), effects]).toEqual([['one', 'one!'], ['one']]);
+});
+
+test('a cancellation just before the answer undoes the turn', async () => {
+  const thread = open();
+  await expect((await thread.send('stop')).result()).rejects.toMatchObject({ type: 'Cancelled' });
+  expect([await read(thread), effects]).toEqual([
+    ['stop', 'Cancelled'],
+    ['stop', 'undo stop'],
+  ]);
+});
+
+test('a turn that has continued as new enters the transcript by itself', async () => {
+  const turn = await open().send('wait'.repeat(5));
+  const recorded = jest.spyOn(cadre.client.artifacts, 'record');
+  for (let count = 0; count < 5; count += 1) await approve(turn);
+  await workflowOf(turn).result();
+  const { events } = await workflowOf(turn).fetchHistory();
+  expect(events?.[0]?.workflowExecutionStartedEventAttributes?.continuedExecutionRunId).toBeTruthy();
+  expect(recorded).toHaveBeenCalledWith(`turns/${turn.id}/end`, expect.anything());
+});
+
+test('only one of several senders gets a thread that must be idle', async () => {
+  const thread = open();
+  const sent = await Promise.allSettled([1, 2, 3, 4].map(() => thread.submit({ text: 'wait', despite: [] })));
+  expect(sent.filter(({ status }) => status === 'rejected')).toMatchObject(
+    Array(3).fill({ reason: { type: 'MessageRefused' } }),
+  );
+  expect(await read(thread)).toEqual(['wait']);
+});
+
+test.each([0, 1])(
+  'the turns of earlier and new clients keep their order, with the earlier ones from %i',
+  async (from) => {
+    const thread = open();
+    const texts = ['wait', 'b', 'c', 'd', 'e'];
+    const turns = [];
+    for (const [index, text] of texts.entries())
+      turns.push(await (index % 2 === from ? sendAsEarlier(thread, text) : thread.send(text, { id: text })));
+    await Promise.all(['b', 'c'].map((text) => thread.send(text, { id: text })));
+    for (const text of ['b', 'c']) await sendAsEarlier(thread, text);
+    await approve(turns[0] as TaskHandle<string>);
+    await turns.at(-1)?.result();
+    expect([effects, await read(thread)]).toEqual([texts, texts.flatMap((text) => [text, `${text}!`])]);
+  },
+);
+
+longTest('without a worker, `send` throws NoWorker and the messages stay', async () => {
+  const { temporal, artifacts } = cadre.client;
+  const thread = new CadreClient(temporal, { cadre: 'idle', artifacts }).thread('one', { agent: 'echo' });
+  const sent = await Promise.allSettled([thread.send('hi'), thread.send('hi')]);
+  expect(sent).toMatchObject([{ reason: { type: 'NoWorker' } }, { reason: { type: 'NoWorker' } }]);
+  expect(await read(thread)).toEqual(['hi', 'hi']);
+});
