@@ -461,8 +461,8 @@ async function main() {
       await recordReopenedBudget(client, temporal);
       await recordAgents(client, temporal);
       await recordConflict(client, temporal);
-      await recordThread(client, temporal);
       await recordTurn(client, temporal);
+      await recordDirectTurns(client, temporal);
       await recordTurnUndo(client, temporal);
       await recordSaves(client, temporal);
       await recordBatch(client, temporal);
@@ -1081,21 +1081,22 @@ async function recordElection(client, temporal) {
   write('election-resumed', await resumed.fetchHistory());
 }
 
-/** Records a thread with a cancelled turn, a withdrawn one, a repeated message and a completed turn. */
-async function recordThread(client, temporal) {
-  if (isRecorded('thread')) return;
-  const { threadKey, threadWorkflowId } = require('../dist/core/thread/turn');
-  const asking = await client.thread('recorded', { agent: 'asker' }).send('one');
-  const thread = client.thread('recorded', { agent: 'echo', tenant: 'acme', budget: { steps: 5 } });
-  await (await thread.send('two')).cancel();
-  await thread.send('three', { id: 'repeated' });
-  await thread.send('three', { id: 'repeated' });
-  await asking.describe();
+/** Records turns that begin and end themselves, and the workflow that starts the queued one. */
+async function recordDirectTurns(client, temporal) {
+  if (isRecorded('next-turn')) return;
+  const { threadKey, nextTurnWorkflowId } = require('../dist/core/thread/turn');
+  const asking = await client.thread('direct', { agent: 'asker' }).send('one');
+  const queued = await client.thread('direct', { agent: 'echo' }).send('two');
   await asking.cancel();
-  const key = threadKey(temporal.options.namespace, client.cadre, thread.id);
-  const workflow = temporal.workflow.getHandle(threadWorkflowId(client.cadre, key));
-  await workflow.result();
-  write('thread', await workflow.fetchHistory());
+  await queued.result();
+  const key = threadKey(temporal.options.namespace, client.cadre, 'direct');
+  const ids = {
+    'turn-cancelled': asking.id,
+    'turn-direct': queued.id,
+    'next-turn': nextTurnWorkflowId(client.cadre, key),
+  };
+  for (const [name, id] of Object.entries(ids))
+    write(name, await temporal.workflow.getHandle(id).fetchHistory());
 }
 
 /** Records the task of a turn. Its worker plans it without the leader's queue. */

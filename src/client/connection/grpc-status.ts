@@ -34,11 +34,13 @@ export function isNotFound(error: unknown): boolean {
   return [GRPC_STATUS.notFound, GRPC_STATUS.invalidArgument].some((status) => hasStatus(error, status));
 }
 
-/** Returns true if the server has refused an update because the workflow's last tasks have not completed. */
+/** Returns true if the server has refused an update or a query because the workflow's last tasks have not completed. */
 export function isRefusedForNow(error: unknown): boolean {
   if (!hasStatus(error, GRPC_STATUS.failedPrecondition)) return false;
   const { message } = ((error as Error).cause ?? error) as Error;
-  return /Unable to perform workflow execution update|Update-with-Start could not be executed/.test(message);
+  return /Unable to (perform workflow execution update|query workflow)|Update-with-Start could not be executed/.test(
+    message,
+  );
 }
 
 /** Time limit for the answer of a server, in ms. */
