@@ -21,12 +21,50 @@ const READS = [
 ];
 
 async function run({ quick }) {
-  return { latency: await measureLatency(quick), reads: await measureReads(quick) };
+  return {
+    latency: await measureLatency(quick),
+    reads: await measureReads(quick),
+    firstText: await measureFirstText(quick),
+  };
+}
+
+/** Runs `chat` with a client and a worker process that share a bucket 30 ms away. */
+async function chatInBucket(reply, chat, onRequest) {
+  const model = await ScriptedModel.start(() => reply);
+  const config = require.resolve('./thread/cadre.config');
+  const keys = { OPENAI_BASE_URL: model.url, OPENAI_API_KEY: 'scripted' };
+  const inBucket = ({ variables }) =>
+    withServer({}, ({ address }) => withWorker(address, 'reads', { ...variables, ...keys }, chat, config));
+  try {
+    await withBucket(inBucket, undefined, onRequest);
+  } finally {
+    await model.close();
+  }
+}
+
+/** Measures the time from `send` to the first text of an answer that begins at once and streams for a second. */
+async function measureFirstText(quick) {
+  const times = [];
+  await chatInBucket({ kind: 'answer', text: ANSWER, pace: 10 }, async (client) => {
+    const thread = client.thread('timed', { agent: 'support' });
+    for (let number = -2; number < (quick ? 5 : 15); number += 1) {
+      const began = performance.now();
+      let time;
+      for await (const part of (await thread.send(`Where is order ${number}?`)).parts())
+        if (part.type === 'text') time ??= performance.now() - began;
+      if (number >= 0) times.push(time);
+    }
+  });
+  const result = summary(times);
+  printTable([
+    ['in a bucket', 'p50 ms', 'max ms'],
+    ['from send to the first text', Math.round(result.p50), Math.round(result.max)],
+  ]);
+  return result;
 }
 
 /** Counts each GET, HEAD and LIST of a worker process and a client, from `send` to the last part. */
 async function measureReads(quick) {
-  const model = await ScriptedModel.start(() => ANSWER);
   const turns = [];
   const count = ({ method, url }) => {
     const turn = turns.at(-1);
@@ -46,15 +84,7 @@ async function measureReads(quick) {
       if (text !== ANSWER) throw new Error(`The reader got "${text}"`);
     }
   };
-  const config = require.resolve('./thread/cadre.config');
-  const keys = { OPENAI_BASE_URL: model.url, OPENAI_API_KEY: 'scripted' };
-  const inBucket = ({ variables }) =>
-    withServer({}, ({ address }) => withWorker(address, 'reads', { ...variables, ...keys }, chat, config));
-  try {
-    await withBucket(inBucket, undefined, count);
-  } finally {
-    await model.close();
-  }
+  await chatInBucket(ANSWER, chat, count);
   const results = Object.fromEntries(
     fields.map((field) => [field, summary(turns.map((turn) => turn[field]))]),
   );
