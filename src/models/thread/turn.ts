@@ -8,7 +8,7 @@
 import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
 import { CadreError } from '../../core/failures';
-import type { StartedTurn } from '../../core/thread/records';
+import type { SentText, StartedTurn } from '../../core/thread/records';
 import { ANSWER_STEP } from '../../core/thread/turn';
 import { isTurn, turnOfTask } from '../../core/thread/turn-of-task';
 import { userMessage } from '../../core/thread/user-message';
@@ -42,6 +42,7 @@ export class Turn<Input> {
     private readonly context: AgentContext,
     private readonly records: TurnRecords,
     private readonly start: StartedTurn,
+    private readonly sent: SentText,
   ) {}
 
   /** Returns undefined unless the step answers in a turn, or got the conversation of a turn by a handoff. */
@@ -54,9 +55,9 @@ export class Turn<Input> {
     if (id === undefined || (context.step !== ANSWER_STEP && context.conversation === undefined))
       return undefined;
     const records = new TurnRecords(context.artifacts, id);
-    const start = await records.start.read();
-    if (start?.kind !== 'started') throw missingRecords(id);
-    return new Turn(speaker, input, context, records, start);
+    const [start, sent] = await Promise.all([records.start.read(), records.message.read()]);
+    if (start?.kind !== 'started' || sent === undefined) throw missingRecords(id);
+    return new Turn(speaker, input, context, records, start, sent);
   }
 
   /** The version of the workspace after the turn before. */
@@ -115,11 +116,9 @@ export class Turn<Input> {
   /** Returns the user's message, or the result of `prompt` with the message's files. */
   private async newMessages(): Promise<ModelMessage[]> {
     const { name, prompt } = this.speaker;
-    const sent = await this.records.message.read();
-    if (sent === undefined) throw missingRecords(this.context.task);
     const fromUser = (content: readonly object[]): ModelMessage =>
       ({ role: 'user', content }) as ModelMessage;
-    const { input, start } = this;
+    const { input, start, sent } = this;
     // The agent's schema, or the overrides of a fork, may have changed the text.
     const text = typeof input === 'string' && !start.keepsInput ? input : sent.text;
     if (prompt === undefined || start.keepsInput) return [fromUser(userMessage('', { ...sent, text }).parts)];

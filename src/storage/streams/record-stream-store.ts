@@ -20,6 +20,8 @@ import { pause } from '../../util/waiting';
 /** Range of the interval in ms between reads. It grows while a stream is silent. */
 const POLL_MINIMUM = 250;
 const POLL_MAXIMUM = 2000;
+/** A user waits for the first text, so an empty stream is read at this interval for this time, in ms. */
+const FIRST_POLLS = { interval: 50, time: 750 };
 /** Longest interval if the last record is not recent. The saved reads pay for the listings. */
 const POLL_MAXIMUM_OLD = 2500;
 const READ_AT_ONCE = 16;
@@ -124,7 +126,8 @@ export class RecordStreamStore implements StreamStore {
       if (page.lines.length > 0) return page;
       place = parsePosition(page.position);
       const maximum = this.needsListing(place) ? POLL_MAXIMUM_OLD : POLL_MAXIMUM;
-      wait = Math.min(maximum, Math.max(POLL_MINIMUM, silent / 20));
+      const isStarting = place.number === 0 && silent < FIRST_POLLS.time;
+      wait = isStarting ? FIRST_POLLS.interval : Math.min(maximum, Math.max(POLL_MINIMUM, silent / 20));
     }
   }
 
