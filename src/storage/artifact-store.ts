@@ -1,6 +1,5 @@
-import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { link, mkdir, open, readFile, readdir, rename, rm, rmdir, stat, unlink } from 'node:fs/promises';
+import { link, readFile, readdir, rename, rm, rmdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { CadreError, inputInvalid } from '../core/failures';
@@ -8,6 +7,7 @@ import type { ArtifactReference } from '../core/stored';
 import { artifactPath, recordName, recordPath, referenceOf } from './artifact-path';
 import { folderError } from './folder-error';
 import { syncFolder } from './sync-folder';
+import { writeDurably } from './write-durably';
 import { findCopy } from './copies/find-copy';
 import { looksEncrypted } from './encryption/keyring';
 
@@ -68,7 +68,6 @@ export class FileArtifactStore implements ArtifactStore {
     const path = this.pathOf(reference.artifact);
     if (await hasSize(path, content.byteLength)) return reference;
     try {
-      await mkdir(dirname(path), { recursive: true });
       await writeDurably(path, content, rename);
     } catch (cause) {
       // Programs may read the code of the file system's error here.
@@ -109,9 +108,8 @@ export class FileArtifactStore implements ArtifactStore {
   async record(name: string, content: Uint8Array): Promise<Uint8Array> {
     const path = join(this.folder, recordPath(name));
     try {
-      const made = await mkdir(dirname(path), { recursive: true });
       // Unlike `rename`, `link` never replaces an existing file.
-      const isFirst = await writeDurably(path, content, linkIfAbsent);
+      const { placed: isFirst, made } = await writeDurably(path, content, linkIfAbsent);
       await syncFolders(dirname(path), made === undefined ? dirname(path) : dirname(made));
       return isFirst ? Buffer.from(content) : await readFile(path);
     } catch (cause) {
@@ -228,30 +226,6 @@ async function hasSize(path: string, bytes: number): Promise<boolean> {
     return (await stat(path)).size === bytes;
   } catch {
     return false;
-  }
-}
-
-/**
- * Writes a file atomically. The content is written and synced to a temporary file next to `path`. Then
- * `place` moves it there.
- */
-async function writeDurably<Result>(
-  path: string,
-  content: Uint8Array,
-  place: (from: string, to: string) => Promise<Result>,
-): Promise<Result> {
-  const temporary = `${path}.${randomUUID()}.part`;
-  try {
-    const file = await open(temporary, 'wx');
-    try {
-      await file.writeFile(content);
-      await file.sync();
-    } finally {
-      await file.close();
-    }
-    return await place(temporary, path);
-  } finally {
-    await unlink(temporary).catch(() => undefined);
   }
 }
 

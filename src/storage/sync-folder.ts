@@ -1,11 +1,17 @@
-import { open } from 'node:fs/promises';
+import { closeSync, fsync, openSync } from 'node:fs';
+import { promisify } from 'node:util';
 
-/** Makes the names in a folder durable. */
+const sync = promisify(fsync);
+
+/**
+ * Makes the names in a folder durable. The caller has just used the folder, so opening it does not wait for the disk,
+ * and costs less than a job in the thread pool.
+ */
 export async function syncFolder(path: string): Promise<void> {
-  const folder = await open(path, 'r');
+  const folder = openSync(path, 'r');
   try {
-    await folder.sync();
+    await sync(folder);
   } finally {
-    await folder.close();
+    closeSync(folder);
   }
 }
