@@ -59,7 +59,7 @@ function describe({ name, message }: Error): string {
 /** Returns a client that signs requests. It does not retry them. */
 export function awsSigner(
   { accessKeyId, secretAccessKey, sessionToken }: AwsCredentials,
-  scope: { readonly service: string; readonly region: string; readonly cache?: Map<string, ArrayBuffer> },
+  scope: { readonly service: string; readonly region: string },
 ): aws4fetch.AwsClient {
   const { AwsClient } = require('aws4fetch') as typeof aws4fetch;
   return new AwsClient({

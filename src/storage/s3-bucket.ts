@@ -9,12 +9,12 @@
  *    followed.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { AwsClient } from 'aws4fetch';
 import { CadreError, type FailureType, inputInvalid } from '../core/failures';
 import { accessDenied } from '../core/store-outage';
 import type { ListedRecord } from './artifact-store';
-import { type AwsCredentials, awsSigner, lacksCredentials } from './aws-credentials';
+import { type AwsCredentials, lacksCredentials } from './aws-credentials';
 import { parseListing } from './s3-listing';
+import { type UnsignedRequest, createS3Signer } from './s3-signature';
 import { sha256 } from '../util/digest';
 import { omitUndefined } from '../core/omit-undefined';
 
@@ -91,6 +91,9 @@ interface S3Request {
   readonly expects?: number;
 }
 
+/** Returns the headers of a request, with its signature. */
+type Signer = (request: UnsignedRequest) => Promise<Record<string, string>>;
+
 /** Result of one request. */
 type Tried =
   /** Includes the status codes 404 (there is no object) and 412 (the condition does not hold). */
@@ -104,7 +107,7 @@ export class S3Bucket {
   /** Start of every key: empty, or the prefix and `/`. */
   private readonly keyPrefix: string;
   private readonly region: string;
-  private readonly signer: () => Promise<AwsClient>;
+  private readonly signer: Signer;
   private readonly patience: number;
 
   /** `failure`: type of the failure if the server cannot be reached or denies access. Throws InputInvalid. */
@@ -221,21 +224,25 @@ export class S3Bucket {
   private async attempt({ method, path, url, headers, content, expects = 0 }: S3Request): Promise<Tried> {
     const bytes = content?.byteLength ?? expects;
     const digest = await sha256(content ?? new Uint8Array());
-    const signer = await this.signer();
-    const signed = await signer.sign(url ?? `${this.url}/${this.keyPrefix}${path}`, {
+    const target = new URL(url ?? `${this.url}/${this.keyPrefix}${path}`);
+    const signed = await this.signer({
       method,
+      url: target,
       headers: {
         ...headers,
         'x-amz-content-sha256': digest.toString('hex'),
         // Buckets with object lock only accept objects with a checksum.
         ...(content === undefined ? {} : { 'x-amz-checksum-sha256': digest.toString('base64') }),
       },
-      redirect: 'manual',
-      signal: AbortSignal.timeout(TRY_MILLISECONDS + Math.ceil(bytes / BYTES_A_MILLISECOND)),
-      ...omitUndefined({ body: content }),
     });
     try {
-      const response = await fetch(signed);
+      const response = await fetch(target, {
+        method,
+        headers: signed,
+        redirect: 'manual',
+        signal: AbortSignal.timeout(TRY_MILLISECONDS + Math.ceil(bytes / BYTES_A_MILLISECOND)),
+        ...omitUndefined({ body: content }),
+      });
       return outcomeOf(response, new Uint8Array(await response.arrayBuffer()), this.region);
     } catch (cause) {
       return { kind: 'failed', reason: reasonOf(cause), passing: true, cause };
@@ -272,16 +279,16 @@ function validEndpoint(endpoint: string): string {
 }
 
 /**
- * Returns a function that creates a client for signing requests.
+ * Returns a function that signs requests.
  * The credentials are not in a field of the store, so that logging the store does not reveal them.
  */
-function signerOf(credentials: S3BucketOptions['credentials'], region: string): () => Promise<AwsClient> {
-  const keys = new Map<string, ArrayBuffer>();
+function signerOf(credentials: S3BucketOptions['credentials'], region: string): Signer {
+  const sign = createS3Signer(region);
   const given = typeof credentials === 'function' ? credentials : undefined;
   const fixed = typeof credentials === 'function' ? undefined : validCredentials(credentials);
-  return async () => {
+  return async (request) => {
     const current = fixed ?? validCredentials(await (given as () => Promise<S3Credentials>)());
-    return awsSigner(current, { service: 's3', region, cache: keys });
+    return sign(request, current);
   };
 }
 

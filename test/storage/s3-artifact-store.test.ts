@@ -265,7 +265,7 @@ test.each([
 ])('without an endpoint, the bucket %s in region %s is at Amazon', async (bucket, region, url) => {
   const asked: string[] = [];
   const fetched = jest.spyOn(globalThis, 'fetch').mockImplementation(async (request) => {
-    asked.push((request as Request).url);
+    asked.push(new Request(request).url);
     return new Response('kept');
   });
   try {
