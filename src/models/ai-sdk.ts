@@ -22,3 +22,7 @@ export function openaiSdk(): typeof openai {
 export function compatibleSdk(): typeof compatible {
   return require('@ai-sdk/openai-compatible') as typeof compatible;
 }
+
+export function aiSdkVersion(): string {
+  return (require('ai/package.json') as { readonly version: string }).version;
+}

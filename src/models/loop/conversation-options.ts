@@ -4,7 +4,6 @@ import type {
   ModelMessage,
   OutputInterface as Output,
   StepResult,
-  ToolLoopAgent,
   ToolLoopAgentSettings,
   ToolSet,
 } from 'ai';
@@ -31,7 +30,13 @@ export interface Candidate {
 export type Model = string | ModelObject;
 
 export type LoopSettings = ToolLoopAgentSettings<never, ToolSet, Output>;
-export type Loop = ToolLoopAgent<never, ToolSet, Output>;
+
+/** The part of a `ToolLoopAgent` that a conversation uses. */
+export interface Loop {
+  generate(
+    options: ({ prompt: string } | { messages: ModelMessage[] }) & { abortSignal: AbortSignal },
+  ): Promise<{ readonly steps: readonly Answer[] }>;
+}
 
 /** The last answer of a model. */
 export type Answer = StepResult<ToolSet>;

@@ -5,7 +5,6 @@ import type { AnyAgent } from '../../activities/define-agent';
 import { CadreError } from '../../core/failures';
 import { isRecord } from '../../core/json';
 import { omitUndefined } from '../../core/omit-undefined';
-import { aiSdk } from '../ai-sdk';
 import { checkServers } from '../mcp/mcp-server';
 import { openMcpTools } from '../mcp/mcp-tools';
 import {
@@ -21,6 +20,7 @@ import { REASONING_EFFORTS, effortOptions } from '../providers/reasoning-effort'
 import { type AnyTools, checkAllRights, checkTools, toAiTool } from '../tools/model-tools';
 import { type ToolCompensation, makeToolAgent } from '../tools/tool-step';
 import type { Candidate, Conversation, Loop, LoopSettings, Model } from './conversation-options';
+import { createOwnLoop } from './own-loop';
 import type { ModelAgentDefinition, WrappedAgentDefinition } from '../model-definition';
 import type { AiTool, ToolRights } from '../tools/tool-types';
 
@@ -76,7 +76,6 @@ export function makeModelLoop<Input, Output>(
     model: first === undefined ? chosenModel() : modelName(first),
     toolSteps: makeToolSteps(definition, tools, (tool) => toAiTool(tools[tool] as AnyTools[string])),
     open: async (context) => {
-      const { ToolLoopAgent } = aiSdk();
       const servers = await openMcpTools(name, mcp, Object.keys(tools), context);
       const own = Object.entries(tools).map(([tool, one]) => [tool, toAiTool(one)] as const);
       const all = { ...Object.fromEntries(own), ...servers.tools };
@@ -91,7 +90,7 @@ export function makeModelLoop<Input, Output>(
         settings,
         fallbacks: models.slice(1).map(toCandidate),
         hasOwnLoop: true,
-        loop: (recorded) => new ToolLoopAgent(recorded),
+        loop: createOwnLoop,
         rights: (tool) => tools[tool] ?? servers.rights[tool] ?? {},
       };
     },
