@@ -124,10 +124,10 @@ async function serve(flags: WorkerFlags, output: Output): Promise<number> {
   }
 }
 
-/** Limits the heap, which V8 lets grow to four times its live size. A flag on Node's command line wins. */
+/** Lets the heap grow to twice its live size, instead of V8's four times. A flag on Node's command line wins. */
 function limitGarbage(): void {
   if (!process.execArgv.some((flag) => /^--heap[-_]growing[-_]percent/.test(flag)))
-    setFlagsFromString('--heap-growing-percent=50');
+    setFlagsFromString('--heap-growing-percent=100');
 }
 
 /** Runs the worker until Ctrl-C. Returns the exit code. */
