@@ -60,9 +60,13 @@ export class ThreadQueue {
     );
     const unclaimed = earlier.turns.filter((turn) => claimed.every((item) => item.turn !== turn));
     const all = [...claimed, ...unclaimed.map((turn) => ({ turn }))];
-    const progress = await mapConcurrently(all, READS_AT_ONCE, ({ turn }) =>
-      this.recordsOf(turn).readProgress(),
-    );
+    const progress = await mapConcurrently(all, READS_AT_ONCE, async ({ turn }) => {
+      const records = this.recordsOf(turn);
+      const found = await records.readProgress();
+      // A deletion removes the records of a turn before its claim.
+      const isDeleted = earlier.isHeld && (await records.message.read()) === undefined;
+      return { ...found, isOpen: found.isOpen && !isDeleted };
+    });
     const items = all.filter((_, index) => progress[index]?.isOpen);
     return {
       ...earlier,
@@ -128,8 +132,18 @@ export class ThreadQueue {
     if (!isOpen) return;
     // The workers may use another store, so only this client can remove the turn from its queue.
     if (hasEndedTask && !hasBegun) await records.withdraw(DROPPED);
-    await this.wake();
+    if (!(await this.isWaitingForWorker())) await this.wake();
     if (hasBegun) await pollUntil(async () => !(await records.isOpen()), REPAIR_WAIT);
+  }
+
+  /** Readers poll, so their signals would fill the history of `cadreNextTurn` while no worker runs. */
+  private async isWaitingForWorker(): Promise<boolean> {
+    const found = await this.client.temporal.workflow
+      .getHandle(this.workflowId)
+      .describe()
+      .catch(unlessNotFound);
+    const task = found !== undefined && isRunning(found) ? found.raw.pendingWorkflowTask : undefined;
+    return Boolean(task && !task.startedTime);
   }
 
   private recordsOf(turn: string): TurnRecords {

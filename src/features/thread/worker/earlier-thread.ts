@@ -1,6 +1,7 @@
 /** The activities of the workflow that earlier releases start. Its turns take their places among the claims. */
 import { log } from '@temporalio/activity';
 import type { BeginTurn, BeginTurnRequest } from '../../../core/thread/turn';
+import { usesEarlierLayout } from '../../../storage/owner-folder';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { ThreadQueue } from '../client/thread-queue';
 import { makeTurnInput } from '../client/turn-input';
@@ -19,7 +20,10 @@ export async function beginEarlierTurn(
   const [isOpen, sent] = await Promise.all([records.isOpen(), records.message.read()]);
   if (sent === undefined) log.error(`The message of ${turn} is not in this worker's artifact store`);
   if (!isOpen || sent === undefined) return null;
-  if ((await takePlace(new ThreadQueue(dependencies, key), turn)) === 'behind') {
+  const place = await takePlace(new ThreadQueue(dependencies, key), turn);
+  // Earlier workers cannot replay `queued`, so it must not occur without a new client.
+  if (place === 'unlisted') return 'waits';
+  if (place === 'behind') {
     await advanceThread(key, dependencies);
     return 'queued';
   }
@@ -41,11 +45,12 @@ export async function endEarlierTurn(turn: string, dependencies: TurnDependencie
 }
 
 /** A turn that a new client has sent too stays `behind` until its own task has ended it. */
-async function takePlace(queue: ThreadQueue, turn: string): Promise<'first' | 'behind'> {
+async function takePlace(queue: ThreadQueue, turn: string): Promise<'first' | 'behind' | 'unlisted'> {
   for (;;) {
     const { items, turns, last, ended } = await queue.read();
     // The memo lacks a turn until the workflow task that has accepted it is recorded.
-    if (!turns.includes(turn)) return 'behind';
+    // The earlier layout also serves workers that cannot replay `waits`.
+    if (!turns.includes(turn)) return usesEarlierLayout() && turns.length === 0 ? 'first' : 'unlisted';
     if (last?.items.some((item) => item.turn === turn))
       return turns[0] === turn && items[0]?.claim === undefined ? 'first' : 'behind';
     await queue.claims.add(last, () => ({ items, ended }));

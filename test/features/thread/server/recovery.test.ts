@@ -5,6 +5,9 @@ import { CadreClient } from '../../../../src/assembly/cadre-client';
 import type { TaskHandle } from '../../../../src/assembly/task-handle';
 import { unlessNotFound } from '../../../../src/client/connection/grpc-status';
 import type { Thread } from '../../../../src/features/thread/client/thread';
+import { nextTurnWorkflowId, threadKey, turnId } from '../../../../src/core/thread/turn';
+import { beginEarlierTurn } from '../../../../src/features/thread/worker/earlier-thread';
+import { TurnRecords } from '../../../../src/storage/thread/thread-store';
 import { until } from '../../../support/cli';
 import { longTest } from '../../../support/long';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
@@ -90,6 +93,11 @@ test('the turn behind a terminated one starts without any client', async () => {
   const thread = open();
   const turn = await thread.send('wait');
   await thread.send('next');
+  // Otherwise the first check may already find the terminated turn.
+  const id = nextTurnWorkflowId('cadre', threadKey(cadre.server.namespace, 'cadre', thread.id));
+  await until(async () =>
+    Boolean((await workflowOf({ id }).fetchHistory()).events?.at(-1)?.timerStartedEventAttributes),
+  );
   await workflowOf(turn).terminate();
   await until(() => effects.includes('next'));
   expect((await read(thread)).slice(0, 3)).toEqual(['wait', 'Terminated', 'next']);
@@ -162,6 +170,27 @@ test.each([0, 1])(
     expect([effects, await read(thread)]).toEqual([texts, texts.flatMap((text) => [text, `${text}!`])]);
   },
 );
+
+test('without a worker, many reads of a turn that has no task send one signal', async () => {
+  const { temporal, artifacts } = cadre.client;
+  const thread = new CadreClient(temporal, { cadre: 'idle', artifacts }).thread('read', { agent: 'echo' });
+  jest.spyOn(temporal.workflow, 'start').mockRejectedValueOnce(new Error('died'));
+  await expect(thread.send('one')).rejects.toThrow('died');
+  const signals = jest.spyOn(temporal.workflow, 'signalWithStart');
+  for (let count = 0; count < 3; count += 1) expect(await read(thread)).toEqual(['one']);
+  expect(signals).toHaveBeenCalledTimes(1);
+});
+
+test('a turn that the memo of `cadreThread` lacks gets a result that earlier workers can replay', async () => {
+  const { temporal, artifacts } = cadre.client;
+  const request = { key: 'late', turn: turnId('late', 'one'), agent: 'echo', ended: 0 };
+  await new TurnRecords(artifacts, request.turn).message.write({ id: 'one', text: 'one', files: [], at: 0 });
+  const dependencies = { temporal, artifacts, cadre: 'cadre', agents: new Map([['echo', echo]]) };
+  const begin = () => beginEarlierTurn(request, dependencies as never);
+  expect(await begin()).toBe('waits');
+  process.env['CADRE_FLAT_CALLS'] = '1';
+  expect(await begin().finally(() => delete process.env['CADRE_FLAT_CALLS'])).toMatchObject({ goal: 'one' });
+});
 
 longTest('without a worker, `send` throws NoWorker and the messages stay', async () => {
   const { temporal, artifacts } = cadre.client;
