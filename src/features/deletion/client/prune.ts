@@ -11,6 +11,7 @@ import { warnOfUnknown } from '../../../util/warn-of-options';
 import type { BatchClient } from '../../batch/client/batch-index';
 import { orLostServer } from '../../../client/connection/lost-server';
 import { mapConcurrently } from '../../../util/map-concurrently';
+import { ThreadQueue } from '../../thread/client/thread-queue';
 import { type Run, listRuns } from './catalog';
 import { holdsQueue, isHold } from './hold';
 import { reasonOfRefusal } from './refusal';
@@ -78,6 +79,9 @@ class Pruning {
           try {
             const target = await this.targetOf(workflowId);
             ({ id } = target);
+            // A terminated turn stays unfinished until a client reads its thread.
+            if (removes && target.threadKey !== undefined)
+              await new ThreadQueue(this.client, target.threadKey).readAndRepair();
             const inventory = await this.surveyor.survey(target);
             const isResumed = isHold(inventory?.families[0]?.latest, this.client.cadre);
             if (inventory === undefined || (inventory.lastActive >= this.before && !isResumed)) return;

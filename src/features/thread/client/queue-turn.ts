@@ -48,9 +48,8 @@ export async function queueTurn(
     claim.items.length === 1 ? transcript.state(claim.ended) : undefined,
   ]);
   if (!isIntact) {
-    await queue.readAfterDeletion(turn);
-    // The next try may refuse the message. A later deletion must still find its record.
-    await transcript.addTurn(turn, sent.thread ?? '');
+    // The wait or the next try may fail. A later deletion must still find the record of the message.
+    await queue.readAfterDeletion(turn).finally(() => transcript.addTurn(turn, sent.thread ?? ''));
     return 'again';
   }
   if (state === undefined) return leaveToWorker(client, queue);

@@ -2,10 +2,10 @@
 import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { type Run, describeRun, listRuns } from '../../../../src/features/deletion/client/catalog';
 import { MemoryLedger } from '../../../../src/storage/memory-ledger';
-import { MemoryArtifacts } from '../../../../src/testing/memory-artifacts';
 import { until } from '../../../support/cli';
 import { longTest } from '../../../support/long';
 import { type Stage, startStage } from './stage';
+import { Store } from './store';
 
 const KILLED = new Error('killed');
 
@@ -35,46 +35,10 @@ class Life {
   }
 }
 
-/** Removes the records of a folder one by one, like a bucket. */
-class Store extends MemoryArtifacts {
-  isReversed = false;
-
-  constructor(
-    override readonly contents = new Map<string, Uint8Array>(),
-    private readonly life = new Life(),
-  ) {
-    super();
-  }
-
-  override async record(name: string, content: Uint8Array) {
-    this.life.write(!this.contents.has(name));
-    return super.record(name, content);
-  }
-
-  async *listRecords(folder: string) {
-    for (const name of this.namesIn(folder)) yield { name, writtenAt: 1 };
-  }
-
-  async removeRecords(folder: string) {
-    const names = this.namesIn(folder);
-    for (const name of this.isReversed ? names.toReversed() : names) await this.removeRecord(name);
-    return names.length;
-  }
-
-  async removeRecord(name: string) {
-    this.life.write(this.contents.has(name));
-    this.contents.delete(name);
-  }
-
-  private namesIn(folder: string): string[] {
-    return [...this.contents.keys()].filter((name) => name.startsWith(`${folder}/`)).sort();
-  }
-}
-
 const artifacts = new Store();
 const ledger = new MemoryLedger();
 const life = new Life();
-const mortal = new Store(artifacts.contents, life);
+const mortal = new Store(artifacts.contents, (changes) => life.write(changes));
 let stage: Stage;
 let client: CadreClient;
 

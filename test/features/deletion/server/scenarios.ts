@@ -104,7 +104,7 @@ export function deletionScenarios(
       });
       expect(await remove(thread.id)).toMatchObject({
         kind: 'thread',
-        histories: 4,
+        histories: 3,
         kept: [{ what: 'tombstones' }],
       });
       sending.mockRestore();
