@@ -6,7 +6,7 @@ import { msToNumber } from '../../../core/sdk-time';
 import { threadKey, threadWorkflowId } from '../../../core/thread/turn';
 import { isTurn } from '../../../core/thread/turn-of-task';
 import { type DeletingStore, OWNERS_FOLDER, canDelete } from '../../../storage/owner-folder';
-import { THREADS_FOLDER, Transcript } from '../../../storage/thread/thread-store';
+import { THREADS_FOLDER, Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { warnOfUnknown } from '../../../util/warn-of-options';
 import type { BatchClient } from '../../batch/client/batch-index';
 import { orLostServer } from '../../../client/connection/lost-server';
@@ -116,8 +116,12 @@ class Pruning {
     for (const run of runs) if (this.isPrunable(run)) this.note(owningId(run.id), run.endedAt ?? Infinity);
     for (const { id } of await listRuns(temporal, holdsQueue(cadre), 'ExecutionStatus = "Running"'))
       this.held.add(id);
-    if (canDelete(artifacts)) await this.addStored(artifacts);
-    else this.keep('the artifact store lacks `listRecords`, `removeRecords` or `removeRecord`', []);
+    const turns = runs.filter(({ id }) => isTurn(id));
+    if (canDelete(artifacts)) await this.addStored(artifacts, new Set(turns.map(({ id }) => id)));
+    else {
+      await this.addThreadsOf(turns);
+      this.keep('the artifact store lacks `listRecords`, `removeRecords` or `removeRecord`', []);
+    }
     const old = new Set([...this.activity].filter(([, time]) => time < this.before).map(([id]) => id));
     // A child task, and the batch of a map, are deleted with their parent.
     await mapConcurrently(
@@ -147,8 +151,16 @@ class Pruning {
     );
   }
 
-  /** Adds the tasks, batches and threads that only the store may still have. */
-  private async addStored(store: DeletingStore): Promise<void> {
+  /** A thread has no workflow, so only its turns lead to it if the store cannot list records. */
+  private async addThreadsOf(turns: readonly Run[]): Promise<void> {
+    await mapConcurrently(turns, AT_ONCE, async ({ id, endedAt = Infinity }) => {
+      const start = await new TurnRecords(this.client.artifacts, id).start.read();
+      if (start?.kind === 'started') this.note(this.threadPrefix + start.key, endedAt);
+    });
+  }
+
+  /** Adds the tasks, batches and threads that only the store may still have. `turns`: those with a history. */
+  private async addStored(store: DeletingStore, turns: ReadonlySet<string>): Promise<void> {
     const { temporal, cadre } = this.client;
     const unknown: string[] = [];
     await mapConcurrently(await listOwners(store, OWNERS_FOLDER), AT_ONCE, async (owner) => {
@@ -170,7 +182,9 @@ class Pruning {
     });
     const threads = new Map<string, number>();
     for await (const { name, writtenAt } of store.listRecords(THREADS_FOLDER)) {
-      const [, key = ''] = name.split('/');
+      const [, key = '', , turn = ''] = name.split('/');
+      // One of our turns shows that the thread is ours, even if its records are unreadable.
+      if (turns.has(turn)) this.note(this.threadPrefix + key, writtenAt);
       threads.set(key, Math.max(threads.get(key) ?? 0, writtenAt));
     }
     await mapConcurrently([...threads], AT_ONCE, async ([key, writtenAt]) => {

@@ -48,8 +48,12 @@ export async function queueTurn(
     claim.items.length === 1 ? transcript.state(claim.ended) : undefined,
   ]);
   if (!isIntact) {
-    // The wait or the next try may fail. A later deletion must still find the record of the message.
-    await queue.readAfterDeletion(turn).finally(() => transcript.addTurn(turn, sent.thread ?? ''));
+    try {
+      await queue.readAfterDeletion(turn);
+    } finally {
+      // The wait or the next try may fail. A later deletion must still find the record of the message.
+      await transcript.addTurn(turn, sent.thread ?? '');
+    }
     return 'again';
   }
   if (state === undefined) return leaveToWorker(client, queue);

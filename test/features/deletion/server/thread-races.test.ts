@@ -41,7 +41,7 @@ async function connectPausing(point: number) {
   connections.push(temporal);
   const service = temporal.workflowService;
   for (const name of ['startWorkflowExecution', 'deleteWorkflowExecution'] as const) {
-    const write = service[name].bind(service) as (request: object) => Promise<never>;
+    const write = service[name].bind(service) as unknown as (request: object) => Promise<never>;
     jest
       .spyOn(service, name)
       .mockImplementation((request: object) => beforeWrite().then(() => write(request)));
@@ -113,11 +113,11 @@ async function race(points: Points) {
   return { turn: turn.id, outcome: isReached ? outcome : undefined };
 }
 
-/** Tries `few` points in CI, and all in the long suite. */
-async function raceAt(few: readonly number[], toPoints: (point: number) => Points): Promise<void> {
+/** Tries `few` points in CI, and all in the long suite. Returns the distinct outcomes of the deletions. */
+async function raceAt(few: readonly number[], toPoints: (point: number) => Points): Promise<string[]> {
   const outcomes = new Set<string | undefined>();
   let next = 1;
-  do {
+  for (;;) {
     const points = (LONG ? Array.from({ length: 6 }, () => next++) : few).map(toPoints);
     const ids = points.map((pair) => pair.join('-'));
     await prepare(ids);
@@ -125,25 +125,26 @@ async function raceAt(few: readonly number[], toPoints: (point: number) => Point
     for (const { outcome } of results) outcomes.add(outcome);
     await stage.settled(...results.map(({ turn }) => turn));
     await expectErasable(ids);
-  } while (LONG && !outcomes.has(undefined));
-  expect([...outcomes]).toEqual(expect.arrayContaining(['deleted', 'refused']));
+    if (!LONG || outcomes.has(undefined)) break;
+  }
+  return [...outcomes].filter((outcome) => outcome !== undefined).sort();
 }
 
 describe('a message is answered, and the earlier ones are all kept or all deleted,', () => {
   const TIME_LIMIT = 600_000;
   test(
     'if its writes come between two writes of a deletion',
-    () => raceAt([1, 12], (point) => [1, point]),
+    async () => expect(await raceAt([1, 12], (point) => [1, point])).toEqual(['deleted', 'refused']),
     TIME_LIMIT,
   );
   longTest(
     'if its send begins between two writes of a deletion',
-    () => raceAt([], (point) => [0, point]),
+    async () => expect(await raceAt([], (point) => [0, point])).toEqual(['deleted', 'refused']),
     TIME_LIMIT,
   );
   test(
     'if a whole deletion comes between two of its writes',
-    () => raceAt([6, 8], (point) => [point, Infinity]),
+    async () => expect(await raceAt([6, 8], (point) => [point, Infinity])).toEqual(['deleted', 'refused']),
     TIME_LIMIT,
   );
 });
@@ -190,4 +191,12 @@ longTest('prune ends a terminated turn that no client has read, instead of refus
   const report = await stage.client.prune({ olderThan: 0, remove: true, ledger });
   expect(report).toMatchObject({ refused: [], deletions: [{ id: 'cut' }] });
   expect([...artifacts.contents.keys()]).toEqual([]);
+});
+
+longTest('prune finds the histories of a thread in a store that cannot list records', async () => {
+  await prepare(['plain']);
+  const plain = Object.assign(new Store(artifacts.contents), { listRecords: undefined });
+  const client = new CadreClient(stage.temporal, { artifacts: plain });
+  const { deletions } = await client.prune({ olderThan: 0, remove: true, ledger });
+  expect(deletions).toMatchObject([{ id: 'plain', histories: 2 }]);
 });

@@ -31,7 +31,6 @@ const echo = defineAgent({
 let cadre: ServerCadre;
 beforeAll(async () => {
   cadre = await startServerCadre(defineTeam({ cadre: 'cadre', agents: [echo] }).agents ?? [], {
-    leadership: 'server',
     settings: [
       { key: 'history.transferProcessorEnsureCloseBeforeDelete', value: false },
       { key: 'history.transferProcessorUpdateAckInterval', value: '1s' },
@@ -150,7 +149,7 @@ test('only one of several senders gets a thread that must be idle', async () => 
   const thread = open();
   const sent = await Promise.allSettled([1, 2, 3, 4].map(() => thread.submit({ text: 'wait', despite: [] })));
   expect(sent.filter(({ status }) => status === 'rejected')).toMatchObject(
-    Array(3).fill({ reason: { type: 'MessageRefused' } }),
+    Array.from({ length: 3 }, () => ({ reason: { type: 'MessageRefused' } })),
   );
   expect(await read(thread)).toEqual(['wait']);
 });
@@ -186,7 +185,7 @@ test('a turn that the memo of `cadreThread` lacks gets a result that earlier wor
   const request = { key: 'late', turn: turnId('late', 'one'), agent: 'echo', ended: 0 };
   await new TurnRecords(artifacts, request.turn).message.write({ id: 'one', text: 'one', files: [], at: 0 });
   const dependencies = { temporal, artifacts, cadre: 'cadre', agents: new Map([['echo', echo]]) };
-  const begin = () => beginEarlierTurn(request, dependencies as never);
+  const begin = () => beginEarlierTurn(request, dependencies);
   expect(await begin()).toBe('waits');
   process.env['CADRE_FLAT_CALLS'] = '1';
   expect(await begin().finally(() => delete process.env['CADRE_FLAT_CALLS'])).toMatchObject({ goal: 'one' });
