@@ -14,7 +14,7 @@ import { accessDenied } from '../core/store-outage';
 import type { ListedRecord } from './artifact-store';
 import { type AwsCredentials, lacksCredentials } from './aws-credentials';
 import { parseListing } from './s3-listing';
-import { type UnsignedRequest, createS3Signer } from './s3-signature';
+import { type UnsignedRequest, signS3Request } from './s3-signature';
 import { sha256 } from '../util/digest';
 import { omitUndefined } from '../core/omit-undefined';
 
@@ -283,12 +283,11 @@ function validEndpoint(endpoint: string): string {
  * The credentials are not in a field of the store, so that logging the store does not reveal them.
  */
 function signerOf(credentials: S3BucketOptions['credentials'], region: string): Signer {
-  const sign = createS3Signer(region);
   const given = typeof credentials === 'function' ? credentials : undefined;
   const fixed = typeof credentials === 'function' ? undefined : validCredentials(credentials);
   return async (request) => {
     const current = fixed ?? validCredentials(await (given as () => Promise<S3Credentials>)());
-    return sign(request, current);
+    return signS3Request(request, region, current);
   };
 }
 

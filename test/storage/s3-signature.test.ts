@@ -1,5 +1,5 @@
 import { AwsV4Signer } from 'aws4fetch';
-import { createS3Signer } from '../../src/storage/s3-signature';
+import { signS3Request } from '../../src/storage/s3-signature';
 import { digest } from '../../src/util/digest';
 
 const region = 'eu-west-3';
@@ -14,7 +14,6 @@ test.each([
 ])(
   '%s %s is signed as by aws4fetch, also after midnight and with new credentials',
   async (method, url, more) => {
-    const sign = createS3Signer(region);
     const headers = { ...more, 'x-amz-content-sha256': digest('content') };
     for (const [time, credentials] of [
       ['2026-01-01T23:59:59Z', KEYS],
@@ -31,7 +30,11 @@ test.each([
         datetime,
         service: 's3',
       }).sign();
-      const signed = sign({ method, url: new URL(url), headers }, credentials, new Date(time));
+      const signed = signS3Request(
+        { method, url: new URL(url), headers: { ...headers, 'x-amz-date': datetime } },
+        region,
+        credentials,
+      );
       expect(Object.fromEntries(new Headers(signed))).toEqual(Object.fromEntries(expected.headers));
     }
   },
