@@ -59,7 +59,7 @@ export async function startTaskWorkflow(
   const options: WorkflowStartOptions = {
     ...TASK_OPTIONS,
     ...given,
-    ...(caller === undefined ? {} : { memo: { ...given.memo, ...traceMemo(caller) } }),
+    ...(caller === undefined ? {} : { memo: { ...traceMemo(caller), ...given.memo } }),
     workflowTaskTimeout: chooseWorkflowTaskTimeout(given.args),
     ...(startsEagerly(client) ? { requestEagerStart: true } : {}),
   };
