@@ -13,7 +13,7 @@ import { modelOfFile } from '../scripted';
 
 const model = modelOfFile();
 
-async function approveAll(count: number, { perAnswer = 1, note = '', hasUndo = true }): Promise<void> {
+async function expectAllApproved(count: number, { perAnswer = 1, note = '', hasUndo = true }): Promise<void> {
   const effects: string[] = [];
   const clerk = modelAgent({
     name: 'clerk',
@@ -78,13 +78,13 @@ async function approveAll(count: number, { perAnswer = 1, note = '', hasUndo = t
   expect(log.state).not.toHaveProperty('storedAnswers');
 }
 
-test('the 51st approval reverses no refund', () => approveAll(55, {}));
+test('the 51st approval reverses no refund', () => expectAllApproved(55, {}));
 
 test('the calls of one answer each ask once, also with long notes', () =>
-  approveAll(20, { perAnswer: 20, note: 'x'.repeat(1000) }));
+  expectAllApproved(20, { perAnswer: 20, note: 'x'.repeat(1000) }));
 
 longTest(
   'an agent completes after 1,000 approvals',
-  () => approveAll(1000, { perAnswer: 10, hasUndo: false }),
+  () => expectAllApproved(1000, { perAnswer: 10, hasUndo: false }),
   900_000,
 );

@@ -135,7 +135,7 @@ test('a cancellation just before the answer undoes the turn', async () => {
   ]);
 });
 
-test('a turn that has continued as new enters the transcript by itself', async () => {
+test('a turn that has continued as new writes its own entry', async () => {
   const turn = await open().send('wait'.repeat(5));
   const recorded = jest.spyOn(cadre.client.artifacts, 'record');
   for (let count = 0; count < 5; count += 1) await approve(turn);

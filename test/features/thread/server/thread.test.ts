@@ -541,10 +541,10 @@ longTest(
     await expect(thread.send('more')).rejects.toMatchObject({ type: 'MessageRefused' });
     await Promise.all(turns.slice(5).map((turn) => turn.cancel()));
     const last = await thread.send('last');
+    const { events } = await cadre.client.temporal.workflow.getHandle(starterOf(thread)).fetchHistory();
+    expect(events?.[0]?.workflowExecutionStartedEventAttributes?.continuedExecutionRunId).toBeTruthy();
     await approve(turns[0] as TaskHandle<string>);
     await last.result();
     expect(effects).toEqual(['wait', '1', '2', '3', '4', 'last']);
-    const { events } = await cadre.client.temporal.workflow.getHandle(starterOf(thread)).fetchHistory();
-    expect(events?.[0]?.workflowExecutionStartedEventAttributes?.continuedExecutionRunId).toBeTruthy();
   },
 );
