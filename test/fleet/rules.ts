@@ -106,24 +106,33 @@ export const RULES: Readonly<Record<string, (evidence: Evidence) => string[]>> =
     });
   },
 
-  "a customer's memory has each note of a completed task once, from its result on, and none of a failed task"({
+  "a customer's memory has each note of a completed task once, from its result until its undo, and none of a failed task"({
     ended: { job, used },
     dossier,
   }) {
     const notes = used === undefined ? [] : listNotes(job.parts);
-    const expected = { facts: notes.map((note) => formatFact(job, note)).toSorted(), count: notes.length };
-    return dossier.saved
-      .filter(
-        ({ facts, count: saved }) =>
-          !isDeepStrictEqual({ facts: [...facts].toSorted(), count: saved }, expected),
-      )
-      .map((saved) => `has ${JSON.stringify(saved)}, expected ${JSON.stringify(expected)}`);
+    const all = { facts: notes.map((note) => formatFact(job, note)).toSorted(), count: notes.length };
+    const none = { facts: [], count: 0 };
+    // The undo of an edit may run before the first read.
+    const atResult = job.undoneBy === 'edit' ? [all, none] : [all];
+    const atEnd = job.undoneBy === undefined ? [all] : [none];
+    return dossier.saved.flatMap((saved, index) => {
+      const expected = index === 0 ? atResult : atEnd;
+      const found = { ...saved, facts: saved.facts.toSorted() };
+      return expected.some((one) => isDeepStrictEqual(found, one))
+        ? []
+        : [`has ${JSON.stringify(saved)}, expected ${JSON.stringify(expected)}`];
+    });
   },
 
-  "the team's knowledge counts each note of a completed task once"({ ended: { job, used }, dossier }) {
+  "the team's knowledge counts each note of a completed task once, and none after its undo"({
+    ended: { job, used },
+    dossier,
+  }) {
     const { length } = listNotes(job.parts);
+    const kept = job.undoneBy === undefined ? length : 0;
     // The team keeps the changes of a failed task's completed steps.
-    const isRight = used === undefined ? dossier.teamCount <= length : dossier.teamCount === length;
+    const isRight = used === undefined ? dossier.teamCount <= length : dossier.teamCount === kept;
     return isRight ? [] : [`has ${dossier.teamCount} of ${length} notes`];
   },
 
