@@ -13,7 +13,8 @@ import { modelOfFile } from '../scripted';
 
 const model = modelOfFile();
 
-async function expectAllApproved(count: number, { perAnswer = 1, note = '', hasUndo = true }): Promise<void> {
+/** Returns the sorted effects. */
+async function approveAll(count: number, { perAnswer = 1, note = '', hasUndo = true }): Promise<string[]> {
   const effects: string[] = [];
   const clerk = modelAgent({
     name: 'clerk',
@@ -74,17 +75,25 @@ async function expectAllApproved(count: number, { perAnswer = 1, note = '', hasU
   }
 
   expect(await run()).toMatchObject({ kind: 'completed' });
-  expect(effects.toSorted()).toEqual(orders.map((order) => `refund ${order}`).toSorted());
   expect(log.state).not.toHaveProperty('storedAnswers');
+  return effects.toSorted();
 }
 
-test('the 51st approval reverses no refund', () => expectAllApproved(55, {}));
+const listRefunds = (length: number) =>
+  Array.from({ length }, (_none, order) => `refund ${order}`).toSorted();
 
-test('the calls of one answer each ask once, also with long notes', () =>
-  expectAllApproved(20, { perAnswer: 20, note: 'x'.repeat(1000) }));
+test('the 51st approval reverses no refund', async () => {
+  expect(await approveAll(55, {})).toEqual(listRefunds(55));
+});
+
+test('the calls of one answer each ask once, also with long notes', async () => {
+  expect(await approveAll(20, { perAnswer: 20, note: 'x'.repeat(1000) })).toEqual(listRefunds(20));
+});
 
 longTest(
   'an agent completes after 1,000 approvals',
-  () => expectAllApproved(1000, { perAnswer: 10, hasUndo: false }),
+  async () => {
+    expect(await approveAll(1000, { perAnswer: 10, hasUndo: false })).toEqual(listRefunds(1000));
+  },
   900_000,
 );
