@@ -2,23 +2,37 @@ import { CancellationScope, condition, defineSignal, setHandler, sleep } from '@
 import { type Refusal, isWakeable, refusalTimer } from '../../core/breaker/refusal';
 import { WAKE_STEP_SIGNAL } from '../../core/names';
 import type { TaskState } from '../../core/task/state';
+import { getActivator } from '../sdk-activator';
 
 const wakeSignal = defineSignal<[step: string]>(WAKE_STEP_SIGNAL);
-/** A signal can arrive before the refusal that it ends. */
-const woken = new Set<string>();
-/** The end of each sleeping step's timer, in ms since 1970. */
-const sleepsUntil = new Map<string, number>();
+
+interface Sleepers {
+  /** A signal can arrive before the refusal that it ends. */
+  readonly woken: Set<string>;
+  /** The end of each sleeping step's timer, in ms since 1970. */
+  readonly sleepsUntil: Map<string, number>;
+}
+
+/** All workflows of a worker share this module, and their steps may have the same ids. */
+const sleepersByRun = new WeakMap<object, Sleepers>();
+
+function getSleepers(): Sleepers {
+  const sleepers = sleepersByRun.get(getActivator()) ?? { woken: new Set(), sleepsUntil: new Map() };
+  sleepersByRun.set(getActivator(), sleepers);
+  return sleepers;
+}
 
 /** Waits until a refused step should ask again. Rejects if it is cancelled. */
 export function sleepAfterRefusal(step: string, refusal: Refusal): Promise<void> {
   const wait = (): Promise<void> => sleep(refusal.retryAfter, { summary: refusalTimer(step, refusal) });
   if (!isWakeable(refusal)) return wait();
-  sleepsUntil.set(step, Date.now() + refusal.retryAfter);
+  getSleepers().sleepsUntil.set(step, Date.now() + refusal.retryAfter);
   return waitUnlessWoken(step, wait);
 }
 
 /** Returns the state for the next run, in which sleeping steps wait for the rest of their time, and woken ones do not wait. */
 export function withRemainingSleep(state: TaskState): TaskState {
+  const { woken, sleepsUntil } = getSleepers();
   const steps = Object.entries(state.steps).map(([id, step]) => {
     if (step.kind !== 'refused' || !isWakeable(step)) return [id, step] as const;
     const until = woken.has(id) ? 0 : (sleepsUntil.get(id) ?? 0);
@@ -28,6 +42,7 @@ export function withRemainingSleep(state: TaskState): TaskState {
 }
 
 async function waitUnlessWoken(step: string, wait: () => Promise<void>): Promise<void> {
+  const { woken, sleepsUntil } = getSleepers();
   setHandler(wakeSignal, (id) => void woken.add(id), { description: 'A throttle has a permit for a step' });
   const timer = new CancellationScope();
   await timer.run(() => Promise.race([wait(), condition(() => woken.has(step))]));
