@@ -46,8 +46,12 @@ afterEach(async () => {
 const say = (id: string) => cli.run(['run', 'say', '--input', '{}', '--id', id]);
 const SAID_HELLO = { code: 0, stdout: expect.stringContaining('hello') };
 
-test('a worker survives a stall of over 5 s in the middle of workflow code', async () => {
-  folder.write('cadre.config.ts', config(''));
+test.each([
+  ['without', ''],
+  ['with', `workflows: './own'`],
+])('a worker %s its own workflows survives a stall of over 5 s in workflow code', async (_name, more) => {
+  folder.write('own.ts', 'export async function own(): Promise<void> {}');
+  folder.write('cadre.config.ts', config(more));
   const worker = await cli.worker();
   // An abort ends Node 20 only after other workflow code has run.
   expect(await say('first')).toMatchObject(SAID_HELLO);
@@ -55,13 +59,4 @@ test('a worker survives a stall of over 5 s in the middle of workflow code', asy
   await worker.says(/the workflow code has resumed/);
   expect(await stalled).toMatchObject(SAID_HELLO);
   expect(worker.child.exitCode).toBeNull();
-});
-
-test("a worker with the project's own workflows aborts such code, and Temporal runs it again", async () => {
-  folder.write('own.ts', 'export async function own(): Promise<void> {}');
-  folder.write('cadre.config.ts', config(`workflows: './own'`));
-  const worker = await cli.worker();
-  expect(await say('stalled')).toMatchObject(SAID_HELLO);
-  expect(worker.stdout).toContain('the workflow code stands still');
-  expect(worker.stdout).not.toContain('the workflow code has resumed');
 });

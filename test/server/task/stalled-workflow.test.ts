@@ -73,13 +73,17 @@ test('a message waits until its thread recovers from timeouts', async () => {
   const { client, service, serve, stall } = team('messages');
   const thread = client.thread('one', { agent: 'echo' });
   const sendUnawaited = (text: string) => void thread.send(text).catch(() => undefined);
+  const started = jest.spyOn(service, 'startWorkflowExecution');
+  const sent = jest.spyOn(service, 'queryWorkflow');
   sendUnawaited('running');
-  await until(async () => (await thread.openTurns()).length === 1);
+  await until(() => started.mock.calls.length > 0);
   sendUnawaited('first');
+  // The query follows the signal. A signal during the stall would reset the count of attempts.
+  await until(() => sent.mock.calls.length > 0);
   await stall(
     nextTurnWorkflowId('messages', threadKey(client.temporal.options.namespace, 'messages', 'one')),
   );
-  const sent = jest.spyOn(service, 'queryWorkflow');
+  sent.mockClear();
   const second = thread.send('second');
   await Promise.race([second, until(() => sent.mock.calls.length >= 2)]);
   expect(await serve(async () => (await second).result())).toBe('second');
