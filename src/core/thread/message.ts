@@ -18,6 +18,13 @@ export interface ThreadMessage {
    * has the parts that were streamed until then.
    */
   readonly failure?: FailureInfo;
+  /** The message as a chat page shows it. Present only with the option `ui`, and not in turns of earlier releases. */
+  readonly ui?: {
+    /** Parts in the format of the AI SDK's UI messages. Absent if they have no more than `parts`. */
+    readonly parts?: readonly { readonly type: string; readonly [field: string]: unknown }[];
+    /** The metadata that the page has sent. */
+    readonly metadata?: unknown;
+  };
 }
 
 export type MessagePart =

@@ -177,15 +177,16 @@ export class Thread<Answer = string> {
 
   /**
    * Returns the last `limit` messages (default: all), oldest first. An unfinished turn has only the user's
-   * messages. Needs no worker.
+   * messages. With `ui`, messages also have their reasoning, sources, data parts and metadata. Needs no worker.
    */
-  async messages(options: { readonly limit?: number } = {}): Promise<ThreadMessage[]> {
-    warnOfUnknown('thread.messages', options, { limit: true });
+  async messages(options: { readonly limit?: number; readonly ui?: boolean } = {}): Promise<ThreadMessage[]> {
+    warnOfUnknown('thread.messages', options, { limit: true, ui: true });
     const { limit = Infinity } = options;
     if (limit !== Infinity && !(Number.isInteger(limit) && limit > 0))
       throw inputInvalid('`limit`', 'a whole number from 1', limit);
     const queued = await this.queue.readAndRepair();
-    const messages = await this.conversation.messages(queued, limit);
+    const stored = await this.conversation.messages(queued, limit);
+    const messages = options.ui ? stored : stored.map(({ ui: _ui, ...message }) => message);
     return markUndoneCalls(this.client, this.transcript, queued.ended, messages);
   }
 

@@ -151,7 +151,10 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
 
   const messages: ChatHandler['messages'] = async ({ thread }, given = {}) => {
     warnOfUnknown('chat.messages', given, { limit: true });
-    const all = await (await threadOf(thread, {})).messages({ limit: given.limit ?? HISTORY_LIMIT });
+    const all = await (await threadOf(thread, {})).messages({
+      limit: given.limit ?? HISTORY_LIMIT,
+      ui: true,
+    });
     // A resumed stream appends the running answer, so queued messages must not come before it.
     const ended = all.findLastIndex(({ role }) => role === 'assistant');
     return all
