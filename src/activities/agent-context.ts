@@ -1,3 +1,4 @@
+import type { StreamedPart } from '../core/streams/ui-part';
 import type { ParentTask } from '../core/budget/budget';
 import type { Decision } from '../core/decision';
 import type { AgentKnowledge } from './knowledge/learning';
@@ -72,8 +73,15 @@ export interface AgentContext extends ScopeFields {
   /**
    * Shows `text`, such as output or progress, to readers of the task (`--follow`, `task.parts()`). It is appended
    * to earlier text of the attempt, and kept for a day. Answers of models are streamed automatically.
+   *
+   * It also takes a data part, a source or a file, which the answer in a chat keeps. A retry replaces the parts of the
+   * earlier attempt. Throws for an invalid part, and beyond 1,000 parts or 2 MiB per tool call or step.
+   *
+   * @example
+   * stream({ type: 'data-weather', id: 'oslo', data: { state: 'loading' } });
    */
-  readonly stream: (text: string) => void;
+  // The type of a method keeps a function that takes only text assignable.
+  readonly stream: { write(text: string | StreamedPart): void }['write'];
   /**
    * Runs the effect `run` once over all attempts of this step and returns its result, which must be JSON.
    * `name` must be unique among the step's effects and have 1 to 100 characters. Once the outcome is

@@ -1,13 +1,26 @@
-/** Writes the live output of one attempt. No method throws, and only `end` waits for the store. */
+/** Writes the live output of one attempt. Only an invalid data part throws, and only `end` waits for the store. */
 import { randomBytes } from 'node:crypto';
-import type { StreamEntry, StreamItem, StreamMark, TextKind, ToolOutcome } from '../core/streams/entry';
-import { type AnswerContent, answerItems, resultItem } from '../core/streams/items';
+import { omitUndefined } from '../core/omit-undefined';
+import {
+  type DataItem,
+  type PieceItem,
+  type StreamEntry,
+  type StreamItem,
+  type StreamMark,
+  type ToolOutcome,
+  formatEntry,
+} from '../core/streams/entry';
+import { type AnswerContent, answerItems, limitValue, resultItem } from '../core/streams/items';
+import type { UiPart } from '../core/streams/ui-part';
+import { PartScope, isPart } from './part-scope';
 import type { AgentContext } from './agent-context';
 import type { PartWriters } from './part-writers';
 import { pause } from '../util/waiting';
 
 /** Number of unsent characters from which further output is dropped. */
 const BUFFER_MAXIMUM = 4 * 1024 * 1024;
+/** An answer in a chat may have generated files. */
+const CHAT_BUFFER_MAXIMUM = 32 * 1024 * 1024;
 const RETRY_INTERVAL = 500;
 
 /**
@@ -21,14 +34,26 @@ export function partWriterOf({ stream }: Pick<AgentContext, 'stream'>): PartWrit
   return (stream as { readonly [WRITER]?: PartWriter })[WRITER];
 }
 
+/** The live output of one tool call. */
+export interface ToolOutput {
+  /** The tool's `context.stream`. */
+  readonly stream: AgentContext['stream'];
+  /** Returns the data parts to record with the tool's result. */
+  readonly readData: () => Pick<StreamMark, 'data'>;
+}
+
 export class PartWriter {
   /** Implements `context.stream`. */
-  readonly stream = (text: unknown): void => this.piece('output', (this.outputId ??= newId()), String(text));
+  readonly stream: AgentContext['stream'];
   private outputId: string | undefined;
+  /** Number of answers, tool calls and other parts so far. */
+  private shown = 0;
   /** Characters so far, by type and id. */
   private readonly lengths = new Map<string, number>();
-  /** Id of the answer for each tool call without a result. */
-  private readonly openCalls = new Map<string, string>();
+  /** Ids of the answers of which a piece was written. */
+  private readonly begun = new Set<string>();
+  /** The answer of each tool call without a result. */
+  private readonly openCalls = new Map<string, Pick<StreamMark, 'id' | 'isHeld'>>();
   private items: StreamItem[] = [];
   private unsent: string[] = [];
   private buffered = 0;
@@ -36,12 +61,28 @@ export class PartWriter {
   private ended: AbortController | undefined;
   private hasEnded = false;
 
+  /** `isChat`: true in a turn, whose page also needs the order of parts, streamed inputs and large outputs. */
   constructor(
     private readonly store: PartWriters,
     private readonly name: () => string,
     private readonly source: Omit<StreamEntry, 'time' | 'items'>,
+    readonly isChat = false,
   ) {
-    Object.defineProperty(this.stream, WRITER, { value: this });
+    this.stream = this.makeStream(new PartScope(source.step));
+  }
+
+  /** True if the step has shown one text of a model and nothing else. */
+  get isOneText(): boolean {
+    return this.shown === 1 && this.source.attempt === 1 && this.source.retry === 1;
+  }
+
+  /** `name` identifies the call in all attempts of the step. */
+  openTool(name: string, toolCallId: string): ToolOutput {
+    const scope = new PartScope(`${this.source.step}/${name}`);
+    return {
+      stream: this.makeStream(scope, toolCallId),
+      readData: () => (scope.kept.length === 0 ? {} : { data: scope.kept }),
+    };
   }
 
   /** Returns the mark for a model call that is about to be sent. */
@@ -49,39 +90,70 @@ export class PartWriter {
     return { id: newId(), scheduled: this.source.scheduled };
   }
 
-  piece(type: TextKind | 'output', id: string, text: string): void {
-    if (text === '') return;
+  piece(
+    type: PieceItem['type'],
+    id: string,
+    text: string,
+    place: Pick<PieceItem, 'slot' | 'isLast'> = {},
+  ): void {
+    const isLast = this.isChat && place.isLast;
+    if (text === '' && !isLast) return;
     const at = this.lengths.get(type + id) ?? 0;
     this.lengths.set(type + id, at + text.length);
+    this.begun.add(id);
     if (!this.reserve(text.length)) return;
+    const item: PieceItem = { type, id, at, text, ...(this.isChat && place) };
     const last = this.items.at(-1);
-    if (last?.type === type && last.id === id && last.at + last.text.length === at)
-      this.items[this.items.length - 1] = { ...last, text: last.text + text };
-    else this.push({ type, id, at, text });
+    if (last?.type === type && last.id === id && last.slot === item.slot && last.at + last.text.length === at)
+      this.items[this.items.length - 1] = { ...item, at: last.at, text: last.text + text };
+    else this.push(item);
+  }
+
+  /** Adds or replaces a part of the answer `id` while it streams. */
+  content(id: string, slot: string, part: UiPart): void {
+    this.begun.add(id);
+    this.add({ type: 'content', id, slot, part });
   }
 
   discard(id: string): void {
-    if (this.lengths.has(`text${id}`) || this.lengths.has(`reasoning${id}`))
-      this.add({ type: 'discard', id });
+    if (this.begun.has(id)) this.add({ type: 'discard', id });
   }
 
   /** Writes a recorded answer. */
-  answer(id: string, content: readonly AnswerContent[]): void {
-    const items = answerItems(id, content);
-    for (const { toolCallId } of items[0].calls) this.openCalls.set(toolCallId, id);
-    for (const item of items) this.add(item);
+  answer(mark: Omit<StreamMark, 'scheduled'>, content: readonly AnswerContent[]): void {
+    const { id, isHeld } = mark;
+    const items = answerItems(mark, content, this.isChat);
+    this.shown += Math.max(1, items[0].parts?.length ?? 1);
+    for (const { toolCallId } of items[0].calls)
+      this.openCalls.set(toolCallId, { id, ...(isHeld && { isHeld }) });
+    if (!isHeld) for (const item of items) this.add(item);
   }
 
-  /** Returns the mark for the record of a tool call. Undefined unless a streamed answer waits for its result. */
+  /** Returns the mark for the record of a tool call. Undefined unless a marked answer waits for its result. */
   markOf(toolCallId: string): StreamMark | undefined {
-    const id = this.openCalls.get(toolCallId);
-    return id === undefined ? undefined : { id, scheduled: this.source.scheduled, toolCallId };
+    const answer = this.openCalls.get(toolCallId);
+    return answer && { ...answer, scheduled: this.source.scheduled, toolCallId };
   }
 
-  toolResult(toolCallId: string, outcome: ToolOutcome): void {
-    const id = this.openCalls.get(toolCallId);
+  /** Shows the parsed input of a running call, or a preliminary output. It never fills the buffer. */
+  updateCall(toolCallId: string, field: 'input' | 'output', value: unknown): void {
+    const { id = '', isHeld } = this.openCalls.get(toolCallId) ?? {};
+    if (!this.isChat || isHeld || this.buffered > BUFFER_MAXIMUM) return;
+    try {
+      // A tool may change its object before the item is sent.
+      const copy: unknown = JSON.parse(JSON.stringify(limitValue(value, true)));
+      this.add({ type: 'update', id, toolCallId, [field]: copy });
+    } catch {
+      // Only the last output of a tool must be JSON.
+    }
+  }
+
+  /** `data`: the recorded parts of the call. The attempt that ran it may have died before it sent them. */
+  toolResult(toolCallId: string, outcome: ToolOutcome, data: readonly DataItem[] = []): void {
+    const answer = this.openCalls.get(toolCallId);
     this.openCalls.delete(toolCallId);
-    if (id !== undefined) this.add(resultItem(id, toolCallId, outcome));
+    for (const item of data) this.add(item);
+    if (answer && !answer.isHeld) this.add(resultItem(answer.id, toolCallId, outcome, this.isChat));
   }
 
   /** Sends the rest at once. Later output is ignored. */
@@ -92,12 +164,22 @@ export class PartWriter {
     if (this.sending !== undefined) await this.store.waitFor(this.sending);
   }
 
+  private makeStream(scope: PartScope, toolCallId?: string): AgentContext['stream'] {
+    const stream = (value: unknown): void => {
+      this.shown += 1;
+      if (isPart(value)) this.add(scope.add(value));
+      else
+        this.piece('output', (this.outputId ??= newId()), String(value), omitUndefined({ slot: toolCallId }));
+    };
+    return Object.defineProperty(stream, WRITER, { value: this });
+  }
+
   private add(item: StreamItem): void {
     if (this.reserve(JSON.stringify(item).length)) this.push(item);
   }
 
   private reserve(characters: number): boolean {
-    if (this.hasEnded || this.buffered > BUFFER_MAXIMUM) return false;
+    if (this.hasEnded || this.buffered > (this.isChat ? CHAT_BUFFER_MAXIMUM : BUFFER_MAXIMUM)) return false;
     this.buffered += characters;
     return true;
   }
@@ -113,8 +195,7 @@ export class PartWriter {
       const { items, buffered, hasEnded } = this;
       const began = performance.now();
       this.items = [];
-      if (items.length > 0)
-        this.unsent.push(JSON.stringify({ ...this.source, time: Date.now(), items } satisfies StreamEntry));
+      if (items.length > 0) this.unsent.push(formatEntry({ ...this.source, time: Date.now(), items }));
       const isStored = await this.store.append(this.name(), this.unsent);
       if (isStored || hasEnded) {
         this.unsent = [];

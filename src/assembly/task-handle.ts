@@ -32,6 +32,7 @@ import { refusedUpdate } from '../client/task/refused-update';
 import { type FollowOptions, TaskLog } from '../client/history/task-log';
 import type { TaskPart } from '../core/streams/part';
 import type { OutputSource } from '../client/streams/output-reader';
+import { type PlacedChatEvent, readChatEvents } from '../client/streams/chat-events';
 import { type PartsOptions, readParts } from '../client/streams/task-parts';
 import { type StreamedText, readEventsAndText } from '../client/streams/task-stream';
 import { omitUndefined } from '../core/omit-undefined';
@@ -117,6 +118,11 @@ export class TaskHandle<Result = Record<string, unknown>> {
   async *stream({ signal }: Pick<FollowOptions, 'signal'> = {}): AsyncGenerator<StreamedText> {
     for await (const item of readEventsAndText(this.outputSource(), { signal }))
       if (!('type' in item)) yield item;
+  }
+
+  /** @internal Yields the output of a turn with all details that its page shows. */
+  async *chatEvents(options: Omit<PartsOptions, 'waitForTask'>): AsyncGenerator<PlacedChatEvent> {
+    yield* readChatEvents(this.outputSource(options.follow), options);
   }
 
   private outputSource(follow = true): OutputSource {

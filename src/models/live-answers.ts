@@ -3,22 +3,31 @@ import type { LanguageModelV3GenerateResult, LanguageModelV3Prompt } from '@ai-s
 import type { AgentContext } from '../activities/agent-context';
 import { partWriterOf } from '../activities/part-writer';
 import { type StreamMark, splitMark } from '../core/streams/entry';
+import { ChatPieces, type DescribeTool } from './chat-pieces';
 import type { OnPiece } from './streamed';
 import { withoutMarks } from '../util/untrusted';
 
 type Answer = LanguageModelV3GenerateResult;
+type Marked = Answer & { readonly streamed?: StreamMark };
 type Context = Pick<AgentContext, 'stream'> & { readonly signal?: AbortSignal };
 
 /** Runs one request, and shows its pieces. Returns the answer to record. */
 export async function showPieces(
   context: Context,
   request: (onPiece: OnPiece) => Promise<Answer>,
-): Promise<Answer & { readonly streamed?: StreamMark }> {
+  describe?: DescribeTool,
+): Promise<Marked> {
   const writer = partWriterOf(context);
   if (writer === undefined) return showText(context, request);
   const mark = writer.newAnswer();
+  const chat = writer.isChat ? new ChatPieces(writer, mark.id, describe) : undefined;
   try {
-    return { ...(await request((text, kind) => writer.piece(kind, mark.id, text))), streamed: mark };
+    const answer = await request((part) => {
+      if (chat !== undefined) chat.add(part);
+      else if (part.type === 'text-delta') writer.piece('text', mark.id, part.delta);
+      else if (part.type === 'reasoning-delta') writer.piece('reasoning', mark.id, part.delta);
+    });
+    return withMark(answer, mark, chat && describe);
   } catch (error) {
     // A stopped answer stays visible. The next attempt, if there is one, replaces it.
     if (!context.signal?.aborted) writer.discard(mark.id);
@@ -26,11 +35,28 @@ export async function showPieces(
   }
 }
 
+/** Marks an answer that was not streamed, so that a chat shows it. `isHeld`: only when its step completes. */
+export function markWhole(context: Context, answer: Answer, describe: DescribeTool, isHeld: boolean): Marked {
+  const writer = partWriterOf(context);
+  return writer?.isChat
+    ? withMark(answer, { ...writer.newAnswer(), ...(isHeld && { isHeld }) }, describe)
+    : answer;
+}
+
+function withMark(answer: Answer, mark: StreamMark, describe: DescribeTool | undefined): Marked {
+  const tools = answer.content.flatMap((part) =>
+    describe && part.type === 'tool-call' ? [[part.toolName, describe(part.toolName)] as const] : [],
+  );
+  return { ...answer, streamed: tools.length === 0 ? mark : { ...mark, tools: Object.fromEntries(tools) } };
+}
+
 /** Passes the text to a context that no worker has made, and ends its line. */
 async function showText(context: Context, request: (onPiece: OnPiece) => Promise<Answer>): Promise<Answer> {
   let last = '';
   try {
-    return await request((text, kind) => (kind === 'text' ? context.stream((last = text)) : undefined));
+    return await request((part) =>
+      part.type === 'text-delta' ? context.stream((last = part.delta)) : undefined,
+    );
   } finally {
     if (last !== '' && !last.endsWith('\n')) context.stream('\n');
   }
@@ -39,7 +65,7 @@ async function showText(context: Context, request: (onPiece: OnPiece) => Promise
 /** Shows a recorded answer if it was streamed. Returns it without its mark. */
 export function showAnswer(context: Context, recorded: Answer): Answer {
   const { result, mark } = splitMark(recorded);
-  if (mark !== undefined) partWriterOf(context)?.answer(mark.id, result.content);
+  if (mark !== undefined) partWriterOf(context)?.answer(mark, result.content);
   return result;
 }
 

@@ -11,13 +11,12 @@ import type {
   LanguageModelV3StreamPart,
 } from '@ai-sdk/provider';
 import { isRecord } from '../core/json';
-import type { TextKind } from '../core/streams/entry';
 import { answerToolOf } from './output/answer-tool';
 import { refusalIn, refusalAnswer } from './output/refusal';
 import { omitUndefined } from '../core/omit-undefined';
 
-/** Receives a piece of an answer's text or reasoning. */
-export type OnPiece = (text: string, kind: TextKind) => void;
+/** Receives a part of an answer's stream. */
+export type OnPiece = (part: LanguageModelV3StreamPart) => void;
 
 /**
  * Returns the answer of `model`, and calls `onPiece` with each piece. Throws the provider's error.
@@ -39,10 +38,11 @@ export async function streamed(
   let answerId: string | undefined;
   for await (const part of stream) {
     answer.add(part);
-    if (part.type === 'text-delta') onPiece(part.delta, 'text');
-    if (part.type === 'reasoning-delta') onPiece(part.delta, 'reasoning');
+    // The input of the answer tool is the text of the answer.
     if (part.type === 'tool-input-start' && part.toolName === answerTool) answerId = part.id;
-    if (part.type === 'tool-input-delta' && part.id === answerId) onPiece(part.delta, 'text');
+    else if (part.type === 'tool-input-delta' && part.id === answerId)
+      onPiece({ ...part, type: 'text-delta' });
+    else if (part.type !== 'tool-call' || part.toolName !== answerTool) onPiece(part);
   }
   return answer.whole();
 }

@@ -38,6 +38,7 @@ import { type AgentCalls, refuseCall } from '../delegation/agent-calls';
 import type { RecordedCalls } from '../calls/call';
 import { type AttemptModelsOptions, type ContextModels, bindModels } from './attempt-models';
 import { streamName } from '../../storage/streams/stream-name';
+import { isTurn } from '../../core/thread/turn-of-task';
 import { PartWriter } from '../part-writer';
 import type { PartWriters } from '../part-writers';
 import { readScope, scopeFields } from '../../core/task-scope';
@@ -450,14 +451,15 @@ export class Attempt {
     const { streams } = this.start;
     const { namespace, task, activityType, firstScheduledAt, attempt } = this.scope;
     if (streams === undefined || parseRowId(task) !== undefined) return undefined;
-    return new PartWriter(streams, () => streamName(namespace, task), {
+    const source = {
       step: this.envelope.step,
       agent: activityType,
       kind: this.envelope.kind,
       scheduled: firstScheduledAt,
       retry: attempt,
       attempt: this.attempt,
-    });
+    };
+    return new PartWriter(streams, () => streamName(namespace, task), source, isTurn(task));
   }
 
   private makeOnce(): Once {

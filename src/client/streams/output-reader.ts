@@ -38,6 +38,8 @@ export interface OutputOptions {
   readonly follow?: boolean | undefined;
   /** True: continue without the recorded parts if the artifact store fails. */
   readonly tolerant?: boolean;
+  /** True: yield items in place of text and tool parts, and the details of questions. */
+  readonly isChat?: boolean;
 }
 
 /** Events that follow no output of an attempt. */
@@ -96,7 +98,7 @@ class OutputReader {
     private readonly signal: AbortSignal,
     private readonly options: OutputOptions,
   ) {
-    this.output = new TaskOutput(source.artifacts);
+    this.output = new TaskOutput(source.artifacts, options.isChat);
   }
 
   async *read(from: Cursor | undefined): AsyncGenerator<OutputItem> {

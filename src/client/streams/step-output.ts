@@ -3,13 +3,25 @@
  * the parts that are new to the reader.
  */
 import { assertNever, canonicalJson } from '../../core/json';
-import type { AnswerItem, StreamEntry, StreamItem, TextKind, ToolResultItem } from '../../core/streams/entry';
+import type {
+  AnswerItem,
+  DataItem,
+  ItemBatch,
+  StreamEntry,
+  StreamItem,
+  TextKind,
+  ToolResultItem,
+} from '../../core/streams/entry';
+import { limitValue } from '../../core/streams/items';
 import type { TaskPart } from '../../core/streams/part';
 
 type Without<Part, Key extends string> = Part extends unknown ? Omit<Part, Key> : never;
 
 /** A part without its place. `skipped`: number of lost characters before it. `unstreamed`: see `stream: false`. */
-export type PartBody = Without<TaskPart, 'cursor' | 'step' | 'agent'> & {
+export type PartBody = (Without<TaskPart, 'cursor' | 'step' | 'agent'> | ItemBatch) & {
+  /** For the reader of a chat: the fields of a question. */
+  readonly name?: string;
+  readonly about?: unknown;
   readonly skipped?: number;
   readonly unstreamed?: true;
 };
@@ -37,6 +49,12 @@ export class StepOutput {
   /** Tool calls without a result, by answer and id. */
   private readonly calls = new Map<string, AnswerItem['calls'][number]>();
 
+  /** The JSON of the latest data part of each block. */
+  private readonly data = new Map<string, string>();
+
+  /** `isChat`: true if the reader gets the accepted items, in place of their parts. */
+  constructor(private readonly isChat = false) {}
+
   get hasAnswers(): boolean {
     return this.answers.size > 0;
   }
@@ -55,7 +73,13 @@ export class StepOutput {
     if (order < 0 || scheduled < this.endedAt) return [];
     this.latest = { scheduled, retry };
     this.agents.add(agent);
-    return [...(order > 0 ? this.reset(() => true) : []), ...items.flatMap((item) => this.add(item))];
+    return order > 0
+      ? this.addAll(
+          this.reset(() => true),
+          items,
+          'retry',
+        )
+      : this.addAll([], items);
   }
 
   /** Ends the current activity. Adds the missing parts of its `recorded` calls, and discards half answers. */
@@ -63,7 +87,7 @@ export class StepOutput {
     this.endedAt = time;
     const known = new Set(recorded.map(({ id }) => id));
     const discarded = this.reset(({ id, kind }) => kind !== 'output' && !known.has(id));
-    return [...discarded, ...recorded.flatMap((item) => this.add(item))];
+    return this.addAll(discarded, recorded, 'end');
   }
 
   /** Returns results without an output for the calls that have none, such as a handoff. */
@@ -79,6 +103,20 @@ export class StepOutput {
     return [...this.calls.values()].find((call) => canonicalJson(call.input) === wanted)?.toolCallId;
   }
 
+  private addAll(reset: PartBody[], all: readonly StreamItem[], after?: ItemBatch['after']): PartBody[] {
+    const items = all.filter((item) => item.type !== 'data' || this.noteData(item));
+    const parts = [...reset, ...items.flatMap((item) => this.add(item))];
+    return this.isChat ? [{ type: 'items', items, ...(after && { after }) }] : parts;
+  }
+
+  /** Returns false if the reader already has the part. */
+  private noteData({ id, part }: DataItem): boolean {
+    const json = canonicalJson(part);
+    const isNew = this.data.get(id) !== json;
+    this.data.set(id, json);
+    return isNew;
+  }
+
   private add(item: StreamItem): PartBody[] {
     switch (item.type) {
       case 'text':
@@ -90,7 +128,13 @@ export class StepOutput {
       case 'discard':
         return this.reset(({ id }) => id === item.id);
       case 'result':
-        return this.addResult(item);
+        return this.addResult('output' in item ? { ...item, output: limitValue(item.output) } : item);
+      case 'data':
+        return [{ type: 'data', block: item.id, part: item.part }];
+      case 'input':
+      case 'content':
+      case 'update':
+        return [];
     }
     return assertNever(item);
   }

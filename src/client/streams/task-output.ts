@@ -1,9 +1,9 @@
 /** Turns the events of a task and the entries of its stream into parts. The same input gives the same parts. */
 import type { EnvelopeKind } from '../../core/envelope';
-import { isRecord } from '../../core/json';
+import { isRecord, valueAt } from '../../core/json';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { Stored } from '../../core/stored';
-import type { StreamEntry } from '../../core/streams/entry';
+import type { StreamEntry, StreamItem } from '../../core/streams/entry';
 import type { StepPart } from '../../core/streams/part';
 import { TaskFold } from '../../core/task/fold';
 import type { LoggedTaskEvent } from '../../core/task/projection';
@@ -13,7 +13,7 @@ import { type ModelUsage, totalOf } from '../../core/usage';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { load } from '../../storage/stored-values';
 import { type StepCall, readMarkedCalls } from '../task/step-calls';
-import { lastAnswerText, recordedItems } from './recorded-items';
+import { lastAnswerText, recordedItems, toolStepItems } from './recorded-items';
 import { type PartBody, StepOutput } from './step-output';
 import { digest } from '../../util/digest';
 import { RecordCache } from '../../storage/record-cache';
@@ -43,7 +43,10 @@ export class TaskOutput {
   private readonly running = new Set<string>();
   private readonly started = new Set<string>();
 
-  constructor(private readonly artifacts: ArtifactStore) {}
+  constructor(
+    private readonly artifacts: ArtifactStore,
+    private readonly isChat = false,
+  ) {}
 
   /** False once a pivot has started. The task may then complete despite a cancellation. */
   get canStop(): boolean {
@@ -73,6 +76,7 @@ export class TaskOutput {
     // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- most events produce no part.
     switch (event.type) {
       case 'stepScheduled':
+        return [...(await this.showHandoff(event.step)), ...this.change(event.step, 'started')];
       case 'ballotRequested':
         return this.change(event.step, 'started');
       case 'stepStarted':
@@ -124,7 +128,11 @@ export class TaskOutput {
     // The records are read only if they may add something to the stream.
     const isWhole = shown.isWhole(this.agentOf(step), totalOf(usage ?? []).calls);
     const calls = await this.callsOf(step, usage !== undefined && !isWhole);
-    const bodies = [...shown.end(this.time, recordedItems(calls, this.time)), ...shown.closeCalls()];
+    const { isChat } = this;
+    const items =
+      (await this.readToolStep(step, output)) ??
+      recordedItems(calls, this.time, { isChat, withHeld: isChat });
+    const bodies = [...shown.end(this.time, items), ...shown.closeCalls()];
     // An answer that was not streamed may be shown now, but only if it is the output.
     const text = shown.hasAnswers ? '' : lastAnswerText(calls);
     if (text !== '' && text === (await load(this.artifacts, output))) {
@@ -143,8 +151,29 @@ export class TaskOutput {
     return parts;
   }
 
-  private async endActivity(step: string, hasCalls: boolean): Promise<SourcedPart[]> {
-    const recorded = recordedItems(await this.callsOf(step, hasCalls), this.time);
+  /** Returns undefined unless the step has run a tool with `compensate` in a chat. */
+  private async readToolStep(step: string, output: Stored): Promise<StreamItem[] | undefined> {
+    const { toolCallId } = planStep(this.fold.passing, step)?.call ?? {};
+    if (!this.isChat || toolCallId === undefined || !this.agentOf(step).includes('--')) return undefined;
+    if (valueAt(await this.readInput(step), ['toolCallId']) !== toolCallId) return undefined;
+    return toolStepItems(toolCallId, await load(this.artifacts, output));
+  }
+
+  private async readInput(step: string): Promise<unknown> {
+    const { input, storedInput } = planStep(this.fold.passing, step) ?? {};
+    return storedInput ? load(this.artifacts, storedInput) : input;
+  }
+
+  /** An agent that does not stream has finished when it hands the conversation to `step`. */
+  private async showHandoff(step: string): Promise<SourcedPart[]> {
+    const planned = this.isChat && !this.started.has(step) ? planStep(this.fold.passing, step) : undefined;
+    const caller = planned?.conversation && planned.call?.by;
+    return caller && !this.outputOf(caller).hasAnswers ? this.endActivity(caller, true, true) : [];
+  }
+
+  private async endActivity(step: string, hasCalls: boolean, withHeld = false): Promise<SourcedPart[]> {
+    const { isChat } = this;
+    const recorded = recordedItems(await this.callsOf(step, hasCalls), this.time, { isChat, withHeld });
     return this.of(step, this.outputOf(step).end(this.time, recorded));
   }
 
@@ -157,22 +186,27 @@ export class TaskOutput {
     const parts: SourcedPart[] = [];
     for (const [step, state] of Object.entries(this.fold.passing.steps)) {
       if (state.kind === 'asking') parts.push(...(await this.ask({ ...state, step })));
-      if (state.kind === 'awaitingApproval') parts.push(...this.askApproval(step, state.hash));
+      if (state.kind === 'awaitingApproval') parts.push(...(await this.askApproval(step, state.hash)));
     }
     return parts;
   }
 
-  private askApproval(step: string, hash: string): SourcedPart[] {
+  private async askApproval(step: string, hash: string): Promise<SourcedPart[]> {
     const question = `May the step ${step} run?`;
     const { by: caller, toolCallId } = planStep(this.fold.passing, step)?.call ?? {};
     const call = omitUndefined({ toolCallId, caller: caller === RUN_STEP ? undefined : caller });
-    return this.of(step, [{ type: 'question', question, options: ['yes', 'no'], hash, ...call }]);
+    const details = this.isChat && { about: { input: await this.readInput(step) } };
+    return this.of(step, [{ type: 'question', question, options: ['yes', 'no'], hash, ...call, ...details }]);
   }
 
   private async ask({ step, name, question, options, hash, about }: Question): Promise<SourcedPart[]> {
     const isApproval = name.endsWith('.approval') && about !== undefined;
-    const toolCallId = isApproval ? this.callOf(step, await load(this.artifacts, about)) : undefined;
-    return this.of(step, [{ type: 'question', question, hash, ...omitUndefined({ options, toolCallId }) }]);
+    const subject = about && (isApproval || this.isChat) ? await load(this.artifacts, about) : undefined;
+    const toolCallId = isApproval ? this.callOf(step, subject) : undefined;
+    const details = this.isChat && { name, about: subject };
+    return this.of(step, [
+      { type: 'question', question, hash, ...omitUndefined({ options, toolCallId }), ...details },
+    ]);
   }
 
   /** The question of a write tool without `approval` has only the input of the call. */
@@ -205,7 +239,7 @@ export class TaskOutput {
   }
 
   private outputOf(step: string, kind: EnvelopeKind = 'act'): StepOutput {
-    const output = this.outputs.get(`${kind}/${step}`) ?? new StepOutput();
+    const output = this.outputs.get(`${kind}/${step}`) ?? new StepOutput(this.isChat);
     this.outputs.set(`${kind}/${step}`, output);
     return output;
   }

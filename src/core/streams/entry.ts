@@ -1,6 +1,8 @@
 /** The format in which attempts write their live output. Readers turn it into the parts of `part.ts`. */
 import type { EnvelopeKind } from '../envelope';
 import { isRecord, parseJson } from '../json';
+import type { QuestionPart, StepPart } from './part';
+import type { StreamedPart, ToolTraits, UiPart } from './ui-part';
 
 /** One line of a stream: the output of one attempt since its last line. A line may be stored twice. */
 export interface StreamEntry {
@@ -20,18 +22,66 @@ export interface StreamEntry {
 export type TextKind = 'text' | 'reasoning';
 
 export type StreamItem =
-  /** A piece of the answer `id`, or of the text from `context.stream`. `at`: number of characters before it. */
-  | { readonly type: TextKind | 'output'; readonly id: string; readonly at: number; readonly text: string }
+  | PieceItem
   | AnswerItem
   /** The call has failed, so its pieces do not count. */
   | { readonly type: 'discard'; readonly id: string }
-  | ToolResultItem;
+  | ToolResultItem
+  | DataItem
+  /** In a chat: a call, a source or a file in the answer `id`, before that answer is whole. */
+  | { readonly type: 'content'; readonly id: string; readonly slot: string; readonly part: UiPart }
+  /** In a chat: the parsed input of a running call, or its preliminary output. */
+  | {
+      readonly type: 'update';
+      readonly id: string;
+      readonly toolCallId: string;
+      readonly input?: unknown;
+      readonly output?: unknown;
+    };
+
+/** A piece of the answer `id`, of a tool's `input` in it, or of the text from `context.stream`. */
+export interface PieceItem {
+  readonly type: TextKind | 'input' | 'output';
+  readonly id: string;
+  /** Number of characters of this type and id before it. */
+  readonly at: number;
+  readonly text: string;
+  /** In a chat: the part of the answer to which it belongs, or the id of the tool call that has written it. */
+  readonly slot?: string;
+  /** Present if that part ends here. */
+  readonly isLast?: true;
+}
+
+/** A part from `context.stream`. It replaces an earlier one with the same `id`. */
+export interface DataItem {
+  readonly type: 'data';
+  readonly id: string;
+  readonly part: StreamedPart;
+}
+
+/** The items of one line or of a step's records. `after`: an attempt has ended before them, or its whole activity. */
+export interface ItemBatch {
+  readonly type: 'items';
+  readonly items: readonly StreamItem[];
+  readonly after?: 'retry' | 'end';
+}
+
+/** The output of a turn, from which its message is made. */
+export type ChatEvent =
+  | (ItemBatch & { readonly step: string })
+  | StepPart
+  | (QuestionPart & { readonly name: string; readonly about?: unknown });
 
 /** A whole answer of a model, after it was recorded. Every attempt that uses the record writes it again. */
 export interface AnswerItem extends Readonly<Record<TextKind, string>> {
   readonly type: 'answer';
   readonly id: string;
   readonly calls: readonly { readonly toolCallId: string; readonly tool: string; readonly input: unknown }[];
+  /** In a chat: all parts in their order, unless the answer is one text. */
+  readonly parts?: readonly UiPart[];
+  /** In a chat: present if the answer calls tools that its provider does not run. */
+  readonly continues?: true;
+  readonly isHeld?: true;
 }
 
 export interface ToolOutcome {
@@ -55,12 +105,28 @@ export interface StreamMark {
   readonly scheduled: number;
   /** Present in the record of a tool. */
   readonly toolCallId?: string;
+  /** The parts that the tool has streamed. */
+  readonly data?: readonly DataItem[];
+  /** In a chat: the tools that the answer calls, by name. */
+  readonly tools?: Readonly<Record<string, ToolTraits>>;
+  /** In a chat: present if the agent has `stream: false`. Only its page reads the record, when the step completes. */
+  readonly isHeld?: true;
+}
+
+/** Readers of earlier releases throw at other types. They ignore a `discard` without an id, so it carries those. */
+const RELEASED_TYPES = new Set(['text', 'reasoning', 'output', 'answer', 'discard', 'result']);
+
+export function formatEntry(entry: StreamEntry): string {
+  const items = entry.items.map((item) => (RELEASED_TYPES.has(item.type) ? item : { type: 'discard', item }));
+  return JSON.stringify({ ...entry, items });
 }
 
 /** Parses a line. Returns undefined for a line that a crash has cut off. */
 export function parseEntry(line: string): StreamEntry | undefined {
   const entry = parseJson(line);
-  return isRecord(entry) && Array.isArray(entry['items']) ? (entry as unknown as StreamEntry) : undefined;
+  if (!isRecord(entry) || !Array.isArray(entry['items'])) return undefined;
+  const items = (entry['items'] as { readonly item?: unknown }[]).map((stored) => stored.item ?? stored);
+  return { ...entry, items } as unknown as StreamEntry;
 }
 
 /** Separates the mark from the recorded result of a call. */

@@ -1,6 +1,7 @@
 /** The transcript of a thread, as `thread.messages()` returns it. */
 import type { FailureInfo } from '../failures';
 import type { StoredFile } from '../stored-file';
+import type { ModelUsage } from '../usage';
 
 export interface ThreadMessage {
   /** The id from `send` or `say` for a user's message. The id of the turn for an answer. */
@@ -24,6 +25,11 @@ export interface ThreadMessage {
     readonly parts?: readonly { readonly type: string; readonly [field: string]: unknown }[];
     /** The metadata that the page has sent. */
     readonly metadata?: unknown;
+    /** The usage of an answer's turn, and its end in ms since 1970. */
+    readonly usage?: readonly ModelUsage[];
+    readonly at?: number;
+    /** @internal Present in an entry of the transcript if the parts have a separate record. */
+    readonly hasParts?: true;
   };
 }
 

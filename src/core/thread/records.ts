@@ -142,6 +142,8 @@ export interface Reply {
   readonly workspace?: StoredFolder;
   /** Time at which the server scheduled the attempt, in ms since 1970. */
   readonly scheduledAt?: number;
+  /** Present if the page has got one text and nothing else. The end of the turn then need not read the stream. */
+  readonly isOneText?: true;
 }
 
 export type TurnOutcome = { readonly output: Stored } | { readonly failure: FailureInfo };

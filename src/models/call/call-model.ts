@@ -22,11 +22,12 @@ import { isUnpaid } from '../../core/outcome';
 import { parseRowId } from '../../core/rows';
 import { holdsUntrusted } from '../../util/untrusted';
 import { TIMER_MAXIMUM } from '../../util/waiting';
+import type { DescribeTool } from '../chat-pieces';
 import { PromptShortener, isOverflow } from '../context-overflow';
 import { outputTokensAfter } from '../cost/output-tokens';
 import { withNativeDocuments } from '../file-parts';
 import { isUnsent } from '../frameworks/guarded-calls';
-import { showToolResults } from '../live-answers';
+import { markWhole, showToolResults } from '../live-answers';
 import type { Compaction } from '../loop/compaction';
 import type { Candidate } from '../loop/conversation-options';
 import type { Conversing } from '../loop/transcript';
@@ -81,6 +82,8 @@ export class ModelCalls {
   latest: string;
   /** Number of messages that the next prompt must have. Undefined if a hook has changed them. */
   viewLength: number | undefined;
+  /** Describes the tools of the next call. */
+  describeTool: DescribeTool = () => ({});
   private readonly opened = new Map<LanguageModel, Promise<ConversationModel>>();
   /** The attempt of the step. Undefined outside a step, as in a decision of the leader. */
   private readonly attempt: StepAccess['attempt'] | undefined;
@@ -212,7 +215,14 @@ export class ModelCalls {
   /** 6. Sends the request. This runs only if the call has no record. */
   private async send(model: Try, request: Request): Promise<Answer> {
     this.hasSent = true;
-    return withOrigin(await sendCall(model, request, this.conversation.context), model.name, model.because);
+    const { context, transcript, stream } = this.conversation;
+    const answer = withOrigin(
+      await sendCall(model, request, context, this.describeTool),
+      model.name,
+      model.because,
+    );
+    const isWhole = model.stream === false && transcript.isKept;
+    return isWhole ? markWhole(context, answer, this.describeTool, stream === false) : answer;
   }
 
   /** Prepares the tools for the calls in an answer, whether it is new or recorded. */

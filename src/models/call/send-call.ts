@@ -1,5 +1,4 @@
 /** Sends a model call to its provider, and converts the answer to and from the form in which it is recorded. */
-import { Buffer } from 'node:buffer';
 import type {
   LanguageModelV3,
   LanguageModelV3CallOptions,
@@ -8,6 +7,7 @@ import type {
 import type { AgentContext } from '../../activities/agent-context';
 import { omitUndefined } from '../../core/omit-undefined';
 import { createAsk } from '../ask-model';
+import { type DescribeTool, withoutBytes } from '../chat-pieces';
 import { billedUsage } from '../cost/billed-usage';
 import { showAnswer, showPieces } from '../live-answers';
 import { modelFailure } from '../model-failure';
@@ -31,6 +31,7 @@ export async function sendCall(
   { name, model, stream }: OpenModel,
   params: LanguageModelV3CallOptions,
   context: SendContext,
+  describe?: DescribeTool,
 ): Promise<Answer> {
   const request = withSupportedEffort(withTextFiles(params, model.provider), name, model.provider);
   const send = async (onPiece?: OnPiece | 'ifRequired'): Promise<Answer> => {
@@ -41,7 +42,7 @@ export async function sendCall(
       throw modelFailure(error, name);
     }
   };
-  return stream === true ? showPieces(context, send) : send(stream || undefined);
+  return stream === true ? showPieces(context, send, describe) : send(stream || undefined);
 }
 
 /** Shows a recorded answer to the task's readers, and returns it in the form of the AI SDK. */
@@ -65,10 +66,4 @@ function toRecord({ content, finishReason, usage, providerMetadata, response }: 
     response: omitUndefined({ id, timestamp, modelId }),
     warnings: [],
   };
-}
-
-function withoutBytes(part: Answer['content'][number]): Answer['content'][number] {
-  return part.type === 'file' && part.data instanceof Uint8Array
-    ? { ...part, data: Buffer.from(part.data).toString('base64') }
-    : part;
 }

@@ -35,7 +35,7 @@ export class Delegation {
 
   constructor(
     private readonly name: string,
-    delegates: Delegates,
+    private readonly delegates: Delegates,
     private readonly context: AgentContext,
     private readonly run: ToolRun,
   ) {
@@ -61,6 +61,10 @@ export class Delegation {
           }),
       };
     }
+  }
+
+  needsApproval(tool: string): boolean {
+    return Boolean(this.delegates.get(tool)?.approval);
   }
 
   /** True once the model has chosen an agent that continues the conversation. */

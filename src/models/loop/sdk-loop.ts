@@ -17,6 +17,7 @@ import type { Steering } from '../steering';
 import { isPaused, providerToolNames, readUnfinished } from '../tools/provider-tools';
 import { recordedTool } from '../tools/recorded-tool';
 import { SdkApprovals } from '../tools/sdk-approvals';
+import { describeTool } from '../tools/tool-traits';
 import type { Compaction } from './compaction';
 import { readEarlierSteps } from './earlier-steps';
 import { countSame, lastCallReason } from './last-call';
@@ -178,6 +179,8 @@ export class SdkLoop {
     this.compaction.route = prepared;
     checkToolSteps(toolSteps?.keys() ?? [], settings, prepared);
     const approvals = SdkApprovals.of(prepared);
+    this.models.describeTool = (name) =>
+      describeTool(this.conversation, prepared.tools ?? {}, approvals, name);
     const record = ([name, tool]: [string, ToolSet[string]]): [string, ToolSet[string]] => [
       name,
       recordedTool(name, tool, rights(name), tools, { approvals, step: toolSteps?.get(name) }),

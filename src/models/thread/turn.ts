@@ -7,6 +7,7 @@
  */
 import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
+import { partWriterOf } from '../../activities/part-writer';
 import { CadreError } from '../../core/failures';
 import type { SentText, StartedTurn } from '../../core/thread/records';
 import { ANSWER_STEP } from '../../core/thread/turn';
@@ -91,6 +92,7 @@ export class Turn<Input> {
           messages,
           untrusted: tools.trust.hasRead,
           scheduledAt,
+          ...(messages.length === 2 && partWriterOf(context)?.isOneText && { isOneText: true as const }),
           ...omitUndefined({ workspace, untrustedOrigin: tools.trust.cause }),
         };
         return records.addReply(context.idempotencyKey, this.speaker.name, reply);

@@ -10,7 +10,6 @@
  */
 import { TemporalFailure } from '@temporalio/common';
 import type { AgentContext } from '../../activities/agent-context';
-import type { Ask } from '../../activities/ask';
 import type { Call } from '../../activities/calls/call';
 import { logThrown } from '../../activities/find-source';
 import type { Learning } from '../../activities/knowledge/learning';
@@ -137,8 +136,14 @@ function record(tools: ToolRun, running: RunningCall): Promise<Ran> {
       run: async () => {
         // An error of an approval function ends the attempt, and is not the result of the tool.
         await running.isApprovalNeeded;
-        const streamed = partWriterOf(context)?.markOf(toolCallId);
-        const result = await approveAndRun(tools, running, (question) => (stopWorking(), ask(question)));
+        const writer = partWriterOf(context);
+        const [mark, live] = [writer?.markOf(toolCallId), writer?.openTool(use.id, toolCallId)];
+        if ('input' in use) writer?.updateCall(toolCallId, 'input', input);
+        const result = await approveAndRun(tools, running, {
+          ask: (question) => (stopWorking(), ask(question)),
+          stream: (live ?? context).stream,
+        });
+        const streamed = mark && { ...mark, ...live?.readData() };
         return {
           ...(version === undefined ? result : withVersions(result, version)),
           ...omitUndefined({ streamed: result.step ? undefined : streamed }),
@@ -151,7 +156,11 @@ function record(tools: ToolRun, running: RunningCall): Promise<Ran> {
 }
 
 /** Returns the content of the call's record. A tool with `compensate` is only approved here, and then runs as a step. */
-async function approveAndRun(tools: ToolRun, running: RunningCall, ask: Ask): Promise<Ran> {
+async function approveAndRun(
+  tools: ToolRun,
+  running: RunningCall,
+  own: Pick<ToolContext, 'ask' | 'stream'>,
+): Promise<Ran> {
   const { call, request, use, workspace, learning, limit } = running;
   // No person is asked about a call that cannot run.
   if (limit !== undefined && (await running.isApprovalNeeded)) return { limit };
@@ -166,7 +175,7 @@ async function approveAndRun(tools: ToolRun, running: RunningCall, ask: Ask): Pr
   };
   const decide = (decision: Decision): void => void decisions.push(decision);
   const { knowledge } = learning ?? tools.context;
-  const context = { ...makeToolContext(tools.context, use.id), ask, decide, files, knowledge };
+  const context = { ...makeToolContext(tools.context, use.id), ...own, decide, files, knowledge };
   try {
     const refusal = await approve(tools, running, context);
     if (refusal !== undefined) return { refusal, ...readChanges() };
@@ -225,7 +234,11 @@ function deliver(tools: ToolRun, { call, slot, position, learning }: RunningCall
   for (const decision of decisions) tools.context.decide(decision);
   const refusal = limit === undefined ? ran.refusal : tools.refuseAtLimit(name, limit);
   tools.learn(knowledge, learning);
-  partWriterOf(tools.context)?.toolResult(toolCallId, omitUndefined({ output, error: refusal ?? error }));
+  partWriterOf(tools.context)?.toolResult(
+    toolCallId,
+    omitUndefined({ output, error: refusal ?? error }),
+    ran.streamed?.data,
+  );
   if (slot?.begun !== undefined && !slot.begun.trusted) tools.distrusted.add(toolCallId);
   if (refusal !== undefined) throw new Error(refusal);
   const isTrusted = tools.isTrusted(toolCallId, rights);

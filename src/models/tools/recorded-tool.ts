@@ -1,4 +1,5 @@
 /** Connects a tool of the AI SDK, 6 or 7, to {@link callTool}. */
+import { partWriterOf } from '../../activities/part-writer';
 import type { AgentLike } from '../../activities/tasks/step';
 import { assertNever } from '../../core/json';
 import { untrusted } from '../../util/untrusted';
@@ -6,7 +7,7 @@ import { RESULT_BYTES, truncateBytes } from '../cut-bytes';
 import { callTool } from './call-tool';
 import type { SdkApprovals } from './sdk-approvals';
 import type { ToolRun } from './tool-run';
-import type { AiTool, ToolRights } from './tool-types';
+import type { AiTool, ToolContext, ToolRights } from './tool-types';
 
 type ToModelOutput = NonNullable<AiTool['toModelOutput']>;
 type ModelOutput = Awaited<ReturnType<ToModelOutput>>;
@@ -47,7 +48,8 @@ export function recordedTool(
         denial:
           rule && (() => rule().then(({ type, reason = '' }) => (type === 'denied' ? reason : undefined))),
         step,
-        run: (context, input) => lastOf(execute.call(tool, input, { ...options, cadre: context })),
+        run: (context, input) =>
+          lastOf(execute.call(tool, input, { ...options, cadre: context }), context, toolCallId),
       });
     },
     toModelOutput: async (options: Parameters<ToModelOutput>[0]) => {
@@ -62,11 +64,18 @@ export function recordedTool(
   };
 }
 
-/** Returns the result of a tool. For a tool that reports progress, this is the last value. */
-export async function lastOf(result: unknown): Promise<unknown> {
+/** Returns the result of a tool. For a tool that reports progress, this is the last value, and a chat shows each. */
+export async function lastOf(
+  result: unknown,
+  context: Pick<ToolContext, 'stream'>,
+  toolCallId: string,
+): Promise<unknown> {
   if (!isAsyncIterable(result)) return result;
   let last: unknown;
-  for await (const one of result) last = one;
+  for await (const one of result) {
+    last = one;
+    partWriterOf(context)?.updateCall(toolCallId, 'output', one);
+  }
   return last;
 }
 

@@ -32,6 +32,10 @@ export class SdkApprovals {
     return { toolApproval: (asked: Asked): undefined => void this.asked.push(asked) };
   }
 
+  hasRule(name: string): boolean {
+    return typeof this.rules === 'function' || Object.hasOwn(this.rules, name);
+  }
+
   /** Returns the function that decides about a call. Undefined if only its tool's `needsApproval` applies. */
   findRule(name: string, toolCallId: string): (() => Promise<ApprovalStatus>) | undefined {
     const index = this.asked.findIndex(

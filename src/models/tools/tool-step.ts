@@ -7,6 +7,7 @@ import { asNonRetryable } from '../../activities/agent-error';
 import { ANYTHING, invalid } from '../../activities/agent-fields';
 import { type AnyAgent, type Undo, defineAgent } from '../../activities/define-agent';
 import { markToolAgent } from '../../activities/model-agent-mark';
+import { partWriterOf } from '../../activities/part-writer';
 import { CadreError, isCadreError } from '../../core/failures';
 import { valueAt } from '../../core/json';
 import { omitUndefined } from '../../core/omit-undefined';
@@ -61,17 +62,23 @@ export function makeToolAgent(
       const tool = open();
       const { toolCallId, files: known = {} } = given;
       const files = new Map(Object.entries(known));
+      const live = partWriterOf(context)?.openTool('tool', toolCallId);
       const options = {
         toolCallId,
         messages: [],
         abortSignal: context.signal,
-        cadre: { ...context, files },
+        cadre: { ...context, files, stream: (live ?? context).stream },
         experimental_context: toolContext,
       };
       try {
-        const output = (await lastOf(tool.execute?.(await restore(given), options))) ?? null;
+        const output =
+          (await lastOf(tool.execute?.(await restore(given), options), context, toolCallId)) ?? null;
         const changed = [...files].filter(([path, version]) => known[path] !== version);
-        return { output, ...(changed.length === 0 ? {} : { files: Object.fromEntries(changed) }) };
+        return {
+          output,
+          ...live?.readData(),
+          ...(changed.length === 0 ? {} : { files: Object.fromEntries(changed) }),
+        };
       } catch (error) {
         if (context.signal.aborted || isCadreError(error) || error instanceof TemporalFailure) throw error;
         // The model gets the error, and decides whether to call again.

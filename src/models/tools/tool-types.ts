@@ -77,10 +77,11 @@ export interface ToolStepInput {
   readonly files?: Ran['files'];
 }
 
-export type ToolStepOutput = Pick<Ran, 'output' | 'files'> & {
-  /** The tool's changes to the knowledge of its caller. */
-  readonly storedKnowledge?: Stored<readonly Change[]>;
-};
+export type ToolStepOutput = Pick<Ran, 'output' | 'files'> &
+  Pick<StreamMark, 'data'> & {
+    /** The tool's changes to the knowledge of its caller. */
+    readonly storedKnowledge?: Stored<readonly Change[]>;
+  };
 
 /** Record of a tool call. */
 export interface Ran extends SourceField {

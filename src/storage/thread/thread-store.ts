@@ -22,6 +22,7 @@ import {
 } from '../../core/thread/records';
 import type { FailureInfo } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';
+import type { UiPart } from '../../core/streams/ui-part';
 import { hashOf } from '../../core/thread/turn';
 import type { ArtifactStore } from '../artifact-store';
 import { findLastRecord } from '../find-last-record';
@@ -201,6 +202,8 @@ export class TurnRecords {
   readonly end: JsonRecord<TurnOutcome>;
   /** Present if the turn was undone after it had completed. */
   readonly undone: JsonRecord<TurnEffects>;
+  /** The answer as its page shows it. Absent if it is one text. */
+  readonly shown: JsonRecord<readonly UiPart[]>;
   readonly said: SaidTexts;
 
   constructor(
@@ -212,6 +215,7 @@ export class TurnRecords {
     this.summarised = this.record('summarised');
     this.end = this.record('end');
     this.undone = this.record('undone');
+    this.shown = this.record('shown');
     this.said = new SaidTexts(artifacts, turn);
   }
 

@@ -24,6 +24,8 @@ export class TurnLines {
         return this.delegates.has(part.step) ? undefined : this.text(part.block, part.text);
       case 'toolCall':
         return this.note(`${part.tool} ${shownJson(part.input)}`);
+      case 'data':
+        return this.note(`${part.part.type} ${shownJson('data' in part.part ? part.part.data : part.part)}`);
       case 'toolResult':
         return part.error === undefined ? undefined : this.note(`${part.tool} failed`);
       case 'step':

@@ -35,6 +35,15 @@ export class Conversation {
     return turns.toReversed().flat().slice(-limit);
   }
 
+  /** Adds the parts that answers keep in separate records, because they may be large. */
+  withShownParts(messages: readonly ThreadMessage[]): Promise<ThreadMessage[]> {
+    return mapConcurrently(messages, READS_AT_ONCE, async (message) => {
+      const { hasParts, ...ui } = message.ui ?? {};
+      const parts = hasParts && (await this.recordsOf(message.turn).shown.read());
+      return parts ? { ...message, ui: { ...ui, parts } } : message;
+    });
+  }
+
   /** Returns the messages of the turn that has the user's message `id`. Undefined if the conversation has none. */
   async findTurn(queued: ThreadMemo, id: string): Promise<Turn['messages'] | undefined> {
     for await (const turn of this.turns(queued, READS_AT_ONCE))

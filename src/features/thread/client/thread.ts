@@ -186,7 +186,9 @@ export class Thread<Answer = string> {
       throw inputInvalid('`limit`', 'a whole number from 1', limit);
     const queued = await this.queue.readAndRepair();
     const stored = await this.conversation.messages(queued, limit);
-    const messages = options.ui ? stored : stored.map(({ ui: _ui, ...message }) => message);
+    const messages = options.ui
+      ? await this.conversation.withShownParts(stored)
+      : stored.map(({ ui: _ui, ...message }) => message);
     return markUndoneCalls(this.client, this.transcript, queued.ended, messages);
   }
 

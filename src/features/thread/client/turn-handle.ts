@@ -185,7 +185,7 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
         },
     );
     wrap<AsyncGenerator>(
-      ['stream', 'parts'],
+      ['stream', 'parts', 'chatEvents'],
       (base) =>
         async function* (...args) {
           const { signal } = readOptions(args);

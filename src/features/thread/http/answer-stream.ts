@@ -10,99 +10,102 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { TaskHandle } from '../../../assembly/task-handle';
 import type { Thread } from '../client/thread';
-import type { QuestionPart, TaskPart } from '../../../core/streams/part';
+import type { PlacedChatEvent } from '../../../client/streams/chat-events';
+import type { UiCall, UiPart } from '../../../core/streams/ui-part';
+import { AnswerView, type AskedEvent } from '../../../core/thread/answer-view';
+import { listBrowserCalls } from '../../../core/thread/browser-calls';
 import type { ThreadMessage } from '../../../core/thread/message';
-import { type ChatChunk, type ChatMetadata, metadataOf } from './chat-message';
-import type { ApprovalResponse } from './chat-request';
-import { MessageWriter } from './message-writer';
-import { TurnView, approvalIdOf } from './turn-view';
-import { UndoProgress } from './undo-progress';
+import { type AnswerMessages, listParts } from './answer-message';
 import { type Approver, readApproval } from './approvals';
+import { readOpenBrowserCalls } from './browser-calls';
+import type { ChatChunk, ChatMetadata } from './chat-message';
+import { MessageWriter } from './message-writer';
+import { UndoProgress } from './undo-progress';
 
-export interface OpenAnswer {
-  readonly thread: Pick<Thread, 'messages' | 'readUndoneCalls'>;
-  readonly turn: Pick<TaskHandle<unknown>, 'id' | 'parts' | 'question'>;
+/** The caller of the handler. */
+export interface Reader {
+  readonly thread: Thread;
   /** Present if the user answers approvals. Otherwise the stream waits until another person does. */
   readonly approver: Approver | undefined;
-  /** State of the browser: it has no answer, replaces its answer, or shows the answer up to an approval. */
-  readonly start: 'new' | 'resume' | Pick<ApprovalResponse, 'approvalId' | 'earlierIds'>;
+  readonly answers: AnswerMessages;
 }
 
-const ERRORS: Partial<Record<ChatMetadata['status'], string>> = {
-  outdated: 'The answer has changed. Reload the page to see it.',
-  failed: 'The answer failed.',
-};
+export interface OpenAnswer extends Reader {
+  readonly turn: TaskHandle<unknown>;
+  /** State of the browser: it has no answer, replaces its answer, or continues these parts. */
+  readonly start: 'new' | 'resume' | readonly UiPart[];
+}
+
+export const OUTDATED = ending({ status: 'outdated' }, 'The answer has changed. Reload the page to see it.');
 
 /** Numbers of messages in which to look for an answer. Other turns may have been queued after it. */
-const SEARCH_LIMITS = [2, 200, Infinity];
+const SEARCH_LIMITS = [1, 200, Infinity];
 /** Range of the interval in ms between reads of the transcript. */
 const POLL_MINIMUM = 50;
 const POLL_MAXIMUM = 2000;
 
 export async function* streamAnswer(answer: OpenAnswer, signal: AbortSignal): AsyncGenerator<ChatChunk[]> {
-  const { turn, approver, start } = answer;
-  yield [beginning(turn.id)];
-  const view = new TurnView(approver);
-  /** Approval up to which the browser already has the message. */
-  let skipUntil = typeof start === 'object' ? start.approvalId : undefined;
-  const earlierIds = typeof start === 'object' ? start.earlierIds : [];
-  let hasSent = false;
+  const { turn, approver, start, answers } = answer;
+  const view = new AnswerView(approver);
+  const options = { approves: approver !== undefined, showError: answers.showError };
+  const writer = new MessageWriter(options, typeof start === 'string' ? [] : start);
+  writer.confirmOutputs();
+  yield [beginning(turn.id), ...writer.take()];
   const undo = new UndoProgress(answer.thread, turn.id);
-  for await (const part of partsOf(answer, signal)) {
-    if (part.type === 'reset') {
-      if (view.reset(part) && hasSent) return yield ending({ status: 'outdated' });
-    } else if (part.type !== 'caughtUp') {
-      view.add(part);
-      undo.add(part);
+  /** The last question of each step. */
+  const questions = new Map<string, AskedEvent>();
+  let isLive = start === 'new';
+  for await (const event of readEvents(answer, signal)) {
+    if (event.type === 'lost') return yield OUTDATED;
+    if (event.type === 'caughtUp') {
+      isLive = true;
+      if (start === 'resume') view.takeTransient();
+    } else {
+      view.add(event);
+      undo.add(event);
+      if (event.type === 'question') questions.set(event.step, event);
     }
-    if (part.type === 'question' && approvalIdOf(part) === skipUntil) {
-      view.ask(part, undefined);
-      view.take();
-      skipUntil = undefined;
-    } else if (
-      part.type === 'question' &&
-      skipUntil !== undefined &&
-      earlierIds.includes(approvalIdOf(part))
-    ) {
-      // An agent that does not stream has no other part for this call, and the call still needs its result.
-      view.ask(part, undefined);
-    } else if (part.type === 'question' && approver && (await ask(view, turn, part, approver))) {
-      return yield skipUntil === undefined
-        ? [...view.take(), ...ending({ status: 'waiting' })]
-        : ending({ status: 'outdated' });
+    if (!isLive) continue;
+    if (!writer.update(view.parts)) return yield OUTDATED;
+    yield [
+      ...writer.take(),
+      ...(view.takeTransient() as ChatChunk[]),
+      ...(undo.isBehind ? await undo.read() : []),
+    ];
+    for (const question of questions.values()) {
+      if (!(await askPage(answer, question, view, writer))) continue;
+      writer.endTexts();
+      return yield [...writer.take(), ...ending({ status: 'waiting' })];
     }
-    hasSent ||= start === 'resume' ? part.type === 'caughtUp' : skipUntil === undefined;
-    if (hasSent) yield [...view.take(), ...(undo.isBehind ? await undo.read() : [])];
+    questions.clear();
   }
   signal.throwIfAborted();
-  if (skipUntil !== undefined) return yield ending({ status: 'outdated' });
-  const recorded = yield* waitForAnswer(answer, undo, signal);
   // A turn that was cancelled before its start is not in the transcript.
-  const metadata = recorded === undefined ? ({ status: 'cancelled' } as const) : metadataOf(recorded);
-  if (recorded !== undefined && metadata.status === 'completed' && !view.complete(recorded)) {
-    return yield ending({ status: 'outdated' });
-  }
-  view.end();
-  return yield [...view.take(), ...ending(metadata)];
+  const recorded = yield* waitForAnswer(answer, undo, signal);
+  view.finish(recorded);
+  if (!writer.update(view.parts)) return yield OUTDATED;
+  return yield [
+    ...writer.take(),
+    ...(recorded ? endRecorded(recorded, answers) : ending({ status: 'cancelled' })),
+  ];
 }
 
 /** Returns the chunks of an answer from the transcript. */
-export function recordedAnswer(message: ThreadMessage): ChatChunk[] {
-  const writer = new MessageWriter();
-  for (const [index, part] of message.parts.entries()) {
-    const key = String(index);
-    if (part.type === 'text') writer.write('text', key, part.text);
-    if (part.type !== 'tool') continue;
-    writer.call(key, part);
-    writer.resolve(key, part);
-  }
-  writer.end();
-  return [beginning(message.id), ...writer.take(), ...ending(metadataOf(message))];
+export function recordedAnswer(message: ThreadMessage, answers: AnswerMessages): ChatChunk[] {
+  const writer = new MessageWriter({ approves: false, showError: answers.showError });
+  writer.update(listParts(message));
+  return [beginning(message.id), ...writer.take(), ...endRecorded(message, answers)];
 }
 
-export function ending(messageMetadata: ChatMetadata): ChatChunk[] {
-  const finish: ChatChunk = { type: 'finish', messageMetadata };
-  const errorText = ERRORS[messageMetadata.status];
+function endRecorded(message: ThreadMessage, answers: AnswerMessages): ChatChunk[] {
+  return ending(answers.makeMetadata(message), answers.showFailure(message));
+}
+
+function ending(messageMetadata: ChatMetadata, errorText?: string): ChatChunk[] {
+  const reasons = { completed: 'stop', waiting: 'tool-calls', failed: 'error' } as const;
+  const { status } = messageMetadata;
+  const finishReason = status in reasons ? reasons[status as keyof typeof reasons] : 'other';
+  const finish: ChatChunk = { type: 'finish', finishReason, messageMetadata };
   // The browser reads nothing after an error, so it comes last.
   return errorText === undefined ? [finish] : [finish, { type: 'error', errorText }];
 }
@@ -111,33 +114,40 @@ function beginning(messageId: string): ChatChunk {
   return { type: 'start', messageId, messageMetadata: { status: 'running' } };
 }
 
-/** Yields all parts. For a resumed stream, `caughtUp` follows the parts that already exist. */
-async function* partsOf(
+/** Yields all events. Unless the turn is new, `caughtUp` follows those that already exist. */
+async function* readEvents(
   { turn, start }: OpenAnswer,
   signal: AbortSignal,
-): AsyncGenerator<TaskPart | { readonly type: 'caughtUp' }> {
+): AsyncGenerator<PlacedChatEvent | { readonly type: 'caughtUp' }> {
   let from: string | undefined;
-  if (start === 'resume') {
-    for await (const part of turn.parts({ follow: false, signal })) {
-      from = part.cursor;
-      yield part;
+  if (start !== 'new') {
+    for await (const event of turn.chatEvents({ follow: false, signal })) {
+      from = event.cursor;
+      yield event;
     }
     yield { type: 'caughtUp' };
   }
-  yield* turn.parts({ from, signal });
+  yield* turn.chatEvents({ from, signal });
 }
 
-/** Adds an approval request to `view` if the question is an open approval of the user. Returns true if it did. */
-async function ask(
-  view: TurnView,
-  turn: OpenAnswer['turn'],
-  part: QuestionPart,
-  approver: Approver,
+/** Gives the page a question that is open and is for its user. Returns true if it did. */
+async function askPage(
+  { turn, approver }: OpenAnswer,
+  question: AskedEvent,
+  view: AnswerView,
+  writer: MessageWriter,
 ): Promise<boolean> {
-  const call =
-    (part.toolCallId ?? part.caller) === undefined ? undefined : await readApproval(turn, part, approver);
-  if (call !== undefined) view.ask(part, call);
-  return call !== undefined;
+  const { step, caller = step, toolCallId = step } = question;
+  const find = (id: string): UiCall | undefined => view.changeCall(caller, id, (call) => call);
+  if (listBrowserCalls(question).length > 0) {
+    const calls = (await readOpenBrowserCalls(turn, question)).flatMap((open) => find(open.toolCallId) ?? []);
+    for (const call of calls) writer.run(call);
+    return calls.length > 0;
+  }
+  const call = find(toolCallId);
+  if (!approver || !call?.approval || !(await readApproval(turn, question, approver))) return false;
+  writer.ask(call, call.approval.id);
+  return true;
 }
 
 /** Waits until the transcript has the answer. The parts of a cancelled turn end before its steps are undone. */
@@ -156,7 +166,7 @@ async function* waitForAnswer(
 
 async function lastMessageOf(thread: OpenAnswer['thread'], turn: string): Promise<ThreadMessage | undefined> {
   for (const limit of SEARCH_LIMITS) {
-    const messages = await thread.messages({ limit });
+    const messages = await thread.messages({ limit, ui: true });
     const found = messages.findLast((message) => message.turn === turn);
     if (found !== undefined || messages.length < limit) return found;
   }

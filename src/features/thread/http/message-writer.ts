@@ -1,137 +1,295 @@
 /**
- * Turns the text and tool calls of one answer into chunks of the UI message stream.
+ * Keeps the message of a page up to date: compares it with the parts of the answer, and writes the chunks between them.
  *
- * 1. `useChat` sends an approval only if no other call is open since the last `start-step`. The writer
- *    therefore shows one open call at a time, and holds back parallel calls until they end or need approval.
- * 2. The same sequence of method calls leads to the same state, so a later request can continue a message.
+ * 1. The protocol only appends parts, extends texts and updates calls. It cannot take a part back.
+ * 2. `useChat` sends an approval only if no other call is open since the last `start-step`. So a call that may ask shares
+ *    its step with no open call that may wait. Such a call is held back until one of the two has ended or asks.
+ * 3. `onToolCall` runs each call without `providerExecuted`, and the page sends a message again if all those have ended.
+ *    So only an open call of a browser tool lacks it.
  */
-import { type ChatChunk, isDenial, shownError } from './chat-message';
-import { UNFINISHED_TOOL } from '../../../core/thread/message';
+import { canonicalJson } from '../../../core/json';
+import { omitUndefined } from '../../../core/omit-undefined';
+import {
+  type UiCall,
+  type UiPart,
+  type UiText,
+  hasEnded,
+  isCall,
+  isText,
+  toolNameOf,
+} from '../../../core/streams/ui-part';
+import type { ChatChunk } from './chat-message';
 
-export interface ToolCall {
-  readonly toolCallId: string;
-  readonly tool: string;
-  readonly input: unknown;
+/** A part as the page has it. */
+interface Shown {
+  part: UiPart;
+  /** Number of the UI step that has it. */
+  readonly step: number;
+  /** The state of a text or a call on the page. */
+  state: string;
+  runsInBrowser?: boolean;
 }
 
-export interface ToolOutcome {
-  readonly output?: unknown;
-  readonly error?: string;
+export interface WriterOptions {
+  /** True if the page may get approvals. */
+  readonly approves: boolean;
+  /** Returns the error of a call as the page gets it. */
+  readonly showError: (call: UiCall) => string;
 }
 
-interface OpenCall extends ToolCall {
-  /** Number of the UI step that shows the call. Absent while it is held back. */
-  shownIn?: number;
-  asked?: true;
-}
+/** Ends the id of a second part for a call. The page gets one if it could not answer the first. */
+export const COPY_SUFFIX = '#again';
 
 export class MessageWriter {
-  /** All text so far, without reasoning. */
-  text = '';
-  private readonly chunks: ChatChunk[] = [{ type: 'start-step' }];
-  private block:
-    | { readonly type: 'text' | 'reasoning'; readonly key: string; readonly id: string }
-    | undefined;
-  private blocks = 0;
+  private readonly chunks: object[] = [];
+  private readonly shown = new Map<string, Shown>();
   private step = 0;
-  private readonly idsOfStep = new Set<string>();
-  private readonly open = new Map<string, OpenCall>();
+  private parts = new Map<string, UiPart>();
+
+  /** `known`: the parts that the page already has. */
+  constructor(
+    private readonly options: WriterOptions,
+    known: readonly UiPart[] = [],
+  ) {
+    for (const [key, part] of nameParts(known)) {
+      const { state = '', providerExecuted } = part as { state?: string; providerExecuted?: unknown };
+      const runsInBrowser = isCall(part) && providerExecuted !== true;
+      if (part.type === 'step-start') this.step += 1;
+      else
+        this.shown.set(key, { part, step: this.step, state: isText(part) ? 'done' : state, runsInBrowser });
+    }
+  }
 
   /** Returns the chunks since the last call. */
   take(): ChatChunk[] {
-    return this.chunks.splice(0);
+    return this.chunks.splice(0) as ChatChunk[];
   }
 
-  write(type: 'text' | 'reasoning', key: string, delta: string): void {
-    if (delta === '') return;
-    if (this.block?.type !== type || this.block.key !== key) {
-      this.endBlock();
-      this.block = { type, key, id: String(this.blocks++) };
-      this.chunks.push({ type: `${type}-start`, id: this.block.id });
+  /** Returns false if the page shows something that no longer counts. */
+  update(parts: readonly UiPart[]): boolean {
+    this.parts = nameParts(parts);
+    for (const [key, shown] of this.shown)
+      if (!key.includes(COPY_SUFFIX) && !canBecome(shown, this.parts.get(key))) return false;
+    let startsStep = false;
+    for (const [key, part] of this.parts) {
+      const shown = this.shown.get(key);
+      if (shown === undefined && startsStep) this.startStep();
+      startsStep = part.type === 'step-start';
+      if (startsStep || shown?.part === part) continue;
+      if (isText(part)) this.writeText(key, part, shown);
+      else if (isCall(part)) this.writeCall(key, part, shown);
+      else {
+        if (canonicalJson(shown?.part ?? null) !== canonicalJson(part)) this.chunks.push(part);
+        this.shown.set(key, { part, step: this.step, state: '' });
+      }
     }
-    this.chunks.push({ type: `${type}-delta`, id: this.block.id, delta });
-    if (type === 'text') this.text += delta;
+    return true;
   }
 
-  /** Adds a call. `key` identifies it in the other methods. */
-  call(key: string, { toolCallId, tool, input }: ToolCall): void {
-    if (!this.open.has(key)) this.open.set(key, { toolCallId, tool, input });
-    this.showNext();
+  /** Requests the approval of an open call. */
+  ask(call: UiCall, approvalId: string): void {
+    const shown = this.focus(call, true);
+    const { toolCallId } = shown.part as UiCall;
+    if (shown.state === 'input-streaming') this.writeInput(shown, true);
+    this.chunks.push({ type: 'tool-approval-request', toolCallId, approvalId });
+    shown.state = 'approval-requested';
   }
 
-  /** Ends a call. Ignores unknown calls. */
-  resolve(key: string, { output = null, error }: ToolOutcome): void {
-    const call = this.open.get(key);
-    if (call === undefined) return;
-    if (call.shownIn === undefined) this.show(call);
-    this.open.delete(key);
-    const { toolCallId } = call;
-    if (error === undefined) {
-      this.chunks.push({ type: 'tool-output-available', toolCallId, output });
-    } else if (isDenial(error)) {
+  /** Lets the page run an open call of a browser tool. */
+  run(call: UiCall): void {
+    const shown = this.focus(call, false);
+    if (!shown.runsInBrowser || shown.state !== 'input-available') this.writeInput(shown, false);
+  }
+
+  /** Ends the open texts, because the next response cannot continue them. */
+  endTexts(): void {
+    for (const [key, shown] of this.shown)
+      if (isText(shown.part)) this.writeText(key, { ...shown.part, state: 'done' }, shown);
+  }
+
+  /** Tells the page that its outputs have arrived, so that it does not send them again. */
+  confirmOutputs(): void {
+    for (const shown of this.shown.values()) {
+      const call = shown.part as UiCall;
+      if (shown.runsInBrowser && hasEnded(call)) this.writeOutput(shown, String(call.errorText));
+    }
+  }
+
+  private writeText(id: string, part: UiText, shown: Shown | undefined): void {
+    if (shown?.state === 'done') return;
+    const { type, text, state } = part;
+    const delta = text.slice((shown?.part as UiText | undefined)?.text.length);
+    if (shown === undefined) this.chunks.push({ type: `${type}-start`, id });
+    if (delta !== '') this.chunks.push({ type: `${type}-delta`, id, delta });
+    if (state === 'done') this.chunks.push({ type: `${type}-end`, id });
+    this.shown.set(id, { part, step: this.step, state });
+  }
+
+  private writeCall(key: string, call: UiCall, known: Shown | undefined): void {
+    if (known === undefined && this.mustHold(call)) return;
+    const shown = known ?? this.addCall(key, call);
+    const before = known?.part as UiCall | undefined;
+    const { toolCallId, rawInput = '' } = call;
+    const copy = this.shown.get(nameCopy(key));
+    if (copy && hasEnded(call)) this.writeCall(nameCopy(key), toCopy(call), copy);
+    if (before && hasEnded(before) && (!hasEnded(call) || this.hasSameEnd(before, call))) return;
+    shown.part = call;
+    if (call.state === 'input-streaming') {
+      const inputTextDelta = rawInput.slice(before?.rawInput?.length);
+      if (known === undefined)
+        this.chunks.push({ type: 'tool-input-start', ...describe(call), providerExecuted: true });
+      if (inputTextDelta !== '') this.chunks.push({ type: 'tool-input-delta', toolCallId, inputTextDelta });
+      return;
+    }
+    // A page shows the controls of a browser tool as soon as its input is available.
+    if (call.waitsFor === 'browser' && !hasEnded(call)) return known ? undefined : this.writeWholeInput(call);
+    const isChanged =
+      shown.state === 'input-available' && !shown.runsInBrowser && before?.input !== call.input;
+    if ((shown.state === 'input-streaming' || isChanged) && shown.step === this.step)
+      this.writeInput(shown, true);
+    if (call.state !== 'input-available')
+      this.writeOutput(shown, call.state === 'output-error' ? this.options.showError(call) : '');
+  }
+
+  /** The page finds a call by its id, which a provider may reuse. So an ended call is not written twice. */
+  private hasSameEnd(before: UiCall, call: UiCall): boolean {
+    const isReused = this.shown.has(`call:${call.toolCallId}:2`);
+    const isSame = before.state === call.state && (isReused || isSameJson(before.output, call.output));
+    if (isSame) for (const shown of this.shown.values()) if (shown.part === before) shown.part = call;
+    return isSame;
+  }
+
+  private writeWholeInput(call: UiCall): void {
+    this.chunks.push(
+      { type: 'tool-input-start', ...describe(call), providerExecuted: true },
+      {
+        type: 'tool-input-delta',
+        toolCallId: call.toolCallId,
+        inputTextDelta: JSON.stringify(call.input ?? {}),
+      },
+    );
+  }
+
+  private writeInput(shown: Shown, providerExecuted: boolean): void {
+    const call = shown.part as UiCall;
+    this.chunks.push({
+      type: 'tool-input-available',
+      ...describe(call),
+      input: call.input ?? {},
+      providerExecuted,
+    });
+    shown.state = 'input-available';
+    shown.runsInBrowser = !providerExecuted;
+  }
+
+  private writeOutput(shown: Shown, errorText: string): void {
+    const { toolCallId, state, output = null, preliminary } = shown.part as UiCall;
+    const common = { toolCallId, providerExecuted: true };
+    if (state === 'output-available')
+      this.chunks.push({
+        type: 'tool-output-available',
+        ...common,
+        output,
+        ...omitUndefined({ preliminary }),
+      });
+    else if (state === 'output-error') this.chunks.push({ type: 'tool-output-error', ...common, errorText });
+    else {
       // The type of a denied part requires `approval`.
-      if (!call.asked)
+      if (!shown.state.startsWith('approval-'))
         this.chunks.push({ type: 'tool-approval-request', toolCallId, approvalId: toolCallId });
       this.chunks.push({ type: 'tool-output-denied', toolCallId });
-    } else {
-      this.chunks.push({ type: 'tool-output-error', toolCallId, errorText: shownError(error) });
     }
-    this.showNext();
+    shown.state = state;
+    shown.runsInBrowser = false;
   }
 
-  /** Makes a call the only open one of the last UI step, so that it can be approved. */
-  focus(key: string, { toolCallId, tool, input }: ToolCall): void {
-    const call = this.open.get(key) ?? { toolCallId, tool, input };
-    this.open.set(key, call);
-    if (call.shownIn === this.step) return;
-    this.startStep();
-    this.show(call);
+  private mustHold(call: UiCall): boolean {
+    const open = this.listOpenCalls().map(({ part }) => part as UiCall);
+    if (open.some(({ toolCallId }) => toolCallId === call.toolCallId)) return true;
+    if (!this.options.approves || hasEnded(call)) return false;
+    return open.some(
+      (other) => (other.mayAsk && (call.mayAsk || call.waitsFor)) || (other.waitsFor && call.mayAsk),
+    );
   }
 
-  /** Requests the approval of the call in focus. */
-  ask(key: string, approvalId: string): void {
-    const call = this.open.get(key);
-    if (call === undefined) return;
-    call.asked = true;
-    this.endBlock();
-    this.chunks.push({ type: 'tool-approval-request', toolCallId: call.toolCallId, approvalId });
+  /** Returns the part of the last step through which the page can answer `call`. `isAlone`: see rule 2. */
+  private focus(call: UiCall, isAlone: boolean): Shown {
+    const [key = ''] = [...this.parts].find(([, part]) => part === call) ?? [];
+    const shown = this.shown.get(nameCopy(key)) ?? this.shown.get(key);
+    const isBlocked = isAlone && this.listOpenCalls().some((other) => other !== shown);
+    if (shown?.step === this.step && !isBlocked && !hasEnded(shown.part as UiCall)) return shown;
+    if (isBlocked) this.startStep();
+    return shown === undefined ? this.addCall(key, call) : this.addCall(nameCopy(key), toCopy(call));
   }
 
-  /** Ends the message. Open calls end too, because `useChat` would send their approvals again without end. */
-  end(): void {
-    this.endBlock();
-    for (const { toolCallId, shownIn } of this.open.values()) {
-      if (shownIn === undefined) continue;
-      this.chunks.push({ type: 'tool-output-error', toolCallId, errorText: UNFINISHED_TOOL });
-    }
-    this.open.clear();
+  private addCall(key: string, call: UiCall): Shown {
+    // In the same step, the new call would overwrite an earlier one with its id.
+    const isTaken = ({ part, step }: Shown): boolean =>
+      step === this.step && isCall(part) && part.toolCallId === call.toolCallId;
+    if ([...this.shown.values()].some(isTaken)) this.startStep();
+    const shown = { part: call, step: this.step, state: 'input-streaming' };
+    this.shown.set(key, shown);
+    return shown;
   }
 
-  private showNext(): void {
-    const calls = [...this.open.values()];
-    if (calls[0] !== undefined && calls.every(({ shownIn }) => shownIn === undefined)) this.show(calls[0]);
-  }
-
-  private show(call: OpenCall): void {
-    const { toolCallId, tool: toolName, input } = call;
-    this.endBlock();
-    // Some providers reuse ids. In the same step, the new call would overwrite the old one.
-    if (this.idsOfStep.has(toolCallId)) this.startStep();
-    this.idsOfStep.add(toolCallId);
-    call.shownIn = this.step;
-    // `providerExecuted` keeps `onToolCall` from running the tool in the browser.
-    this.chunks.push({ type: 'tool-input-available', toolCallId, toolName, input, providerExecuted: true });
+  private listOpenCalls(): Shown[] {
+    return [...this.shown.values()].filter(
+      ({ part, step, state }) =>
+        step === this.step && isCall(part) && !hasEnded(part) && state !== 'approval-responded',
+    );
   }
 
   private startStep(): void {
-    this.endBlock();
+    // The page forgets its open texts at the end of a step.
+    const hasOpenText = [...this.shown.values()].some(({ state }) => state === 'streaming');
+    if (this.step > 0 && !hasOpenText) this.chunks.push({ type: 'finish-step' });
+    this.chunks.push({ type: 'start-step' });
     this.step += 1;
-    this.idsOfStep.clear();
-    this.chunks.push({ type: 'finish-step' }, { type: 'start-step' });
   }
+}
 
-  private endBlock(): void {
-    if (this.block !== undefined) this.chunks.push({ type: `${this.block.type}-end`, id: this.block.id });
-    this.block = undefined;
-  }
+/** Names each part by its type or id, and by its position among the parts that have the same. */
+function nameParts(parts: readonly UiPart[]): Map<string, UiPart> {
+  const counts = new Map<string, number>();
+  return new Map(
+    parts.map((part) => {
+      const id = 'data' in part ? (part.id ?? '') : '';
+      const kind = isCall(part) ? `call:${part.toolCallId}` : `${part.type}:${id}`;
+      counts.set(kind, (counts.get(kind) ?? 0) + 1);
+      return [`${kind}:${counts.get(kind)}`, part];
+    }),
+  );
+}
+
+function nameCopy(key: string): string {
+  return key.replace(/:\d+$/, `${COPY_SUFFIX}$&`);
+}
+
+function toCopy(call: UiCall): UiCall {
+  return { ...call, toolCallId: call.toolCallId + COPY_SUFFIX };
+}
+
+/** Returns true if chunks can turn a part of the page into `next`. */
+function canBecome({ part, state }: Shown, next: UiPart | undefined): boolean {
+  if (part === next) return true;
+  if (next === undefined) return false;
+  if (isText(part) && isText(next))
+    return state === 'done' ? next.text === part.text : next.text.startsWith(part.text);
+  if (isCall(part) && isCall(next))
+    return (
+      next.state !== 'input-streaming' ||
+      (state === next.state && (next.rawInput ?? '').startsWith(part.rawInput ?? ''))
+    );
+  if ('data' in part && 'data' in next) return part.id !== undefined || isSameJson(part.data, next.data);
+  return isSameJson(part, next);
+}
+
+function describe(call: UiCall): object {
+  const { type, toolCallId, title, toolMetadata } = call;
+  const dynamic = type === 'dynamic-tool' || undefined;
+  return { toolCallId, toolName: toolNameOf(call), ...omitUndefined({ title, toolMetadata, dynamic }) };
+}
+
+function isSameJson(one: unknown, other: unknown): boolean {
+  return canonicalJson(one ?? null) === canonicalJson(other ?? null);
 }

@@ -1,4 +1,4 @@
-import type { TaskPart } from '../../../core/streams/part';
+import type { ChatEvent } from '../../../core/streams/entry';
 import type { Thread } from '../client/thread';
 import type { ChatChunk } from './chat-message';
 
@@ -20,7 +20,7 @@ export class UndoProgress {
     return this.undoneSteps > Math.max(this.checkedSteps, this.reportedCalls);
   }
 
-  add(part: TaskPart): void {
+  add(part: ChatEvent): void {
     if (part.type !== 'step') return;
     if (part.state === 'undone') this.undoneSteps += 1;
     this.isCancelled ||= part.state === 'cancelled';

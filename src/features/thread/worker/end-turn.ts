@@ -1,4 +1,6 @@
 /** Adds an ended turn to the transcript. */
+import { log } from '@temporalio/activity';
+import { jsonBytes } from '../../../core/json';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { knownUsage } from '../../../client/task/task-cost';
 import { describeTask } from '../../../client/task/task-description';
@@ -15,6 +17,8 @@ import type { TurnDependencies } from './dependencies';
 import { type TurnReport, reportAnswer } from './turn-report';
 import { reportFailure } from './failure-report';
 import { ANSWER_STEP } from '../../../core/thread/turn';
+
+const SHOWN_MAXIMUM_BYTES = 32 * 1024 * 1024;
 
 /** `known`: the final state of its task. Default: the history decides. Returns the thread and its number of entries. */
 export async function endTurn(
@@ -40,7 +44,13 @@ export async function endTurn(
     ? reportAnswer(ended, step.output, dependencies)
     : reportFailure(ended, dependencies));
   const transcript = new Transcript(artifacts, start.key);
-  const messages = [...[sent, ...said].map((one) => userMessage(turn, one)), report.answer];
+  const hasParts = await storeShownParts(records, report);
+  const ui = {
+    usage: addUsage(...usageByAgent(task).values()),
+    at: Date.now(),
+    ...(hasParts && { hasParts }),
+  };
+  const messages = [...[sent, ...said].map((one) => userMessage(turn, one)), { ...report.answer, ui }];
   let { state: before, after } = start;
   let earlier = summarised ?? before.history;
   for (;;) {
@@ -59,6 +69,19 @@ export async function endTurn(
     after = undefined;
     earlier = before.history;
   }
+}
+
+/** Returns false if the history shows only the texts and calls that the model has seen. */
+async function storeShownParts(records: TurnRecords, { shown = [], answer }: TurnReport): Promise<boolean> {
+  if (shown.length === 0) return false;
+  if (jsonBytes(shown) > SHOWN_MAXIMUM_BYTES) {
+    log.warn(
+      `The answer of ${answer.turn} has more than ${SHOWN_MAXIMUM_BYTES} bytes, so the history keeps only its texts and calls`,
+    );
+    return false;
+  }
+  await records.shown.write(shown);
+  return true;
 }
 
 async function readFinalState(turn: string, { temporal }: TurnDependencies): Promise<TaskState> {

@@ -11,7 +11,7 @@ import { RESULT_BYTES, truncateBytes } from '../../../models/cut-bytes';
 import { isRefusedAnswer } from '../../../models/loop/read-answer';
 import { HIDDEN_MESSAGE } from '../../../models/thread/refused-content';
 import type { TurnDependencies } from './dependencies';
-import { readStreamedParts } from './streamed-parts';
+import { readShownParts, toMessageParts } from './streamed-parts';
 import { describeEffects } from '../client/turn-effects';
 import { type EndedTask, type TurnReport, keptHandoff } from './turn-report';
 
@@ -31,7 +31,8 @@ export async function reportFailure(ended: EndedTask, dependencies: TurnDependen
       step.kind === 'failed' && step.failure.type === 'ModelRefused' ? [step.failure] : [],
     );
   const overflowed = refusals.some(({ message }) => message.includes('context window'));
-  const streamed = await readStreamedParts(turn, dependencies);
+  const shown = await readShownParts(turn, { parts: [], failure }, dependencies);
+  const streamed = toMessageParts(shown ?? []);
   const parts = markUndone(
     streamed,
     (await describeEffects(task, streamed, dependencies.artifacts)).undoneCalls,
@@ -46,6 +47,7 @@ export async function reportFailure(ended: EndedTask, dependencies: TurnDependen
   return {
     outcome: { failure },
     answer: { id: turn, role: 'assistant', turn, text: joinTexts(parts), parts, agent, failure },
+    shown,
     exchange: [{ agent, messages }],
     handoff: task.plan === undefined && task.phase.kind === 'failed' ? undefined : keptHandoff(start),
     ...(overflowed ? { overflowed } : refusals.length > 0 ? { isRefused: true } : {}),

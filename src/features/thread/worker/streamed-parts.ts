@@ -1,70 +1,44 @@
-/** Reads the half answer of a turn that failed or was stopped, as its readers have seen it. */
+/** Reads the message of an ended turn as its page has seen it. */
 import { log } from '@temporalio/activity';
 import { readFacts } from '../../../client/history/history-reader';
 import { TaskLog } from '../../../client/history/task-log';
-import { readParts } from '../../../client/streams/task-parts';
-import { omitUndefined } from '../../../core/omit-undefined';
-import type { TaskPart } from '../../../core/streams/part';
-import { type MessagePart, UNFINISHED_TOOL } from '../../../core/thread/message';
+import { readChatEvents } from '../../../client/streams/chat-events';
+import { isCadreError } from '../../../core/failures';
+import { limitValue } from '../../../core/streams/items';
+import { type UiPart, isCall, toolNameOf } from '../../../core/streams/ui-part';
+import { AnswerView } from '../../../core/thread/answer-view';
+import type { MessagePart, ThreadMessage } from '../../../core/thread/message';
 import type { TurnDependencies } from './dependencies';
 
-/** Never rejects: a thread must continue without its live output. */
-export async function readStreamedParts(
+/** Rejects only during an outage of the artifact store: a thread must continue without its live output. */
+export async function readShownParts(
   id: string,
+  answer: Pick<ThreadMessage, 'parts' | 'failure'>,
   { temporal, artifacts }: TurnDependencies,
-): Promise<MessagePart[]> {
+): Promise<UiPart[] | undefined> {
   const taskLog = new TaskLog({ id, facts: (options) => readFacts(temporal, id, options) });
   const { namespace } = temporal.options;
   const source = { namespace, id, artifacts, events: (signal: AbortSignal) => taskLog.events({ signal }) };
-  const answer = new HalfAnswer();
+  const view = new AnswerView();
   try {
-    for await (const part of readParts(source, { follow: false })) answer.add(part);
+    for await (const event of readChatEvents(source, { follow: false }))
+      if (event.type !== 'lost') view.add(event);
   } catch (error) {
-    log.warn(`The half answer of ${id} cannot be read`, { error });
+    if (isCadreError(error) && error.type === 'ArtifactsUnavailable') throw error;
+    log.warn(`The streamed parts of ${id} cannot be read`, { error });
+    if (answer.failure === undefined) return undefined;
   }
-  return answer.parts;
+  view.finish(answer);
+  return view.parts;
 }
 
-class HalfAnswer {
-  parts: MessagePart[] = [];
-  /** Steps of delegates, which answer their caller and not the user. */
-  private readonly hidden = new Set<string>();
-  /** The block of each text, and the step of each call without a result. */
-  private readonly origins = new Map<MessagePart, string>();
-
-  add(part: TaskPart): void {
-    if (part.type === 'step' && part.caller !== undefined && (!part.handoff || this.hidden.has(part.caller)))
-      this.hidden.add(part.step);
-    if (this.hidden.has(part.step)) return;
-    if (part.type === 'text') {
-      const last = this.parts.at(-1);
-      const before = last?.type === 'text' && this.origins.get(last) === part.block ? last : undefined;
-      this.put(before, { type: 'text', text: (before?.text ?? '') + part.text }, part.block);
-    } else if (part.type === 'toolCall') {
-      const { toolCallId, tool, input } = part;
-      this.put(undefined, { type: 'tool', toolCallId, tool, input, error: UNFINISHED_TOOL }, part.step);
-    } else if (part.type === 'toolResult') {
-      const { toolCallId, tool, output, error } = part;
-      const call = this.parts.find(
-        (one) => one.type === 'tool' && one.toolCallId === toolCallId && this.origins.get(one) === part.step,
-      );
-      if (call?.type === 'tool')
-        this.put(call, {
-          type: 'tool',
-          toolCallId,
-          tool,
-          input: call.input,
-          ...omitUndefined({ output, error }),
-        });
-    } else if (part.type === 'reset') {
-      this.parts = this.parts.filter((one) => !part.blocks?.includes(this.origins.get(one) ?? ''));
-    }
-  }
-
-  /** Replaces `before` with `part`, or appends it. */
-  private put(before: MessagePart | undefined, part: MessagePart, origin?: string): void {
-    if (before !== undefined) this.origins.delete(before);
-    if (origin !== undefined) this.origins.set(part, origin);
-    this.parts[before === undefined ? this.parts.length : this.parts.lastIndexOf(before)] = part;
-  }
+/** Returns the texts and calls of a half answer. */
+export function toMessageParts(parts: readonly UiPart[]): MessagePart[] {
+  return parts.flatMap((part): MessagePart[] => {
+    if (part.type === 'text') return [{ type: 'text', text: part.text }];
+    if (!isCall(part) || part.input === undefined) return [];
+    const { toolCallId, input, output, errorText: error } = part;
+    const outcome = error === undefined ? { output: limitValue(output) } : { error };
+    return [{ type: 'tool', toolCallId, tool: toolNameOf(part), input: limitValue(input), ...outcome }];
+  });
 }

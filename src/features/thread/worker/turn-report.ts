@@ -21,6 +21,8 @@ import { load } from '../../../storage/stored-values';
 import type { SaidInTurn } from '../../../storage/thread/said-texts';
 import type { TurnRecords } from '../../../storage/thread/thread-store';
 import type { TurnDependencies } from './dependencies';
+import { readShownParts } from './streamed-parts';
+import type { UiPart } from '../../../core/streams/ui-part';
 import { untrusted } from '../../../util/untrusted';
 import { describeEffects } from '../client/turn-effects';
 import { type StoredFolder, isWithWorkspace } from '../../../core/stored-folder';
@@ -39,6 +41,8 @@ export interface EndedTask {
 export interface TurnReport {
   readonly outcome: TurnOutcome;
   readonly answer: ThreadMessage;
+  /** The answer as its page shows it. Absent if it is one text. */
+  readonly shown: readonly UiPart[] | undefined;
   readonly exchange: Exchange;
   /** The handoff that applies to the next turn. */
   readonly handoff?: Handoff | undefined;
@@ -56,12 +60,14 @@ export interface TurnReport {
 export async function reportAnswer(
   { turn, start, sent, said, task, records }: EndedTask,
   output: Stored,
-  { artifacts, agents }: TurnDependencies,
+  dependencies: TurnDependencies,
 ): Promise<TurnReport> {
+  const { artifacts, agents } = dependencies;
   const value = await load(artifacts, output);
   const text = typeof value === 'string' ? value : JSON.stringify(value);
   const steps = speakingSteps(task, planStep(task, ANSWER_STEP));
   const exchange: Passage[] = [];
+  let isOneText = typeof value === 'string' && task.plan?.steps.length === 1;
   let isUntrusted = false;
   let untrustedOrigin: string | undefined;
   let workspace: StoredFolder | undefined;
@@ -70,6 +76,7 @@ export async function reportAnswer(
     const action = idempotencyKey({ root: rootOfStep(task, step.id), step: step.id, kind: 'act' });
     const reply = await records.lastReply(action, agent);
     const isTrusted = reply === undefined ? agents.get(agent)?.trusted === true : !reply.untrusted;
+    isOneText &&= reply?.isOneText === true;
     isUntrusted ||= !isTrusted;
     untrustedOrigin ??= reply?.untrustedOrigin;
     workspace = (reply ? reply.workspace : await readReturnedFolder(task, step, artifacts)) ?? workspace;
@@ -103,6 +110,7 @@ export async function reportAnswer(
       parts: markUndone(parts, undoneCalls),
       ...omitUndefined({ agent: exchange.at(-1)?.agent }),
     },
+    shown: isOneText ? undefined : await readShownParts(turn, { parts }, dependencies),
     exchange,
     workspace,
     handoff:

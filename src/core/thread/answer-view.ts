@@ -1,0 +1,246 @@
+/**
+ * Makes the message of a turn from its output. The chat handler shows the result live, and the worker stores it when the
+ * turn ends, so the history is what was streamed.
+ *
+ * 1. The parts of one answer of a model form a group. The whole answer replaces its pieces.
+ * 2. Delegates answer their caller. The message has only their data parts, and the calls for which they ask the page.
+ * 3. Items may come twice, from an attempt and from its records.
+ */
+import { assertNever, parseJson, valueAt } from '../json';
+import type { AnswerItem, ChatEvent, DataItem, PieceItem, StreamItem, ToolOutcome } from '../streams/entry';
+import {
+  type StreamedPart,
+  type UiCall,
+  type UiPart,
+  UNKNOWN_TOOL,
+  endCall,
+  hasEnded,
+  isCall,
+  isText,
+  makeCall,
+} from '../streams/ui-part';
+import { listBrowserCalls } from './browser-calls';
+import { type PartGroup, finishAnswer } from './finish-answer';
+import type { ThreadMessage } from './message';
+
+export type AskedEvent = Extract<ChatEvent, { readonly type: 'question' }>;
+
+export class AnswerView {
+  private groups = new Map<string, PartGroup>();
+  /** The caller of each step that does not answer the user. */
+  private readonly hidden = new Map<string, string>();
+  /** The calls of such steps that the page shows, by step and id. */
+  private readonly guests = new Set<string>();
+  /** The groups of data parts, by block and by type and id. */
+  private readonly data = new Map<string, PartGroup>();
+  /** Characters so far, by type and answer. */
+  private readonly lengths = new Map<string, number>();
+  private transient: StreamedPart[] = [];
+
+  /** `approver`: present if the reader answers approvals, and therefore sees the calls of delegates that need one. */
+  constructor(private readonly approver?: { readonly ofDelegates: boolean }) {}
+
+  get parts(): UiPart[] {
+    return [...this.groups.values()].flatMap(({ step, kind, parts, isHeld }): UiPart[] => {
+      const all = [...parts.values()];
+      const isGuest = (part: UiPart): boolean =>
+        isCall(part) && this.guests.has(`${step}/${part.toolCallId}`);
+      const shown = kind !== 'data' && this.hidden.has(step) ? all.filter(isGuest) : isHeld ? [] : all;
+      return kind === 'data' || shown.length === 0 ? shown : [{ type: 'step-start' }, ...shown];
+    });
+  }
+
+  /** Returns the transient parts since the last call. */
+  takeTransient(): StreamedPart[] {
+    return this.transient.splice(0);
+  }
+
+  add(event: ChatEvent): void {
+    const { step } = event;
+    if (event.type === 'question') return this.addQuestion(event);
+    if (event.type === 'step') {
+      const { caller, handoff, state } = event;
+      if (caller !== undefined && (!handoff || this.hidden.has(caller))) this.hidden.set(step, caller);
+      // A delegate that no model has called has no other result.
+      if (state === 'completed' && caller !== undefined) this.endCall(caller, step, {});
+      return;
+    }
+    const whole = new Set(event.items.flatMap((item) => (item.type === 'answer' ? [item.id] : [])));
+    for (const [id, { kind, step: own }] of event.after ? this.groups : []) {
+      const isDiscarded = kind === 'pieces' ? !whole.has(id) : kind === 'output' && event.after === 'retry';
+      if (own === step && isDiscarded) this.groups.delete(id);
+    }
+    for (const item of event.items) this.addItem(step, item);
+  }
+
+  /** Makes the message agree with the recorded answer, and ends all its parts. */
+  finish(answer: Pick<ThreadMessage, 'parts' | 'failure'> | undefined): void {
+    const groups = finishAnswer([...this.groups.values()], answer, (step) => !this.hidden.has(step));
+    this.groups = new Map(groups.map((group, index) => [String(index), group]));
+  }
+
+  /** Returns the open call with this id after `change`. `answer`: the id of its answer, if that is known. */
+  changeCall(
+    step: string,
+    toolCallId: string,
+    change: (call: UiCall) => UiCall,
+    answer?: string,
+  ): UiCall | undefined {
+    for (const group of answer ? [this.groups.get(answer)] : [...this.groups.values()].toReversed()) {
+      for (const [slot, part] of group?.step === step ? group.parts : []) {
+        if (!isCall(part) || part.toolCallId !== toolCallId || hasEnded(part)) continue;
+        const changed = change(part);
+        group?.parts.set(slot, changed);
+        return changed;
+      }
+    }
+    return undefined;
+  }
+
+  private addItem(step: string, item: StreamItem): void {
+    switch (item.type) {
+      case 'text':
+      case 'reasoning':
+      case 'input':
+      case 'output':
+        return this.addPiece(step, item);
+      case 'content': {
+        const { kind, parts } = this.openGroup(item.id, step, 'pieces');
+        return kind === 'pieces' ? void parts.set(item.slot, item.part) : undefined;
+      }
+      case 'answer':
+        return this.addAnswer(step, item);
+      case 'discard':
+        return void this.groups.delete(item.id);
+      case 'data':
+        return this.addData(step, item);
+      case 'update': {
+        const { id, toolCallId, input, output } = item;
+        const change =
+          'input' in item ? { input } : ({ state: 'output-available', output, preliminary: true } as const);
+        return void this.changeCall(
+          this.findOwner(step, id),
+          toolCallId,
+          (call) => ({ ...call, ...change }),
+          id,
+        );
+      }
+      case 'result':
+        return this.endCall(
+          this.findOwner(step, item.id),
+          item.toolCallId,
+          item,
+          item.isDeferred ? '' : item.id,
+        );
+    }
+    return assertNever(item);
+  }
+
+  /** The step of a tool with `compensate` knows no answer, and reports on a call of its caller. */
+  private findOwner(step: string, answer: string): string {
+    return answer === '' ? (this.hidden.get(step) ?? step) : step;
+  }
+
+  private endCall(step: string, toolCallId: string, outcome: ToolOutcome, answer?: string): void {
+    const { output } = outcome;
+    // The output of a delegate comes from the prompt, which has objects and lists as JSON text.
+    const isJson = typeof output === 'string' && /^[[{]/.test(output);
+    const end = (call: UiCall): UiCall =>
+      endCall(call, isJson && call.waitsFor === 'agent' ? { output: parseJson(output, output) } : outcome);
+    this.changeCall(step, toolCallId, end, answer);
+  }
+
+  private addPiece(step: string, { type, id, at, text, slot, isLast }: PieceItem): void {
+    const length = this.lengths.get(type + id) ?? 0;
+    // After a gap in an answer, the whole answer brings the rest.
+    if (at < length || (at > length && type !== 'output')) return;
+    this.lengths.set(type + id, at + text.length);
+    if (type === 'output' && slot !== undefined)
+      return void this.transient.push({
+        type: 'data-progress',
+        data: { toolCallId: slot, text },
+        transient: true,
+      });
+    const { kind, parts } = this.openGroup(id, step, type === 'output' ? 'output' : 'pieces');
+    if (kind === 'answer') return;
+    const key = slot ?? type;
+    const before = parts.get(key);
+    if (type === 'input') {
+      if (before && isCall(before)) parts.set(key, { ...before, rawInput: (before.rawInput ?? '') + text });
+      return;
+    }
+    const all = (before && isText(before) ? before.text : '') + text;
+    const state = isLast ? 'done' : 'streaming';
+    if (all !== '') parts.set(key, { type: type === 'output' ? 'text' : type, text: all, state });
+  }
+
+  private addAnswer(step: string, answer: AnswerItem): void {
+    const { id, calls } = answer;
+    if (this.groups.get(id)?.kind === 'answer') return;
+    const texts = (['reasoning', 'text'] as const).filter((type) => answer[type] !== '');
+    const all = answer.parts ?? [
+      ...texts.map((type): UiPart => ({ type, text: answer[type], state: 'done' })),
+      ...calls.map((call) => makeCall(call, UNKNOWN_TOOL)),
+    ];
+    const continues = answer.continues ?? (answer.parts === undefined && calls.length > 0);
+    const parts = new Map(all.map((part, index) => [String(index), part]));
+    this.groups.set(id, {
+      step,
+      kind: 'answer',
+      parts,
+      continues,
+      isHeld: answer.isHeld === true && !continues,
+    });
+    for (const { toolCallId } of calls) {
+      const asked = [...this.groups.values()].find(
+        (one) => one.kind === 'asked' && one.step === step && one.parts.has(toolCallId),
+      );
+      const { approval } = (asked?.parts.get(toolCallId) ?? {}) as Partial<UiCall>;
+      asked?.parts.delete(toolCallId);
+      if (approval) this.changeCall(step, toolCallId, (call) => ({ ...call, approval }), id);
+    }
+  }
+
+  private addData(step: string, { id: block, part }: DataItem): void {
+    if ('transient' in part && part.transient) return void this.transient.push(part);
+    const name = 'id' in part ? JSON.stringify([part.type, part.id]) : block;
+    const named = this.data.get(name);
+    const isCurrent = valueAt(named?.parts.get(''), ['id']) === valueAt(part, ['id']);
+    const group = (isCurrent ? named : undefined) ?? this.openGroup(block, step, 'data');
+    this.data.set(name, group);
+    group.parts.set('', part);
+  }
+
+  private addQuestion(event: AskedEvent): void {
+    const { step, hash, caller = step, toolCallId, agent, about } = event;
+    this.transient = [];
+    for (const call of listBrowserCalls(event)) this.addAsked(step, hash, makeCall(call), true);
+    if (toolCallId === undefined && event.caller === undefined) return;
+    const isShown = this.approver !== undefined && (event.caller === undefined || this.approver.ofDelegates);
+    const tool = valueAt(about, ['tool']);
+    const call = makeCall({
+      toolCallId: toolCallId ?? step,
+      tool: typeof tool === 'string' ? tool : agent,
+      input: valueAt(about, ['input']),
+    });
+    this.addAsked(caller, hash, { ...call, approval: { id: `${hash}:${step}` } }, isShown);
+  }
+
+  /** Notes that a question is about `call`. Adds the call if its agent has not streamed it. */
+  private addAsked(step: string, hash: string, call: UiCall, isShown: boolean): void {
+    const { toolCallId, approval, input } = call;
+    if (isShown) this.guests.add(`${step}/${toolCallId}`);
+    const known = this.changeCall(step, toolCallId, (one) => ({
+      ...one,
+      ...(approval ? { approval } : { input }),
+    }));
+    if (known === undefined && isShown)
+      this.openGroup(`${step}/${hash}`, step, 'asked').parts.set(toolCallId, call);
+  }
+
+  private openGroup(id: string, step: string, kind: PartGroup['kind']): PartGroup {
+    const group = this.groups.get(id) ?? { step, kind, parts: new Map() };
+    this.groups.set(id, group);
+    return group;
+  }
+}

@@ -1,0 +1,130 @@
+/** Gives a page the stored message of an answer, with the metadata and the errors that the developer has chosen. */
+import { isRecord } from '../../../core/json';
+import { omitUndefined } from '../../../core/omit-undefined';
+import { type UiCall, type UiPart, isCall, toolNameOf } from '../../../core/streams/ui-part';
+import { readBrowserError } from '../../../core/thread/browser-calls';
+import { toUiParts } from '../../../core/thread/finish-answer';
+import { type ThreadMessage, UNFINISHED_TOOL } from '../../../core/thread/message';
+import { MICRO, type ModelUsage } from '../../../core/usage';
+import type { ChatMessage, ChatMetadata } from './chat-message';
+
+/** The options of `chatHandler` that decide what a page learns about an answer. */
+export interface AnswerOptions {
+  /**
+   * Returns more metadata for an answer that has ended. It runs each time that the answer is sent or loaded, and cannot
+   * override Cadre's fields. Turns of earlier releases have no `usage`, `cost` and `at`. Default: none.
+   */
+  readonly messageMetadata?: (answer: {
+    readonly turn: string;
+    readonly status: 'completed' | 'failed' | 'cancelled';
+    readonly agent?: string;
+    /** The tokens of all model calls in the turn, including those of delegates. */
+    readonly usage?: {
+      readonly inputTokens: number;
+      readonly outputTokens: number;
+      readonly totalTokens: number;
+    };
+    /** In US dollars. */
+    readonly cost?: number;
+    /** The end of the turn, in ms since 1970. */
+    readonly at?: number;
+  }) => object | undefined;
+  /**
+   * Returns the text that the page gets for a failed turn, or for a failed call of `tool`. `type` is the type of the
+   * failure, or `ToolFailed`. Default, also for undefined: a general text, because `message` may contain internals.
+   */
+  readonly errorText?: (error: {
+    readonly type: string;
+    readonly message: string;
+    readonly tool?: string;
+  }) => string | undefined;
+}
+
+export class AnswerMessages {
+  /** `onError` gets the errors of the developer's functions. The page then gets the defaults. */
+  constructor(
+    private readonly options: AnswerOptions,
+    private readonly onError: (error: unknown) => void,
+  ) {}
+
+  toMessage(answer: ThreadMessage): ChatMessage {
+    const parts = listParts(answer).map((part) => {
+      if (!isCall(part)) return part;
+      const { errorText: _internal, ...call } = part;
+      const errorText = part.state === 'output-error' ? this.showError(part) : undefined;
+      return { ...call, providerExecuted: true, ...omitUndefined({ errorText }) };
+    });
+    return { id: answer.id, role: 'assistant', parts, metadata: this.makeMetadata(answer) } as ChatMessage;
+  }
+
+  makeMetadata({ turn, agent, parts, failure, ui: { usage, at } = {} }: ThreadMessage): ChatMetadata {
+    const status =
+      failure === undefined ? 'completed' : failure.type === 'Cancelled' ? 'cancelled' : 'failed';
+    const undone = parts.flatMap((part) => (part.type === 'tool' && part.undone ? [part.toolCallId] : []));
+    const given = this.guard(() => {
+      const made = this.options.messageMetadata?.({
+        turn,
+        status,
+        ...omitUndefined({ agent, at }),
+        ...(usage && addUp(usage)),
+      });
+      if (made instanceof Promise)
+        throw new TypeError('Expected `messageMetadata` to return an object, got a promise');
+      return JSON.parse(JSON.stringify(made ?? {})) as unknown;
+    });
+    const { undone: _undone, ...own } = isRecord(given) ? given : {};
+    return { ...own, status, ...(undone.length === 0 ? {} : { undone }) };
+  }
+
+  readonly showError = (call: UiCall): string => {
+    const { errorText: message = '' } = call;
+    if (message === UNFINISHED_TOOL) return message;
+    return (
+      readBrowserError(message) ??
+      this.chooseText({ type: 'ToolFailed', message, tool: toolNameOf(call) }, 'The tool failed.')
+    );
+  };
+
+  /** Returns undefined unless the turn has failed. */
+  showFailure({ failure }: ThreadMessage): string | undefined {
+    if (failure === undefined || failure.type === 'Cancelled') return undefined;
+    return this.chooseText({ type: failure.type, message: failure.message }, 'The answer failed.');
+  }
+
+  private chooseText(error: Parameters<NonNullable<AnswerOptions['errorText']>>[0], general: string): string {
+    const text = this.guard(() => this.options.errorText?.(error));
+    if (text !== undefined && typeof text !== 'string')
+      this.onError(
+        new TypeError(`Expected \`errorText\` to return a string or undefined, got ${typeof text}`),
+      );
+    return typeof text === 'string' ? text : general;
+  }
+
+  private guard<Value>(run: () => Value): Value | undefined {
+    try {
+      return run();
+    } catch (error) {
+      this.onError(error);
+      return undefined;
+    }
+  }
+}
+
+export function listParts({ parts, ui }: ThreadMessage): readonly UiPart[] {
+  if (ui?.parts !== undefined) return ui.parts as readonly UiPart[];
+  return ui === undefined || parts.length === 0
+    ? toUiParts(parts)
+    : [{ type: 'step-start' }, ...toUiParts(parts)];
+}
+
+function addUp(
+  rows: readonly ModelUsage[],
+): Pick<Parameters<NonNullable<AnswerOptions['messageMetadata']>>[0], 'usage' | 'cost'> {
+  const sum = (field: 'inputTokens' | 'outputTokens' | 'microUsd'): number =>
+    rows.reduce((all, row) => all + row[field], 0);
+  const [inputTokens, outputTokens] = [sum('inputTokens'), sum('outputTokens')];
+  return {
+    usage: { inputTokens, outputTokens, totalTokens: inputTokens + outputTokens },
+    cost: sum('microUsd') / MICRO,
+  };
+}

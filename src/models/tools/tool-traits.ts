@@ -1,0 +1,29 @@
+/** Describes a tool for the page of a chat, which arranges parallel calls by what they may wait for. */
+import type { ToolSet } from 'ai';
+import { omitUndefined } from '../../core/omit-undefined';
+import type { ToolTraits } from '../../core/streams/ui-part';
+import type { Conversation } from '../loop/conversation-options';
+import { isBrowserTool } from './browser-tool';
+import type { SdkApprovals } from './sdk-approvals';
+
+export function describeTool(
+  { rights, tools, toolSteps, delegation }: Conversation<unknown>,
+  offered: ToolSet,
+  approvals: SdkApprovals | undefined,
+  name: string,
+): ToolTraits {
+  const tool = Object.hasOwn(offered, name) ? offered[name] : undefined;
+  if (tool === undefined)
+    return { waitsFor: 'agent', ...(delegation?.needsApproval(name) && { mayAsk: true }) };
+  const { approval, effect, allowWritesAfterUntrusted } = rights(name);
+  const isRestricted = tools.trust.hasRead && effect !== 'read' && !allowWritesAfterUntrusted;
+  const mayAsk = Boolean(approval || tool.needsApproval || approvals?.hasRule(name) || isRestricted);
+  const waits = toolSteps?.has(name) || tools.workspace !== undefined;
+  return omitUndefined({
+    title: tool.title,
+    toolMetadata: tool.metadata,
+    dynamic: tool.type === 'dynamic' || undefined,
+    mayAsk: mayAsk || undefined,
+    waitsFor: isBrowserTool(tool) ? ('browser' as const) : waits ? ('step' as const) : undefined,
+  });
+}
