@@ -136,6 +136,11 @@ export class TaskHandle<Result = Record<string, unknown>> {
     yield* readEventsAndText(this.outputSource(), { signal, tolerant: true });
   }
 
+  /** @internal */
+  get store(): ArtifactStore {
+    return this.artifacts;
+  }
+
   /** Returns the log of the task, which also has its earlier states. */
   get log(): TaskLog {
     return new TaskLog({ id: this.id, facts: (options) => this.facts(options) });

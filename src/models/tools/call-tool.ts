@@ -4,6 +4,7 @@
  * 1. Plan it: its name, its input, and whether it asks a person or is refused. This depends only on the model's answer
  *    and on the prompt before it, so a retry decides the same.
  * 2. Approve it. A question ends the attempt, so a call asks only when the calls that do not ask have ended.
+ *    Calls that run in the browser ask for their outputs before any approval.
  * 3. Record its result or error, with its decisions and its changes to knowledge. A retry then skips the approval and the
  *    tool. The call's place in the transcript identifies it, or otherwise its tool, its input and its number among equal calls.
  * 4. Deliver the record to the step, to the task's readers and to the model.
@@ -27,6 +28,7 @@ import { load } from '../../storage/stored-values';
 import { untrusted } from '../../util/untrusted';
 import { RESULT_BYTES, truncateBytes } from '../cut-bytes';
 import { type PlannedCall, planCall } from './plan-call';
+import { runInBrowser } from './run-in-browser';
 import {
   approveAfterUntrusted,
   approveCall,
@@ -65,7 +67,9 @@ export function callTool(tools: ToolRun, call: ToolCall): Promise<unknown> {
     const running = begin(tools, planned);
     let ran: Ran;
     try {
-      [ran] = await Promise.all([record(tools, running), running.isApprovalNeeded]);
+      const recording = record(tools, running);
+      if (call.browser) tools.noteBrowserCall(recording, running.isApprovalNeeded);
+      [ran] = await Promise.all([recording, running.isApprovalNeeded]);
       if (ran.step) ran = await runAsStep(tools, running, ran);
       else if (running.slot) tools.attempt.step?.delegation?.release(running.slot.place);
     } catch (error) {
@@ -114,6 +118,7 @@ async function approve(
   if (!(await running.isApprovalNeeded)) return undefined;
   running.stopWorking();
   await tools.waitForOthers();
+  await tools.waitForBrowser();
   if (use.cause !== undefined) return approveAfterUntrusted(context, request, use.cause);
   if (use.hasApproval) return approveCall(context, request, running.isAfterUntrusted);
   await approveWrite(context, call.name, running.sent);
@@ -179,6 +184,8 @@ async function approveAndRun(
   try {
     const refusal = await approve(tools, running, context);
     if (refusal !== undefined) return { refusal, ...readChanges() };
+    if (call.browser)
+      return { ...(await runInBrowser(tools, running, call.browser, context)), ...readChanges() };
     if (call.step !== undefined) return { step: true, ...readChanges() };
     const output = (await call.run({ ...context, ...omitUndefined({ workspace }) }, request.input)) ?? null;
     const learned = (await learning?.settle()) ?? [];

@@ -6,6 +6,7 @@ import { validate } from '../../activities/validate';
 import { CadreError } from '../../core/failures';
 import { isRecord } from '../../core/json';
 import { aiSdk } from '../ai-sdk';
+import { isBrowserTool } from './browser-tool';
 import type { ToolCompensation } from './tool-step';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { AiTool, ToolContext, ToolOptions, ToolRights } from './tool-types';
@@ -27,6 +28,15 @@ export interface ModelTool<Input = unknown> extends ToolRights<Input>, ToolCompe
   run(input: Input, context: ToolContext): unknown;
 }
 
+/** A tool without `run`. The page of a chat gives its output. Elsewhere, a person does. */
+export interface BrowserTool<Input = unknown>
+  extends ToolRights<Input>,
+    Pick<ModelTool<Input>, 'description' | 'input'> {
+  /** Schema of the output. If the output does not match, the model gets the error. Default: any JSON. */
+  readonly output?: StandardSchemaV1;
+  readonly run?: never;
+}
+
 /** A result of `tool()` of AI SDK 6 or 7, or a provider's own tool. Add its rights to a copy: `{ ...tool, effect: 'read' }`. */
 export interface SdkTool<Input = unknown> extends ToolRights<Input>, ToolCompensation<Input> {
   readonly inputSchema: unknown;
@@ -37,11 +47,14 @@ export interface SdkTool<Input = unknown> extends ToolRights<Input>, ToolCompens
 
 /** Tools by name, with the type of each tool's input. */
 export type ModelTools<Inputs> = {
-  readonly [Name in keyof Inputs]: ModelTool<Inputs[Name]> | SdkTool<Inputs[Name]>;
+  readonly [Name in keyof Inputs]:
+    | ModelTool<Inputs[Name]>
+    | SdkTool<Inputs[Name]>
+    | BrowserTool<Inputs[Name]>;
 };
 
 // oxlint-disable-next-line typescript/no-explicit-any -- `run` is contravariant in its input: tools of different inputs have no narrower type.
-export type AnyTools = Readonly<Record<string, ModelTool<any> | SdkTool<any>>>;
+export type AnyTools = Readonly<Record<string, ModelTool<any> | SdkTool<any> | BrowserTool<any>>>;
 
 const RIGHTS_FIELDS = [
   'approval',
@@ -74,16 +87,17 @@ export function checkTools(agent: string, tools: AnyTools): void {
   }
 }
 
-function checkTool(agent: string, of: string, tool: ModelTool | SdkTool): void {
+function checkTool(agent: string, of: string, tool: ModelTool | SdkTool | BrowserTool): void {
   if (typeof tool !== 'object' || tool === null)
     throw invalid(agent, of, '{ description, input, run }', tool);
   if (isSdkTool(tool)) return checkSdkTool(agent, of, tool);
-  refuseUnknown(agent, of, tool, TOOL_FIELDS);
+  refuseUnknown(agent, of, tool, 'run' in tool ? TOOL_FIELDS : [...TOOL_FIELDS, 'output']);
   checkRights(agent, of, tool);
   if (typeof tool.description !== 'string' || tool.description.trim() === '') {
     throw invalid(agent, `${of}.description`, 'a non-empty string', tool.description);
   }
-  if (typeof (tool as { run?: unknown }).run !== 'function') {
+  if (!Reflect.has(tool, 'run')) checkBrowserTool(agent, of, tool);
+  else if (typeof (tool as { run?: unknown }).run !== 'function') {
     throw invalid(agent, `${of}.run`, 'a function', typeof (tool as { run?: unknown }).run);
   }
   if (!isRecord(tool.input) || jsonSchemaOf(tool.input) === undefined) {
@@ -94,6 +108,22 @@ function checkTool(agent: string, of: string, tool: ModelTool | SdkTool): void {
       typeof tool.input,
     );
   }
+}
+
+function checkBrowserTool(agent: string, of: string, tool: object): void {
+  const { compensate, output } = tool as { compensate?: unknown; output?: Partial<StandardSchemaV1> | null };
+  if (compensate !== undefined)
+    throw invalid(
+      agent,
+      `${of}.compensate`,
+      'left out, because a tool without `run` or `execute` runs in the browser',
+      typeof compensate,
+    );
+  if (output === undefined) return;
+  if (isSdkTool(tool))
+    throw invalid(agent, `${of}.output`, 'named `outputSchema` in a tool of the AI SDK', typeof output);
+  if (typeof output?.['~standard']?.validate !== 'function')
+    throw invalid(agent, `${of}.output`, 'a Standard Schema', typeof output);
 }
 
 function isSdkTool(tool: object): tool is SdkTool {
@@ -110,9 +140,7 @@ function checkSdkTool(agent: string, of: string, tool: SdkTool): void {
       'a schema',
     );
   if (tool.execute !== undefined) return;
-  // Providers of AI SDK 6 do not say who runs their tools.
-  if (Reflect.get(tool, 'type') !== 'provider' || Reflect.get(tool, 'isProviderExecuted') === false)
-    throw invalid(agent, `${of}.execute`, 'a function', tool.execute);
+  if (isBrowserTool(tool as AiTool)) return checkBrowserTool(agent, of, tool);
   const given = [...RIGHTS_FIELDS, 'compensate'].find((field) => field in tool);
   if (given !== undefined)
     throw invalid(
@@ -163,12 +191,21 @@ export function checkAllRights(
 }
 
 /** Converts a tool to one of the AI SDK 6, which runs the loop. */
-export function toAiTool(tool: ModelTool | SdkTool): AiTool {
+export function toAiTool(tool: ModelTool | SdkTool | BrowserTool): AiTool {
   if (isSdkTool(tool)) return asVersion6(tool as AiTool);
   const { description, input } = tool;
   const inputSchema = aiSdk().jsonSchema(jsonSchemaOf(input) as JsonSchema, {
     validate: (value) => checked(input, value),
   });
+  if (tool.run === undefined) {
+    const { output } = tool;
+    const outputSchema =
+      output &&
+      aiSdk().jsonSchema(() => jsonSchemaOf(output) ?? {}, {
+        validate: (value) => checked(output, value, 'It'),
+      });
+    return { description, inputSchema, ...omitUndefined({ outputSchema }) } as AiTool;
+  }
   const execute = (given: unknown, { cadre }: ToolOptions): unknown => tool.run(given, cadre);
   return { description, inputSchema, execute } as unknown as AiTool;
 }
@@ -197,13 +234,14 @@ function asVersion6(tool: AiTool): AiTool {
   return { ...tool, ...omitUndefined({ description: text, toModelOutput: convert }) } as AiTool;
 }
 
-/** Validates the input of a tool, in the form that the AI SDK expects. */
+/** Validates the input or output of a tool, in the form that the AI SDK expects. */
 export async function checked(
   schema: StandardSchemaV1,
   value: unknown,
+  what = 'The input',
 ): Promise<{ success: true; value: unknown } | { success: false; error: Error }> {
   try {
-    return { success: true, value: await validate(schema, value, 'AgentInputInvalid', 'The input') };
+    return { success: true, value: await validate(schema, value, 'AgentInputInvalid', what) };
   } catch (error) {
     return { success: false, error: error as Error };
   }

@@ -4,6 +4,7 @@ import type { AgentLike } from '../../activities/tasks/step';
 import { assertNever } from '../../core/json';
 import { untrusted } from '../../util/untrusted';
 import { RESULT_BYTES, truncateBytes } from '../cut-bytes';
+import { describeOutput, isBrowserTool } from './browser-tool';
 import { callTool } from './call-tool';
 import type { SdkApprovals } from './sdk-approvals';
 import type { ToolRun } from './tool-run';
@@ -13,8 +14,7 @@ type ToModelOutput = NonNullable<AiTool['toModelOutput']>;
 type ModelOutput = Awaited<ReturnType<ToModelOutput>>;
 
 /**
- * Returns `tool` with its calls run and recorded by `tools`. Returns it unchanged if it has no `execute`
- * function.
+ * Returns `tool` with its calls run and recorded by `tools`. Returns it unchanged if the provider runs it.
  */
 export function recordedTool(
   name: string,
@@ -27,12 +27,13 @@ export function recordedTool(
   }: { readonly approvals?: SdkApprovals | undefined; readonly step?: AgentLike | undefined } = {},
 ): AiTool {
   const { execute, needsApproval = false, toModelOutput = plainOutput } = tool;
-  if (execute === undefined) return tool;
+  const browser = isBrowserTool(tool) ? describeOutput(tool) : undefined;
+  if (execute === undefined && browser === undefined) return tool;
   return {
     ...tool,
     // The AI SDK would end its loop at a call that needs approval.
     needsApproval: false,
-    execute: (parsed: unknown, options: Parameters<typeof execute>[1]) => {
+    execute: (parsed: unknown, options: Parameters<NonNullable<typeof execute>>[1]) => {
       const { toolCallId } = options;
       const rule = approvals?.findRule(name, toolCallId);
       const own =
@@ -43,13 +44,14 @@ export function recordedTool(
         toolCallId,
         name,
         rights,
+        browser,
         input: parsed,
         approval: rule === undefined ? own : async () => (await rule()).type === 'user-approval',
         denial:
           rule && (() => rule().then(({ type, reason = '' }) => (type === 'denied' ? reason : undefined))),
         step,
         run: (context, input) =>
-          lastOf(execute.call(tool, input, { ...options, cadre: context }), context, toolCallId),
+          lastOf(execute?.call(tool, input, { ...options, cadre: context }), context, toolCallId),
       });
     },
     toModelOutput: async (options: Parameters<ToModelOutput>[0]) => {
@@ -61,7 +63,7 @@ export function recordedTool(
         return trusted ? shown : untrusted(origin, shown);
       });
     },
-  };
+  } as AiTool;
 }
 
 /** Returns the result of a tool. For a tool that reports progress, this is the last value, and a chat shows each. */

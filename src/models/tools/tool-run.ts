@@ -19,6 +19,7 @@ import type { Change } from '../../core/task/step-changes';
 import { turnOfTask } from '../../core/thread/turn-of-task';
 import type { ToolNames, Trust } from '../../storage/transcript/entries';
 import type { OpenStep, ToolSlot } from '../loop/open-step';
+import { BrowserQuestion } from './browser-question';
 import { ToolNamer } from './tool-names';
 import { readQuestionState } from './tool-questions';
 import type { ToolRights, ToolWorkspace } from './tool-types';
@@ -45,6 +46,8 @@ export class ToolRun {
   private step: OpenStep | undefined;
   /** One promise per call. It resolves when the call has ended or is about to ask a person. */
   private working: Promise<void>[] = [];
+  private browserQuestion: BrowserQuestion | undefined;
+  private browserCalls: Promise<unknown>[] = [];
   private ended: { readonly by: unknown } | undefined;
   /** Rejects the calls that wait for the result of a step. */
   private readonly waiting = new Set<(error: unknown) => void>();
@@ -88,6 +91,7 @@ export class ToolRun {
   expectCalls(calls: readonly LanguageModelV3ToolCall[], step?: OpenStep): void {
     this.step = step;
     this.working = [];
+    this.browserCalls = [];
     this.distrusted.clear();
     for (const { begun } of step?.slots ?? []) if (begun !== undefined) this.namer.restore(begun);
     this.sentInputs = new Map(calls.map(({ toolCallId, input }) => [toolCallId, input]));
@@ -178,6 +182,23 @@ export class ToolRun {
       }),
     );
     return stop;
+  }
+
+  /** Returns the question that the browser calls of the latest answer share. */
+  openBrowserQuestion(): BrowserQuestion {
+    if (this.browserQuestion?.isAsked !== false) this.browserQuestion = new BrowserQuestion(this.context);
+    return this.browserQuestion;
+  }
+
+  /** Makes approvals wait for the record of a browser call, unless that call needs one itself. */
+  noteBrowserCall(recording: Promise<unknown>, isApprovalNeeded: Promise<boolean>): void {
+    this.browserCalls.push(
+      isApprovalNeeded.then((isNeeded) => (isNeeded ? undefined : recording)).catch(() => undefined),
+    );
+  }
+
+  async waitForBrowser(): Promise<void> {
+    await Promise.all(this.browserCalls);
   }
 
   /** Resolves when each call of the answer has ended or is about to ask a person. */

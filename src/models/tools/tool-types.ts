@@ -63,8 +63,17 @@ export interface ToolCall {
   readonly denial?: (() => Promise<string | undefined>) | undefined;
   /** The agent that runs the call as a step. Present for a tool with `compensate`. */
   readonly step?: AgentLike | undefined;
+  /** Present if the tool runs in the browser. `run` is then not called. */
+  readonly browser?: BrowserOutput | undefined;
   /** `input` differs from the call's if an earlier attempt has begun it. */
   readonly run: (context: ToolContext, input: unknown) => unknown;
+}
+
+/** The expected output of a tool that runs in the browser. */
+export interface BrowserOutput {
+  /** Returns its JSON schema, if it has one. */
+  readSchema(): Promise<unknown>;
+  check(value: unknown): Promise<{ readonly output: unknown } | { readonly error: string }>;
 }
 
 /** The input of the step that runs a tool with `compensate`. Tasks record it, so only add fields. */

@@ -2,6 +2,7 @@
 import type { TaskHandle } from '../../../assembly/task-handle';
 import { isCadreError } from '../../../core/failures';
 import { isRecord } from '../../../core/json';
+import type { TaskState } from '../../../core/task/state';
 import type { QuestionPart } from '../../../core/streams/part';
 import type { ToolCall } from './message-writer';
 
@@ -13,10 +14,10 @@ export interface Approver {
   readonly afterUntrusted: boolean;
 }
 
-type Asked = Pick<QuestionPart, 'step' | 'hash'>;
+export type Asked = Pick<QuestionPart, 'step' | 'hash'>;
 type Turn = Pick<TaskHandle<unknown>, 'question'>;
 
-const DISMISSED =
+export const DISMISSED =
   'The user has sent a new message instead, which you get next. Call no more tools, and end with one short sentence.';
 
 /** Returns the call that `asked` is about, if it is an open approval that the user may answer. */
@@ -49,14 +50,9 @@ export async function answerApproval(
   await turn.answer(step, approved ? 'yes' : 'no', { hash, note, by: approver.name }).catch(unlessNotAsked);
 }
 
-/** Returns the open approvals of a turn. Returns none if the turn also waits for another person. */
-export async function listOwnApprovals(turn: TaskHandle<unknown>, approver: Approver): Promise<Asked[]> {
-  const { state } = await turn.describe();
-  const open = Object.entries(state.steps).flatMap(([step, now]) =>
-    'hash' in now ? [{ step, hash: now.hash }] : [],
-  );
-  const calls = await Promise.all(open.map((asked) => readApproval(turn, asked, approver)));
-  return calls.includes(undefined) ? [] : open;
+/** Returns the open questions and approvals of a turn. */
+export function listAsked({ steps }: TaskState): Asked[] {
+  return Object.entries(steps).flatMap(([step, now]) => ('hash' in now ? [{ step, hash: now.hash }] : []));
 }
 
 /** Refuses an approval, because the user has typed a message in its place. */
@@ -64,7 +60,7 @@ export function dismissApproval(turn: TaskHandle<unknown>, asked: Asked, approve
   return answerApproval(turn, asked, approver, { approved: false, reason: DISMISSED });
 }
 
-function unlessNotAsked(error: unknown): undefined {
+export function unlessNotAsked(error: unknown): undefined {
   if (isCadreError(error) && error.type === 'NotAsked') return undefined;
   throw error;
 }

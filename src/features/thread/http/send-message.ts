@@ -2,13 +2,16 @@
  * Sends the message of a chat, and streams its answer.
  *
  * `useChat` sends approvals only for its last message, so a second turn could block the first. A chat therefore has one
- * turn at a time. If that turn waits only for the user's own approval, the message refuses the call and comes next.
+ * turn at a time. If that turn waits only for the user's own approval or browser, the message refuses those calls
+ * and comes next.
  */
+import type { TaskHandle } from '../../../assembly/task-handle';
 import { isCadreError } from '../../../core/failures';
 import { valueAt } from '../../../core/json';
 import type { Thread, ThreadSendOptions } from '../client/thread';
 import { streamAnswer } from './answer-stream';
-import { type Approver, dismissApproval, listOwnApprovals } from './approvals';
+import { type Approver, type Asked, dismissApproval, listAsked, readApproval } from './approvals';
+import { dismissBrowserCalls, isBrowserQuestion } from './browser-calls';
 import type { UserMessage } from './chat-request';
 import type { ChunkSource } from './event-stream';
 import { Refusal } from './refusal';
@@ -18,21 +21,38 @@ export async function sendMessage(
   message: UserMessage & Pick<ThreadSendOptions, 'undo'>,
   approver: Approver | undefined,
 ): Promise<ChunkSource> {
-  const waiting = approver && (await thread.findWaitingTurn());
-  const approvals = approver && waiting ? await listOwnApprovals(waiting, approver) : [];
-  const despite = waiting && approvals.length > 0 ? [waiting.id] : [];
+  const waiting = await thread.findWaitingTurn().catch(rethrowForUser);
+  const questions = waiting ? await listOwnQuestions(waiting, approver) : [];
+  const despite = waiting && questions.length > 0 ? [waiting.id] : [];
   const turn = await thread.submit({ ...message, despite }).catch(rethrowForUser);
   const earlier = despite.length === 0 || waiting?.id === turn.id ? undefined : waiting;
-  if (approver && earlier) for (const asked of approvals) await dismissApproval(earlier, asked, approver);
+  if (earlier) for (const asked of questions) await dismiss(earlier, asked, approver);
   return async function* (signal) {
-    if (approver && earlier) {
+    if (earlier) {
       // The model may ask again, and the user would not see that.
       for await (const part of earlier.parts({ signal }))
-        if (part.type === 'question') await dismissApproval(earlier, part, approver);
+        if (part.type === 'question') await dismiss(earlier, part, approver);
     }
     if (message.files.length > 0) await turn.accepted(signal).catch(rethrowForUser);
     yield* streamAnswer({ thread, turn, approver, start: 'new' }, signal);
   };
+}
+
+/** Returns the questions that wait for the user or the browser. Returns none if the turn also waits for another person. */
+async function listOwnQuestions(turn: TaskHandle<unknown>, approver: Approver | undefined): Promise<Asked[]> {
+  const open = listAsked((await turn.describe()).state);
+  const isOwn = async (asked: Asked): Promise<boolean> =>
+    (approver && (await readApproval(turn, asked, approver))) !== undefined || isBrowserQuestion(turn, asked);
+  return (await Promise.all(open.map(isOwn))).includes(false) ? [] : open;
+}
+
+async function dismiss(
+  turn: TaskHandle<unknown>,
+  asked: Asked,
+  approver: Approver | undefined,
+): Promise<void> {
+  await dismissBrowserCalls(turn, asked, approver?.name);
+  if (approver) await dismissApproval(turn, asked, approver);
 }
 
 function rethrowForUser(error: unknown): never {

@@ -1,0 +1,48 @@
+/** The results of tools that run in the browser. They are too large for an answer, so they are records in the task's folder. */
+import { canonicalJson, jsonBytes } from '../core/json';
+import { digest } from '../util/digest';
+import type { ArtifactStore } from './artifact-store';
+import { type Owner, ownerFolder } from './owner-folder';
+import { fromRecord, toRecord } from './record-list';
+
+export type BrowserResult =
+  | { readonly output: unknown }
+  | { readonly error: string }
+  | { readonly refusal: string };
+
+const RESULT_MAXIMUM_BYTES = 1024 * 1024;
+
+export class BrowserResults {
+  private readonly folder: string;
+
+  constructor(
+    private readonly artifacts: ArtifactStore,
+    owner: Owner | undefined,
+  ) {
+    this.folder = owner === undefined ? 'browser' : `${ownerFolder(owner)}/browser`;
+  }
+
+  async read(key: string): Promise<BrowserResult | undefined> {
+    const record = await this.artifacts.recall(`${this.folder}/${key}`);
+    return record && fromRecord<BrowserResult>(record);
+  }
+
+  /** Returns the first result that was written for the call. A result that is too large becomes an error. */
+  async write(key: string, result: BrowserResult): Promise<BrowserResult> {
+    const bytes = jsonBytes('output' in result ? result.output : result);
+    const error = `Expected the result from the browser to be at most ${RESULT_MAXIMUM_BYTES} bytes of JSON, got ${bytes}. Ask for less.`;
+    const record = toRecord(bytes > RESULT_MAXIMUM_BYTES ? { error } : result);
+    return fromRecord<BrowserResult>(await this.artifacts.record(`${this.folder}/${key}`, record));
+  }
+
+  /** Notes that the page's `part` answers a call with `input`. Returns false if it has answered another input. */
+  async claim(part: unknown, input: unknown): Promise<boolean> {
+    const content = Buffer.from(digest(canonicalJson({ input })));
+    const name = `${this.folder}/part-${digest(canonicalJson(part), 32)}`;
+    return content.equals(await this.artifacts.record(name, content));
+  }
+
+  async removeAll(): Promise<void> {
+    await this.artifacts.removeRecords?.(this.folder);
+  }
+}
