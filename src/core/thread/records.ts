@@ -14,6 +14,11 @@ export interface SentText {
   readonly id: string;
   readonly text: string;
   readonly files: readonly StoredFile[];
+  /**
+   * The metadata and parts that a chat page has sent. Absent for a plain text. Its file parts have no `url`, and match
+   * `files` in order. The browser chooses the content, so never search it for stored files.
+   */
+  readonly ui?: NonNullable<ThreadMessage['ui']>;
   /** Id of the thread, for hooks. */
   readonly thread?: string;
   /** The sender's clock, in ms since 1970. Absent in records of earlier releases. */

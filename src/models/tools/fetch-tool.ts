@@ -1,26 +1,22 @@
-/**
- * A tool that lets a model read web pages, with limits on the addresses that it can reach.
- *
- * 1. Each hop of a redirect gets the same checks: scheme, credentials in the URL, host name, and all
- *    addresses of the host.
- * 2. A name is resolved once per hop, and the connection uses the checked address.
- * 3. Headers are sent only to the origin that they are set for, also after a redirect.
- */
-import { lookup } from 'node:dns/promises';
+/** A tool that lets a model read web pages, with limits on the addresses that it can reach. */
 import { isIP } from 'node:net';
 import { TextDecoder } from 'node:util';
 import type { Duration } from '@temporalio/common';
 import type * as zod from 'zod';
-import { codeOf } from '../../core/error-code';
-import { orAborted } from '../../core/or-aborted';
 import { durationMs } from '../../activities/policy-fields';
 import { fieldError } from '../../core/failures';
 import { isRecord, shownJson } from '../../core/json';
 import { decodeLabelled } from '../../storage/text-file';
 import { warnOfUnknown } from '../../util/warn-of-options';
 import type { ModelTool } from './model-tools';
-import { type AddressKind, addressKind } from './addresses';
-import { type PinnedResponse, hostOf, pinnedRequest } from './pinned-request';
+import {
+  type Admission,
+  type CheckedResponse,
+  FetchFailure,
+  checkedFetch,
+  systemAddresses,
+} from '../../util/checked-fetch';
+import { hostOf } from '../../util/pinned-request';
 import { ModelVisibleError } from './model-visible-error';
 import { markBuiltIn } from '../../activities/built-in-mark';
 
@@ -72,7 +68,6 @@ const BYTES_MAXIMUM = 16 * KIBIBYTE * KIBIBYTE;
 const TIMEOUT_MAXIMUM = 600_000;
 const REDIRECTS_MAXIMUM = 20;
 const URL_MAXIMUM_LENGTH = 8192;
-const REDIRECTS = [301, 302, 303, 307, 308];
 const FIELDS = [
   'allow',
   'allowPrivate',
@@ -120,84 +115,28 @@ type Rules = Required<Omit<FetchToolOptions, 'allow' | 'timeout'>> & {
   readonly timeout: number;
 };
 
-async function fetchText(address: string, rules: Rules, attempt: AbortSignal): Promise<Fetched> {
-  const limit = AbortSignal.timeout(rules.timeout);
-  const signal = AbortSignal.any([attempt, limit]);
+async function fetchText(address: string, rules: Rules, signal: AbortSignal): Promise<Fetched> {
+  const admit = (url: URL): Admission => {
+    const host = hostOf(url);
+    if (rules.allow?.some((allowed) => matches(host, allowed)) === false)
+      throw new FetchFailure(`The host ${shownJson(host)} is not allowed`);
+    return { allowPrivate: rules.allowPrivate, headers: { accept: ACCEPT, ...rules.headers[url.origin] } };
+  };
   try {
-    return await follow(address, rules, signal);
+    return fetched(await checkedFetch(address, { ...rules, admit }, signal));
   } catch (error) {
-    attempt.throwIfAborted();
-    if (limit.aborted)
-      throw new ModelVisibleError(`There was no complete response within ${rules.timeout / 1000} s`);
-    // Pass on only the code of a system error, since its message may contain network addresses.
-    if (error instanceof ModelVisibleError) throw error;
-    throw new ModelVisibleError(`The address could not be read (${codeOf(error)})`);
+    throw error instanceof FetchFailure ? new ModelVisibleError(error.message) : error;
   }
 }
 
-async function follow(address: string, rules: Rules, signal: AbortSignal): Promise<Fetched> {
-  let url = readUrl(address);
-  for (let redirects = 0; ; redirects += 1) {
-    const response = await request(url, rules, signal);
-    const { location } = response.headers;
-    if (!REDIRECTS.includes(response.status) || location === undefined) return fetched(url, response);
-    if (redirects === rules.maxRedirects) {
-      throw new ModelVisibleError(`There are more than ${rules.maxRedirects} redirects`);
-    }
-    url = readUrl(location, url);
-  }
-}
-
-async function request(url: URL, rules: Rules, signal: AbortSignal): Promise<PinnedResponse> {
-  const host = hostOf(url);
-  if (rules.allow?.some((allowed) => matches(host, allowed)) === false) {
-    throw new ModelVisibleError(`The host ${shownJson(host)} is not allowed`);
-  }
-  const addresses = await checkedAddresses(host, rules, signal);
-  const headers = { ...BASE_HEADERS, ...rules.headers[url.origin] };
-  return pinnedRequest({ url, addresses, headers, signal, maxBytes: rules.maxBytes });
-}
-
-const BASE_HEADERS = {
-  accept: 'text/*, application/json, application/xml;q=0.9, */*;q=0.1',
-  'accept-encoding': 'identity',
-  'user-agent': 'cadre',
-};
-
-function readUrl(address: string, base?: URL): URL {
-  // Messages leave out the address, which may contain a password.
-  if (!URL.canParse(address, base?.href)) throw new ModelVisibleError('That is not a valid URL');
-  const url = new URL(address, base);
-  if (url.protocol !== 'http:' && url.protocol !== 'https:') {
-    throw new ModelVisibleError(`Only http and https addresses are read, not ${url.protocol}`);
-  }
-  if (url.username !== '' || url.password !== '') {
-    throw new ModelVisibleError('URLs with a user name or password are not allowed');
-  }
-  return url;
-}
-
-/** Returns all addresses of a host. Throws if any of them is not allowed. */
-async function checkedAddresses(host: string, rules: Rules, signal: AbortSignal): Promise<readonly string[]> {
-  // The system's resolver cannot be cancelled, so the abort only ends the wait.
-  const addresses = isIP(host) === 0 ? await orAborted(rules.resolve(host), signal) : [host];
-  if (addresses.length === 0) throw new ModelVisibleError(`The host ${shownJson(host)} has no address`);
-  const may: readonly AddressKind[] = rules.allowPrivate ? ['public', 'private'] : ['public'];
-  if (addresses.some((address) => !may.includes(addressKind(address)))) {
-    throw new ModelVisibleError(`The host ${shownJson(host)} has an address that is not allowed`);
-  }
-  return addresses;
-}
+const ACCEPT = 'text/*, application/json, application/xml;q=0.9, */*;q=0.1';
 
 function matches(host: string, allowed: string): boolean {
   return allowed.startsWith('*.') ? host.endsWith(allowed.slice(1)) : host === allowed;
 }
 
-function fetched(url: URL, { status, headers, body, cut }: PinnedResponse): Fetched {
+function fetched({ url, status, headers, body, cut }: CheckedResponse): Fetched {
   const type = headers['content-type'] ?? '';
-  const encoding = headers['content-encoding'] ?? 'identity';
-  if (encoding !== 'identity')
-    throw new ModelVisibleError(`The response has the unsupported encoding ${shownJson(encoding)}`);
   if (body.length > 0 && !TEXT.test(type)) {
     throw new ModelVisibleError(`The response is not text, but ${shownJson(type)}`);
   }
@@ -215,10 +154,6 @@ function decoded(type: string, body: Buffer): string {
   } catch {
     return new TextDecoder().decode(body);
   }
-}
-
-async function systemAddresses(host: string): Promise<readonly string[]> {
-  return (await lookup(host, { all: true })).map(({ address }) => address);
 }
 
 function rulesOf(options: FetchToolOptions): Rules {

@@ -7,9 +7,9 @@ import { type FetchToolOptions, type Fetched, fetchTool, modelAgent } from '../.
 import { callTool } from './call-tool';
 
 const mockInternet = { addresses: [] as string[] };
-jest.mock('../../../src/models/tools/addresses', () => {
+jest.mock('../../../src/util/addresses', () => {
   const actual: { addressKind: (address: string) => string } = jest.requireActual(
-    '../../../src/models/tools/addresses',
+    '../../../src/util/addresses',
   );
   return {
     addressKind: (address: string) =>

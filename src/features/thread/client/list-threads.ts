@@ -68,9 +68,10 @@ async function readThread(
     oldest || running === undefined ? undefined : await new TurnRecords(artifacts, running).message.read();
   const message = oldest?.messages[0] ?? (opening && userMessage(running ?? '', opening));
   if (message === undefined && !queued.isHeld) return undefined;
+  const { ui: _ui, ...shown } = message ?? REMOVED_MESSAGE;
   return {
     id: fromRecord<string>(record),
-    first: message ?? REMOVED_MESSAGE,
+    first: shown,
     activeAt: Math.max(newest?.at ?? 0, sent?.at ?? 0) || Math.floor(writtenAt),
   };
 }

@@ -10,6 +10,7 @@ import { canonicalJson } from '../../../core/json';
 import { filesIn } from '../../../core/stored-file';
 import type { SentText } from '../../../core/thread/records';
 import { type ThreadMemo, turnId } from '../../../core/thread/turn';
+import { listPageParts, userMessage } from '../../../core/thread/user-message';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { TurnRecords } from '../../../storage/thread/thread-store';
 import { Conversation } from './conversation';
@@ -25,20 +26,29 @@ export interface ReplacedThread {
   readonly queued: ThreadMemo;
 }
 
-/** `keptFiles`: names of the replaced message's files that the new one keeps. Throws InputInvalid. */
+/** Returns the messages that were sent with this `id`, oldest first. */
+export async function readRevisions(
+  artifacts: ArtifactStore,
+  key: string,
+  id: string,
+): Promise<Replacement[]> {
+  const revisions: Replacement[] = [];
+  for (;;) {
+    const turn = turnId(key, id, revisions.length);
+    const message = await new TurnRecords(artifacts, turn).message.read();
+    if (message === undefined) return revisions;
+    revisions.push({ turn, message });
+  }
+}
+
+/** Throws InputInvalid. */
 export async function chooseReplacement(
   { artifacts, key, queued }: ReplacedThread,
   given: SentText & { readonly replaces: string },
-  keptFiles: readonly string[],
 ): Promise<Replacement> {
   const { id, replaces } = given;
-  const revisions: Replacement[] = [];
-  for (let turn = turnId(key, id); ; turn = turnId(key, id, revisions.length)) {
-    const message = await new TurnRecords(artifacts, turn).message.read();
-    if (message === undefined) break;
-    if (id !== replaces) return { turn, message };
-    revisions.push({ turn, message });
-  }
+  const revisions = await readRevisions(artifacts, key, id);
+  if (id !== replaces && revisions[0]) return revisions[0];
   const turn = turnId(key, id, revisions.length);
   const conversation = new Conversation(artifacts, key);
   const replaced = await conversation.findTurn(queued, replaces);
@@ -52,12 +62,13 @@ export async function chooseReplacement(
   // A text from `turn.say` has no separate turn, so the new turn also needs the messages before it.
   const index = replaced?.findIndex((one) => one.id === replaces) ?? 0;
   const earlier = replaced?.slice(0, index) ?? [];
-  const kept = filesIn(replaced?.[index]?.parts).filter(({ name }) => keptFiles.includes(name));
+  const joined = [...earlier, userMessage(turn, given)];
   const { replaces: _unknown, undo: _nothing, ...appended } = given;
   const message = {
     ...(replaced === undefined ? appended : given),
-    text: [...earlier.map(({ text }) => text), given.text].join('\n\n'),
-    files: [...filesIn(earlier), ...kept, ...given.files],
+    text: joined.map(({ text }) => text).join('\n\n'),
+    files: joined.flatMap(({ parts }) => filesIn(parts)),
+    ...(joined.some(({ ui }) => ui?.parts) && { ui: { ...given.ui, parts: joined.flatMap(listPageParts) } }),
   };
   const last = revisions.at(-1);
   if (last === undefined || !hasSameContent(last.message, message)) return { turn, message };
@@ -68,6 +79,8 @@ export async function chooseReplacement(
 }
 
 export function hasSameContent(first: SentText, later: SentText): boolean {
-  const isSame = first.text === later.text && canonicalJson(first.files) === canonicalJson(later.files);
+  const isSame =
+    first.text === later.text &&
+    canonicalJson([first.files, first.ui]) === canonicalJson([later.files, later.ui]);
   return isSame && (first.replaces === undefined || first.undo === later.undo);
 }

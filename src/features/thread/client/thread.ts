@@ -19,6 +19,7 @@ import { usesEarlierLayout } from '../../../storage/owner-folder';
 import { queueTurn } from './queue-turn';
 import { ThreadQueue } from './thread-queue';
 import { TurnHandle } from './turn-handle';
+import { Attachments } from './attachments';
 import { Conversation } from './conversation';
 import { markUndoneCalls } from './mark-undone-calls';
 import { readEffects } from './turn-effects';
@@ -69,8 +70,7 @@ export interface Submission extends ThreadSendOptions {
   readonly text: string;
   /** Present if the message is refused while other turns than these are unfinished. */
   readonly despite?: readonly string[];
-  /** Names of the replaced message's files that this one keeps. */
-  readonly keptFiles?: readonly string[];
+  readonly ui?: SentText['ui'];
   /** Tells a repeated request for a revision from a new one. Absent: they differ only while the turn is unfinished. */
   readonly request?: string | undefined;
 }
@@ -148,12 +148,12 @@ export class Thread<Answer = string> {
     const { artifacts } = this.client;
     const upload = new Upload(artifacts);
     const made = await this.makeMessage({ ...given, id }, upload);
-    const { despite, keptFiles = [], replaces } = given;
+    const { despite, replaces } = given;
     const queued = await this.queue.readAfterDeletion(turnId(this.key, id));
     const { turn, message } =
       replaces === undefined
         ? { turn: turnId(this.key, id), message: made }
-        : await chooseReplacement({ artifacts, key: this.key, queued }, { ...made, replaces }, keptFiles);
+        : await chooseReplacement({ artifacts, key: this.key, queued }, { ...made, replaces });
     // A random id cannot repeat an earlier message.
     const isNew = given.id === undefined && replaces === undefined;
     if (!isNew && !(await this.recordsOf(turn).isOpen())) return this.handleOf(turn);
@@ -216,6 +216,11 @@ export class Thread<Answer = string> {
     return { turns: ended, agents: addCosts(all, 'agent'), models, total: totalCost(models) };
   }
 
+  /** @internal */
+  get attachments(): Attachments {
+    return new Attachments(this.client.artifacts, this.key, this.queue);
+  }
+
   /** @internal Returns true if this object names an owner, and the thread has another one. */
   async hasOtherOwner(): Promise<boolean> {
     const { owner } = this.options;
@@ -237,19 +242,19 @@ export class Thread<Answer = string> {
 
   /** Throws InputInvalid and InputTooLarge. */
   private async makeMessage(given: Submission & { readonly id: string }, upload: Upload): Promise<SentText> {
-    const { id, text, files = [], replaces, undo = false, request, keptFiles = [] } = given;
+    const { id, text, files = [], replaces, undo = false, request, ui } = given;
     validId("the message's `id`", id);
     if (replaces !== undefined) validId('`replaces`', replaces);
     if ((typeof undo !== 'boolean' && undo !== 'all') || (undo && replaces === undefined))
       throw inputInvalid('`undo`', "false, or true or 'all' together with `replaces`", undo);
-    checkMessage(text, files, keptFiles.length > 0);
+    checkMessage(text, files);
     const stored = ((await storeFiles(upload, files)) as unknown[]).map((file, index) => {
       if (isStoredFile(file)) return file;
       throw inputInvalid(`\`files[${index}]\``, 'a File, a Blob or a stored file', file);
     });
     const replacing =
       replaces === undefined ? {} : omitUndefined({ replaces, undo: undo || undefined, request });
-    return { id, text, files: stored, thread: this.id, at: Date.now(), ...replacing };
+    return { id, text, files: stored, thread: this.id, at: Date.now(), ...replacing, ...(ui && { ui }) };
   }
 
   /** Stores the message, and returns the first one of its turn. Throws InputInvalid if the thread has another owner. */
@@ -283,10 +288,10 @@ export class Thread<Answer = string> {
 
 reportLostServer(Thread);
 
-function checkMessage(text: unknown, files: unknown, keepsFiles: boolean): void {
+function checkMessage(text: unknown, files: unknown): void {
   if (!Array.isArray(files) || files.length > FILES_MAXIMUM)
     throw inputInvalid('`files`', `a list of up to ${FILES_MAXIMUM} files`, files);
-  if (typeof text !== 'string' || (text.trim() === '' && files.length === 0 && !keepsFiles))
+  if (typeof text !== 'string' || (text.trim() === '' && files.length === 0))
     throw inputInvalid('the message', 'a text that is not empty', text);
   if (text.length <= TEXT_MAXIMUM_BYTES && jsonBytes(text) - 2 <= TEXT_MAXIMUM_BYTES) return;
   throw new CadreError(

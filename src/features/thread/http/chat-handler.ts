@@ -9,6 +9,9 @@ import { type OpenAnswer, ending, recordedAnswer, streamAnswer } from './answer-
 import { type ChatMessage, toChatMessage } from './chat-message';
 import { type ApprovalResponse, readChatRequest } from './chat-request';
 import { type ChunkSource, eventStream } from './event-stream';
+import { type ChatFiles, checkFilesOption, linkFiles, serveFile } from './file-route';
+import { loadFiles } from './load-files';
+import { toPageMessage } from './page-message';
 import { Refusal } from './refusal';
 import { parseApprovalId } from './turn-view';
 import { type Approver, answerApproval } from './approvals';
@@ -38,15 +41,21 @@ export interface ChatAccess extends ThreadOptions {
 export interface ChatHandlerOptions {
   /**
    * Returns the access of the caller, or undefined to refuse the request. It runs for each request. `chatId` is the
-   * `id` of `useChat`, so the browser chooses it. The body of `request` has already been read. `replaces` is
-   * present for an edit or a regeneration: the id of the user's message.
+   * `id` of `useChat`, so the browser chooses it. `replaces` is present for an edit or a regeneration: the id of the
+   * user's message. `body` is the JSON of a POST without `messages`. It cannot be read from `request` again.
    */
   readonly authorize: (
     request: Request,
-    chat: { readonly chatId: string; readonly replaces?: string },
+    chat: {
+      readonly chatId: string;
+      readonly replaces?: string;
+      readonly body?: Readonly<Record<string, unknown>>;
+    },
   ) => ChatAccess | undefined | Promise<ChatAccess | undefined>;
   /** Returns the client. It is called on first use, and again if it fails. Default: connects to the team `cadre`. */
   readonly client?: () => CadreClient | Promise<CadreClient>;
+  /** Serves attachments, so that the history has them as `file` parts. Default: `data-file` parts without content. */
+  readonly files?: ChatFiles;
   /** Size limit of the last message as JSON, with its files. Default 4 MiB. */
   readonly maxMessageBytes?: number;
   /** Size limit of a request, with the history that `useChat` sends and the handler skips. Default 64 MiB. */
@@ -55,11 +64,25 @@ export interface ChatHandlerOptions {
   readonly onError?: (error: unknown) => void;
 }
 
-export interface ChatHandler {
+export interface ChatHandler<Message = ChatMessage> {
   /** Handles `POST PATH` (send, edit, regenerate or approve), `GET PATH/ID/stream` (resume) and `DELETE PATH/ID/stream` (stop). */
   (request: Request): Promise<Response>;
-  /** Returns the last `limit` messages (default 100) for the first render. Does not call `authorize`. */
-  messages(access: Pick<ChatAccess, 'thread'>, options?: { readonly limit?: number }): Promise<ChatMessage[]>;
+  /**
+   * Returns the last `limit` messages (default 100) for the first render. Does not call `authorize`. With the option
+   * `files`, it needs `chatId`, the `id` of `useChat`, for their links. Throws InputInvalid.
+   */
+  messages(
+    access: Pick<ChatAccess, 'thread'>,
+    options?: { readonly limit?: number; readonly chatId?: string },
+  ): Promise<Message[]>;
+}
+
+/** The fields that `UIMessage` has in every version of the AI SDK. */
+interface AnyUIMessage {
+  readonly id: string;
+  readonly role: string;
+  readonly metadata?: unknown;
+  readonly parts: readonly { readonly type: string }[];
 }
 
 const MIB = 1024 * 1024;
@@ -68,7 +91,8 @@ const UNAVAILABLE = 'The chat is not available. Try again later.';
 const NO_STORE = { 'cache-control': 'no-store' };
 
 /**
- * Returns a handler that speaks the AI SDK's UI message stream. Throws ConfigInvalid.
+ * Returns a handler that speaks the AI SDK's UI message stream. `Message` is the `UIMessage` type of your page, and is
+ * not checked at run time. Throws ConfigInvalid.
  *
  * @example
  * const chat = chatHandler({
@@ -78,10 +102,15 @@ const NO_STORE = { 'cache-control': 'no-store' };
  *   },
  * });
  */
+export function chatHandler<Message extends AnyUIMessage = ChatMessage>(
+  options: ChatHandlerOptions,
+): ChatHandler<Message>;
+// The last signature decides `ReturnType<typeof chatHandler>`.
+export function chatHandler(options: ChatHandlerOptions): ChatHandler;
 export function chatHandler(options: ChatHandlerOptions): ChatHandler {
   checkOptions(options);
   const { authorize, client = () => CadreClient.connect(), onError = console.error } = options;
-  const { maxMessageBytes = 4 * MIB, maxRequestBytes = 64 * MIB } = options;
+  const { maxMessageBytes = 4 * MIB, maxRequestBytes = 64 * MIB, files } = options;
   let connecting: Promise<CadreClient> | undefined;
 
   async function threadOf(id: string, settings: ThreadOptions): Promise<Thread> {
@@ -107,10 +136,13 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
     return new Refusal(500, UNAVAILABLE);
   }
 
-  async function run(request: Request): Promise<ChunkSource | undefined> {
-    const asked = await readChatRequest(request, { maxMessageBytes, maxRequestBytes });
+  async function run(request: Request): Promise<ChunkSource | Response | undefined> {
+    const asked = await readChatRequest(request, { maxMessageBytes, maxRequestBytes }, files);
     const replaces = asked.type === 'message' ? asked.replaces : undefined;
-    const access = await authorize(request, { chatId: asked.chatId, ...omitUndefined({ replaces }) });
+    const access = await authorize(request, {
+      chatId: asked.chatId,
+      ...omitUndefined({ replaces, body: asked.body }),
+    });
     if (!access) throw new Refusal(403, 'You have no access to this chat.');
     const {
       thread: id,
@@ -125,12 +157,16 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
     const approver = name
       ? { name, ofDelegates: approvesDelegates === true, afterUntrusted: approvesAfterUntrusted === true }
       : undefined;
-    if (asked.type === 'message')
-      return sendMessage(
-        thread,
-        { ...asked, undo: (replaces !== undefined && undo) || false },
-        approver,
-      ).catch(rethrowWithTeam);
+    if (asked.type === 'file') return serveFile(thread, asked);
+    if (asked.type === 'message') {
+      const loaded = await loadFiles(thread, asked, {
+        origins: files?.origins ?? [],
+        maxMessageBytes,
+        signal: request.signal,
+      });
+      const message = { ...asked, files: loaded, undo: (replaces !== undefined && undo) || false };
+      return sendMessage(thread, message, approver).catch(rethrowWithTeam);
+    }
     if (asked.type === 'approval') return approve(thread, asked, approver);
     if (asked.type === 'resume') return resume(thread, approver);
     for (const turn of (await thread.openTurns()).toReversed()) await turn.cancel();
@@ -141,6 +177,7 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
     try {
       const source = await run(request);
       if (source === undefined) return new Response(null, { status: 204, headers: NO_STORE });
+      if (typeof source !== 'function') return source;
       return eventStream(request, source, (error) => refusalOf(error).message);
     } catch (error) {
       const { message, status } = refusalOf(error);
@@ -150,7 +187,8 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
   }
 
   const messages: ChatHandler['messages'] = async ({ thread }, given = {}) => {
-    warnOfUnknown('chat.messages', given, { limit: true });
+    warnOfUnknown('chat.messages', given, { limit: true, chatId: true });
+    const link = files && linkFiles(files, given.chatId);
     const all = await (await threadOf(thread, {})).messages({
       limit: given.limit ?? HISTORY_LIMIT,
       ui: true,
@@ -159,7 +197,7 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
     const ended = all.findLastIndex(({ role }) => role === 'assistant');
     return all
       .filter(({ turn }, index) => index <= ended || turn === all[ended + 1]?.turn)
-      .map(toChatMessage);
+      .map((message) => (message.role === 'user' ? toPageMessage(message, link) : toChatMessage(message)));
   };
 
   return Object.assign(handle, { messages });
@@ -208,9 +246,11 @@ function checkOptions(options: ChatHandlerOptions | undefined): void {
     const limit = options[name];
     if (limit !== undefined && !(Number.isInteger(limit) && limit > 0)) refuse(name, 'a whole number from 1');
   }
+  if (options.files !== undefined) checkFilesOption(options.files);
   warnOfUnknown('chatHandler', options, {
     authorize: true,
     client: true,
+    files: true,
     maxMessageBytes: true,
     maxRequestBytes: true,
     onError: true,

@@ -1,11 +1,16 @@
 /** Parses the requests of the AI SDK's default chat transport. */
-import { isRecord, valueAt } from '../../../core/json';
+import { isRecord } from '../../../core/json';
+import type { StoredFile } from '../../../core/stored-file';
+import type { SentText } from '../../../core/thread/records';
+import { type ChatFiles, type FileAddress, parseFilePath } from './file-route';
+import { type PageContent, readPageContent } from './page-content';
 import { type BodyLimits, readBody } from './read-body';
 import { Refusal } from './refusal';
 
-export type ChatRequest = { readonly chatId: string } & (
+export type ChatRequest = { readonly chatId: string; readonly body?: Fields } & (
   | { readonly type: 'resume' | 'stop' }
-  | UserMessage
+  | ({ readonly type: 'file' } & FileAddress)
+  | (Omit<UserMessage, 'files'> & PageContent)
   | ApprovalResponse
 );
 
@@ -13,11 +18,10 @@ export interface UserMessage {
   readonly type: 'message';
   readonly id: string;
   readonly text: string;
-  readonly files: readonly File[];
+  readonly files: readonly (File | StoredFile)[];
+  readonly ui?: SentText['ui'];
   /** Present for an edit and for a regeneration. Both reuse the id of the message. */
   readonly replaces?: string;
-  /** Names of files that the page has from the history, without their content. */
-  readonly keptFiles: readonly string[];
   /** The same for a repetition of the request. Absent if a repetition looks like a new request. */
   readonly request?: string | undefined;
 }
@@ -36,12 +40,16 @@ export interface ApprovalResponse {
 type Fields = Readonly<Record<string, unknown>>;
 
 const ID_MAXIMUM_LENGTH = 1000;
-/** Limit of `thread.send`. */
-const FILES_MAXIMUM = 20;
 const REASON_MAXIMUM_LENGTH = 500;
 
 /** Throws Refusal. */
-export async function readChatRequest(request: Request, limits: BodyLimits): Promise<ChatRequest> {
+export async function readChatRequest(
+  request: Request,
+  limits: BodyLimits,
+  files?: ChatFiles,
+): Promise<ChatRequest> {
+  const file = files && request.method === 'GET' && parseFilePath(new URL(request.url).pathname);
+  if (file) return { type: 'file', chatId: decodeChatId(file.chat), turn: file.turn, index: file.index };
   if (request.method === 'GET') return { type: 'resume', chatId: chatIdOf(request.url) };
   if (request.method === 'DELETE') return { type: 'stop', chatId: chatIdOf(request.url) };
   if (request.method !== 'POST') throw new Refusal(405, 'Expected the method GET, POST or DELETE.');
@@ -49,9 +57,13 @@ export async function readChatRequest(request: Request, limits: BodyLimits): Pro
   if (!/^application\/json\s*(;|$)/i.test(request.headers.get('content-type') ?? '')) {
     throw new Refusal(415, 'Expected the content type application/json.');
   }
-  const body = await readBody(request, limits);
-  const last: unknown = isRecord(body) && Array.isArray(body['messages']) ? body['messages'][0] : undefined;
-  if (!isRecord(body) || !isRecord(last) || !Array.isArray(last['parts'])) {
+  const parsed = await readBody(request, limits);
+  const { messages, ...body } = isRecord(parsed) ? parsed : ({} as Fields);
+  return { ...parsePost(body, Array.isArray(messages) ? messages.at(-1) : undefined, files), body };
+}
+
+function parsePost(body: Fields, last: unknown, files: ChatFiles | undefined): ChatRequest {
+  if (!isRecord(last) || !Array.isArray(last['parts'])) {
     throw new Refusal(400, 'Expected `messages` to end with a message that has `parts`.');
   }
   const chatId = checkId(body['id'], '`id`');
@@ -64,15 +76,22 @@ export async function readChatRequest(request: Request, limits: BodyLimits): Pro
   const regenerates = trigger === 'regenerate-message';
   if (!regenerates && named !== undefined && named !== id)
     throw new Refusal(400, 'Expected `messageId` to be the id of the last message.');
-  if (!regenerates && named === undefined) return { chatId, ...userMessage(id, parts, false) };
+  const isNew = !regenerates && named === undefined;
+  const content = readPageContent(parts, last['metadata'], { isNew, files });
+  const message = { type: 'message', chatId, id, ...content } as const;
+  if (isNew) return message;
   // A regeneration may name the answer that it replaces.
   const name = regenerates ? (named === id ? undefined : named) : 'edit';
-  return { chatId, ...userMessage(id, parts, true), replaces: id, request: name };
+  return { ...message, replaces: id, request: name };
 }
 
 function chatIdOf(url: string): string {
   const [, id] = /\/([^/]+)\/stream$/.exec(new URL(url).pathname) ?? [];
   if (id === undefined) throw new Refusal(404, 'Expected a path that ends with /CHAT_ID/stream.');
+  return decodeChatId(id);
+}
+
+function decodeChatId(id: string): string {
   try {
     return checkId(decodeURIComponent(id), 'the chat id');
   } catch {
@@ -83,34 +102,6 @@ function chatIdOf(url: string): string {
 function checkId(value: unknown, field: string): string {
   if (typeof value === 'string' && value !== '' && value.length <= ID_MAXIMUM_LENGTH) return value;
   throw new Refusal(400, `Expected ${field} to be a string of 1 to ${ID_MAXIMUM_LENGTH} characters.`);
-}
-
-function userMessage(id: string, parts: readonly Fields[], replaces: boolean): UserMessage {
-  const texts: string[] = [];
-  const files: File[] = [];
-  const keptFiles: string[] = [];
-  for (const part of parts) {
-    if (part['type'] === 'text' && typeof part['text'] === 'string') texts.push(part['text']);
-    else if (part['type'] === 'file') files.push(fileOf(part));
-    else if (part['type'] === 'data-file' && replaces)
-      keptFiles.push(String(valueAt(part, ['data', 'name'])));
-    else throw new Refusal(400, 'Expected a message with only text and file parts.');
-  }
-  if (files.length + keptFiles.length > FILES_MAXIMUM)
-    throw new Refusal(413, `Expected a message with up to ${FILES_MAXIMUM} files.`);
-  const text = texts.join('\n');
-  if (text.trim() === '' && files.length + keptFiles.length === 0)
-    throw new Refusal(400, 'The message is empty.');
-  return { type: 'message', id, text, files, keptFiles };
-}
-
-/** Accepts only data URLs, so that the server never fetches an address from the browser. */
-function fileOf({ url, filename }: Fields): File {
-  const [prefix, type = ''] =
-    (typeof url === 'string' && /^data:([^,;]*)[^,]{0,200};base64,/.exec(url.slice(0, 500))) || [];
-  if (prefix === undefined) throw new Refusal(400, "Expected a file's `url` to be a base64 data URL.");
-  const bytes = Buffer.from(String(url).slice(prefix.length), 'base64');
-  return new File([bytes], typeof filename === 'string' ? filename : 'file', { type });
 }
 
 function approvalResponse(turn: string, parts: readonly Fields[]): ApprovalResponse {

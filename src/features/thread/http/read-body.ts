@@ -6,7 +6,7 @@ export interface BodyLimits {
   readonly maxRequestBytes: number;
 }
 
-/** Returns the parsed body. Its top-level arrays have only their last item. Throws Refusal. */
+/** Returns the parsed body. Its `messages` have only their last item. Throws Refusal. */
 export async function readBody(request: Request, limits: BodyLimits): Promise<unknown> {
   const { maxMessageBytes, maxRequestBytes } = limits;
   const tooLarge = (): Refusal => new Refusal(413, `Expected a request of up to ${maxRequestBytes} bytes.`);
@@ -30,7 +30,9 @@ export async function readBody(request: Request, limits: BodyLimits): Promise<un
 
 const [QUOTE, BACKSLASH, COMMA, OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = Buffer.from('"\\,[]{}');
 
-/** Copies a JSON object, and drops all but the last item of each array that is one of its fields. */
+const MESSAGES_KEY = Buffer.from('"messages"');
+
+/** Copies a JSON object, and drops all but the last item of its field `messages`. */
 class LastItemFilter {
   /** Length of the copy. Bytes beyond the limit are counted but not stored. */
   length = 0;
@@ -38,7 +40,9 @@ class LastItemFilter {
   private depth = 0;
   private inString = false;
   private escaped = false;
-  /** Position of the current item in the copy. Undefined if the current field is not an array. */
+  /** Position of the latest string in the copy. At the start of a field's array, that is its key. */
+  private stringStart = 0;
+  /** Position of the current item in the copy. Undefined if the current field is not `messages`. */
   private itemStart: number | undefined;
 
   constructor(private readonly limit: number) {}
@@ -55,9 +59,11 @@ class LastItemFilter {
         this.escaped = !this.escaped && byte === BACKSLASH;
       } else if (byte === QUOTE) {
         this.inString = true;
+        this.stringStart = this.length - 1;
       } else if (byte === OPEN_ARRAY || byte === OPEN_OBJECT) {
         this.depth += 1;
-        if (this.depth === 2) this.itemStart = byte === OPEN_ARRAY ? this.length : undefined;
+        if (this.depth === 2)
+          this.itemStart = byte === OPEN_ARRAY && this.isAtMessages() ? this.length : undefined;
       } else if (byte === CLOSE_ARRAY || byte === CLOSE_OBJECT) {
         this.depth -= 1;
       } else if (byte === COMMA && this.depth === 2 && this.itemStart !== undefined) {
@@ -68,5 +74,9 @@ class LastItemFilter {
 
   text(): string {
     return this.bytes.toString('utf8', 0, this.length);
+  }
+
+  private isAtMessages(): boolean {
+    return MESSAGES_KEY.equals(this.bytes.subarray(this.stringStart, this.stringStart + MESSAGES_KEY.length));
   }
 }

@@ -78,14 +78,26 @@ test('the body keeps the last message, however it is split', async () => {
       value,
       fc.integer({ min: 1, max: 50 }),
       async (messages, extra, size) => {
-        const bytes = Buffer.from(JSON.stringify({ messages, more: { extra, other: [1, 2] } }));
+        const bytes = Buffer.from(
+          JSON.stringify({
+            tags: ['messages', 2],
+            messages,
+            messages2: messages,
+            more: { extra, other: [1, 2] },
+          }),
+        );
         const body = new ReadableStream<Uint8Array>({
           start(to) {
             for (let at = 0; at < bytes.length; at += size) to.enqueue(bytes.subarray(at, at + size));
             to.close();
           },
         });
-        const expected = { messages: messages.slice(-1), more: { extra, other: [1, 2] } };
+        const expected = {
+          tags: ['messages', 2],
+          messages: messages.slice(-1),
+          messages2: messages,
+          more: { extra, other: [1, 2] },
+        };
         expect(JSON.stringify(await readBody(streamed(body), limits))).toBe(JSON.stringify(expected));
       },
     ),

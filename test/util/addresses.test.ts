@@ -1,4 +1,4 @@
-import { addressKind } from '../../../src/models/tools/addresses';
+import { addressKind } from '../../src/util/addresses';
 
 const KINDS = {
   public: [

@@ -1,0 +1,38 @@
+/** Converts a user's message back to the UI message that its page has sent. */
+import { omitUndefined } from '../../../core/omit-undefined';
+import { filesIn } from '../../../core/stored-file';
+import type { ThreadMessage } from '../../../core/thread/message';
+import { type PagePart, listPageParts } from '../../../core/thread/user-message';
+import type { ChatMessage } from './chat-message';
+import type { FileLinker } from './file-route';
+
+export function toPageMessage(message: ThreadMessage, link: FileLinker | undefined): ChatMessage {
+  const parts = link ? withLinks(message, link) : withFileNames(message);
+  // The page defines the types of its metadata and data parts.
+  return {
+    id: message.id,
+    role: 'user',
+    parts,
+    ...omitUndefined({ metadata: message.ui?.metadata }),
+  } as ChatMessage;
+}
+
+function withLinks(message: ThreadMessage, link: FileLinker): PagePart[] {
+  const files = filesIn(message.parts);
+  let index = -1;
+  return listPageParts(message).map(({ linkHash: _hash, ...part }) => {
+    if (part.type !== 'file') return part;
+    index += 1;
+    return { mediaType: files[index]?.mediaType, ...part, url: link({ turn: message.turn, index }) };
+  });
+}
+
+function withFileNames(message: ThreadMessage): PagePart[] {
+  return [
+    ...listPageParts(message).filter(({ type }) => type !== 'file'),
+    ...filesIn(message.parts).map(({ name, mediaType }) => ({
+      type: 'data-file',
+      data: { name, mediaType },
+    })),
+  ];
+}
