@@ -130,7 +130,7 @@ export class StepOutput {
       case 'result':
         return this.addResult('output' in item ? { ...item, output: limitValue(item.output) } : item);
       case 'data':
-        return [{ type: 'data', block: item.id, part: item.part }];
+        return [{ type: 'text', block: item.id, text: '', data: item.part }];
       case 'input':
       case 'content':
       case 'update':

@@ -31,7 +31,7 @@ export async function* readEventsAndText(
       continue;
     }
     const { body, ...origin } = item.part;
-    if (body.type !== 'text' || body.unstreamed) continue;
+    if (body.type !== 'text' || body.unstreamed || body.data) continue;
     const { block, text, skipped } = body;
     const before = unfinished.get(origin.step) ?? block;
     if (text.endsWith('\n')) unfinished.delete(origin.step);

@@ -1,14 +1,7 @@
 /** The live output of a task, as `task.parts()` yields it. */
 import type { StreamedPart } from './ui-part';
 
-export type TaskPart =
-  | TextPart
-  | DataPart
-  | ToolCallPart
-  | ToolResultPart
-  | QuestionPart
-  | StepPart
-  | ResetPart;
+export type TaskPart = TextPart | ToolCallPart | ToolResultPart | QuestionPart | StepPart | ResetPart;
 
 interface CommonFields {
   /** Pass it as `from` to continue after this part. It is opaque. */
@@ -23,14 +16,8 @@ export interface TextPart extends CommonFields {
   /** Pieces with the same block belong together, such as one answer of a model. Unique in the task. */
   readonly block: string;
   readonly text: string;
-}
-
-/** A part that an agent or a tool has passed to `context.stream`. */
-export interface DataPart extends CommonFields {
-  readonly type: 'data';
-  /** A part replaces an earlier one with the same block, which an update or a retry has outdated. */
-  readonly block: string;
-  readonly part: StreamedPart;
+  /** A data part, a source or a file from `context.stream`. `text` is then empty. It replaces an earlier one of its block. */
+  readonly data?: StreamedPart;
 }
 
 export interface ToolCallPart extends CommonFields {

@@ -21,11 +21,13 @@ export class TurnLines {
       this.delegates.add(part.step);
     switch (part.type) {
       case 'text':
+        if (part.data)
+          return this.note(
+            `${part.data.type} ${shownJson('data' in part.data ? part.data.data : part.data)}`,
+          );
         return this.delegates.has(part.step) ? undefined : this.text(part.block, part.text);
       case 'toolCall':
         return this.note(`${part.tool} ${shownJson(part.input)}`);
-      case 'data':
-        return this.note(`${part.part.type} ${shownJson('data' in part.part ? part.part.data : part.part)}`);
       case 'toolResult':
         return part.error === undefined ? undefined : this.note(`${part.tool} failed`);
       case 'step':

@@ -4,7 +4,6 @@ import { isCadreError } from '../../../core/failures';
 import { isRecord } from '../../../core/json';
 import type { TaskState } from '../../../core/task/state';
 import type { QuestionPart } from '../../../core/streams/part';
-import type { ToolCall } from './message-writer';
 
 export interface Approver {
   readonly name: string;
@@ -25,7 +24,7 @@ export async function readApproval(
   turn: Turn,
   { step, hash }: Asked,
   { ofDelegates, afterUntrusted }: Approver,
-): Promise<Omit<ToolCall, 'toolCallId'> | undefined> {
+): Promise<{ readonly tool: string; readonly input: unknown } | undefined> {
   const question = await turn.question(step).catch(unlessNotAsked);
   if (question?.hash !== hash) return undefined;
   if (question.kind === 'approval')

@@ -5,16 +5,16 @@ import { CadreError, isCadreError } from '../../../core/failures';
 import { shownJson } from '../../../core/json';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { warnOfUnknown } from '../../../util/warn-of-options';
-import { type OpenAnswer, ending, recordedAnswer, streamAnswer } from './answer-stream';
-import { type ChatMessage, toChatMessage } from './chat-message';
-import { type ApprovalResponse, readChatRequest } from './chat-request';
+import { AnswerMessages, type AnswerOptions } from './answer-message';
+import { type Reader, recordedAnswer, streamAnswer } from './answer-stream';
+import type { ChatMessage } from './chat-message';
+import { readChatRequest } from './chat-request';
 import { type ChunkSource, eventStream } from './event-stream';
 import { type ChatFiles, checkFilesOption, linkFiles, serveFile } from './file-route';
 import { loadFiles } from './load-files';
 import { toPageMessage } from './page-message';
 import { Refusal } from './refusal';
-import { parseApprovalId } from './turn-view';
-import { type Approver, answerApproval } from './approvals';
+import { continueAnswer } from './continue-answer';
 import { sendMessage } from './send-message';
 
 /** The thread that a caller may use, and the settings of its turns. */
@@ -38,7 +38,7 @@ export interface ChatAccess extends ThreadOptions {
   readonly undo?: boolean | 'all';
 }
 
-export interface ChatHandlerOptions {
+export interface ChatHandlerOptions extends AnswerOptions {
   /**
    * Returns the access of the caller, or undefined to refuse the request. It runs for each request. `chatId` is the
    * `id` of `useChat`, so the browser chooses it. `replaces` is present for an edit or a regeneration: the id of the
@@ -111,6 +111,7 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
   checkOptions(options);
   const { authorize, client = () => CadreClient.connect(), onError = console.error } = options;
   const { maxMessageBytes = 4 * MIB, maxRequestBytes = 64 * MIB, files } = options;
+  const answers = new AnswerMessages(options, onError);
   let connecting: Promise<CadreClient> | undefined;
 
   async function threadOf(id: string, settings: ThreadOptions): Promise<Thread> {
@@ -157,6 +158,7 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
     const approver = name
       ? { name, ofDelegates: approvesDelegates === true, afterUntrusted: approvesAfterUntrusted === true }
       : undefined;
+    const reader = { thread, approver, answers };
     if (asked.type === 'file') return serveFile(thread, asked);
     if (asked.type === 'message') {
       const loaded = await loadFiles(thread, asked, {
@@ -165,10 +167,10 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
         signal: request.signal,
       });
       const message = { ...asked, files: loaded, undo: (replaces !== undefined && undo) || false };
-      return sendMessage(thread, message, approver).catch(rethrowWithTeam);
+      return sendMessage(reader, message).catch(rethrowWithTeam);
     }
-    if (asked.type === 'approval') return approve(thread, asked, approver);
-    if (asked.type === 'resume') return resume(thread, approver);
+    if (asked.type === 'continuation') return continueAnswer(reader, asked);
+    if (asked.type === 'resume') return resume(reader);
     for (const turn of (await thread.openTurns()).toReversed()) await turn.cancel();
     return undefined;
   }
@@ -197,37 +199,21 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
     const ended = all.findLastIndex(({ role }) => role === 'assistant');
     return all
       .filter(({ turn }, index) => index <= ended || turn === all[ended + 1]?.turn)
-      .map((message) => (message.role === 'user' ? toPageMessage(message, link) : toChatMessage(message)));
+      .map((message) =>
+        message.role === 'user' ? toPageMessage(message, link) : answers.toMessage(message),
+      );
   };
 
   return Object.assign(handle, { messages });
 }
 
-async function approve(
-  thread: Thread,
-  response: ApprovalResponse,
-  approver: Approver | undefined,
-): Promise<ChunkSource> {
-  if (approver === undefined) throw new Refusal(403, 'You cannot approve tool calls.');
-  const { approvalId, earlierIds } = response;
-  // The browser names the turn, so only this thread's turns are candidates.
-  const turn = (await thread.openTurns()).find(({ id }) => id === response.turn);
-  if (turn === undefined) return () => [ending({ status: 'outdated' })];
-  // If another tab or person has answered first, the stream shows the result of that answer.
-  await answerApproval(turn, parseApprovalId(approvalId), approver, response);
-  return follow({ thread, turn, approver, start: { approvalId, earlierIds } });
-}
-
 /** Also repeats a finished answer, because it may have ended after the browser got its messages. */
-async function resume(thread: Thread, approver: Approver | undefined): Promise<ChunkSource | undefined> {
+async function resume(reader: Reader): Promise<ChunkSource | undefined> {
+  const { thread, answers } = reader;
   const [turn] = await thread.openTurns();
-  if (turn !== undefined) return follow({ thread, turn, approver, start: 'resume' });
-  const last = (await thread.messages({ limit: 2 })).findLast(({ role }) => role === 'assistant');
-  return last && (() => [recordedAnswer(last)]);
-}
-
-function follow(answer: OpenAnswer): ChunkSource {
-  return (signal) => streamAnswer(answer, signal);
+  if (turn !== undefined) return (signal) => streamAnswer({ ...reader, turn, start: 'resume' }, signal);
+  const last = (await thread.messages({ limit: 2, ui: true })).findLast(({ role }) => role === 'assistant');
+  return last && (() => [recordedAnswer(last, answers)]);
 }
 
 function checkOptions(options: ChatHandlerOptions | undefined): void {
@@ -239,7 +225,7 @@ function checkOptions(options: ChatHandlerOptions | undefined): void {
   };
   if (typeof options?.authorize !== 'function')
     return refuse('authorize', "a function that returns the caller's thread");
-  for (const name of ['client', 'onError'] as const) {
+  for (const name of ['client', 'onError', 'messageMetadata', 'errorText'] as const) {
     if (options[name] !== undefined && typeof options[name] !== 'function') refuse(name, 'a function');
   }
   for (const name of ['maxMessageBytes', 'maxRequestBytes'] as const) {
@@ -254,5 +240,7 @@ function checkOptions(options: ChatHandlerOptions | undefined): void {
     maxMessageBytes: true,
     maxRequestBytes: true,
     onError: true,
+    messageMetadata: true,
+    errorText: true,
   });
 }

@@ -5,13 +5,14 @@ import type { SentText } from '../../../core/thread/records';
 import { type ChatFiles, type FileAddress, parseFilePath } from './file-route';
 import { type PageContent, readPageContent } from './page-content';
 import { type BodyLimits, readBody } from './read-body';
+import { type Continuation, readContinuation } from './continue-answer';
 import { Refusal } from './refusal';
 
 export type ChatRequest = { readonly chatId: string; readonly body?: Fields } & (
   | { readonly type: 'resume' | 'stop' }
   | ({ readonly type: 'file' } & FileAddress)
   | (Omit<UserMessage, 'files'> & PageContent)
-  | ApprovalResponse
+  | Continuation
 );
 
 export interface UserMessage {
@@ -26,21 +27,9 @@ export interface UserMessage {
   readonly request?: string | undefined;
 }
 
-export interface ApprovalResponse {
-  readonly type: 'approval';
-  /** Id of the assistant's message, which is the id of its turn. */
-  readonly turn: string;
-  readonly approvalId: string;
-  /** Ids of earlier approvals whose calls have no result in the browser yet. */
-  readonly earlierIds: readonly unknown[];
-  readonly approved: boolean;
-  readonly reason: string;
-}
-
 type Fields = Readonly<Record<string, unknown>>;
 
 const ID_MAXIMUM_LENGTH = 1000;
-const REASON_MAXIMUM_LENGTH = 500;
 
 /** Throws Refusal. */
 export async function readChatRequest(
@@ -69,7 +58,7 @@ function parsePost(body: Fields, last: unknown, files: ChatFiles | undefined): C
   const chatId = checkId(body['id'], '`id`');
   const id = checkId(last['id'], "the message's `id`");
   const parts = last['parts'].filter(isRecord);
-  if (last['role'] === 'assistant') return { chatId, ...approvalResponse(id, parts) };
+  if (last['role'] === 'assistant') return { chatId, ...readContinuation(id, parts) };
   if (last['role'] !== 'user') throw new Refusal(400, "Expected the message's `role` to be user.");
   const { trigger, messageId } = body;
   const named = messageId === undefined || messageId === null ? undefined : checkId(messageId, '`messageId`');
@@ -102,25 +91,4 @@ function decodeChatId(id: string): string {
 function checkId(value: unknown, field: string): string {
   if (typeof value === 'string' && value !== '' && value.length <= ID_MAXIMUM_LENGTH) return value;
   throw new Refusal(400, `Expected ${field} to be a string of 1 to ${ID_MAXIMUM_LENGTH} characters.`);
-}
-
-function approvalResponse(turn: string, parts: readonly Fields[]): ApprovalResponse {
-  // Earlier responses were sent before, because a turn shows one approval at a time.
-  const approvals = parts
-    .filter((part) => part['state'] === 'approval-responded')
-    .map((part) => part['approval']);
-  const approval = approvals.pop();
-  if (!isRecord(approval) || typeof approval['approved'] !== 'boolean') {
-    throw new Refusal(400, 'Expected the last message to be from the user, or to have an approval response.');
-  }
-  const reason = approval['reason'] ?? '';
-  if (typeof reason !== 'string' || reason.length > REASON_MAXIMUM_LENGTH) {
-    throw new Refusal(
-      400,
-      `Expected \`reason\` to be a string of up to ${REASON_MAXIMUM_LENGTH} characters.`,
-    );
-  }
-  const approvalId = checkId(approval['id'], "the approval's `id`");
-  const earlierIds = approvals.filter(isRecord).map((earlier) => earlier['id']);
-  return { type: 'approval', turn, approvalId, earlierIds, approved: approval['approved'], reason };
 }

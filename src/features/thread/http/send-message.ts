@@ -8,8 +8,8 @@
 import type { TaskHandle } from '../../../assembly/task-handle';
 import { isCadreError } from '../../../core/failures';
 import { valueAt } from '../../../core/json';
-import type { Thread, ThreadSendOptions } from '../client/thread';
-import { streamAnswer } from './answer-stream';
+import type { ThreadSendOptions } from '../client/thread';
+import { type Reader, streamAnswer } from './answer-stream';
 import { type Approver, type Asked, dismissApproval, listAsked, readApproval } from './approvals';
 import { dismissBrowserCalls, isBrowserQuestion } from './browser-calls';
 import type { UserMessage } from './chat-request';
@@ -17,10 +17,10 @@ import type { ChunkSource } from './event-stream';
 import { Refusal } from './refusal';
 
 export async function sendMessage(
-  thread: Thread,
+  reader: Reader,
   message: UserMessage & Pick<ThreadSendOptions, 'undo'>,
-  approver: Approver | undefined,
 ): Promise<ChunkSource> {
+  const { thread, approver } = reader;
   const waiting = await thread.findWaitingTurn().catch(rethrowForUser);
   const questions = waiting ? await listOwnQuestions(waiting, approver) : [];
   const despite = waiting && questions.length > 0 ? [waiting.id] : [];
@@ -34,7 +34,7 @@ export async function sendMessage(
         if (part.type === 'question') await dismiss(earlier, part, approver);
     }
     if (message.files.length > 0) await turn.accepted(signal).catch(rethrowForUser);
-    yield* streamAnswer({ thread, turn, approver, start: 'new' }, signal);
+    yield* streamAnswer({ ...reader, turn, start: 'new' }, signal);
   };
 }
 
