@@ -101,8 +101,8 @@ test('the chat shows reasoning, tools and text, and the history has the same ans
   access = { context: { user: { id: 'ada' } } };
   replies({ ...calls('who', 'broken'), reasoning: 'Hm', text: 'One moment.' }, 'Hello, Ada.');
   const chat = await send('Who am I?');
-  const lines = ['One moment.', 'who output-available', 'broken output-error', 'Hello, Ada.'];
-  expect(chat.shown).toEqual(['(Hm)', ...lines]);
+  const lines = ['(Hm)', 'One moment.', 'who output-available', 'broken output-error', 'Hello, Ada.'];
+  expect(chat.shown).toEqual(lines);
   expect(chat.lastMessage?.parts).toContainEqual(expect.objectContaining({ output: access.context }));
   const [loaded, resumed] = [await load(), await reload()];
   for (const { shown, messages } of [loaded, resumed]) {
@@ -256,13 +256,14 @@ test('an agent that does not stream ends without an error if it wrote text next 
   replies({ ...calls('pay'), text: 'Paying.' }, 'Paid.');
   const chat = await send('Pay');
   await chat.respond(true);
-  expect([chat.error, chat.shown]).toEqual([undefined, ['pay output-available', 'Paid.']]);
+  expect([chat.error, chat.shown]).toEqual([undefined, ['pay output-available', 'Paying.', 'Paid.']]);
 });
 
 test.each([
-  ['without a reload', false, ['pay output-available', 'pay output-denied', 'Paid.']],
-  ['after a reload', true, ['pay output-denied', 'Paid.']],
-])('all approvals of an agent that does not stream get their result %s', async (_, reloads, shown) => {
+  ['without a reload', false],
+  ['after a reload', true],
+])('all approvals of an agent that does not stream get their result %s', async (_, reloads) => {
+  const shown = ['pay output-available', 'pay output-denied', 'Paid.'];
   access = { ...access, agent: 'quiet' };
   replies(calls('pay', 'pay'), 'Paid.');
   const first = await send('Pay twice');
