@@ -20,10 +20,6 @@ export class BrowserQuestion {
     this.calls.set(position, call);
   }
 
-  get isAsked(): boolean {
-    return this.results !== undefined;
-  }
-
   /** Ends the attempt unless all calls have results. Add all calls first. */
   async readResult(key: string): Promise<BrowserResult> {
     return (await (this.results ??= this.ask())).get(key) as BrowserResult;

@@ -67,8 +67,10 @@ export function callTool(tools: ToolRun, call: ToolCall): Promise<unknown> {
     const running = begin(tools, planned);
     let ran: Ran;
     try {
-      const recording = record(tools, running);
-      if (call.browser) tools.noteBrowserCall(recording, running.isApprovalNeeded);
+      const recording =
+        tools.browser
+          ?.admit(call.browser !== undefined, running.isApprovalNeeded, () => record(tools, running))
+          .finally(running.stopWorking) ?? record(tools, running);
       [ran] = await Promise.all([recording, running.isApprovalNeeded]);
       if (ran.step) ran = await runAsStep(tools, running, ran);
       else if (running.slot) tools.attempt.step?.delegation?.release(running.slot.place);
@@ -118,7 +120,7 @@ async function approve(
   if (!(await running.isApprovalNeeded)) return undefined;
   running.stopWorking();
   await tools.waitForOthers();
-  await tools.waitForBrowser();
+  await tools.browser?.waitForBrowser();
   if (use.cause !== undefined) return approveAfterUntrusted(context, request, use.cause);
   if (use.hasApproval) return approveCall(context, request, running.isAfterUntrusted);
   await approveWrite(context, call.name, running.sent);

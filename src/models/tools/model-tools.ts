@@ -204,7 +204,7 @@ export function toAiTool(tool: ModelTool | SdkTool | BrowserTool): AiTool {
       aiSdk().jsonSchema(() => jsonSchemaOf(output) ?? {}, {
         validate: (value) => checked(output, value, 'It'),
       });
-    return { description, inputSchema, ...omitUndefined({ outputSchema }) } as AiTool;
+    return { description, inputSchema, ...omitUndefined({ outputSchema }) };
   }
   const execute = (given: unknown, { cadre }: ToolOptions): unknown => tool.run(given, cadre);
   return { description, inputSchema, execute } as unknown as AiTool;

@@ -28,7 +28,8 @@ export function recordedTool(
 ): AiTool {
   const { execute, needsApproval = false, toModelOutput = plainOutput } = tool;
   const browser = isBrowserTool(tool) ? describeOutput(tool) : undefined;
-  if (execute === undefined && browser === undefined) return tool;
+  if (browser !== undefined) tools.expectBrowser();
+  else if (execute === undefined) return tool;
   return {
     ...tool,
     // The AI SDK would end its loop at a call that needs approval.

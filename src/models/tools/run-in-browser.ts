@@ -4,7 +4,6 @@ import type { BrowserResult } from '../../storage/browser-results';
 import { digest } from '../../util/digest';
 import { BrowserQuestion } from './browser-question';
 import type { PlannedCall } from './plan-call';
-import { readQuestionState } from './tool-questions';
 import type { ToolRun } from './tool-run';
 import type { BrowserOutput, ToolContext } from './tool-types';
 
@@ -22,14 +21,12 @@ export async function runInBrowser(
   const key = digest(JSON.stringify([tools.context.idempotencyKey, slot?.place, use.asker]), 32);
   const outputSchema = await output.readSchema();
   // An approved call holds the lock of the questions, and asks alone.
-  const isAlone = await isApprovalNeeded;
-  const question = isAlone ? new BrowserQuestion(tools.context) : tools.openBrowserQuestion();
+  const shared = (await isApprovalNeeded) ? undefined : tools.browser?.question;
+  const question = shared ?? new BrowserQuestion(tools.context);
   question.add(position, { ...request, ...omitUndefined({ outputSchema }), key });
-  if (!isAlone) {
+  if (shared) {
     stopWorking();
     await tools.waitForOthers();
-    // A tool that has the answer to its own question may still run.
-    await readQuestionState(tools.attempt).last;
   }
   const result = await question.readResult(key);
   if ('refusal' in result) decide({ type: 'toolRefused', rationale: result.refusal });

@@ -19,7 +19,7 @@ import type { Change } from '../../core/task/step-changes';
 import { turnOfTask } from '../../core/thread/turn-of-task';
 import type { ToolNames, Trust } from '../../storage/transcript/entries';
 import type { OpenStep, ToolSlot } from '../loop/open-step';
-import { BrowserQuestion } from './browser-question';
+import { BrowserOrder } from './browser-order';
 import { ToolNamer } from './tool-names';
 import { readQuestionState } from './tool-questions';
 import type { ToolRights, ToolWorkspace } from './tool-types';
@@ -43,11 +43,11 @@ export class ToolRun {
   sentInputs = new Map<string, string>();
   /** True once a call was refused because the task has no room for more steps. */
   isTaskFull = false;
+  /** The order of the latest answer's calls. Present if the conversation has browser tools. */
+  browser: BrowserOrder | undefined;
   private step: OpenStep | undefined;
   /** One promise per call. It resolves when the call has ended or is about to ask a person. */
   private working: Promise<void>[] = [];
-  private browserQuestion: BrowserQuestion | undefined;
-  private browserCalls: Promise<unknown>[] = [];
   private ended: { readonly by: unknown } | undefined;
   /** Rejects the calls that wait for the result of a step. */
   private readonly waiting = new Set<(error: unknown) => void>();
@@ -91,13 +91,18 @@ export class ToolRun {
   expectCalls(calls: readonly LanguageModelV3ToolCall[], step?: OpenStep): void {
     this.step = step;
     this.working = [];
-    this.browserCalls = [];
+    this.browser &&= new BrowserOrder(this.context);
     this.distrusted.clear();
     for (const { begun } of step?.slots ?? []) if (begun !== undefined) this.namer.restore(begun);
     this.sentInputs = new Map(calls.map(({ toolCallId, input }) => [toolCallId, input]));
     // Some servers give several calls the same id. A person must not see the input of another call.
     for (const { toolCallId, input } of calls)
       if (this.sentInputs.get(toolCallId) !== input) this.sentInputs.delete(toolCallId);
+  }
+
+  /** Must run before the model is offered a browser tool. */
+  expectBrowser(): void {
+    this.browser ??= new BrowserOrder(this.context);
   }
 
   /** Returns the place of a call of the latest answer. Undefined if the conversation has no transcript. */
@@ -151,6 +156,7 @@ export class ToolRun {
         .finally(() => this.waiting.delete(reject))
         .catch(reject);
     });
+    this.browser?.noteStep(output);
     return { output, isTrusted };
   }
 
@@ -182,23 +188,6 @@ export class ToolRun {
       }),
     );
     return stop;
-  }
-
-  /** Returns the question that the browser calls of the latest answer share. */
-  openBrowserQuestion(): BrowserQuestion {
-    if (this.browserQuestion?.isAsked !== false) this.browserQuestion = new BrowserQuestion(this.context);
-    return this.browserQuestion;
-  }
-
-  /** Makes approvals wait for the record of a browser call, unless that call needs one itself. */
-  noteBrowserCall(recording: Promise<unknown>, isApprovalNeeded: Promise<boolean>): void {
-    this.browserCalls.push(
-      isApprovalNeeded.then((isNeeded) => (isNeeded ? undefined : recording)).catch(() => undefined),
-    );
-  }
-
-  async waitForBrowser(): Promise<void> {
-    await Promise.all(this.browserCalls);
   }
 
   /** Resolves when each call of the answer has ended or is about to ask a person. */
