@@ -120,7 +120,10 @@ test('a failed connection goes to onError, not to the browser, and the next requ
 
 test('onError names the team if no worker answers', async () => {
   const submit = () => Promise.reject(new CadreError('NoWorker', 'No worker answers'));
-  const client = { cadre: 'cadre', thread: () => ({ submit, hasOtherOwner: () => false }) };
+  const client = {
+    cadre: 'cadre',
+    thread: () => ({ findWaitingTurn: () => Promise.resolve(), submit, hasOtherOwner: () => false }),
+  };
   const onError = jest.fn();
   const authorize = () => ({ thread: 't', agent: 'a' });
   expect(await answerTo(post({}), { authorize, client: () => client as never, onError })).toMatch(/^500/);
