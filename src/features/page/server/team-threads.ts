@@ -7,6 +7,8 @@ import { ThreadQueue } from '../../thread/client/thread-queue';
 import { addCosts, totalCost } from '../../../core/cost';
 import { CadreError } from '../../../core/failures';
 import { NEEDS_ATTENTION, THREAD_WORKFLOW, TURN_MEMO, taskQueue } from '../../../core/names';
+import { limitValue } from '../../../core/streams/items';
+import type { ThreadMessage } from '../../../core/thread/message';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { threadKey, threadWorkflowId } from '../../../core/thread/turn';
 import type { TurnPlace } from '../../../core/thread/turn-task';
@@ -40,13 +42,13 @@ export class TeamThreads {
     const thread = this.client.thread(summary.id);
     // A turn that ends between the two reads has its answer in the messages.
     const open = (await thread.openTurns()).map(({ id }) => id);
-    const messages = await thread.messages({ limit: limit + 1 });
+    const messages = await thread.messages({ limit: limit + 1, ui: true });
     const owner = await new Transcript(this.client.artifacts, key).owner.read();
     return {
       ...summary,
       ...omitUndefined({ owner }),
       open,
-      messages: messages.slice(-limit),
+      messages: messages.slice(-limit).map(withFurtherParts),
       more: messages.length > limit,
     };
   }
@@ -110,4 +112,16 @@ export class TeamThreads {
   private keyOf(id: string): string {
     return threadKey(this.client.temporal.options.namespace, this.client.cadre, id);
   }
+}
+
+/** Keeps in `ui` only what `parts` lacks. The page polls, so it gets no content of files and no large data. */
+function withFurtherParts({ ui = {}, ...message }: ThreadMessage): ThreadMessage {
+  const parts = (ui.parts ?? []).flatMap((part) => {
+    if (part.type === 'file' && message.role === 'assistant')
+      return [{ type: 'file', mediaType: part['mediaType'] }];
+    if (part.type.startsWith('data-')) return [{ ...part, data: limitValue(part['data']) }];
+    return /^(reasoning|source-)/.test(part.type) ? [part] : [];
+  });
+  const { metadata } = ui;
+  return parts.length === 0 && metadata === undefined ? message : { ...message, ui: { parts, metadata } };
 }

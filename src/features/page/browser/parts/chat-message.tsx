@@ -9,7 +9,7 @@ import { Value } from './value';
 
 /** One message of a thread. An answer links to the task of its turn. */
 export function ChatMessage({ message }: { readonly message: ThreadMessage }): JSX.Element {
-  const { role, agent = 'Agent', turn, parts, failure } = message;
+  const { role, agent = 'Agent', turn, parts, failure, ui } = message;
   return (
     <li class={role}>
       <p class="speaker">
@@ -19,8 +19,27 @@ export function ChatMessage({ message }: { readonly message: ThreadMessage }): J
       {parts.map((part, index) => (
         <Part key={index} part={part} role={role} />
       ))}
+      {ui?.parts?.map(({ type, ...part }, index) => (
+        <Detail
+          key={index}
+          name={type}
+          value={type === 'reasoning' ? part['text'] : (part['data'] ?? part)}
+        />
+      ))}
+      {ui?.metadata !== undefined && <Detail name="metadata" value={ui.metadata} />}
       {failure !== undefined && <Failure failure={failure} />}
     </li>
+  );
+}
+
+function Detail({ name, value }: { readonly name: string; readonly value: unknown }): JSX.Element {
+  return (
+    <details class="tool">
+      <summary>
+        With <code>{name}</code>
+      </summary>
+      <Value value={value} />
+    </details>
   );
 }
 
