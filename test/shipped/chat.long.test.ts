@@ -1,6 +1,6 @@
 // Drives examples/chat in Chromium. The example and Cadre come from the packed package.
 import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import type { Locator, Page } from 'playwright-core';
 import { supportScript } from '../../examples/chat/script';
 import { cacheFolder } from '../../src/storage/folders';
@@ -11,6 +11,7 @@ import { Cli, type CliProcess, ROOT, until } from '../support/cli';
 import { type DevServer, startDevServer } from '../support/dev-server';
 import { InstalledProject, packRepository } from '../support/installed-project';
 import { ModelGate, type Pause } from '../support/model-gate';
+import { findNode24 } from '../support/node-24';
 import { TemporaryFolder } from '../support/temporary-folder';
 
 const PATIENCE = 120_000;
@@ -63,6 +64,8 @@ beforeEach(async () => {
   refundsFile = join(folder.path, 'refunds.log');
   bookingsFile = join(folder.path, 'bookings.log');
   cli = new Cli(folder, {
+    // AI SDK 7 does not support Node 20.
+    PATH: `${dirname(findNode24())}${delimiter}${process.env['PATH']}`,
     // npm and Cadre keep their settings and downloads there.
     HOME: process.env['HOME'] ?? '',
     CADRE_CACHE: cacheFolder(),
@@ -120,7 +123,7 @@ function start(
   environment: Record<string, string>,
   ready: RegExp,
 ): Promise<CliProcess> {
-  started = cli.spawn(process.execPath, [join(example, 'start.js'), ...args], environment);
+  started = cli.spawn(findNode24(), [join(example, 'start.js'), ...args], environment);
   return whenReady(started, ready, /Ready in/);
 }
 

@@ -131,6 +131,16 @@ const CALLS = [
     expect(await compile('cadre.config.mts', 'chat.mts')).toBe('');
   });
 
+  test("the guide's page compiles with version 7, and a page with its own types with 6 and 7", async () => {
+    const guide = readFileSync(join(ROOT, 'docs', 'guides', 'http.md'), 'utf8');
+    const [, page = ''] = /```tsx\n([^]*?)```/.exec(guide) ?? [];
+    expect(page).toContain('useChat(');
+    project.folder.write('page.tsx', page);
+    const typed = readFileSync(join(__dirname, 'sdk7', 'typed-chat.mts'), 'utf8');
+    project.folder.write('typed-chat-6.mts', typed.replace("from 'ai'", "from 'ai6'"));
+    expect(await compile('--jsx', 'react-jsx', 'page.tsx', 'typed-chat.mts', 'typed-chat-6.mts')).toBe('');
+  });
+
   test('the compiler names a misspelt option', async () => {
     project.folder.write(
       'typos.mts',

@@ -11,7 +11,24 @@ export interface ChatMetadata {
   readonly undone?: readonly string[];
 }
 
-/** A message for `useChat`. Answers have metadata. In the history, a file is a part of type `data-file`. */
-export type ChatMessage = UIMessage<ChatMetadata, { file: { name: string; mediaType: string } }>;
+type SdkMessage = UIMessage<ChatMetadata, { file: { name: string; mediaType: string } }>;
 
-export type ChatChunk = InferUIMessageChunk<ChatMessage>;
+/** Adds the optional fields of AI SDK 7. Without them, its `isToolUIPart` drops the states that have an approval. */
+type PortablePart<Part> = Part extends { state: `approval-${string}` | `output-${string}` }
+  ? {
+      [Key in keyof Part]: Key extends 'approval'
+        ? Part[Key] & { requestReason?: string; isAutomatic?: boolean }
+        : Part[Key];
+    }
+  : Part;
+
+/**
+ * A message for `useChat` of AI SDK 6 or 7. Answers have metadata. To type your tools, data parts and metadata, pass
+ * your own `UIMessage` type to `chatHandler` instead.
+ */
+export type ChatMessage = Omit<SdkMessage, 'parts'> & {
+  // AI SDK 6 infers the type of `onData` from the original `push`.
+  parts: PortablePart<SdkMessage['parts'][number]>[] & Pick<SdkMessage['parts'], 'push'>;
+};
+
+export type ChatChunk = InferUIMessageChunk<SdkMessage>;

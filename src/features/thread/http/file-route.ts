@@ -28,7 +28,7 @@ export type FileLinker = (address: FileAddress) => string;
 export function checkFilesOption(files: ChatFiles): void {
   const invalid = (field: string, expected: string, got: unknown): Error =>
     fieldError('ConfigInvalid', `\`${field}\` of chatHandler`, expected, got);
-  if (!isRecord(files as unknown)) throw invalid('files', "an object such as { route: '/api/chat' }", files);
+  if (!isRecord(files)) throw invalid('files', "an object such as { route: '/api/chat' }", files);
   const { route, origins = [] } = files;
   if (typeof route !== 'string' || !/^(\/|https?:\/\/)[^?#]*$/.test(route))
     throw invalid('files.route', "the handler's path or URL without a query, such as '/api/chat'", route);

@@ -10,6 +10,9 @@ import {
 import type { ChatMessage } from '../../../../src/http';
 import { until } from '../../../support/cli';
 
+// The SDK infers the data parts of `ChatMessage`, which released pages rely on.
+export type FileName = Parameters<NonNullable<ChatInit<ChatMessage>['onData']>>[0]['data']['name'];
+
 /** The AI SDK's chat with its default transport, as in `useChat`. It calls `handler` instead of the network. */
 export class BrowserChat extends AbstractChat<ChatMessage> {
   constructor(
