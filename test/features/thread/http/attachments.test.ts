@@ -1,4 +1,4 @@
-// What a page sends with a message: files, links, data parts, metadata and the body. The blob stores are local servers.
+// Messages with files, links, data parts, metadata and the body. The blob stores are local servers.
 import { once } from 'node:events';
 import { type Server, createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
