@@ -6,7 +6,7 @@ import { connect } from '../../src/client/connection/connection';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { ScriptedModel } from '../../src/testing/scripted-model';
 import { step } from '../support/agents';
-import { Cli, ROOT, until } from '../support/cli';
+import { Cli, type CliProcess, ROOT, until } from '../support/cli';
 import { type DevServer, startDevServer } from '../support/dev-server';
 import { InstalledProject, packRepository } from '../support/installed-project';
 import { findNode24, hasNode24 } from '../support/node-24';
@@ -68,17 +68,7 @@ const CALLS = [
       ANTHROPIC_BASE_URL: model.url,
       ANTHROPIC_API_KEY: 'scripted-key',
     });
-    const worker = cli.spawn(node, [
-      join('node_modules', '.bin', 'cadre'),
-      'worker',
-      '--config',
-      'cadre.config.mts',
-    ]);
-    await until(
-      () => worker.child.exitCode !== null || `${worker.stdout}${worker.stderr}`.includes('ready'),
-      PATIENCE,
-    );
-    await worker.says(/worker ready/);
+    await startWorker('cadre.config.mts');
     const temporal = await connect({
       address: server.address,
       namespace: server.namespace,
@@ -99,6 +89,16 @@ const CALLS = [
     await server?.stop();
     project?.remove();
   });
+
+  async function startWorker(config: string): Promise<CliProcess> {
+    const worker = cli.spawn(node, [join('node_modules', '.bin', 'cadre'), 'worker', '--config', config]);
+    await until(
+      () => worker.child.exitCode !== null || `${worker.stdout}${worker.stderr}`.includes('ready'),
+      PATIENCE,
+    );
+    await worker.says(/worker ready/);
+    return worker;
+  }
 
   const notes = (): string[] =>
     readFileSync(join(project.folder.path, 'notes.txt'), 'utf8').trim().split('\n');
@@ -198,5 +198,56 @@ modelAgent({ ...common, instructions: 'Help.', tools: { t: { description: 't', i
       ]),
     );
     expect(notes()).toEqual(['look A', 'refund A']);
+  });
+
+  describe('a page shows the same with `chatHandler` as with the AI SDK alone', () => {
+    const CONFIG = join('differential', 'cadre.config.mts');
+    /** The observations of `differential/run.mts`, by setup and conversation. */
+    type Pages = Record<string, Record<string, unknown>>;
+    let expected: Pages;
+    let worker: CliProcess;
+
+    async function play(situation: string, inTheMiddle?: () => Promise<void>): Promise<Pages> {
+      const pages = cli.spawn(node, [join('differential', 'run.mts'), situation]);
+      await until(
+        () => pages.child.exitCode !== null || pages.stdout.includes('in the middle'),
+        3 * PATIENCE,
+      );
+      await inTheMiddle?.();
+      const { code, stderr } = await pages.ended;
+      expect([code, code === 0 ? '' : stderr]).toEqual([0, '']);
+      return JSON.parse(readFileSync(join(project.folder.path, `${situation}.json`), 'utf8')) as Pages;
+    }
+
+    const expectedWith = (fields: Pages[string]): Pages =>
+      Object.fromEntries(Object.entries(expected).map(([name, page]) => [name, { ...page, ...fields }]));
+
+    beforeAll(async () => {
+      [expected, worker] = await Promise.all([play('sdk'), startWorker(CONFIG)]);
+    });
+
+    test('the SDK alone finishes seven conversations in each of four setups', () => {
+      expect(Object.values(expected).map((page) => page['errors'])).toEqual(
+        Array.from({ length: 28 }, () => []),
+      );
+    });
+
+    test('live, and in the history', async () => {
+      expect(await play('live')).toEqual(expected);
+    });
+
+    test('after a reload in the middle, except for the calls of `onData`', async () => {
+      expect(await play('reload')).toEqual(expectedWith({ data: expect.any(Array) }));
+    });
+
+    test('after a killed worker, if the page replaces an outdated answer', async () => {
+      const pages = await play('kill', async () => {
+        worker.kill('SIGKILL');
+        await worker.ended;
+        worker = await startWorker(CONFIG);
+        project.folder.write('gate-is-open', '');
+      });
+      expect(pages).toEqual(expectedWith({ data: expect.any(Array), replacements: expect.any(Number) }));
+    });
   });
 });
