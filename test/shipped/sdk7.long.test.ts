@@ -226,6 +226,10 @@ modelAgent({ ...common, instructions: 'Help.', tools: { t: { description: 't', i
       [expected, worker] = await Promise.all([play('sdk'), startWorker(CONFIG)]);
     });
 
+    test('the team and the pages compile', async () => {
+      expect(await compile('--allowImportingTsExtensions', CONFIG, join('differential', 'run.mts'))).toBe('');
+    });
+
     test('the SDK alone finishes seven conversations in each of four setups', () => {
       expect(Object.values(expected).map((page) => page['errors'])).toEqual(
         Array.from({ length: 28 }, () => []),
@@ -237,7 +241,7 @@ modelAgent({ ...common, instructions: 'Help.', tools: { t: { description: 't', i
     });
 
     test('after a reload in the middle, except for the calls of `onData`', async () => {
-      expect(await play('reload')).toEqual(expectedWith({ data: expect.any(Array) }));
+      expect(await play('reload')).toEqual(expectedWith({ data: expect.anything() }));
     });
 
     test('after a killed worker, if the page replaces an outdated answer', async () => {
@@ -247,7 +251,7 @@ modelAgent({ ...common, instructions: 'Help.', tools: { t: { description: 't', i
         worker = await startWorker(CONFIG);
         project.folder.write('gate-is-open', '');
       });
-      expect(pages).toEqual(expectedWith({ data: expect.any(Array), replacements: expect.any(Number) }));
+      expect(pages).toEqual(expectedWith({ data: expect.anything(), replacements: expect.any(Number) }));
     });
   });
 });

@@ -20,6 +20,7 @@ export interface AnswerContent {
   readonly sourceType?: string;
   readonly mediaType?: string;
   readonly data?: unknown;
+  readonly providerMetadata?: Readonly<Record<string, unknown>>;
 }
 
 /** Maximum length of the JSON of a tool's input or output. A longer one becomes a truncated string. */
@@ -76,15 +77,21 @@ export function readOutcome({ result, isError }: AnswerContent): ToolOutcome {
 
 /** Returns undefined for content that is not a part of a UI message. */
 export function toUiPart(content: AnswerContent, traits: ToolTraits | undefined): UiPart | undefined {
-  const { type, id, sourceType, ...rest } = content;
-  const { text = '', mediaType = '', data, providerExecuted, dynamic } = content;
+  const { type, text = '', mediaType = '', data, providerExecuted, dynamic } = content;
   if (type === 'text' || type === 'reasoning') return text === '' ? undefined : { type, text, state: 'done' };
-  if (type === 'source') return { ...rest, type: `source-${sourceType}`, sourceId: id } as UiPart;
+  if (type === 'source') return toSourcePart(content);
   if (type === 'file' && typeof data === 'string')
     return { type, mediaType, url: /^https?:/.test(data) ? data : `data:${mediaType};base64,${data}` };
   if (type !== 'tool-call') return undefined;
   const known = providerExecuted ? { ...(dynamic && { dynamic }) } : (traits ?? UNKNOWN_TOOL);
   return makeCall(readCall(content, true), known);
+}
+
+/** Leaves out Cadre's marks. Only the recorded source has them, and it must equal the streamed one. */
+function toSourcePart({ id, sourceType, providerMetadata: marked, ...source }: AnswerContent): UiPart {
+  const { cadre: _marks, ...providerMetadata } = marked ?? {};
+  const metadata = Object.keys(providerMetadata).length === 0 ? {} : { providerMetadata };
+  return { ...source, ...metadata, type: `source-${sourceType}`, sourceId: id } as UiPart;
 }
 
 function readCall(

@@ -54,7 +54,7 @@ export const CONVERSATIONS: Readonly<Record<string, Conversation>> = {
         ...reasoning('A picture would help.'),
         ...call('search', 'Oslo', { providerExecuted: true }),
         { type: 'tool-result', toolCallId: 'search-Oslo', toolName: 'search', result: { hits: 2 } },
-        { type: 'source', sourceType: 'url', id: 'web', url: 'https://example.com/oslo', title: 'Oslo' },
+        { type: 'source', sourceType: 'url', id: 'web', url: 'https://example.com/oslo', title: 'Oslo', providerMetadata },
         ...text(`Here is| your picture. ${quote(prompt, 'image/png', 'phone')}`),
         { type: 'file', mediaType: 'image/png', data: PIXEL },
         { type: 'source', sourceType: 'document', id: 'atlas', mediaType: 'text/plain', title: 'Atlas', filename: 'atlas.txt' },
@@ -92,7 +92,7 @@ export const CONVERSATIONS: Readonly<Record<string, Conversation>> = {
     middle: ['Found you.'],
   },
   approvals: {
-    answers: () => [call('book', 'Oslo'), call('book', 'Atlantis'), text('I booked one.')],
-    middle: ['approval-requested', '"status":"ready"'],
+    answers: () => [[...call('hotels', 'Oslo'), ...call('book', 'Oslo')], call('pay', 'Oslo'), call('book', 'Atlantis'), text('I booked one.')],
+    middle: ['Bristol', 'approval-requested', '"status":"ready"'],
   },
 };

@@ -13,6 +13,22 @@ const omit = (value: unknown, ...names: string[]): Fields =>
 /** The id of a call starts with the name of its tool. */
 export const isBrowserCall = (id: string): boolean => BROWSER_TOOLS.includes(id.split('-')[0]);
 
+/** Version 6 has an invalid input in `rawInput`, and version 7 in `input`. */
+function moveInvalidInput(call: Fields): Fields {
+  return call.state === 'output-error' ? { ...omit(call, 'rawInput'), input: call.input ?? call.rawInput } : call;
+}
+
+/** Returns normalized messages as the history should have them. */
+export function omitReasons(messages: readonly Fields[]): Fields[] {
+  const omitReason = (part: Part) => (part.approval ? { ...part, approval: omit(part.approval, 'reason') } : part);
+  return messages.map((message) => ({ ...message, parts: (message.parts as Part[]).map(omitReason) }));
+}
+
+/** Separates the transient parts that `onData` has received, because the others may overtake them. */
+export function splitData(parts: readonly object[]): Fields {
+  return Object.groupBy(parts, (part) => ('transient' in part ? 'transient' : 'kept'));
+}
+
 function omitIds(part: Part): Fields {
   if (part.type === 'reasoning') return omit(part, 'id');
   return part.approval ? { ...part, approval: omit(part.approval, 'id') } : part;
@@ -25,7 +41,7 @@ export function normalizeSdk(messages: readonly UIMessage[]): Fields[] {
     if (typeof part.toolCallId !== 'string') return part;
     const call = omit(omitIds(part), 'callProviderMetadata', 'resultProviderMetadata');
     const isOpen = isBrowserCall(part.toolCallId) && part.state === 'input-available';
-    return isOpen ? call : { ...call, providerExecuted: true };
+    return { ...moveInvalidInput(call), providerExecuted: !isOpen };
   }
   return messages.map((message) => ({ ...omit(message, 'id'), metadata: message.metadata ?? {}, parts: message.parts.map(normalize) }));
 }

@@ -12,7 +12,7 @@ export class Page {
   /** Ids of the calls that `onToolCall` has received. */
   readonly toolCalls: string[] = [];
   /** Parts that `onData` has received. */
-  readonly data: unknown[] = [];
+  readonly data: object[] = [];
   readonly errors: string[] = [];
   /** Number of times that the page has replaced an outdated answer. */
   replacements = 0;

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { UIMessage } from 'ai';
 import { CONVERSATIONS } from './conversations.mts';
-import { isBrowserCall, normalizeCadre, normalizeSdk } from './differences.mts';
+import { isBrowserCall, normalizeCadre, normalizeSdk, omitReasons, splitData } from './differences.mts';
 import { closeGate, openGate, passGate } from './gate.mts';
 import { Page } from './page.mts';
 import { cadreRoute, sdkRoute } from './routes.mts';
@@ -53,15 +53,16 @@ async function start(setup: Setup, name: string) {
   const middle = await normalize(page.chat.messages);
 
   return async () => {
-    const { chat, data, errors } = page;
+    const { chat, errors } = page;
     do {
       await page.answer();
       await waitFor(page, () => chat.status === 'ready');
     } while (page.openCalls().length > 0 && errors.length === 0);
     if (followUp !== undefined) await chat.sendMessage({ text: followUp });
     const end = await normalize(chat.messages);
-    const history = isSdk ? end : await normalize(await loadHistory(id));
+    const history = isSdk ? omitReasons(end) : await normalize(await loadHistory(id));
     const toolCalls = isSdk ? page.toolCalls.filter(isBrowserCall) : page.toolCalls;
+    const data = splitData(page.data);
     const { replacements } = page;
     return [`${setup.name} ${name}`, { errors, middle, end, history, toolCalls, data, replacements }] as const;
   };

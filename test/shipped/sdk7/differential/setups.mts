@@ -90,6 +90,7 @@ export function createTools({ sdk }: Setup, write: Write): ai7.ToolSet {
     }),
     broken: sdk.tool({ ...common, execute: (): Promise<string> => Promise.reject(new Error('The disk is full')) }),
     book: sdk.tool({ ...common, needsApproval: true, execute: ({ city }) => ({ booked: city }) }),
+    pay: sdk.tool({ ...common, needsApproval: true, execute: (): Promise<string> => Promise.reject(new Error('The card has expired')) }),
     pick: sdk.tool({ ...common, outputSchema: z.object({ day: z.string() }) }),
     locate: sdk.tool({ ...common, outputSchema: z.string() }),
   };
