@@ -1,4 +1,5 @@
 /** The parts of an answer in a chat, in the format of the AI SDK's UI messages. Threads store them, so only add fields. */
+import { UNFINISHED_TOOL } from '../thread/message';
 
 /** A part that an agent or a tool adds to the answer with `context.stream`. */
 export type StreamedPart =
@@ -105,7 +106,7 @@ export function endCall(
     output: _output,
     preliminary: _preliminary,
     rawInput: _raw,
-    waitsFor: _waits,
+    waitsFor,
     mayAsk: _asks,
     approval,
     ...call
@@ -116,13 +117,12 @@ export function endCall(
     const id = approval?.id ?? call.toolCallId;
     return { ...call, state: 'output-denied', errorText: error, approval: { id, approved: false } };
   }
-  if (error !== undefined) return { ...call, state: 'output-error', errorText: error };
-  return {
-    ...call,
-    state: 'output-available',
-    output,
-    ...(approval && { approval: { ...approval, approved: true } }),
-  };
+  const approved = approval && { approval: { ...approval, approved: true } };
+  if (error === undefined) return { ...call, state: 'output-available', output, ...approved };
+  // A stopped call and a delegate can fail before anyone has answered.
+  const hasRun = error !== UNFINISHED_TOOL && waitsFor !== 'agent';
+  return { ...call, state: 'output-error', errorText: error, ...(hasRun && approved) };
 }
 
-const DENIAL = /(A person|A rule of the agent) refused this call of the tool|\) failed: A person said no/;
+const DENIAL =
+  /(A person|A rule of the agent) refused this call of the tool|was refused, because no person approved it|\) failed: A person said no/;
