@@ -6,7 +6,7 @@
  * 2. Delegates answer their caller. The message has only their data parts, and the calls for which they ask the page.
  * 3. Items may come twice, from an attempt and from its records.
  */
-import { assertNever, parseJson, valueAt } from '../json';
+import { assertNever, canonicalJson, parseJson, valueAt } from '../json';
 import type { AnswerItem, ChatEvent, DataItem, PieceItem, StreamItem, ToolOutcome } from '../streams/entry';
 import {
   type StreamedPart,
@@ -18,6 +18,7 @@ import {
   isCall,
   isText,
   makeCall,
+  toolNameOf,
 } from '../streams/ui-part';
 import { listBrowserCalls } from './browser-calls';
 import { type PartGroup, finishAnswer } from './finish-answer';
@@ -29,8 +30,6 @@ export class AnswerView {
   private groups = new Map<string, PartGroup>();
   /** The caller of each step that does not answer the user. */
   private readonly hidden = new Map<string, string>();
-  /** The calls of such steps that the page shows, by step and id. */
-  private readonly guests = new Set<string>();
   /** The groups of data parts, by block and by type and id. */
   private readonly data = new Map<string, PartGroup>();
   /** Characters so far, by type and answer. */
@@ -43,9 +42,8 @@ export class AnswerView {
   get parts(): UiPart[] {
     return [...this.groups.values()].flatMap(({ step, kind, parts, isHeld }): UiPart[] => {
       const all = [...parts.values()];
-      const isGuest = (part: UiPart): boolean =>
-        isCall(part) && this.guests.has(`${step}/${part.toolCallId}`);
-      const shown = kind !== 'data' && this.hidden.has(step) ? all.filter(isGuest) : isHeld ? [] : all;
+      const isHidden = this.hidden.has(step) ? kind !== 'data' && kind !== 'asked' : isHeld;
+      const shown = isHidden ? [] : all;
       return kind === 'data' || shown.length === 0 ? shown : [{ type: 'step-start' }, ...shown];
     });
   }
@@ -91,10 +89,17 @@ export class AnswerView {
         if (!isCall(part) || part.toolCallId !== toolCallId || hasEnded(part)) continue;
         const changed = change(part);
         group?.parts.set(slot, changed);
+        if (this.hidden.has(step)) this.replaceCall(part, changed);
         return changed;
       }
     }
     return undefined;
+  }
+
+  /** A delegate's call that the page shows is in two groups: its answer and its question. */
+  private replaceCall(call: UiPart, changed: UiCall): void {
+    for (const { parts } of this.groups.values())
+      for (const [slot, part] of parts) if (part === call) parts.set(slot, changed);
   }
 
   private addItem(step: string, item: StreamItem): void {
@@ -191,14 +196,24 @@ export class AnswerView {
       continues,
       isHeld: answer.isHeld === true && !continues,
     });
-    for (const { toolCallId } of calls) {
-      const asked = [...this.groups.values()].find(
-        (one) => one.kind === 'asked' && one.step === step && one.parts.has(toolCallId),
-      );
-      const { approval } = (asked?.parts.get(toolCallId) ?? {}) as Partial<UiCall>;
-      asked?.parts.delete(toolCallId);
-      if (approval) this.changeCall(step, toolCallId, (call) => ({ ...call, approval }), id);
+    for (const [slot, part] of parts) if (isCall(part)) parts.set(slot, this.joinAsked(step, part));
+  }
+
+  /** Joins a call of an answer with the part that its question has added before. */
+  private joinAsked(step: string, call: UiCall): UiCall {
+    for (const { parts } of this.listAsked(step)) {
+      const asked = parts.get(call.toolCallId) as UiCall | undefined;
+      if (asked === undefined || hasEnded(asked) || toolNameOf(asked) !== toolNameOf(call)) continue;
+      const joined = { ...call, ...(asked.approval && { approval: asked.approval }) };
+      if (this.hidden.has(step)) parts.set(call.toolCallId, joined);
+      else parts.delete(call.toolCallId);
+      return joined;
     }
+    return call;
+  }
+
+  private listAsked(step: string): PartGroup[] {
+    return [...this.groups.values()].filter((group) => group.kind === 'asked' && group.step === step);
   }
 
   private addData(step: string, { id: block, part }: DataItem): void {
@@ -214,7 +229,8 @@ export class AnswerView {
   private addQuestion(event: AskedEvent): void {
     const { step, hash, caller = step, toolCallId, agent, about } = event;
     this.transient = [];
-    for (const call of listBrowserCalls(event)) this.addAsked(step, hash, makeCall(call), true);
+    for (const call of listBrowserCalls(event))
+      this.addAsked(step, hash, makeCall(call, { waitsFor: 'browser' }), true);
     if (toolCallId === undefined && event.caller === undefined) return;
     const isShown = this.approver !== undefined && (event.caller === undefined || this.approver.ofDelegates);
     const tool = valueAt(about, ['tool']);
@@ -229,13 +245,16 @@ export class AnswerView {
   /** Notes that a question is about `call`. Adds the call if its agent has not streamed it. */
   private addAsked(step: string, hash: string, call: UiCall, isShown: boolean): void {
     const { toolCallId, approval, input } = call;
-    if (isShown) this.guests.add(`${step}/${toolCallId}`);
-    const known = this.changeCall(step, toolCallId, (one) => ({
-      ...one,
-      ...(approval ? { approval } : { input }),
-    }));
-    if (known === undefined && isShown)
-      this.openGroup(`${step}/${hash}`, step, 'asked').parts.set(toolCallId, call);
+    const open = this.changeCall(step, toolCallId, (one) => one);
+    const isAsked = open && this.listAsked(step).some(({ parts }) => parts.get(toolCallId) === open);
+    // The calls of an agent that does not stream stay open until it ends, and a later call may reuse an id.
+    const streams = [...this.groups.values()].some((group) => group.kind === 'answer' && group.step === step);
+    const isOther = isAsked && !streams && !isSameCall(open, call);
+    const known = isOther
+      ? undefined
+      : this.changeCall(step, toolCallId, (one) => ({ ...one, ...(approval ? { approval } : { input }) }));
+    if (isShown && (known === undefined || (this.hidden.has(step) && !isAsked)))
+      this.openGroup(`${step}/${hash}`, step, 'asked').parts.set(toolCallId, known ?? call);
   }
 
   private openGroup(id: string, step: string, kind: PartGroup['kind']): PartGroup {
@@ -243,4 +262,9 @@ export class AnswerView {
     this.groups.set(id, group);
     return group;
   }
+}
+
+function isSameCall(one: UiCall, other: UiCall): boolean {
+  const describe = (call: UiCall): string => canonicalJson([toolNameOf(call), call.input ?? null]);
+  return describe(one) === describe(other) && (!other.approval || one.approval?.id === other.approval.id);
 }

@@ -8,7 +8,7 @@ export interface PartGroup {
   readonly step: string;
   /**
    * `pieces` and `answer`: half and whole answers of a model. `output` and `data`: text and parts from `context.stream`.
-   * `asked`: calls that are known only from a question.
+   * `asked`: the calls of a question that the page would not show otherwise.
    */
   readonly kind: 'pieces' | 'answer' | 'output' | 'data' | 'asked';
   readonly parts: Map<string, UiPart>;

@@ -5,7 +5,7 @@ import { OUTDATED, type Reader, streamAnswer } from './answer-stream';
 import { answerApproval } from './approvals';
 import { answerBrowserCalls } from './browser-calls';
 import type { ChunkSource } from './event-stream';
-import { COPY_SUFFIX } from './message-writer';
+import { toOriginalId } from './message-writer';
 import { Refusal } from './refusal';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -66,13 +66,12 @@ export async function continueAnswer(
 
 function withOriginalId(part: Fields): Fields {
   const { toolCallId: id } = part;
-  return typeof id === 'string' && id.endsWith(COPY_SUFFIX)
-    ? { ...part, toolCallId: id.slice(0, -COPY_SUFFIX.length) }
-    : part;
+  return typeof id === 'string' ? { ...part, toolCallId: toOriginalId(id) } : part;
 }
 
 /** The parts of the page decide only which chunks that page gets, so this check is shallow. */
 function isUiPart(part: Fields): part is UiPart {
-  const { type, state } = part;
-  return typeof type === 'string' && (typeof state === 'string' || !/^tool-|^dynamic-tool$/.test(type));
+  const { type, state, toolCallId } = part;
+  const isValidCall = typeof state === 'string' && typeof toolCallId === 'string';
+  return typeof type === 'string' && (isValidCall || !/^tool-|^dynamic-tool$/.test(type));
 }

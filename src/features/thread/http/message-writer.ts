@@ -6,6 +6,8 @@
  *    its step with no open call that may wait. Such a call is held back until one of the two has ended or asks.
  * 3. `onToolCall` runs each call without `providerExecuted`, and the page sends a message again if all those have ended.
  *    So only an open call of a browser tool lacks it.
+ * 4. A chunk changes the last call with its id, and `addToolOutput` changes all. Providers may reuse ids, so a call gets
+ *    another id if either would change the wrong call.
  */
 import { canonicalJson } from '../../../core/json';
 import { omitUndefined } from '../../../core/omit-undefined';
@@ -28,6 +30,8 @@ interface Shown {
   /** The state of a text or a call on the page. */
   state: string;
   runsInBrowser?: boolean;
+  /** The id of a call on the page. */
+  readonly id?: string | undefined;
 }
 
 export interface WriterOptions {
@@ -38,7 +42,14 @@ export interface WriterOptions {
 }
 
 /** Ends the id of a second part for a call. The page gets one if it could not answer the first. */
-export const COPY_SUFFIX = '#again';
+const COPY_SUFFIX = '#again';
+const REUSE_SUFFIX = /#reused-\d+$/;
+
+/** Returns the id that the model gave to a call of the page. */
+export function toOriginalId(pageId: string): string {
+  const id = pageId.replace(REUSE_SUFFIX, '');
+  return id.endsWith(COPY_SUFFIX) ? id.slice(0, -COPY_SUFFIX.length) : id;
+}
 
 export class MessageWriter {
   private readonly chunks: object[] = [];
@@ -54,9 +65,16 @@ export class MessageWriter {
     for (const [key, part] of nameParts(known)) {
       const { state = '', providerExecuted } = part as { state?: string; providerExecuted?: unknown };
       const runsInBrowser = isCall(part) && providerExecuted !== true;
+      const id = isCall(part) ? part.toolCallId : undefined;
       if (part.type === 'step-start') this.step += 1;
       else
-        this.shown.set(key, { part, step: this.step, state: isText(part) ? 'done' : state, runsInBrowser });
+        this.shown.set(key, {
+          part,
+          step: this.step,
+          state: isText(part) ? 'done' : state,
+          runsInBrowser,
+          id,
+        });
     }
   }
 
@@ -89,9 +107,8 @@ export class MessageWriter {
   /** Requests the approval of an open call. */
   ask(call: UiCall, approvalId: string): void {
     const shown = this.focus(call, true);
-    const { toolCallId } = shown.part as UiCall;
     if (shown.state === 'input-streaming') this.writeInput(shown, true);
-    this.chunks.push({ type: 'tool-approval-request', toolCallId, approvalId });
+    this.chunks.push({ type: 'tool-approval-request', toolCallId: shown.id, approvalId });
     shown.state = 'approval-requested';
   }
 
@@ -129,20 +146,22 @@ export class MessageWriter {
     if (known === undefined && this.mustHold(call)) return;
     const shown = known ?? this.addCall(key, call);
     const before = known?.part as UiCall | undefined;
-    const { toolCallId, rawInput = '' } = call;
+    const { rawInput = '' } = call;
     const copy = this.shown.get(nameCopy(key));
     if (copy && hasEnded(call)) this.writeCall(nameCopy(key), toCopy(call), copy);
-    if (before && hasEnded(before) && (!hasEnded(call) || this.hasSameEnd(before, call))) return;
+    if (before && hasEnded(before) && (!hasEnded(call) || this.hasSameEnd(shown, call))) return;
     shown.part = call;
     if (call.state === 'input-streaming') {
       const inputTextDelta = rawInput.slice(before?.rawInput?.length);
       if (known === undefined)
-        this.chunks.push({ type: 'tool-input-start', ...describe(call), providerExecuted: true });
-      if (inputTextDelta !== '') this.chunks.push({ type: 'tool-input-delta', toolCallId, inputTextDelta });
+        this.chunks.push({ type: 'tool-input-start', ...describe(shown), providerExecuted: true });
+      if (inputTextDelta !== '')
+        this.chunks.push({ type: 'tool-input-delta', toolCallId: shown.id, inputTextDelta });
       return;
     }
     // A page shows the controls of a browser tool as soon as its input is available.
-    if (call.waitsFor === 'browser' && !hasEnded(call)) return known ? undefined : this.writeWholeInput(call);
+    if (call.waitsFor === 'browser' && !hasEnded(call))
+      return known ? undefined : this.writeWholeInput(shown);
     const isChanged =
       shown.state === 'input-available' && !shown.runsInBrowser && before?.input !== call.input;
     if ((shown.state === 'input-streaming' || isChanged) && shown.step === this.step)
@@ -152,19 +171,22 @@ export class MessageWriter {
   }
 
   /** The page finds a call by its id, which a provider may reuse. So an ended call is not written twice. */
-  private hasSameEnd(before: UiCall, call: UiCall): boolean {
-    const isReused = this.shown.has(`call:${call.toolCallId}:2`);
-    const isSame = before.state === call.state && (isReused || isSameJson(before.output, call.output));
-    if (isSame) for (const shown of this.shown.values()) if (shown.part === before) shown.part = call;
+  private hasSameEnd(shown: Shown, call: UiCall): boolean {
+    const before = shown.part as UiCall;
+    const isSame =
+      (before.state === call.state && isSameJson(before.output, call.output)) ||
+      this.listCalls(shown.id).at(-1) !== shown;
+    if (isSame) shown.part = call;
     return isSame;
   }
 
-  private writeWholeInput(call: UiCall): void {
+  private writeWholeInput(shown: Shown): void {
+    const call = shown.part as UiCall;
     this.chunks.push(
-      { type: 'tool-input-start', ...describe(call), providerExecuted: true },
+      { type: 'tool-input-start', ...describe(shown), providerExecuted: true },
       {
         type: 'tool-input-delta',
-        toolCallId: call.toolCallId,
+        toolCallId: shown.id,
         inputTextDelta: JSON.stringify(call.input ?? {}),
       },
     );
@@ -174,7 +196,7 @@ export class MessageWriter {
     const call = shown.part as UiCall;
     this.chunks.push({
       type: 'tool-input-available',
-      ...describe(call),
+      ...describe(shown),
       input: call.input ?? {},
       providerExecuted,
     });
@@ -183,7 +205,8 @@ export class MessageWriter {
   }
 
   private writeOutput(shown: Shown, errorText: string): void {
-    const { toolCallId, state, output = null, preliminary } = shown.part as UiCall;
+    const { id: toolCallId } = shown;
+    const { state, output = null, preliminary } = shown.part as UiCall;
     const common = { toolCallId, providerExecuted: true };
     if (state === 'output-available')
       this.chunks.push({
@@ -205,7 +228,6 @@ export class MessageWriter {
 
   private mustHold(call: UiCall): boolean {
     const open = this.listOpenCalls().map(({ part }) => part as UiCall);
-    if (open.some(({ toolCallId }) => toolCallId === call.toolCallId)) return true;
     if (!this.options.approves || hasEnded(call)) return false;
     return open.some(
       (other) => (other.mayAsk && (call.mayAsk || call.waitsFor)) || (other.waitsFor && call.mayAsk),
@@ -217,19 +239,27 @@ export class MessageWriter {
     const [key = ''] = [...this.parts].find(([, part]) => part === call) ?? [];
     const shown = this.shown.get(nameCopy(key)) ?? this.shown.get(key);
     const isBlocked = isAlone && this.listOpenCalls().some((other) => other !== shown);
-    if (shown?.step === this.step && !isBlocked && !hasEnded(shown.part as UiCall)) return shown;
+    const isAnswered = isAlone && shown?.state === 'approval-responded';
+    if (shown?.step === this.step && !isBlocked && !isAnswered && !hasEnded(shown.part as UiCall))
+      return shown;
     if (isBlocked) this.startStep();
     return shown === undefined ? this.addCall(key, call) : this.addCall(nameCopy(key), toCopy(call));
   }
 
   private addCall(key: string, call: UiCall): Shown {
-    // In the same step, the new call would overwrite an earlier one with its id.
+    // A call that is known only from its approval has no traits.
+    const mayRunInBrowser = call.waitsFor === 'browser' || (call.approval && !call.mayAsk && !hasEnded(call));
     const isTaken = ({ part, step }: Shown): boolean =>
-      step === this.step && isCall(part) && part.toolCallId === call.toolCallId;
-    if ([...this.shown.values()].some(isTaken)) this.startStep();
-    const shown = { part: call, step: this.step, state: 'input-streaming' };
+      mayRunInBrowser || step === this.step || !hasEnded(part as UiCall);
+    let id = call.toolCallId;
+    if (this.listCalls(id).some(isTaken)) id += `#reused-${this.shown.size}`;
+    const shown = { part: call, step: this.step, state: 'input-streaming', id };
     this.shown.set(key, shown);
     return shown;
+  }
+
+  private listCalls(pageId: string | undefined): Shown[] {
+    return [...this.shown.values()].filter(({ id }) => id === pageId);
   }
 
   private listOpenCalls(): Shown[] {
@@ -254,7 +284,9 @@ function nameParts(parts: readonly UiPart[]): Map<string, UiPart> {
   return new Map(
     parts.map((part) => {
       const id = 'data' in part ? (part.id ?? '') : '';
-      const kind = isCall(part) ? `call:${part.toolCallId}` : `${part.type}:${id}`;
+      const kind = isCall(part)
+        ? `call:${toolNameOf(part)}:${part.toolCallId.replace(REUSE_SUFFIX, '')}`
+        : `${part.type}:${id}`;
       counts.set(kind, (counts.get(kind) ?? 0) + 1);
       return [`${kind}:${counts.get(kind)}`, part];
     }),
@@ -284,8 +316,9 @@ function canBecome({ part, state }: Shown, next: UiPart | undefined): boolean {
   return isSameJson(part, next);
 }
 
-function describe(call: UiCall): object {
-  const { type, toolCallId, title, toolMetadata } = call;
+function describe({ part, id: toolCallId }: Shown): object {
+  const call = part as UiCall;
+  const { type, title, toolMetadata } = call;
   const dynamic = type === 'dynamic-tool' || undefined;
   return { toolCallId, toolName: toolNameOf(call), ...omitUndefined({ title, toolMetadata, dynamic }) };
 }
