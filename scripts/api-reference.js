@@ -17,6 +17,7 @@ const PURPOSES = {
   'cadre/worker': 'Runs a team in your own process.',
   'cadre/workflow': 'Calls agents from your own Temporal workflows.',
   'cadre/knowledge': 'Reads and changes shared knowledge, also offline.',
+  'cadre/chat': 'Connects `useChat` in the browser to `cadre/http`.',
   'cadre/http': "Serves a chat to the AI SDK's `useChat`.",
   'cadre/lambda': 'Runs a team in AWS Lambda functions.',
   'cadre/research': 'Answers questions about a folder of documents.',

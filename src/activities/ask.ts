@@ -68,10 +68,12 @@ export interface AskOptions {
   readonly kept: () => HandedBack;
   /** Ends the attempt with this error, even if the agent catches it. */
   readonly end: (asked: CadreError) => void;
+  /** Receives a question that has no answer yet. */
+  readonly onAsked?: (question: Question) => void;
 }
 
 /** Makes the `ask` function of one attempt. */
-export function makeAsk({ answers, artifacts, kept, end }: AskOptions): Ask {
+export function makeAsk({ answers, artifacts, kept, end, onAsked }: AskOptions): Ask {
   return async (candidate) => {
     const { about, answerWithin, ...question } = readQuestion(candidate);
     const hash = questionHash({ ...question, about });
@@ -98,6 +100,7 @@ export function makeAsk({ answers, artifacts, kept, end }: AskOptions): Ask {
       `Waiting for the answer of a person: ${question.question}`,
       { details },
     );
+    onAsked?.({ ...question, about });
     end(asked);
     throw asked;
   };

@@ -43,6 +43,18 @@ export function markWhole(context: Context, answer: Answer, describe: DescribeTo
     : answer;
 }
 
+/** Names of the agents that this process has warned of. */
+const warned = new Set<string>();
+
+/** Warns once that the model object of a chat's agent does not stream. */
+export function warnOfWholeAnswers({ log }: Pick<AgentContext, 'log'>, agent: string): void {
+  if (warned.has(agent)) return;
+  warned.add(agent);
+  log.warn(
+    `The chat shows the answers of "${agent}" only when they are complete, because a model object does not stream by default. Set \`stream: true\` on the agent, or \`stream: false\` if that is intended`,
+  );
+}
+
 function withMark(answer: Answer, mark: StreamMark, describe: DescribeTool | undefined): Marked {
   const tools = answer.content.flatMap((part) =>
     describe && part.type === 'tool-call' ? [[part.toolName, describe(part.toolName)] as const] : [],

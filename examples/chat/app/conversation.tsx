@@ -1,49 +1,33 @@
 'use client';
-import { Chat, useChat } from '@ai-sdk/react';
+import { useChat } from '@ai-sdk/react';
 import { lastAssistantMessageIsCompleteWithApprovalResponses } from 'ai';
+import { chatTransport } from 'cadre/chat';
 import type { ChatMessage } from 'cadre/http';
 import { useRouter } from 'next/navigation';
-import { type ReactNode, useState } from 'react';
+import { type ReactNode, useEffect } from 'react';
 import { Answer } from './answer';
 import { UserMessage } from './user-message';
 
-function createChat(id: string, messages: ChatMessage[], refreshList: () => void): Chat<ChatMessage> {
-  const chat: Chat<ChatMessage> = new Chat({
-    id,
-    messages,
-    sendAutomaticallyWhen: lastAssistantMessageIsCompleteWithApprovalResponses,
-    onFinish: ({ message: { metadata } }) => {
-      // Another attempt of the agent has replaced text that the page shows.
-      if (metadata?.status === 'outdated') void chat.resumeStream();
-      else if (metadata && metadata.status !== 'running') refreshList();
-    },
-    // The connection is lost, for example because the web server restarts.
-    onError: (error) => {
-      if (error instanceof TypeError) setTimeout(() => void chat.resumeStream(), 1000);
-    },
-  });
-  return chat;
-}
+const transport = chatTransport();
 
 export function Conversation({ id, history }: { id: string; history: ChatMessage[] }): ReactNode {
   const router = useRouter();
-  const [chat] = useState(() => createChat(id, history, () => router.refresh()));
-  const { messages, status, error, sendMessage, regenerate, addToolApprovalResponse } = useChat({
-    chat,
+  const chat = useChat({
+    id,
+    messages: history,
+    transport,
     resume: true,
+    sendAutomaticallyWhen: lastAssistantMessageIsCompleteWithApprovalResponses,
+    // Updates the list of chats.
+    onFinish: ({ isAbort }) => isAbort || router.refresh(),
   });
+  useEffect(() => transport.follow(chat), [chat.id]);
+  const { messages, status, error, sendMessage, regenerate, addToolApprovalResponse } = chat;
   const last = messages.at(-1);
   const answer = last?.metadata?.status;
   const isConnected = status === 'submitted' || status === 'streaming';
-  const isRunning = isConnected || answer === 'running' || answer === 'outdated';
+  const isRunning = isConnected || answer === 'running';
   const isOpen = isRunning || answer === 'waiting';
-  const notice = error instanceof TypeError || answer === 'outdated' ? 'Reconnecting…' : error?.message;
-
-  // `stop` of useChat only closes the connection, and the turn would continue.
-  const stop = async (): Promise<void> => {
-    await fetch(`/api/chat/${id}/stream`, { method: 'DELETE' });
-    if (!isConnected) await chat.resumeStream();
-  };
 
   return (
     <>
@@ -68,7 +52,8 @@ export function Conversation({ id, history }: { id: string; history: ChatMessage
               />
             ),
           )}
-          {error && answer !== 'failed' && <p className="notice">{notice}</p>}
+          {error && answer !== 'failed' && <p className="notice">{error.message}</p>}
+          {last?.metadata?.waitsForOperator && <p className="notice">Our staff will check this first.</p>}
           {last && !isOpen && (
             <button className="quiet retry" onClick={() => void regenerate({ messageId: last.id })}>
               Retry
@@ -79,7 +64,7 @@ export function Conversation({ id, history }: { id: string; history: ChatMessage
       <form className="composer" action={(form) => void sendMessage({ text: form.get('text') as string })}>
         <input name="text" aria-label="Message" placeholder="Write a message" autoComplete="off" required />
         {isOpen && (
-          <button type="button" onClick={() => void stop()}>
+          <button type="button" onClick={() => void transport.cancel(id)}>
             Stop
           </button>
         )}

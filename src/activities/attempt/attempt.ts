@@ -39,6 +39,7 @@ import type { RecordedCalls } from '../calls/call';
 import { type AttemptModelsOptions, type ContextModels, bindModels } from './attempt-models';
 import { streamName } from '../../storage/streams/stream-name';
 import { isTurn } from '../../core/thread/turn-of-task';
+import { logQuestion } from '../log-question';
 import { PartWriter } from '../part-writer';
 import type { PartWriters } from '../part-writers';
 import { readScope, scopeFields } from '../../core/task-scope';
@@ -486,6 +487,8 @@ export class Attempt {
       artifacts,
       kept: () => this.kept(),
       end: (asked) => this.end(asked),
+      onAsked: (question) =>
+        void logQuestion({ task: this.scope.task, log: this.scope.log, artifacts }, question),
     });
   }
 }

@@ -11,6 +11,7 @@ import type {
   StreamItem,
   TextKind,
   ToolResultItem,
+  WaitChange,
 } from '../../core/streams/entry';
 import { limitValue } from '../../core/streams/items';
 import type { TaskPart } from '../../core/streams/part';
@@ -18,7 +19,7 @@ import type { TaskPart } from '../../core/streams/part';
 type Without<Part, Key extends string> = Part extends unknown ? Omit<Part, Key> : never;
 
 /** A part without its place. `skipped`: number of lost characters before it. `unstreamed`: see `stream: false`. */
-export type PartBody = (Without<TaskPart, 'cursor' | 'step' | 'agent'> | ItemBatch) & {
+export type PartBody = (Without<TaskPart, 'cursor' | 'step' | 'agent'> | ItemBatch | WaitChange) & {
   /** For the reader of a chat: the fields of a question. */
   readonly name?: string;
   readonly about?: unknown;

@@ -5,6 +5,7 @@ import { omitUndefined } from '../../core/omit-undefined';
 import type { Stored } from '../../core/stored';
 import type { StreamEntry, StreamItem } from '../../core/streams/entry';
 import type { StepPart } from '../../core/streams/part';
+import { openQuestions } from '../../core/task/details';
 import { TaskFold } from '../../core/task/fold';
 import type { LoggedTaskEvent } from '../../core/task/projection';
 import type { AskedQuestion } from '../../core/task/questions';
@@ -37,6 +38,7 @@ export class TaskOutput {
   /** Times of the first and the latest event, in ms since 1970. */
   startedAt = 0;
   time = 0;
+  private isWaiting = false;
   private readonly fold = new TaskFold();
   private readonly outputs = new Map<string, StepOutput>();
   private readonly attempts = new Map<string, number>();
@@ -69,6 +71,20 @@ export class TaskOutput {
 
   /** Throws the errors of the artifact store. */
   async addEvent(event: LoggedTaskEvent): Promise<SourcedPart[]> {
+    const parts = await this.convert(event);
+    // Only these events can begin a wait, and the check reads all steps.
+    if (
+      !this.isChat ||
+      !(this.isWaiting || /Asked|approvalRequested|Parked|Failed|taskResumed/.test(event.type))
+    )
+      return parts;
+    const isWaiting = openQuestions(this.fold.passing).length > 0;
+    if (isWaiting === this.isWaiting) return parts;
+    this.isWaiting = isWaiting;
+    return [...parts, ...this.of('', [{ type: 'wait', isWaiting }])];
+  }
+
+  private async convert(event: LoggedTaskEvent): Promise<SourcedPart[]> {
     const isFirst = this.startedAt === 0;
     this.startedAt ||= event.time;
     this.time = Math.max(this.time, event.time);

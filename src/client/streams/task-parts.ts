@@ -31,7 +31,7 @@ export async function* readParts(
     if (item.kind === 'part') {
       const { step, agent } = item.part;
       const { skipped: _skipped, unstreamed: _unstreamed, ...body } = item.part.body;
-      if (body.type !== 'items') yield { ...body, step, agent, cursor: item.cursor };
+      if (body.type !== 'items' && body.type !== 'wait') yield { ...body, step, agent, cursor: item.cursor };
     } else if (item.event.type === 'cancelRequested' && item.canStop) return;
   }
 }

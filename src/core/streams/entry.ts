@@ -66,6 +66,12 @@ export interface ItemBatch {
   readonly after?: 'retry' | 'end';
 }
 
+/** The turn begins or stops waiting for a person or a browser. */
+export interface WaitChange {
+  readonly type: 'wait';
+  readonly isWaiting: boolean;
+}
+
 /** The output of a turn, from which its message is made. */
 export type ChatEvent =
   | (ItemBatch & { readonly step: string })

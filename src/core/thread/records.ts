@@ -19,6 +19,8 @@ export interface SentText {
    * `files` in order. The browser chooses the content, so never search it for stored files.
    */
   readonly ui?: NonNullable<ThreadMessage['ui']>;
+  /** The kinds of questions that the sender answers. The worker logs the others. This grants no right. */
+  readonly answers?: readonly ('browser' | 'approval' | 'untrusted' | 'delegate' | 'question')[];
   /** Id of the thread, for hooks. */
   readonly thread?: string;
   /** The sender's clock, in ms since 1970. Absent in records of earlier releases. */

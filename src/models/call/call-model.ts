@@ -27,7 +27,7 @@ import { PromptShortener, isOverflow } from '../context-overflow';
 import { outputTokensAfter } from '../cost/output-tokens';
 import { withNativeDocuments } from '../file-parts';
 import { isUnsent } from '../frameworks/guarded-calls';
-import { markWhole, showToolResults } from '../live-answers';
+import { markWhole, showToolResults, warnOfWholeAnswers } from '../live-answers';
 import type { Compaction } from '../loop/compaction';
 import type { Candidate } from '../loop/conversation-options';
 import type { Conversing } from '../loop/transcript';
@@ -222,6 +222,8 @@ export class ModelCalls {
       model.because,
     );
     const isWhole = model.stream === false && transcript.isKept;
+    if (isWhole && stream === undefined && this.conversation.turn)
+      warnOfWholeAnswers(context, this.conversation.tools.agent);
     return isWhole ? markWhole(context, answer, this.describeTool, stream === false) : answer;
   }
 

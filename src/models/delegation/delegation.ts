@@ -5,6 +5,7 @@
 import type { ModelMessage, ToolSet } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
 import type { AnyAgent } from '../../activities/define-agent';
+import { logWait } from '../../activities/log-question';
 import { omitUndefined } from '../../core/omit-undefined';
 import { isCadreError } from '../../core/failures';
 import { store } from '../../storage/stored-values';
@@ -120,6 +121,8 @@ export class Delegation {
     const { delegation } = this.run.attempt.step ?? {};
     const limit = slot && delegation?.limitAt(slot.place);
     if (limit !== undefined) throw new Error(this.run.refuseAtLimit(agent.name, limit));
+    if (options.approval && slot && delegation?.agentAt(slot.place) === undefined)
+      void logWait(this.context, 'delegate', `May the agent ${agent.name} run?`);
     if (slot !== undefined) delegation?.reserve(slot.place);
     let isTrusted = false;
     let output: unknown;

@@ -29,6 +29,7 @@ interface ChatFlags extends CommonFlags, ScopeFlags {
   readonly worker: boolean;
 }
 
+const ALL_QUESTIONS = ['browser', 'approval', 'untrusted', 'delegate', 'question'] as const;
 const EARLIER_MESSAGES_SHOWN = 10;
 
 export function chatCommand(program: Command, execute: Execute): void {
@@ -104,7 +105,7 @@ async function chat(agent: string, flags: ChatFlags, output: Output): Promise<nu
           if (turn === undefined) {
             const text = await keyboard.read('> ');
             if (text === undefined) break;
-            turn = await thread.send(text, sendOptions);
+            turn = await thread.submit({ text, request: 'send', answers: ALL_QUESTIONS, ...sendOptions });
             sendOptions = {};
           }
           code = (await followTurn(turn, keyboard, output, signal, chatAdvice(id))) || code;

@@ -8,6 +8,7 @@ import { jsonBytes } from '../../../core/json';
 import { NEEDS_ATTENTION, validName } from '../../../core/names';
 import type { ThreadMessage } from '../../../core/thread/message';
 import { threadIsBusy, threadKey, turnId } from '../../../core/thread/turn';
+import { isTurn } from '../../../core/thread/turn-of-task';
 import { storeFiles } from '../../../storage/store-file';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { warnOfUnknown } from '../../../util/warn-of-options';
@@ -66,7 +67,7 @@ export interface ThreadSendOptions {
 }
 
 /** A message from the chat handler. */
-export interface Submission extends ThreadSendOptions {
+export interface Submission extends Pick<SentText, 'answers'>, ThreadSendOptions {
   readonly text: string;
   /** Present if the message is refused while other turns than these are unfinished. */
   readonly despite?: readonly string[];
@@ -227,6 +228,11 @@ export class Thread<Answer = string> {
     return owner !== undefined && ((await this.transcript.owner.read()) ?? owner) !== owner;
   }
 
+  /** @internal Returns undefined unless `id` names a turn of this thread. */
+  async findTurn(id: string): Promise<TaskHandle<Answer> | undefined> {
+    return isTurn(id) && (await this.transcript.hasTurn(id)) ? this.handleOf(id) : undefined;
+  }
+
   /** @internal Returns the running turn if it waits for a person. */
   async findWaitingTurn(): Promise<TaskHandle<Answer> | undefined> {
     const [turn] = await this.openTurns();
@@ -242,7 +248,7 @@ export class Thread<Answer = string> {
 
   /** Throws InputInvalid and InputTooLarge. */
   private async makeMessage(given: Submission & { readonly id: string }, upload: Upload): Promise<SentText> {
-    const { id, text, files = [], replaces, undo = false, request, ui } = given;
+    const { id, text, files = [], replaces, undo = false, request, ui, answers } = given;
     validId("the message's `id`", id);
     if (replaces !== undefined) validId('`replaces`', replaces);
     if ((typeof undo !== 'boolean' && undo !== 'all') || (undo && replaces === undefined))
@@ -254,7 +260,15 @@ export class Thread<Answer = string> {
     });
     const replacing =
       replaces === undefined ? {} : omitUndefined({ replaces, undo: undo || undefined, request });
-    return { id, text, files: stored, thread: this.id, at: Date.now(), ...replacing, ...(ui && { ui }) };
+    return {
+      id,
+      text,
+      files: stored,
+      thread: this.id,
+      at: Date.now(),
+      ...replacing,
+      ...omitUndefined({ ui, answers }),
+    };
   }
 
   /** Stores the message, and returns the first one of its turn. Throws InputInvalid if the thread has another owner. */

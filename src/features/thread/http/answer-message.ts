@@ -72,7 +72,7 @@ export class AnswerMessages {
         throw new TypeError('Expected `messageMetadata` to return an object, got a promise');
       return JSON.parse(JSON.stringify(made ?? {})) as unknown;
     });
-    const { undone: _undone, ...own } = isRecord(given) ? given : {};
+    const { undone: _undone, waitsForOperator: _waits, ...own } = isRecord(given) ? given : {};
     return { ...own, status, ...(undone.length === 0 ? {} : { undone }) };
   }
 

@@ -20,6 +20,7 @@ import { type Approver, readApproval } from './approvals';
 import { readOpenBrowserCalls } from './browser-calls';
 import type { ChatChunk, ChatMetadata } from './chat-message';
 import { MessageWriter } from './message-writer';
+import { OperatorWait } from './operator-wait';
 import { UndoProgress } from './undo-progress';
 
 /** The caller of the handler. */
@@ -34,6 +35,8 @@ export interface OpenAnswer extends Reader {
   readonly turn: TaskHandle<unknown>;
   /** State of the browser: it has no answer, replaces its answer, or continues these parts. */
   readonly start: 'new' | 'resume' | readonly UiPart[];
+  /** True if the metadata on the page says that the answer waits for an operator. */
+  readonly showsWait?: boolean;
 }
 
 export const OUTDATED = ending({ status: 'outdated' }, 'The answer has changed. Reload the page to see it.');
@@ -54,13 +57,15 @@ export async function* streamAnswer(answer: OpenAnswer, signal: AbortSignal): As
   const undo = new UndoProgress(answer.thread, turn.id);
   /** The last question of each step. */
   const questions = new Map<string, AskedEvent>();
+  const operator = new OperatorWait(turn, answer.showsWait === true);
   let isLive = start === 'new';
   for await (const event of readEvents(answer, signal)) {
     if (event.type === 'lost') return yield OUTDATED;
     if (event.type === 'caughtUp') {
       isLive = true;
       if (start === 'resume') view.takeTransient();
-    } else {
+    } else if (event.type === 'wait') operator.isWaiting = event.isWaiting;
+    else {
       view.add(event);
       undo.add(event);
       if (event.type === 'question') questions.set(event.step, event);
@@ -75,11 +80,13 @@ export async function* streamAnswer(answer: OpenAnswer, signal: AbortSignal): As
     for (const question of questions.values()) {
       if (!(await askPage(answer, question, view, writer))) continue;
       writer.endTexts();
-      return yield [...writer.take(), ...ending({ status: 'waiting' })];
+      return yield [...writer.take(), ...operator.end(), ...ending({ status: 'waiting' })];
     }
     questions.clear();
+    yield await operator.update();
   }
   signal.throwIfAborted();
+  yield operator.end();
   // A turn that was cancelled before its start is not in the transcript.
   const recorded = yield* waitForAnswer(answer, undo, signal);
   view.finish(recorded);

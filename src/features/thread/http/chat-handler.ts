@@ -14,7 +14,7 @@ import { type ChatFiles, checkFilesOption, linkFiles, serveFile } from './file-r
 import { loadFiles } from './load-files';
 import { toPageMessage } from './page-message';
 import { Refusal } from './refusal';
-import { continueAnswer } from './continue-answer';
+import { continueAnswer, reconnect } from './continue-answer';
 import { sendMessage } from './send-message';
 
 /** The thread that a caller may use, and the settings of its turns. */
@@ -170,6 +170,7 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
       return sendMessage(reader, message).catch(rethrowWithTeam);
     }
     if (asked.type === 'continuation') return continueAnswer(reader, asked);
+    if (asked.type === 'reconnect') return reconnect(reader, asked);
     if (asked.type === 'resume') return resume(reader);
     for (const turn of (await thread.openTurns()).toReversed()) await turn.cancel();
     return undefined;

@@ -9,6 +9,8 @@ export interface ChatMetadata {
   readonly status: 'running' | 'waiting' | 'outdated' | 'completed' | 'failed' | 'cancelled';
   /** Ids of the tool calls whose effects were undone. Their parts keep their outputs. Absent if there are none. */
   readonly undone?: readonly string[];
+  /** True while a running answer waits for a person other than the user, who answers in the inbox. */
+  readonly waitsForOperator?: boolean;
 }
 
 type SdkMessage = UIMessage<ChatMetadata, { file: { name: string; mediaType: string } }>;

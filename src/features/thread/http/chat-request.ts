@@ -1,11 +1,11 @@
-/** Parses the requests of the AI SDK's default chat transport. */
-import { isRecord } from '../../../core/json';
+/** Parses the requests of the AI SDK's default chat transport, and of `cadre/chat`. */
+import { isRecord, valueAt } from '../../../core/json';
 import type { StoredFile } from '../../../core/stored-file';
 import type { SentText } from '../../../core/thread/records';
 import { type ChatFiles, type FileAddress, parseFilePath } from './file-route';
 import { type PageContent, readPageContent } from './page-content';
 import { type BodyLimits, readBody } from './read-body';
-import { type Continuation, readContinuation } from './continue-answer';
+import { type Continuation, type Reconnect, readContinuation } from './continue-answer';
 import { Refusal } from './refusal';
 
 export type ChatRequest = { readonly chatId: string; readonly body?: Fields } & (
@@ -13,6 +13,7 @@ export type ChatRequest = { readonly chatId: string; readonly body?: Fields } & 
   | ({ readonly type: 'file' } & FileAddress)
   | (Omit<UserMessage, 'files'> & PageContent)
   | Continuation
+  | Reconnect
 );
 
 export interface UserMessage {
@@ -58,6 +59,10 @@ function parsePost(body: Fields, last: unknown, files: ChatFiles | undefined): C
   const chatId = checkId(body['id'], '`id`');
   const id = checkId(last['id'], "the message's `id`");
   const parts = last['parts'].filter(isRecord);
+  if (body['trigger'] === 'reconnect') {
+    const showsWait = valueAt(last, ['metadata', 'waitsForOperator']) === true;
+    return { chatId, type: 'reconnect', turn: id, parts, showsWait };
+  }
   if (last['role'] === 'assistant') return { chatId, ...readContinuation(id, parts) };
   if (last['role'] !== 'user') throw new Refusal(400, "Expected the message's `role` to be user.");
   const { trigger, messageId } = body;

@@ -1,6 +1,6 @@
 /** Continues a turn with the approval or the outputs that a page has added to its answer. */
 import { isRecord } from '../../../core/json';
-import type { UiPart } from '../../../core/streams/ui-part';
+import { type UiPart, isText } from '../../../core/streams/ui-part';
 import { OUTDATED, type Reader, streamAnswer } from './answer-stream';
 import { answerApproval } from './approvals';
 import { answerBrowserCalls } from './browser-calls';
@@ -16,6 +16,12 @@ export interface Continuation {
   readonly turn: string;
   readonly parts: readonly Fields[];
   readonly approval: { readonly id: string; readonly approved: boolean; readonly reason: string } | undefined;
+}
+
+/** The transport of `cadre/chat` asks for the rest of an answer whose response has ended early. */
+export interface Reconnect extends Pick<Continuation, 'turn' | 'parts'> {
+  readonly type: 'reconnect';
+  readonly showsWait: boolean;
 }
 
 const REASON_MAXIMUM_LENGTH = 500;
@@ -61,7 +67,20 @@ export async function continueAnswer(
     const [hash = '', ...step] = approval.id.split(':');
     await answerApproval(turn, { hash, step: step.join(':') }, approver, approval);
   }
-  return (signal) => streamAnswer({ ...reader, turn, start: parts.filter(isUiPart) }, signal);
+  // The page has forgotten which texts were open.
+  const start = parts
+    .filter(isUiPart)
+    .map((part): UiPart => (isText(part) ? { ...part, state: 'done' } : part));
+  return (signal) => streamAnswer({ ...reader, turn, start }, signal);
+}
+
+export async function reconnect(
+  reader: Reader,
+  { turn: id, parts, showsWait }: Reconnect,
+): Promise<ChunkSource> {
+  const turn = await reader.thread.findTurn(id);
+  if (turn === undefined) return () => [OUTDATED];
+  return (signal) => streamAnswer({ ...reader, turn, start: parts.filter(isUiPart), showsWait }, signal);
 }
 
 function withOriginalId(part: Fields): Fields {

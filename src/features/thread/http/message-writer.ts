@@ -55,6 +55,8 @@ export class MessageWriter {
   private readonly chunks: object[] = [];
   private readonly shown = new Map<string, Shown>();
   private step = 0;
+  /** True if the last response ended right after a `start-step`. */
+  private isStepEmpty = false;
   private parts = new Map<string, UiPart>();
 
   /** `known`: the parts that the page already has. */
@@ -66,12 +68,13 @@ export class MessageWriter {
       const { state = '', providerExecuted } = part as { state?: string; providerExecuted?: unknown };
       const runsInBrowser = isCall(part) && providerExecuted !== true;
       const id = isCall(part) ? part.toolCallId : undefined;
-      if (part.type === 'step-start') this.step += 1;
+      this.isStepEmpty = part.type === 'step-start';
+      if (this.isStepEmpty) this.step += 1;
       else
         this.shown.set(key, {
           part,
           step: this.step,
-          state: isText(part) ? 'done' : state,
+          state,
           runsInBrowser,
           id,
         });
@@ -91,13 +94,15 @@ export class MessageWriter {
     let startsStep = false;
     for (const [key, part] of this.parts) {
       const shown = this.shown.get(key);
-      if (shown === undefined && startsStep) this.startStep();
+      if (shown === undefined && startsStep && !this.isStepEmpty) this.startStep();
+      if (shown === undefined && part.type !== 'step-start') this.isStepEmpty = false;
       startsStep = part.type === 'step-start';
       if (startsStep || shown?.part === part) continue;
       if (isText(part)) this.writeText(key, part, shown);
       else if (isCall(part)) this.writeCall(key, part, shown);
       else {
-        if (canonicalJson(shown?.part ?? null) !== canonicalJson(part)) this.chunks.push(part);
+        // Only a part with an id can have changed.
+        if (shown === undefined || ('id' in part && !isSameJson(shown.part, part))) this.chunks.push(part);
         this.shown.set(key, { part, step: this.step, state: '' });
       }
     }
@@ -174,7 +179,7 @@ export class MessageWriter {
   private hasSameEnd(shown: Shown, call: UiCall): boolean {
     const before = shown.part as UiCall;
     const isSame =
-      (before.state === call.state && isSameJson(before.output, call.output)) ||
+      (before.state === call.state && (isOmitted(before) || isSameJson(before.output, call.output))) ||
       this.listCalls(shown.id).at(-1) !== shown;
     if (isSame) shown.part = call;
     return isSame;
@@ -312,8 +317,14 @@ function canBecome({ part, state }: Shown, next: UiPart | undefined): boolean {
       next.state !== 'input-streaming' ||
       (state === next.state && (next.rawInput ?? '').startsWith(part.rawInput ?? ''))
     );
+  if (isOmitted(part)) return true;
   if ('data' in part && 'data' in next) return part.id !== undefined || isSameJson(part.data, next.data);
   return isSameJson(part, next);
+}
+
+/** Returns true if the page has left the large content of a part out of its request. */
+function isOmitted(part: UiPart): boolean {
+  return 'isOmitted' in part;
 }
 
 function describe({ part, id: toolCallId }: Shown): object {

@@ -8,6 +8,7 @@
 import type { TaskHandle } from '../../../assembly/task-handle';
 import { isCadreError } from '../../../core/failures';
 import { valueAt } from '../../../core/json';
+import type { SentText } from '../../../core/thread/records';
 import type { ThreadSendOptions } from '../client/thread';
 import { type Reader, streamAnswer } from './answer-stream';
 import { type Approver, type Asked, dismissApproval, listAsked, readApproval } from './approvals';
@@ -24,7 +25,9 @@ export async function sendMessage(
   const waiting = await thread.findWaitingTurn().catch(rethrowForUser);
   const questions = waiting ? await listOwnQuestions(waiting, approver) : [];
   const despite = waiting && questions.length > 0 ? [waiting.id] : [];
-  const turn = await thread.submit({ ...message, despite }).catch(rethrowForUser);
+  const turn = await thread
+    .submit({ ...message, despite, answers: listAnswered(approver) })
+    .catch(rethrowForUser);
   const earlier = despite.length === 0 || waiting?.id === turn.id ? undefined : waiting;
   if (earlier) for (const asked of questions) await dismiss(earlier, asked, approver);
   return async function* (signal) {
@@ -36,6 +39,17 @@ export async function sendMessage(
     if (message.files.length > 0) await turn.accepted(signal).catch(rethrowForUser);
     yield* streamAnswer({ ...reader, turn, start: 'new' }, signal);
   };
+}
+
+/** Returns the kinds of questions that the page answers. */
+function listAnswered(approver: Approver | undefined): NonNullable<SentText['answers']> {
+  const may = {
+    browser: true,
+    approval: approver,
+    untrusted: approver?.afterUntrusted,
+    delegate: approver?.ofDelegates,
+  };
+  return (['browser', 'approval', 'untrusted', 'delegate'] as const).filter((kind) => may[kind]);
 }
 
 /** Returns the questions that wait for the user or the browser. Returns none if the turn also waits for another person. */

@@ -22,7 +22,7 @@ export async function readShownParts(
   const view = new AnswerView();
   try {
     for await (const event of readChatEvents(source, { follow: false }))
-      if (event.type !== 'lost') view.add(event);
+      if (event.type !== 'lost' && event.type !== 'wait') view.add(event);
   } catch (error) {
     if (isCadreError(error) && error.type === 'ArtifactsUnavailable') throw error;
     log.warn(`The streamed parts of ${id} cannot be read`, { error });

@@ -1,0 +1,2 @@
+/** The page's side of a chat. It imports no Node.js module, no React and no AI SDK. */
+export { chatTransport } from '../features/thread/transport/chat-transport';

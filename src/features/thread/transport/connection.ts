@@ -1,0 +1,116 @@
+/** The requests of a page to the chat handler. */
+
+type Resolvable<Value> = Value | (() => Value | PromiseLike<Value>);
+type HeaderFields = Record<string, string> | Headers;
+
+/** Options of `chatTransport`. They mean the same as in the AI SDK's `DefaultChatTransport`. */
+export interface ChatTransportOptions {
+  /** The path or URL of the handler. Default `/api/chat`. */
+  readonly api?: string;
+  /** Headers of each request. A function runs for each request, also for a reconnect. */
+  readonly headers?: Resolvable<HeaderFields>;
+  /** Further fields of each POST, for `authorize`. */
+  readonly body?: Resolvable<object>;
+  /** Default `same-origin`. */
+  readonly credentials?: Resolvable<'omit' | 'same-origin' | 'include'>;
+  readonly fetch?: (url: string, init: RequestInit) => Promise<Response>;
+}
+
+/** The options of one call of `useChat`. */
+export interface RequestOptions {
+  readonly chatId: string;
+  readonly abortSignal?: AbortSignal | undefined;
+  readonly headers?: HeaderFields | undefined;
+  readonly body?: object | undefined;
+}
+
+/** With the waits below, about five minutes. */
+const TRIES_MAXIMUM = 64;
+const WAIT_RANGE = [100, 5000] as const;
+
+export class Connection {
+  readonly signal: AbortSignal;
+  /** Resolves when the first POST has a response, or has failed. */
+  answered: Promise<unknown> | undefined;
+  private readonly closed = new AbortController();
+  /** Number of requests since the last one that has worked. */
+  private failures = 0;
+
+  constructor(
+    private readonly options: ChatTransportOptions,
+    private readonly call: RequestOptions,
+  ) {
+    this.signal = this.closed.signal;
+    if (call.abortSignal?.aborted) this.close();
+    call.abortSignal?.addEventListener('abort', () => this.close(), { signal: this.signal });
+  }
+
+  close(): void {
+    this.closed.abort();
+  }
+
+  /** Sends the body of `useChat`. Throws the handler's refusal. */
+  post(fields: object): Promise<Response> {
+    const { chatId: id, body } = this.call;
+    const sending = resolve(this.options.body).then((common) =>
+      this.send(this.api, { method: 'POST', body: JSON.stringify({ ...common, ...body, id, ...fields }) }),
+    );
+    this.answered ??= sending.catch(() => undefined);
+    return sending;
+  }
+
+  /** Sends a request to `API/CHAT_ID/PATH`. Throws the handler's refusal. */
+  request(method: 'GET' | 'DELETE', path: string): Promise<Response> {
+    const url = this.api.replace(/\/?(?=\?|$)/, () => `/${encodeURIComponent(this.call.chatId)}/${path}`);
+    return this.send(url, { method });
+  }
+
+  noteProgress(): void {
+    this.failures = 0;
+  }
+
+  /** Repeats a request through an outage of the network or the server. Waits first, and longer each time. */
+  async retry(send: () => Promise<Response>): Promise<Response> {
+    let cause: unknown;
+    while (this.failures < TRIES_MAXIMUM) {
+      const wait = Math.min(WAIT_RANGE[0] * 2 ** this.failures++, WAIT_RANGE[1]);
+      await new Promise((done) => setTimeout(done, wait));
+      this.signal.throwIfAborted();
+      try {
+        return await send();
+      } catch (error) {
+        if (!isOutage(error)) throw error;
+        cause = error;
+      }
+    }
+    throw new Error('The connection to the chat is lost. Reload the page to continue.', { cause });
+  }
+
+  private get api(): string {
+    return this.options.api ?? '/api/chat';
+  }
+
+  private async send(url: string, init: RequestInit): Promise<Response> {
+    const { fetch = globalThis.fetch } = this.options;
+    const headers = new Headers(await resolve(this.options.headers));
+    new Headers(this.call.headers).forEach((value, name) => headers.set(name, value));
+    if (init.body !== undefined) headers.set('content-type', 'application/json');
+    const credentials = (await resolve(this.options.credentials)) ?? 'same-origin';
+    const response = await fetch(url, { ...init, headers, credentials, signal: this.signal });
+    if (response.ok) return response;
+    const { status: statusCode } = response;
+    throw Object.assign(new Error((await response.text()) || `The chat returned status ${statusCode}.`), {
+      statusCode,
+    });
+  }
+}
+
+/** Returns true for a network error, and for a status with which hosts report an overload or a restart. */
+export function isOutage(error: unknown): boolean {
+  const { name, statusCode = 0 } = (error ?? {}) as { name?: string; statusCode?: number };
+  return name === 'TypeError' || statusCode >= 500 || statusCode === 429 || statusCode === 408;
+}
+
+async function resolve<Value>(given: Resolvable<Value> | undefined): Promise<Value | undefined> {
+  return typeof given === 'function' ? (given as () => Value | PromiseLike<Value>)() : given;
+}
