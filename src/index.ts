@@ -51,6 +51,7 @@ export type { ToolApprovalRequest } from './models/tools/tool-approval';
 export type { ModelTool } from './models/tools/model-tools';
 export type { McpAddress, McpProgram, McpServer, McpServers, McpToolRights } from './models/mcp/mcp-server';
 export { closeMcpServers } from './models/mcp/mcp-connections';
+export { toolContext } from './models/tools/tool-context';
 export type { ToolContext, ToolRights } from './models/tools/tool-types';
 export { type Generation, generate } from './models/generate';
 export { untrusted } from './util/untrusted';

@@ -1,12 +1,13 @@
 /**
- * Loads the `.env` file of a project that names it in `.cadrerc`. The setting is not in the configuration file,
- * because the modules of that file already read variables while they load.
+ * Loads the `.env` file of a project that names it in `.cadrerc`, or the files of a Next.js project. The setting
+ * is not in the configuration file, because the modules of that file already read variables while they load.
  */
 import { existsSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { parseEnv } from 'node:util';
 import { CadreError } from '../core/failures';
 import { isRecord } from '../core/json';
+import { expandVariables, isNextProject, listNextEnvFiles } from './next-env';
 import { readJsonFile, readTextFile } from './text-file';
 
 export const RC_FILE = '.cadrerc';
@@ -15,14 +16,29 @@ export const RC_FILE = '.cadrerc';
 const loaded = new Set<string>();
 /** Folder of the last loaded project. */
 let project: string | undefined;
+/** Applies if NODE_ENV is not set. */
+let defaultMode: 'development' | undefined;
+
+/** Selects the files that `next dev` loads. */
+export function useDevelopmentEnvFiles(): void {
+  defaultMode = 'development';
+}
 
 /** Returns the content of a `.cadrerc` that loads `envFile`. */
 export function rcText(envFile = '.env'): string {
   return `{ "envFile": ${JSON.stringify(envFile)} }`;
 }
 
+/** Returns the files of the project in `folder`, by precedence. They may not exist. Throws ConfigInvalid. */
+export function listEnvFiles(folder: string): readonly string[] {
+  const named = envFileOf(folder);
+  if (named !== undefined) return [named];
+  if (!isNextProject(folder)) return [];
+  return listNextEnvFiles(process.env['NODE_ENV'] || defaultMode).map((name) => resolve(folder, name));
+}
+
 /** Returns the file that `.cadrerc` in `folder` names, if any. It may not exist. Throws ConfigInvalid. */
-export function envFileOf(folder: string): string | undefined {
+function envFileOf(folder: string): string | undefined {
   const file = join(folder, RC_FILE);
   if (!existsSync(file)) return undefined;
   const settings = read(file, readJsonFile);
@@ -37,12 +53,14 @@ export function envFileOf(folder: string): string | undefined {
 /** Sets the variables of the project in `folder`, except those that are already set. Throws ConfigInvalid. */
 export function loadEnvFile(folder: string): void {
   project = folder;
-  const file = envFileOf(folder);
-  if (file === undefined || !existsSync(file)) return;
-  for (const [name, value] of Object.entries(read(file, readVariables))) {
-    if (process.env[name] !== undefined) continue;
-    process.env[name] = value;
-    loaded.add(name);
+  const expands = envFileOf(folder) === undefined;
+  for (const file of listEnvFiles(folder).filter(existsSync)) {
+    const variables = read(file, readVariables);
+    for (const [name, value = ''] of Object.entries(variables)) {
+      if (process.env[name] !== undefined) continue;
+      process.env[name] = expands ? expandVariables(value, variables) : value;
+      loaded.add(name);
+    }
   }
 }
 
@@ -68,10 +86,9 @@ export function withEnvFileHint(message: string): string {
       const variables = readVariables(file);
       const name = unset.find((one) => variables[one]);
       if (name === undefined) continue;
-      const advice =
-        envFileOf(root) === file
-          ? 'restart it'
-          : `write ${rcText(relative(root, file))} to ${RC_FILE} next to the configuration, or use node --env-file`;
+      const advice = listEnvFiles(root).includes(file)
+        ? 'restart it'
+        : `write ${rcText(relative(root, file))} to ${RC_FILE} next to the configuration, or use node --env-file`;
       return `${message.replace(/\.$/, '')}. ${name} is in ${file}, ${UNREAD}: ${advice}`;
     } catch {
       // A missing or unreadable file must not hide the original error.

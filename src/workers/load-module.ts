@@ -1,13 +1,21 @@
 /** Loads a module of the project, such as `cadre.config.ts`, on every supported version of Node. */
-import { createRequire } from 'node:module';
+import { Module, createRequire } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { createJiti as CreateJiti } from 'jiti';
 import { cacheFolder } from '../storage/folders';
 
+/** Errors of `import 'server-only'` in Node, without and with the package. {@link loader} replaces it. */
+const SERVER_ONLY_ERROR = /Cannot find \w+ 'server-only'|cannot be imported from a Client Component/;
+
 /** Returns the exports of `file`. It may be TypeScript with ES modules, but without top-level `await`. */
 export function requireModule(file: string): unknown {
-  if (!isTypeScript(file)) return createRequire(file)(file);
+  disableServerOnly(file);
+  try {
+    if (!isTypeScript(file)) return createRequire(file)(file);
+  } catch (error) {
+    if (!SERVER_ONLY_ERROR.test(String(error))) throw error;
+  }
   try {
     return loader(file, true)(file);
   } catch (error) {
@@ -20,18 +28,36 @@ export function requireModule(file: string): unknown {
  * `module.exports` may itself be a promise, and that would be awaited here.
  */
 export async function importModule(file: string): Promise<{ readonly exports: unknown }> {
-  if (isTypeScript(file)) {
-    try {
-      return { exports: await loader(file, true).import(file) };
-    } catch (error) {
-      return { exports: await loaderWithoutPaths(file, error).import(file) };
-    }
+  disableServerOnly(file);
+  try {
+    if (!isTypeScript(file)) return await importNatively(file);
+  } catch (error) {
+    if (!SERVER_ONLY_ERROR.test(String(error))) throw error;
   }
   try {
-    return { exports: requireModule(file) };
+    return { exports: await loader(file, true).import(file) };
+  } catch (error) {
+    return { exports: await loaderWithoutPaths(file, error).import(file) };
+  }
+}
+
+async function importNatively(file: string): Promise<{ readonly exports: unknown }> {
+  try {
+    return { exports: createRequire(file)(file) };
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ERR_REQUIRE_ASYNC_MODULE') throw error;
     return { exports: await import(pathToFileURL(file).href) };
+  }
+}
+
+/** Marks an installed `server-only` as loaded, for modules that Node loads itself. It throws outside of Next.js. */
+function disableServerOnly(file: string): void {
+  const { resolve, cache } = createRequire(file);
+  try {
+    const filename = resolve('server-only');
+    cache[filename] ??= Object.assign(new Module(filename), { filename, loaded: true });
+  } catch {
+    // Next.js does not require projects to install it.
   }
 }
 
@@ -46,7 +72,12 @@ function isTypeScript(file: string): boolean {
 function loader(file: string, tsconfigPaths: boolean): ReturnType<typeof CreateJiti> {
   // Loaded only if the project uses TypeScript.
   const { createJiti } = require('jiti') as { createJiti: typeof CreateJiti };
-  return createJiti(file, { fsCache: join(cacheFolder(), 'modules'), sourceMaps: true, tsconfigPaths });
+  return createJiti(file, {
+    fsCache: join(cacheFolder(), 'modules'),
+    sourceMaps: true,
+    tsconfigPaths,
+    virtualModules: { 'server-only': {} },
+  });
 }
 
 /** Errors of jiti about a tsconfig.json. They have no code. */

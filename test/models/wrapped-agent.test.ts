@@ -1,5 +1,6 @@
 // Wraps existing agents of the AI SDK without changing them.
 import { z } from 'zod';
+import { toolContext } from '../../src/models/tools/tool-context';
 import { Output, ToolLoopAgent, hasToolCall, stepCountIs, tool } from 'ai';
 import { modelAgent } from '../../src/models/model-agent';
 import { openModel } from '../../src/models/providers/providers';
@@ -25,7 +26,7 @@ test('a wrapped agent keeps its instructions, tools, output and hooks, and its c
       weather: tool({
         inputSchema: weather,
         execute: async function* ({ city }, options) {
-          seen.push((options as unknown as { cadre: { idempotencyKey: string } }).cadre.idempotencyKey);
+          seen.push(toolContext(options).idempotencyKey);
           yield 'asking';
           yield `sun in ${city}`;
         },
@@ -156,4 +157,8 @@ test.each<[string, (context: AgentContext) => AgentContext]>([
   const outer: typeof inner = { ...inner, act: (input, context) => inner.act(input, copy(context)) };
   model.becomes(() => ({ kind: 'answer', output: { tags: 'a,b' } }));
   expect((await callAgent(outer, 'text')).output).toEqual({ tags: ['a', 'b'] });
+});
+
+test('toolContext names the fix if a tool runs outside Cadre', () => {
+  expect(() => toolContext({ toolCallId: 'a' })).toThrow('run the tool in a modelAgent');
 });

@@ -8,6 +8,7 @@ import { EXIT } from '../exit';
 import { cadreManifest, packCadre, tarballName } from '../pack-cadre';
 import type { Output } from '../output';
 import { RC_FILE, rcText } from '../../storage/env-file';
+import { isNextProject } from '../../storage/next-env';
 import { PACKAGE } from '../../util/package-folders';
 
 interface InitFlags {
@@ -54,7 +55,8 @@ async function init(folder: string, { model = false }: InitFlags, output: Output
   const texts = Object.entries(files).map(
     ([name, source]) => [name, readFileSync(join(EXAMPLE, source), 'utf8')] as const,
   );
-  texts.push([RC_FILE, `${rcText()}\n`], ['.gitignore', 'node_modules/\nreports/\n.env\n']);
+  if (!isNextProject(folder)) texts.push([RC_FILE, `${rcText()}\n`]);
+  texts.push(['.gitignore', 'node_modules/\nreports/\n.env\n']);
   if (!installed) texts.push(['package.json', packageText(folder)]);
   const written: string[] = [];
   const kept: string[] = [];

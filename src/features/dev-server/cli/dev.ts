@@ -12,6 +12,7 @@ import type { Output } from '../../../cli/output';
 import { startServer } from '../../../cli/session';
 import { type WatchFlags, watchProject } from './watch-project';
 import { wholeNumber } from '../../../cli/options/whole-number';
+import { useDevelopmentEnvFiles } from '../../../storage/env-file';
 
 interface DevFlags extends WatchFlags {
   readonly serverless?: boolean;
@@ -37,13 +38,15 @@ export function devCommand(program: Command, execute: Execute): void {
         'with --serverless: port of the emulator, for a Temporal server that you start',
         wholeNumber(1, 65_535),
       ),
-  ).action((flags: DevFlags) =>
-    execute(flags, async (output) => {
-      if (!flags.serverless) return dev(flags, output);
-      const { devServerless } = await import('../../lambda/cli/dev-serverless.js');
-      return devServerless(flags, output);
-    }),
-  );
+  )
+    .hook('preAction', useDevelopmentEnvFiles)
+    .action((flags: DevFlags) =>
+      execute(flags, async (output) => {
+        if (!flags.serverless) return dev(flags, output);
+        const { devServerless } = await import('../../lambda/cli/dev-serverless.js');
+        return devServerless(flags, output);
+      }),
+    );
 }
 
 async function dev(flags: DevFlags, output: Output): Promise<number> {

@@ -4,7 +4,7 @@ import { inputInvalid } from '../../../core/failures';
 import { dataFolder } from '../../../storage/folders';
 import type { CommonFlags } from '../../../cli/options/connection-options';
 import { SKIPPED, watchFiles } from './watch-files';
-import { RC_FILE, envFileOf, reloadEnvFile } from '../../../storage/env-file';
+import { RC_FILE, listEnvFiles, reloadEnvFile } from '../../../storage/env-file';
 import { configFile } from '../../../assembly/config';
 import { importedFiles, isProjectFile } from './imported-files';
 
@@ -62,8 +62,7 @@ export function watchProject(
 
   const refreshEnvironment = (): void => {
     try {
-      const file = envFileOf(configured);
-      if (file !== undefined) poll(file);
+      listEnvFiles(configured).forEach(poll);
       reloadEnvFile(configured);
     } catch {
       // The process that loads the configuration reports the same error.

@@ -44,6 +44,11 @@ export class ExternalPackages {
           ? { path: NO_BUNDLER, namespace: GENERATED }
           : undefined,
       );
+      // The package throws unless a React framework bundles it.
+      build.onResolve({ filter: /^server-only$/ }, () => ({
+        path: 'module.exports = {};',
+        namespace: GENERATED,
+      }));
       build.onResolve({ filter: /\.node$/ }, ({ importer }) =>
         packageOf(importer)?.name === '@temporalio/core-bridge' ? { external: true } : undefined,
       );
