@@ -93,8 +93,8 @@ export interface WrappedAgentDefinition<Input, Output> extends Common<Input, Out
   /**
    * `ToolLoopAgent` of AI SDK 6 or 7. It keeps its model, instructions, tools, output and hooks. Its calls are recorded,
    * and its `maxRetries` becomes 0. The answer must be text, or match the agent's output. If its model is a
-   * string, the format is `provider/model`. Its tools get the {@link ToolContext} as `cadre` in their
-   * options.
+   * string, the format is `provider/model`. Its tools get the {@link ToolContext} from
+   * `toolContext(options)`.
    */
   readonly agent: {
     readonly version: 'agent-v1';

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import { Cli, ROOT } from '../support/cli';
@@ -27,5 +28,35 @@ test.each([
   expect(await new Cli(folder, {}).spawn(process.execPath, [outfile]).ended).toMatchObject({
     stdout: 'function\n',
     stderr: '',
+  });
+});
+
+describe.each([
+  ['cadre', 'toolContext'],
+  ['cadre/client', 'CadreClient'],
+  ['cadre/http', 'chatHandler'],
+])('%s with the export conditions of next dev', (entry, name) => {
+  const conditions = ['react-server', 'development'];
+  const contents = `import { ${name} } from '${entry}'; console.log(typeof ${name});`;
+
+  test('adds only two modules to a bundle', async () => {
+    const { metafile } = await build({
+      stdin: { contents, resolveDir: ROOT },
+      tsconfigRaw: {},
+      bundle: true,
+      platform: 'node',
+      format: 'esm',
+      conditions,
+      define: { 'process.env.NEXT_RUNTIME': '"nodejs"' },
+      write: false,
+      metafile: true,
+    });
+    expect(Object.keys(metafile.inputs).filter((file) => file !== '<stdin>')).toHaveLength(2);
+  });
+
+  test('has its exports', () => {
+    const flags = [...conditions.map((one) => `--conditions=${one}`), '--input-type=module', '-e', contents];
+    const env = { NEXT_RUNTIME: 'nodejs' };
+    expect(execFileSync(process.execPath, flags, { cwd: ROOT, env, encoding: 'utf8' })).toBe('function\n');
   });
 });

@@ -1,0 +1,4 @@
+// Next.js replaces the variable and drops the other branch. See load-unbundled.mts.
+if (process.env['NEXT_RUNTIME'] === 'nodejs')
+  module.exports = require('./load-unbundled.mjs').loadUnbundled('../client/index.js');
+else module.exports = require('../client/index.js');
