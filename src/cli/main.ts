@@ -16,6 +16,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   init: async () => (await import('./commands/init.js')).initCommand,
   run: async () => (await import('./commands/run.js')).runCommand,
   chat: async () => (await import('../features/thread/cli/chat.js')).chatCommand,
+  thread: async () => (await import('../features/thread/cli/thread.js')).threadCommand,
   batch: async () => (await import('../features/batch/cli/batch.js')).batchCommand,
   eval: async () => (await import('../features/evaluation/cli/eval.js')).evalCommand,
   tasks: async () => (await import('./commands/tasks.js')).tasksCommand,

@@ -14,6 +14,8 @@ export interface ThreadMessage {
   readonly parts: readonly MessagePart[];
   /** The agent that gave the answer. */
   readonly agent?: string;
+  /** Present if the message is from `thread.append`. It keeps its id, and its turn has no task. */
+  readonly imported?: true;
   /**
    * Present on the answer of a turn that failed or was cancelled. Steps with a compensation were undone. The answer
    * has the parts that were streamed until then.

@@ -31,6 +31,8 @@ export interface SentText {
   readonly undo?: true | 'all';
   /** Identifies the request for a revision, so that its repetition counts once also after the turn has ended. */
   readonly request?: string;
+  /** Present if the message is from `thread.append`. */
+  readonly imported?: true;
 }
 
 /** A message in the format of the AI SDK. A user's message may contain stored files. */
@@ -41,6 +43,8 @@ export interface ChatMessage {
 
 /** The messages that one agent has added to the conversation. */
 export interface Passage {
+  /** Present if the messages are from `thread.append`. All agents read them unchanged. */
+  readonly imported?: true;
   readonly agent: string;
   readonly messages: readonly ChatMessage[];
 }
@@ -52,6 +56,8 @@ export type Exchange = readonly Passage[];
 export interface HistoryBlock extends ArtifactReference {
   /** Name of the thread's record with the content. Absent if the block is an artifact. */
   readonly record?: string;
+  /** Number of the block's first exchanges that count. Default: all. */
+  readonly exchanges?: number;
 }
 
 /** The earlier turns that a model gets. */

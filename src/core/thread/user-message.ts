@@ -1,3 +1,4 @@
+import { isRecord } from '../json';
 import type { ThreadMessage } from './message';
 import type { SentText } from './records';
 
@@ -11,7 +12,7 @@ export function userMessage(
   return { id, role: 'user', turn, text, parts: [...said, ...files], ...(ui && { ui }) };
 }
 
-/** Returns the parts of a user's message in the order of its page. File parts have no `url`. */
+/** Returns the parts of a user's message in the order of its page. The parts of stored files have no `url`. */
 export function listPageParts({ ui, parts }: ThreadMessage): readonly PagePart[] {
   return (
     ui?.parts ??
@@ -19,4 +20,16 @@ export function listPageParts({ ui, parts }: ThreadMessage): readonly PagePart[]
       part.type === 'file' ? { type: 'file', mediaType: part.mediaType, filename: part.name } : part,
     )
   );
+}
+
+/** Pages read `status` and `undone` as the server's statements about a turn. */
+export function withoutReserved(metadata: unknown): unknown {
+  if (!isRecord(metadata)) return metadata;
+  const { status: _status, undone: _undone, ...rest } = metadata;
+  return rest;
+}
+
+/** Returns true for an imported file that the thread has only as a URL. */
+export function isLinkedFile({ type, url }: PagePart): boolean {
+  return type === 'file' && url !== undefined;
 }

@@ -240,6 +240,7 @@ export interface ThreadName {
 }
 
 export interface ThreadSummary extends ThreadName {
+  readonly title?: string;
   /** State of the first unfinished turn, or of the last turn if all have ended. `waiting`: for a person. */
   readonly state: 'queued' | 'running' | 'waiting' | 'answered' | 'failed';
   /** Number of ended turns. */

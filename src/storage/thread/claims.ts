@@ -25,6 +25,8 @@ export interface ClaimedQueue extends ClaimId {
   readonly items: readonly QueueItem[];
   /** Lower bound for the number of ended turns. */
   readonly ended: number;
+  /** Present if the claim commits an import. Its turns follow entry `ended`. */
+  readonly imported?: { readonly id: string; readonly turns: number };
 }
 
 export interface Claim extends ClaimedQueue {

@@ -35,7 +35,7 @@ function joinExchanges(reader: string, exchanges: readonly Exchange[]): ModelMes
 /** Tool calls of other agents become text, because providers refuse foreign reasoning and unknown tools. */
 function messagesFor(reader: string, passage: Passage): readonly ModelMessage[] {
   const messages = passage.messages as readonly ModelMessage[];
-  if (passage.agent === reader) return messages;
+  if (passage.agent === reader || passage.imported) return messages;
   return messages.flatMap((message): ModelMessage[] => {
     if (message.role === 'user') return [message];
     const text = asText(passage.agent, [message]);

@@ -369,7 +369,7 @@ class Survey {
     if (this.interrupted === undefined || top.latest?.endedAt !== undefined) await this.checkClaims(key);
     const transcript = new Transcript(artifacts, key);
     const entries = await transcript.readEntries(0, (await transcript.state(0)).ended);
-    this.hasEndedTurns = entries.length > 0;
+    this.hasEndedTurns = entries.some(({ messages }) => !messages[0]?.imported);
     for (const { state, ...entry } of entries) {
       const shared = state.history.blocks.filter(({ record }) => record === undefined);
       this.footprint.addArtifacts([entry, state.handoff, shared]);

@@ -14,6 +14,7 @@ import { threadKey, threadWorkflowId } from '../../../core/thread/turn';
 import type { TurnPlace } from '../../../core/thread/turn-task';
 import { turnOfTask } from '../../../core/thread/turn-of-task';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
+import { Titles } from '../../../storage/thread/titles';
 import { cellOf } from '../../../format/field';
 import type { ThreadChat, ThreadName, ThreadPage, ThreadSummary } from '../api';
 
@@ -95,6 +96,7 @@ export class TeamThreads {
     const costs = addCosts([{ task: '', day: '', usage: new Map(Object.entries(usage)) }], 'model');
     return {
       id: sent.thread,
+      ...omitUndefined({ title: await new Titles(artifacts, key).read() }),
       key,
       state: running === undefined ? (hasFailed ? 'failed' : 'answered') : await this.stateOf(running),
       turns: ended,

@@ -14,12 +14,18 @@ export async function writeThreads(
 ): Promise<number> {
   const threads = (await client.threads({ owner })).slice(0, limit);
   for (const thread of threads) output.value(thread);
-  const rows = threads.map(({ id, activeAt, first }) => [
+  const hasTitles = threads.some(({ title }) => title !== undefined);
+  const rows = threads.map(({ id, activeAt, first, title = '' }) => [
     oneLine(id, Infinity),
     stamp(activeAt),
+    ...(hasTitles ? [oneLine(title, CELL_MAXIMUM_LENGTH)] : []),
     oneLine(first.text, CELL_MAXIMUM_LENGTH),
   ]);
   if (rows.length === 0) output.line(`No threads of the owner "${owner}" in the cadre "${client.cadre}".`);
-  else output.table([['THREAD', 'LAST ACTIVE (UTC)', 'FIRST MESSAGE'], ...rows]);
+  else
+    output.table([
+      ['THREAD', 'LAST ACTIVE (UTC)', ...(hasTitles ? ['TITLE'] : []), 'FIRST MESSAGE'],
+      ...rows,
+    ]);
   return EXIT.done;
 }

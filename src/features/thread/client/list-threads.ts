@@ -6,6 +6,7 @@ import type { ListedRecord } from '../../../storage/artifact-store';
 import { fromRecord } from '../../../storage/record-list';
 import { threadsFolderOf } from '../../../storage/thread/owner-index';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
+import { Titles } from '../../../storage/thread/titles';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { warnOfUnknown } from '../../../util/warn-of-options';
 import { type ThreadClient, validId } from './thread-client';
@@ -14,7 +15,9 @@ import { ThreadQueue } from './thread-queue';
 /** A thread in the list of its owner. */
 export interface ListedThread {
   readonly id: string;
-  /** The user's first message. It is empty if an unfinished deletion has removed it. */
+  /** The text from `thread.setTitle`. */
+  readonly title?: string;
+  /** The first message. It is empty if an unfinished deletion has removed it. */
   readonly first: ThreadMessage;
   /** Time of the last message or answer, in ms since 1970. */
   readonly activeAt: number;
@@ -58,10 +61,11 @@ async function readThread(
   const transcript = new Transcript(artifacts, key);
   const { ended, first = 1 } = await transcript.state(queued.ended);
   const turn = queued.turns.at(-1);
-  const [oldest, newest, sent] = await Promise.all([
+  const [oldest, newest, sent, title] = await Promise.all([
     transcript.entry(first).read(),
     transcript.entry(ended).read(),
     turn === undefined ? undefined : new TurnRecords(artifacts, turn).message.read(),
+    new Titles(artifacts, key).read(),
   ]);
   const [running] = queued.turns;
   const opening =
@@ -71,6 +75,7 @@ async function readThread(
   const { ui: _ui, ...shown } = message ?? REMOVED_MESSAGE;
   return {
     id: fromRecord<string>(record),
+    ...(title && { title }),
     first: shown,
     activeAt: Math.max(newest?.at ?? 0, sent?.at ?? 0) || Math.floor(writtenAt),
   };

@@ -71,7 +71,7 @@ export async function queueTurn(
 }
 
 /** Returns false if a deletion runs, or if a whole one has passed since the sender read the queue. */
-async function hasSurvivedDeletions(
+export async function hasSurvivedDeletions(
   queue: ThreadQueue,
   transcript: Transcript,
   { epoch }: ClaimId,

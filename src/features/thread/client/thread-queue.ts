@@ -13,6 +13,7 @@ import { omitUndefined } from '../../../core/omit-undefined';
 import { type ThreadMemo, nextTurnWorkflowId } from '../../../core/thread/turn';
 import { DROPPED } from '../../../core/thread/turn-task';
 import { type ClaimedQueue, Claims, type QueueItem } from '../../../storage/thread/claims';
+import { Imports } from '../../../storage/thread/imports';
 import { TurnRecords } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { pollFor, pollUntil } from '../../../util/waiting';
@@ -78,20 +79,27 @@ export class ThreadQueue {
     };
   }
 
-  /** Like {@link read}, and lets the thread continue if its first turn has no running task. Leaves `own` to its sender. */
-  async readAndRepair(own?: string): Promise<QueueState> {
+  /** Like {@link read}, and finishes an import. A new claim must follow this read. */
+  async readAfterImport(): Promise<QueueState> {
     const state = await this.read();
+    if (!state.isHeld) await new Imports(this.client.artifacts, this.key).finish(state.last);
+    return state;
+  }
+
+  /** Like {@link readAfterImport}, and lets the thread continue if its first turn has no running task. Leaves `own` to its sender. */
+  async readAndRepair(own?: string): Promise<QueueState> {
+    const state = await this.readAfterImport();
     const [first] = state.items;
     if (first?.claim === undefined || first.turn === own || state.isHeld) return state;
     const task = await this.client.temporal.workflow.getHandle(first.turn).describe().catch(unlessNotFound);
     if (task !== undefined && isRunning(task))
       return { ...state, ...omitUndefined({ denied: task.memo?.[DENIED_MEMO] as string | undefined }) };
     await this.repair(first.turn, task !== undefined);
-    return this.read();
+    return this.readAfterImport();
   }
 
   /** Like {@link readAndRepair}, but first waits up to 30 s for a deletion. Throws DeletionUnfinished. */
-  async readAfterDeletion(own: string): Promise<QueueState> {
+  async readAfterDeletion(own?: string): Promise<QueueState> {
     const { temporal, cadre, artifacts } = this.client;
     const read = async (): Promise<QueueState> => {
       const found = await this.readAndRepair(own);

@@ -31,6 +31,9 @@ import { omitUndefined } from '../../../core/omit-undefined';
 import type { SentText } from '../../../core/thread/records';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { ownedThreadRecord } from '../../../storage/thread/owner-index';
+import { appendMessages } from './append-messages';
+import { readImported } from './read-imported';
+import { Titles } from '../../../storage/thread/titles';
 import { toRecord } from '../../../storage/record-list';
 
 /** Options of `client.thread`. They apply to the messages that this object sends. */
@@ -86,6 +89,7 @@ export interface ThreadCost {
 
 const TEXT_MAXIMUM_BYTES = 64 * 1024;
 const FILES_MAXIMUM = 20;
+const TITLE_MAXIMUM_LENGTH = 1000;
 
 /** A conversation with an agent. Each message starts a turn, and turns run in order. */
 export class Thread<Answer = string> {
@@ -133,6 +137,44 @@ export class Thread<Answer = string> {
     return this.submit({ text, request: 'send', ...omitUndefined({ id, files, replaces, undo }) });
   }
 
+  /**
+   * Imports `UIMessage`s of the AI SDK, and skips those whose ids the thread already has. Calls no model and no tool,
+   * and needs no worker. Waits until the thread has no unfinished turn. Tool results count as untrusted text unless
+   * `trusted` is true. Throws InputInvalid, also for a system message, and InputTooLarge above 10,000 messages or 64 MiB.
+   */
+  async append<
+    Message extends {
+      readonly id: string;
+      readonly role: string;
+      readonly parts: readonly { readonly type: string }[];
+    },
+  >(
+    messages: readonly Message[],
+    options: { readonly trusted?: boolean } = {},
+  ): Promise<{ readonly added: number }> {
+    warnOfUnknown('thread.append', options, { trusted: true });
+    const { trusted = false } = options;
+    if (typeof trusted !== 'boolean') throw inputInvalid('`trusted`', 'true or false', trusted);
+    const added = await appendMessages(this.client, this.queue, {
+      thread: this.id,
+      messages: readImported(messages),
+      trusted,
+      register: (turn, upload) => this.register(turn, upload),
+    });
+    // A repetition may be the first call that names the owner.
+    if (added === 0 && messages.length > 0) await this.register();
+    return { added };
+  }
+
+  /** Sets the title for `client.threads`: up to 1,000 characters. An empty text removes it. Needs no worker. */
+  async setTitle(title: string): Promise<void> {
+    if (typeof title !== 'string' || title.length > TITLE_MAXIMUM_LENGTH)
+      throw inputInvalid('the title', `a text of up to ${TITLE_MAXIMUM_LENGTH} characters`, title);
+    await this.queue.readAfterDeletion();
+    await this.register();
+    await new Titles(this.client.artifacts, this.key).write(title.trim());
+  }
+
   /** @internal */
   async submit(given: Submission): Promise<TurnHandle<Answer>> {
     const id = given.id === undefined ? randomUUID() : given.id;
@@ -157,10 +199,14 @@ export class Thread<Answer = string> {
         : await chooseReplacement({ artifacts, key: this.key, queued }, { ...made, replaces });
     // A random id cannot repeat an earlier message.
     const isNew = given.id === undefined && replaces === undefined;
-    if (!isNew && !(await this.recordsOf(turn).isOpen())) return this.handleOf(turn);
+    if (!isNew && !(await this.recordsOf(turn).isOpen()))
+      return (await this.recordsOf(turn).message.read())?.imported
+        ? this.answerImported(given, id)
+        : this.handleOf(turn);
     const { turns } = queued;
     if (!turns.includes(turn) && turns.some((one) => despite?.includes(one) === false)) throw threadIsBusy();
-    const sent = await this.record(turn, message, upload);
+    await this.register(turn, upload);
+    const sent = await this.recordsOf(turn).message.write(message);
     // Another edit has taken this revision.
     if (id === replaces && !hasSameContent(sent, message)) return 'again';
     const request = { ...settings, agent, turn };
@@ -174,6 +220,21 @@ export class Thread<Answer = string> {
     const handle = this.handleOf(turn, outcome?.runId);
     if (sent.files.length > 0 && turns.length === 0 && !sent.undo) await handle.accepted();
     return handle;
+  }
+
+  /** Answers a message that an import has left unanswered at the end of the thread. Throws InputInvalid for others. */
+  private async answerImported(given: Submission, id: string): Promise<TurnHandle<Answer> | 'again'> {
+    if (given.replaces === undefined) {
+      const [last] = await this.messages({ limit: 1 });
+      if (last?.id === id && last.role === 'user') return this.trySubmit({ ...given, replaces: id }, id);
+      const revision = turnId(this.key, id, 1);
+      if (await this.recordsOf(revision).message.read()) return this.handleOf(revision);
+    }
+    throw new CadreError(
+      'InputInvalid',
+      `The message ${JSON.stringify(id)} was imported. Use a new \`id\`, or name it in \`replaces\` to answer it again`,
+      { details: { field: 'replaces' } },
+    );
   }
 
   /**
@@ -233,6 +294,11 @@ export class Thread<Answer = string> {
     return isTurn(id) && (await this.transcript.hasTurn(id)) ? this.handleOf(id) : undefined;
   }
 
+  /** @internal Returns true if no message was ever queued or imported. */
+  async isEmpty(): Promise<boolean> {
+    return ((await this.queue.claims.readFirst()) ?? (await this.transcript.entry(1).read())) === undefined;
+  }
+
   /** @internal Returns the running turn if it waits for a person. */
   async findWaitingTurn(): Promise<TaskHandle<Answer> | undefined> {
     const [turn] = await this.openTurns();
@@ -271,8 +337,11 @@ export class Thread<Answer = string> {
     };
   }
 
-  /** Stores the message, and returns the first one of its turn. Throws InputInvalid if the thread has another owner. */
-  private async record(turn: string, message: SentText, upload: Upload): Promise<SentText> {
+  /**
+   * Lists the thread for its owner, and stores its files. Deletions find a thread by its turns, so the default `turn` is
+   * a placeholder. Throws InputInvalid if the thread has another owner.
+   */
+  private async register(turn = turnId(this.key, ''), upload?: Upload): Promise<void> {
     const { temporal, cadre, artifacts } = this.client;
     const team = { namespace: temporal.options.namespace, cadre };
     const { owner } = this.options;
@@ -285,10 +354,9 @@ export class Thread<Answer = string> {
         details: { field: 'owner' },
       });
     await Promise.all([
-      upload.commit({ ...team, id: this.queue.earlier.workflowId }),
+      upload?.commit({ ...team, id: this.queue.earlier.workflowId }),
       owner && artifacts.record(ownedThreadRecord(team, owner, this.key), toRecord(this.id)),
     ]);
-    return this.recordsOf(turn).message.write(message);
   }
 
   private recordsOf(turn: string): TurnRecords {

@@ -48,6 +48,7 @@ export class AnswerMessages {
   ) {}
 
   toMessage(answer: ThreadMessage): ChatMessage {
+    if (answer.imported) return toImportedMessage(answer);
     const parts = listParts(answer).map((part) => {
       if (!isCall(part)) return part;
       const { errorText: _internal, ...call } = part;
@@ -108,6 +109,14 @@ export class AnswerMessages {
       return undefined;
     }
   }
+}
+
+/** `providerExecuted` keeps the page from running a call, and from sending its output again. */
+function toImportedMessage(answer: ThreadMessage): ChatMessage {
+  const parts = listParts(answer).map((part) => (isCall(part) ? { ...part, providerExecuted: true } : part));
+  const own = answer.ui?.metadata ?? {};
+  const metadata = isRecord(own) ? { ...own, status: 'completed' } : own;
+  return { id: answer.id, role: 'assistant', parts, metadata } as ChatMessage;
 }
 
 export function listParts({ parts, ui }: ThreadMessage): readonly UiPart[] {

@@ -113,6 +113,16 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
   const { maxMessageBytes = 4 * MIB, maxRequestBytes = 64 * MIB, files } = options;
   const answers = new AnswerMessages(options, onError);
   let connecting: Promise<CadreClient> | undefined;
+  let hasWarnedOfEarlier = false;
+
+  async function warnIfEmpty(thread: Thread): Promise<void> {
+    if (!(await thread.isEmpty()) || hasWarnedOfEarlier) return;
+    hasWarnedOfEarlier = true;
+    process.emitWarning(
+      `The page has earlier messages, but the thread ${shownJson(thread.id)} has none, so the model does not see them. Import them from your database with \`client.thread(id).append(messages)\``,
+      { code: 'CADRE_EARLIER_MESSAGES' },
+    );
+  }
 
   async function threadOf(id: string, settings: ThreadOptions): Promise<Thread> {
     connecting ??= Promise.resolve()
@@ -159,6 +169,7 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
       ? { name, ofDelegates: approvesDelegates === true, afterUntrusted: approvesAfterUntrusted === true }
       : undefined;
     const reader = { thread, approver, answers };
+    if (asked.hasEarlier && !hasWarnedOfEarlier) await warnIfEmpty(thread);
     if (asked.type === 'file') return serveFile(thread, asked);
     if (asked.type === 'message') {
       const loaded = await loadFiles(thread, asked, {
@@ -197,7 +208,7 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
       ui: true,
     });
     // A resumed stream appends the running answer, so queued messages must not come before it.
-    const ended = all.findLastIndex(({ role }) => role === 'assistant');
+    const ended = all.findLastIndex(({ role, imported }) => role === 'assistant' || imported);
     return all
       .filter(({ turn }, index) => index <= ended || turn === all[ended + 1]?.turn)
       .map((message) =>
@@ -213,8 +224,10 @@ async function resume(reader: Reader): Promise<ChunkSource | undefined> {
   const { thread, answers } = reader;
   const [turn] = await thread.openTurns();
   if (turn !== undefined) return (signal) => streamAnswer({ ...reader, turn, start: 'resume' }, signal);
-  const last = (await thread.messages({ limit: 2, ui: true })).findLast(({ role }) => role === 'assistant');
-  return last && (() => [recordedAnswer(last, answers)]);
+  const last = (await thread.messages({ limit: 2, ui: true })).findLast(
+    ({ role, imported }) => role === 'assistant' || imported,
+  );
+  return last === undefined || last.imported ? undefined : () => [recordedAnswer(last, answers)];
 }
 
 function checkOptions(options: ChatHandlerOptions | undefined): void {

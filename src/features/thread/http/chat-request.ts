@@ -8,7 +8,12 @@ import { type BodyLimits, readBody } from './read-body';
 import { type Continuation, type Reconnect, readContinuation } from './continue-answer';
 import { Refusal } from './refusal';
 
-export type ChatRequest = { readonly chatId: string; readonly body?: Fields } & (
+export type ChatRequest = {
+  readonly chatId: string;
+  readonly body?: Fields;
+  /** True if the page has messages before the one that it sends. */
+  readonly hasEarlier?: boolean;
+} & (
   | { readonly type: 'resume' | 'stop' }
   | ({ readonly type: 'file' } & FileAddress)
   | (Omit<UserMessage, 'files'> & PageContent)
@@ -47,9 +52,14 @@ export async function readChatRequest(
   if (!/^application\/json\s*(;|$)/i.test(request.headers.get('content-type') ?? '')) {
     throw new Refusal(415, 'Expected the content type application/json.');
   }
-  const parsed = await readBody(request, limits);
+  const { parsed, hasDropped } = await readBody(request, limits);
   const { messages, ...body } = isRecord(parsed) ? parsed : ({} as Fields);
-  return { ...parsePost(body, Array.isArray(messages) ? messages.at(-1) : undefined, files), body };
+  const hasEarlier = hasDropped || (typeof body['earlier'] === 'number' && body['earlier'] > 0);
+  return {
+    ...parsePost(body, Array.isArray(messages) ? messages.at(-1) : undefined, files),
+    body,
+    hasEarlier,
+  };
 }
 
 function parsePost(body: Fields, last: unknown, files: ChatFiles | undefined): ChatRequest {

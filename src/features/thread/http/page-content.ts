@@ -1,9 +1,9 @@
 /** Parses the parts and the metadata of a user's message. It runs before `authorize`, so it fetches nothing. */
-import { isRecord, jsonBytes, valueAt } from '../../../core/json';
+import { jsonBytes, valueAt } from '../../../core/json';
 import { omitUndefined } from '../../../core/omit-undefined';
 import type { SentText } from '../../../core/thread/records';
 import { hashOf } from '../../../core/thread/turn';
-import type { PagePart } from '../../../core/thread/user-message';
+import { type PagePart, withoutReserved } from '../../../core/thread/user-message';
 import { type ChatFiles, type FileAddress, parseFileLink } from './file-route';
 import { Refusal } from './refusal';
 
@@ -95,13 +95,6 @@ function makeUi(parts: readonly PagePart[], metadata: unknown): SentText['ui'] {
       `Expected metadata and data parts of up to ${UI_MAXIMUM_BYTES} bytes, got ${bytes}. Send large data as a file.`,
     );
   return omitUndefined({ parts: isPlain ? undefined : parts, metadata });
-}
-
-/** Pages read `status` and `undone` as the server's statements about a turn. */
-function withoutReserved(metadata: unknown): unknown {
-  if (!isRecord(metadata)) return metadata;
-  const { status: _status, undone: _undone, ...rest } = metadata;
-  return rest;
 }
 
 function parseSource(part: Fields, files: ChatFiles | undefined): FileSource {

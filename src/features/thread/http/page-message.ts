@@ -2,7 +2,7 @@
 import { omitUndefined } from '../../../core/omit-undefined';
 import { filesIn } from '../../../core/stored-file';
 import type { ThreadMessage } from '../../../core/thread/message';
-import { type PagePart, listPageParts } from '../../../core/thread/user-message';
+import { type PagePart, isLinkedFile, listPageParts } from '../../../core/thread/user-message';
 import type { ChatMessage } from './chat-message';
 import type { FileLinker } from './file-route';
 
@@ -21,7 +21,7 @@ function withLinks(message: ThreadMessage, link: FileLinker): PagePart[] {
   const files = filesIn(message.parts);
   let index = -1;
   return listPageParts(message).map(({ linkHash: _hash, ...part }) => {
-    if (part.type !== 'file') return part;
+    if (part.type !== 'file' || isLinkedFile(part)) return part;
     index += 1;
     return { mediaType: files[index]?.mediaType, ...part, url: link({ turn: message.turn, index }) };
   });
@@ -29,7 +29,7 @@ function withLinks(message: ThreadMessage, link: FileLinker): PagePart[] {
 
 function withFileNames(message: ThreadMessage): PagePart[] {
   return [
-    ...listPageParts(message).filter(({ type }) => type !== 'file'),
+    ...listPageParts(message).filter((part) => part.type !== 'file' || isLinkedFile(part)),
     ...filesIn(message.parts).map(({ name, mediaType }) => ({
       type: 'data-file',
       data: { name, mediaType },

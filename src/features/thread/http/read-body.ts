@@ -7,7 +7,10 @@ export interface BodyLimits {
 }
 
 /** Returns the parsed body. Its `messages` have only their last item. Throws Refusal. */
-export async function readBody(request: Request, limits: BodyLimits): Promise<unknown> {
+export async function readBody(
+  request: Request,
+  limits: BodyLimits,
+): Promise<{ readonly parsed: unknown; readonly hasDropped: boolean }> {
   const { maxMessageBytes, maxRequestBytes } = limits;
   const tooLarge = (): Refusal => new Refusal(413, `Expected a request of up to ${maxRequestBytes} bytes.`);
   if (Number(request.headers.get('content-length')) > maxRequestBytes) throw tooLarge();
@@ -22,7 +25,7 @@ export async function readBody(request: Request, limits: BodyLimits): Promise<un
     throw new Refusal(413, `Expected a message of up to ${maxMessageBytes} bytes.`);
   }
   try {
-    return JSON.parse(filter.text());
+    return { parsed: JSON.parse(filter.text()), hasDropped: filter.hasDropped };
   } catch {
     throw new Refusal(400, 'Expected the body to be JSON.');
   }
@@ -36,6 +39,7 @@ const MESSAGES_KEY = Buffer.from('"messages"');
 class LastItemFilter {
   /** Length of the copy. Bytes beyond the limit are counted but not stored. */
   length = 0;
+  hasDropped = false;
   private bytes = Buffer.alloc(4096);
   private depth = 0;
   private inString = false;
@@ -68,6 +72,7 @@ class LastItemFilter {
         this.depth -= 1;
       } else if (byte === COMMA && this.depth === 2 && this.itemStart !== undefined) {
         this.length = this.itemStart;
+        this.hasDropped = true;
       }
     }
   }

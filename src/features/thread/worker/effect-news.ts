@@ -32,7 +32,9 @@ export async function readEffectNews(
   // No end may be seen without its request, so the requests are read again after one.
   const requests = ended.length === 0 ? early : await readRequests();
   const requested = new Set([...Object.keys(mentioned), ...requests.flatMap(({ turns }) => turns)]);
-  const answers = new Map(replaced.map(({ turn, messages }) => [turn, messages.at(-1)?.parts ?? []]));
+  const answers = new Map(
+    replaced.map(({ turn, messages }) => [turn, messages.flatMap(({ parts }) => parts)]),
+  );
   const kept = [...new Set([...ended, ...requested])].filter((turn) => !answers.has(turn));
   const found = await mapConcurrently([...kept, ...answers.keys()], READS_AT_ONCE, async (turn) => {
     const parts = answers.get(turn) ?? (await readAnswerParts(dependencies.artifacts, turn));

@@ -74,3 +74,15 @@ longTest('`--undo` takes `all` or no value, also before the agent', async () => 
   expect((await chat('Hi\n', `${flags} --undo both`)).stdout).toMatch(/--undo to be `all`.*got "both"/);
   expect((await cli.run(['chat', '--undo'])).stderr).toContain("missing required argument 'agent'");
 });
+
+test('`cadre thread` imports messages, and sets the title that `cadre list` shows', async () => {
+  cli.folder.write(
+    'old.json',
+    JSON.stringify([{ id: 'u', role: 'user', parts: [{ type: 'text', text: 'Hi' }] }]),
+  );
+  const { stdout } = await cli.shell(
+    '$CADRE thread old --append - --title Lamps --owner eve --json < old.json',
+  );
+  expect(jsonLines(stdout)).toEqual([{ thread: 'old', added: 1, title: 'Lamps' }]);
+  expect((await cli.shell('$CADRE list --owner eve')).stdout).toMatch(/TITLE.*\n.*old .* Lamps +Hi/);
+});

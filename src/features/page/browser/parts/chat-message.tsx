@@ -9,12 +9,13 @@ import { Value } from './value';
 
 /** One message of a thread. An answer links to the task of its turn. */
 export function ChatMessage({ message }: { readonly message: ThreadMessage }): JSX.Element {
-  const { role, agent = 'Agent', turn, parts, failure, ui } = message;
+  const { role, agent = 'Agent', turn, parts, failure, ui, imported } = message;
   return (
     <li class={role}>
       <p class="speaker">
         <strong>{role === 'user' ? 'User' : agent}</strong>
-        {role === 'assistant' && <Link to={taskPath(turn)}>Open the task</Link>}
+        {imported && <span class="faint">imported</span>}
+        {role === 'assistant' && !imported && <Link to={taskPath(turn)}>Open the task</Link>}
       </p>
       {parts.map((part, index) => (
         <Part key={index} part={part} role={role} />

@@ -24,17 +24,18 @@ export function ThreadView({ threadKey: key }: { readonly threadKey: string }): 
   useEffect(() => scrollTo(0, document.body.scrollHeight), [chat === undefined]);
   if (chat === undefined)
     return error === undefined ? <p class="faint">Reading…</p> : <Failure failure={error} />;
-  const { id, state, turns, microUsd, messages, open, more, owner } = chat;
+  const { id, title, state, turns, microUsd, messages, open, more, owner } = chat;
   return (
     <main class="thread">
       <header class="head">
         <p class="trail">
           <Link to="/threads">Threads</Link>
         </p>
-        <h1 title={id}>{id}</h1>
+        <h1 title={id}>{title ?? id}</h1>
         <p class="trail">
           <ThreadBadge state={state} /> · {countOf(turns, 'ended turn')}
           {microUsd > 0 && ` · ${dollars(microUsd)}`}
+          {title !== undefined && ` · ${id}`}
           {owner !== undefined && ` · owner ${owner}`}
         </p>
       </header>
@@ -46,7 +47,7 @@ export function ThreadView({ threadKey: key }: { readonly threadKey: string }): 
       <ol class="chat" aria-label="Messages">
         {messages.map((message, index) => {
           const { turn, role } = message;
-          const isUnanswered = role === 'user' && messages[index + 1]?.turn !== turn;
+          const isUnanswered = role === 'user' && !message.imported && messages[index + 1]?.turn !== turn;
           // A queued turn has no task yet.
           const hasTask = turn === open[0] && (state === 'running' || state === 'waiting');
           return (

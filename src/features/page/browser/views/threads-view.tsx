@@ -61,12 +61,13 @@ export function ThreadsView(): JSX.Element {
 }
 
 function ThreadRow({ thread }: { readonly thread: ThreadSummary }): JSX.Element {
-  const { id, key, state, turns, last, microUsd, at } = thread;
+  const { id, title, key, state, turns, last, microUsd, at } = thread;
   return (
     <Link to={threadPath(key)} class="task-row">
       <ThreadBadge state={state} />
       <span class="goal">
         <span class="name">{id}</span>
+        {title !== undefined && ` ${title}`}
       </span>
       <span class="faint id">{last}</span>
       <span class="faint cost">{microUsd === 0 ? '' : dollars(microUsd)}</span>

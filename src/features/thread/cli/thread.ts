@@ -1,0 +1,71 @@
+/** `cadre thread`. */
+import { readFile } from 'node:fs/promises';
+import { text } from 'node:stream/consumers';
+import type { Command } from 'commander';
+import type { Execute } from '../../../cli/execute';
+import { EXIT } from '../../../cli/exit';
+import { type CommonFlags, withCommonOptions } from '../../../cli/options/connection-options';
+import { warnOfFlag } from '../../../cli/options/ignored-flags';
+import type { Output } from '../../../cli/output';
+import { openSession } from '../../../cli/session';
+import { countOf } from '../../../core/count-of';
+import { CadreError } from '../../../core/failures';
+import { omitUndefined } from '../../../core/omit-undefined';
+import type { Thread } from '../client/thread';
+
+interface ThreadFlags extends CommonFlags {
+  readonly append?: string;
+  readonly trusted?: true;
+  readonly title?: string;
+  readonly owner?: string;
+}
+
+type Messages = Parameters<Thread['append']>[0];
+
+export function threadCommand(program: Command, execute: Execute): void {
+  withCommonOptions(
+    program
+      .command('thread')
+      .description('import messages into a thread, or set its title')
+      .argument('<id>', 'id of the thread')
+      .option('--append <file>', 'a JSON list of UI messages of the AI SDK; - reads the standard input')
+      .option('--trusted', 'with --append: trust the results of the imported tool calls')
+      .option('--title <text>', 'the new title; an empty text removes it')
+      .option('--owner <user>', 'the user to whom the thread belongs (see cadre list --owner)'),
+  ).action((id: string, flags: ThreadFlags) => execute(flags, (output) => changeThread(id, flags, output)));
+}
+
+async function changeThread(id: string, flags: ThreadFlags, output: Output): Promise<number> {
+  const { append, title, owner, trusted = false } = flags;
+  if (append === undefined && title === undefined)
+    throw new CadreError('InputInvalid', 'Expected --append FILE or --title TEXT, got neither');
+  if (trusted && append === undefined) warnOfFlag('--trusted', 'without --append');
+  const messages = append === undefined ? undefined : await readMessages(append);
+  const session = await openSession(flags);
+  try {
+    const thread = session.client.thread(id, omitUndefined({ owner }));
+    const result = messages === undefined ? undefined : await thread.append(messages, { trusted });
+    if (result) output.line(`Added ${countOf(result.added, 'new message')} to the thread ${id}.`);
+    if (title !== undefined) {
+      await thread.setTitle(title);
+      output.line(`${title.trim() === '' ? 'Removed' : 'Set'} the title of the thread ${id}.`);
+    }
+    output.value({ thread: id, ...result, ...omitUndefined({ title }) });
+    return EXIT.done;
+  } finally {
+    await session.close();
+  }
+}
+
+/** `thread.append` checks the content. */
+async function readMessages(path: string): Promise<Messages> {
+  try {
+    return JSON.parse(await (path === '-' ? text(process.stdin) : readFile(path, 'utf8'))) as Messages;
+  } catch (cause) {
+    throw new CadreError(
+      'InputInvalid',
+      `Expected --append to be a JSON file, got ${path}: ${String(cause)}`,
+      { cause },
+    );
+  }
+}

@@ -1,0 +1,129 @@
+/**
+ * Converts imported messages to turns. A turn is a user's message and the answers after it, and may lack either.
+ * Models get calls as text and no reasoning, because providers refuse unknown tools and foreign reasoning.
+ */
+import { unescape } from 'node:querystring';
+import { omitUndefined } from '../../../core/omit-undefined';
+import { oneLine, truncate } from '../../../core/one-line';
+import { type UiPart, isCall, toolNameOf } from '../../../core/streams/ui-part';
+import {
+  type MessagePart,
+  type ThreadMessage,
+  type ToolPart,
+  UNFINISHED_TOOL,
+  joinTexts,
+} from '../../../core/thread/message';
+import type { ChatMessage } from '../../../core/thread/records';
+import { turnId } from '../../../core/thread/turn';
+import { type PagePart, isLinkedFile } from '../../../core/thread/user-message';
+import type { Upload } from '../../../storage/copies/upload';
+import { storeFile } from '../../../storage/store-file';
+import type { ImportedTurn } from '../../../storage/thread/imports';
+import { untrusted } from '../../../util/untrusted';
+import type { ImportedMessage } from './read-imported';
+
+interface Destination {
+  readonly key: string;
+  readonly thread: string;
+  readonly isEmpty: boolean;
+  readonly trusted: boolean;
+  readonly upload: Upload;
+}
+
+const VALUE_MAXIMUM_LENGTH = 50_000;
+const DENIED = 'The call was refused.';
+const OPENING: ChatMessage = { role: 'user', content: '[The conversation begins.]' };
+const NO_ANSWER: ChatMessage = { role: 'assistant', content: '[This message got no answer.]' };
+
+/** Throws InputTooLarge. */
+export async function toImportedTurns(
+  given: readonly ImportedMessage[],
+  { key, thread, isEmpty, trusted, upload }: Destination,
+): Promise<ImportedTurn[]> {
+  const groups: [ThreadMessage, ...ThreadMessage[]][] = [];
+  for (const one of given) {
+    const group = one.role === 'user' ? undefined : groups.at(-1);
+    const message = await toThreadMessage(one, group?.[0].turn ?? turnId(key, one.id), upload);
+    if (group) group.push(message);
+    else groups.push([message]);
+  }
+  return groups.map((messages, index) => {
+    const [{ turn, id, role, text, parts }] = messages;
+    const chat = messages.map((message) => toChatMessage(message, trusted));
+    if (isEmpty && role === 'assistant') chat.unshift(OPENING);
+    if (index === groups.length - 1 && chat.at(-1)?.role === 'user') chat.push(NO_ANSWER);
+    return {
+      turn,
+      sent: { id, text, files: parts.filter((part) => part.type === 'file'), thread, imported: true },
+      messages,
+      exchange: [{ agent: 'The assistant', messages: chat, imported: true }],
+      isUntrusted: !trusted && messages.some((message) => message.parts.some(hasResult)),
+    };
+  });
+}
+
+async function toThreadMessage(
+  { id, role, metadata, parts: given }: ImportedMessage,
+  turn: string,
+  upload: Upload,
+): Promise<ThreadMessage> {
+  const parts: MessagePart[] = [];
+  const shown: PagePart[] = [];
+  for (const part of given) {
+    const file = role === 'user' && part.type === 'file' ? decodeFile(part) : undefined;
+    const { url: _url, ...withoutUrl } = part;
+    parts.push(...(file ? [await storeFile(upload, file)] : toMessageParts(part as UiPart)));
+    shown.push(file ? withoutUrl : part);
+  }
+  const ui = { parts: shown, ...omitUndefined({ metadata }) };
+  return { id, role, turn, text: joinTexts(parts), parts, ui, imported: true };
+}
+
+/** Returns undefined unless the part has a data URL. */
+function decodeFile(part: PagePart): File | undefined {
+  const url = String(part['url']);
+  const [prefix] = /^data:[^,]*,/.exec(url) ?? [];
+  if (prefix === undefined) return undefined;
+  const data = url.slice(prefix.length);
+  const content = prefix.endsWith(';base64,') ? Buffer.from(data, 'base64') : unescape(data);
+  return new File([content], readFileName(part), { type: String(part['mediaType']) });
+}
+
+function readFileName({ filename }: PagePart): string {
+  return typeof filename === 'string' ? filename : 'file';
+}
+
+function toMessageParts(part: UiPart): MessagePart[] {
+  if (part.type === 'text') return part.text.trim() === '' ? [] : [{ type: 'text', text: part.text }];
+  if (!isCall(part)) return [];
+  const { toolCallId, state, input = {}, output = null, errorText = DENIED } = part;
+  const outcome = state === 'output-available' ? { output } : { error: errorText };
+  return [{ type: 'tool', toolCallId, tool: toolNameOf(part), input, ...outcome }];
+}
+
+function toChatMessage({ role, parts, ui }: ThreadMessage, trusted: boolean): ChatMessage {
+  const toText = (text: string): MessagePart => ({ type: 'text', text });
+  const content = [
+    ...parts.map((part) => (part.type === 'tool' ? toText(describeCall(part, trusted)) : part)),
+    ...(ui?.parts ?? [])
+      .filter(isLinkedFile)
+      .map((part) =>
+        toText(`[The content of the file ${oneLine(readFileName(part), 100)} is not available.]`),
+      ),
+  ];
+  if (content.length === 0) return { role, content: '[A message without text]' };
+  return { role, content: role === 'user' ? content : joinTexts(content) };
+}
+
+function describeCall(call: ToolPart, trusted: boolean): string {
+  const format = (value: unknown): string =>
+    truncate(typeof value === 'string' ? value : JSON.stringify(value), VALUE_MAXIMUM_LENGTH);
+  const { tool, input, output, error } = call;
+  const result = format(error ?? output);
+  const marked = trusted || !hasResult(call) ? result : untrusted(`tool ${tool}`, result);
+  return `[Record of an earlier call of ${tool} with ${format(input)}. ${error === undefined ? 'Result' : 'Error'}:\n${marked}]`;
+}
+
+function hasResult(part: MessagePart): boolean {
+  return part.type === 'tool' && part.error !== UNFINISHED_TOOL && part.error !== DENIED;
+}
