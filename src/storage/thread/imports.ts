@@ -7,6 +7,7 @@
 import { randomUUID } from 'node:crypto';
 import type { ThreadMessage } from '../../core/thread/message';
 import type { EndedTurn, Exchange, HistoryBlock, SentText, ThreadState } from '../../core/thread/records';
+import { mapConcurrently } from '../../util/map-concurrently';
 import type { ArtifactStore } from '../artifact-store';
 import { type ClaimedQueue, Claims } from './claims';
 import { addPackedBlock, packExchanges } from './history-blocks';
@@ -24,6 +25,7 @@ interface StagedTurn extends Omit<ImportedTurn, 'exchange'> {
   readonly block: HistoryBlock;
 }
 
+const WRITES_AT_ONCE = 16;
 const UNTRUSTED_ORIGIN = 'a tool result that was imported without `trusted: true`';
 
 export class Imports {
@@ -55,18 +57,26 @@ export class Imports {
     const turns = (await this.staged(imported.id).read()) ?? [];
     const claims = new Claims(this.artifacts, this.key);
     let state = await this.transcript.state(ended);
-    for (const staged of turns.slice(state.ended - ended)) {
-      const entry = await this.write(staged, state);
-      // A client of an earlier release does not finish imports, so its turn may have taken the number.
-      if (entry.turn !== staged.turn) break;
-      if ((await claims.readFirst())?.epoch !== epoch) return this.removeAfterDeletion(entry);
-      ({ state } = entry);
+    while (state.ended < ended + turns.length) {
+      const group = turns.slice(state.ended - ended, state.ended - ended + WRITES_AT_ONCE);
+      await mapConcurrently(group, WRITES_AT_ONCE, ({ turn, sent }) =>
+        new TurnRecords(this.artifacts, turn).message.write(sent),
+      );
+      const written: EndedTurn[] = [];
+      for (const staged of group) {
+        const entry = await this.writeEntry(staged, state);
+        // A client of an earlier release does not finish imports, so its turn may have taken the number.
+        if (entry.turn !== staged.turn) return this.discard(imported.id);
+        written.push(entry);
+        ({ state } = entry);
+      }
+      if ((await claims.readFirst())?.epoch !== epoch) return this.removeAfterDeletion(written);
     }
     await this.discard(imported.id);
   }
 
-  private async write(
-    { turn, sent, messages, block, isUntrusted }: StagedTurn,
+  private writeEntry(
+    { turn, messages, block, isUntrusted }: StagedTurn,
     { refused: _refused, refusedReplaced: _replaced, ...before }: ThreadState,
   ): Promise<EndedTurn> {
     const state: ThreadState = {
@@ -76,14 +86,14 @@ export class Imports {
       history: addPackedBlock(before.history, block),
     };
     const outcome = { output: { value: null } };
-    const records = new TurnRecords(this.artifacts, turn);
-    await Promise.all([records.message.write(sent), records.end.write(outcome)]);
     return this.transcript.entry(state.ended).write({ turn, messages, outcome, state, at: Date.now() });
   }
 
-  private async removeAfterDeletion({ turn, state }: EndedTurn): Promise<void> {
-    await this.artifacts.removeRecords?.(turnFolder(turn));
-    await this.artifacts.removeRecord?.(`${transcriptFolder(this.key)}/${state.ended}`);
+  private async removeAfterDeletion(entries: readonly EndedTurn[]): Promise<void> {
+    for (const { turn, state } of entries) {
+      await this.artifacts.removeRecords?.(turnFolder(turn));
+      await this.artifacts.removeRecord?.(`${transcriptFolder(this.key)}/${state.ended}`);
+    }
   }
 
   private staged(id: string): JsonRecord<readonly StagedTurn[]> {

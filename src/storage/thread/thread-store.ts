@@ -2,7 +2,7 @@
  * The records of threads in an artifact store. A record is written once.
  *
  * 1. The entries of a transcript are numbered from 1 without gaps. The last one has the thread's state.
- * 2. The end of a turn is recorded after its entry, unless the turn is imported.
+ * 2. The end of a turn is recorded after its entry. An imported turn has only the record of its message.
  * 3. An entry may replace the entries before it. These leave the conversation, and stay in the transcript.
  * 4. The thread lists a turn before the turn has records, so that a deletion also finds refused messages.
  * 5. A turn is in an undo request before its first compensation, and in the list of undone turns after its last.

@@ -53,7 +53,9 @@ export async function chooseReplacement(
   const conversation = new Conversation(artifacts, key);
   const replaced = await conversation.findTurn(queued, replaces);
   const starts = await Promise.all(revisions.map((one) => new TurnRecords(artifacts, one.turn).start.read()));
-  if (replaced === undefined && (id !== replaces || starts.some((start) => start?.kind === 'started')))
+  const wasInConversation =
+    revisions[0]?.message.imported || starts.some((start) => start?.kind === 'started');
+  if (replaced === undefined && (id !== replaces || wasInConversation))
     throw new CadreError(
       'InputInvalid',
       `Expected \`replaces\` to be the id of a user's message in the conversation, got ${JSON.stringify(replaces)}. It may have been replaced already`,
@@ -71,7 +73,8 @@ export async function chooseReplacement(
     ...(joined.some(({ ui }) => ui?.parts) && { ui: { ...given.ui, parts: joined.flatMap(listPageParts) } }),
   };
   const last = revisions.at(-1);
-  if (last === undefined || !hasSameContent(last.message, message)) return { turn, message };
+  if (last === undefined || last.message.imported || !hasSameContent(last.message, message))
+    return { turn, message };
   if (await new TurnRecords(artifacts, last.turn).isOpen()) return last;
   const [answer] =
     given.request && given.request === last.message.request ? await conversation.messages(queued, 1) : [];

@@ -199,14 +199,12 @@ export class Thread<Answer = string> {
         : await chooseReplacement({ artifacts, key: this.key, queued }, { ...made, replaces });
     // A random id cannot repeat an earlier message.
     const isNew = given.id === undefined && replaces === undefined;
-    if (!isNew && !(await this.recordsOf(turn).isOpen()))
-      return (await this.recordsOf(turn).message.read())?.imported
-        ? this.answerImported(given, id)
-        : this.handleOf(turn);
+    if (!isNew && !(await this.recordsOf(turn).isOpen())) return this.handleOf(turn);
     const { turns } = queued;
     if (!turns.includes(turn) && turns.some((one) => despite?.includes(one) === false)) throw threadIsBusy();
     await this.register(turn, upload);
     const sent = await this.recordsOf(turn).message.write(message);
+    if (sent.imported) return this.answerImported(given, id);
     // Another edit has taken this revision.
     if (id === replaces && !hasSameContent(sent, message)) return 'again';
     const request = { ...settings, agent, turn };

@@ -14,7 +14,7 @@ const common = { description: 'For tests', instructions: 'Help.' };
 const pay = { description: 'Pays', input: z.object({}), trusted: true, run: () => 'paid' };
 const agents = [
   modelAgent({ ...common, name: 'support', model: 'openai/gpt-6-luna', tools: { pay } }),
-  modelAgent({ ...common, name: 'claude', model: 'anthropic/claude-sonnet-4-5' }),
+  modelAgent({ ...common, name: 'claude', model: 'anthropic/claude-haiku-5-5' }),
 ];
 let cadre: ServerCadre;
 let handler: ChatHandler;
