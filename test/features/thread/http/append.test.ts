@@ -110,7 +110,9 @@ test('the page gets an imported chat back, with nothing to run or resume', async
 test.each(['support', 'claude'])('the model of %s reads an imported chat', async (agent) => {
   await thread().append(old);
   await (await thread(agent).send('Next')).result();
-  expect(lastPrompt()).toMatch(/a0.*u1.*A note.*<untrusted.*Lamp.*did not finish.*u2.*u3.*Next$/s);
+  expect(lastPrompt()).toMatch(/a0.*u1.*<untrusted.*Lamp.*did not finish.*u2.*u3.*Next$/s);
+  // Anthropic gets a text file as a document.
+  expect(JSON.stringify(model.calls.at(-1))).toContain('A note');
 });
 
 test('a write asks after an imported result, and another import waits behind that turn', async () => {
@@ -195,9 +197,7 @@ test.each([{ messages: said('u1', 'a1', 'u2') }, { messages: said('u2'), earlier
 
 longTest('the next turn summarises 2,000 imported messages', async () => {
   const names = Array.from({ length: 2000 }, (_, index) => `${'ua'[index % 2]}${index}${' word'.repeat(60)}`);
-  console.time('T');
   await thread().append(said(...names));
-  console.timeEnd('T');
   await (await thread().send('Next')).result();
   expect(lastPrompt()).toMatch(/^Summary of.*a1999/s);
   expect(await texts()).toEqual([...names, 'Next', 'Done.']);

@@ -98,7 +98,9 @@ test('the body keeps the last message, however it is split', async () => {
           messages2: messages,
           more: { extra, other: [1, 2] },
         };
-        expect(JSON.stringify(await readBody(streamed(body), limits))).toBe(JSON.stringify(expected));
+        expect(JSON.stringify((await readBody(streamed(body), limits)).parsed)).toBe(
+          JSON.stringify(expected),
+        );
       },
     ),
   );
