@@ -143,6 +143,7 @@ export class Thread<Answer = string> {
    * `trusted` is true. Throws InputInvalid, also for a system message, and InputTooLarge above 10,000 messages or 64 MiB.
    */
   async append<
+    // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- lets literals have further fields
     Message extends {
       readonly id: string;
       readonly role: string;
