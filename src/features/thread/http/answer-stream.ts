@@ -77,7 +77,7 @@ export async function* streamAnswer(answer: OpenAnswer, signal: AbortSignal): As
       ...(view.takeTransient() as ChatChunk[]),
       ...(undo.isBehind ? await undo.read() : []),
     ];
-    for (const question of questions.values()) {
+    for (const question of undo.isCancelled ? [] : questions.values()) {
       if (!(await askPage(answer, question, view, writer))) continue;
       writer.endTexts();
       return yield [...writer.take(), ...operator.end(), ...ending({ status: 'waiting' })];

@@ -45,6 +45,22 @@ export interface ChatTransport {
 const HEALTHY_AFTER = 1000;
 const OPTIONS = ['api', 'headers', 'body', 'credentials', 'fetch'];
 
+interface Chats {
+  readonly followed: Map<string, FollowedChat>;
+  /** The latest connection of each chat, while it is open. */
+  readonly connections: Map<string, Connection>;
+}
+
+/** Transports of one handler share their chats, because a component may create a transport in each render. */
+const chatsByApi = new Map<string | undefined, Chats>();
+
+function findChats(api: string | undefined): Chats {
+  const chats = chatsByApi.get(api) ?? { followed: new Map(), connections: new Map() };
+  // A server that renders pages must not keep an entry for each of them.
+  if ('window' in globalThis) chatsByApi.set(api, chats);
+  return chats;
+}
+
 /**
  * Returns a transport for `useChat`. It sends only the last message, and reconnects if a stream ends early. One
  * transport serves any number of chats. Throws a TypeError for an unknown option.
@@ -61,9 +77,7 @@ export function chatTransport(options: ChatTransportOptions = {}): ChatTransport
     throw new TypeError(
       `Expected the options of chatTransport to be ${OPTIONS.join(', ')}, got \`${unknown}\`. Remove it`,
     );
-  const followed = new Map<string, FollowedChat>();
-  /** The latest connection of each chat, while it is open. */
-  const connections = new Map<string, Connection>();
+  const { followed, connections } = findChats(options.api);
 
   /** Returns null if there is no answer. `send` must be safe to repeat. */
   async function open(
@@ -141,9 +155,9 @@ export function chatTransport(options: ChatTransportOptions = {}): ChatTransport
     async cancel(chatId) {
       // The turn exists only when the handler has accepted its message.
       await connections.get(chatId)?.answered;
-      await new Connection(options, { chatId }).request('DELETE', 'stream');
-      // A turn that waits for the page has no open stream that would report its end.
-      if (!connections.has(chatId)) reload(chatId);
+      // The open stream could still bring a call of a browser tool. A new one reports the end of the turn.
+      if (followed.has(chatId)) connections.get(chatId)?.close();
+      await new Connection(options, { chatId }).request('DELETE', 'stream').finally(() => reload(chatId));
     },
   };
 }

@@ -187,6 +187,18 @@ test('an abort leaves the turn running, and `cancel` stops it also while no stre
   expect(errors).toEqual([]);
 });
 
+test('`cancel` right after a message stops its turn, and runs no browser tool', async () => {
+  replies(calls('read'), calls('locate'));
+  const { chat, transport, sizes, located, errors } = open();
+  void chat.sendMessage({ text: 'Go' });
+  await until(() => sizes.length > 0);
+  await transport.cancel(id);
+  await until(
+    async () => chat.status === 'ready' && (await cadre.client.thread(id).openTurns()).length === 0,
+  );
+  expect([located, errors]).toEqual([[], []]);
+});
+
 test('a wait for an operator shows in the metadata, and the worker logs it once with its fix', async () => {
   replies(calls('read'), calls('file'), 'Filed.');
   const [first, second] = [open(), open()];
