@@ -57,43 +57,38 @@ export class Imports {
     const turns = (await this.staged(imported.id).read()) ?? [];
     const claims = new Claims(this.artifacts, this.key);
     let state = await this.transcript.state(ended);
-    while (state.ended < ended + turns.length) {
+    // Only a deletion shortens the transcript.
+    while (state.ended >= ended && state.ended < ended + turns.length) {
       const group = turns.slice(state.ended - ended, state.ended - ended + WRITES_AT_ONCE);
       await mapConcurrently(group, WRITES_AT_ONCE, ({ turn, sent }) =>
         new TurnRecords(this.artifacts, turn).message.write(sent),
       );
-      const written: EndedTurn[] = [];
       for (const staged of group) {
-        const entry = await this.writeEntry(staged, state);
+        const made = makeEntry(staged, state);
+        const entry = await this.transcript.entry(made.state.ended).write(made);
+        if ((await claims.readFirst())?.epoch !== epoch) {
+          // Any other entry belongs to a new thread with the same id.
+          if (entry.turn === made.turn && entry.at === made.at)
+            await this.artifacts.removeRecord?.(`${transcriptFolder(this.key)}/${made.state.ended}`);
+          return this.removeAfterDeletion(group);
+        }
         // A client of an earlier release does not finish imports, so its turn may have taken the number.
         if (entry.turn !== staged.turn) return this.discard(imported.id);
-        written.push(entry);
         ({ state } = entry);
       }
-      if ((await claims.readFirst())?.epoch !== epoch) return this.removeAfterDeletion(written);
     }
     await this.discard(imported.id);
   }
 
-  private writeEntry(
-    { turn, messages, block, isUntrusted }: StagedTurn,
-    { refused: _refused, refusedReplaced: _replaced, ...before }: ThreadState,
-  ): Promise<EndedTurn> {
-    const state: ThreadState = {
-      ...(isUntrusted && { untrusted: true, untrustedOrigin: UNTRUSTED_ORIGIN }),
-      ...before,
-      ended: before.ended + 1,
-      history: addPackedBlock(before.history, block),
-    };
-    const outcome = { output: { value: null } };
-    return this.transcript.entry(state.ended).write({ turn, messages, outcome, state, at: Date.now() });
-  }
-
-  private async removeAfterDeletion(entries: readonly EndedTurn[]): Promise<void> {
-    for (const { turn, state } of entries) {
+  /** Removes the late records of `turns`, unless a new thread with the same id has these turns. */
+  async removeAfterDeletion(turns: readonly { readonly turn: string }[]): Promise<void> {
+    await this.finish(await new Claims(this.artifacts, this.key).readLast());
+    const entries = await this.transcript.readEntries(0, (await this.transcript.state(0)).ended);
+    const used = new Set(entries.map(({ turn }) => turn));
+    await mapConcurrently(turns, WRITES_AT_ONCE, async ({ turn }) => {
+      if (used.has(turn) || (await this.transcript.hasTurn(turn))) return;
       await this.artifacts.removeRecords?.(turnFolder(turn));
-      await this.artifacts.removeRecord?.(`${transcriptFolder(this.key)}/${state.ended}`);
-    }
+    });
   }
 
   private staged(id: string): JsonRecord<readonly StagedTurn[]> {
@@ -103,4 +98,18 @@ export class Imports {
   private nameOf(id: string): string {
     return `${transcriptFolder(this.key)}/imports/${id}`;
   }
+}
+
+function makeEntry(
+  { turn, messages, block, isUntrusted }: StagedTurn,
+  { refused: _refused, refusedReplaced: _replaced, ...before }: ThreadState,
+): EndedTurn {
+  const state: ThreadState = {
+    ...(isUntrusted && { untrusted: true, untrustedOrigin: UNTRUSTED_ORIGIN }),
+    ...before,
+    ended: before.ended + 1,
+    history: addPackedBlock(before.history, block),
+  };
+  const outcome = { output: { value: null } };
+  return { turn, messages, outcome, state, at: Date.now() };
 }

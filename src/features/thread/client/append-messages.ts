@@ -1,4 +1,5 @@
 /** Imports messages into a thread once it is idle: stage, claim, check for a deletion, finish. */
+import { CadreError } from '../../../core/failures';
 import { Upload } from '../../../storage/copies/upload';
 import { Imports } from '../../../storage/thread/imports';
 import { Transcript } from '../../../storage/thread/thread-store';
@@ -20,7 +21,7 @@ interface Import {
 
 const IDLE_WAIT = { interval: 250, timeLimit: 30_000 };
 
-/** Returns the number of added messages. */
+/** Returns the number of added messages. Throws MessageRefused if a deletion has removed them. */
 export async function appendMessages(
   { artifacts }: ThreadClient,
   queue: ThreadQueue,
@@ -47,8 +48,18 @@ export async function appendMessages(
     await register(last, upload);
     const imported = { id: await imports.stage(turns), turns: turns.length };
     const claim = await queue.claims.add(queued.last, () => ({ items: [], ended, imported }));
-    if (claim.imported?.id === imported.id && (await hasSurvivedDeletions(queue, transcript, claim, last))) {
-      await imports.finish(claim);
+    if (claim.imported?.id === imported.id) {
+      if (await hasSurvivedDeletions(queue, transcript, claim, last)) await imports.finish(claim);
+      else await imports.discard(imported.id);
+      await queue.readAfterDeletion();
+      // Another try would bring the deleted messages back.
+      if ((await queue.claims.read(claim))?.imported?.id !== imported.id) {
+        await imports.removeAfterDeletion(turns);
+        throw new CadreError(
+          'MessageRefused',
+          `The thread ${JSON.stringify(thread)} was deleted during the import. To create it again, repeat \`append\``,
+        );
+      }
       if ((await transcript.entry(ended + turns.length).read())?.turn === last) return missing.length;
     }
     await imports.discard(imported.id);
