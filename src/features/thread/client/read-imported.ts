@@ -89,6 +89,8 @@ function readPart(given: unknown, path: string, role: ImportedMessage['role']): 
   const state = requireText('state');
   if (state === 'output-error') requireText('errorText');
   const { approval: _approval, output: _output, preliminary, ...call } = part;
-  if (hasEnded({ state, preliminary })) return part;
+  // JSON drops the output of a tool that returns nothing, and the AI SDK requires the field.
+  if (hasEnded({ state, preliminary }))
+    return state === 'output-available' ? { output: null, ...part } : part;
   return { input: {}, ...call, state: 'output-error', errorText: UNFINISHED_TOOL };
 }

@@ -202,3 +202,9 @@ longTest('the next turn summarises 2,000 imported messages', async () => {
   expect(lastPrompt()).toMatch(/^Summary of.*a1999/s);
   expect(await texts()).toEqual([...names, 'Next', 'Done.']);
 });
+
+test('the call of a tool that returned nothing stays valid', async () => {
+  const call = { type: 'tool-pay', toolCallId: 'c', state: 'output-available', input: {}, output: undefined };
+  await thread().append([{ id: 'a', role: 'assistant', parts: [call] }]);
+  expect(await validateUIMessages({ messages: await load() })).toMatchObject([{ parts: [{ output: null }] }]);
+});
