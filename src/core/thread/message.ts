@@ -2,6 +2,7 @@
 import type { FailureInfo } from '../failures';
 import type { StoredFile } from '../stored-file';
 import type { ModelUsage } from '../usage';
+import type { Notice } from './job';
 
 export interface ThreadMessage {
   /** The id from `send` or `say` for a user's message. The id of the turn for an answer. */
@@ -21,6 +22,8 @@ export interface ThreadMessage {
    * has the parts that were streamed until then.
    */
   readonly failure?: FailureInfo;
+  /** Present on the answer of a turn that the end of a background job has started. Such a turn has no user's message. */
+  readonly notice?: Notice;
   /** The message as a chat page shows it. Present only with the option `ui`, and not in turns of earlier releases. */
   readonly ui?: {
     /** Parts in the format of the AI SDK's UI messages. Absent if they have no more than `parts`. */

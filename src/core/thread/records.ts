@@ -6,6 +6,7 @@ import type { StoredFile } from '../stored-file';
 import type { ArtifactReference, Stored } from '../stored';
 import type { TaskInput } from '../task/input';
 import type { ModelUsage } from '../usage';
+import type { Notice } from './job';
 import type { ThreadMessage } from './message';
 import type { StoredFolder } from '../stored-folder';
 
@@ -21,6 +22,8 @@ export interface SentText {
   readonly ui?: NonNullable<ThreadMessage['ui']>;
   /** The kinds of questions that the sender answers. The worker logs the others. This grants no right. */
   readonly answers?: readonly ('browser' | 'approval' | 'untrusted' | 'delegate' | 'question')[];
+  /** Present if the message is the notice of a job, and not from the user. */
+  readonly notice?: Notice;
   /** Id of the thread, for hooks. */
   readonly thread?: string;
   /** The sender's clock, in ms since 1970. Absent in records of earlier releases. */
