@@ -58,7 +58,7 @@ export class AnswerMessages {
     return { id: answer.id, role: 'assistant', parts, metadata: this.makeMetadata(answer) } as ChatMessage;
   }
 
-  makeMetadata({ turn, agent, parts, failure, ui: { usage, at } = {} }: ThreadMessage): ChatMetadata {
+  makeMetadata({ turn, agent, parts, failure, notice, ui: { usage, at } = {} }: ThreadMessage): ChatMetadata {
     const status =
       failure === undefined ? 'completed' : failure.type === 'Cancelled' ? 'cancelled' : 'failed';
     const undone = parts.flatMap((part) => (part.type === 'tool' && part.undone ? [part.toolCallId] : []));
@@ -73,8 +73,13 @@ export class AnswerMessages {
         throw new TypeError('Expected `messageMetadata` to return an object, got a promise');
       return JSON.parse(JSON.stringify(made ?? {})) as unknown;
     });
-    const { undone: _undone, waitsForOperator: _waits, ...own } = isRecord(given) ? given : {};
-    return { ...own, status, ...(undone.length === 0 ? {} : { undone }) };
+    const {
+      undone: _undone,
+      waitsForOperator: _waits,
+      notice: _notice,
+      ...own
+    } = isRecord(given) ? given : {};
+    return { ...own, status, ...showNotice(notice), ...(undone.length === 0 ? {} : { undone }) };
   }
 
   readonly showError = (call: UiCall): string => {
@@ -136,4 +141,11 @@ function addUp(
     usage: { inputTokens, outputTokens, totalTokens: inputTokens + outputTokens },
     cost: sum('microUsd') / MICRO,
   };
+}
+
+/** The page gets neither the result of a job nor the cause of its failure. The agent decides what the user learns. */
+export function showNotice(notice: ThreadMessage['notice']): Pick<ChatMetadata, 'notice'> {
+  return notice === undefined
+    ? {}
+    : { notice: { job: notice.job, name: notice.name, status: notice.status } };
 }

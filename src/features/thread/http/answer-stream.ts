@@ -15,7 +15,8 @@ import type { UiCall, UiPart } from '../../../core/streams/ui-part';
 import { AnswerView, type AskedEvent } from '../../../core/thread/answer-view';
 import { listBrowserCalls } from '../../../core/thread/browser-calls';
 import type { ThreadMessage } from '../../../core/thread/message';
-import { type AnswerMessages, listParts } from './answer-message';
+import { TurnRecords } from '../../../storage/thread/thread-store';
+import { type AnswerMessages, listParts, showNotice } from './answer-message';
 import { type Approver, readApproval } from './approvals';
 import { readOpenBrowserCalls } from './browser-calls';
 import type { ChatChunk, ChatMetadata } from './chat-message';
@@ -53,7 +54,8 @@ export async function* streamAnswer(answer: OpenAnswer, signal: AbortSignal): As
   const options = { approves: approver !== undefined, showError: answers.showError };
   const writer = new MessageWriter(options, typeof start === 'string' ? [] : start);
   writer.confirmOutputs();
-  yield [beginning(turn.id), ...writer.take()];
+  const sent = start === 'resume' ? await new TurnRecords(turn.store, turn.id).message.read() : undefined;
+  yield [beginning(turn.id, sent?.notice), ...writer.take()];
   const undo = new UndoProgress(answer.thread, turn.id);
   /** The last question of each step. */
   const questions = new Map<string, AskedEvent>();
@@ -117,8 +119,8 @@ function ending(messageMetadata: ChatMetadata, errorText?: string): ChatChunk[] 
   return errorText === undefined ? [finish] : [finish, { type: 'error', errorText }];
 }
 
-function beginning(messageId: string): ChatChunk {
-  return { type: 'start', messageId, messageMetadata: { status: 'running' } };
+function beginning(messageId: string, notice?: ThreadMessage['notice']): ChatChunk {
+  return { type: 'start', messageId, messageMetadata: { status: 'running', ...showNotice(notice) } };
 }
 
 /** Yields all events. Unless the turn is new, `caughtUp` follows those that already exist. */

@@ -5,6 +5,7 @@ import { CadreError, isCadreError } from '../../../core/failures';
 import { shownJson } from '../../../core/json';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { warnOfUnknown } from '../../../util/warn-of-options';
+import { answerJob, streamJobs, withJobSignal } from '../../job/http/job-routes';
 import { AnswerMessages, type AnswerOptions } from './answer-message';
 import { type Reader, recordedAnswer, streamAnswer } from './answer-stream';
 import type { ChatMessage } from './chat-message';
@@ -124,14 +125,18 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
     );
   }
 
-  async function threadOf(id: string, settings: ThreadOptions): Promise<Thread> {
+  function connect(): Promise<CadreClient> {
     connecting ??= Promise.resolve()
       .then(client)
       .catch((error: unknown) => {
         connecting = undefined;
         throw error;
       });
-    return (await connecting).thread(id, settings);
+    return connecting;
+  }
+
+  async function threadOf(id: string, settings: ThreadOptions): Promise<Thread> {
+    return (await connect()).thread(id, settings);
   }
 
   /** Adds the name of the team to NoWorker, because a client for another team is a common cause. */
@@ -168,7 +173,7 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
     const approver = name
       ? { name, ofDelegates: approvesDelegates === true, afterUntrusted: approvesAfterUntrusted === true }
       : undefined;
-    const reader = { thread, approver, answers };
+    const reader = { thread, approver, answers, client: await connect() };
     if (asked.hasEarlier && !hasWarnedOfEarlier) await warnIfEmpty(thread);
     if (asked.type === 'file') return serveFile(thread, asked);
     if (asked.type === 'message') {
@@ -178,11 +183,16 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
         signal: request.signal,
       });
       const message = { ...asked, files: loaded, undo: (replaces !== undefined && undo) || false };
-      return sendMessage(reader, message).catch(rethrowWithTeam);
+      const answer = await sendMessage(reader, message).catch(rethrowWithTeam);
+      return withJobSignal(reader, answer, replaces === undefined ? 'other' : 'edit');
     }
-    if (asked.type === 'continuation') return continueAnswer(reader, asked);
-    if (asked.type === 'reconnect') return reconnect(reader, asked);
-    if (asked.type === 'resume') return resume(reader);
+    if (asked.type === 'jobs') return (signal) => streamJobs(reader, signal);
+    if (asked.type === 'jobApproval') return answerJob(reader, asked.approval);
+    if (asked.type === 'continuation')
+      return withJobSignal(reader, await continueAnswer(reader, asked), 'other');
+    if (asked.type === 'reconnect') return withJobSignal(reader, await reconnect(reader, asked), 'other');
+    if (asked.type === 'resume')
+      return resume(reader).then((answer) => answer && withJobSignal(reader, answer, 'resume'));
     for (const turn of (await thread.openTurns()).toReversed()) await turn.cancel();
     return undefined;
   }

@@ -1,5 +1,6 @@
 /** The types of the messages that a page gets. */
 import type { InferUIMessageChunk, UIMessage } from 'ai';
+import type { Notice } from '../../../core/thread/job';
 
 export interface ChatMetadata {
   /**
@@ -11,6 +12,8 @@ export interface ChatMetadata {
   readonly undone?: readonly string[];
   /** True while a running answer waits for a person other than the user, who answers in the inbox. */
   readonly waitsForOperator?: boolean;
+  /** Present if the end of a background job has started this answer, and not a message of the user. */
+  readonly notice?: Pick<Notice, 'job' | 'name' | 'status'>;
 }
 
 type SdkMessage = UIMessage<ChatMetadata, { file: { name: string; mediaType: string } }>;

@@ -5,7 +5,7 @@ import type { SentText } from '../../../core/thread/records';
 import { type ChatFiles, type FileAddress, parseFilePath } from './file-route';
 import { type PageContent, readPageContent } from './page-content';
 import { type BodyLimits, readBody } from './read-body';
-import { type Continuation, type Reconnect, readContinuation } from './continue-answer';
+import { type Continuation, type Reconnect, readApprovalResponse, readContinuation } from './continue-answer';
 import { Refusal } from './refusal';
 
 export type ChatRequest = {
@@ -14,7 +14,8 @@ export type ChatRequest = {
   /** True if the page has messages before the one that it sends. */
   readonly hasEarlier?: boolean;
 } & (
-  | { readonly type: 'resume' | 'stop' }
+  | { readonly type: 'resume' | 'stop' | 'jobs' }
+  | { readonly type: 'jobApproval'; readonly approval: NonNullable<Continuation['approval']> }
   | ({ readonly type: 'file' } & FileAddress)
   | (Omit<UserMessage, 'files'> & PageContent)
   | Continuation
@@ -45,6 +46,8 @@ export async function readChatRequest(
 ): Promise<ChatRequest> {
   const file = files && request.method === 'GET' && parseFilePath(new URL(request.url).pathname);
   if (file) return { type: 'file', chatId: decodeChatId(file.chat), turn: file.turn, index: file.index };
+  const [, followed] = /\/([^/]+)\/jobs$/.exec(new URL(request.url).pathname) ?? [];
+  if (request.method === 'GET' && followed) return { type: 'jobs', chatId: decodeChatId(followed) };
   if (request.method === 'GET') return { type: 'resume', chatId: chatIdOf(request.url) };
   if (request.method === 'DELETE') return { type: 'stop', chatId: chatIdOf(request.url) };
   if (request.method !== 'POST') throw new Refusal(405, 'Expected the method GET, POST or DELETE.');
@@ -63,6 +66,12 @@ export async function readChatRequest(
 }
 
 function parsePost(body: Fields, last: unknown, files: ChatFiles | undefined): ChatRequest {
+  if (body['trigger'] === 'job-approval')
+    return {
+      type: 'jobApproval',
+      chatId: checkId(body['id'], '`id`'),
+      approval: readApprovalResponse(body['approval']),
+    };
   if (!isRecord(last) || !Array.isArray(last['parts'])) {
     throw new Refusal(400, 'Expected `messages` to end with a message that has `parts`.');
   }

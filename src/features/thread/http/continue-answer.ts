@@ -35,6 +35,11 @@ export function readContinuation(turn: string, parts: readonly Fields[]): Contin
     parts.some(({ state }) => state === 'output-available' || state === 'output-error')
   )
     return { type: 'continuation', turn, parts, approval: undefined };
+  return { type: 'continuation', turn, parts, approval: readApprovalResponse(response) };
+}
+
+/** Throws Refusal. */
+export function readApprovalResponse(response: unknown): NonNullable<Continuation['approval']> {
   const { id, approved, reason: given } = isRecord(response) ? response : {};
   if (typeof approved !== 'boolean')
     throw new Refusal(
@@ -49,7 +54,7 @@ export function readContinuation(turn: string, parts: readonly Fields[]): Contin
     );
   if (typeof id !== 'string' || id === '')
     throw new Refusal(400, "Expected the approval's `id` to be a string.");
-  return { type: 'continuation', turn, parts, approval: { id, approved, reason } };
+  return { id, approved, reason };
 }
 
 export async function continueAnswer(

@@ -1,8 +1,14 @@
 /** Sends chunks as server-sent events, in the format of the AI SDK's UI message stream. */
-import type { ChatChunk } from './chat-message';
+
+interface Chunk {
+  readonly type: string;
+}
+
+/** Tells `cadre/chat` that the thread has jobs. It is sent as a comment, which other transports ignore. */
+export const JOBS_SIGNAL: Chunk = { type: 'jobs-signal' };
 
 /** Yields batches of chunks. `signal` aborts when the connection closes. */
-export type ChunkSource = (signal: AbortSignal) => AsyncIterable<ChatChunk[]> | Iterable<ChatChunk[]>;
+export type ChunkSource = (signal: AbortSignal) => AsyncIterable<Chunk[]> | Iterable<Chunk[]>;
 
 /** Interval of comments in ms. Proxies close connections that are silent for longer. */
 const KEEP_ALIVE = 15_000;
@@ -57,6 +63,6 @@ export function eventStream(
   return new Response(body, { headers: HEADERS });
 }
 
-function event(chunk: ChatChunk): string {
-  return `data: ${JSON.stringify(chunk)}\n\n`;
+function event(chunk: object): string {
+  return chunk === JOBS_SIGNAL ? ': jobs\n\n' : `data: ${JSON.stringify(chunk)}\n\n`;
 }

@@ -6,24 +6,13 @@
  * 2. Only `resumeStream` can take parts back, so an outdated answer needs the chat itself.
  */
 import { type ChatTransportOptions, Connection, type RequestOptions, isOutage } from './connection';
+import { type FollowedChat, type PageMessage, changeMessages } from './followed-chat';
+import { type ChatJob, JobFeed } from './job-feed';
 import { Outline } from './outline';
 import { type Chunk, readChunks } from './read-chunks';
 
-interface PageMessage {
-  readonly id: string;
-  readonly role: string;
-  readonly parts: readonly object[];
-}
-
-/** A `Chat` of the AI SDK, or the result of `useChat`. */
-export interface FollowedChat {
-  readonly id: string;
-  resumeStream(): Promise<void>;
-  setMessages?(update: <Message extends PageMessage>(messages: Message[]) => Message[]): void;
-}
-
-// oxlint-disable-next-line typescript/no-explicit-any -- the user's version of the AI SDK has the type of a chunk.
-type ChunkStream = ReadableStream<any>;
+/** Its chunks have no type here, because that depends on the version of the AI SDK. */
+type ChunkStream = ReadableStream;
 
 export interface ChatTransport {
   readonly resumeStreamIsReplay: true;
@@ -35,27 +24,38 @@ export interface ChatTransport {
     },
   ): Promise<ChunkStream>;
   reconnectToStream(options: RequestOptions): Promise<ChunkStream | null>;
-  /** Reloads an answer of `chat` that a retry on a worker has outdated. Returns the function that stops this. */
-  readonly follow: (chat: FollowedChat) => () => void;
+  /**
+   * Keeps `chat` up to date: reloads an answer that a retry on a worker has outdated, and adds the answer to the notice of
+   * a background job. `onJobs` gets the open jobs whenever they change. Returns the function that stops this.
+   */
+  readonly follow: (
+    chat: FollowedChat,
+    options?: { readonly onJobs?: (jobs: ChatJob[]) => void },
+  ) => () => void;
+  /** Answers one of the `approvals` of a job. */
+  readonly respond: (
+    chatId: string,
+    approval: { readonly id: string; readonly approved: boolean; readonly reason?: string },
+  ) => Promise<void>;
   /** Cancels the running turn, and undoes its steps. The `stop` of `useChat` only disconnects. */
   readonly cancel: (chatId: string) => Promise<void>;
 }
 
-/** A response without news still counts as working if it has lasted this many ms. A turn may wait for hours. */
-const HEALTHY_AFTER = 1000;
 const OPTIONS = ['api', 'headers', 'body', 'credentials', 'fetch'];
 
 interface Chats {
-  readonly followed: Map<string, FollowedChat>;
+  readonly followed: Map<string, JobFeed>;
   /** The latest connection of each chat, while it is open. */
   readonly connections: Map<string, Connection>;
+  /** The chats that have open jobs, for a later `follow`. */
+  readonly withJobs: Set<string>;
 }
 
 /** Transports of one handler share their chats, because a component may create a transport in each render. */
 const chatsByApi = new Map<string | undefined, Chats>();
 
 function findChats(api: string | undefined): Chats {
-  const chats = chatsByApi.get(api) ?? { followed: new Map(), connections: new Map() };
+  const chats = chatsByApi.get(api) ?? { followed: new Map(), connections: new Map(), withJobs: new Set() };
   // A server that renders pages must not keep an entry for each of them.
   if ('window' in globalThis) chatsByApi.set(api, chats);
   return chats;
@@ -77,7 +77,7 @@ export function chatTransport(options: ChatTransportOptions = {}): ChatTransport
     throw new TypeError(
       `Expected the options of chatTransport to be ${OPTIONS.join(', ')}, got \`${unknown}\`. Remove it`,
     );
-  const { followed, connections } = findChats(options.api);
+  const { followed, connections, withJobs } = findChats(options.api);
 
   /** Returns null if there is no answer. `send` must be safe to repeat. */
   async function open(
@@ -89,10 +89,10 @@ export function chatTransport(options: ChatTransportOptions = {}): ChatTransport
     const connection = new Connection(options, call);
     connection.signal.throwIfAborted();
     connections.set(chatId, connection);
-    connection.signal.addEventListener(
-      'abort',
-      () => connections.get(chatId) === connection && connections.delete(chatId),
-    );
+    connection.signal.addEventListener('abort', () => {
+      if (connections.get(chatId) === connection) connections.delete(chatId);
+      setTimeout(() => followed.get(chatId)?.showRunning());
+    });
     const response = await send(connection).catch((error: unknown) => {
       connection.close();
       throw error;
@@ -104,8 +104,14 @@ export function chatTransport(options: ChatTransportOptions = {}): ChatTransport
     const chunks = readAnswer(connection, outline, response, () => send(connection));
     return new ReadableStream<Chunk>({
       async pull(controller) {
-        const { done, value } = await chunks.next();
+        let next = await chunks.next();
+        for (; next.value?.type === 'jobs-signal'; next = await chunks.next()) {
+          withJobs.add(chatId);
+          followed.get(chatId)?.open();
+        }
+        const { done, value } = next;
         if (done) return controller.close();
+        if (value.type === 'start') followed.get(chatId)?.noteStream(String(value['messageId']));
         if (readStatus(value) !== 'outdated' || !followed.has(chatId)) return controller.enqueue(value);
         await chunks.return();
         setTimeout(() => reload(chatId));
@@ -117,13 +123,14 @@ export function chatTransport(options: ChatTransportOptions = {}): ChatTransport
   }
 
   function reload(chatId: string): void {
-    const chat = followed.get(chatId);
+    const chat = followed.get(chatId)?.chat;
+    if (chat === undefined) return;
     // `useChat` would append the resumed stream to a message in which the input of a call is incomplete.
     const isWhole = (part: object): boolean => Reflect.get(part, 'state') !== 'input-streaming';
-    chat?.setMessages?.((messages) =>
+    changeMessages(chat, (messages) =>
       messages.map((one) => (one.parts.every(isWhole) ? one : { ...one, parts: one.parts.filter(isWhole) })),
     );
-    void chat?.resumeStream();
+    void chat.resumeStream();
   }
 
   return {
@@ -148,9 +155,25 @@ export function chatTransport(options: ChatTransportOptions = {}): ChatTransport
           mayPass(error) ? connection.retry(send) : Promise.reject(error),
         );
       }),
-    follow(chat) {
-      followed.set(chat.id, chat);
-      return () => void (followed.get(chat.id) === chat && followed.delete(chat.id));
+    follow(chat, { onJobs } = {}) {
+      const { id: chatId } = chat;
+      const feed = new JobFeed({
+        chat,
+        onJobs,
+        onEnd: () => withJobs.delete(chatId),
+        connect: () => new Connection(options, { chatId }),
+        isStreaming: () => connections.has(chatId),
+      });
+      followed.get(chatId)?.close();
+      followed.set(chatId, feed);
+      if (withJobs.has(chatId)) feed.open();
+      return () => {
+        feed.close();
+        if (followed.get(chatId) === feed) followed.delete(chatId);
+      };
+    },
+    async respond(chatId, approval) {
+      await new Connection(options, { chatId }).post({ trigger: 'job-approval', approval });
     },
     async cancel(chatId) {
       // The turn exists only when the handler has accepted its message.
@@ -202,7 +225,7 @@ async function* readAnswer(
       }
       connection.signal.throwIfAborted();
       if (hasEnded) return;
-      if (Date.now() - began > HEALTHY_AFTER) connection.noteProgress();
+      connection.noteEnd(began);
     }
   } finally {
     connection.close();

@@ -24,6 +24,8 @@ export interface RequestOptions {
   readonly body?: object | undefined;
 }
 
+/** A response without news still counts as working if it has lasted this many ms. A turn may wait for hours. */
+const HEALTHY_AFTER = 1000;
 /** With the waits below, about five minutes. */
 const TRIES_MAXIMUM = 64;
 const WAIT_RANGE = [100, 5000] as const;
@@ -69,10 +71,15 @@ export class Connection {
     this.failures = 0;
   }
 
+  /** Notes that a response has ended early. `began`: the time of its start. */
+  noteEnd(began: number): void {
+    if (Date.now() - began > HEALTHY_AFTER) this.noteProgress();
+  }
+
   /** Repeats a request through an outage of the network or the server. Waits first, and longer each time. */
-  async retry(send: () => Promise<Response>): Promise<Response> {
+  async retry(send: () => Promise<Response>, tries = TRIES_MAXIMUM): Promise<Response> {
     let cause: unknown;
-    while (this.failures < TRIES_MAXIMUM) {
+    while (this.failures < tries) {
       const wait = Math.min(WAIT_RANGE[0] * 2 ** this.failures++, WAIT_RANGE[1]);
       await new Promise((done) => setTimeout(done, wait));
       this.signal.throwIfAborted();

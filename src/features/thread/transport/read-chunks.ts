@@ -25,6 +25,7 @@ export async function* readChunks({ body }: Response, signal: AbortSignal): Asyn
       const lines = [rest + first, ...later];
       rest = lines.pop() ?? '';
       for (const line of lines) {
+        if (line === ': jobs') yield { type: 'jobs-signal' };
         if (!line.startsWith('data: {')) continue;
         const chunk = parseChunk(line.slice('data: '.length));
         if (chunk === undefined) return;

@@ -1,0 +1,56 @@
+import type { TaskHandle } from '../../../assembly/task-handle';
+import type { StreamedPart } from '../../../core/streams/ui-part';
+import { type Approver, listAsked, readApproval } from '../../thread/http/approvals';
+import type { ChatJob } from '../../thread/transport/job-feed';
+
+/** The page gets the newest data parts. The counts of maps are dropped last. */
+const PARTS_MAXIMUM = 100;
+
+/** Follows the data parts of one task of a job. */
+export class JobProgress {
+  private readonly latest = new Map<string, ChatJob['parts'][number]>();
+  /** The name in `latest` of each block. */
+  private readonly names = new Map<string, string>();
+  private failure: { readonly error: unknown } | undefined;
+
+  constructor(
+    private readonly task: TaskHandle<unknown>,
+    signal: AbortSignal,
+  ) {
+    this.follow(signal).catch((error: unknown) => (this.failure = { error }));
+  }
+
+  /** Throws if the parts cannot be read. */
+  listParts(): ChatJob['parts'] {
+    if (this.failure !== undefined) throw this.failure.error;
+    return [...this.latest.values()];
+  }
+
+  /** Returns the open approvals that the user may answer. */
+  async readApprovals(approver: Approver): Promise<ChatJob['approvals']> {
+    const { task } = this;
+    const approvals = listAsked((await task.describe()).state).map(async (asked) => {
+      const call = await readApproval(task, asked, approver);
+      return call === undefined ? [] : [{ id: `${task.id}:${asked.hash}:${asked.step}`, ...call }];
+    });
+    return (await Promise.all(approvals)).flat();
+  }
+
+  private async follow(signal: AbortSignal): Promise<void> {
+    for await (const part of this.task.parts({ signal, waitForTask: true }))
+      if (part.type === 'text' && part.data !== undefined) this.add(part.block, part.data);
+  }
+
+  private add(block: string, part: StreamedPart): void {
+    if (!('data' in part)) return;
+    const { type, id, data, transient } = part;
+    // Progress is a state, so only the last transient part of a type counts.
+    const name = id === undefined && !transient ? block : JSON.stringify([type, id]);
+    const before = this.names.get(block) ?? name;
+    if (before !== name) this.latest.delete(before);
+    if (!transient) this.names.set(block, name);
+    this.latest.set(name, { type, data, ...(id !== undefined && { id }) });
+    const [oldest = ''] = [...this.latest].find(([, one]) => one.type !== 'data-map') ?? this.latest.keys();
+    if (this.latest.size > PARTS_MAXIMUM) this.latest.delete(oldest);
+  }
+}

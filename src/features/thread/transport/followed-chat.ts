@@ -1,0 +1,19 @@
+export interface PageMessage {
+  readonly id: string;
+  readonly role: string;
+  readonly parts: readonly object[];
+}
+
+/** A `Chat` of the AI SDK, or the result of `useChat`. */
+export interface FollowedChat {
+  readonly id: string;
+  messages: PageMessage[];
+  resumeStream(): Promise<void>;
+  setMessages?(update: <Message extends PageMessage>(messages: Message[]) => Message[]): void;
+}
+
+/** The result of `useChat` has the messages of one render, and only `setMessages` gets the current ones. */
+export function changeMessages(chat: FollowedChat, change: (messages: PageMessage[]) => PageMessage[]): void {
+  if (chat.setMessages) chat.setMessages((messages) => change(messages) as typeof messages);
+  else chat.messages = change(chat.messages);
+}
