@@ -40,6 +40,7 @@ import { undoRangeActivity } from '../features/undo/worker/undo-range';
 import { mapActivities } from '../features/map/worker/map-activities';
 import { accountActivities } from '../activities/budget/account-activities';
 import { ClosedAccounts } from '../storage/closed-accounts';
+import { makeJobAccess } from '../features/job/worker/job-access';
 
 const PASS_ATTEMPTS = 6;
 /** In ms. A cancellation waits for a pass. */
@@ -51,6 +52,7 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
   const locks = serve.includes(MAIN) ? new TemporalLocks(options.client, cadre) : undefined;
   const cache = new RecordCache();
   const tasks = tasksByName(options.tasks ?? []);
+  const team = { agents: agentsByName(agents), tasks };
   const activities = createActivities({
     agents,
     tasks,
@@ -66,9 +68,9 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
     lifetime: options.lifetime,
     waitsForStores: true,
     cache,
+    jobs: makeJobAccess({ temporal: options.client, cadre, agents: team.agents }),
   });
   const own = ownActivities(options.activities, activities);
-  const team = { agents: agentsByName(agents), tasks };
   const batchTasks = withJudgeTask(team.tasks);
   // A plugin can set a payload converter too.
   const mayConvert = Boolean(options.dataConverter?.payloadConverterPath ?? options.plugins?.length);

@@ -149,6 +149,7 @@ export {
   type ThreadOptions,
   type ThreadSendOptions,
 } from '../features/thread/client/thread';
+export type { ThreadJob } from '../core/thread/job';
 export type { ListedThread } from '../features/thread/client/list-threads';
 export type { MessagePart, ThreadMessage } from '../core/thread/message';
 export type {

@@ -25,12 +25,14 @@ import { addTools } from './tools/add-tools';
 import { ToolRun } from './tools/tool-run';
 import type { WorkspaceSettings } from './workspace/options';
 import { Workspace } from './workspace/workspace';
+import type { JobTools } from './delegation/job-tools';
 
 /** A model agent after the checks of its options. */
 interface CheckedAgent<Input, Output> {
   readonly definition: ModelAgentDefinition<Input, Output, unknown> | WrappedAgentDefinition<Input, Output>;
   readonly factory: LoopFactory;
   readonly delegates: Delegates;
+  readonly jobs: JobTools;
   /** The field of the context that names the user, if the agent has a memory. */
   readonly per: string | undefined;
   readonly space: WorkspaceSettings | undefined;
@@ -40,7 +42,7 @@ interface CheckedAgent<Input, Output> {
 }
 
 export async function act<Input, Output>(
-  { definition, factory, delegates, per, space, returned, maxSteps }: CheckedAgent<Input, Output>,
+  { definition, factory, delegates, jobs, per, space, returned, maxSteps }: CheckedAgent<Input, Output>,
   input: Input,
   context: AgentContext,
 ): Promise<Output> {
@@ -55,7 +57,9 @@ export async function act<Input, Output>(
   const inherited = context.workspace ?? turn?.workspace;
   const workspace = space && (await Workspace.open(name, space, input, transcript.context, inherited));
   const tools = new ToolRun(transcript.context, attempt, name, workspace);
-  const own = workspace?.addTools(opened) ?? opened;
+  const ofJobs = await jobs.open(context, workspace);
+  const withJobs = ofJobs ? addTools(opened, ofJobs.tools, 'background jobs') : opened;
+  const own = workspace?.addTools(withJobs) ?? withJobs;
   const { settings, ...loop } =
     per === undefined ? own : addTools(own, makeMemoryTools(per, tools), 'the memory');
   const delegation = new Delegation(name, delegates, transcript.context, tools);
@@ -69,7 +73,7 @@ export async function act<Input, Output>(
     transcript,
     context: transcript.context,
     tools,
-    toolSteps: factory.toolSteps,
+    toolSteps: ofJobs?.steps ? new Map([...factory.toolSteps, ...ofJobs.steps]) : factory.toolSteps,
     delegation,
     fixedInstructions:
       instructions === undefined && typeof settings.instructions === 'string'

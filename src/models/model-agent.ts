@@ -29,6 +29,7 @@ import {
 } from './workspace/options';
 import { readMemoryField } from './memory/user-memory';
 import { markBuiltIn } from '../activities/built-in-mark';
+import { JobTools } from './delegation/job-tools';
 
 /** The result of an agent to which the conversation is handed. Its workspace becomes that of the step. */
 type HandedResult<Output> = Output extends WithWorkspace<infer Result> ? Result : Output;
@@ -146,6 +147,7 @@ export function modelAgent<Input, Output, Name extends string>(
   const factory = 'agent' in definition ? makeAgentLoop(definition) : makeModelLoop(definition);
   const toolNames = Object.keys(('agent' in definition ? definition.rights : definition.tools) ?? {});
   const delegates = readDelegates(definition.name, definition, toolNames);
+  const jobs = new JobTools(definition.name, delegates);
   const per = readMemoryField(definition.name, definition.memory, [...toolNames, ...delegates.keys()]);
   const space =
     option === undefined
@@ -158,6 +160,7 @@ export function modelAgent<Input, Output, Name extends string>(
   const agents = [
     ...[...delegates.values()].map((one) => one.agent).filter(isAgent),
     ...factory.toolSteps.values(),
+    ...jobs.steps.values(),
   ];
   const agent = defineAgent<Input, Output, Name>({
     ...without(rest, OWN_FIELDS),
@@ -182,7 +185,7 @@ export function modelAgent<Input, Output, Name extends string>(
       ...(space ? [readWorkspaceSetting(space)] : []),
     ],
     act: (given, context) =>
-      act({ definition, factory, delegates, per, space, returned, maxSteps }, given, context),
+      act({ definition, factory, delegates, jobs, per, space, returned, maxSteps }, given, context),
   });
   const resolvedPolicy = { ...agent.resolvedPolicy, perCall: perCallLimits(policy) };
   // The model can come from CADRE_MODEL.

@@ -8,6 +8,7 @@ import type { AttemptScope } from './scope';
 import type { AgentCalls } from '../delegation/agent-calls';
 import type { CallGuard, CallingAttempt } from '../breaker/call-guard';
 import type { Learning } from '../knowledge/learning';
+import type { JobAccess } from '../job-access';
 
 export interface AttemptState {
   /** Absent in a context that a test has made by hand. */
@@ -18,6 +19,8 @@ export interface AttemptState {
   readonly bindModels?: (context: () => AgentContext) => Partial<AgentContext>;
   /** Present if the attempt runs or undoes a step. Its conversations then have transcripts. */
   readonly step?: StepAccess;
+  /** Absent: the agent cannot start background jobs. */
+  readonly jobs?: JobAccess | undefined;
   /** True if a write tool asks a person after any untrusted text. Otherwise it is refused in most cases. */
   readonly asksBeforeWrites?: true;
   /** The input of `act`, and the same as the task has recorded it. A deployment may parse it differently. */

@@ -53,6 +53,7 @@ import { CallGuard } from '../breaker/call-guard';
 import type { Guard } from '../breaker/guard';
 import type { RecordCache } from '../../storage/record-cache';
 import { CALLS_PER_ATTEMPT } from '../../core/policy';
+import type { JobAccess } from '../job-access';
 
 /** Options of an {@link Attempt}. */
 export interface AttemptStart extends TaskGoal {
@@ -99,6 +100,8 @@ export interface AttemptStart extends TaskGoal {
   /** The breaker for the calls of a model agent. */
   readonly callGuard?: Guard | undefined;
   readonly cache?: RecordCache | undefined;
+  /** Absent: the agent cannot start background jobs. */
+  readonly jobs?: JobAccess | undefined;
 }
 
 /** The agent whose effects are recorded, and the ledger that records them. */
@@ -442,6 +445,7 @@ export class Attempt {
     return attachAttemptState(context, {
       scope,
       learning,
+      jobs: start.jobs,
       ...(start.asksBeforeWrites && { asksBeforeWrites: true }),
       ...(start.models?.open && { bindModels: bind }),
       ...(start.effects && { step: { agent: start.effects.agent, delegation, attempt: this } }),

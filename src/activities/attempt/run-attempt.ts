@@ -23,6 +23,7 @@ import type { ThrottlePermit, Throttles } from '../throttle';
 import { isModelAgent } from '../model-agent-mark';
 import { hasTeamDefaults } from '../team/team-mark';
 import type { Task } from '../tasks/define-task';
+import type { JobAccess } from '../job-access';
 
 /** Time in ms after which a voter reports an outage, well before the default time limit of its vote. */
 const VOTER_WAIT = 10_000;
@@ -55,6 +56,8 @@ export interface AgentDependencies extends AgentStores {
   readonly streams?: PartWriters | undefined;
   /** Absent: each attempt reads all records of its conversation. */
   readonly cache?: RecordCache | undefined;
+  /** Absent: agents cannot start background jobs. */
+  readonly jobs?: JobAccess | undefined;
   /** Maximum lifetime of the worker in ms. Absent: no limit. */
   readonly lifetime?: number | undefined;
   /** True if steps wait for a store that is down. Absent: the outage fails the attempt. */
@@ -136,7 +139,7 @@ export function observeAndRunAttempt<Output, Result>(
 function openAttempt(
   scope: AttemptScope,
   { agent, envelope, start }: Pick<AttemptWork<unknown, unknown>, 'agent' | 'envelope' | 'start'>,
-  { artifacts, ledger, breakers, streams, lifetime, models, waitsForStores, cache }: AgentDependencies,
+  { artifacts, ledger, breakers, streams, lifetime, models, waitsForStores, cache, jobs }: AgentDependencies,
   limits: Pick<AttemptStart, 'charge' | 'callGuard'>,
 ): { attempt: Attempt; ledger: EffectLedger } {
   // If two agents tried the step, the compensating agent runs once for each. Its effects are recorded
@@ -150,6 +153,7 @@ function openAttempt(
     // Voters and compensations cannot ask.
     asksBeforeWrites: hasTeamDefaults(agent) && start.answers !== undefined,
     cache,
+    jobs,
     streams,
     lifetime,
     artifacts: storeRetries?.artifacts(artifacts) ?? artifacts,

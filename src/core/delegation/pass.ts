@@ -37,7 +37,7 @@ export interface Replay extends CallerState, TaskScope {
   readonly queue?: string;
   /** True if the workflow holds no key yet, and can wait for one. */
   readonly canQueue?: boolean;
-  /** Present for a row of `map` whose item may contain untrusted text. */
+  /** Present for a job or a row of `map` whose input may contain untrusted text. */
   readonly untrusted?: string;
   readonly input?: Stored;
   readonly parses?: true;
@@ -92,7 +92,7 @@ export function passRequest(
         ...omitUndefined({
           input: inputOfCall(step),
           parses: step.run?.parses,
-          untrusted: state.mapped?.untrusted,
+          untrusted: (state.mapped ?? state).untrusted,
         }),
         ...scopeOf(state),
         seed: step.call ? `${seed}/${step.id}` : seed,

@@ -95,7 +95,7 @@ export function forkOf(
     goal,
     ...omitUndefined({ generatedGoal, docs, options }),
     ...(options?.timeLimit === undefined ? {} : { deadline: now + options.timeLimit }),
-    ...omitUndefined({ budget: state.budget, mapped: state.mapped }),
+    ...omitUndefined({ budget: state.budget, mapped: state.mapped, untrusted: state.untrusted }),
     ...scopeOf(state),
     ...(state.queue && { queue: { key: state.queue.key } }),
     phase: { kind: 'running' },

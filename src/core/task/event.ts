@@ -50,6 +50,8 @@ export type TaskEvent =
       readonly context?: TaskContext;
       readonly tenant?: string;
       readonly mapped?: Mapped;
+      /** @internal */
+      readonly untrusted?: string;
     }
   /** The batch of a `map` has ended or was undone. The end of the step or of its compensation follows. */
   | ({ readonly type: 'rowsCounted'; readonly step: string } & RowCounts)

@@ -52,12 +52,12 @@ const CHANGES: Changes<TaskEventType> = {
   ...SAVE_CHANGES,
   taskStarted: (
     _before,
-    { root, goal, generatedGoal, docs, options, deadline, budget, context, tenant, mapped },
+    { root, goal, generatedGoal, docs, options, deadline, budget, context, tenant, mapped, untrusted },
   ) => ({
     ...INITIAL_TASK_STATE,
     root,
     goal,
-    ...omitUndefined({ generatedGoal, docs, options, deadline, budget, context, tenant, mapped }),
+    ...omitUndefined({ generatedGoal, docs, options, deadline, budget, context, tenant, mapped, untrusted }),
   }),
   taskResumed: (_before, { origin, snapshot }) => {
     if (origin.kind === 'terminated') return afterTerminate(snapshot);

@@ -5,7 +5,7 @@ import { findResume } from './resume';
 import { type SagaInput, sagaPlan, sagaProblems } from './saga-input';
 import { type TaskBudget, readBudget, readParent, taskBudget } from '../budget/budget';
 import type { HistoryFact } from '../history-facts';
-import { isRecord } from '../json';
+import { isRecord, valueAt } from '../json';
 import { omitUndefined } from '../omit-undefined';
 import type { WorkflowSettings } from './workflow-settings';
 import { type TaskScope, readScope, scopeOf } from '../task-scope';
@@ -35,6 +35,7 @@ export function startEvents(
     options?.timeLimit === undefined ? undefined : at + options.timeLimit,
     budget?.until,
   );
+  const untrusted = valueAt(own ?? given, ['parent', 'untrusted']);
   const begun: TaskEvent = {
     type: 'taskStarted',
     root,
@@ -43,6 +44,7 @@ export function startEvents(
     ...(typeof docs === 'string' ? { docs } : {}),
     ...omitUndefined({ options, deadline, budget }),
     ...startScope(own ?? given),
+    ...(typeof untrusted === 'string' && { untrusted }),
   };
   const { budget: _budget, parent: _parent, context: _context, tenant: _tenant, ...saga } = fields;
   if (!Array.isArray(given['steps']) || sagaProblems(own === undefined ? saga : fields).length > 0)

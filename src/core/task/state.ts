@@ -139,6 +139,8 @@ export interface TaskState extends TaskScope, SaveState {
   readonly row?: RowAddress;
   /** Present if the task is a row of `map`. */
   readonly mapped?: Mapped;
+  /** @internal Present if the input of a job may contain untrusted text: the step of its turn from which that came. */
+  readonly untrusted?: string;
   /** In a fork, the batches of the original task whose completed rows it reuses, by step. */
   readonly forkedMaps?: Readonly<Record<string, string>>;
   /** Steps that may have had an effect: an attempt started and ended without an output. By step id. */

@@ -23,7 +23,7 @@ export function stepInputs(state: TaskState, step: Step): StepInputs {
       conversation,
       workspace,
       caller: call?.by,
-      untrusted: (call ?? state.mapped)?.untrusted,
+      untrusted: (call ?? state.mapped ?? state).untrusted,
     }),
     outputs,
   };

@@ -37,6 +37,7 @@ import type { UndoPreview } from '../undo/core/preview';
 import type { StoredFolder } from '../../core/stored-folder';
 import type { ChangedFile } from '../workspace/storage/list-changes';
 import type { UndoStatus } from '../../core/task/take-back';
+import type { ThreadJob } from '../../core/thread/job';
 
 /** Each function is a POST to `/api/NAME` with its request as JSON. */
 export interface PageApi {
@@ -259,6 +260,7 @@ export interface ThreadPage {
 
 export interface ThreadChat extends ThreadSummary {
   readonly messages: readonly ThreadMessage[];
+  readonly jobs: readonly ThreadJob[];
   readonly owner?: string;
   /** Ids of the unfinished turns, the running one first. */
   readonly open: readonly string[];

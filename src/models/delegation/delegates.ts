@@ -12,13 +12,28 @@ export interface Delegate extends Pick<AgentCallOptions, 'approval' | 'policy' |
   readonly agent: AnyAgent | Task;
   /** `fail` (default): a failure of the agent fails the caller. `return`: the model gets the error and continues. */
   readonly onFailure?: 'fail' | 'return';
+  /**
+   * Runs each call as a job of the thread: the call returns the job's id at once, and a notice reports its end. Outside
+   * a thread, the call fails with CallInvalid. Excludes `onFailure`. Default false.
+   */
+  readonly background?: boolean;
 }
 
 /** Delegates by the names of their tools. */
 export type Delegates = ReadonlyMap<string, Delegate & { readonly isHandoff: boolean }>;
 
-const FIELDS = ['agent', 'onFailure', 'approval', 'policy', 'trusted'] satisfies (keyof Delegate)[];
-const TASK_FIELDS = ['agent', 'onFailure', 'trusted'] satisfies (keyof Delegate)[];
+export const LIST_JOBS = 'list_jobs';
+export const CANCEL_JOB = 'cancel_job';
+
+const FIELDS = [
+  'agent',
+  'onFailure',
+  'approval',
+  'policy',
+  'trusted',
+  'background',
+] satisfies (keyof Delegate)[];
+const TASK_FIELDS = ['agent', 'onFailure', 'trusted', 'background'] satisfies (keyof Delegate)[];
 const TOOL_NAME_LENGTH = 64;
 
 /** Throws ConfigInvalid or PolicyInvalid. `tools`: the names of the agent's other tools. */
@@ -49,6 +64,9 @@ export function readDelegates(
       delegates.set(tool, { ...delegate, isHandoff });
     }
   }
+  const taken = [LIST_JOBS, CANCEL_JOB].find((tool) => tools.includes(tool));
+  if (taken !== undefined && [...delegates.values()].some(({ background }) => background))
+    throw invalid(name, 'tools', 'without the names of the tools that `background` adds', taken);
   return delegates;
 }
 
@@ -64,7 +82,16 @@ function readDelegate(name: string, field: string, given: unknown): Delegate {
   if (isTask(agent) && agent.run === undefined)
     throw invalid(name, field, 'a task with a function `run`', agent.name);
   refuseUnknown(name, field, given, isTask(agent) ? TASK_FIELDS : FIELDS);
-  const { onFailure = 'fail' } = given;
+  const { onFailure = 'fail', background = false } = given;
+  if (typeof background !== 'boolean')
+    throw invalid(name, `${field}.background`, 'true or false', background);
+  if (background && given['onFailure'] !== undefined)
+    throw invalid(
+      name,
+      `${field}.onFailure`,
+      'left out, because a notice reports the failure of a job',
+      onFailure,
+    );
   if (onFailure !== 'fail' && onFailure !== 'return')
     throw invalid(name, `${field}.onFailure`, "'fail' or 'return'", onFailure);
   return given as unknown as Delegate;

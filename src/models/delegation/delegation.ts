@@ -41,7 +41,8 @@ export class Delegation {
     private readonly run: ToolRun,
   ) {
     const { workspace } = run;
-    for (const [tool, { isHandoff, ...delegate }] of delegates) {
+    for (const [tool, { isHandoff, background, ...delegate }] of delegates) {
+      if (background) continue;
       const { agent } = delegate;
       const { inputSchema, inputOf } = toolInput(
         agent,

@@ -9,6 +9,7 @@ import type { JobRecord, Notice } from '../../core/thread/job';
 import { hashOf } from '../../core/thread/turn';
 import type { ArtifactStore } from '../artifact-store';
 import { JsonRecord, transcriptFolder } from './thread-store';
+import type { ThreadState } from '../../core/thread/records';
 
 const READS_AT_ONCE = 16;
 
@@ -42,6 +43,16 @@ export class JobList {
   /** Present if the thread has the notice of `task`, a job or one of its resumes. */
   reported(task: string): JsonRecord<Pick<Notice, 'status'>> {
     return this.record(`reported-${hashOf([task])}`);
+  }
+
+  /** Present once a job that was taken back has nothing left to undo. */
+  undone(job: string): JsonRecord<true> {
+    return this.record(`undone-${hashOf([job])}`);
+  }
+
+  /** The usage of an ended task, which includes that of the tasks that it resumes. */
+  usage(task: string): JsonRecord<ThreadState['usage']> {
+    return this.record(`usage-${hashOf([task])}`);
   }
 
   private record<Value>(name: string): JsonRecord<Value> {

@@ -11,6 +11,7 @@ import { Removal } from './remove';
 import type { DeleteOptions, Deletion } from './report';
 import { type Inventory, Surveyor } from './survey';
 import { withStores } from './with-stores';
+import { stopJobs } from '../../job/client/stop-jobs';
 
 const ID_MAXIMUM_LENGTH = 1000;
 
@@ -38,7 +39,9 @@ export async function deleteById(client: BatchClient, id: string, options: Delet
       `"${id}" is a thread and a task. Choose one with --kind (\`kind\` in code)`,
     );
   // A terminated turn counts as unfinished until a worker has added it to the transcript.
-  if (isThread) await new ThreadQueue(client, key).readAndRepair();
+  const queued = isThread ? await new ThreadQueue(client, key).readAndRepair() : undefined;
+  // The survey refuses a thread with an unfinished turn, which must then keep its jobs.
+  if (queued?.turns.length === 0 && !queued.isHeld) await stopJobs(client, key);
   const inventory = await surveyor.survey(isThread ? { id, threadKey: key } : { id });
   if (inventory === undefined) {
     const place = `the team "${cadre}" in namespace "${temporal.options.namespace}"`;

@@ -18,7 +18,7 @@ import { reasonOfRefusal } from './refusal';
 import { Removal, type Stores, describeDeletion, hasRecords } from './remove';
 import type { Deletion, KeptData, PruneOptions, PruneReport } from './report';
 import { listOwners, readNotes } from './stored-owners';
-import { Surveyor, type Target, isStartedTask } from './survey';
+import { Surveyor, type Target, isOfThread, isStartedTask } from './survey';
 import { withStores } from './with-stores';
 import { isUploadKey, owningId } from '../../../storage/copies/copies';
 import { type StoredCopies, listOwnedCopies, readCopyOwner, removeOwnedCopies } from './stored-copies';
@@ -133,7 +133,7 @@ class Pruning {
           parent !== undefined &&
           parent !== run.id &&
           (await this.surveyor.catalog.relatives(parent)).some(
-            (one) => this.isPrunable(one) || isTurn(one.id),
+            (one) => this.isPrunable(one) || isOfThread(one.id),
           );
         if (hasParent) old.delete(run.id);
       },
@@ -143,7 +143,7 @@ class Pruning {
 
   /** Other workflows on the team's queue are not tasks, unless Cadre's client has started them. */
   private isPrunable({ id, type, hasGoal }: Run): boolean {
-    if (isTurn(owningId(id))) return false;
+    if (isOfThread(owningId(id))) return false;
     return (
       id.startsWith(this.threadPrefix) ||
       hasGoal ||
@@ -168,7 +168,7 @@ class Pruning {
       const notes = await readNotes(store, owner).catch(() => []);
       const own = notes.find((note) => this.surveyor.isOurs(note));
       if (notes.length === 0) unknown.push(owner.folder);
-      else if (own !== undefined && !isTurn(own.id)) this.note(owningId(own.id), owner.writtenAt);
+      else if (own !== undefined && !isOfThread(own.id)) this.note(owningId(own.id), owner.writtenAt);
     });
     await mapConcurrently(await listOwnedCopies(store), AT_ONCE, async (copies) => {
       if (copies.writtenAt >= this.before) return;
@@ -177,7 +177,7 @@ class Pruning {
         return;
       }
       const owner = await readCopyOwner(store, copies).catch(() => undefined);
-      if (owner !== undefined && this.surveyor.isOurs({ cadre, ...owner }) && !isTurn(owner.id))
+      if (owner !== undefined && this.surveyor.isOurs({ cadre, ...owner }) && !isOfThread(owner.id))
         this.note(owner.id, copies.writtenAt);
     });
     const threads = new Map<string, number>();

@@ -40,6 +40,8 @@ import { UNOWNED, findCopies, findLeftCopies, findUnowned, leftCopiesRecord } fr
 import type { StoredCopies } from './stored-copies';
 import { ownedThreadRecord } from '../../../storage/thread/owner-index';
 import { mapWorkflowId } from '../../../core/delegation/map';
+import { jobOfTask } from '../../../core/thread/job';
+import { JobList } from '../../../storage/thread/job-list';
 
 /** Time in ms after which the server's list has the tasks that an ended task started. */
 const LIST_DELAY = 2000;
@@ -140,7 +142,12 @@ export class Surveyor {
 
 /** Returns true if the run may be a task that a user has started, with or without a parent. */
 export function isStartedTask({ id, type }: Run): boolean {
-  return baseId(id) === id && !isTurn(id) && type !== BATCH_WORKFLOW && !SERVICE_WORKFLOWS.includes(type);
+  return baseId(id) === id && !isOfThread(id) && type !== BATCH_WORKFLOW && !SERVICE_WORKFLOWS.includes(type);
+}
+
+/** Returns true for a turn and a job, which are only deleted with their thread. */
+export function isOfThread(id: string): boolean {
+  return isTurn(id) || jobOfTask(id) !== undefined;
 }
 
 async function waitUntilListed(run: Run | undefined): Promise<void> {
@@ -231,6 +238,7 @@ class Survey {
         `${id} shares its data with the task that it resumes. Delete ${id.replace(/(\.resume)+$/, '')}`,
       );
     if (isTurn(id)) throw refusal(`${id} is a turn. Delete its thread`);
+    if (jobOfTask(id)) throw refusal(`${id} is a job. Delete its thread`);
     if (batch === undefined) return;
     if (
       (await describeRun(this.client.temporal, batch)) ??
@@ -362,7 +370,7 @@ class Survey {
     await waitUntilListed(run && { endedAt: Date.now(), ...run });
   }
 
-  /** Returns the ids of the turns. */
+  /** Returns the ids of the turns and jobs. */
   private async addThread(top: Family, key: string): Promise<string[]> {
     const { artifacts } = this.client;
     // An interrupted deletion may have removed the ends of turns. No turn has started under its hold.
@@ -382,7 +390,11 @@ class Survey {
     const team = { namespace: this.client.temporal.options.namespace, cadre: this.client.cadre };
     this.found.listing =
       owner === undefined ? this.interrupted?.listing : ownedThreadRecord(team, owner, key);
-    return [...turns];
+    const jobs = (await new JobList(artifacts, key).read()).map(({ id }) => id);
+    await mapConcurrently(jobs, READS_AT_ONCE, async (id) =>
+      waitUntilListed(await describeRun(this.client.temporal, id)),
+    );
+    return [...turns, ...jobs];
   }
 
   /** Returns all copies of the target, including those that stay for other teams. */
@@ -424,9 +436,9 @@ class Survey {
         if (!this.footprint.owners.has(root)) {
           const notes = await readNotes(artifacts, stored);
           const isOurs =
-            isTurn(id) || (notes.length > 0 && notes.every((note) => this.surveyor.isOurs(note)));
+            isOfThread(id) || (notes.length > 0 && notes.every((note) => this.surveyor.isOurs(note)));
           hasExpired ||= isOurs;
-          if (!isOurs || !(isTurn(id) || this.surveyor.includesExpired)) {
+          if (!isOurs || !(isOfThread(id) || this.surveyor.includesExpired)) {
             const reason = isOurs
               ? 'an earlier task with this id has expired: add --expired'
               : 'they may belong to another team or namespace';

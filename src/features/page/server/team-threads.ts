@@ -17,6 +17,7 @@ import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { Titles } from '../../../storage/thread/titles';
 import { cellOf } from '../../../format/field';
 import type { ThreadChat, ThreadName, ThreadPage, ThreadSummary } from '../api';
+import { readJobUsage } from '../../job/client/job-usage';
 
 /** Maximum number of workflow runs that the list reads. Each turn is one of them. */
 const RUNS_MAXIMUM = 5000;
@@ -49,6 +50,7 @@ export class TeamThreads {
       ...summary,
       ...omitUndefined({ owner }),
       open,
+      jobs: await thread.jobs(),
       messages: messages.slice(-limit).map(withFurtherParts),
       more: messages.length > limit,
     };
@@ -93,7 +95,11 @@ export class TeamThreads {
     const sent = turn === undefined ? undefined : await new TurnRecords(artifacts, turn).message.read();
     if (sent?.thread === undefined || this.keyOf(sent.thread) !== key) return undefined;
     const hasFailed = entry !== undefined && 'failure' in entry.outcome;
-    const costs = addCosts([{ task: '', day: '', usage: new Map(Object.entries(usage)) }], 'model');
+    const used = [usage, ...(await readJobUsage(this.client, key))];
+    const costs = addCosts(
+      used.map((one) => ({ task: '', day: '', usage: new Map(Object.entries(one)) })),
+      'model',
+    );
     return {
       id: sent.thread,
       ...omitUndefined({ title: await new Titles(artifacts, key).read() }),

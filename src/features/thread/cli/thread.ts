@@ -6,7 +6,7 @@ import type { Execute } from '../../../cli/execute';
 import { EXIT } from '../../../cli/exit';
 import { type CommonFlags, withCommonOptions } from '../../../cli/options/connection-options';
 import { warnOfFlag } from '../../../cli/options/ignored-flags';
-import type { Output } from '../../../cli/output';
+import { type Output, stamp } from '../../../cli/output';
 import { openSession } from '../../../cli/session';
 import { countOf } from '../../../core/count-of';
 import { CadreError } from '../../../core/failures';
@@ -26,7 +26,7 @@ export function threadCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('thread')
-      .description('import messages into a thread, or set its title')
+      .description("show a thread's jobs, import messages, or set its title")
       .argument('<id>', 'id of the thread')
       .option('--append <file>', 'a JSON list of UI messages of the AI SDK; - reads the standard input')
       .option('--trusted', 'with --append: trust the results of the imported tool calls')
@@ -37,9 +37,8 @@ export function threadCommand(program: Command, execute: Execute): void {
 
 async function changeThread(id: string, flags: ThreadFlags, output: Output): Promise<number> {
   const { append, title, owner, trusted = false } = flags;
-  if (append === undefined && title === undefined)
-    throw new CadreError('InputInvalid', 'Expected --append FILE or --title TEXT, got neither');
   if (trusted && append === undefined) warnOfFlag('--trusted', 'without --append');
+  if (append === undefined && title === undefined) return showJobs(id, flags, output);
   const messages = append === undefined ? undefined : await readMessages(append);
   const session = await openSession(flags);
   try {
@@ -51,6 +50,21 @@ async function changeThread(id: string, flags: ThreadFlags, output: Output): Pro
       output.line(`${title.trim() === '' ? 'Removed' : 'Set'} the title of the thread ${id}.`);
     }
     output.value({ thread: id, ...result, ...omitUndefined({ title }) });
+    return EXIT.done;
+  } finally {
+    await session.close();
+  }
+}
+
+async function showJobs(id: string, flags: ThreadFlags, output: Output): Promise<number> {
+  if (flags.owner !== undefined) warnOfFlag('--owner', 'without --append or --title');
+  const session = await openSession(flags);
+  try {
+    const jobs = await session.client.thread(id).jobs();
+    const rows = jobs.map(({ task, name, status, at }) => [task, name, status, stamp(at)]);
+    if (rows.length === 0) output.line(`The thread ${id} has no jobs.`);
+    else output.table([['TASK', 'JOB', 'STATUS', 'STARTED'], ...rows]);
+    output.value({ thread: id, jobs });
     return EXIT.done;
   } finally {
     await session.close();

@@ -125,6 +125,11 @@ export class ThreadQueue {
     });
   }
 
+  /** Like {@link wake}, for readers that poll. */
+  async wakeUnlessWaiting(): Promise<void> {
+    if (!(await this.isWaitingForWorker())) await this.wake();
+  }
+
   /** Frees the place of a withdrawn turn. */
   async remove(turn: string): Promise<void> {
     const waiting = this.client.temporal.workflow.getHandle(this.workflowId);
@@ -140,7 +145,7 @@ export class ThreadQueue {
     if (!isOpen) return;
     // The workers may use another store, so only this client can remove the turn from its queue.
     if (hasEndedTask && !hasBegun) await records.withdraw(DROPPED);
-    if (!(await this.isWaitingForWorker())) await this.wake();
+    await this.wakeUnlessWaiting();
     if (hasBegun) await pollUntil(async () => !(await records.isOpen()), REPAIR_WAIT);
   }
 

@@ -35,6 +35,9 @@ import { appendMessages } from './append-messages';
 import { readImported } from './read-imported';
 import { Titles } from '../../../storage/thread/titles';
 import { toRecord } from '../../../storage/record-list';
+import { readJobUsage } from '../../job/client/job-usage';
+import { listJobs } from '../../job/client/read-jobs';
+import type { ThreadJob } from '../../../core/thread/job';
 
 /** Options of `client.thread`. They apply to the messages that this object sends. */
 export interface ThreadOptions extends TaskScope {
@@ -79,7 +82,7 @@ export interface Submission extends Pick<SentText, 'answers'>, ThreadSendOptions
   readonly request?: string | undefined;
 }
 
-/** Cost of the model calls of all ended turns, including summaries. */
+/** Cost of the model calls of all ended turns and of the jobs, including summaries. */
 export interface ThreadCost {
   readonly turns: number;
   readonly agents: readonly Cost[];
@@ -269,10 +272,16 @@ export class Thread<Answer = string> {
     return readThreadFiles(this.client, this.transcript, { id: this.id, state, running });
   }
 
-  /** Returns the cost of all ended turns. Needs no worker. */
+  /** Returns the background jobs of the thread, oldest first. Needs no worker. */
+  async jobs(): Promise<ThreadJob[]> {
+    return listJobs(this.client, this.queue);
+  }
+
+  /** Returns the cost of all ended turns and of the jobs. Needs no worker. */
   async cost(): Promise<ThreadCost> {
     const { ended, usage } = await this.transcript.state((await this.queue.readAndRepair()).ended);
-    const all = [{ task: '', day: '', usage: new Map(Object.entries(usage)) }];
+    const used = [usage, ...(await readJobUsage(this.client, this.key))];
+    const all = used.map((one) => ({ task: '', day: '', usage: new Map(Object.entries(one)) }));
     const models = addCosts(all, 'model');
     return { turns: ended, agents: addCosts(all, 'agent'), models, total: totalCost(models) };
   }

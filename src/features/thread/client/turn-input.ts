@@ -13,6 +13,7 @@ import type { TurnInput } from '../../../core/thread/turn-task';
 import { totalOf } from '../../../core/usage';
 import { ClosedAccounts } from '../../../storage/closed-accounts';
 import type { ThreadClient } from './thread-client';
+import { readJobUsage } from '../../job/client/job-usage';
 
 const GOAL_MAXIMUM_LENGTH = 200;
 
@@ -48,7 +49,7 @@ async function applyBudget(
 ): Promise<{ readonly task: Pick<TaskInput, 'budget' | 'parent'>; readonly beforeAccount: Spent }> {
   const thread = threadWorkflowId(client.cadre, key);
   const account = taskAccount(thread);
-  const beforeAccount = await findUnseenUsage(account, state, client);
+  const beforeAccount = await findUnseenUsage(key, account, state, client);
   const limits = Object.fromEntries(
     Object.entries(limitsOf(budget)).map(([unit, limit]) => [
       unit,
@@ -60,19 +61,25 @@ async function applyBudget(
   return { task: { parent, ...(Object.keys(own).length === 0 ? {} : { budget: own }) }, beforeAccount };
 }
 
-/** Returns the usage in the transcript from before the account, or from a run that ended without storing it. */
+/** Returns the usage of turns and jobs from before the account, or from a run that ended without storing it. */
 async function findUnseenUsage(
+  key: string,
   account: string,
   { usage, steps, beforeAccount }: ThreadState,
-  { temporal, cadre, artifacts }: ThreadClient,
+  client: ThreadClient,
 ): Promise<Spent> {
-  const recorded = { ...totalOf(Object.values(usage).flat()), steps };
-  if (beforeAccount === undefined) return recorded;
+  const { temporal, cadre, artifacts } = client;
+  const readRecorded = async (): Promise<Spent> => {
+    const used = [usage, ...(await readJobUsage(client, key))];
+    return { ...totalOf(used.flatMap((one) => Object.values(one).flat())), steps };
+  };
+  if (beforeAccount === undefined) return readRecorded();
   const found = await temporal.workflow.getHandle(budgetId(cadre, account)).describe().catch(unlessNotFound);
   if (found?.status.name === 'RUNNING') return beforeAccount;
   const stored = await new ClosedAccounts(artifacts, temporal.options.namespace, cadre).read(account);
   // The transcript also counts refused steps, so it is only used if usage may have been lost.
   if (found?.status.name === 'COMPLETED' && stored !== undefined) return beforeAccount;
+  const recorded = await readRecorded();
   const unseen = (unit: keyof Spent): number =>
     Math.max(beforeAccount[unit], recorded[unit] - amountTowardsLimit(stored ?? newAccount(account), unit));
   return {

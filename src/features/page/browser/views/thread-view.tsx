@@ -24,7 +24,7 @@ export function ThreadView({ threadKey: key }: { readonly threadKey: string }): 
   useEffect(() => scrollTo(0, document.body.scrollHeight), [chat === undefined]);
   if (chat === undefined)
     return error === undefined ? <p class="faint">Reading…</p> : <Failure failure={error} />;
-  const { id, title, state, turns, microUsd, messages, open, more, owner } = chat;
+  const { id, title, state, turns, microUsd, messages, open, more, owner, jobs } = chat;
   return (
     <main class="thread">
       <header class="head">
@@ -65,6 +65,16 @@ export function ThreadView({ threadKey: key }: { readonly threadKey: string }): 
           );
         })}
       </ol>
+      {jobs.length > 0 && (
+        <section aria-label="Jobs">
+          <h2>Jobs</h2>
+          {jobs.map((job) => (
+            <p key={job.id}>
+              <Link to={taskPath(job.task)}>{job.name}</Link> · {job.status}
+            </p>
+          ))}
+        </section>
+      )}
       {error !== undefined && <Failure failure={error} />}
     </main>
   );

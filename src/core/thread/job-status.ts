@@ -1,0 +1,5 @@
+import type { ThreadJob } from './job';
+
+export function isOpenJob({ status }: Pick<ThreadJob, 'status'>): boolean {
+  return status === 'running' || status === 'waiting';
+}

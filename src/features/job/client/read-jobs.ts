@@ -1,0 +1,89 @@
+/** Reads the state of a thread's jobs from their tasks, or from the thread's records once their histories have expired. */
+import type { WorkflowExecutionDescription } from '@temporalio/client';
+import { unlessNotFound } from '../../../client/connection/grpc-status';
+import { undoStatusOf } from '../../../client/task/undo-status';
+import { NEEDS_ATTENTION, resumeId } from '../../../core/names';
+import type { JobRecord, Notice, ThreadJob } from '../../../core/thread/job';
+import { isOpenJob } from '../../../core/thread/job-status';
+import { JobList } from '../../../storage/thread/job-list';
+import { TurnRecords } from '../../../storage/thread/thread-store';
+import { mapConcurrently } from '../../../util/map-concurrently';
+import { type ThreadClient, isRunning } from '../../thread/client/thread-client';
+import type { ThreadQueue } from '../../thread/client/thread-queue';
+
+const READS_AT_ONCE = 8;
+
+interface LatestTask {
+  readonly task: string;
+  /** Undefined if the task has not started or has expired. */
+  readonly found: WorkflowExecutionDescription | undefined;
+  readonly reported: Notice['status'] | undefined;
+}
+
+interface JobState {
+  readonly job: ThreadJob;
+  /** True if the task has ended, and the thread still lacks its notice. */
+  readonly isNoticeDue: boolean;
+}
+
+/** Returns the jobs, oldest first. A terminated job cannot wake its thread, so this does. */
+export async function listJobs(client: ThreadClient, queue: ThreadQueue): Promise<ThreadJob[]> {
+  const states = await readJobs(client, new JobList(client.artifacts, queue.key));
+  if (states.some(({ isNoticeDue }) => isNoticeDue)) await queue.wakeUnlessWaiting();
+  return states.map(({ job }) => job);
+}
+
+export async function readJobs(client: ThreadClient, list: JobList): Promise<JobState[]> {
+  return mapConcurrently(await list.read(), READS_AT_ONCE, (record) => readJob(client, list, record));
+}
+
+/** Returns the last resume of `job`, or its first task. */
+export async function findLatestTask(
+  { temporal }: ThreadClient,
+  list: JobList,
+  job: string,
+): Promise<LatestTask> {
+  const read = async (task: string): Promise<LatestTask> => {
+    const [found, reported] = await Promise.all([
+      temporal.workflow.getHandle(task).describe().catch(unlessNotFound),
+      list.reported(task).read(),
+    ]);
+    return { task, found, reported: reported?.status };
+  };
+  let last = await read(job);
+  while (last.found === undefined || !isRunning(last.found)) {
+    const next = await read(resumeId(last.task));
+    if ((next.found ?? next.reported) === undefined) break;
+    last = next;
+  }
+  return last;
+}
+
+async function readJob(
+  client: ThreadClient,
+  list: JobList,
+  { id, name, turn, at }: JobRecord,
+): Promise<JobState> {
+  const [{ task, found, reported }, isTakenBack = false] = await Promise.all([
+    findLatestTask(client, list, id),
+    list.takenBack(id).read(),
+  ]);
+  const readStatus = async (): Promise<ThreadJob['status']> => {
+    if (found && isRunning(found)) return found.memo?.[NEEDS_ATTENTION] ? 'waiting' : 'running';
+    if (isTakenBack && (await list.undone(id).read())) return 'undone';
+    if (found) return statusOfEnded(found);
+    // Only its turn can still start the task.
+    return reported ?? ((await new TurnRecords(client.artifacts, turn).isOpen()) ? 'running' : 'failed');
+  };
+  const job = { id, name, turn, at, task, status: await readStatus() };
+  const hasEnded = found !== undefined && !isOpenJob(job) && job.status !== 'undone';
+  return { job, isNoticeDue: hasEnded && reported === undefined && !isTakenBack };
+}
+
+function statusOfEnded(task: WorkflowExecutionDescription): ThreadJob['status'] {
+  const { name } = task.status;
+  if (undoStatusOf(task) === 'done') return 'undone';
+  if (name === 'COMPLETED') return 'completed';
+  if (name === 'CANCELLED') return 'cancelled';
+  return name === 'FAILED' ? 'failed' : 'terminated';
+}

@@ -1,0 +1,50 @@
+/** Gives the steps of a turn access to the jobs of their thread. */
+import { ApplicationFailure } from '@temporalio/common';
+import type { JobAccess, JobContext } from '../../../activities/job-access';
+import { CadreError, isCadreError } from '../../../core/failures';
+import { jobId } from '../../../core/thread/job';
+import { isTurn, turnOfTask } from '../../../core/thread/turn-of-task';
+import { JobList } from '../../../storage/thread/job-list';
+import { TurnRecords } from '../../../storage/thread/thread-store';
+import type { TurnDependencies } from '../../thread/worker/dependencies';
+import { readJobs } from '../client/read-jobs';
+import { cancelJob } from '../client/stop-jobs';
+import { startJob } from './start-job';
+import { takeBackJob } from './take-back-job';
+
+export function makeJobAccess(dependencies: Omit<TurnDependencies, 'artifacts'>): JobAccess {
+  async function inThread<Result>(
+    { task, artifacts }: JobContext,
+    work: (client: TurnDependencies, list: JobList, key: string) => Promise<Result>,
+  ): Promise<Result> {
+    const start = await new TurnRecords(artifacts, turnOfTask(task) ?? task).start.read();
+    if (start?.kind !== 'started')
+      throw new CadreError(
+        'ArtifactMissing',
+        `The records of ${task} are not in this worker's artifact store`,
+      );
+    try {
+      return await work({ ...dependencies, artifacts }, new JobList(artifacts, start.key), start.key);
+    } catch (error) {
+      // A tool's plain error goes to the model, but a lost answer of the server needs a retry.
+      throw isCadreError(error) ? error : ApplicationFailure.fromError(error);
+    }
+  }
+
+  return {
+    start: (context, request) =>
+      isTurn(context.task)
+        ? inThread(context, (client, _list, key) => startJob(client, key, context, request))
+        : Promise.reject(new CadreError('CallInvalid', 'A fork is outside the thread, and starts no jobs')),
+    takeBack: (context, action) =>
+      inThread(context, (client, list, key) => takeBackJob(client, list, jobId(key, action), context.signal)),
+    list: (context) =>
+      inThread(context, async (client, list) => (await readJobs(client, list)).map(({ job }) => job)),
+    cancel: (context, id) =>
+      inThread(context, async (client, list) => {
+        const found = (await readJobs(client, list)).find(({ job }) => job.id === id);
+        if (found !== undefined) await cancelJob(client, list, id);
+        return found?.job;
+      }),
+  };
+}

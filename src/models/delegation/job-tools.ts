@@ -1,0 +1,137 @@
+/** The tools with which a model starts, lists and cancels the background jobs of its thread. */
+import type { AgentContext } from '../../activities/agent-context';
+import { readAttemptState } from '../../activities/attempt/attempt-state';
+import type { AnyAgent } from '../../activities/define-agent';
+import type { JobAccess } from '../../activities/job-access';
+import { CadreError } from '../../core/failures';
+import { valueAt } from '../../core/json';
+import { omitUndefined } from '../../core/omit-undefined';
+import type { StoredFolder } from '../../core/stored-folder';
+import { isOpenJob } from '../../core/thread/job-status';
+import { isTurn } from '../../core/thread/turn-of-task';
+import { TurnRecords } from '../../storage/thread/thread-store';
+import { aiSdk } from '../ai-sdk';
+import { type AnyTools, type SdkTool, toAiTool } from '../tools/model-tools';
+import { type ToolCompensation, makeToolAgent } from '../tools/tool-step';
+import type { ToolContext, ToolOptions } from '../tools/tool-types';
+import { CANCEL_JOB, type Delegate, type Delegates, LIST_JOBS, isAgent } from './delegates';
+import { toolInput } from './tool-input';
+
+type Workspace = { readonly version: StoredFolder } | undefined;
+
+const ENDED_JOBS_LISTED = 50;
+const TAKE_BACK: ToolCompensation = {
+  compensate: ({ action }, context) => accessOf(context).takeBack(context, action),
+};
+
+export class JobTools {
+  /** The agents that run the starts as steps, by tool. */
+  readonly steps = new Map<string, AnyAgent>();
+  private readonly jobs: readonly (readonly [string, Delegate])[];
+
+  constructor(
+    private readonly owner: string,
+    delegates: Delegates,
+  ) {
+    this.jobs = [...delegates].filter(([, { background }]) => background);
+    const rights = { ...TAKE_BACK, trusted: true };
+    for (const [tool, job] of this.jobs)
+      this.steps.set(
+        tool,
+        makeToolAgent({ name: owner }, tool, rights, () => toAiTool(makeStartTool(job))),
+      );
+  }
+
+  /** Returns the tools of one conversation. A start that is refused needs no step, and asks no person. */
+  async open(
+    context: AgentContext,
+    workspace: Workspace,
+  ): Promise<{ readonly tools: AnyTools; readonly steps?: ReadonlyMap<string, AnyAgent> } | undefined> {
+    if (this.jobs.length === 0) return undefined;
+    const makeStarts = (refuse?: (name: string) => Error): AnyTools =>
+      Object.fromEntries(
+        this.jobs.map(([tool, job]) => [
+          tool,
+          {
+            ...makeStartTool(job, workspace ?? workspaceOf(context)),
+            ...(refuse && { effect: 'read', execute: () => Promise.reject(refuse(job.agent.name)) }),
+          },
+        ]),
+      );
+    if (!isTurn(context.task)) return { tools: makeStarts((name) => outsideThread(this.owner, name)) };
+    const sent = await new TurnRecords(context.artifacts, context.task).message.read();
+    if (sent?.notice) return { tools: { ...makeStarts(afterNotice), ...makeControls() } };
+    return { tools: { ...makeStarts(), ...makeControls() }, steps: this.steps };
+  }
+}
+
+function makeStartTool({ agent, approval, policy, trusted }: Delegate, workspace?: Workspace): SdkTool {
+  return {
+    description: `${agent.description}\nRuns as a background job, and returns its id at once. A notice in a later turn reports its end, so do not wait for it.`,
+    inputSchema: toolInput(agent, false, workspace).inputSchema,
+    trusted: true,
+    execute: async (given, { cadre: context }: ToolOptions) => ({
+      job: await accessOf(context).start(context, {
+        kind: isAgent(agent) ? 'agent' : 'task',
+        name: agent.name,
+        input: toolInput(agent, false, workspaceOf(context)).inputOf(given),
+        ...omitUndefined({ approval, policy, trusted }),
+      }),
+    }),
+  };
+}
+
+function makeControls(): Record<string, SdkTool> {
+  const { jsonSchema } = aiSdk();
+  return {
+    [LIST_JOBS]: {
+      description: 'Lists the background jobs of this conversation with their status, oldest first.',
+      inputSchema: jsonSchema({ type: 'object', properties: {} }),
+      effect: 'read',
+      trusted: true,
+      execute: async (_given, { cadre: context }: ToolOptions) =>
+        (await accessOf(context).list(context))
+          .filter((job, index, all) => isOpenJob(job) || index >= all.length - ENDED_JOBS_LISTED)
+          .map(({ id, name, status }) => ({ job: id, name, status })),
+    },
+    [CANCEL_JOB]: {
+      description: 'Cancels a background job of this conversation.',
+      inputSchema: jsonSchema({
+        type: 'object',
+        properties: { job: { type: 'string', description: 'The id of the job' } },
+        required: ['job'],
+      }),
+      trusted: true,
+      execute: async (given, { cadre: context }: ToolOptions) => {
+        const job = await accessOf(context).cancel(context, String(valueAt(given, ['job'])));
+        if (job === undefined)
+          throw new Error(`Expected \`job\` to be the id of a job of this conversation. Call ${LIST_JOBS}.`);
+        if (!isOpenJob(job)) throw new Error(`The job has already ended. Its status is ${job.status}.`);
+        return 'The cancellation is requested. A notice will report the end of the job.';
+      },
+    },
+  };
+}
+
+function workspaceOf({ workspace }: ToolContext): Workspace {
+  return workspace && { version: workspace };
+}
+
+function accessOf(context: ToolContext): JobAccess {
+  const { jobs } = readAttemptState(context as AgentContext);
+  if (jobs === undefined) throw new CadreError('CallInvalid', 'Background jobs need a worker with a server');
+  return jobs;
+}
+
+function outsideThread(owner: string, name: string): Error {
+  return new CadreError(
+    'CallInvalid',
+    `The agent "${owner}" cannot start "${name}" with \`background\` outside a thread. Use \`call\`, or list it in \`agents\` without \`background\``,
+  );
+}
+
+function afterNotice(name: string): Error {
+  return new Error(
+    `The job ${name} did not start, because the answer to a notice starts no jobs. Ask the user.`,
+  );
+}
