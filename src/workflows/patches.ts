@@ -49,6 +49,8 @@ const PATCHES = {
 
   /** A thread is notified of the undo of a turn only at its end. */
   'announce-undo': 'unreleased',
+  /** The task is not a background job. Only jobs record this patch. */
+  'job-wakes-thread': 'unreleased',
   /** A queue keeps the order of the joins, and does not check its holder. */
   'queue-timers': 'unreleased',
   /** A task releases its lock before it saves its knowledge. */

@@ -40,7 +40,7 @@ export function callRecord(state: TaskState, step: Step, reassigns: boolean): Ca
   };
 }
 
-function isTrusted(state: TaskState, step: Step, hasFailed: boolean): boolean {
+export function isTrusted(state: TaskState, step: Step, hasFailed: boolean): boolean {
   if (step.wait) return hasFailed || step.wait.message === undefined;
   // A function gets text only from its caller and from its calls.
   if (step.run)

@@ -134,6 +134,8 @@ export interface WithdrawnTurn {
   readonly kind: 'withdrawn';
   /** Present if the worker has refused the message. */
   readonly refusal?: FailureInfo;
+  /** Present if the turn stays in the queue until the transcript has its notice. */
+  readonly keepsNotice?: true;
 }
 
 export interface StartedTurn {
@@ -143,10 +145,12 @@ export interface StartedTurn {
   readonly agent: string;
   readonly state: ThreadState;
   readonly task: TaskInput;
-  /** Present if the step has the input of an earlier handoff instead of the text. */
+  /** Present if the step has the input of an earlier handoff, or the first line of a notice, instead of the text. */
   readonly keepsInput?: true;
   /** See {@link EndedTurn.after}. */
   readonly after?: number;
+  /** See {@link EndedTurn.keptNotices}. */
+  readonly keptNotices?: readonly number[];
 }
 
 /** The part of a model agent in a turn. */
@@ -173,6 +177,8 @@ export interface EndedTurn {
   readonly state: ThreadState;
   /** Number of the entry before it in the conversation, or 0. Present if it replaces the entries between them. */
   readonly after?: number;
+  /** Numbers of the replaced entries whose notices stay in the conversation, before this entry. */
+  readonly keptNotices?: readonly number[];
   /** In ms since 1970. Absent in entries of earlier releases. */
   readonly at?: number;
   /** Present if the turn failed after it had read untrusted text. */

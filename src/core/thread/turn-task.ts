@@ -45,9 +45,20 @@ export interface TurnTaskActivities {
   cadreCloseTurn(place: TurnPlace, state: TaskState): Promise<void>;
 }
 
+/** The local activity of a background job. */
+export interface JobTaskActivities {
+  cadreWakeThread(task: string): Promise<void>;
+}
+
+/** The optional argument of the signal that wakes `cadreNextTurn`. */
+export interface ThreadChange {
+  /** The task of a job may be about to end, and cannot send a signal after that. */
+  readonly isEnding?: true;
+}
+
 /** The local activity of `cadreNextTurn`. */
 export interface NextTurnActivities {
-  /** Starts the thread's first unfinished turn if necessary. Returns true if turns still wait. */
+  /** Starts the thread's first unfinished turn if necessary. Returns true if turns still wait, or jobs are open. */
   cadreAdvanceThread(key: string): Promise<boolean>;
 }
 

@@ -85,7 +85,7 @@ export class Claims {
     return queue;
   }
 
-  private record({ epoch, number }: ClaimId): JsonRecord<Claim> {
+  record({ epoch, number }: ClaimId): JsonRecord<Claim> {
     const name = number === 1 ? 'first' : `${epoch}-${number}`;
     return new JsonRecord(this.artifacts, `${transcriptFolder(this.key)}/claims/${name}`);
   }

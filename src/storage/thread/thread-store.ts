@@ -46,6 +46,10 @@ export class JsonRecord<Value> {
   async write(value: Value): Promise<Value> {
     return parse(await this.artifacts.record(this.name, Buffer.from(JSON.stringify(value)))) as Value;
   }
+
+  async remove(): Promise<void> {
+    await this.artifacts.removeRecord?.(this.name);
+  }
 }
 
 function parse(content: Uint8Array): unknown {
@@ -171,7 +175,7 @@ export class Transcript {
     return new JsonRecord(this.artifacts, `${transcriptFolder(this.key)}/applied-drafts/${number}`);
   }
 
-  private listing(turn: string): JsonRecord<string> {
+  listing(turn: string): JsonRecord<string> {
     return new JsonRecord(this.artifacts, `${transcriptFolder(this.key)}/turns/${turn}`);
   }
 
@@ -231,14 +235,15 @@ export class TurnRecords {
     readonly ended: number;
   }> {
     const [start, end] = await Promise.all([this.start.read(), this.end.read()]);
-    const isOpen = end === undefined && start?.kind !== 'withdrawn';
+    const isOpen = end === undefined && (start?.kind !== 'withdrawn' || start.keepsNotice === true);
     const hasBegun = start?.kind === 'started';
     return { isOpen, hasBegun, ended: hasBegun ? start.state.ended + (isOpen ? 0 : 1) : 0 };
   }
 
-  /** Removes the turn from its thread, unless it has begun. Returns the record that decides. */
-  withdraw(refusal?: FailureInfo): Promise<TurnStart> {
-    return this.start.write({ kind: 'withdrawn', ...omitUndefined({ refusal }) });
+  /** Removes the turn from its thread, unless it has begun. A notice stays, without an answer. Returns the record that decides. */
+  async withdraw(refusal?: FailureInfo): Promise<TurnStart> {
+    const keepsNotice = (await this.message.read())?.notice && (true as const);
+    return this.start.write({ kind: 'withdrawn', ...omitUndefined({ refusal, keepsNotice }) });
   }
 
   /** Adds a version of an agent's reply. A later attempt may end with other messages. `action`: its idempotency key. */

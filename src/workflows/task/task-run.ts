@@ -66,6 +66,7 @@ import { isClosed } from '../../core/delegation/call-tree';
 import { outcomeOfError, startEndHook } from '../hooks/end-hook';
 import type { StoredOutcome } from '../../core/hook-request';
 import { takeBack, waitForTerminated } from '../saga/take-back';
+import { wakeThread } from './wake-thread';
 import { patched } from '../patches';
 
 /** The fields of a task's input from which its plan is made. */
@@ -134,6 +135,8 @@ export class TaskRun {
     const starting = this.endHook(() => ({ kind: 'completed', ...result }));
     if (starting !== undefined) await starting;
     if (this.turn !== undefined) await this.turn.close();
+    const waking = wakeThread();
+    if (waking !== undefined) await waking;
     return result;
   }
 
@@ -157,6 +160,8 @@ export class TaskRun {
     const failure = endOf(this.task, reason);
     await this.endHook(() => outcomeOfError(failure));
     if (this.turn !== undefined) await this.turn.close();
+    const waking = wakeThread();
+    if (waking !== undefined) await waking;
     return failure;
   }
 
@@ -192,6 +197,8 @@ export class TaskRun {
 
   private async goForward(start: unknown, given: GivenPlan): Promise<void> {
     const resume = readResume(start);
+    const waking = resume && resume.origin.kind !== 'continuedAsNew' ? wakeThread() : undefined;
+    if (waking !== undefined) await waking;
     if (resume?.origin.kind === 'terminated') await this.afterTerminate(resume);
     if (this.state.options?.lock !== undefined) await claimLock(this.task);
     if (!this.led || resume?.origin.kind === 'forked') await this.pin();

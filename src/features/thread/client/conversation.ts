@@ -57,8 +57,10 @@ export class Conversation {
     let skipped: Turn[] = [];
     for await (const turn of this.turnsWithReplaced(queued, ahead)) {
       if (replaced === undefined) yield turn;
-      else if (hasMessage(turn, replaced)) skipped = [];
-      else {
+      else if (hasMessage(turn, replaced)) {
+        yield* [...skipped, turn].map(onlyNotice);
+        skipped = [];
+      } else {
         skipped.push(turn);
         continue;
       }
@@ -75,19 +77,28 @@ export class Conversation {
     const latest = await this.transcript.readEntries(Math.max(0, ended - open.length), ended);
     const unanswered = open.filter((turn) => latest.every((entry) => entry.turn !== turn));
     yield* (await mapConcurrently(unanswered, READS_AT_ONCE, (turn) => this.readOpen(turn))).toReversed();
-    yield* this.transcript.conversation(ended, ahead);
+    for await (const entry of this.transcript.conversation(ended, ahead)) {
+      yield entry;
+      for (const number of entry.keptNotices?.toReversed() ?? [])
+        yield onlyNotice(await this.transcript.entry(number).read());
+    }
   }
 
   private async readOpen(turn: string): Promise<Turn> {
     const records = this.recordsOf(turn);
     const [sent, said] = await Promise.all([records.message.read(), records.said.accepted()]);
     if (sent === undefined) return { messages: [] };
-    return { ...sent, messages: [sent, ...said].map((one) => userMessage(turn, one)) };
+    return { ...sent, messages: (sent.notice ? said : [sent, ...said]).map((one) => userMessage(turn, one)) };
   }
 
   private recordsOf(turn: string): TurnRecords {
     return new TurnRecords(this.artifacts, turn);
   }
+}
+
+/** Returns the part of a replaced turn that stays in the conversation. */
+function onlyNotice(turn: Turn | undefined): Turn {
+  return { messages: turn?.messages.filter(({ notice }) => notice) ?? [] };
 }
 
 function hasMessage({ messages }: Turn, id: string): boolean {

@@ -11,7 +11,7 @@ import { CadreError } from '../../../core/failures';
 import { DENIED_MEMO, NEXT_TURN_WORKFLOW, THREAD_CHANGED_SIGNAL, taskQueue } from '../../../core/names';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { type ThreadMemo, nextTurnWorkflowId } from '../../../core/thread/turn';
-import { DROPPED } from '../../../core/thread/turn-task';
+import { DROPPED, type ThreadChange } from '../../../core/thread/turn-task';
 import { type ClaimedQueue, Claims, type QueueItem } from '../../../storage/thread/claims';
 import { Imports } from '../../../storage/thread/imports';
 import { TurnRecords } from '../../../storage/thread/thread-store';
@@ -115,12 +115,13 @@ export class ThreadQueue {
   }
 
   /** Lets a worker check if the next turn can start. */
-  async wake(): Promise<void> {
+  async wake(change: ThreadChange = {}): Promise<void> {
     await this.client.temporal.workflow.signalWithStart(NEXT_TURN_WORKFLOW, {
       workflowId: this.workflowId,
       taskQueue: taskQueue(this.client.cadre),
       args: [this.key],
       signal: THREAD_CHANGED_SIGNAL,
+      signalArgs: [change],
       workflowTaskTimeout: '3s',
     });
   }

@@ -75,7 +75,7 @@ export interface ThreadSendOptions {
 /** A message from the chat handler. */
 export interface Submission extends Pick<SentText, 'answers'>, ThreadSendOptions {
   readonly text: string;
-  /** Present if the message is refused while other turns than these are unfinished. */
+  /** Present if the message is refused while other turns than these and notices are unfinished. */
   readonly despite?: readonly string[];
   readonly ui?: SentText['ui'];
   /** Tells a repeated request for a revision from a new one. Absent: they differ only while the turn is unfinished. */
@@ -205,7 +205,10 @@ export class Thread<Answer = string> {
     const isNew = given.id === undefined && replaces === undefined;
     if (!isNew && !(await this.recordsOf(turn).isOpen())) return this.handleOf(turn);
     const { turns } = queued;
-    if (!turns.includes(turn) && turns.some((one) => despite?.includes(one) === false)) throw threadIsBusy();
+    const ahead = turns.includes(turn) ? turns.slice(0, turns.indexOf(turn)) : turns;
+    const notices = despite ? await this.filterNotices(ahead) : [];
+    const isBlocking = (one: string): boolean => despite?.includes(one) === false && !notices.includes(one);
+    if (!turns.includes(turn) && turns.some(isBlocking)) throw threadIsBusy();
     await this.register(turn, upload);
     const sent = await this.recordsOf(turn).message.write(message);
     if (sent.imported) return this.answerImported(given, id);
@@ -220,6 +223,7 @@ export class Thread<Answer = string> {
       : await queueTurn(this.client, this.queue, { request, sent, queued });
     if (outcome === 'again') return outcome;
     const handle = this.handleOf(turn, outcome?.runId);
+    handle.noticesAhead = notices.map((one) => this.handleOf(one));
     if (sent.files.length > 0 && turns.length === 0 && !sent.undo) await handle.accepted();
     return handle;
   }
@@ -307,6 +311,13 @@ export class Thread<Answer = string> {
     return ((await this.queue.claims.readFirst()) ?? (await this.transcript.entry(1).read())) === undefined;
   }
 
+  /** @internal Cancels the unfinished turns, except those of notices that still wait. */
+  async stop(): Promise<void> {
+    const { turns } = await this.queue.readAndRepair();
+    const spared = await this.filterNotices(turns.slice(1));
+    for (const turn of turns.toReversed()) if (!spared.includes(turn)) await this.handleOf(turn).cancel();
+  }
+
   /** @internal Returns the running turn if it waits for a person. */
   async findWaitingTurn(): Promise<TaskHandle<Answer> | undefined> {
     const [turn] = await this.openTurns();
@@ -365,6 +376,11 @@ export class Thread<Answer = string> {
       upload?.commit({ ...team, id: this.queue.earlier.workflowId }),
       owner && artifacts.record(ownedThreadRecord(team, owner, this.key), toRecord(this.id)),
     ]);
+  }
+
+  private async filterNotices(turns: readonly string[]): Promise<string[]> {
+    const sent = await Promise.all(turns.map((turn) => this.recordsOf(turn).message.read()));
+    return turns.filter((_, index) => sent[index]?.notice);
   }
 
   private recordsOf(turn: string): TurnRecords {

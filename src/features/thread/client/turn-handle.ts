@@ -43,6 +43,8 @@ const ENDS: readonly HistoryFact['kind'][] = [
 ];
 
 export class TurnHandle<Answer> extends TaskHandle<Answer> {
+  /** @internal The turns of notices that were ahead of this one when a chat page sent it. */
+  noticesAhead: readonly TaskHandle<Answer>[] = [];
   readonly #temporal: Client;
   readonly #artifacts: ArtifactStore;
   readonly #queue: ThreadQueue;

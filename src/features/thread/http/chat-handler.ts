@@ -193,7 +193,7 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
     if (asked.type === 'reconnect') return withJobSignal(reader, await reconnect(reader, asked), 'other');
     if (asked.type === 'resume')
       return resume(reader).then((answer) => answer && withJobSignal(reader, answer, 'resume'));
-    for (const turn of (await thread.openTurns()).toReversed()) await turn.cancel();
+    await thread.stop();
     return undefined;
   }
 

@@ -3,7 +3,7 @@
  *
  * `useChat` sends approvals only for its last message, so a second turn could block the first. A chat therefore has one
  * turn at a time. If that turn waits only for the user's own approval or browser, the message refuses those calls
- * and comes next.
+ * and comes next. It also waits behind the turns of notices, and refuses such calls of theirs.
  */
 import type { TaskHandle } from '../../../assembly/task-handle';
 import { isCadreError } from '../../../core/failures';
@@ -30,11 +30,12 @@ export async function sendMessage(
     .catch(rethrowForUser);
   const earlier = despite.length === 0 || waiting?.id === turn.id ? undefined : waiting;
   if (earlier) for (const asked of questions) await dismiss(earlier, asked, approver);
+  const ahead = [...(earlier ? [earlier] : []), ...turn.noticesAhead.filter(({ id }) => id !== earlier?.id)];
   return async function* (signal) {
-    if (earlier) {
+    for (const other of ahead) {
       // The model may ask again, and the user would not see that.
-      for await (const part of earlier.parts({ signal }))
-        if (part.type === 'question') await dismiss(earlier, part, approver);
+      for await (const part of other.parts({ signal }))
+        if (part.type === 'question') await dismiss(other, part, approver);
     }
     if (message.files.length > 0) await turn.accepted(signal).catch(rethrowForUser);
     yield* streamAnswer({ ...reader, turn, start: 'new' }, signal);

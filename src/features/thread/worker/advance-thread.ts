@@ -2,15 +2,21 @@
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { type ClaimId, DROPPED } from '../../../core/thread/turn-task';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
+import { NoticeDelivery } from '../../job/worker/deliver-notices';
 import { isRunning } from '../client/thread-client';
 import { startTurn } from '../client/start-turn';
 import { ThreadQueue } from '../client/thread-queue';
 import type { TurnDependencies } from './dependencies';
 import { endTurn } from './end-turn';
 
-/** Returns true if turns still wait. */
+/** Returns true if turns still wait, or jobs are open. */
 export async function advanceThread(key: string, dependencies: TurnDependencies): Promise<boolean> {
   const queue = new ThreadQueue(dependencies, key);
+  const hasOpenJobs = await new NoticeDelivery(queue, dependencies).deliver();
+  return (await advanceQueue(queue, dependencies)) || hasOpenJobs;
+}
+
+async function advanceQueue(queue: ThreadQueue, dependencies: TurnDependencies): Promise<boolean> {
   for (;;) {
     const { items, last, ended, isHeld } = await queue.read();
     const [first, ...later] = items;

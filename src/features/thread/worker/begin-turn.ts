@@ -12,6 +12,7 @@ import { DROPPED, type TurnInput, type TurnPlace } from '../../../core/thread/tu
 import { load } from '../../../storage/stored-values';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import type { TurnDependencies } from './dependencies';
+import { isTakenBack, withTrustOf } from './notice-turns';
 import { refuseFiles } from './refuse-files';
 import { rewind } from './rewind';
 
@@ -36,14 +37,21 @@ export async function beginTurn(
     );
     return { kind: 'withdrawn', refusal: DROPPED };
   }
+  if (sent.notice && (await isTakenBack(artifacts, sent.notice)))
+    return records.start.write({ kind: 'withdrawn' });
   // The files are checked first, so that a refused message undoes nothing.
   const reader = sent.files.length === 0 ? undefined : await chooseAgent(named, sent, ended, dependencies);
   const refusal = reader && (await refuseFiles(agents.get(reader.agent), sent.files, artifacts));
   if (refusal !== undefined) return records.withdraw(refusal);
   const rewound = await rewind({ key, turn, agent: named }, sent, ended, dependencies);
   if (rewound === 'waits') return rewound;
-  const { state: before, after } = rewound;
-  const { agent, input, keepsInput } = await chooseAgent(named, sent, before, dependencies);
+  const { state: before, after, keptNotices } = rewound;
+  const { agent, input, keepsInput } = await (sent.notice ? chooseForNotice : chooseAgent)(
+    named,
+    sent,
+    before,
+    dependencies,
+  );
   const plan: Plan = {
     steps: [{ id: ANSWER_STEP, agent, instruction: 'Answer the message', input }],
     result: ANSWER_STEP,
@@ -53,9 +61,9 @@ export async function beginTurn(
     kind: 'started',
     key,
     agent: named,
-    state: { ...before, ...omitUndefined({ budget, beforeAccount }) },
+    state: { ...withTrustOf(sent, before), ...omitUndefined({ budget, beforeAccount }) },
     task: { ...task, plan },
-    ...omitUndefined({ keepsInput, after }),
+    ...omitUndefined({ keepsInput, after, keptNotices }),
   });
 }
 
@@ -78,6 +86,16 @@ async function chooseAgent(
   }
   return { agent: named, input: inputOf(agents.get(named)) };
 }
+
+/** The schema and the `prompt` of a model agent are for the user's messages, so it reads a notice from the records. */
+const chooseForNotice: typeof chooseAgent = async (named, sent, state, dependencies) => {
+  const [heading = ''] = sent.text.split('\n', 1);
+  const chosen = await chooseAgent(named, { ...sent, text: heading }, state, dependencies);
+  const agent = dependencies.agents.get(chosen.agent);
+  return agent && isModelAgent(agent)
+    ? { ...chosen, keepsInput: true }
+    : chooseAgent(named, sent, state, dependencies);
+};
 
 function accepts(agent: AnyAgent, input: unknown): Promise<boolean> {
   return checkInput(agent, input).then(

@@ -15,6 +15,8 @@ import { appendExchange } from '../../../storage/thread/history-blocks';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import type { TurnDependencies } from './dependencies';
 import { type TurnReport, reportAnswer } from './turn-report';
+import { endUnanswered } from './notice-turns';
+import { WITHDRAWN } from '../../../core/thread/turn-task';
 import { reportFailure } from './failure-report';
 import { ANSWER_STEP } from '../../../core/thread/turn';
 
@@ -36,6 +38,8 @@ export async function endTurn(
     records.said.close(),
     knownUsage({ state: final }, artifacts),
   ]);
+  if (start?.kind === 'withdrawn' && sent?.notice)
+    return endUnanswered(artifacts, turn, { ...sent, notice: sent.notice }, start.refusal ?? WITHDRAWN);
   if (start?.kind !== 'started' || sent === undefined)
     throw new CadreError('ArtifactMissing', `The records of ${turn} are not in this worker's artifact store`);
   const ended = { turn, start, sent, said, task, records };
@@ -50,8 +54,12 @@ export async function endTurn(
     at: Date.now(),
     ...(hasParts && { hasParts }),
   };
-  const messages = [...[sent, ...said].map((one) => userMessage(turn, one)), { ...report.answer, ui }];
-  let { state: before, after } = start;
+  const { notice } = sent;
+  const messages = [
+    ...(notice ? said : [sent, ...said]).map((one) => userMessage(turn, one)),
+    { ...report.answer, ui, ...omitUndefined({ notice }) },
+  ];
+  let { state: before, after, keptNotices } = start;
   let earlier = summarised ?? before.history;
   for (;;) {
     const history = await appendExchange(artifacts, start.key, earlier, report.exchange);
@@ -59,7 +67,14 @@ export async function endTurn(
     const { outcome, failedUntrusted: untrusted } = report;
     const entry = await transcript
       .entry(state.ended)
-      .write({ turn, messages, outcome, state, at: Date.now(), ...omitUndefined({ after, untrusted }) });
+      .write({
+        turn,
+        messages,
+        outcome,
+        state,
+        at: Date.now(),
+        ...omitUndefined({ after, keptNotices, untrusted }),
+      });
     if (entry.turn === turn) {
       await records.end.write(entry.outcome);
       return { key: start.key, ended: state.ended };
@@ -67,6 +82,7 @@ export async function endTurn(
     // The workflow `cadreThread` was terminated during this turn, and other turns have ended since.
     before = entry.state;
     after = undefined;
+    keptNotices = undefined;
     earlier = before.history;
   }
 }

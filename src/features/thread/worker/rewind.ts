@@ -4,6 +4,7 @@
  * 1. The history, the handoff and the workspace return to those before the replaced turns. Later summaries are lost.
  * 2. Budget, usage and the mark of untrusted text stay.
  * 3. A note in the history names the calls whose effects remain, those that were undone, and those that will be.
+ * 4. The notices of jobs stay, unless their jobs are undone.
  */
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { omitUndefined } from '../../../core/omit-undefined';
@@ -14,6 +15,7 @@ import { untrusted } from '../../../util/untrusted';
 import { hasChangedFiles } from '../../workspace/client/turn-workspace';
 import type { TurnDependencies } from './dependencies';
 import { type EffectNews, readEffectNews } from './effect-news';
+import { keepNotices, noticeOf } from './notice-turns';
 import { isWorthWaitingFor, undoReplaced } from './undo-turns';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 
@@ -21,6 +23,7 @@ export interface Rewound {
   readonly state: ThreadState;
   /** Number of the last entry that stays in the conversation. Absent if no turn is replaced. */
   readonly after?: number;
+  readonly keptNotices?: readonly number[];
 }
 
 const READS_AT_ONCE = 8;
@@ -38,19 +41,24 @@ export async function rewind(
   const after = await findLastKept(transcript, before, sent.replaces);
   const replaced = after === undefined ? [] : await transcript.readEntries(after, before.ended);
   if (await isEnding(replaced.at(-1)?.turn, dependencies)) return 'waits';
-  const toUndo = sent.undo === 'all' ? replaced : sent.undo ? replaced.slice(-1) : [];
+  const lastOfUser = replaced.findLastIndex((entry) => noticeOf(entry) === undefined);
+  const toUndo = sent.undo === 'all' ? replaced : sent.undo ? replaced.slice(lastOfUser) : [];
   const running =
     toUndo.length === 0 ? undefined : await undoReplaced({ key, turn }, toUndo, before, dependencies);
   if (running !== undefined && isWorthWaitingFor(running)) return 'waits';
   const restored = after === undefined ? before : await restore(transcript, before, after);
   const { news, state: informed } = await readEffectNews(transcript, restored, replaced, dependencies);
-  const state = await dropUndoneFiles(informed, artifacts);
+  const { state, keptNotices } = await keepNotices(
+    artifacts,
+    replaced,
+    await dropUndoneFiles(informed, artifacts),
+  );
   if (await hasChangedFiles(artifacts, state.workspace?.version, restored.workspace?.version))
     news.undone.push(UNDONE_FILES);
   const isUntrusted = before.untrusted ?? replaced.find((entry) => entry.untrusted)?.untrusted;
   const wantsUndo = sent.undo !== undefined || restored.undoing !== undefined;
   const note = formatNote(news, wantsUndo, isUntrusted === true);
-  if (note === undefined) return { state, ...omitUndefined({ after }) };
+  if (note === undefined) return { state, ...omitUndefined({ after, keptNotices }) };
   const cause =
     replaced.length === 0
       ? `Earlier turns ${state.undoing === undefined ? 'were' : 'are being'} undone`
@@ -62,7 +70,7 @@ export async function rewind(
   const history = await appendExchange(artifacts, key, state.history, [{ agent, messages }]);
   return {
     state: { ...state, history, ...omitUndefined({ untrusted: isUntrusted }) },
-    ...omitUndefined({ after }),
+    ...omitUndefined({ after, keptNotices }),
   };
 }
 

@@ -7,6 +7,7 @@ import { toDeniedFailure } from '../../../core/store-outage';
 import type { TaskState } from '../../../core/task/state';
 import { ANSWER_STEP, type BeginTurn, type EndTurn, type TurnUndone } from '../../../core/thread/turn';
 import {
+  type JobTaskActivities,
   type NextTurnActivities,
   type TurnInput,
   type TurnOpening,
@@ -15,6 +16,7 @@ import {
   WITHDRAWN,
 } from '../../../core/thread/turn-task';
 import { TurnRecords } from '../../../storage/thread/thread-store';
+import { wakeThreadOf } from '../../job/worker/deliver-notices';
 import { ThreadQueue } from '../client/thread-queue';
 import { advanceThread } from './advance-thread';
 import { beginTurn } from './begin-turn';
@@ -23,7 +25,7 @@ import { beginEarlierTurn, endEarlierTurn } from './earlier-thread';
 import { endTurn } from './end-turn';
 import { turnUndoneActivity } from './turn-undone';
 
-interface TurnActivities extends TurnTaskActivities, NextTurnActivities {
+interface TurnActivities extends TurnTaskActivities, NextTurnActivities, JobTaskActivities {
   [BEGIN_TURN_ACTIVITY]: BeginTurn;
   [END_TURN_ACTIVITY]: EndTurn;
   [TURN_UNDONE_ACTIVITY]: TurnUndone;
@@ -34,6 +36,7 @@ export function turnActivities(dependencies: TurnDependencies): TurnActivities {
     cadreOpenTurn: (place, input) => openTurn(place, input, dependencies).catch(rethrow),
     cadreCheckAnswer: ({ turn }) => isAnsweredFirst(turn, dependencies),
     cadreCloseTurn: (place, state) => closeTurn(place, state, dependencies).catch(rethrow),
+    cadreWakeThread: (task) => wakeThreadOf(task, dependencies),
     cadreAdvanceThread: (key) => advanceThread(key, dependencies),
     [BEGIN_TURN_ACTIVITY]: (request) => beginEarlierTurn(request, dependencies).catch(rethrow),
     [END_TURN_ACTIVITY]: (turn) => endEarlierTurn(turn, dependencies).catch(rethrow),

@@ -9,7 +9,7 @@ import { Value } from './value';
 
 /** One message of a thread. An answer links to the task of its turn. */
 export function ChatMessage({ message }: { readonly message: ThreadMessage }): JSX.Element {
-  const { role, agent = 'Agent', turn, parts, failure, ui, imported } = message;
+  const { role, agent = 'Agent', turn, parts, failure, ui, imported, notice } = message;
   return (
     <li class={role}>
       <p class="speaker">
@@ -17,6 +17,14 @@ export function ChatMessage({ message }: { readonly message: ThreadMessage }): J
         {imported && <span class="faint">imported</span>}
         {role === 'assistant' && !imported && <Link to={taskPath(turn)}>Open the task</Link>}
       </p>
+      {notice && (
+        <details class="tool">
+          <summary>
+            Notice of the job <Link to={taskPath(notice.job)}>{notice.name}</Link>: {notice.status}
+          </summary>
+          <Value value={notice.failure ?? notice.result ?? null} />
+        </details>
+      )}
       {parts.map((part, index) => (
         <Part key={index} part={part} role={role} />
       ))}
