@@ -4,6 +4,8 @@ import { isDaily } from '../../../core/budget/account';
 import { CadreError, inputInvalid } from '../../../core/failures';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../../../cli/options/budget-flag';
+import type { TaskHandle } from '../../../assembly/task-handle';
+import { ChatNotices, RECENT_MESSAGES, formatNoticeLine } from '../../job/cli/chat-notices';
 import { Keyboard } from './keyboard';
 import { followTurn } from './follow-turn';
 import { type CommonFlags, withCommonOptions } from '../../../cli/options/connection-options';
@@ -92,21 +94,38 @@ async function chat(agent: string, flags: ChatFlags, output: Output): Promise<nu
     async ({ client }, signal) => {
       const thread = client.thread(id, options);
       output.line(`  thread  ${id}\n`);
-      const earlier = await thread.messages({ limit: EARLIER_MESSAGES_SHOWN });
-      for (const { role, text } of earlier) output.line(role === 'user' ? `> ${text}` : `${text}\n`);
+      const earlier = await thread.messages({ limit: RECENT_MESSAGES });
+      for (const { role, text, notice } of earlier.slice(-EARLIER_MESSAGES_SHOWN)) {
+        if (notice) output.line(formatNoticeLine(notice));
+        output.line(role === 'user' ? `> ${text}` : `${text}\n`);
+      }
       const last = flags.replaces === 'last' ? earlier.findLast(({ role }) => role === 'user') : undefined;
       let sendOptions = omitUndefined({ replaces: last?.id ?? flags.replaces, undo });
       const keyboard = new Keyboard(output, signal);
-      const open = await thread.openTurns();
+      const shown = new Set(earlier.map(({ turn }) => turn));
+      const notices = new ChatNotices(thread, shown);
+      /** Returns the turns to show next, and none at the end of the input. */
+      const readTurns = async (): Promise<TaskHandle<unknown>[]> => {
+        const reading = new AbortController();
+        const arriving = notices.wait(reading.signal);
+        const text = await keyboard.read('> ', arriving).finally(() => reading.abort());
+        if (text === undefined) return arriving;
+        const turn = await thread.submit({ text, request: 'send', answers: ALL_QUESTIONS, ...sendOptions });
+        sendOptions = {};
+        return [...(await notices.list(turn.id)), turn];
+      };
+      const open: TaskHandle<unknown>[] = await thread.openTurns();
       let code: number = EXIT.done;
       try {
         while (code !== EXIT.interrupted) {
-          let turn = open.shift();
-          if (turn === undefined) {
-            const text = await keyboard.read('> ');
-            if (text === undefined) break;
-            turn = await thread.submit({ text, request: 'send', answers: ALL_QUESTIONS, ...sendOptions });
-            sendOptions = {};
+          if (open.length === 0) open.push(...(await readTurns()));
+          const turn = open.shift();
+          if (turn === undefined) break;
+          shown.add(turn.id);
+          const notice = await thread.readNotice(turn.id);
+          if (notice) {
+            output.line(formatNoticeLine(notice));
+            output.value({ turn: turn.id, notice });
           }
           code = (await followTurn(turn, keyboard, output, signal, chatAdvice(id))) || code;
         }

@@ -8,6 +8,8 @@ export class Keyboard {
   private readonly input: Interface;
   private readonly lines: AsyncIterator<string, undefined>;
   private isClosed = false;
+  /** The line that an unfinished read waits for. */
+  private next: Promise<IteratorResult<string, undefined>> | undefined;
 
   constructor(
     private readonly output: Output,
@@ -25,14 +27,17 @@ export class Keyboard {
     this.input.on('close', () => (this.isClosed = true));
   }
 
-  /** Returns the next line that is not empty, or undefined at the end of the input. */
-  async read(prompt: string): Promise<string | undefined> {
+  /** Returns the next line that is not empty, or undefined at the end of the input and when `until` resolves. */
+  async read(prompt: string, until?: Promise<unknown>): Promise<string | undefined> {
     for (;;) {
       if (process.stdin.isTTY && !this.isClosed) {
         this.input.setPrompt(prompt);
         this.input.prompt(true);
       }
-      const line = (await this.lines.next()).value?.trim();
+      this.next ??= this.lines.next();
+      const next = await (until ? Promise.race([this.next, until.then(() => undefined)]) : this.next);
+      if (next !== undefined) this.next = undefined;
+      const line = next?.value?.trim();
       if (line === '') continue;
       if (line === undefined && process.stdin.isTTY) this.output.line();
       if (line !== undefined && !process.stdin.isTTY) this.output.line(`${prompt}${line}`);

@@ -378,9 +378,14 @@ export class Thread<Answer = string> {
     ]);
   }
 
+  /** @internal Returns the notice that has started a turn, also an unfinished one. */
+  async readNotice(turn: string): Promise<SentText['notice']> {
+    return (await this.recordsOf(turn).message.read())?.notice;
+  }
+
   private async filterNotices(turns: readonly string[]): Promise<string[]> {
-    const sent = await Promise.all(turns.map((turn) => this.recordsOf(turn).message.read()));
-    return turns.filter((_, index) => sent[index]?.notice);
+    const notices = await Promise.all(turns.map((turn) => this.readNotice(turn)));
+    return turns.filter((_, index) => notices[index]);
   }
 
   private recordsOf(turn: string): TurnRecords {
