@@ -90,7 +90,7 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
     }),
     [CHECK_HOLDER_ACTIVITY]: checkHolderActivity(options.client),
     [JOIN_QUEUE_ACTIVITY]: joinQueueActivity(options.client, cadre),
-    ...mapActivities({ temporal: options.client, cadre, artifacts }),
+    ...mapActivities({ temporal: options.client, cadre, artifacts }, streams),
     [SWEEP_WORKFLOW]: () => sweep(options.client, cadre),
     [RESOLVE_TASK_ACTIVITY]: resolveTaskActivity(options.tasks ?? [], mayConvert),
     [DECIDE_ACTIVITY]: decideLocallyActivity({ ...options, ...team, term: () => options.present.term }),
@@ -98,6 +98,7 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
       retryOnlyOutages(PASS_ATTEMPTS, () => pass(request, log), PASS_OUTAGE_LIMIT),
     [RANGE_ACTIVITY]: rangeActivity({
       ...team,
+      streams,
       tasks: batchTasks,
       rowTasks: new TemporalRowTasks(options.client, cadre, artifacts),
       cadre,

@@ -171,8 +171,7 @@ class OutputReader {
     this.lines.take();
     this.used.lines += 1;
     this.used.checksum = addToChecksum(this.used.checksum, line);
-    const entry = parseEntry(line);
-    return this.itemsOf(entry === undefined ? [] : this.output.addEntry(entry), 'line');
+    return this.itemsOf(this.output.addLine(line), 'line');
   }
 
   private async useEvent(event: LoggedTaskEvent): Promise<OutputItem[]> {

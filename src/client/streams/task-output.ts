@@ -1,19 +1,23 @@
 /** Turns the events of a task and the entries of its stream into parts. The same input gives the same parts. */
+import { mapBatchId } from '../../core/delegation/map';
 import type { EnvelopeKind } from '../../core/envelope';
 import { isRecord, valueAt } from '../../core/json';
+import type { MapResult } from '../../core/mapped-rows';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { Stored } from '../../core/stored';
-import type { StreamEntry, StreamItem } from '../../core/streams/entry';
+import { parseCountsLine } from '../../core/streams/counts-line';
+import { type StreamEntry, type StreamItem, parseEntry } from '../../core/streams/entry';
 import type { StepPart } from '../../core/streams/part';
 import { openQuestions } from '../../core/task/details';
 import { TaskFold } from '../../core/task/fold';
 import type { LoggedTaskEvent } from '../../core/task/projection';
 import type { AskedQuestion } from '../../core/task/questions';
-import { agentOf, mustComplete, planStep } from '../../core/task/state';
+import { agentOf, mustComplete, planStep, rootOfStep } from '../../core/task/state';
 import { type ModelUsage, totalOf } from '../../core/usage';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { load } from '../../storage/stored-values';
 import { type StepCall, readMarkedCalls } from '../task/step-calls';
+import { MapCounts } from './map-counts';
 import { lastAnswerText, recordedItems, toolStepItems } from './recorded-items';
 import { type PartBody, StepOutput } from './step-output';
 import { digest } from '../../util/digest';
@@ -41,6 +45,7 @@ export class TaskOutput {
   private isWaiting = false;
   private readonly fold = new TaskFold();
   private readonly outputs = new Map<string, StepOutput>();
+  private readonly maps = new MapCounts();
   private readonly attempts = new Map<string, number>();
   private readonly running = new Set<string>();
   private readonly started = new Set<string>();
@@ -59,7 +64,14 @@ export class TaskOutput {
     return planStep(this.fold.passing, step) !== undefined;
   }
 
-  addEntry(entry: StreamEntry): SourcedPart[] {
+  addLine(line: string): SourcedPart[] {
+    const entry = parseEntry(line);
+    if (entry !== undefined) return this.addEntry(entry);
+    const counts = parseCountsLine(line);
+    return counts ? this.of(this.maps.stepOf(counts.batch) ?? '', this.maps.addLine(counts)) : [];
+  }
+
+  private addEntry(entry: StreamEntry): SourcedPart[] {
     const { step, agent, kind, attempt, time } = entry;
     // An earlier task had the same id.
     if (entry.scheduled < this.startedAt) return [];
@@ -92,7 +104,16 @@ export class TaskOutput {
     // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- most events produce no part.
     switch (event.type) {
       case 'stepScheduled':
-        return [...(await this.showHandoff(event.step)), ...this.change(event.step, 'started')];
+        return [
+          ...(await this.showHandoff(event.step)),
+          ...this.change(event.step, 'started'),
+          ...this.startMap(event.step),
+        ];
+      case 'rowsCounted': {
+        const { step, batch, total } = event;
+        this.maps.stop(batch);
+        return total === undefined ? [] : this.of(step, this.maps.show(step, { ...event, total }));
+      }
       case 'ballotRequested':
         return this.change(event.step, 'started');
       case 'stepStarted':
@@ -108,7 +129,7 @@ export class TaskOutput {
       case 'approvalRequested':
         return this.askApproval(event.step, event.hash);
       case 'taskResumed':
-        return isFirst ? this.listOpenQuestions() : [];
+        return isFirst ? [...(await this.listCompletedMaps()), ...(await this.listOpenQuestions())] : [];
       case 'stepCompleted':
         return this.complete(event.step, event.output, event.usage);
       case 'voteDecided':
@@ -195,6 +216,25 @@ export class TaskOutput {
 
   private async callsOf(step: string, hasCalls: boolean): Promise<StepCall[]> {
     return hasCalls ? readMarkedCalls(this.fold.passing, step, this.artifacts, { cache: RECORDS }) : [];
+  }
+
+  private startMap(step: string): SourcedPart[] {
+    const state = this.fold.passing;
+    const map = planStep(state, step)?.map;
+    if (map === undefined) return [];
+    return this.of(step, this.maps.start(step, mapBatchId(map, { root: rootOfStep(state, step), step })));
+  }
+
+  /** Returns the counts of the maps that completed before the log began, as in a resume. */
+  private async listCompletedMaps(): Promise<SourcedPart[]> {
+    const parts: SourcedPart[] = [];
+    for (const [step, state] of Object.entries(this.fold.passing.steps)) {
+      if (state.kind !== 'completed' || planStep(this.fold.passing, step)?.map === undefined) continue;
+      // The output of a skipped map is null.
+      const result = (await load(this.artifacts, state.output)) as MapResult | null;
+      if (result) parts.push(...this.of(step, this.maps.show(step, { ...result, total: result.rows.count })));
+    }
+    return parts;
   }
 
   /** Returns the questions that were asked before the log began, as in a row that continues as a task. */

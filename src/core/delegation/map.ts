@@ -45,6 +45,8 @@ export interface MapRequest extends MapCall, Pick<StepInputs, 'input' | 'storedI
 /** The rows of a map after a run or an undo. Each report replaces the earlier one. */
 export interface RowCounts {
   readonly batch: string;
+  /** Number of items. Absent if the batch could not start, and in histories of earlier releases. */
+  readonly total?: number;
   readonly completed: number;
   readonly failed: number;
   /** Model usage of the rows, by agent. */

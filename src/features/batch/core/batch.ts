@@ -40,6 +40,8 @@ export interface BatchInput extends TaskScope {
   readonly teams?: readonly string[];
   /** Present if the batch is a step of a task. Only that task starts, undoes and deletes it. */
   readonly mapped?: Mapped;
+  /** For a map, the task or the resume whose stream gets the counts of this run. */
+  readonly reportsTo?: string;
   /** For the map of a fork, the batch whose completed rows it reuses. */
   readonly original?: { readonly root: string; readonly ranges: ArtifactReference };
   /** Present if this run only undoes the half-done rows. */

@@ -22,6 +22,7 @@ import { toDeniedFailure } from '../../../core/store-outage';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import type { RepeatRequest } from '../storage/journal';
 import { StoredRange, readInputs, readRanges } from '../storage/stored-range';
+import { CountsWriter } from './counts-writer';
 import { RangeBlocks } from './range-blocks';
 import { Memory } from '../../../activities/knowledge/memory';
 import { type LocalTeam, type LocalTeamOptions, localTeam } from '../../../activities/local-run/local-team';
@@ -43,7 +44,7 @@ const JOURNAL_WAIT = 24 * 60 * 60 * 1000;
 
 export type RangeActivity = (request: RangeRequest) => Promise<RangeOutcome>;
 
-export interface RangeDependencies extends Omit<LocalTeamOptions, 'memory' | 'streams'> {
+export interface RangeDependencies extends Omit<LocalTeamOptions, 'memory'> {
   readonly tasks: ReadonlyMap<string, Task>;
   readonly rowTasks: RowTasks;
   readonly replicas: Replicas;
@@ -55,7 +56,7 @@ export interface RangeDependencies extends Omit<LocalTeamOptions, 'memory' | 'st
 
 export function rangeActivity(given: RangeDependencies): RangeActivity {
   const dependencies = { ...given, replicas: withSharedReads(given.replicas) };
-  const team = localTeam({ ...dependencies, memory: new Memory(dependencies.replicas) });
+  const team = localTeam({ ...dependencies, streams: undefined, memory: new Memory(dependencies.replicas) });
   const stops = new Set<RangeStop>();
   given.stopping.addEventListener('abort', () => {
     for (const stop of stops) stop.pause(workerStops());
@@ -94,6 +95,7 @@ class RangeAttempt {
   private readonly root: string;
   private readonly stored: StoredRange;
   private readonly storeRetries: StoreRetries | undefined;
+  private readonly counts: CountsWriter;
   private rows: RangeRows | undefined;
   private isOver = false;
   private wallTimer: NodeJS.Timeout | undefined;
@@ -106,6 +108,12 @@ class RangeAttempt {
   ) {
     this.batchId = activity.info.workflowExecution?.workflowId ?? '';
     this.root = batchRoot(this.batchId, request.batch);
+    this.counts = new CountsWriter(
+      dependencies.streams,
+      activity.info.namespace,
+      this.batchId,
+      request.batch,
+    );
     // Without its journal, the range would lose the attempts of all running rows. A batch that stops does not wait.
     const retries =
       dependencies.waitsForStores && !request.stop
@@ -133,7 +141,9 @@ class RangeAttempt {
     const timer = setInterval(() => this.heartbeat(), HEARTBEAT_INTERVAL);
     this.watchWallTime();
     try {
-      return (await stored.totals()) ?? (await this.runRows());
+      const outcome = (await stored.totals()) ?? (await this.runRows());
+      await this.counts.end({ ...outcome, range: this.request.range });
+      return outcome;
     } catch (error) {
       // Clients count the rows of an interrupted range by its last heartbeat.
       this.heartbeat();
@@ -226,8 +236,10 @@ class RangeAttempt {
 
   private heartbeat(): void {
     const { activity, rows, request } = this;
+    const totals = rows && totalsOf(rows);
+    if (totals) void this.counts.update({ ...totals, range: request.range });
     activity.heartbeat(
-      rows ? subtractTotals(totalsOf(rows), request.counted ?? NO_ROWS) : activity.info.heartbeatDetails,
+      totals ? subtractTotals(totals, request.counted ?? NO_ROWS) : activity.info.heartbeatDetails,
     );
   }
 

@@ -21,7 +21,12 @@ export type UndoState =
 
 export interface MapActivities {
   /** Stores the items as rows. Gives the same batch each time, so an undo needs no history of the batch. */
-  readonly cadrePrepareMap: (envelope: Envelope, request: MapRequest, by: string) => Promise<MapBatch>;
+  readonly cadrePrepareMap: (
+    envelope: Envelope,
+    request: MapRequest,
+    by: string,
+    reportsTo?: string,
+  ) => Promise<MapBatch>;
   /** `isStopped`: no row can still be running, so the counts may say that nothing is left to undo. */
   readonly cadreCountRows: (map: MapBatch, isStopped: boolean) => Promise<RowCounts>;
   /** Stores the outcomes of a completed batch, and returns the output of its step. */

@@ -1,5 +1,6 @@
 /** The activities of the workflow of a `map`. They keep no state, and the batch owns what they store. */
 import { Context } from '@temporalio/activity';
+import type { PartWriters } from '../../../activities/part-writers';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { type MapRequest, mapBatchId } from '../../../core/delegation/map';
 import { toApplicationFailure } from '../../../core/failure-info';
@@ -11,6 +12,7 @@ import { Copies } from '../../../storage/copies/copies';
 import { type BatchClient, BatchIndex, ownerOfBatch } from '../../batch/client/batch-index';
 import { BatchReader, type EndedRow } from '../../batch/client/batch-reader';
 import { type BatchInput, batchRoot } from '../../batch/core/batch';
+import { CountsWriter } from '../../batch/worker/counts-writer';
 import { listRowSaves, readCompletedRows } from '../../undo/client/batch-undo';
 import { hasStepsToUndo } from '../../undo/client/task-undo';
 import { type MapActivities, type MapBatch, makeMapBatch } from '../core/map-batch';
@@ -22,7 +24,7 @@ import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../../core/policy';
 
 const HEARTBEAT_INTERVAL = 1000;
 
-export function mapActivities(client: BatchClient): MapActivities {
+export function mapActivities(client: BatchClient, streams: PartWriters | undefined): MapActivities {
   const { temporal, artifacts } = client;
   const copiesOf = (id: string): Copies => new Copies(artifacts, 'made', ownerOfBatch(client, id));
   const readerOf = ({ id, batch }: MapBatch): BatchReader =>
@@ -60,12 +62,19 @@ export function mapActivities(client: BatchClient): MapActivities {
       yield (await reader.rows(range)).records as readonly EndedRow[];
   }
   return {
-    cadrePrepareMap: withHeartbeats(async (envelope, request, by) => {
+    cadrePrepareMap: withHeartbeats(async (envelope, request, by, reportsTo) => {
       const items = await loadItems(artifacts, request);
       const rows = await storeItems(copiesOf(mapBatchId(request, envelope)), items);
       const map = makeMapBatch(envelope, request, by, { ...rows, ...(await findOriginal(request)) });
-      await new BatchIndex(client).add(map.id, map.batch, []);
-      return map;
+      const index = new BatchIndex(client);
+      const hasRun = (await index.byId(map.id)) !== undefined;
+      await index.add(map.id, map.batch, []);
+      if (reportsTo === undefined || envelope.kind !== 'act') return map;
+      const batch = { ...map.batch, reportsTo };
+      const earlier = hasRun ? await readerOf(map).overview() : [];
+      const counts = new CountsWriter(streams, temporal.options.namespace, map.id, batch);
+      await counts.start(earlier.map(({ range, totals }) => ({ ...totals, range })));
+      return { ...map, batch };
     }),
     cadreCountRows: withHeartbeats(
       async (map, isStopped) => {
@@ -73,7 +82,15 @@ export function mapActivities(client: BatchClient): MapActivities {
         const { hasSteps, saves } = await readEffects(map);
         const isSettled = isStopped && !hasSteps && (await readerOf(map).countOpen()) === 0;
         const stored = saves.length > 0 && { saves: await copiesOf(map.id).put(toRecord(saves)) };
-        return { batch: map.id, completed, failed, spent, ...(isSettled ? { isSettled } : {}), ...stored };
+        return {
+          batch: map.id,
+          total: map.batch.rowCount,
+          completed,
+          failed,
+          spent,
+          ...(isSettled ? { isSettled } : {}),
+          ...stored,
+        };
       },
       { parks: false },
     ),

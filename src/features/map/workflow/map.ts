@@ -50,10 +50,10 @@ const { cadrePrepareMap, cadreCountRows, cadreCollectRows, cadreReadUndoState } 
 export function cadreMap(envelope: Envelope, request: MapRequest): Promise<MapOutcome> {
   const whole = CancellationScope.current();
   return CancellationScope.nonCancellable(async () => {
-    const by = originalId(workflowInfo().parent?.workflowId ?? '');
+    const task = workflowInfo().parent?.workflowId ?? '';
     let map: MapBatch;
     try {
-      map = await cadrePrepareMap(envelope, request, by);
+      map = await cadrePrepareMap(envelope, request, originalId(task), task);
     } catch (error) {
       const failure = failureOf(error);
       // No row has started, unless this is the undo of an earlier run, or the retry of a parked one.
