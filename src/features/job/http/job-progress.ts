@@ -50,7 +50,8 @@ export class JobProgress {
     if (before !== name) this.latest.delete(before);
     if (!transient) this.names.set(block, name);
     this.latest.set(name, { type, data, ...(id !== undefined && { id }) });
-    const [oldest = ''] = [...this.latest].find(([, one]) => one.type !== 'data-map') ?? this.latest.keys();
-    if (this.latest.size > PARTS_MAXIMUM) this.latest.delete(oldest);
+    if (this.latest.size <= PARTS_MAXIMUM) return;
+    const [oldest = name] = [...this.latest].find(([, one]) => one.type !== 'data-map') ?? [];
+    this.latest.delete(oldest);
   }
 }
