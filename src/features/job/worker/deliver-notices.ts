@@ -19,6 +19,7 @@ import { pollUntil } from '../../../util/waiting';
 import { isRunning } from '../../thread/client/thread-client';
 import { ThreadQueue } from '../../thread/client/thread-queue';
 import type { TurnDependencies } from '../../thread/worker/dependencies';
+import { keepJobUsage } from '../client/job-usage';
 import { type JobEnd, readNotice } from './read-notice';
 
 const READS_AT_ONCE = 16;
@@ -112,11 +113,18 @@ export class NoticeDelivery {
       }));
       isQueued = claim.request?.turn === turn;
     }
+    await keepJobUsage(this.dependencies, list, task);
     if (isQueued) await list.reported(task).write({ status: end.notice.status });
     if (await this.hasSurvived(last.epoch)) return isQueued ? 'queued' : this.report(job, task, end);
 
     const claim = queue.claims.record({ epoch: last.epoch, number: last.number + 1 });
-    for (const record of [records.message, claim, list.reported(task), transcript.listing(turn)])
+    for (const record of [
+      records.message,
+      claim,
+      list.usage(task),
+      list.reported(task),
+      transcript.listing(turn),
+    ])
       await record.remove();
     return 'dropped';
   }

@@ -167,7 +167,10 @@ async function* waitForAnswer(
 ): AsyncGenerator<ChatChunk[], ThreadMessage | undefined> {
   for (let wait = POLL_MINIMUM; ; wait = Math.min(1.5 * wait, POLL_MAXIMUM)) {
     const last = await lastMessageOf(thread, turn.id);
-    if (last?.role !== 'user') return last;
+    if (last?.role === 'assistant') return last;
+    // The turn of a notice has no message until it ends.
+    if (last === undefined && (await thread.openTurns()).every(({ id }) => id !== turn.id))
+      return lastMessageOf(thread, turn.id);
     if (undo.isCancelled) yield await undo.read();
     await delay(wait, undefined, { signal });
   }

@@ -2,13 +2,17 @@
 import { Worker } from '@temporalio/worker';
 import { z } from 'zod';
 import { type ThreadMessage, defineAgent, defineTeam, modelAgent } from '../../../../src';
+import { NoticeDelivery } from '../../../../src/features/job/worker/deliver-notices';
 import { CadreError } from '../../../../src/core/failures';
 import { nextTurnWorkflowId, threadKey } from '../../../../src/core/thread/turn';
 import { type ChatHandler, chatHandler } from '../../../../src/http';
 import type { ScriptedReply, ScriptedRequest } from '../../../../src/testing/scripted-model';
+import { Claims } from '../../../../src/storage/thread/claims';
 import { pollUntil } from '../../../../src/util/waiting';
+import { PREBUILT_BUNDLE } from '../../../../src/workers/build-id';
 import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';
+import { longTest } from '../../../support/long';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 import { BrowserChat } from '../../thread/http/browser-chat';
 
@@ -62,6 +66,7 @@ beforeAll(async () => {
     authorize: () => ({ thread: id, agent: 'assistant', approver: 'ada', approvesAfterUntrusted: true }),
   });
 });
+afterEach(() => jest.restoreAllMocks());
 afterAll(() => cadre.close());
 beforeEach(() => {
   id = `chat-${chats++}`;
@@ -108,7 +113,7 @@ test('a result is one answer with a notice, and the job replays under another id
   ]);
   expect(await outline()).toEqual(['research', 'Done.', 'completed']);
   expect(lastPrompt()).toMatch(/from="job research">\n42 companies/);
-  const workflowBundle = { codePath: BUNDLE };
+  const workflowBundle = { codePath: PREBUILT_BUNDLE };
   await Worker.runReplayHistory({ workflowBundle }, await workflow(job).fetchHistory(), 'other');
 });
 
@@ -129,7 +134,7 @@ test('a termination and the end of its resume have one notice each', async () =>
   const job = await startJob();
   await workflow(job).terminate();
   await settle();
-  await cadre.client.resume(job);
+  await cadre.client.task(job).resume();
   await workflow(`${job}.resume`)
     .result()
     .catch(() => undefined);
@@ -189,4 +194,34 @@ test('an edit with undo takes back the job and its notice', async () => {
   await send('hi', { replaces: 'research', undo: true });
   expect(await outline()).toEqual(['hi', 'Hello.']);
   expect(lastPrompt()).not.toContain('42 companies');
+});
+
+test('a delivery that fails after its claim adds no second notice', async () => {
+  await startJob();
+  jest.spyOn(Claims.prototype, 'add').mockImplementationOnce(async function (this: Claims, ...args) {
+    await this.add(...args);
+    throw new Error('The answer of the store is lost');
+  });
+  ends.set(id, 'result');
+  expect(await settle()).toHaveLength(1);
+});
+
+longTest('a delivery that a deletion overtakes leaves no record', async () => {
+  const { store } = cadre.client.task(await startJob());
+  const deliver = jest.spyOn(NoticeDelivery.prototype, 'deliver');
+  await new Promise((resolve, reject) => {
+    jest.spyOn(Claims.prototype, 'add').mockImplementationOnce(async function (this: Claims, ...args) {
+      await cadre.client.delete(id).then(resolve, reject);
+      return this.add(...args);
+    });
+    ends.set(id, 'result');
+  });
+  await Promise.all(deliver.mock.results.map(({ value }) => value as Promise<boolean>));
+  const left: string[] = [];
+  for await (const { name } of store.listRecords?.(
+    `threads/${threadKey(cadre.server.namespace, 'cadre', id)}`,
+  ) ?? [])
+    left.push(name);
+  expect(left).toEqual([]);
+  expect(await outline()).toEqual([]);
 });

@@ -15,6 +15,7 @@ beforeAll(async () => {
       if (last?.role === 'tool') return last.text.includes('refused') ? 'No refund.' : 'Refunded.';
       if (last?.text.includes('refund'))
         return { kind: 'answer', toolCalls: [{ name: 'refund', input: { usd: 40 } }] };
+      if (last?.text === 'Study') return { kind: 'answer', toolCalls: [{ name: 'study', input: {} }] };
       if (last?.text.includes('break')) return { kind: 'error', status: 400 };
       return `Answer ${messages.filter(({ role }) => role === 'user').length}\u001b[2J`;
     },
@@ -26,9 +27,10 @@ beforeAll(async () => {
     `const { defineConfig, modelAgent } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const { z } = require(${JSON.stringify(join(ROOT, 'node_modules', 'zod'))});
 const refund = { description: 'Refunds', input: z.object({ usd: z.number() }), approval: true, run: () => 'paid' };
+const study = modelAgent({ name: 'study', description: 'studies', model: 'compatible/scripted', instructions: 'Read.', input: z.object({}) });
 module.exports = defineConfig({
   embedded: false,
-  agents: [modelAgent({ name: 'clerk', description: 'helps', model: 'compatible/scripted', instructions: 'Help.', tools: { refund } })],
+  agents: [modelAgent({ name: 'clerk', description: 'helps', model: 'compatible/scripted', instructions: 'Help.', tools: { refund }, agents: [{ agent: study, background: true }] })],
 });`,
   );
   await cli.start(['worker'], { CADRE_MODEL_URL: model.url }).says(/worker ready/);
@@ -58,6 +60,12 @@ test('an approval stays open when the input ends, and `--thread` continues with 
   expect(stderr).toContain('> A refund, please');
   expect(jsonLines(stdout).at(-1)).toMatchObject({ status: 'completed', answer: 'Refunded.' });
   expect(code).toBe(0);
+});
+
+test('a notice appears while the chat waits for input', async () => {
+  const typing = 'echo Study; until grep -qs "Answer 2" shown.txt; do sleep 0.1; done; echo Thanks';
+  const { stdout } = await cli.shell(`(${typing}) | $CADRE chat clerk --no-worker | tee shown.txt`);
+  expect(stdout).toMatch(/job {2}study completed \(job-.*\nAnswer 2.*\n\n> Thanks\nAnswer 3/);
 });
 
 test('an unknown agent is refused with the names of the others', async () => {
