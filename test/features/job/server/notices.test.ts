@@ -1,9 +1,10 @@
 // The ends of jobs in their thread, with a real server, a worker and the AI SDK's chat.
 import { Worker } from '@temporalio/worker';
 import { z } from 'zod';
-import { type ThreadMessage, defineAgent, defineTeam, modelAgent } from '../../../../src';
+import { defineAgent, defineTeam, modelAgent } from '../../../../src';
 import { NoticeDelivery } from '../../../../src/features/job/worker/deliver-notices';
 import { CadreError } from '../../../../src/core/failures';
+import type { ThreadMessage } from '../../../../src/core/thread/message';
 import { nextTurnWorkflowId, threadKey } from '../../../../src/core/thread/turn';
 import { type ChatHandler, chatHandler } from '../../../../src/http';
 import type { ScriptedReply, ScriptedRequest } from '../../../../src/testing/scripted-model';
@@ -125,21 +126,28 @@ test('a failure shows even if the turn of its notice fails', async () => {
   expect(await settle()).toMatchObject([{ failure: {}, notice: { status: 'failed', failure } }]);
 });
 
+test('a reached budget has a notice, and so has the resume with a larger one', async () => {
+  ends.set(id, 'result');
+  await (
+    await cadre.client.thread(id, { agent: 'assistant', budget: { steps: 2 } }).send('research')
+  ).result();
+  const failure = { type: 'BudgetReached' };
+  const notices = await settle();
+  expect(notices).toMatchObject([{ failure, notice: { failure } }]);
+  await (await cadre.client.thread(id, { agent: 'assistant', budget: { steps: 10 } }).send('hi')).result();
+  await (await cadre.client.task(notices[0]?.notice?.job ?? '').resume()).result();
+  await settle();
+  expect(await outline()).toEqual(['research', 'Done.', 'failed', 'hi', 'Hello.', 'completed']);
+});
+
 test('a cancellation has a notice', async () => {
   await cadre.client.task(await startJob()).cancel();
   expect(await settle()).toMatchObject([{ notice: { status: 'cancelled' } }]);
 });
 
-test('a termination and the end of its resume have one notice each', async () => {
-  const job = await startJob();
-  await workflow(job).terminate();
-  await settle();
-  await cadre.client.task(job).resume();
-  await workflow(`${job}.resume`)
-    .result()
-    .catch(() => undefined);
-  await settle();
-  expect(await outline()).toEqual(['research', 'Done.', 'terminated', 'failed']);
+test('a termination has a notice, although no client reads the jobs after it', async () => {
+  await workflow(await startJob()).terminate();
+  expect(await settle()).toMatchObject([{ notice: { status: 'terminated' } }]);
 });
 
 test('a notice leaves an approval open, and gets its answer after Stop', async () => {
