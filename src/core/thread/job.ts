@@ -13,8 +13,6 @@ export interface JobRecord extends TaskScope {
   readonly turn: string;
   /** In ms since 1970. */
   readonly at: number;
-  /** The option `trusted` of the call, if it has one. */
-  readonly trusted?: boolean;
 }
 
 /** The end of a job, or of one of its resumes. */

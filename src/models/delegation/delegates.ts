@@ -3,9 +3,11 @@ import { invalid } from '../../activities/agent-fields';
 import type { AnyAgent } from '../../activities/define-agent';
 import type { AgentCallOptions } from '../../activities/delegation/call';
 import { refuseUnknown } from '../../activities/policy-fields';
-import { isRecord } from '../../core/json';
+import { isRecord, valueAt } from '../../core/json';
 import type { Task } from '../../activities/tasks/define-task';
 import { isTask } from '../../activities/tasks/tasks-by-name';
+import { stepPolicyProblems } from '../../core/policy';
+import { approvalProblems } from '../../core/task/approval';
 
 /** An agent or a task that a model can call, with options for these calls. A task takes no `approval` or `policy`. */
 export interface Delegate extends Pick<AgentCallOptions, 'approval' | 'policy' | 'trusted'> {
@@ -85,16 +87,31 @@ function readDelegate(name: string, field: string, given: unknown): Delegate {
   const { onFailure = 'fail', background = false } = given;
   if (typeof background !== 'boolean')
     throw invalid(name, `${field}.background`, 'true or false', background);
-  if (background && given['onFailure'] !== undefined)
+  if (background) checkJob(name, field, given);
+  if (onFailure !== 'fail' && onFailure !== 'return')
+    throw invalid(name, `${field}.onFailure`, "'fail' or 'return'", onFailure);
+  return given as unknown as Delegate;
+}
+
+/** The error of a job's start goes to the model, so the developer would miss an invalid option there. */
+function checkJob(name: string, field: string, given: Record<string, unknown>): void {
+  const { onFailure } = given;
+  if (onFailure !== undefined)
     throw invalid(
       name,
       `${field}.onFailure`,
       'left out, because a notice reports the failure of a job',
       onFailure,
     );
-  if (onFailure !== 'fail' && onFailure !== 'return')
-    throw invalid(name, `${field}.onFailure`, "'fail' or 'return'", onFailure);
-  return given as unknown as Delegate;
+  for (const [option, findProblems] of Object.entries({
+    approval: approvalProblems,
+    policy: stepPolicyProblems,
+  })) {
+    const [problem] = given[option] === undefined ? [] : findProblems(given[option]);
+    if (problem === undefined) continue;
+    const [path, expected] = problem;
+    throw invalid(name, [field, option, ...path].join('.'), expected, valueAt(given[option], path));
+  }
 }
 
 export function isAgent(value: unknown): value is AnyAgent {

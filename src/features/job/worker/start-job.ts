@@ -26,7 +26,7 @@ export async function startJob(
   context: JobContext,
   request: JobRequest,
 ): Promise<string> {
-  const { name, trusted } = request;
+  const { name } = request;
   const id = jobId(key, context.idempotencyKey);
   const list = new JobList(client.artifacts, key);
   const input = makeJobInput(client, context, request);
@@ -37,7 +37,6 @@ export async function startJob(
     turn: context.task,
     at: Date.now(),
     ...scope,
-    ...omitUndefined({ trusted }),
   });
   await new ThreadQueue(client, key).wake();
   if (await list.takenBack(id).read()) return id;

@@ -94,3 +94,8 @@ test('`cadre thread` imports messages, and sets the title that `cadre list` show
   expect(jsonLines(stdout)).toEqual([{ thread: 'old', added: 1, title: 'Lamps' }]);
   expect((await cli.shell('$CADRE list --owner eve')).stdout).toMatch(/TITLE.*\n.*old .* Lamps +Hi/);
 });
+
+test('`cadre thread` without options lists the jobs', async () => {
+  const { stdout } = await cli.shell('$CADRE thread idle --json');
+  expect(jsonLines(stdout)).toEqual([{ thread: 'idle', jobs: [] }]);
+});
