@@ -17,6 +17,8 @@ import { RESUMES, BATCH_WORKFLOW, SERVICE_WORKFLOWS, resumeId } from '../../core
 import { oneLine } from '../../core/one-line';
 import { TaskProjection } from '../../core/task/projection';
 import { type TaskState, isOpen } from '../../core/task/state';
+import { jobOfTask } from '../../core/thread/job';
+import { threadWorkflowId } from '../../core/thread/turn';
 import { isTurn } from '../../core/thread/turn-of-task';
 import { answerBy } from '../deployment/awake';
 import { ACCOUNT_TIME_LIMIT, TemporalBudgets } from './budgets';
@@ -73,6 +75,7 @@ export async function raiseBudget(access: Access, id: string, more: Budget = {})
   const task = await readTask(access, id);
   if (isOpen(task.state.phase)) return raiseRunning(access, task, raise);
   refuseUnlessMore(task, raise);
+  refuseThreadLimit(task, raise);
   const now = Date.now();
   const budget = raised(task, raise, now);
   const shared = await withoutUndoneByOriginal(client, task.execution.workflowId, task.state);
@@ -238,6 +241,20 @@ function refuseUnlessMore({ state: { phase, root }, present }: BudgetedTask, rai
   const words = (amount: number): string => formatAmount(limit, amount);
   const expected = `more than ${words(allowed)}, the limit that the task has reached (it used ${words(used)} and needs ${words(asked)} more: use \`--budget ${limit}=${neededFor(short)}\`)`;
   throw inputInvalid(`\`budget.${limit}\``, expected, raise[limit]);
+}
+
+/** Throws InputInvalid if `raise` is meant to lift the limit of a job's thread, which only that thread's senders set. */
+function refuseThreadLimit(
+  { execution: { workflowId, taskQueue }, state: { phase } }: BudgetedTask,
+  raise: Budget,
+): void {
+  const short = phase.kind === 'failed' ? phase.failure.short : undefined;
+  const { key } = jobOfTask(workflowId) ?? {};
+  if (key === undefined || short?.account !== taskAccount(threadWorkflowId(taskQueue, key))) return;
+  if (raise[short.limit] === undefined) return;
+  const expected =
+    'left out, because the job has reached the budget of its thread (send that thread a message with a larger `budget`, and then resume the job)';
+  throw inputInvalid(`\`budget.${short.limit}\``, expected, raise[short.limit]);
 }
 
 /** Sends the new limits to the task's own account. Throws NoWorker, ServerUnreachable. */

@@ -20,17 +20,17 @@ interface LatestTask {
   readonly reported: Notice['status'] | undefined;
 }
 
-interface JobState {
+export interface JobState {
   readonly job: ThreadJob;
   /** True if the task has ended, and the thread still lacks its notice. */
   readonly isNoticeDue: boolean;
 }
 
 /** Returns the jobs, oldest first. A terminated job cannot wake its thread, so this does. */
-export async function listJobs(client: ThreadClient, queue: ThreadQueue): Promise<ThreadJob[]> {
+export async function listJobs(client: ThreadClient, queue: ThreadQueue): Promise<JobState[]> {
   const states = await readJobs(client, new JobList(client.artifacts, queue.key));
   if (states.some(({ isNoticeDue }) => isNoticeDue)) await queue.wakeUnlessWaiting();
-  return states.map(({ job }) => job);
+  return states;
 }
 
 export async function readJobs(client: ThreadClient, list: JobList): Promise<JobState[]> {

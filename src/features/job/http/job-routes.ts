@@ -7,8 +7,8 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { CadreClient } from '../../../assembly/cadre-client';
-import { type ThreadJob, jobOfTask } from '../../../core/thread/job';
-import { JobList } from '../../../storage/thread/job-list';
+import type { ThreadJob } from '../../../core/thread/job';
+import { isOpenJob } from '../../../core/thread/job-status';
 import { TurnRecords } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import type { Reader } from '../../thread/http/answer-stream';
@@ -23,7 +23,7 @@ export interface JobReader extends Reader {
   readonly client: CadreClient;
 }
 
-interface JobState {
+interface Activity {
   readonly jobs: readonly ThreadJob[];
   /** The unfinished turns that a notice has started. */
   readonly notices: readonly string[];
@@ -52,7 +52,7 @@ export async function* streamJobs(reader: JobReader, signal: AbortSignal): Async
   const sent = { state: '', jobs: '' };
   for (let wait: number = POLL_INTERVALS[0]; ; wait = Math.min(1.2 * wait, POLL_INTERVALS[1])) {
     const state = await readState(reader);
-    const jobs = await Promise.all(state.jobs.filter(isOpen).map(describe));
+    const jobs = await Promise.all(state.jobs.filter(isOpenJob).map(describe));
     const now = { state: JSON.stringify(state), jobs: JSON.stringify(jobs) };
     if (now.state !== sent.state) yield [await readNotices(reader, state)];
     if (now.jobs !== sent.jobs) yield [{ type: 'jobs', jobs }];
@@ -97,23 +97,16 @@ export async function answerJob(
 }
 
 /** Reads in the order in which an end travels, so that no notice is missed between two reads. */
-async function readState({ thread, client: { artifacts } }: JobReader): Promise<JobState> {
-  const jobs = await thread.jobs();
-  const { key } = jobOfTask(jobs[0]?.id ?? '') ?? {};
-  if (key === undefined) return { jobs, notices: [], pending: 0, running: undefined, isBusy: false };
-  const list = new JobList(artifacts, key);
-  const unreported = await mapConcurrently(
-    jobs,
-    READS_AT_ONCE,
-    async (job) =>
-      isOpen(job) || (job.status !== 'undone' && (await list.reported(job.task).read()) === undefined),
-  );
+async function readState({ thread, client: { artifacts } }: JobReader): Promise<Activity> {
+  const states = await thread.readJobStates();
+  const jobs = states.map(({ job }) => job);
+  if (jobs.length === 0) return { jobs, notices: [], pending: 0, running: undefined, isBusy: false };
   const turns = (await thread.openTurns()).map(({ id }) => id);
   const sent = await mapConcurrently(turns, READS_AT_ONCE, (turn) =>
     new TurnRecords(artifacts, turn).message.read(),
   );
   const notices = turns.filter((_turn, index) => sent[index]?.notice !== undefined);
-  const pending = unreported.filter(Boolean).length;
+  const pending = states.filter(({ job, isNoticeDue }) => isNoticeDue || isOpenJob(job)).length;
   return {
     jobs,
     notices,
@@ -123,12 +116,8 @@ async function readState({ thread, client: { artifacts } }: JobReader): Promise<
   };
 }
 
-async function readNotices({ thread, answers }: JobReader, { running }: JobState): Promise<JobEvent> {
+async function readNotices({ thread, answers }: JobReader, { running }: Activity): Promise<JobEvent> {
   const messages = await thread.messages({ limit: RECENT_MESSAGES, ui: true });
   const ended = messages.filter(({ notice }) => notice !== undefined).map((one) => answers.toMessage(one));
   return { type: 'notices', order: messages.map(({ id }) => id), ended, running };
-}
-
-function isOpen({ status }: ThreadJob): boolean {
-  return status === 'running' || status === 'waiting';
 }

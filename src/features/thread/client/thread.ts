@@ -36,7 +36,7 @@ import { readImported } from './read-imported';
 import { Titles } from '../../../storage/thread/titles';
 import { toRecord } from '../../../storage/record-list';
 import { readJobUsage } from '../../job/client/job-usage';
-import { listJobs } from '../../job/client/read-jobs';
+import { type JobState, listJobs } from '../../job/client/read-jobs';
 import type { ThreadJob } from '../../../core/thread/job';
 
 /** Options of `client.thread`. They apply to the messages that this object sends. */
@@ -278,6 +278,11 @@ export class Thread<Answer = string> {
 
   /** Returns the background jobs of the thread, oldest first. Needs no worker. */
   async jobs(): Promise<ThreadJob[]> {
+    return (await this.readJobStates()).map(({ job }) => job);
+  }
+
+  /** @internal */
+  readJobStates(): Promise<JobState[]> {
     return listJobs(this.client, this.queue);
   }
 

@@ -82,6 +82,8 @@ function parsePost(body: Fields, last: unknown, files: ChatFiles | undefined): C
     const showsWait = valueAt(last, ['metadata', 'waitsForOperator']) === true;
     return { chatId, type: 'reconnect', turn: id, parts, showsWait };
   }
+  if (last['role'] === 'assistant' && body['trigger'] === 'regenerate-message')
+    throw new Refusal(400, 'Only the answer to a message of the user can be regenerated. Reload the page.');
   if (last['role'] === 'assistant') return { chatId, ...readContinuation(id, parts) };
   if (last['role'] !== 'user') throw new Refusal(400, "Expected the message's `role` to be user.");
   const { trigger, messageId } = body;

@@ -65,16 +65,14 @@ export async function endTurn(
     const history = await appendExchange(artifacts, start.key, earlier, report.exchange);
     const state = nextState(turn, before, history, task, report);
     const { outcome, failedUntrusted: untrusted } = report;
-    const entry = await transcript
-      .entry(state.ended)
-      .write({
-        turn,
-        messages,
-        outcome,
-        state,
-        at: Date.now(),
-        ...omitUndefined({ after, keptNotices, untrusted }),
-      });
+    const entry = await transcript.entry(state.ended).write({
+      turn,
+      messages,
+      outcome,
+      state,
+      at: Date.now(),
+      ...omitUndefined({ after, keptNotices, untrusted }),
+    });
     if (entry.turn === turn) {
       await records.end.write(entry.outcome);
       return { key: start.key, ended: state.ended };

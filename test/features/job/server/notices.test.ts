@@ -134,6 +134,9 @@ test('a reached budget has a notice, and so has the resume with a larger one', a
   const failure = { type: 'BudgetReached' };
   const notices = await settle();
   expect(notices).toMatchObject([{ failure, notice: { failure } }]);
+  await expect(
+    cadre.client.task(notices[0]?.notice?.job ?? '').resume({ budget: { steps: 10 } }),
+  ).rejects.toThrow('send that thread a message');
   await (await cadre.client.thread(id, { agent: 'assistant', budget: { steps: 10 } }).send('hi')).result();
   await (await cadre.client.task(notices[0]?.notice?.job ?? '').resume()).result();
   await settle();
