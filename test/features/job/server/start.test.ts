@@ -104,7 +104,7 @@ async function onlyJob(status: ThreadJob['status']) {
 }
 
 test('a job outlives its turn and its time limit, with the context and the tenant', async () => {
-  const scope = { context: { user: 'ada' }, tenant: 'acme' };
+  const scope = { context: { user: { id: 'ada' } }, tenant: 'acme' };
   const answer = await say('do trip:oslo', { ...scope, budget: { wallTime: '1h' } });
   const job = await onlyJob('running');
   expect(JSON.parse(answer)).toEqual({ job: job.id });
@@ -117,7 +117,7 @@ test('a job outlives its turn and its time limit, with the context and the tenan
 
 test('a start that fails before and after its task has started makes one job', async () => {
   jest.spyOn(ThreadQueue.prototype, 'wake').mockRejectedValueOnce(new Error('Lost'));
-  const { start } = WorkflowClient.prototype as { start: (...args: unknown[]) => Promise<never> };
+  const { start } = WorkflowClient.prototype as unknown as { start: (...args: unknown[]) => Promise<never> };
   let starts = 0;
   jest.spyOn(WorkflowClient.prototype, 'start').mockImplementation(async function (
     this: unknown,
