@@ -11,6 +11,23 @@ function replyToBooking(day, last, undone, remaining) {
   return { text: `${opening}Your delivery is booked for ${day}. The driver will call you an hour before.` };
 }
 
+/** Returns undefined unless the request is about reviews: a row of the job, its notice, or its start. */
+function replyAboutReviews(asked, last) {
+  if (/Review \d+:/.test(asked))
+    return { text: JSON.stringify({ isPositive: !asked.includes('broke') }), latency: 500 };
+  if (asked.startsWith('[Notice')) {
+    const [positive, read] = [/"positive":(\d+)/, /"read":(\d+)/].map((field) => field.exec(asked)?.[1]);
+    return {
+      text: read
+        ? `I have read ${read} reviews, and ${positive} are positive.`
+        : 'I could not read the reviews.',
+    };
+  }
+  if (!/reviews/i.test(asked)) return undefined;
+  if (last.role === 'user') return { toolCalls: [{ name: 'read-reviews', input: { item: 'desk lamp' } }] };
+  return { text: 'I am reading them, and will tell you when I am done.' };
+}
+
 /** Returns a script. Like a real model, it words an answer differently when it is asked again. */
 function supportScript() {
   let answers = 0;
@@ -20,6 +37,8 @@ function supportScript() {
     const last = messages.at(-1);
     const index = messages.findLastIndex(({ role }) => role === 'user');
     const asked = messages[index].text;
+    const aboutReviews = replyAboutReviews(asked, last);
+    if (aboutReviews !== undefined) return answer(aboutReviews);
     // After an edit or a retry, a note of Cadre lists the calls that were undone, then those whose effects remain.
     const [undone, remaining = ''] = (messages[index - 1]?.text ?? '').split('effects remain');
     const day = DAYS.find((one) => asked.toLowerCase().includes(one.toLowerCase()));

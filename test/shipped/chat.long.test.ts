@@ -38,6 +38,8 @@ let refundsFile: string;
 let bookingsFile: string;
 /** True: the model refuses every request that ends with a tool's result. */
 let failsAfterTools: boolean;
+/** The model answers about the review with this number when the result resolves. */
+let holdReview: (number: number) => Promise<void> | undefined;
 let started: CliProcess | undefined;
 
 beforeAll(async () => {
@@ -50,11 +52,14 @@ beforeAll(async () => {
 beforeEach(async () => {
   const script = supportScript();
   failsAfterTools = false;
-  model.becomes(async (request) =>
-    failsAfterTools && request.messages.at(-1)?.role === 'tool'
+  holdReview = () => undefined;
+  model.becomes(async (request) => {
+    const review = /Review (\d+):/.exec(request.messages.at(-1)?.text ?? '');
+    if (review) await holdReview(Number(review[1]));
+    return failsAfterTools && request.messages.at(-1)?.role === 'tool'
       ? { kind: 'error', status: 403 }
-      : { ...((await script(request)) as { kind: 'answer' }), pace: 0 },
-  );
+      : { ...((await script(request)) as { kind: 'answer' }), pace: 0, latency: 0 };
+  });
   const folder = new TemporaryFolder();
   folders.push(folder);
   // The servers start much later. Until then, an outgoing connection could take a port that the system has picked.
@@ -425,6 +430,60 @@ browserTest('a user edits, retries, stops and deletes chats, and an undo survive
   expect((await texts(page))[0]).toBe('Deliver it on Tuesday.');
   expect(refunds()).toBe('A-17 120\n');
 });
+
+/** Holds the reviews after `count`. Returns the function that releases them. */
+function holdReviewsAfter(count: number): () => void {
+  let release = (): void => undefined;
+  const released = new Promise<void>((resolve) => (release = resolve));
+  holdReview = (number) => (number > count ? released : undefined);
+  return release;
+}
+
+browserTest(
+  'a job maps 200 rows while the user chats, survives SIGKILL, and ends with one notice',
+  async () => {
+    const { worker, startWorker } = await startSeparately();
+    const page = await open();
+    const releaseFirst = holdReviewsAfter(80);
+    await send(page, 'Read the reviews.');
+    await page.getByText('80 of 200').waitFor();
+    await page.reload();
+    await page.getByText('80 of 200').waitFor();
+
+    // The page is not reloaded from here until the notice is answered.
+    await send(page, 'Deliver it on Friday.');
+    await page.locator('[data-status=completed]').nth(1).waitFor();
+    await screenshot(page, 'job');
+    worker.kill('SIGKILL');
+    await worker.ended;
+    const releaseRest = holdReviewsAfter(150);
+    releaseFirst();
+    await startWorker();
+    await page.getByText('150 of 200').waitFor();
+    expect(await page.locator('.job-end').count()).toBe(0);
+    releaseRest();
+    await page.locator('[data-status=completed] .job-end').waitFor();
+    await page.getByRole('progressbar').waitFor({ state: 'detached' });
+    await screenshot(page, 'notice');
+
+    const expectOneNotice = async (): Promise<void> => {
+      expect(await texts(page)).toEqual([
+        'Read the reviews.',
+        'I am reading them, and will tell you when I am done.',
+        'Deliver it on Friday.',
+        booked('Friday'),
+        'I have read 200 reviews, and 150 are positive.',
+      ]);
+      expect(await page.locator('.job-end').allTextContents()).toEqual([
+        'Background job read-reviews: completed',
+      ]);
+    };
+    await expectOneNotice();
+    await load(page, () => page.reload());
+    await expectOneNotice();
+    expect(bookings()).toEqual(['booked Friday']);
+  },
+);
 
 const serverlessTest = process.env['CADRE_TEST_CONTROLLER'] === '0' ? test.skip : browserTest;
 

@@ -21,9 +21,14 @@ const STATES: Record<ToolUIPart['state'], string> = {
 };
 
 export function Answer({ message, respond }: { message: ChatMessage; respond: Respond }): ReactNode {
-  const { status, undone = [] } = message.metadata ?? {};
+  const { status, notice, undone = [] } = message.metadata ?? {};
   return (
     <article data-status={status}>
+      {notice && (
+        <p className="job-end">
+          Background job {notice.name}: {notice.status}
+        </p>
+      )}
       {message.parts.map((part, index) => {
         if (isStaticToolUIPart(part))
           return (

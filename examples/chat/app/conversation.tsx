@@ -1,11 +1,12 @@
 'use client';
 import { useChat } from '@ai-sdk/react';
 import { lastAssistantMessageIsCompleteWithApprovalResponses } from 'ai';
-import { chatTransport } from 'cadre/chat';
+import { type ChatJob, chatTransport } from 'cadre/chat';
 import type { ChatMessage } from 'cadre/http';
 import { useRouter } from 'next/navigation';
-import { type ReactNode, useEffect } from 'react';
+import { type ReactNode, useEffect, useState } from 'react';
 import { Answer } from './answer';
+import { Job } from './job';
 import { UserMessage } from './user-message';
 
 const transport = chatTransport();
@@ -21,7 +22,8 @@ export function Conversation({ id, history }: { id: string; history: ChatMessage
     // Updates the list of chats.
     onFinish: ({ isAbort }) => isAbort || router.refresh(),
   });
-  useEffect(() => transport.follow(chat), [chat.id]);
+  const [jobs, setJobs] = useState<ChatJob[]>([]);
+  useEffect(() => transport.follow(chat, { onJobs: setJobs }), [chat.id]);
   const { messages, status, error, sendMessage, regenerate, addToolApprovalResponse } = chat;
   const last = messages.at(-1);
   const answer = last?.metadata?.status;
@@ -34,7 +36,9 @@ export function Conversation({ id, history }: { id: string; history: ChatMessage
       <section className="messages" role="log" aria-busy={isRunning}>
         <div>
           {messages.length === 0 && (
-            <p className="empty">Try “Where is my order?”, “Refund it” or “Deliver a new one on Friday”.</p>
+            <p className="empty">
+              Try “Where is my order?”, “Refund it”, “Read the reviews” or “Deliver a new one on Friday”.
+            </p>
           )}
           {messages.map((message) =>
             message.role === 'user' ? (
@@ -54,11 +58,14 @@ export function Conversation({ id, history }: { id: string; history: ChatMessage
           )}
           {error && answer !== 'failed' && <p className="notice">{error.message}</p>}
           {last?.metadata?.waitsForOperator && <p className="notice">Our staff will check this first.</p>}
-          {last && !isOpen && (
+          {last && !isOpen && !last.metadata?.notice && (
             <button className="quiet retry" onClick={() => void regenerate({ messageId: last.id })}>
               Retry
             </button>
           )}
+          {jobs.map((job) => (
+            <Job key={job.id} job={job} />
+          ))}
         </div>
       </section>
       <form className="composer" action={(form) => void sendMessage({ text: form.get('text') as string })}>
