@@ -311,7 +311,8 @@ browserTest(
       },
       async restartWebServer() {
         if (process.platform === 'linux') {
-          expect(readFileSync(`/proc/${web.pid}/maps`, 'utf8')).not.toMatch(/core-bridge|libsql/);
+          // Some builds of Node link libsqlite3 themselves.
+          expect(readFileSync(`/proc/${web.pid}/maps`, 'utf8')).not.toMatch(/core-bridge|libsql(?!ite)/);
         }
         web.kill('SIGKILL');
         await web.ended;
