@@ -57,7 +57,9 @@ function Tool({
   respond: Respond;
 }): ReactNode {
   const isClosed = part.state === 'approval-requested' && respond === undefined;
-  const label = isUndone ? 'Undone' : isClosed ? 'No longer waiting' : STATES[part.state];
+  const isJob = part.type === 'tool-read-reviews' && part.state === 'output-available';
+  const state = isJob ? 'Started' : STATES[part.state];
+  const label = isUndone ? 'Undone' : isClosed ? 'No longer waiting' : state;
   return (
     <div className="tool" data-label={label}>
       <code>
