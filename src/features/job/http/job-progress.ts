@@ -1,4 +1,6 @@
 import type { TaskHandle } from '../../../assembly/task-handle';
+import type { PartsOptions } from '../../../client/streams/task-parts';
+import { isCadreError } from '../../../core/failures';
 import type { StreamedPart } from '../../../core/streams/ui-part';
 import { type Approver, listAsked, readApproval } from '../../thread/http/approvals';
 import type { ChatJob } from '../../thread/transport/job-feed';
@@ -11,17 +13,23 @@ export class JobProgress {
   private readonly latest = new Map<string, ChatJob['parts'][number]>();
   /** The name in `latest` of each block. */
   private readonly names = new Map<string, string>();
+  /** Resolves to the cursor after the parts that existed at first. */
+  private readonly caughtUp: Promise<string | undefined>;
   private failure: { readonly error: unknown } | undefined;
 
   constructor(
     private readonly task: TaskHandle<unknown>,
     signal: AbortSignal,
   ) {
-    this.follow(signal).catch((error: unknown) => (this.failure = { error }));
+    this.caughtUp = this.read({ signal, follow: false }).catch(unlessNotStarted);
+    this.caughtUp
+      .then((from) => this.read({ signal, from, waitForTask: true }))
+      .catch((error: unknown) => (this.failure = { error }));
   }
 
   /** Throws if the parts cannot be read. */
-  listParts(): ChatJob['parts'] {
+  async readParts(): Promise<ChatJob['parts']> {
+    await this.caughtUp;
     if (this.failure !== undefined) throw this.failure.error;
     return [...this.latest.values()];
   }
@@ -36,9 +44,14 @@ export class JobProgress {
     return (await Promise.all(approvals)).flat();
   }
 
-  private async follow(signal: AbortSignal): Promise<void> {
-    for await (const part of this.task.parts({ signal, waitForTask: true }))
+  /** Returns the last cursor. */
+  private async read(options: PartsOptions): Promise<string | undefined> {
+    let cursor: string | undefined;
+    for await (const part of this.task.parts(options)) {
+      ({ cursor } = part);
       if (part.type === 'text' && part.data !== undefined) this.add(part.block, part.data);
+    }
+    return cursor;
   }
 
   private add(block: string, part: StreamedPart): void {
@@ -54,4 +67,9 @@ export class JobProgress {
     const [oldest = name] = [...this.latest].find(([, one]) => one.type !== 'data-map') ?? [];
     this.latest.delete(oldest);
   }
+}
+
+function unlessNotStarted(error: unknown): undefined {
+  if (isCadreError(error) && error.type === 'TaskNotFound') return undefined;
+  throw error;
 }

@@ -47,7 +47,7 @@ export async function* streamJobs(reader: JobReader, signal: AbortSignal): Async
     const own = progress.get(task) ?? new JobProgress(reader.client.task(task), signal);
     progress.set(task, own);
     const approvals = status === 'waiting' && reader.approver ? await own.readApprovals(reader.approver) : [];
-    return { id, name, status: status as ChatJob['status'], parts: own.listParts(), approvals };
+    return { id, name, status: status as ChatJob['status'], parts: await own.readParts(), approvals };
   };
   const sent = { state: '', jobs: '' };
   for (let wait: number = POLL_INTERVALS[0]; ; wait = Math.min(1.2 * wait, POLL_INTERVALS[1])) {

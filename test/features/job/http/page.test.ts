@@ -114,5 +114,5 @@ test('only an approver of the same chat can answer the approval of a job', async
   await expect(guest.transport.respond('rights', approval)).rejects.toThrow('You cannot approve');
   await expect(transport.respond('another', approval)).rejects.toThrow('no such job');
   await until(() => guest.seen.jobs.length === 1);
-  expect(guest.seen.jobs).toMatchObject([{ status: 'waiting', approvals: [] }]);
+  expect(guest.seen.jobs).toMatchObject([{ status: 'waiting', parts: [{ data: 3 }], approvals: [] }]);
 });
