@@ -245,11 +245,28 @@ const program = {
   },
 };
 
+const errand = defineTask({
+  name: 'errand',
+  description: 'Runs a program that is given as JSON',
+  input: z.object({ json: z.string() }),
+  run: ({ json }, context) => program.run(JSON.parse(json) as Job, context),
+});
+
+const dispatcher = modelAgent({
+  name: 'dispatcher',
+  description: 'Starts background jobs',
+  model: 'openai/scripted',
+  instructions: `Start a job. Release ${randomUUID()}`,
+  // Otherwise the input of a job that starts after a notice would be untrusted.
+  agents: [{ agent: errand, background: true, trusted: true }],
+});
+
 export default defineTeam({
   cadre: 'fleet',
-  agents: [booker, throttled, payer, lead, desk, coder, inspector, reader],
+  agents: [booker, throttled, payer, lead, desk, coder, inspector, reader, dispatcher],
   tasks: [
     section,
+    errand,
     defineTask({ name: 'program', ...program }),
     defineTask({ name: 'isolated-program', ...program, sharesKnowledge: false }),
     defineTask({ name: 'queued-program', ...program, queue: ({ queue }) => queue?.key ?? '' }),

@@ -61,6 +61,7 @@ const USER_WAIT = 20_000;
     ]);
     cores = readCores();
     await people.settled();
+    await people.readNotices(ended);
     await until(() => world.underWay.size === 0);
     await people.readKnowledge(ended.map(({ job }) => job));
     attempts = machines.flatMap((machine) => machine.readAttempts());
@@ -180,6 +181,11 @@ const USER_WAIT = 20_000;
   test('mapped rows are undone with their tasks, and tasks share a key', () => {
     expect(countRows(ended, world).undone).toBeGreaterThan(0);
     expect(ended.filter(({ job }) => job.queue?.after.length)).not.toEqual([]);
+  });
+
+  test('threads get notices of completed and of failed background jobs', () => {
+    const statuses = ended.flatMap(({ job }) => world.dossier(job.id).notices);
+    expect(new Set(statuses)).toEqual(new Set(['completed', 'failed']));
   });
 
   test('faults hit running steps', () => {

@@ -5,6 +5,7 @@ import type { CadreClient } from '../../src/assembly/cadre-client';
 import type { TaskHandle } from '../../src/assembly/task-handle';
 import type { CrdtStatus } from '../../src/client/knowledge/knowledge-status';
 import { resumeId } from '../../src/core/names';
+import { isTurn } from '../../src/core/thread/turn-of-task';
 import { type Chat, type Job, flatten } from './program';
 import type { World } from './world';
 
@@ -105,6 +106,22 @@ export class People {
     }
   }
 
+  /** Adds the notices of background jobs to the dossiers. It avoids `thread.jobs()`, which would repair a lost one. */
+  async readNotices(ended: readonly Ended[]): Promise<void> {
+    const deadline = Date.now() + PATIENCE;
+    for (const { job, task } of ended) {
+      if (job.startedIn === undefined) continue;
+      const thread = this.client.thread(job.startedIn);
+      const dossier = this.world.dossier(job.id);
+      for (; ; await delay(1000)) {
+        const open = await this.repeat(() => thread.openTurns());
+        const messages = await this.repeat(() => thread.messages());
+        dossier.notices = messages.flatMap(({ notice }) => (notice?.job === task ? [notice.status] : []));
+        if ((open.length === 0 && dossier.notices.length > 0) || Date.now() > deadline) break;
+      }
+    }
+  }
+
   private async readCustomer(customer: string): Promise<readonly CrdtStatus[]> {
     return (await this.repeat(() => this.client.knowledge.per('customer', customer).read())).crdts;
   }
@@ -116,11 +133,20 @@ export class People {
   }
 
   private async start(job: Job): Promise<TaskHandle<unknown>> {
-    const { id, turn, parts, calls, customer, isolatesSteps, queue } = job;
+    const { id, turn, parts, calls, customer, isolatesSteps, queue, startedIn } = job;
     const context = { user: { id }, customer };
     if (turn !== undefined) {
       const thread = this.client.thread(turn.thread, { agent: 'desk', context });
       return thread.send(`request:${id}/${(parts[0] as Chat).id}`, { id, ...turn.edit });
+    }
+    if (startedIn !== undefined) {
+      const thread = this.client.thread(startedIn, { agent: 'dispatcher', context });
+      const starter = await thread.send(`start:${id}`, { id });
+      await this.orLost(starter.result(), [job], undefined);
+      const [started, ...more] = (await thread.jobs()).filter((one) => one.turn === starter.id);
+      if (started === undefined || more.length > 0)
+        throw new Error(`Expected one job of ${starter.id}, got ${started ? more.length + 1 : 0}`);
+      return this.client.task(started.id);
     }
     const options = { id, context, ...(calls === undefined ? {} : { budget: { calls } }) };
     const name = queue ? 'queued-program' : isolatesSteps ? 'isolated-program' : 'program';
@@ -211,6 +237,9 @@ export class People {
       const how = dossier.fence({ id: own, what: 'done', attempt: 0, resolutions }) ? 'skip' : 'retry';
       return this.repeat(() => task.resolve(step, how, 'asked the service').catch(ignore('NotParked')));
     }
+    // After a notice, the trust rule asks before the next background job starts.
+    if (dossier.job.startedIn !== undefined && isTurn(taskId))
+      return this.repeat(() => task.answer(step, 'yes', { hash: question.hash }).catch(ignore('NotAsked')));
     const id = question.kind === 'approval' ? own : (question.about as { input: Job }).input.id;
     const part = dossier.job.parts.flatMap(flatten).find((one) => 'approval' in one && one.id === id);
     const { approval } = part as { approval: 'yes' | 'no' };

@@ -68,6 +68,8 @@ export interface Job {
   /** Present if the job is undone after it has completed: by its user, or by the edit that replaces it. */
   readonly undoneBy?: 'user' | 'edit';
   readonly turn?: Turn;
+  /** Present in a background job: the thread whose model starts it. */
+  readonly startedIn?: string;
   /** Present if the task has `queue`. `after`: the ids of the jobs that join the queue before it. */
   readonly queue?: { readonly key: string; readonly after: readonly string[] };
 }
@@ -134,9 +136,10 @@ export class Programs {
 
   constructor(private readonly random: Random) {}
 
-  /** Returns one task, the tasks of one queue, or the turns of one thread. */
+  /** Returns one task, the tasks of one queue, or the turns or background jobs of one thread. */
   next(): Job[] {
     if ((this.draws += 1) % 10 === 1) return this.queue();
+    if (this.draws % 10 === 2) return this.background();
     return this.chance(0.1) ? this.thread() : [this.task()];
   }
 
@@ -147,6 +150,22 @@ export class Programs {
     return jobs.map((job, index) => ({
       ...job,
       queue: { key: `key${this.draws}`, after: ids.slice(0, index) },
+    }));
+  }
+
+  /** A background job has no budget apart from its thread's. The first one fails, so a short run has both ends. */
+  private background(): Job[] {
+    const failing: Job = {
+      id: this.jobId(),
+      parts: [this.direct(), this.failure()],
+      customer: this.customer(),
+    };
+    return [failing, ...this.several(2, 3, () => this.task())].map(({ id, parts, called }) => ({
+      id,
+      parts,
+      ...(called && { called }),
+      customer: failing.customer,
+      startedIn: `background${this.draws}`,
     }));
   }
 

@@ -82,6 +82,20 @@ describe('a timeout', () => {
   });
 });
 
+test.each([
+  [['completed'], 0],
+  [[], 1],
+  [['failed'], 1],
+  [['completed', 'completed'], 1],
+])('a completed background job with the notices %j has %i violations', (notices, count) => {
+  const job = { id: 'job1', parts: [], customer: 'customer1', startedIn: 'thread1' };
+  const ended = { job, task: job.id, start: 0, end: 0, used: [] };
+  const dossier = Object.assign(new Dossier(job), { notices });
+  const others = { attempts: [], faults: [], completed: new Set<string>(), ahead: [], throttled: [] };
+  const rule = RULES['the end of a background job reaches its thread exactly once'];
+  expect(rule?.({ ended, dossier, ...others })).toHaveLength(count);
+});
+
 describe('the median duration', () => {
   const jobs = (...ratios: number[]) =>
     ratios.map((ratio) => ({ start: 0, end: ratio * USUAL_MEDIAN * SECOND }));

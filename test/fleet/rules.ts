@@ -223,6 +223,16 @@ export const RULES: Readonly<Record<string, (evidence: Evidence) => string[]>> =
     });
   },
 
+  'the end of a background job reaches its thread exactly once'({
+    ended: { job, used },
+    dossier: { notices },
+  }) {
+    const expected = job.startedIn === undefined ? [] : [used === undefined ? 'failed' : 'completed'];
+    return isDeepStrictEqual(notices, expected)
+      ? []
+      : [`has [${notices.join()}], expected [${expected.join()}]`];
+  },
+
   'a turn sees the earlier turns that were not replaced, in order': ({
     ended: { job },
     dossier: { calls },

@@ -75,6 +75,8 @@ export class Dossier {
   readonly saved: Saved[] = [];
   /** The job's counter in the team's knowledge at the end of the run. */
   teamCount = 0;
+  /** The statuses in the notices of a background job at the end of the run. */
+  notices: readonly string[] = [];
   /** Times at which a person sent `yes`, by id. */
   readonly approved = new Map<string, number>();
   /** Lowest rank of an attempt that is still accepted, by id and `what`. */
@@ -185,6 +187,7 @@ export class World {
 
   /** Makes the next move of the chat that the last request in the prompt names. A helper has it in its instructions. */
   private answer({ system, messages: sent }: ScriptedRequest, machine: string): Promise<ScriptedReply> {
+    if (system.startsWith('Start a job')) return this.dispatch(sent, machine);
     const messages = [{ role: 'user', text: system }, ...sent];
     const named = messages.map(({ role, text }) => (role === 'user' ? [...text.matchAll(REQUEST)] : []));
     const last = named.findLastIndex((found) => found.length > 0);
@@ -200,6 +203,17 @@ export class World {
     return this.during(machine, async () => {
       await delay(this.random.between(200, 2000));
       return move === undefined ? id : { kind: 'answer', toolCalls: toolCallsOf(move, dossier.job, answers) };
+    });
+  }
+
+  /** Starts the background job that the last message names. Answers a tool result or a notice with a text. */
+  private dispatch(messages: ScriptedRequest['messages'], machine: string): Promise<ScriptedReply> {
+    const [, job] = /start:(job\d+)$/.exec(messages.at(-1)?.text ?? '') ?? [];
+    return this.during(machine, async () => {
+      await delay(this.random.between(200, 2000));
+      if (job === undefined) return 'noted';
+      const input = { json: JSON.stringify(this.dossier(job).job) };
+      return { kind: 'answer', toolCalls: [{ name: 'errand', input }] };
     });
   }
 

@@ -5,6 +5,7 @@ import { EDITS } from './edits';
 import { FRAMEWORKS } from './frameworks';
 import type { Guarantee } from './guarantee';
 import { HOOKS } from './hooks';
+import { JOBS, JOB_CRASHES } from './jobs';
 import { MAPS, MAP_CRASHES } from './maps';
 import { MEMORY, MEMORY_CRASHES } from './memory';
 import { UNDONE_SAVES, UNDONE_SAVES_CRASHES } from './undone-saves';
@@ -40,6 +41,7 @@ export const PLAIN_ROWS: readonly Guarantee[] = [
   ...THROTTLES,
   ...MAPS,
   ...QUEUES,
+  ...JOBS,
 ];
 
 /** The rows that kill a worker. */
@@ -52,6 +54,7 @@ export const CRASH_ROWS: readonly Guarantee[] = [
   ...THROTTLE_CRASHES,
   ...MAP_CRASHES,
   ...QUEUE_CRASHES,
+  ...JOB_CRASHES,
 ];
 
 /** The rows of the table. */

@@ -7,6 +7,7 @@ import {
   type ScriptedRequest,
   type ScriptedToolCall,
 } from '../../../src/testing/scripted-model';
+import type { Job } from '../team/job';
 import { Service, type ServiceRequest } from './service';
 
 /** Price of the scripted model in US dollars per million tokens. */
@@ -84,17 +85,32 @@ export class Services {
     const [, cell = '', id = ''] = /"cell":"([^"]+)","id":"([^"]+)"/.exec(prompt) ?? [];
     const service = this.of(cell);
     const toolResult = messages.findLast(({ role }) => role === 'tool')?.text;
-    const reply = service.receive({ name: `${id} call ${turn}`, prompt, system, toolResult });
+    const { name, toolCalls } = system.startsWith('Start a job')
+      ? chooseChatMove(messages)
+      : { name: `${id} call ${turn}`, toolCalls: listToolCalls(tools, service, cell, id)[turn - 1] };
+    const reply = service.receive({ name, prompt, system, toolResult });
     if (reply === 'hang') return { kind: 'hang' };
     if (reply === 'hold') await service.hold();
     else if (reply !== 'ok') return { kind: 'error', status: reply === 'fail' ? 500 : 400 };
     service.billed.calls += 1;
     service.billed.tokens += INPUT_TOKENS + outputTokens;
     service.billed.microUsd += INPUT_TOKENS * PRICE.input + outputTokens * PRICE.output;
-    const toolCalls = listToolCalls(tools, service, cell, id)[turn - 1];
     const content = toolCalls === undefined ? { text: 'written' } : { toolCalls };
     return { kind: 'answer', usage: { inputTokens: INPUT_TOKENS, outputTokens }, ...content };
   }
+}
+
+/** Returns the name of the dispatcher's request, and its tool calls. A message with steps starts a job. */
+function chooseChatMove(messages: ScriptedRequest['messages']): {
+  name: string;
+  toolCalls?: ScriptedToolCall[];
+} {
+  const last = messages.findLastIndex(({ role }) => role === 'user');
+  const [, sent] = /message:(\{.*\})$/.exec(messages[last]?.text ?? '') ?? [];
+  if (sent === undefined) return { name: 'chat notice' };
+  const { cell, steps } = JSON.parse(sent) as Job;
+  if (steps.length === 0 || last < messages.length - 1) return { name: 'chat answer' };
+  return { name: 'chat start', toolCalls: [{ name: 'errand', input: { cell, steps } }] };
 }
 
 /** Returns the tool calls of a step, by turn: the commands, two counts, the bookings, or one lookup. */

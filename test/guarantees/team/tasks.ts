@@ -38,7 +38,16 @@ const called = defineTask({
   run: runSteps,
 });
 
+export const errand = defineTask({
+  name: 'errand',
+  description: 'Calls the steps in a background job',
+  // A model needs a JSON schema, which `z.custom` lacks.
+  input: z.object({ cell: z.string(), steps: z.array(z.any()).readonly() }),
+  run: runSteps,
+});
+
 export const tasks: readonly Task<Job>[] = [
+  errand,
   row,
   called,
   defineTask({ name: 'planned', description: 'Runs the steps as a plan', input, plan }),
