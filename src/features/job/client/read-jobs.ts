@@ -76,7 +76,7 @@ async function readJob(
     return reported ?? ((await new TurnRecords(client.artifacts, turn).isOpen()) ? 'running' : 'failed');
   };
   const job = { id, name, turn, at, task, status: await readStatus() };
-  const hasEnded = found !== undefined && !isOpenJob(job) && job.status !== 'undone';
+  const hasEnded = found !== undefined && !isOpenJob(job) && job.status !== 'undone' && !undoStatusOf(found);
   return { job, isNoticeDue: hasEnded && reported === undefined && !isTakenBack };
 }
 

@@ -7,7 +7,7 @@ import { omitUndefined } from '../../../core/omit-undefined';
 import { warnOfUnknown } from '../../../util/warn-of-options';
 import { answerJob, streamJobs, withJobSignal } from '../../job/http/job-routes';
 import { AnswerMessages, type AnswerOptions } from './answer-message';
-import { type Reader, recordedAnswer, streamAnswer } from './answer-stream';
+import { OUTDATED, type Reader, recordedAnswer, streamAnswer } from './answer-stream';
 import type { ChatMessage } from './chat-message';
 import { readChatRequest } from './chat-request';
 import { type ChunkSource, eventStream } from './event-stream';
@@ -186,6 +186,8 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
       const answer = await sendMessage(reader, message).catch(rethrowWithTeam);
       return withJobSignal(reader, answer, replaces === undefined ? 'other' : 'edit');
     }
+    // A notice has no message to answer again, so the page gets back what it has removed.
+    if (asked.type === 'regenerateNotice') return withJobSignal(reader, () => [OUTDATED], 'edit');
     if (asked.type === 'jobs') return (signal) => streamJobs(reader, signal);
     if (asked.type === 'jobApproval') return answerJob(reader, asked.approval);
     if (asked.type === 'continuation')

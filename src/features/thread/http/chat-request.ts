@@ -14,7 +14,7 @@ export type ChatRequest = {
   /** True if the page has messages before the one that it sends. */
   readonly hasEarlier?: boolean;
 } & (
-  | { readonly type: 'resume' | 'stop' | 'jobs' }
+  | { readonly type: 'resume' | 'stop' | 'jobs' | 'regenerateNotice' }
   | { readonly type: 'jobApproval'; readonly approval: NonNullable<Continuation['approval']> }
   | ({ readonly type: 'file' } & FileAddress)
   | (Omit<UserMessage, 'files'> & PageContent)
@@ -82,8 +82,9 @@ function parsePost(body: Fields, last: unknown, files: ChatFiles | undefined): C
     const showsWait = valueAt(last, ['metadata', 'waitsForOperator']) === true;
     return { chatId, type: 'reconnect', turn: id, parts, showsWait };
   }
+  // Only the answer to a notice follows another answer.
   if (last['role'] === 'assistant' && body['trigger'] === 'regenerate-message')
-    throw new Refusal(400, 'Only the answer to a message of the user can be regenerated. Reload the page.');
+    return { chatId, type: 'regenerateNotice' };
   if (last['role'] === 'assistant') return { chatId, ...readContinuation(id, parts) };
   if (last['role'] !== 'user') throw new Refusal(400, "Expected the message's `role` to be user.");
   const { trigger, messageId } = body;

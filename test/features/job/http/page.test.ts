@@ -116,3 +116,16 @@ test('only an approver of the same chat can answer the approval of a job', async
   await until(() => guest.seen.jobs.length === 1);
   expect(guest.seen.jobs).toMatchObject([{ status: 'waiting', parts: [{ data: 3 }], approvals: [] }]);
 });
+
+test('a notice returns to the page when the user regenerates its answer', async () => {
+  const { chat, transport, seen, texts, reported } = await open('regenerate');
+  await chat.sendMessage({ text: 'Research' });
+  await chat.sendMessage({ text: 'Hello' });
+  await until(() => seen.jobs[0]?.approvals.length === 1);
+  await transport.respond('regenerate', { id: seen.jobs[0]?.approvals[0]?.id ?? '', approved: true });
+  await reported();
+  await chat.regenerate();
+  expect(chat.error).toBeUndefined();
+  await reported();
+  expect(texts()).toEqual(['Research', 'Started.', 'Hello', 'Hi.', 'Report.']);
+});
